@@ -1,4 +1,4 @@
-// Pictures of people and groups, names of files that hide what they are, and the doubt before one writes to a stranger.
+// User and group avatars, sanitizing of file names, and the warning about unknown user IDs.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -20,7 +20,7 @@ const done = async (...people) => {
   for (const { context } of people) await context.close();
 };
 
-// A picture as from a camera, made by the browser.
+// Generates a photo-like JPEG in the browser.
 async function photo(page) {
   const bytes = await page.evaluate(async () => {
     const canvas = new OffscreenCanvas(900, 600);
@@ -41,7 +41,7 @@ async function photo(page) {
   });
   return { name: 'photo.jpg', mimeType: 'image/jpeg', buffer: Buffer.from(bytes) };
 }
-/** Choose a file where the browser asks for one. */
+/** Runs `ask`, which opens the file picker, and selects the file in it. */
 async function give(page, file, ask) {
   const chooser = page.waitForEvent('filechooser');
   await ask();
@@ -50,7 +50,7 @@ async function give(page, file, ask) {
 const button = (page, name) => page.locator('#panel').getByRole('button', { name, exact: true });
 const isShown = (img) => img.evaluate((one) => one.complete && one.naturalWidth > 1);
 
-test('the owner gives a group a picture, all see it, and it goes again', async () => {
+test('the owner sets and removes a group photo, and all members see it', async () => {
   const people = [await login('ann', 'Ann', wide), await login('bob', 'Bob', wide), await login('cat', 'Cat', wide)];
   const [ann, bob, cat] = people.map(({ page }) => page);
   await startChat(ann, 'bob cat');
@@ -64,11 +64,11 @@ test('the owner gives a group a picture, all see it, and it goes again', async (
   await openChat(bob, 'Ann, Bob, Cat');
   await bob.click('#about-group');
   for (const place of ['.chats', '#conversation .bar', '#panel'])
-    await until(`Bob sees it in ${place}`, () => isShown(bob.locator(`${place} .avatar.group img`)));
-  assert.equal(await button(bob, 'Photo').isVisible(), false, 'a member may not change it');
+    await until(`Bob sees the photo in ${place}`, () => isShown(bob.locator(`${place} .avatar.group img`)));
+  assert.equal(await button(bob, 'Photo').isVisible(), false, 'a member cannot change the photo');
   assert.deepEqual(await findings(bob), []);
   await cat.reload();
-  await until('it is there after a reload', () => isShown(cat.locator('.chats .avatar.group img')));
+  await until('the photo shows after a reload', () => isShown(cat.locator('.chats .avatar.group img')));
   await ann.screenshot({ path: 'build/screens/group-picture.png' });
 
   await button(ann, 'Photo').click();
@@ -78,7 +78,7 @@ test('the owner gives a group a picture, all see it, and it goes again', async (
   await done(...people);
 });
 
-test('others see the picture that somebody has given themselves', async () => {
+test('other users see a profile photo', async () => {
   const dan = await login('dan', 'Dan', wide);
   const eve = await login('eve', 'Eve', wide);
   await startChat(dan.page, 'eve');
@@ -87,9 +87,9 @@ test('others see the picture that somebody has given themselves', async () => {
     await dan.page.click('#my-menu');
     await pick(dan.page, 'Profile photo…');
   });
-  await until('he sees it', () => isShown(dan.page.locator('.sidebar > .bar .avatar img')));
+  await until('Dan sees his photo', () => isShown(dan.page.locator('.sidebar > .bar .avatar img')));
   await eve.page.reload();
-  await until('she sees it', () => isShown(eve.page.locator('.chats .avatar img')));
+  await until('Eve sees the photo', () => isShown(eve.page.locator('.chats .avatar img')));
   await eve.page.screenshot({ path: 'build/screens/own-picture.png' });
   await dan.page.click('#my-menu');
   await pick(dan.page, 'Profile photo…', 'Remove photo');
@@ -97,13 +97,13 @@ test('others see the picture that somebody has given themselves', async () => {
   await done(dan, eve);
 });
 
-test('a chat with an id of which nobody has heard opens at once, and offers whom one may mean', async () => {
+test('a chat with an unknown ID opens immediately and suggests similar users', async () => {
   const zoe = await login('zoe', 'Zoe Miller');
   const fay = await login('fay', 'Fay');
   const { page } = fay;
   const title = (text) => page.locator('#chat-title', { hasText: text }).waitFor();
   const doubt = page.locator('#conversation .doubt');
-  await startChat(page, 'zoe'); // she has a name, which the server knows
+  await startChat(page, 'zoe'); // the server knows her display name
   await title('Zoe Miller');
   await say(page, 'hello');
   assert.equal(await doubt.count(), 0);
@@ -113,8 +113,8 @@ test('a chat with an id of which nobody has heard opens at once, and offers whom
   await doubt.getByText('No profile found for zeo. Did you mean:').waitFor();
   await doubt.getByRole('button', { name: 'Zoe Miller (zoe)' }).click();
   await title('Zoe Miller');
-  await until('what was typed came along', async () => (await page.inputValue('#text')) === 'are you there?');
-  await until('the chat with nobody is gone', async () => (await page.locator('.chats button').count()) === 1);
+  await until('the draft has moved', async () => (await page.inputValue('#text')) === 'are you there?');
+  await until('the mistaken chat is removed', async () => (await page.locator('.chats button').count()) === 1);
   await page.press('#text', 'Enter');
   await bubble(page, 'are you there?').waitFor();
 
@@ -122,7 +122,7 @@ test('a chat with an id of which nobody has heard opens at once, and offers whom
   await title('zeo');
   await say(page, 'hello, zeo');
   await bubble(page, 'hello, zeo').getByRole('img', { name: 'sent', exact: true }).waitFor();
-  assert.equal(await doubt.count(), 0, 'it was meant so');
+  assert.equal(await doubt.count(), 0, 'sending a message dismisses the warning');
 
   await page.fill('#new-who', 'zoe zoee');
   await page.press('#new-who', 'Enter');
@@ -132,7 +132,7 @@ test('a chat with an id of which nobody has heard opens at once, and offers whom
   await done(zoe, fay);
 });
 
-test('the name of a file hides neither its end nor its direction', async () => {
+test('bidi overrides in a file name cannot disguise its extension', async () => {
   const hal = await login('hal', 'Hal');
   const ida = await login('ida', 'Ida');
   const name = 'holiday\u202egpj.exe'; // shown as "holidayexe.jpg"
@@ -143,7 +143,8 @@ test('the name of a file hides neither its end nor its direction', async () => {
       name: called,
       contentType: 'application/octet-stream',
     });
-    await model.client.send({ chat: model.openId, body: 'see', attachments: [file] }); // not by this page, which sends a clean name
+    // bypasses the UI, which would sanitize the name
+    await model.client.send({ chat: model.openId, body: 'see', attachments: [file] });
     await model.client.send({ chat: model.openId, body: '', attachments: [file] });
   }, name);
   await openChat(ida.page, 'Hal');
@@ -152,6 +153,6 @@ test('the name of a file hides neither its end nor its direction', async () => {
   for (const one of shown) assert.equal(await one.textContent(), 'holidaygpj.exe');
   const saved = ida.page.waitForEvent('download');
   await ida.page.locator('.bubble .attachment').first().click();
-  assert.equal((await saved).suggestedFilename(), 'holidaygpj.exe', 'the name that the server gives it');
+  assert.equal((await saved).suggestedFilename(), 'holidaygpj.exe', 'the server sanitizes the download name');
   await done(hal, ida);
 });

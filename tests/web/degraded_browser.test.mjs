@@ -1,4 +1,4 @@
-// The page in poor surroundings: a part of it does not arrive, or the browser forbids it to keep anything.
+// The web app in a degraded browser: a script fails to load, or site storage is blocked.
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import { base, browser, bubble, launching, login, say, startChat, token, until }
 
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
-test('a part of the page does not arrive: it is loaded again, and if that does not help the page says so', async () => {
+test('a failed script load causes one reload, and then shows an error', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   const address = `${base}/#token=${token('ann', 'Ann')}`;
@@ -22,7 +22,7 @@ test('a part of the page does not arrive: it is loaded again, and if that does n
   await page.route('**/client/codec.js', (route) => (tries++, route.abort()));
   await page.goto('about:blank');
   await page.goto(address);
-  await until('it was loaded twice', () => tries === 2);
+  await until('the script was requested twice', () => tries === 2);
   const button = page.getByRole('button', { name: 'Reload' });
   await page.locator('#late', { hasText: 'Couldn’t load the app.' }).waitFor();
   await page.unroute('**/client/codec.js');
@@ -31,7 +31,7 @@ test('a part of the page does not arrive: it is loaded again, and if that does n
   await context.close();
 });
 
-test('where the browser keeps nothing, the page works and says what is lost', async () => {
+test('with storage blocked, the app works and warns about data loss', async () => {
   const profile = mkdtempSync(join(tmpdir(), 'parley-poor-'));
   mkdirSync(join(profile, 'Default'));
   writeFileSync(
@@ -52,12 +52,12 @@ test('where the browser keeps nothing, the page works and says what is lost', as
   await assert.rejects(
     page.evaluate(() => localStorage.length),
     /denied/,
-    'this browser forbids it',
+    'storage is blocked',
   );
   await page.locator('#not-kept', { hasText: 'This browser blocks site storage.' }).waitFor();
   await startChat(page, 'bob');
   await say(page, 'hello');
-  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // Bob may have it already
+  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // it may already be delivered
   await bob.page.locator('.chats button', { hasText: 'Ann' }).click();
   await say(bob.page, 'hello, Ann');
   await bubble(page, 'hello, Ann').waitFor();

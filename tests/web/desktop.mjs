@@ -1,23 +1,24 @@
-// The desktop's notifications, so that a test clicks on one as people do: Chromium finds them by D-Bus, and this is both the bus and
-// the service on it. It knows only what Chromium asks, in little endian. Source: the D-Bus specification, "Message Protocol"; the
-// Desktop Notifications Specification.
+// A mock desktop notification service, so that tests can read and click real notifications. Chromium reaches the
+// service over D-Bus, and this module acts as both the bus and the service. It implements only the calls that Chromium
+// makes, in little endian. See "Message Protocol" in the D-Bus specification, and the Desktop Notifications
+// Specification.
 import { createServer } from 'node:net';
 
 const CALL = 1,
   RETURN = 2,
   ERROR = 3,
-  SIGNAL = 4; // kinds of messages
+  SIGNAL = 4; // message types
 const PATH = 1,
   INTERFACE = 2,
   MEMBER = 3,
   ERROR_NAME = 4,
   REPLY_TO = 5,
   SENDER = 7,
-  SIGNATURE = 8; // fields of a header
-const OWNER = ':1.0'; // who has the service
+  SIGNATURE = 8; // header fields
+const OWNER = ':1.0'; // unique bus name of the service
 const NAME = 'org.freedesktop.Notifications';
 
-// ---- values ----
+// ---- marshalling ----
 
 const padded = (bytes, to) => Buffer.concat([bytes, Buffer.alloc(-bytes.length & (to - 1))]);
 const u32 = (n) => Buffer.from(Uint32Array.of(n).buffer);
@@ -34,7 +35,7 @@ const WRITE = {
     return Buffer.concat([u32(items.length), items]);
   },
 };
-// values: [type, value] …; all of these types stand at multiples of 4, and g anywhere
+// Marshals a list of [type, value]. Signatures (g) are unaligned; all other supported types align to 4 bytes.
 const write = (values) =>
   values.reduce(
     (all, [type, value]) => Buffer.concat([padded(all, type === 'g' ? 1 : 4), WRITE[type](value)]),
@@ -55,7 +56,7 @@ function message(kind, serial, fields, values) {
   ]);
 }
 
-// The strings and numbers at the beginning of a body, or one after the other.
+// Reads numbers and strings in sequence from the start of a message body.
 function reader(bytes, at = 0) {
   const number = () => {
     at = (at + 3) & ~3;
@@ -89,7 +90,7 @@ export class Desktop {
   #serial = 0;
   #id = 0;
 
-  // path: of the socket. Chromium finds it by DBUS_SESSION_BUS_ADDRESS=unix:path=…
+  // Listens on the Unix socket at `path`. Point Chromium to it with DBUS_SESSION_BUS_ADDRESS=unix:path=PATH.
   static async open(path) {
     const desktop = new Desktop();
     desktop.server = createServer((socket) => desktop.#take(socket));
@@ -191,9 +192,9 @@ export class Desktop {
   }
 
   #notify(body) {
-    body.string(); // the application
+    body.string(); // application name
     const id = body.number() || ++this.#id;
-    body.string(); // its icon
+    body.string(); // application icon
     this.shown.set(id, { title: body.string(), body: body.string() });
     return id;
   }

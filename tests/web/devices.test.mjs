@@ -1,4 +1,4 @@
-// Two devices of one person, and somebody else: what became of messages, badges, drafts, and what one does with chats.
+// Delivery and read receipts, sync of badges, drafts and chat settings between a user's devices, and touch menus.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bubble, chooseForChat, login, openChat, say, startChat, until } from './lib.mjs';
@@ -6,7 +6,7 @@ import { bubble, chooseForChat, login, openChat, say, startChat, until } from '.
 const mark = (page, text, word) => bubble(page, text).getByRole('img', { name: word, exact: true }).waitFor();
 const SECOND = 1000;
 
-test('a message is sent, then delivered, then read', async () => {
+test('a message is marked as sent, then delivered, then read', async () => {
   const ann = await login('jan', 'Jan');
   await startChat(ann.page, 'kim');
   await say(ann.page, 'are you there?');
@@ -24,7 +24,7 @@ test('a message is sent, then delivered, then read', async () => {
   await kim.context.close();
 });
 
-test('in a group, a message is read when all have read it', async () => {
+test('a group message is marked as read once all members have read it', async () => {
   const people = await Promise.all([login('lars', 'Lars'), login('mona', 'Mona'), login('nils', 'Nils')]);
   const [lars, mona, nils] = people.map(({ page }) => page);
   await startChat(lars, 'mona nils');
@@ -45,7 +45,7 @@ test('in a group, a message is read when all have read it', async () => {
   for (const { context } of people) await context.close();
 });
 
-test('what one device does, the other shows within a second', async () => {
+test('read state, drafts and chat settings sync to another device', async () => {
   const phone = (await login('olga', 'Olga')).page;
   const laptop = (await login('olga', 'Olga')).page;
   const pia = (await login('pia', 'Pia')).page;
@@ -59,24 +59,24 @@ test('what one device does, the other shows within a second', async () => {
     console.log(`${what}: ${Date.now() - began} ms`);
   };
   await openChat(phone, 'Pia');
-  await soon('the badge goes', laptop.locator('.badge'), 'detached');
+  await soon('badge cleared', laptop.locator('.badge'), 'detached');
   await phone.fill('#text', 'half a thou');
-  await soon('the draft comes', laptop.locator('.preview', { hasText: 'Draft: half a thou' }));
+  await soon('draft synced', laptop.locator('.preview', { hasText: 'Draft: half a thou' }));
   await openChat(laptop, 'Pia');
   assert.equal(await laptop.inputValue('#text'), 'half a thou');
   await say(laptop, 'half a thought');
-  await until('the box is empty', async () => (await phone.inputValue('#text')) === '');
+  await until('the composer is empty', async () => (await phone.inputValue('#text')) === '');
   await chooseForChat(phone, 'Pin');
-  await soon('it is pinned', laptop.locator('.chats').getByRole('img', { name: 'pinned' }));
+  await soon('chat pinned', laptop.locator('.chats').getByRole('img', { name: 'pinned' }));
   await chooseForChat(phone, 'Mute');
-  await soon('it is muted', laptop.getByRole('img', { name: 'muted' }));
+  await soon('chat muted', laptop.getByRole('img', { name: 'muted' }));
   await laptop.evaluate(() => document.querySelector('#back').click());
   await chooseForChat(phone, 'Mark as unread');
-  await soon('it is marked as unread', laptop.getByRole('img', { name: 'marked as unread' }));
+  await soon('chat marked as unread', laptop.getByRole('img', { name: 'marked as unread' }));
   await openChat(phone, 'Pia');
-  await soon('and read again', laptop.getByRole('img', { name: 'marked as unread' }), 'detached');
+  await soon('chat marked as read', laptop.getByRole('img', { name: 'marked as unread' }), 'detached');
   await chooseForChat(phone, 'Archive');
-  await soon('it is archived', laptop.locator('#archived', { hasText: 'Archived (1)' }));
+  await soon('chat archived', laptop.locator('#archived', { hasText: 'Archived (1)' }));
   assert.equal(await laptop.locator('.chats button').count(), 0);
   await laptop.click('#archived');
   await laptop.locator('.chats button', { hasText: 'Pia' }).waitFor();
@@ -87,7 +87,7 @@ test('what one device does, the other shows within a second', async () => {
   for (const page of [phone, laptop, pia]) await page.context().close();
 });
 
-test('a long press opens the menus of a phone', async () => {
+test('a long press opens the context menus on a phone', async () => {
   const { context, page } = await login('rosa', 'Rosa', {
     viewport: { width: 360, height: 640 },
     hasTouch: true,

@@ -1,4 +1,4 @@
-// Replies, edits, reactions, pins, forwarding and deleting, as both sides see them, at once and after a reload.
+// Replies, edits, reactions, pins, forwarding and deletion, as both users see them live and after a reload.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bubble, choose, login, numbered, openChat, say, startChat, until } from './lib.mjs';
@@ -20,13 +20,13 @@ async function pair(a, b) {
   return { one: one.page, two: two.page, close };
 }
 
-// What the conversation shows of a message, without the time.
+// Returns the visible text of a message bubble, without its timestamp.
 const look = (page, text) =>
   bubble(page, text).evaluate((node) =>
     [...node.querySelectorAll('.quote, .body, .reaction, .forwarded')].map((part) => part.textContent).join(' | '),
   );
 
-test('a reply has the quote, an edit and reactions reach the other side, and all is there after a reload', async () => {
+test('replies, edits and reactions reach the other user and survive a reload', async () => {
   const { one, two, close } = await pair('Abel', 'Beth');
   await choose(two, 'at eight?', 'Reply');
   assert.equal(await two.textContent('#about-what'), 'Reply to Abel');
@@ -40,19 +40,19 @@ test('a reply has the quote, an edit and reactions reach the other side, and all
   await say(one, 'at nine?');
   await bubble(two, 'at nine?').locator('.meta', { hasText: 'edited' }).waitFor();
   for (const page of [one, two]) {
-    await until('the edit is everywhere', async () => (await look(page, 'fine')).includes('at nine?'));
+    await until('the quote shows the edit', async () => (await look(page, 'fine')).includes('at nine?'));
     const was = [await look(page, 'at nine?'), await look(page, 'fine')];
     assert.equal(was[0], 'at nine? | ❤️ 2');
     await page.reload();
     await openChat(page, page === one ? 'Beth' : 'Abel');
     await bubble(page, 'fine').waitFor();
-    await until('reactions are there', async () => (await page.locator('.reaction').count()) === 1);
+    await until('the reactions are shown', async () => (await page.locator('.reaction').count()) === 1);
     assert.deepEqual([await look(page, 'at nine?'), await look(page, 'fine')], was);
   }
   await close();
 });
 
-test('what is done without a connection shows at once, and is taken back with a word if the server refuses it', async () => {
+test('offline changes show immediately, and are rolled back with a toast if the server rejects them', async () => {
   const { one, two, close } = await pair('Jana', 'Karl');
   await say(two, 'fine');
   await bubble(one, 'fine').waitFor();
@@ -76,14 +76,14 @@ test('what is done without a connection shows at once, and is taken back with a 
   await close();
 });
 
-test('a deleted message is gone for the one or for both', async () => {
+test('a message can be deleted for one user or for everyone', async () => {
   const { one, two, close } = await pair('Cleo', 'Dirk');
   await say(one, 'a secret');
   await bubble(two, 'a secret').waitFor();
   await choose(two, 'at eight?', 'Delete…', 'Delete for me');
   await two.locator('.bubble.deleted').waitFor();
   await choose(one, 'a secret', 'Delete…', 'Delete for everyone');
-  await until('both are gone', async () => (await two.locator('.bubble.deleted').count()) === 2);
+  await until('both messages are deleted', async () => (await two.locator('.bubble.deleted').count()) === 2);
   assert.equal(await one.locator('.bubble.deleted').count(), 1);
   for (const [page, texts] of [
     [one, ['at eight?', 'This message was deleted']],
@@ -97,7 +97,7 @@ test('a deleted message is gone for the one or for both', async () => {
   await close();
 });
 
-test('a message is pinned for both, forwarded with its author, and reported', async () => {
+test('a message can be pinned, forwarded with its author, and reported', async () => {
   const { one, two, close } = await pair('Edda', 'Finn');
   await choose(one, 'at eight?', 'Pin');
   await two.locator('#pinned', { hasText: 'at eight?' }).waitFor();
@@ -114,7 +114,7 @@ test('a message is pinned for both, forwarded with its author, and reported', as
   await close();
 });
 
-test('changes of a message keep the selection in it, and the menu works by keyboard', async () => {
+test('a reaction preserves the text selection, and the message menu works by keyboard', async () => {
   const { one, two, close } = await pair('Hugo', 'Ines');
   await two.evaluate(() => getSelection().selectAllChildren(document.querySelector('.bubble .body')));
   await stored(one, 'at eight?');
@@ -124,14 +124,14 @@ test('changes of a message keep the selection in it, and the menu works by keybo
   await one.keyboard.press('Enter'); // the second reaction
   await bubble(two, 'at eight?').locator('.reaction', { hasText: '❤️ 1' }).waitFor();
   assert.equal(await two.evaluate(() => String(getSelection())), 'at eight?');
-  assert.equal(await one.evaluate(() => document.activeElement.className), 'more', 'the focus is back');
+  assert.equal(await one.evaluate(() => document.activeElement.className), 'more', 'the focus returns to the menu button');
   await one.keyboard.press('Enter');
   await one.keyboard.press('Escape');
   assert.equal(await one.locator('#popup').isVisible(), false);
   await close();
 });
 
-test('a message goes to one of many chats, which is found by its name', async () => {
+test('the forward menu can be searched when there are many chats', async () => {
   const { context, page } = await login('jil', 'Jil');
   await startChat(page, 'jil');
   await say(page, 'for one of them');
@@ -143,10 +143,10 @@ test('a message goes to one of many chats, which is found by its name', async ()
     },
     numbered('Team', 20),
   );
-  await until('all are listed', async () => (await page.locator('.chats button').count()) === 21);
+  await until('all chats are listed', async () => (await page.locator('.chats button').count()) === 21);
   await choose(page, 'for one of them', 'Forward…');
   await page.keyboard.type('7 te');
-  await until('one is left', async () => (await page.locator('#popup [role=menuitem]').count()) === 1);
+  await until('one match is left', async () => (await page.locator('#popup [role=menuitem]').count()) === 1);
   await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Shift+Tab');
   await page.keyboard.press('Enter');

@@ -1,5 +1,5 @@
-// The page in other browsers' engines, from the link to a group: Firefox, and WebKit, which is Safari's. Skipped where they are not
-// installed; scripts/deps.sh long installs them. Pictures for people to look at are in build/screens.
+// End-to-end tests of the web app in Firefox and WebKit (Safari's engine). They are skipped if the browser is missing;
+// `scripts/deps.sh long` installs both. Screenshots for manual review go to build/screens.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -22,10 +22,10 @@ const code = (user) =>
   execFileSync(parley, ['token', user, '--name', user, '--once', '--data', real.data], { encoding: 'utf8' }).trim();
 const shoot = async (page, name) => writeFileSync(`${dir}/${name}.png`, await page.picture());
 
-// Runs in the page: what one sees of a chat.
+// Runs in the page. Returns the text of each message in the open chat.
 const bodies = () => [...document.querySelectorAll('.bubble .body')].map(({ textContent }) => textContent);
 
-// As Japanese words are typed: the text changes while it is composed, and Enter ends the word.
+// Runs in the page. Simulates IME input: the text changes during composition, and Enter confirms it.
 function compose(word, endsBefore) {
   const box = document.getElementById('text');
   const press = (init) =>
@@ -51,7 +51,7 @@ function compose(word, endsBefore) {
   return box.value;
 }
 
-// A picture is dropped on the chat.
+// Runs in the page. Drops an image on the chat.
 async function drop() {
   const canvas = Object.assign(document.createElement('canvas'), { width: 800, height: 500 });
   const pen = canvas.getContext('2d');
@@ -69,7 +69,7 @@ for (const engine of ['Firefox', 'WebKit']) {
   const lacks = missing(engine);
   const skip = lacks ? `not installed: ${lacks}` : false;
 
-  test(`${engine}: from the link to a group`, { skip }, async (t) => {
+  test(`${engine}: login link, messages, IME, files, tabs, reconnect and groups`, { skip }, async (t) => {
     const ann = `ann-${engine}`;
     const bob = real.client('bob');
     await bob.connect();
@@ -85,22 +85,22 @@ for (const engine of ['Firefox', 'WebKit']) {
 
     await page.type('#new-who', 'bob\n');
     await page.type('#text', 'hello\n');
-    await until('bob has it', () => bob.told.includes('hello'));
+    await until('Bob receives the message', () => bob.told.includes('hello'));
     await bob.send({ to: ann, body: 'hi, ann' });
     await page.see('.bubble .body', 'hi, ann');
 
-    assert.equal(await page.evaluate(compose, 'にほん', true), 'にほん', 'the order of Safari');
+    assert.equal(await page.evaluate(compose, 'にほん', true), 'にほん', 'event order of Safari');
     await page.type('#text', '\n');
-    await until('bob has the word', () => bob.told.includes('にほん'));
-    assert.equal(await page.evaluate(compose, '中文', false), '中文', 'that of others');
+    await until('Bob receives the word', () => bob.told.includes('にほん'));
+    assert.equal(await page.evaluate(compose, '中文', false), '中文', 'event order of other browsers');
     await page.type('#text', '\n');
-    await until('bob has the word', () => bob.told.includes('中文'));
+    await until('Bob receives the word', () => bob.told.includes('中文'));
 
     await page.evaluate(drop);
     await page.see('.chosen');
     await page.type('#text', 'a picture\n');
-    await until('bob has the picture', () => bob.told.includes('a picture'));
-    await until('it is shown', () => page.evaluate(() => document.querySelector('.bubble img')?.naturalWidth > 0));
+    await until('Bob receives the image', () => bob.told.includes('a picture'));
+    await until('the image is shown', () => page.evaluate(() => document.querySelector('.bubble img')?.naturalWidth > 0));
     await bob.send({ to: ann, body: 'مرحبا يا صديقي، كيف حالك؟' });
     await page.see('.bubble .body', 'مرحبا');
     await shoot(page, `${engine}-chat`);
@@ -122,10 +122,10 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.type('#text', 'written without a connection\n');
     await page.see('.bubble .mark.sending');
     await shoot(page, `${engine}-offline`);
-    await page.closeTab(); // maybe the one that has the connection
+    await page.closeTab(); // this tab may own the connection
     await page.turnTo(second);
     await real.start();
-    await until('it is sent', () => bob.told.includes('written without a connection'), 40000);
+    await until('the message is sent', () => bob.told.includes('written without a connection'), 40000);
     await page.see('.bubble .body', 'written without a connection');
     const all = [
       'hello',
@@ -143,13 +143,13 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.type('#popup input', 'Friends\n');
     await page.see('#chat-title', 'Friends');
     await page.type('#text', 'all here?\n');
-    await until('bob has it', () => bob.told.includes('all here?'));
+    await until('Bob receives the message', () => bob.told.includes('all here?'));
     await page.click('#about-group');
     await page.see('#members', 'cat');
     await shoot(page, `${engine}-group`);
   });
 
-  test(`${engine}: all tabs share a connection on plain http, too`, { skip }, async (t) => {
+  test(`${engine}: tabs share one connection on plain HTTP`, { skip }, async (t) => {
     const bob = real.client('bob');
     await bob.connect();
     const page = await Browser.open(engine, real.port);
@@ -163,25 +163,25 @@ for (const engine of ['Firefox', 'WebKit']) {
     assert.deepEqual(await page.evaluate(() => [isSecureContext, 'locks' in navigator]), [false, false]);
     await page.type('#new-who', 'bob\n');
     await page.type('#text', 'one\n');
-    await until('it is sent', () => bob.told.includes('one'));
+    await until('the message is sent', () => bob.told.includes('one'));
     const first = await page.tab();
     const second = await page.openTab(address);
     await page.click('.chats button');
     await page.type('#text', 'two\n');
-    await until('it is sent', () => bob.told.includes('two'));
+    await until('the message is sent', () => bob.told.includes('two'));
     assert.equal(page.proxy.sockets.size, 1);
     await page.turnTo(first);
     await page.see('.bubble .body', 'two');
     await page.closeTab();
     await page.turnTo(second);
     await page.type('#text', 'three\n');
-    await until('it is sent', () => bob.told.includes('three'));
+    await until('the message is sent', () => bob.told.includes('three'));
     assert.equal(page.proxy.sockets.size, 1);
     await page.see('.bubble .mark:not(.sending)');
     assert.deepEqual(await page.evaluate(bodies), ['one', 'two', 'three']);
   });
 
-  test(`${engine}: from right to left`, { skip }, async (t) => {
+  test(`${engine}: the Arabic UI is laid out right to left`, { skip }, async (t) => {
     const page = await Browser.open(engine, real.port, 'ar-EG');
     t.after(() => page.close());
     await page.go(`http://127.0.0.1:${real.port}/#code=${code(`amr-${engine}`)}`);

@@ -1,4 +1,4 @@
-// Files in the page: chosen, pasted and dropped; pictures that leave their room before they load; what is refused.
+// File attachments: picking, pasting and dropping, thumbnails, layout stability and rejected uploads.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ Object.assign(process.env, {
 const dir = 'build/screens';
 mkdirSync(dir, { recursive: true });
 
-// A picture of so many pixels, made by the browser.
+// Generates a PNG of this size in the browser.
 const draw = async (page, width, height) =>
   Buffer.from(
     await page.evaluate(
@@ -37,12 +37,12 @@ const noisy = (name, bytes) => ({
   name,
   mimeType: 'image/png',
   buffer: Buffer.concat([bytes, Buffer.alloc(200000, 7)]),
-}); // bytes after the end of a PNG do not count
+}); // decoders ignore bytes after the end of a PNG
 const notice = (page, text) => page.locator('#notice', { hasText: text }).waitFor();
 const sizes = (page) =>
   page.locator('.bubble img.picture').evaluateAll((all) => all.map((img) => `${img.clientWidth}x${img.clientHeight}`));
 
-// Files on the clipboard, or dragged from elsewhere.
+// Simulates a paste or a drop of files.
 const give = (page, event, selector, files) =>
   page.evaluate(
     ([type, to, list]) => {
@@ -59,7 +59,7 @@ const give = (page, event, selector, files) =>
     [event, selector, files],
   );
 
-test('pictures and files go to somebody else, who sees them', async () => {
+test('the recipient can view a sent image and download a sent file', async () => {
   const ann = (await login('ann', 'Ann', { bypassCSP: true, viewport: { width: 1200, height: 760 } })).page;
   const bob = (
     await login('bob', 'Bob', { bypassCSP: true, colorScheme: 'dark', viewport: { width: 320, height: 600 } })
@@ -72,7 +72,7 @@ test('pictures and files go to somebody else, who sees them', async () => {
     { name: 'plan.pdf', mimeType: 'application/pdf', buffer: Buffer.alloc(5000, 1) },
   ]);
   await ann.locator('#chosen li').nth(1).waitFor();
-  assert.deepEqual(await findings(ann), [], 'what was chosen');
+  assert.deepEqual(await findings(ann), [], 'selected files');
   assert.ok(await asksBeforeItGoes(ann));
   await ann.screenshot({ path: `${dir}/files-chosen.png` });
   await ann.fill('#text', 'The hall');
@@ -84,19 +84,19 @@ test('pictures and files go to somebody else, who sees them', async () => {
   await shown.waitFor();
   assert.equal(await shown.getAttribute('alt'), 'hall.png');
   const early = await sizes(bob);
-  await until('it has loaded', () => shown.evaluate((img) => img.complete && img.src.includes('/v1/media/')));
-  assert.deepEqual(await sizes(bob), early, 'nothing jumps');
+  await until('the image has loaded', () => shown.evaluate((img) => img.complete && img.src.includes('/v1/media/')));
+  assert.deepEqual(await sizes(bob), early, 'no layout shift');
   assert.ok(
     (await shown.evaluate(async (img) => (await (await fetch(img.src)).blob()).size)) < 150000,
-    'it is the small one',
+    'the thumbnail is shown',
   );
-  assert.deepEqual(await findings(bob), [], 'a picture and a file');
+  assert.deepEqual(await findings(bob), [], 'an image and a file');
   await bob.screenshot({ path: `${dir}/files-phone.png` });
   await ann.screenshot({ path: `${dir}/files-sent.png` });
 
   await shown.click();
-  await until('the large one is there', () => bob.locator('#viewer img').evaluate((img) => img.naturalWidth === 1200));
-  assert.deepEqual(await findings(bob), [], 'a large picture');
+  await until('the original has loaded', () => bob.locator('#viewer img').evaluate((img) => img.naturalWidth === 1200));
+  assert.deepEqual(await findings(bob), [], 'the image viewer');
   await bob.screenshot({ path: `${dir}/files-viewer.png` });
   await bob.keyboard.press('Escape');
   const saved = bob.waitForEvent('download');
@@ -106,7 +106,7 @@ test('pictures and files go to somebody else, who sees them', async () => {
   for (const page of [ann, bob]) await page.context().close();
 });
 
-test('a picture that a browser cannot show is a file like others, and is not loaded again and again', async () => {
+test('an image that the browser cannot decode is shown as a file and is not retried', async () => {
   const people = await Promise.all([login('eva', 'Eva'), login('fin', 'Fin')]);
   const [eva, fin] = people.map(({ page }) => page);
   await startChat(eva, 'fin');
@@ -120,7 +120,7 @@ test('a picture that a browser cannot show is a file like others, and is not loa
   assert.equal(await fin.locator('.bubble img.picture').count(), 0);
   assert.ok(loads <= 2, `${loads} times`);
 
-  // Its sender's browser can, and has made a small one that all can show.
+  // Here the sender's browser can decode the image, and attaches a thumbnail that every browser can show.
   const bytes = [...(await draw(eva, 400, 300))];
   await eva.evaluate(async (small) => {
     const { model } = await import('/app/model.js');
@@ -142,7 +142,7 @@ test('a picture that a browser cannot show is a file like others, and is not loa
     });
   }, bytes);
   await fin.getByRole('button', { name: 'Open IMG_2.heic' }).click();
-  await until('the small one is there', () => fin.locator('#viewer img').evaluate((img) => img.naturalWidth === 400));
+  await until('the thumbnail has loaded', () => fin.locator('#viewer img').evaluate((img) => img.naturalWidth === 400));
   assert.deepEqual(
     people.flatMap(({ page }) => page.problems),
     [],
@@ -150,7 +150,7 @@ test('a picture that a browser cannot show is a file like others, and is not loa
   for (const { context } of people) await context.close();
 });
 
-test('pasted, dropped, taken back, refused', async () => {
+test('files can be pasted, dropped, removed and cancelled, and disallowed files are rejected', async () => {
   const { page, context } = await login('cyd', 'Cyd');
   await startChat(page, 'cyd');
   const bytes = [...(await draw(page, 40, 30))];
@@ -166,7 +166,7 @@ test('pasted, dropped, taken back, refused', async () => {
   await page.setInputFiles('#file', { name: 'big.png', mimeType: 'image/png', buffer: Buffer.alloc(4000000) });
   await notice(page, '“big.png” is too large (4 MB). The maximum file size is 3.1 MB.');
 
-  // The place for files does not answer: one sees how far it is, and can take it back.
+  // While the media endpoint is unreachable, the upload shows its progress and can be cancelled.
   let isBroken = true;
   await page.route('**/v1/media/**', (route) => (isBroken ? route.abort() : route.continue()));
   await page.fill('#text', 'slow');
@@ -185,7 +185,7 @@ test('pasted, dropped, taken back, refused', async () => {
   await context.close();
 });
 
-test('a message that failed keeps its files: before and after the server has them', async () => {
+test('a failed message keeps its files, whether or not they were uploaded', async () => {
   const { page, context } = await login('eda', 'Eda');
   await startChat(page, 'eda');
   let puts = 0;
@@ -211,19 +211,19 @@ test('a message that failed keeps its files: before and after the server has the
   assert.deepEqual(await page.locator('#chosen .name').allTextContents(), ['hall.png']);
   await page.press('#text', 'Enter');
   await page.locator('.bubble', { hasText: 'The hall' }).locator('.mark:not(.sending)').waitFor();
-  assert.equal(puts, before, 'it is not uploaded again');
+  assert.equal(puts, before, 'the file is not uploaded again');
   await page.reload();
   await page.locator('.bubble img.picture').waitFor();
   assert.ok(
     await page
       .locator('.bubble img.picture')
       .evaluate(async (img) => (await (await fetch(img.src)).blob()).size < 150000),
-    'with its small picture',
+    'the thumbnail is kept',
   );
   await context.close();
 });
 
-test('nothing of a file runs', async () => {
+test('SVG and HTML attachments are downloaded and never executed', async () => {
   const { page, context } = await login('dan', 'Dan');
   await startChat(page, 'dan');
   const script = '<script>parent.document.title = "run"; document.title = "run"</script>';

@@ -1,11 +1,11 @@
-// Where only people who have come can be written to (`users = known`), a wrong id gets no message, and the page says so.
+// With `users = known`, only registered users can be messaged. The app rejects a message to any other ID and says why.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bodies, login, startChat } from './lib.mjs';
 
-process.env.PARLEY_CLUSTER_USERS = 'known'; // of the server that lib.mjs starts
+process.env.PARLEY_CLUSTER_USERS = 'known'; // configures the server that lib.mjs starts
 
-test('an id that nobody has: a message is refused in words, and goes to whom one meant', async () => {
+test('a message to a nonexistent user is rejected, and its text moves to the suggested user', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('zoe', 'Zoe')]);
   const [{ page }] = people;
   const notice = (words) => page.locator('#notice', { hasText: words }).waitFor();
@@ -17,7 +17,7 @@ test('an id that nobody has: a message is refused in words, and goes to whom one
   await page.fill('#text', 'hello');
   await page.press('#text', 'Enter');
   await notice('User zeo doesn’t exist.');
-  assert.equal(await page.inputValue('#text'), 'hello', 'nothing is lost');
+  assert.equal(await page.inputValue('#text'), 'hello', 'the text is kept');
   await page.reload();
   await page.locator('#chat-title', { hasText: 'zeo' }).waitFor();
   await page.fill('#text', 'hello again');

@@ -1,12 +1,12 @@
-// The page of somebody whose browser speaks Arabic: from right to left, and no word of another language in it.
+// Localization: with an Arabic browser locale, the UI is right-to-left and fully translated.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import { bubble, login, say, startChat, until } from './lib.mjs';
 
-const NAMES = /\b(Ann|ann|Bob|bob|parley|Hello|there|Yes|cat)\b/g; // what people are called, and have written
+const NAMES = /\b(Ann|ann|Bob|bob|parley|Hello|there|Yes|cat)\b/g; // names and message text used by the test
 
-/** Latin words that one sees or hears. */
+/** Returns the Latin-script words in the visible text and the accessible labels. */
 const foreign = (page) =>
   page
     .evaluate(() => {
@@ -17,7 +17,7 @@ const foreign = (page) =>
     })
     .then((text) => text.replace(NAMES, '').match(/[A-Za-z]{2,}/g) ?? []);
 
-test('a page in Arabic runs from right to left, and has no English word', async () => {
+test('the Arabic UI is right-to-left and contains no English', async () => {
   const ann = await login('ann', 'Ann');
   const bob = await login('bob', 'Bob', { locale: 'ar', viewport: { width: 1200, height: 760 }, bypassCSP: true });
   const { page } = bob;
@@ -32,10 +32,10 @@ test('a page in Arabic runs from right to left, and has no English word', async 
   await say(page, 'نعم! Yes');
   await bubble(page, 'نعم').waitFor();
   const left = async (text) => (await bubble(page, text).boundingBox()).x;
-  assert.ok((await left('نعم')) < (await left('Hello there')), 'what one wrote oneself is at the left');
+  assert.ok((await left('نعم')) < (await left('Hello there')), 'own messages are on the left');
   assert.ok(
     (await page.locator('.sidebar').boundingBox()).x > (await page.locator('#conversation').boundingBox()).x,
-    'the list is at the right',
+    'the chat list is on the right',
   );
   const overlap = await page.evaluate(() =>
     [...document.querySelectorAll('.bubble')].some((one) => {
@@ -48,7 +48,7 @@ test('a page in Arabic runs from right to left, and has no English word', async 
       );
     }),
   );
-  assert.equal(overlap, false, 'no time stands on a text');
+  assert.equal(overlap, false, 'no timestamp overlaps a message');
   assert.deepEqual(await foreign(page), []);
   assert.deepEqual(await findings(page), []);
   for (const menu of ['#my-menu', '#chat-menu', '.bubble .more']) {

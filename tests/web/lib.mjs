@@ -1,4 +1,5 @@
-// lib.mjs: a `parley serve` and a Chromium for one test file, and people who are logged in to the page. PARLEY names the binary.
+// Fixtures for the browser tests. Starts one `parley serve` and one Chromium per test file, and provides helpers that
+// log users in and drive the UI. The PARLEY environment variable selects the server binary.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
@@ -15,7 +16,7 @@ export const parley = process.env.PARLEY ?? 'build/release/parley';
 export const data = mkdtempSync(join(tmpdir(), 'parley-web-'));
 let server;
 export let browser, base;
-const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages in half the time, and has no notifications
+const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages twice as fast, but has no notifications
 export const launching = {
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
   args: [
@@ -28,10 +29,10 @@ export const launching = {
   ],
 };
 
-/** The server takes connections, and says nothing. */
+/** Pauses or resumes the server. While it is paused, connections are accepted but get no response. */
 export const hang = (isHung) => server.kill(isHung ? 'SIGSTOP' : 'SIGCONT');
 
-/** As `parley token` prints it, without a process for each. */
+/** Signs a JWT as `parley token` does, without starting a process. */
 export function token(user, name) {
   const part = (object) => Buffer.from(JSON.stringify(object)).toString('base64url');
   const text = `${part({ alg: 'HS256', typ: 'JWT' })}.${part({ sub: user, name, exp: Math.floor(Date.now() / 1000) + 3600 })}`;
@@ -45,9 +46,10 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   await prepare(page);
   page.problems = [];
   page.on('pageerror', (e) => page.problems.push(String(e)));
-  const seen = []; // for the complaint
+  const seen = []; // console output, for the timeout message
   const open = new Set();
-  let isCut = false; // Chromium gives up what it loads when a network of the machine comes or goes, as those of live/lib/hosts.mjs do
+  // Chromium aborts its requests when a network interface appears or disappears, which tests/lib/hosts.mjs causes.
+  let isCut = false;
   page.on('console', (message) => seen.push(message.text()));
   page.on('request', (request) => open.add(request.url()));
   page.on('requestfinished', (request) => open.delete(request.url()));
@@ -63,12 +65,12 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
       if ((await state.count()) > 0) return true;
       if (isCut) {
         isCut = false;
-        await page.reload().catch((error) => seen.push(error.message)); // or again
+        await page.reload().catch((error) => seen.push(error.message)); // retried if the network changes again
       }
       return false;
     },
     60000,
-    () => [...page.problems, ...seen, 'without an answer:', ...open].join('\n'),
+    () => [...page.problems, ...seen, 'pending requests:', ...open].join('\n'),
   );
   return { context, page };
 }
@@ -76,41 +78,41 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
 export async function startChat(page, who) {
   await page.fill('#new-who', who);
   await page.press('#new-who', 'Enter');
-  if (/[\s,]/.test(who)) await page.press('#popup input', 'Enter'); // the name of a group
+  if (/[\s,]/.test(who)) await page.press('#popup input', 'Enter'); // accept the default group name
   await until('the chat is open', async () => (await page.inputValue('#new-who')) === '');
   await page.locator('#text').waitFor();
 }
 export async function say(page, text) {
   await page.fill('#text', text);
   if (await page.evaluate(() => matchMedia('(pointer: coarse)').matches))
-    await page.tap('#composer [type=submit]'); // Enter begins a line
+    await page.tap('#composer [type=submit]'); // on a phone, Enter inserts a newline
   else await page.press('#text', 'Enter');
 }
-/** Many at once, as if they had been written one after the other; resolves when the server has them, and they have come back from it. */
+/** Sends many messages in order. Resolves once the server has stored them and the last one is in the timeline. */
 export async function sayAll(page, texts) {
   await page.evaluate(async (all) => {
     const { model } = await import('/app/model.js');
     await Promise.all(all.map((body) => model.send(crypto.randomUUID(), { chat: model.openId, body })));
   }, texts);
-  await until('they are here', () =>
+  await until('the last message is in the timeline', () =>
     page.evaluate(
       async (last) => (await import('/app/model.js')).model.timeline.lines.at(-1)?.body === last,
       texts.at(-1),
     ),
   );
 }
-/** Would closing or reloading the page lose something? Then the browser asks. */
+/** Returns true if the app would ask for confirmation before the page is closed or reloaded. */
 export const asksBeforeItGoes = (page) =>
   page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
-/** "line 1", "line 2" … */
+/** Returns ["line 1", "line 2", ...] for the word "line". */
 export const numbered = (word, count) => Array.from({ length: count }, (_, i) => `${word} ${i + 1}`);
 export const bodies = (page) => page.locator('.bubble .body').allTextContents();
 export const openChat = (page, title) => page.locator('.chats button', { hasText: title }).first().click();
 
-// By its text alone: in the early morning 'note 2' and its time are 'note 203:02'.
+// Finds a bubble by its body alone. With the timestamp included, 'note 2' sent at 03:02 would match 'note 20'.
 export const bubble = (page, text) =>
   page.locator('.bubble', { has: page.locator('.body', { hasText: text }) }).first();
-// Open the menu of the message with this text, and choose these items one after the other.
+// Opens the menu of the message with this text, and clicks the items in order.
 export async function choose(page, text, ...items) {
   await bubble(page, text).hover();
   await bubble(page, text).locator('.more').click();
@@ -120,7 +122,7 @@ export async function chooseForChat(page, item) {
   await page.click('#chat-menu');
   await pick(page, item);
 }
-// In the menu that is open, and in those that open then.
+// Clicks the items in order, in the open menu and its submenus.
 export async function pick(page, ...items) {
   const item = (role, name) => page.locator('#popup').getByRole(role, { name, exact: true });
   for (const name of items) await item('menuitem', name).or(item('menuitemcheckbox', name)).click();
@@ -132,8 +134,8 @@ before(async () => {
   server = spawn('setpriv', ['--pdeathsig', 'TERM', parley, 'serve', '--data', data, '--port', String(port)], {
     stdio: ['ignore', 'ignore', 'inherit'],
   });
-  await until('the page answers', async () => {
-    assert.equal(server.exitCode, null, 'parley serve ended');
+  await until('the server responds', async () => {
+    assert.equal(server.exitCode, null, 'parley serve exited');
     return fetch(base).then(
       (r) => r.ok,
       () => false,

@@ -1,4 +1,4 @@
-// Where the server has no key for browsers, a page that is open rings by itself.
+// If the server has no Web Push key, an open tab shows notifications itself.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,9 +17,9 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('a page that nobody looks at shows a notification, and a click opens its chat', async () => {
+test('a hidden tab shows a notification, and clicking it opens the chat', async () => {
   desktop = await Desktop.open(join(dir, 'bus'));
-  await until('the server and a browser are there', () => browser);
+  await until('the server and the browser have started', () => browser);
   const env = { ...process.env, DBUS_SESSION_BUS_ADDRESS: `unix:path=${join(dir, 'bus')}` };
   context = await chromium.launchPersistentContext(join(dir, 'profile'), { ...launching, env });
   await context.grantPermissions(['notifications'], { origin: base });
@@ -28,7 +28,7 @@ test('a page that nobody looks at shows a notification, and a click opens its ch
   await startChat(page, 'cat');
   await page.click('#my-menu');
   await pick(page, 'Notifications on this device');
-  await until('they are on', () => page.evaluate(() => localStorage.getItem('notified') !== null));
+  await until('notifications are enabled', () => page.evaluate(() => localStorage.getItem('notified') !== null));
   const ann = await login('ann', 'Ann');
   await startChat(ann.page, 'bob');
   await say(ann.page, 'while you look');
@@ -38,7 +38,7 @@ test('a page that nobody looks at shows a notification, and a click opens its ch
     document.dispatchEvent(new Event('visibilitychange'));
   });
   await say(ann.page, 'are you there?');
-  await until('it is shown', () => desktop.shown.size > 0);
+  await until('the notification is shown', () => desktop.shown.size > 0);
   assert.equal(desktop.shown.size, 1);
   const [[id, { title, body }]] = desktop.shown;
   assert.equal(title, 'Ann');

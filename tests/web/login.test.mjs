@@ -1,4 +1,4 @@
-// Getting in: by a link that is good once, by signing up and logging in; and what one can do with an account.
+// One-time login links, sign-up, password login and account management.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import { base, browser, data, parley, pick, until } from './lib.mjs';
 
-process.env.PARLEY_CLUSTER_ACCOUNTS = 'on'; // of the server that lib.mjs starts
+process.env.PARLEY_CLUSTER_ACCOUNTS = 'on'; // configures the server that lib.mjs starts
 
 const dir = 'build/screens';
 mkdirSync(dir, { recursive: true });
@@ -19,14 +19,14 @@ const link = (user, name) =>
   `${base}/#code=${execFileSync(parley, ['token', user, '--name', name, '--once', '--data', data], { encoding: 'utf8' }).trim()}`;
 const problem = (page, text) => page.locator('#login-error', { hasText: text }).waitFor();
 
-test('a link lets in once', async () => {
+test('a login link works only once', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   const address = link('ann', 'Ann');
   await page.goto(address);
   await online(page, 'Ann');
-  assert.equal(page.url(), `${base}/`, 'the code does not stay in the address');
-  await page.goto(address); // once more, by the same person
+  assert.equal(page.url(), `${base}/`, 'the code is removed from the URL');
+  await page.goto(address); // the same user reopens the link
   await online(page, 'Ann');
 
   const stranger = await browser.newContext();
@@ -43,12 +43,12 @@ test('a link lets in once', async () => {
   await online(page, 'Ann');
   assert.deepEqual(asked, ['You’re logged in as ann. Log out and switch to cat?']);
   page.once('dialog', (dialog) => dialog.accept());
-  await page.goto(other); // it was not used
+  await page.goto(other); // dismissing the prompt did not use up the link
   await online(page, 'Cat');
   for (const one of [context, stranger]) await one.close();
 });
 
-test('sign up, log out, log in, a new password, and the end', async () => {
+test('sign-up, login, password change, logout and account deletion', async () => {
   for (const colorScheme of ['light', 'dark']) {
     const user = `dora-${colorScheme}`;
     const context = await browser.newContext({
@@ -59,7 +59,7 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     const page = await context.newPage();
     await page.goto(base);
     await page.locator('#user').waitFor();
-    assert.deepEqual(await findings(page), [], 'the form');
+    assert.deepEqual(await findings(page), [], 'the login form');
     await page.screenshot({ path: `${dir}/door-${colorScheme}.png` });
     assert.equal(await page.getAttribute('#password', 'autocomplete'), 'current-password');
     await page.fill('#user', user);
@@ -76,7 +76,7 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await page.fill('#user', 'Dora Lee');
     await page.press('#user', 'Enter');
     await problem(page, 'Usernames can only contain');
-    assert.deepEqual(await findings(page), [], 'signing up');
+    assert.deepEqual(await findings(page), [], 'the sign-up form');
     await page.screenshot({ path: `${dir}/door-new-${colorScheme}.png` });
     await page.fill('#user', user);
     await page.fill('#password', 'correct horse');
@@ -92,7 +92,7 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await page.fill('#new-password', 'battery staple');
     await page.press('#new-password', 'Enter');
     await page.locator('#popup .problem', { hasText: 'Incorrect password.' }).waitFor();
-    assert.deepEqual(await findings(page), [], 'a new password');
+    assert.deepEqual(await findings(page), [], 'the password prompt');
     await page.screenshot({ path: `${dir}/door-password-${colorScheme}.png` });
     await page.fill('#old-password', 'correct horse');
     const loaded = page.waitForEvent('load');
@@ -111,7 +111,7 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await pick(page, 'Account…', 'Log out of all devices');
     await page.locator('#login').waitFor();
     await problem(second, 'You’ve been logged out');
-    assert.equal(await second.inputValue('#user'), user, 'only the password is missing');
+    assert.equal(await second.inputValue('#user'), user, 'the username is prefilled');
     await second.fill('#password', 'battery staple');
     await second.press('#password', 'Enter');
     await online(second, 'Dora');
@@ -128,7 +128,7 @@ test('sign up, log out, log in, a new password, and the end', async () => {
   }
 });
 
-test('while the server has no time, it is asked again', async () => {
+test('sign-up is retried while the server is busy', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   let n = 0;
@@ -148,6 +148,6 @@ test('while the server has no time, it is asked again', async () => {
   await page.press('#password', 'Enter');
   await problem(page, 'The server is busy. Retrying in 2 s');
   await online(page, 'eve');
-  await until('it was asked twice', () => n === 2);
+  await until('the request was sent twice', () => n === 2);
   await context.close();
 });

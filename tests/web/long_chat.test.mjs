@@ -1,12 +1,13 @@
-// A chat with 100,000 messages, which the test makes up in the place of the client: what scrolling and a new message cost the page.
+// Rendering performance in a chat with 100,000 messages, served by a mock of the client's history.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { login, startChat } from './lib.mjs';
 
 const MESSAGES = 100000;
-const LINES_MAX = 400; // on the screen
+const LINES_MAX = 400; // in the DOM
 
-// In the page: the open chat has so many messages from now on. receive() brings one more, and says what drawing it took.
+// Runs in the page. Mocks `count` messages in the open chat, and defines receive(), which adds one more and returns its
+// render time in ms.
 async function fill(count) {
   const { model } = await import('/app/model.js');
   const { client, openId: id } = model;
@@ -41,7 +42,7 @@ async function fill(count) {
     model.changed();
     await null;
     await null;
-    document.querySelector('#messages').getBoundingClientRect(); // with its layout
+    document.querySelector('#messages').getBoundingClientRect(); // include the layout time
     return performance.now() - began;
   };
 }
@@ -56,7 +57,7 @@ const costOf = async (page) =>
     })),
   );
 
-// Scroll up until so many older messages were on the screen; what the page was busy with at each step, in ms.
+// Scrolls up through `count` older messages. Returns the duration of each step in ms.
 const scrollUp = (page, count) =>
   page.evaluate(async (wanted) => {
     const { model } = await import('/app/model.js');
@@ -71,12 +72,12 @@ const scrollUp = (page, count) =>
       await new Promise((done) => setTimeout(done));
       box.getBoundingClientRect();
       steps.push(performance.now() - began);
-      if (first < model.timeline.first) throw new Error('it went back');
+      if (first < model.timeline.first) throw new Error('the timeline moved forward while scrolling up');
     }
     return steps;
   }, count);
 
-test('100,000 messages: scrolling and a new message cost what they cost in a short chat', async () => {
+test('with 100,000 messages, the DOM stays small and a new message renders as fast as in a short chat', async () => {
   const { context, page } = await login('ann', 'Ann');
   await startChat(page, 'bob');
   await page.evaluate(fill, 50);
@@ -86,11 +87,11 @@ test('100,000 messages: scrolling and a new message cost what they cost in a sho
   const lines = await page.locator('.bubble').count();
   await page.locator('#newer').click();
   await page.locator('.bubble', { hasText: `message ${MESSAGES} ` }).waitFor();
-  const long = await costOf(page); // the least of 60: a busy machine adds to the others
+  const long = await costOf(page); // the minimum of 60 runs, to exclude noise from a busy machine
   console.log(
     `a new message: ${short.toFixed(1)} ms with 50, ${long.toFixed(1)} ms after 5,000 were shown; a step of scrolling: ${median(steps).toFixed(1)} ms, at most ${Math.max(...steps).toFixed(1)} ms; ${lines} messages in the page`,
   );
-  assert.ok(lines <= LINES_MAX, `${lines} messages in the page`);
+  assert.ok(lines <= LINES_MAX, `${lines} messages in the DOM`);
   assert.ok(long < 3 * short + 2, `${long} ms instead of ${short} ms`);
   assert.deepEqual(page.problems, []);
   await context.close();

@@ -1,4 +1,4 @@
-// What a small window, a finger and a phone's keyboard need; and the end of a chat, which stays in view while one writes.
+// Small screens, touch input and on-screen keyboards, and keeping the newest message visible while typing.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bodies, bubble, login, numbered, say, sayAll, startChat, until } from './lib.mjs';
@@ -12,7 +12,7 @@ const hides = (page, id) =>
     return !node.contains(document.elementFromPoint(x + width / 2, y + height / 2));
   });
 
-test('Back closes the menu or picture that lies over a chat, and then the chat', async () => {
+test('Back closes an open menu or viewer first, and then the chat', async () => {
   const { context, page } = await login('ann', 'Ann', PHONE);
   await startChat(page, 'bob');
   await say(page, 'one');
@@ -24,7 +24,7 @@ test('Back closes the menu or picture that lies over a chat, and then the chat',
     await open();
     await page.locator(`#${id}[open]`).waitFor();
     await page.goBack();
-    await until('it is closed', async () => (await page.locator(`#${id}[open]`).count()) === 0);
+    await until('the dialog is closed', async () => (await page.locator(`#${id}[open]`).count()) === 0);
     assert.ok(await bubble(page, 'one').isVisible());
   }
   await page.goBack();
@@ -34,27 +34,27 @@ test('Back closes the menu or picture that lies over a chat, and then the chat',
   await context.close();
 });
 
-test('Enter of a phone begins a line, and the button sends', async () => {
+test('on a phone, Enter inserts a newline and the button sends', async () => {
   const { context, page } = await login('cat', 'Cat', PHONE);
   await startChat(page, 'dan');
   await page.locator('#text').pressSequentially('one\ntwo');
   assert.equal(await page.inputValue('#text'), 'one\ntwo');
   await page.tap('#composer [type=submit]');
-  await until('it is sent', async () => (await bodies(page)).includes('one\ntwo'));
+  await until('the message is sent', async () => (await bodies(page)).includes('one\ntwo'));
   await page.fill('#text', 'three');
-  await page.press('#text', 'Control+Enter'); // of a tablet's keyboard
-  await until('this, too', async () => (await bodies(page)).includes('three'));
+  await page.press('#text', 'Control+Enter'); // from a tablet's hardware keyboard
+  await until('the second message is sent', async () => (await bodies(page)).includes('three'));
   await context.close();
 });
 
-test('what one pastes keeps the end of the chat in view, and nothing lies over the box', async () => {
+test('a growing composer keeps the newest message visible, and nothing covers its controls', async () => {
   const { context, page } = await login('eva', 'Eva', PHONE);
   await startChat(page, 'eva');
   await sayAll(page, numbered('line', 40));
-  await until('the end is in view', async () => (await below(page)) < 2);
+  await until('the newest message is visible', async () => (await below(page)) < 2);
   await page.fill('#text', numbered('pasted', 8).join('\n'));
   await page.evaluate(() => new Promise(requestAnimationFrame));
-  assert.ok((await below(page)) < 2, `${await below(page)} px are below`);
+  assert.ok((await below(page)) < 2, `${await below(page)} px from the end`);
   assert.ok(await page.locator('#newer').isHidden());
   await page.fill('#text', '');
   await page.locator('#messages').evaluate((box) => (box.scrollTop = box.scrollHeight / 2));
@@ -69,7 +69,7 @@ test('what one pastes keeps the end of the chat in view, and nothing lies over t
   await context.close();
 });
 
-test('when the window grows until all fits, all is read', async () => {
+test('the jump-to-latest button disappears when the window grows to fit all messages', async () => {
   const { context, page } = await login('gil', 'Gil', { viewport: { width: 1000, height: 400 } });
   await startChat(page, 'gil');
   await sayAll(page, numbered('line', 10));

@@ -1,4 +1,4 @@
-// What the page knows, without a browser: names, drafts, the part of a chat that is on the screen, days.
+// Unit tests of the UI state, without a browser: timeline, drafts, names, unread counts and date formatting.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Drafts } from '../../web/app/drafts.js';
@@ -30,7 +30,7 @@ function opened(from, to, end = to) {
   return timeline;
 }
 
-test('a message that changes while a page is on its way is shown as it is now, and a new one once', () => {
+test('changes and new messages that arrive while a page is loading are applied exactly once', () => {
   const timeline = new Timeline();
   timeline.expect(2);
   timeline.change(text(1, { reactions: [{ reaction: '❤️', count: 1 }] }));
@@ -41,7 +41,7 @@ test('a message that changes while a page is on its way is shown as it is now, a
   assert.equal(timeline.find(1).reactions[0].count, 1);
 });
 
-test('of a long chat only a part is on the screen, whichever way one scrolls', () => {
+test('the timeline stays bounded when scrolling in either direction', () => {
   const timeline = opened(951, 1000);
   for (let first = 951; first > 1; first -= PAGE) {
     timeline.expect(1000);
@@ -50,7 +50,7 @@ test('of a long chat only a part is on the screen, whichever way one scrolls', (
   }
   assert.deepEqual([timeline.first, timeline.atStart, timeline.atEnd], [1, true, false]);
   timeline.add(text(1001), false);
-  assert.equal(timeline.last, MOST, 'the end is elsewhere');
+  assert.equal(timeline.last, MOST, 'a new message is not appended while the end is not loaded');
   while (!timeline.atEnd) {
     timeline.expect(1001);
     timeline.takeNewer(texts(timeline.last + 1, Math.min(1001, timeline.last + PAGE)), timeline.last + PAGE < 1001);
@@ -58,7 +58,7 @@ test('of a long chat only a part is on the screen, whichever way one scrolls', (
   assert.deepEqual([timeline.last, timeline.lines.length, timeline.atStart], [1001, MOST, false]);
 });
 
-test('what one reads does not go away, however much comes', () => {
+test('new messages do not evict the messages being read', () => {
   const timeline = opened(1, PAGE);
   for (let seq = PAGE + 1; seq <= 2 * MOST; seq++) timeline.add(text(seq), false);
   assert.deepEqual([timeline.first, timeline.last, timeline.atEnd], [1, MOST, false]);
@@ -68,7 +68,7 @@ test('what one reads does not go away, however much comes', () => {
   assert.ok(followed.lines.length <= MOST + PAGE);
 });
 
-// A client that has only these lines of a chat with 1,000, unless it is online.
+// Creates a model with a mock client for a chat of 1,000 messages. Offline, only `from` to `to` are available.
 function modelWith(from, to) {
   const model = new Model();
   const chat = { id: 'g', kind: 'direct', peer: 'bob', title: 'Bob', last: text(1000), readSeq: 1000, unread: 0 };
@@ -86,7 +86,8 @@ function modelWith(from, to) {
     const { live } = client.connection;
     const [low, high] = live ? [1, 1000] : [from, to];
     const answer = (messages, hasMore) => ({ messages, hasMore, from: live ? 'server' : 'device' });
-    if (around) return answer(texts(Math.max(1, around - limit / 2), Math.min(1000, around + limit / 2)), true); // was looked at before
+    // cached by an earlier visit
+    if (around) return answer(texts(Math.max(1, around - limit / 2), Math.min(1000, around + limit / 2)), true);
     if (after !== undefined && after >= low - 1)
       return answer(texts(after + 1, Math.min(high, after + limit)), after + limit < high);
     if (after === undefined && before > low && before <= high + 1)
@@ -101,7 +102,7 @@ function modelWith(from, to) {
   return { model, client, chat, connect };
 }
 
-test('what did not come is no end of the chat: neither further down nor in one that was never opened', async () => {
+test('a page that failed to load is not mistaken for the end of the chat', async () => {
   const { model, connect } = modelWith(901, 1000);
   await model.open('g', 200);
   assert.deepEqual([model.timeline.last, model.timeline.atEnd], [250, false]);
@@ -112,11 +113,11 @@ test('what did not come is no end of the chat: neither further down nor in one t
   await other.model.open('g');
   assert.deepEqual([other.model.timeline.lines, other.model.timeline.atEnd], [[], false]);
   connect(true);
-  await model.loadNewer(); // after what the connection has begun
+  await model.loadNewer(); // waits for the reload that the reconnect started
   assert.equal(model.isEndMissing, false);
 });
 
-test('without a connection one can scroll through all that is on the device, up and down again', async () => {
+test('offline, all locally stored messages can be scrolled in both directions', async () => {
   const { model } = modelWith(601, 1000);
   await model.open('g');
   const scrollUp = async () => {
@@ -132,7 +133,7 @@ test('without a connection one can scroll through all that is on the device, up 
   await scrollUp();
 });
 
-test('who opens another chat while the way to a message is still loading is not taken there', async () => {
+test('opening another chat cancels a pending jump to a message', async () => {
   const { model, client } = modelWith(1, 1000);
   await model.open('g');
   const [{ history }, asked] = [client, []];
@@ -159,7 +160,7 @@ test('who opens another chat while the way to a message is still loading is not 
   );
 });
 
-test('lines: days, where new messages begin, own messages with the same key before and after they are stored', () => {
+test('rows include date separators and the unread divider, and own messages keep their key when stored', () => {
   const now = new Date(2026, 2, 9, 0, 5).getTime();
   const before = new Date(2026, 2, 8, 23, 55).getTime();
   const messages = [
@@ -176,7 +177,7 @@ test('lines: days, where new messages begin, own messages with the same key befo
   assert.equal(
     show({ messages: messages.slice(1), atStart: false }).some(({ type }) => type === 'new'),
     false,
-    'it begins further up',
+    'the first unread message is not loaded',
   );
   const pending = [{ id: 'a' }, { id: 'b' }];
   assert.deepEqual(
@@ -188,7 +189,7 @@ test('lines: days, where new messages begin, own messages with the same key befo
   assert.equal(show({ messages: messages.slice(0, 2), pending }).at(-2).key, 'own a');
 });
 
-test('a draft of another device comes, but not over what is being typed here', () => {
+test('a draft from another device does not overwrite local typing', () => {
   const drafts = new Drafts();
   const chat = { id: 'g', draft: 'from the phone', draftReplyTo: 0 };
   const shown = (draft) => drafts.get({ ...chat, draft }).text;
@@ -198,17 +199,17 @@ test('a draft of another device comes, but not over what is being typed here', (
   assert.equal(drafts.save('g').text, 'typed here');
   drafts.write(chat, { text: 'typed here and on' });
   drafts.saved('g', true);
-  assert.equal(shown('typed here'), 'typed here and on', 'that was saved before');
+  assert.equal(shown('typed here'), 'typed here and on', 'an earlier save does not revert the text');
   drafts.save('g');
-  assert.equal(shown('from the laptop'), 'typed here and on', 'the client does not have it yet');
+  assert.equal(shown('from the laptop'), 'typed here and on', 'the save is still in flight');
   drafts.saved('g', true);
-  assert.equal(shown(''), '', 'sent from elsewhere');
+  assert.equal(shown(''), '', 'sent from another device');
   drafts.write({ ...chat, draft: '' }, { replyTo: 7 });
   assert.equal(drafts.save('g'), undefined);
-  assert.equal(drafts.get({ ...chat, draft: '' }).replyTo, 7, 'a reply that has not begun');
+  assert.equal(drafts.get({ ...chat, draft: '' }).replyTo, 7, 'a reply without text is kept');
 });
 
-// localStorage, as much as drafts need of it.
+// A minimal mock of localStorage.
 function storageWith(values = {}) {
   const storage = Object.create({
     getItem: (key) => storage[key] ?? null,
@@ -218,7 +219,7 @@ function storageWith(values = {}) {
   return Object.assign(storage, values);
 }
 
-test('what a page had no time to save is saved by the next one, unless the draft was changed or sent elsewhere', () => {
+test('a draft that was unsaved at unload is saved on the next load, unless another device changed or sent it', () => {
   const chat = { id: 'g', draft: 'see', draftReplyTo: 0 };
   const next = (draft) => {
     const storage = storageWith();
@@ -237,7 +238,7 @@ test('what a page had no time to save is saved by the next one, unless the draft
   assert.deepEqual(next('see?'), [[], 'see?', 0]);
 });
 
-test('a draft that is too long for the server, or that it does not take, stays on the device', () => {
+test('a draft that is too long or that the server rejects stays in localStorage', () => {
   const storage = storageWith();
   const drafts = new Drafts();
   drafts.keepIn('ann', storage);
@@ -259,7 +260,7 @@ test('a draft that is too long for the server, or that it does not take, stays o
   assert.equal(later.get(chat).text, 'short');
 });
 
-test('a contact has the name that one gives them, and for others their own', () => {
+test('a contact name overrides the display name, except in text that others see', () => {
   const names = new Names();
   names.learn('bob', 'Bob');
   names.takeContacts({ bob: 'Bobby', cat: '' });
@@ -269,26 +270,26 @@ test('a contact has the name that one gives them, and for others their own', () 
   assert.deepEqual([names.of('bob'), names.users], ['Bob', ['cat', 'bob']]);
 });
 
-test('a name has nothing that one does not see or that turns what stands beside it', () => {
+test('invisible and bidi control characters are stripped from names', () => {
   assert.equal(clean(' a\u202enn\u2066\u200b \t\u00ad b\u3164 '), 'ann b');
   assert.equal(clean('\u200d\u2800'), '');
   for (const name of ['👩‍💻 Eva', 'می‌خواهم', 'क्‍ष', 'Zoë 👍🏽']) assert.equal(clean(name), name);
   assert.equal(clean('bo\u200db'), 'bob');
 });
 
-test('nor has the name of a group, where a line of the chat tells of it', () => {
+test('group names are sanitized in system messages', () => {
   const tell = (kind) => describe({ kind, sender: 'bob', name: 'Tr\u202eip' }, new Names(), 'ann');
   assert.deepEqual([tell('created'), tell('renamed')], ['bob created “Trip”', 'bob renamed the group to “Trip”']);
 });
 
-test('who says how long messages are kept, and how long', () => {
+test('a system message describes a change of the retention period', () => {
   const tell = (rules) => describe({ kind: 'rules', sender: 'bob', rules }, new Names(), 'ann');
   assert.equal(tell({ keepDays: 7 }), 'bob changed the chat settings: messages are kept for 7 days');
   assert.equal(tell({}), 'bob changed the chat settings: messages are kept for the server’s default period');
   assert.match(tell({ post: 'member', keepDays: 1 }), /all members can send messages; messages are kept for 1 day$/);
 });
 
-test('when somebody was last seen, in words, and what a day is called', () => {
+test('last-seen times and date separators are formatted relative to now', () => {
   const now = new Date(2026, 2, 9, 13, 30).getTime();
   const ago = (...date) => longAgo(new Date(2026, ...date).getTime(), now);
   assert.equal(ago(2, 9, 13, 29), 'just now');
@@ -301,7 +302,7 @@ test('when somebody was last seen, in words, and what a day is called', () => {
   assert.match(day(new Date(2025, 2, 9).getTime(), now), /2025/);
 });
 
-test('people are found by an id that is nearly theirs', () => {
+test('a mistyped ID suggests similar users', () => {
   const names = new Names();
   for (const [user, name] of [
     ['zoe', 'Zoe Miller'],
@@ -314,7 +315,7 @@ test('people are found by an id that is nearly theirs', () => {
   for (const [typed, found] of Object.entries(near)) assert.deepEqual(nearPeople(names, typed), found, typed);
 });
 
-test('what others deleted before it was read is not unread, also after a reload', () => {
+test('messages deleted before they were read do not count as unread, even after a reload', () => {
   const kept = new Map();
   const storage = {
     getItem: (key) => kept.get(key) ?? null,
@@ -332,14 +333,14 @@ test('what others deleted before it was read is not unread, also after a reload'
   for (const message of [gone(8), gone(8), gone(3), text(9), gone(9, { sender: 'ann' })]) unread.take(message, chat);
   assert.equal(unread.of(chat), 3);
   assert.equal(open().of(chat), 3);
-  assert.equal(open().of({ ...chat, last: gone(10) }), 2, 'only the list of chats tells of the last one');
-  assert.equal(unread.of({ ...chat, unread: 2 }), 2, 'it was before what is read');
+  assert.equal(open().of({ ...chat, last: gone(10) }), 2, 'the last deletion is known only from the chat list');
+  assert.equal(unread.of({ ...chat, unread: 2 }), 2, 'the deleted message is before the read position');
   assert.equal(unread.of({ ...chat, unread: 0 }), 0);
   open().forget();
   assert.equal(kept.size, 0);
 });
 
-test('quiet hours are those of one’s own clock, also over the end of the week', () => {
+test('quiet hours use the configured time zone and wrap around the end of the week', () => {
   const at = (text) => Date.parse(text);
   const nights = { zone: 'Europe/Berlin', quiet: [{ from: 22 * 60, to: 31 * 60 }] }; // Monday 22:00 to Tuesday 7:00
   assert.equal(isQuiet(nights, at('2026-01-05T20:59:00Z')), false);

@@ -1,9 +1,9 @@
-// Who is meant: by a name that is no id, by one that several people have, by an @ in a large group.
+// Resolving names to users: display names, ambiguous names, and mentions in a large group.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bubble, choose, login, openChat, say, startChat, until } from './lib.mjs';
 
-process.env.PARLEY_EDGE_RATE = '1000'; // of the server that lib.mjs starts: a large group costs much
+process.env.PARLEY_EDGE_RATE = '1000'; // raises the rate limit, because creating a large group has a high cost
 
 const done = async (...people) => {
   assert.deepEqual(
@@ -13,14 +13,14 @@ const done = async (...people) => {
   for (const { context } of people) await context.close();
 };
 
-test('"Bob" is written to, and bob is offered', async () => {
+test('starting a chat with "Bob" suggests the user bob', async () => {
   const people = await Promise.all([login('bob', 'Bob'), login('cyd', 'Cyd')]);
   const [{ page: bob }, { page: cyd }] = people;
   await startChat(cyd, 'Bob');
   await cyd.fill('#text', 'hello');
   await cyd.locator('.doubt').getByRole('button', { name: 'Bob (bob)' }).click();
   await until(
-    'the text went along',
+    'the draft has moved',
     async () => (await cyd.locator('.doubt').count()) === 0 && (await cyd.inputValue('#text')) === 'hello',
   );
   await cyd.press('#text', 'Enter');
@@ -29,7 +29,7 @@ test('"Bob" is written to, and bob is offered', async () => {
   await done(...people);
 });
 
-test('people are told apart where two have one name, and a group is made of names', async () => {
+test('a group can be created from display names, and users with the same name are disambiguated', async () => {
   const people = await Promise.all([
     login('ann', 'Ann Lee'),
     login('ben', 'Ben'),
@@ -57,7 +57,7 @@ test('people are told apart where two have one name, and a group is made of name
   await done(...people);
 });
 
-test('who is behind the first 200 members can be mentioned, too', async () => {
+test('members beyond the first page of 200 can be mentioned', async () => {
   const people = await Promise.all([login('eli', 'Eli'), login('zoe', 'Zoe')]);
   const [{ page: eli }, { page: zoe }] = people;
   await eli.evaluate(async () => {
@@ -75,7 +75,7 @@ test('who is behind the first 200 members can be mentioned, too', async () => {
   await done(...people);
 });
 
-test('a name beside a message in a group leads to the person', async () => {
+test('clicking a sender in a group opens their menu', async () => {
   const people = await Promise.all([login('fay', 'Fay'), login('gus', 'Gus')]);
   const [{ page: fay }, { page: gus }] = people;
   await startChat(fay, 'gus, hal');
@@ -87,7 +87,7 @@ test('a name beside a message in a group leads to the person', async () => {
   await done(...people);
 });
 
-test('a pinned message further up, and one without a text, are shown where they are named', async () => {
+test('the pinned bar shows a message that is outside the loaded range', async () => {
   const ada = await login('ada', 'Ada');
   const { page } = ada;
   await startChat(page, 'ada');
@@ -101,6 +101,6 @@ test('a pinned message further up, and one without a text, are shown where they 
   await page.reload();
   await page.locator('.bubble', { hasText: 'line 80' }).waitFor();
   await page.locator('#pinned', { hasText: 'the plan' }).waitFor();
-  assert.equal(await bubble(page, 'the plan').count(), 0, 'it is further up');
+  assert.equal(await bubble(page, 'the plan').count(), 0, 'the message is not loaded');
   await done(ada);
 });

@@ -1,4 +1,4 @@
-// How people find their way: into the page, to a chat and back, to what they have not read.
+// Navigation: logging in, browser history, jumping to unread messages, links and keyboard use.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -24,7 +24,7 @@ const isInView = (locator) =>
     return line.top >= box.top - 1 && line.bottom <= box.bottom + 1;
   });
 
-test('Enter logs in, and a link with another token asks first', async () => {
+test('Enter submits the token, and a link for another user asks for confirmation', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   await page.goto(base);
@@ -44,7 +44,7 @@ test('Enter logs in, and a link with another token asks first', async () => {
   ]) {
     answer(accept);
     await page.evaluate((hash) => (location.hash = hash), `token=${token('bea', 'Bea')}`);
-    await until('it has asked', () => asked.length === (accept ? 2 : 1));
+    await until('the confirmation was shown', () => asked.length === (accept ? 2 : 1));
     await page.locator('#state', { hasText: 'online' }).waitFor();
     await page.locator('#me', { hasText: name }).waitFor();
   }
@@ -52,7 +52,7 @@ test('Enter logs in, and a link with another token asks first', async () => {
   await context.close();
 });
 
-test('Back goes from a chat to the list, and a reload stays in the chat', async () => {
+test('Back returns from a chat to the list, and a reload keeps the chat open', async () => {
   const { context, page } = await login('cyd', 'Cyd');
   await startChat(page, 'dov');
   await say(page, 'one');
@@ -65,7 +65,7 @@ test('Back goes from a chat to the list, and a reload stays in the chat', async 
   await page.getByText('Select a chat').waitFor();
   await page.goForward();
   await bubble(page, 'two').waitFor();
-  await page.evaluate(() => document.querySelector('#back').click()); // phones show it
+  await page.evaluate(() => document.querySelector('#back').click()); // the button is visible only on phones
   await page.getByText('Select a chat').waitFor();
   await openChat(page, 'dov');
   assert.equal(await title(page), 'dov');
@@ -73,7 +73,7 @@ test('Back goes from a chat to the list, and a reload stays in the chat', async 
   await context.close();
 });
 
-test('who closes the search stays in the chat that it led to, and Back goes to the list', async () => {
+test('closing the search keeps the chat of the result open, and Back then returns to the list', async () => {
   const { context, page } = await login('ela', 'Ela');
   for (const [who, text] of [
     ['flo', 'the blue one'],
@@ -98,7 +98,7 @@ test('who closes the search stays in the chat that it led to, and Back goes to t
     await page.click('#find-all');
     await page.fill('#find', 'blue');
     await page.locator('.found', { hasText: 'the blue one' }).click();
-    await until('its chat is open', async () => (await title(page)) === 'flo');
+    await until('the chat of the result is open', async () => (await title(page)) === 'flo');
     await close[how]();
     await page.locator('#panel').waitFor({ state: 'detached' });
     await page.locator('#chat-title').waitFor();
@@ -110,7 +110,7 @@ test('who closes the search stays in the chat that it led to, and Back goes to t
   await context.close();
 });
 
-test('Back goes to the list at once, also from what the panel has led to', async () => {
+test('Back returns directly to the list after navigating from the panel', async () => {
   const { context, page } = await login('ida', 'Ida');
   await startChat(page, 'ida');
   await startChat(page, 'jim kim');
@@ -128,7 +128,7 @@ test('Back goes to the list at once, also from what the panel has led to', async
   await context.close();
 });
 
-test('a chat that the server makes later does not open under somebody who writes elsewhere', async () => {
+test('a chat whose creation was delayed does not interrupt typing in another chat', async () => {
   const { context, page } = await login('lia', 'Lia');
   for (const who of ['mia', 'ned']) {
     await startChat(page, who);
@@ -137,10 +137,10 @@ test('a chat that the server makes later does not open under somebody who writes
   }
   await context.setOffline(true);
   await page.locator('#chat-detail', { hasText: 'No connection.' }).waitFor();
-  await startChat(page, 'mia'); // is there already
-  await until('it needs no connection', async () => (await title(page)) === 'mia');
+  await startChat(page, 'mia'); // this chat already exists
+  await until('the existing chat opens offline', async () => (await title(page)) === 'mia');
   await choose(page, 'hello, mia', 'Forward…', 'ned');
-  await until('nor does this', async () => (await title(page)) === 'ned');
+  await until('the forward target opens offline', async () => (await title(page)) === 'ned');
   await page.fill('#new-who', 'oto');
   await page.press('#new-who', 'Enter');
   await page.locator('#notice', { hasText: 'No connection.' }).waitFor();
@@ -167,11 +167,11 @@ test('a chat opens at its first unread message', async () => {
   await sayAll(
     fil.page,
     numbered('line', 70).map((text) => `${text}.`),
-  ); // more than a page
+  ); // more than one page of history
   await gia.page.locator('.badge', { hasText: '70' }).waitFor();
   await openChat(gia.page, 'Fil');
   const line = gia.page.locator('.first-new');
-  await until('the line is in view', async () => (await line.count()) === 1 && isInView(line));
+  await until('the unread divider is visible', async () => (await line.count()) === 1 && isInView(line));
   assert.match(await line.evaluate((node) => node.nextElementSibling.textContent), /^line 1\./);
   assert.equal(await gia.page.locator('.badge', { hasText: '70' }).count(), 1, 'not read yet');
   await gia.page.getByRole('button', { name: 'New messages' }).click();
@@ -183,7 +183,7 @@ test('a chat opens at its first unread message', async () => {
   for (const { context } of [fil, gia]) await context.close();
 });
 
-test('what comes while something covers the chat is not read yet', async () => {
+test('a message that arrives while the chat is covered is not marked as read', async () => {
   const lou = await login('lou', 'Lou');
   const max = await login('max', 'Max', { viewport: { width: 360, height: 640 } });
   await startChat(lou.page, 'max');
@@ -204,7 +204,8 @@ test('what comes while something covers the chat is not read yet', async () => {
   for (const [name, cover, uncover] of covers) {
     await cover();
     await say(lou.page, `behind the ${name}`);
-    await bubble(max.page, `behind the ${name}`).waitFor({ state: 'attached' }); // what is drawn in view has been read by then
+    // a visible message would have been marked as read by now
+    await bubble(max.page, `behind the ${name}`).waitFor({ state: 'attached' });
     assert.equal(
       await max.page.evaluate(() => window.reads),
       covers.findIndex((one) => one[0] === name),
@@ -217,7 +218,7 @@ test('what comes while something covers the chat is not read yet', async () => {
   for (const { context } of [lou, max]) await context.close();
 });
 
-test('web addresses are links, and the button sends without taking the keyboard away', async () => {
+test('URLs become links, and the send button keeps the focus in the composer', async () => {
   const { context, page } = await login('hue', 'Hue');
   await startChat(page, 'hue');
   await page.fill(
@@ -262,7 +263,7 @@ test('web addresses are links, and the button sends without taking the keyboard 
   await context.close();
 });
 
-test('the box grows with its text, and the last message stays in sight', async () => {
+test('the composer grows with its text, and the last message stays visible', async () => {
   const { context, page } = await login('jon', 'Jon', { viewport: { width: 400, height: 400 } });
   await startChat(page, 'jon');
   await sayAll(page, numbered('line', 9));
@@ -273,19 +274,19 @@ test('the box grows with its text, and the last message stays in sight', async (
       if (yes) delete model.changed;
       else model.changed = () => {};
     }, does);
-  await draws(false); // what is drawn anew is at the end in any case
+  await draws(false); // disable rendering, which would scroll to the end anyway
   await page
     .locator('#text')
     .pressSequentially('A message without a line end that needs three lines in this window, or even four.');
-  await until('it has grown', async () => (await page.locator('#text').boundingBox()).height > 2 * low.height - 10);
-  await until('the last message is in sight', () => isInView(last));
+  await until('the composer has grown', async () => (await page.locator('#text').boundingBox()).height > 2 * low.height - 10);
+  await until('the last message is visible', () => isInView(last));
   await draws(true);
   await page.press('#text', 'Enter');
-  await until('it is low again', async () => (await page.locator('#text').boundingBox()).height === low.height);
+  await until('the composer has shrunk', async () => (await page.locator('#text').boundingBox()).height === low.height);
   await context.close();
 });
 
-test('a group gets a name, and says once who writes', async () => {
+test('a new group can be named, and consecutive messages show their sender once', async () => {
   const ike = await login('ike', 'Ike');
   const joy = await login('joy', 'Joy');
   await ike.page.fill('#new-who', 'joy, kím');
@@ -296,7 +297,7 @@ test('a group gets a name, and says once who writes', async () => {
   assert.equal(await ike.page.inputValue('#popup input'), 'Ike, Joy, kim');
   await ike.page.keyboard.type('Trip');
   await ike.page.keyboard.press('Enter');
-  await until('it is open', async () => (await title(ike.page)) === 'Trip');
+  await until('the group is open', async () => (await title(ike.page)) === 'Trip');
   await say(ike.page, 'first');
   await say(ike.page, 'second');
   await openChat(joy.page, 'Trip');
@@ -304,14 +305,14 @@ test('a group gets a name, and says once who writes', async () => {
   assert.equal(await joy.page.locator('.sender').count(), 1);
   await say(joy.page, 'third');
   await bubble(ike.page, 'third').waitFor();
-  assert.equal(await ike.page.getByText('Read by').count(), 0, 'it is for what one has written oneself');
+  assert.equal(await ike.page.getByText('Read by').count(), 0, 'the read count is shown only for own messages');
   await ike.page.fill('#new-who', 'jo');
   await ike.page.focus('#new-who');
   assert.equal(await ike.page.locator('#people [data-user=joy] b').textContent(), 'Joy');
   for (const { context } of [ike, joy]) await context.close();
 });
 
-test('the cursor keys lead to messages, and a lost connection is said where one writes', async () => {
+test('the arrow keys reach messages, and the chat header shows a lost connection', async () => {
   const { context, page } = await login('kay', 'Kay');
   await startChat(page, 'lou');
   await say(page, 'first');

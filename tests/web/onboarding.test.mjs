@@ -1,5 +1,4 @@
-// The first minutes of somebody new: getting in and out, several people in one browser, writing to the right person, names that
-// pretend; and what a screen reader gets of it all.
+// First use: login and logout, several users in one browser, mistyped and spoofed names, and accessibility.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
@@ -7,7 +6,7 @@ import { base, browser, bubble, login, openChat, pick, say, startChat, token, un
 
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
-test('a new tab is logged in, a link for somebody else asks, and who logs out leaves nothing', async () => {
+test('a new tab shares the login, a link for another user asks first, and logout erases local data', async () => {
   const { context, page } = await login('ada', 'Ada');
   await startChat(page, 'ada');
   await say(page, 'a secret');
@@ -23,7 +22,7 @@ test('a new tab is logged in, a link for somebody else asks, and who logs out le
   assert.deepEqual(asked, ['You’re logged in as ada in this browser. Log in as ben in this tab?']);
   await other.reload();
   await online(other);
-  await other.locator('#me', { hasText: 'Ben' }).waitFor(); // the tab keeps its person
+  await other.locator('#me', { hasText: 'Ben' }).waitFor(); // the tab keeps its own login
   await page.click('#my-menu');
   await pick(page, 'Log out');
   for (const one of [page, second]) await one.locator('#login').waitFor();
@@ -34,7 +33,7 @@ test('a new tab is logged in, a link for somebody else asks, and who logs out le
   await context.close();
 });
 
-test('who logs out, or follows a link for somebody else, is asked about what was not sent', async () => {
+test('logging out or switching users warns about unsent messages', async () => {
   const { context, page } = await login('amal', 'Amal');
   await startChat(page, 'amal');
   await page.evaluate(async () => {
@@ -52,7 +51,7 @@ test('who logs out, or follows a link for somebody else, is asked about what was
   const asked = [];
   page.on('dialog', (dialog) => (asked.push(dialog.message()), dialog.dismiss()));
   await page.evaluate((hash) => (location.hash = hash), `token=${token('bela', 'Bela')}`);
-  await until('it has asked', () => asked.length === 1);
+  await until('the confirmation was shown', () => asked.length === 1);
   assert.equal(
     asked[0],
     'You’re logged in as amal. 1 unsent message will be lost. Log out and switch to bela?',
@@ -63,16 +62,16 @@ test('who logs out, or follows a link for somebody else, is asked about what was
   await context.close();
 });
 
-test('nobody gets what is for somebody else', async () => {
+test('a miscapitalized ID or a spoofed group name cannot be mistaken for a known user', async () => {
   const cleo = await login('cleo', 'Cleo');
   const dov = await login('dov', 'Dov');
   await startChat(dov.page, 'cleo');
   await say(dov.page, 'hello');
   const { page } = cleo;
   await openChat(page, 'Dov');
-  await startChat(page, 'Dov'); // as a phone writes it
+  await startChat(page, 'Dov'); // as autocapitalized by a phone
   await page.locator('.doubt').getByRole('button', { name: 'Dov (dov)' }).click();
-  await until('no chat with a stranger', async () => (await page.locator('.chats button').count()) === 1);
+  await until('the mistaken chat is removed', async () => (await page.locator('.chats button').count()) === 1);
   await bubble(page, 'hello').waitFor();
   await startChat(page, 'dov eva');
   await page.click('#about-group');
@@ -80,12 +79,12 @@ test('nobody gets what is for somebody else', async () => {
   await page.fill('#popup input', 'D\u202eov\u200b');
   await page.keyboard.press('Enter');
   await page.locator('.chats .title', { hasText: /^Dov/ }).nth(1).waitFor();
-  assert.equal(await page.locator('.chats .avatar.group').count(), 1, 'a group does not look like a person');
+  assert.equal(await page.locator('.chats .avatar.group').count(), 1, 'a group avatar differs from a user avatar');
   assert.deepEqual([...page.problems, ...dov.page.problems], []);
   for (const { context } of [cleo, dov]) await context.close();
 });
 
-test('axe has no findings, in the light and in the dark', async () => {
+test('axe finds no violations in the light and dark themes', async () => {
   const fay = await login('fay', 'Fay');
   await startChat(fay.page, 'gil');
   await say(fay.page, 'see https://example.org/');
@@ -93,18 +92,18 @@ test('axe has no findings, in the light and in the dark', async () => {
     const context = await browser.newContext({ colorScheme, bypassCSP: true });
     const page = await context.newPage();
     await page.goto(base);
-    assert.deepEqual(await findings(page), [], 'the form');
+    assert.deepEqual(await findings(page), [], 'the login form');
     await page.fill('#token', token('gil', 'Gil'));
     await page.press('#token', 'Enter');
     await online(page);
     await page.locator('.chats button').first().waitFor();
-    assert.deepEqual(await findings(page), [], 'the list');
+    assert.deepEqual(await findings(page), [], 'the chat list');
     await openChat(page, 'Fay');
     await say(page, 'I see');
     await bubble(page, 'I see').locator('.mark.sent, .mark.delivered, .mark.read').waitFor();
     await page.fill('#new-who', 'f');
     await page.locator('#people li').waitFor();
-    assert.deepEqual(await findings(page), [], 'a chat, and people to choose from');
+    assert.deepEqual(await findings(page), [], 'a chat and user suggestions');
     await page.click('#chat-menu');
     assert.deepEqual(await findings(page), [], 'a menu');
     await context.close();

@@ -1,4 +1,4 @@
-// What people do with the page in their first minutes: several tabs, half-written lines, long texts, reading while others write.
+// Tabs, drafts, failed and long messages, scroll stability, reconnects and IME input.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -18,7 +18,7 @@ import {
 
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
-// The devices that the tabs of this browser have logged in as.
+// Collects the device IDs that the tabs of this browser send in `hello`.
 function devicesOf(context) {
   const devices = new Set();
   const follow = (page) =>
@@ -31,11 +31,11 @@ function devicesOf(context) {
   context.pages().forEach(follow);
   return devices;
 }
-// window.open copies the session storage, as "Duplicate tab" does
+// Duplicates a tab. Like "Duplicate tab", window.open() copies sessionStorage.
 const duplicate = async (context, page) =>
   (await Promise.all([context.waitForEvent('page'), page.evaluate(() => void window.open(location.href))]))[0];
 
-test('a duplicated tab harms nobody, and neither it nor a reload is a new device', async () => {
+test('a duplicated or reloaded tab stays connected and keeps the same device ID', async () => {
   let devices;
   const { context, page } = await login('amy', 'Amy', {}, (first) => (devices = devicesOf(first.context())));
   await startChat(page, 'amy');
@@ -51,7 +51,7 @@ test('a duplicated tab harms nobody, and neither it nor a reload is a new device
   await context.close();
 });
 
-test('a page that is about to be loaded again does not say that it is online', async () => {
+test('a page that is unloading does not show as online', async () => {
   const { context, page } = await login('ada', 'Ada');
   const stateAfter = () =>
     page.evaluate(async () => {
@@ -61,11 +61,11 @@ test('a page that is about to be loaded again does not say that it is online', a
       return document.querySelector('#state').textContent;
     });
   assert.equal(await stateAfter(), 'connecting');
-  await page.locator('#state', { hasText: 'online' }).waitFor(); // somebody has stayed
+  await page.locator('#state', { hasText: 'online' }).waitFor(); // the navigation did not happen
   await context.close();
 });
 
-test('a half-written line stays with its chat', async () => {
+test('each chat keeps its own draft', async () => {
   const { context, page } = await login('bea', 'Bea');
   await startChat(page, 'cem');
   await say(page, 'hello cem');
@@ -78,13 +78,13 @@ test('a half-written line stays with its chat', async () => {
   await context.close();
 });
 
-test('a long draft survives a reload, also one that the server does not keep', async () => {
+test('a draft that is too long for the server survives a reload and syncs between tabs', async () => {
   const { context, page } = await login('bix', 'Bix');
   await startChat(page, 'cem');
   await page.fill('#text', 'x'.repeat(5000));
   await page.reload();
   await until(
-    'it is there again',
+    'the draft is restored',
     async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')).length === 5000,
   );
   const other = await context.newPage();
@@ -93,24 +93,24 @@ test('a long draft survives a reload, also one that the server does not keep', a
   assert.equal((await other.inputValue('#text')).length, 5000);
   await page.press('#text', 'End');
   await page.keyboard.type('y');
-  await until('the other tab follows', async () => (await other.inputValue('#text')).length === 5001);
+  await until('the other tab is updated', async () => (await other.inputValue('#text')).length === 5001);
   await page.press('#text', 'Enter');
   await page.locator('.bubble .mark.sent').waitFor();
-  await until('it is gone there, too', async () => (await other.inputValue('#text')) === '');
+  await until('the draft is cleared in the other tab', async () => (await other.inputValue('#text')) === '');
   await page.reload();
   await page.locator('.bubble .mark.sent').waitFor();
   assert.equal(await page.inputValue('#text'), '');
   await context.close();
 });
 
-test('what was typed just before a reload is there after it, and then on other devices', async () => {
+test('text typed just before a reload is restored, and then syncs to other devices', async () => {
   const { context, page } = await login('bob', 'Bob');
   const phone = await login('bob', 'Bob');
   await startChat(page, 'cem');
   await page.locator('#text').pressSequentially('see you');
   await page.reload();
   await until(
-    'it is there again',
+    'the draft is restored',
     async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')) === 'see you',
   );
   await phone.page.locator('.preview', { hasText: 'Draft: see you' }).waitFor();
@@ -118,7 +118,7 @@ test('what was typed just before a reload is there after it, and then on other d
   await phone.context.close();
 });
 
-test('what was refused goes back into the box with its reply, and a reload does not lose it', async () => {
+test('a rejected message returns to the composer with its reply, and survives a reload', async () => {
   const { context, page } = await login('eli', 'Eli');
   await startChat(page, 'eli');
   await say(page, 'a question');
@@ -130,12 +130,12 @@ test('what was refused goes back into the box with its reply, and a reload does 
   });
   await say(page, 'an answer');
   await page.locator('.bubble.failed').waitFor();
-  assert.ok(!(await asksBeforeItGoes(page)), 'the browser keeps it');
+  assert.ok(!(await asksBeforeItGoes(page)), 'the message is saved in localStorage');
   await page.getByRole('button', { name: 'Edit and resend' }).click();
   await page.locator('.bubble.failed').waitFor({ state: 'detached' });
   await page.reload();
   await until(
-    'it is there again',
+    'the draft is restored',
     async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')) === 'an answer',
   );
   await page.locator('#about-text', { hasText: 'a question' }).waitFor();
@@ -143,18 +143,19 @@ test('what was refused goes back into the box with its reply, and a reload does 
   await choose(page, 'a question', 'Edit');
   assert.ok(!(await asksBeforeItGoes(page)));
   await page.fill('#text', 'a better question');
-  assert.ok(await asksBeforeItGoes(page), 'an edit is no draft');
+  assert.ok(await asksBeforeItGoes(page), 'an edit in progress is not saved as a draft');
   await context.close();
 });
 
-test('why a message is not taken yet stands beside it', async () => {
+test('a delayed message shows the reason for the delay', async () => {
   const { context, page } = await login('eon', 'Eon');
   await startChat(page, 'eon');
   await page.evaluate(async () => {
     const { model } = await import('/app/model.js');
     const item = { id: 'late', type: 'send', fields: { chat: model.openId, body: 'patience' }, atMs: Date.now() };
     let pending = [item];
-    Object.defineProperty(model.client, 'pending', { get: () => pending, set() {} }); // whatever else the client says meanwhile
+    // ignore updates from the real client
+    Object.defineProperty(model.client, 'pending', { get: () => pending, set() {} });
     model.changed();
     await new Promise(requestAnimationFrame);
     pending = [{ ...item, delay: { name: 'disk_full', message: 'full', code: 403 } }];
@@ -164,7 +165,7 @@ test('why a message is not taken yet stands beside it', async () => {
   await context.close();
 });
 
-test('a text that is too long is given back, also after a reload, and stops nothing else', async () => {
+test('a message that is too long can be edited after a reload, and does not block later messages', async () => {
   const { context, page } = await login('eve', 'Eve');
   const refused = page.locator('.bubble.failed', { hasText: 'too long' });
   await startChat(page, 'fay');
@@ -174,13 +175,13 @@ test('a text that is too long is given back, also after a reload, and stops noth
   await page.locator('.bubble .meta', { hasText: '✓' }).waitFor();
   await page.reload();
   await refused.getByRole('button', { name: 'Edit and resend' }).click();
-  await until('it is in the box again', async () => (await page.inputValue('#text')).length === 100001);
+  await until('the text is back in the composer', async () => (await page.inputValue('#text')).length === 100001);
   assert.equal(await refused.count(), 0);
   await say(page, 'y'.repeat(5000));
   const length = async () => (await bodies(page)).at(-1).match(/^y*/)[0].length;
   assert.equal(await length(), 3000);
   await page.getByRole('button', { name: 'Show more' }).click();
-  await until('all is shown', async () => (await length()) === 5000);
+  await until('the whole text is shown', async () => (await length()) === 5000);
   await page.press('#text', 'ArrowUp');
   await page.fill('#text', 'z'.repeat(100001));
   await page.press('#text', 'Enter');
@@ -191,7 +192,7 @@ test('a text that is too long is given back, also after a reload, and stops noth
   await context.close();
 });
 
-test('news moves neither the selection nor what one reads', async () => {
+test('a new message preserves the text selection and the scroll position', async () => {
   const gus = await login('gus', 'Gus');
   const hal = await login('hal', 'Hal');
   await startChat(gus.page, 'hal');
@@ -206,7 +207,7 @@ test('news moves neither the selection nor what one reads', async () => {
     line.scrollIntoView({ block: 'center' });
     getSelection().selectAllChildren(line);
   });
-  await until('older lines are here', () =>
+  await until('older messages have loaded', () =>
     hal.page.evaluate(async () => !(await import('/app/model.js')).model.timeline.isLoading),
   );
   const was = await hal.page.evaluate(place);
@@ -219,9 +220,9 @@ test('news moves neither the selection nor what one reads', async () => {
   await hal.context.close();
 });
 
-test('who looks at the page again learns soon that the connection is dead', async () => {
+test('a dead connection is detected when the page becomes visible again', async () => {
   let connections = 0;
-  let isDead = false; // as behind a router that has forgotten the connection
+  let isDead = false; // simulates a NAT that has dropped the connection
   const { context, page } = await login('jil', 'Jil', {}, (p) =>
     p.routeWebSocket(/v1\/ws/, (socket) => {
       const server = socket.connectToServer();
@@ -231,18 +232,19 @@ test('who looks at the page again learns soon that the connection is dead', asyn
   );
   isDead = true;
   await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
-  await until('there is a new connection', () => connections === 2);
+  await until('the client has reconnected', () => connections === 2);
   await online(page);
   await context.close();
 });
 
-test('after a resync older messages can be read', async () => {
+test('older messages can be loaded after a resync', async () => {
   let drop = () => {};
   const { context, page } = await login('ina', 'Ina', {}, (p) =>
     p.routeWebSocket(/v1\/ws/, (socket) => {
       const server = socket.connectToServer();
       drop = () => socket.close({ code: 1012 });
-      socket.onMessage((text) => server.send(text.replace(/"cursor":\{[^}]*\},?/, ''))); // the server always answers with resync
+      // without a cursor, the server always responds with a resync
+      socket.onMessage((text) => server.send(text.replace(/"cursor":\{[^}]*\},?/, '')));
     }),
   );
   await startChat(page, 'ina');
@@ -251,16 +253,16 @@ test('after a resync older messages can be read', async () => {
     (await import('/app/model.js')).model.client.on('reset', () => (window.isReset = true)),
   );
   drop();
-  await until('it begins anew', () => page.evaluate(() => window.isReset));
+  await until('the client has resynced', () => page.evaluate(() => window.isReset));
   await online(page);
-  await until('older pages come by scrolling', async () => {
+  await until('scrolling loads older pages', async () => {
     await page.locator('#messages').evaluate((box) => (box.scrollTop = 0));
     return (await bodies(page)).length === 80;
   });
   await context.close();
 });
 
-test('Enter that ends a word of another script does not send', async () => {
+test('an Enter that confirms IME input does not send', async () => {
   const { context, page } = await login('kei', 'Kei');
   await startChat(page, 'kei');
   await page.fill('#text', 'にほん');
@@ -273,14 +275,14 @@ test('Enter that ends a word of another script does not send', async () => {
         init,
       );
   await press({ isComposing: true, keyCode: 229 }); // Chrome and Firefox
-  await press({ isComposing: false, keyCode: 229 }); // Safari, where the composition has ended before
+  await press({ isComposing: false, keyCode: 229 }); // Safari, which ends the composition first
   assert.equal(await page.inputValue('#text'), 'にほん');
   await press({ keyCode: 13 });
   assert.equal(await page.inputValue('#text'), '');
   await context.close();
 });
 
-test('a new group has its title at once, and ids keep their letters', async () => {
+test('a new group has its title immediately, and the ID input is not autocapitalized', async () => {
   const { context, page } = await login('lea', 'Lea');
   assert.equal(await page.getAttribute('#new-who', 'autocapitalize'), 'none');
   await startChat(page, 'moe ned');

@@ -1,4 +1,4 @@
-// The panel at the side: all about a group, and the search; how it works by keyboard, on a phone, and for a screen reader.
+// The side panel: group info and search, including keyboard use, phones and accessibility.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
@@ -14,7 +14,7 @@ const close = async (...people) => {
 const focused = (page) => page.evaluate(() => document.activeElement.id);
 const phone = { viewport: { width: 320, height: 600 }, hasTouch: true, isMobile: true };
 
-test('a group has a panel: people are added by name, pinned messages lead to their place, and the keyboard does it all', async () => {
+test('the group panel shows pinned messages, adds members, sets roles and permissions, and works by keyboard', async () => {
   const ann = await login('ann', 'Ann', { bypassCSP: true });
   const bob = await login('bob', 'Bob Stone');
   const { page } = ann;
@@ -34,8 +34,8 @@ test('a group has a panel: people are added by name, pinned messages lead to the
 
   await page.focus('#add-people');
   await page.keyboard.press('Enter');
-  await until('one can type', async () => (await focused(page)) === 'add-who');
-  await page.keyboard.type('sto'); // of his name
+  await until('the input has the focus', async () => (await focused(page)) === 'add-who');
+  await page.keyboard.type('sto'); // part of his display name
   for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
   await page.locator('.chips li', { hasText: 'Bob Stone' }).waitFor();
   await page.keyboard.type('evw');
@@ -54,11 +54,11 @@ test('a group has a panel: people are added by name, pinned messages lead to the
   await page.focus('#panel-close');
   await page.keyboard.press('Escape');
   await page.locator('#panel').waitFor({ state: 'detached' });
-  await until('the focus is where it was', async () => (await focused(page)) === 'about-group');
+  await until('the focus is restored', async () => (await focused(page)) === 'about-group');
   await close(ann, bob);
 });
 
-test('a pinned message that is further up is shown in the panel as it is now', async () => {
+test('the panel reflects edits and deletion of a pinned message outside the loaded range', async () => {
   const una = await login('una', 'Una');
   const { page } = una;
   await startChat(page, 'vic wim');
@@ -75,7 +75,7 @@ test('a pinned message that is further up is shown in the panel as it is now', a
       async ([name, rest]) => {
         const { model } = await import('/app/model.js');
         const [seq] = model.chat.pinnedMessages;
-        if (model.timeline.find(seq)) throw new Error('it is on the screen');
+        if (model.timeline.find(seq)) throw new Error('the pinned message is in the loaded range');
         await model.client[name](model.openId, seq, ...rest);
       },
       [what, more],
@@ -87,7 +87,7 @@ test('a pinned message that is further up is shown in the panel as it is now', a
   await close(una);
 });
 
-test('who replies still sees how the members are: no two parts of the page have one id', async () => {
+test('element IDs stay unique and presence is watched with a reply and the panel both open', async () => {
   const xia = await login('xia', 'Xia');
   const { page } = xia;
   await page.evaluate(async () => {
@@ -104,11 +104,11 @@ test('who replies still sees how the members are: no two parts of the page have 
     ids.filter((id, i) => ids.indexOf(id) !== i),
     [],
   );
-  await until('they are watched', () => page.evaluate(() => window.watched?.includes('yve')));
+  await until('the members are watched', () => page.evaluate(() => window.watched?.includes('yve')));
   await close(xia);
 });
 
-test('a group that is called like a person does not pass for them', async () => {
+test('a group with the same name as a user is labelled as a group', async () => {
   const ari = await login('ari', 'Ari');
   const { page } = ari;
   await startChat(page, 'bea');
@@ -128,7 +128,7 @@ test('a group that is called like a person does not pass for them', async () => 
   await close(ari);
 });
 
-test('of a large group members come page by page, and one is found by name', async () => {
+test('the members of a large group are paginated and searchable', async () => {
   const gil = await login('gil', 'Gil');
   const { page } = gil;
   await startChat(page, 'gil');
@@ -141,19 +141,19 @@ test('of a large group members come page by page, and one is found by name', asy
   await page.click('#about-group');
   await page.locator('#members-title', { hasText: '451 members' }).waitFor();
   const count = () => page.locator('#members li').count();
-  await until('there is a page', async () => (await count()) > 0);
+  await until('the first page has loaded', async () => (await count()) > 0);
   assert.ok((await count()) < 451, `${await count()} at first`);
   await page.fill('#find-member', 'user44');
-  await until('they are found', async () => (await count()) === 10);
+  await until('the matching members are listed', async () => (await count()) === 10);
   await page.fill('#find-member', '');
-  await until('all are here', async () => {
+  await until('all members have loaded', async () => {
     if (await page.locator('#more-members').isVisible()) await page.click('#more-members');
     return (await count()) === 451;
   });
   await close(gil);
 });
 
-test('who comes back into a group has what was written meanwhile, without opening it again', async () => {
+test('a re-added member sees the missed messages without reopening the chat', async () => {
   const ivy = await login('ivy', 'Ivy');
   const jon = await login('jon', 'Jon');
   await startChat(ivy.page, 'jon kay');
@@ -172,7 +172,7 @@ test('who comes back into a group has what was written meanwhile, without openin
   await jon.page.locator('#composer').waitFor();
   await say(ivy.page, 'after');
   await bubble(jon.page, 'after').waitFor();
-  await until('nothing is missing', async () => (await bodies(jon.page)).join() === 'before,meanwhile,after');
+  await until('no message is missing', async () => (await bodies(jon.page)).join() === 'before,meanwhile,after');
 
   const lea = await login('lea', 'Lea');
   await ivy.page.click('#add-people');
@@ -180,11 +180,11 @@ test('who comes back into a group has what was written meanwhile, without openin
   await ivy.page.press('#add-who', 'Enter');
   await ivy.page.getByRole('button', { name: 'Add to group' }).click();
   await openChat(lea.page, 'Ivy, jon');
-  await lea.page.locator('#chat-detail', { hasText: '4 members' }).waitFor(); // she has heard of nobody else yet
+  await lea.page.locator('#chat-detail', { hasText: '4 members' }).waitFor(); // her inbox entry lists no other members
   await close(ivy, jon, lea);
 });
 
-test('a message is found by its words, in all chats and in one, also far up and on a phone', async () => {
+test('search finds messages in all chats or in one, beyond the loaded range, and on a phone', async () => {
   const eva = await login('eva', 'Eva', { bypassCSP: true });
   const { page } = eva;
   await startChat(page, 'fox');
@@ -195,7 +195,7 @@ test('a message is found by its words, in all chats and in one, also far up and 
   await page.reload();
   await openChat(page, 'Eva');
   await page.click('#find-all');
-  await until('one can type', async () => (await focused(page)) === 'find');
+  await until('the input has the focus', async () => (await focused(page)) === 'find');
   await page.keyboard.type('dinn');
   await page.locator('#find-count', { hasText: '2 messages' }).waitFor();
   assert.deepEqual(await page.locator('.found mark').allTextContents(), ['Dinn', 'dinn'].reverse());
@@ -203,12 +203,12 @@ test('a message is found by its words, in all chats and in one, also far up and 
   await page.getByLabel('This chat', { exact: true }).check();
   await page.locator('#find-count', { hasText: '1 message' }).waitFor();
   await page.focus('#find');
-  for (const key of ['Enter', 'Enter']) await page.press(':focus', key); // to the first one, and there
+  for (const key of ['Enter', 'Enter']) await page.press(':focus', key); // focus the first result, then open it
   const isInView = () =>
     bubble(page, 'Crème')
       .evaluate((node) => node.getBoundingClientRect().top > 0 && node.getBoundingClientRect().bottom < innerHeight)
       .catch(() => false);
-  await until('it is in view', isInView);
+  await until('the message is visible', isInView);
   await page.click('#find-older');
   await page.getByText('Searched the entire chat.').waitFor();
 
@@ -216,14 +216,15 @@ test('a message is found by its words, in all chats and in one, also far up and 
   await page.fill('#find', 'eva notes');
   await page.locator('.found.chat', { hasText: 'Eva (notes)' }).waitFor();
   await page.fill('#find', 'eva dinner');
-  await page.locator('#find-count', { hasText: 'No results' }).waitFor(); // a chat that has one of the words is not meant
+  await page.locator('#find-count', { hasText: 'No results' }).waitFor(); // a chat title must match all words
 
   const small = await login('eva', 'Eva', phone);
   await small.page.click('#find-all');
   await small.page.fill('#find', 'nine');
-  await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor(); // it is in the list of chats
+  // found as a last message in the chat list
+  await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor();
   await small.page.fill('#find', 'crème');
-  await small.page.getByText('No results on this device.').waitFor(); // it has never opened a chat
+  await small.page.getByText('No results on this device.').waitFor(); // this device has not loaded any history
   await openSmall(small.page, 'fox');
   await small.page.click('#chat-menu');
   await pick(small.page, 'Search');
@@ -231,7 +232,7 @@ test('a message is found by its words, in all chats and in one, also far up and 
   await small.page.locator('.found', { hasText: 'Dinner is at nine' }).click();
   await until('the message is shown', () => bubble(small.page, 'Dinner').isVisible());
   await small.page.goBack();
-  await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor(); // and the next can be looked at
+  await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor(); // Back returns to the results
   await close(eva, small);
 });
 async function openSmall(page, name) {

@@ -1,4 +1,4 @@
-// What people do with each other: strangers ask first, somebody is blocked, members of a group get roles, mentions are noticed.
+// Message requests, blocking, group roles and permissions, mentions and threads.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bubble, choose, chooseForChat, login, openChat, pick, say, startChat, until } from './lib.mjs';
@@ -14,7 +14,7 @@ const done = async (...people) => {
   for (const { context } of people) await context.close();
 };
 
-test('strangers ask first: one is accepted, one declined, one blocked', async () => {
+test('message requests can be accepted, declined or blocked', async () => {
   const uma = await login('uma', 'Uma');
   await uma.page.click('#my-menu');
   await pick(uma.page, 'Require message requests');
@@ -28,7 +28,7 @@ test('strangers ask first: one is accepted, one declined, one blocked', async ()
   await openChat(uma.page, 'Vic');
   await bubble(uma.page, 'hello, you').waitFor();
   assert.equal(await uma.page.locator('#composer').isVisible(), false);
-  await bubble(vic, 'hello, you').getByRole('img', { name: 'sent', exact: true }).waitFor(); // and not read
+  await bubble(vic, 'hello, you').getByRole('img', { name: 'sent', exact: true }).waitFor(); // no read receipt yet
   await press(uma.page, 'Accept');
   await bubble(vic, 'hello, you').getByRole('img', { name: 'read', exact: true }).waitFor();
   await say(uma.page, 'hello, Vic');
@@ -52,7 +52,7 @@ test('strangers ask first: one is accepted, one declined, one blocked', async ()
   await done(uma, ...strangers);
 });
 
-test('somebody is blocked, and later not any more', async () => {
+test('messages sent while blocked are not delivered, even after unblocking', async () => {
   const yan = await login('yan', 'Yan');
   const zoe = await login('zoe', 'Zoe');
   await startChat(yan.page, 'zoe');
@@ -67,12 +67,12 @@ test('somebody is blocked, and later not any more', async () => {
   await zoe.page.locator('#composer').waitFor();
   await say(yan.page, 'three');
   await bubble(zoe.page, 'three').waitFor();
-  await bubble(zoe.page, 'one').waitFor(); // what was before the block is still there
+  await bubble(zoe.page, 'one').waitFor(); // messages from before the block remain
   assert.equal(await bubble(zoe.page, 'two').count(), 0);
   await done(yan, zoe);
 });
 
-test('the owner of a group gives roles and sets rules; members are mentioned', async () => {
+test('the owner assigns roles, an admin sets permissions, and members can be mentioned', async () => {
   const people = await Promise.all([login('ava', 'Ava'), login('ben', 'Ben'), login('cid', 'Cid')]);
   const [ava, ben, cid] = people.map(({ page }) => page);
   await startChat(ava, 'ben cid');
@@ -84,7 +84,7 @@ test('the owner of a group gives roles and sets rules; members are mentioned', a
     await openChat(page, 'Lunch');
     await say(page, 'here');
   }
-  await until('both have written', async () => (await ava.locator('.bubble', { hasText: 'here' }).count()) === 2);
+  await until('both messages have arrived', async () => (await ava.locator('.bubble', { hasText: 'here' }).count()) === 2);
   await cid.evaluate(() => document.querySelector('#back').click());
   await ava.locator('#members [data-user=ben]').click();
   await pick(ava, 'Make admin');
@@ -92,7 +92,7 @@ test('the owner of a group gives roles and sets rules; members are mentioned', a
   await chooseForChat(ben, 'Group info');
   await ben.selectOption('[data-rule=post]', 'admin');
   await row(cid, 'Lunch').getByText('Ben changed the chat settings: admins can send messages, add members, edit group info, pin messages').waitFor();
-  await cid.reload(); // the list of chats has the rules, too
+  await cid.reload(); // the chat list must include the permissions too
   await openChat(cid, 'Lunch');
   await cid.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();
   await cid.click('#about-group');
@@ -118,7 +118,7 @@ test('the owner of a group gives roles and sets rules; members are mentioned', a
   await pick(ben, 'Remove from group');
   await cid.locator('#answer', { hasText: 'You’re no longer a member of this group.' }).waitFor();
 
-  await ben.reload(); // it comes back with the panel
+  await ben.reload(); // the reload restores the panel
   await button(ava, 'Leave group').click();
   await pick(ava, 'Leave');
   await ben.locator('.event', { hasText: 'Ava left' }).waitFor();
@@ -126,7 +126,7 @@ test('the owner of a group gives roles and sets rules; members are mentioned', a
   await done(...people);
 });
 
-test('replies to a message stand together', async () => {
+test('a thread lists a message with its replies', async () => {
   const dee = await login('dee', 'Dee');
   await startChat(dee.page, 'eli');
   await say(dee.page, 'who comes?');
@@ -136,14 +136,14 @@ test('replies to a message stand together', async () => {
   await bubble(dee.page, 'I do').getByRole('img', { name: 'sent', exact: true }).waitFor();
   await choose(dee.page, 'who comes?', 'View thread');
   await until(
-    'both are listed',
+    'both messages are listed',
     async () => (await dee.page.locator('#popup li').allTextContents()).join() === 'You: who comes?,You: I do',
   );
   await dee.page.keyboard.press('Escape');
   await done(dee);
 });
 
-test('a name turns no text around it: not of an action, nor where one sees who has read a message', async () => {
+test('bidi controls in a name are stripped in action messages and read receipts', async () => {
   const fay = await login('fay', 'Fay');
   const gil = await login('gil', 'Gi\u202el');
   await startChat(fay.page, 'gil');
@@ -151,9 +151,9 @@ test('a name turns no text around it: not of an action, nor where one sees who h
   await openChat(gil.page, 'Fay');
   await gil.page.evaluate(async () => {
     const { model } = await import('/app/model.js');
-    await model.client.send({ chat: model.openId, body: 'waves', contentType: 'text/x-irc-action' }); // as from IRC
+    await model.client.send({ chat: model.openId, body: 'waves', contentType: 'text/x-irc-action' }); // like /me on IRC
   });
-  await until('he waves', async () =>
+  await until('the action message is shown', async () =>
     (await fay.page.locator('.bubble .body').allTextContents()).some((text) => text.trim() === 'Gil waves'),
   );
   await bubble(fay.page, 'hello').locator('.mark.read').waitFor();

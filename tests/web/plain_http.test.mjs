@@ -1,5 +1,5 @@
-// The page at a plain http address, as people see it first who try parley in their own network. Browsers give such pages no locks,
-// no clipboard and no notifications.
+// The web app on plain HTTP, as when parley is first tried on a local network. Outside a secure context, browsers
+// provide no Web Locks, Clipboard API or notifications.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
@@ -20,9 +20,10 @@ import {
 } from './lib.mjs';
 
 const key = webKey.publicKey.export({ format: 'der', type: 'spki' }).subarray(-65).toString('base64url');
-Object.assign(process.env, environment({ ...web(), web_public_key: key })); // the server that lib.mjs starts has notifications
+// enables Web Push on the server that lib.mjs starts
+Object.assign(process.env, environment({ ...web(), web_public_key: key }));
 
-const NAME = 'chat.test'; // for this browser alone
+const NAME = 'chat.test'; // resolves only in this browser
 let browser;
 before(
   async () =>
@@ -45,7 +46,7 @@ async function openTab(context, user = '') {
   return page;
 }
 
-test('all tabs share a connection, which outlives the tab that has it: drafts stay, each message is sent once', async () => {
+test('tabs share one connection that fails over between them, keeping drafts and sending each message once', async () => {
   const bob = await login('bob', 'Bob');
   const context = await browser.newContext();
   const tabs = [await openTab(context, 'ann'), await openTab(context), await openTab(context)];
@@ -61,7 +62,7 @@ test('all tabs share a connection, which outlives the tab that has it: drafts st
 
   const session = await context.newCDPSession(one);
   await session.send('Debugger.enable');
-  await session.send('Debugger.pause'); // nothing in it runs, as in a tab that a phone has put to sleep
+  await session.send('Debugger.pause'); // freezes the tab, as a phone does in the background
   await openChat(three, 'Bob');
   await say(three, 'from three');
   await openChat(bob.page, 'ann');
@@ -84,7 +85,7 @@ test('all tabs share a connection, which outlives the tab that has it: drafts st
   await bob.context.close();
 });
 
-test('what needs https is done in another way, or the page says so', async () => {
+test('copying falls back to the selection, and notifications explain that they need HTTPS', async () => {
   const context = await browser.newContext();
   const page = await openTab(context, 'cem');
   await startChat(page, 'cem');

@@ -1,11 +1,12 @@
-// Who is online, as people see it of each other: on the list, above a chat, among the members of a group.
+// Presence (online status) in the chat list, the chat header and the member list.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { chooseForChat, login, openChat, pick, say, startChat, until } from './lib.mjs';
 
-process.env.PARLEY_ROUTER_AWAY_S = '10'; // of the server that lib.mjs starts: it is 10 minutes otherwise
-const TICK_MS = 1000; // changes leave the router so often; the edge passes on an activity after up to 2 s
-const SLOW_MS = 10000; // a machine with much to do, on top of each bound
+process.env.PARLEY_ROUTER_AWAY_S = '10'; // shortens the default of 10 minutes for the server that lib.mjs starts
+// Interval at which the router publishes presence changes. The edge takes up to 2 s more to report an activity change.
+const TICK_MS = 1000;
+const SLOW_MS = 10000; // added to each timeout, for a busy machine
 
 const row = (page, title) => page.locator('.chats button', { hasText: title });
 const isNow = (page, title, state, ms) =>
@@ -29,7 +30,7 @@ const done = async (...people) => {
 const addContact = (page, user) =>
   page.evaluate(async (id) => (await import('/app/model.js')).model.client.addContact(id), user);
 
-// Two people who may know how the other is, each with the other's chat open.
+// Logs in two users who are each other's contacts, each with their direct chat open.
 async function pair(one, two) {
   const people = await Promise.all([login(one.toLowerCase(), one), login(two.toLowerCase(), two)]);
   const [a, b] = people.map(({ page }) => page);
@@ -41,7 +42,7 @@ async function pair(one, two) {
 }
 
 describe('presence', { concurrency: 2 }, () => {
-  test('one hides the page, comes back, blocks the other, and loses the network', async () => {
+  test('presence follows hiding the page, blocking and losing the network', async () => {
     const [ann, bob] = await pair('Ann', 'Bob');
     await isNow(ann.page, 'Bob', 'online', 2 * TICK_MS);
     await reads(ann.page, /^online$/, 0);
@@ -51,7 +52,7 @@ describe('presence', { concurrency: 2 }, () => {
     await hide(bob.page, false);
     await isNow(ann.page, 'Bob', 'online', 2000 + TICK_MS);
     await chooseForChat(bob.page, 'Block Ann');
-    await reads(ann.page, /^bob$/, 2 * TICK_MS); // nothing, as if there were no Bob
+    await reads(ann.page, /^bob$/, 2 * TICK_MS); // no presence is shown
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
     await reads(bob.page, /^ann$/, 2 * TICK_MS);
     await bob.page.locator('#answer').getByRole('button', { name: 'Unblock' }).click();
@@ -60,15 +61,15 @@ describe('presence', { concurrency: 2 }, () => {
     const left = Date.now();
     await bob.context.setOffline(true);
     await reads(ann.page, 'last seen just now', 17000);
-    assert.ok(Date.now() - left > 13000, 'a short loss is not seen');
+    assert.ok(Date.now() - left > 13000, 'a short outage is not reported');
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
-    await isNow(bob.page, 'Ann', 'online', 0); // as he knew it last
+    await isNow(bob.page, 'Ann', 'online', 0); // the last known state
     await bob.context.setOffline(false);
-    await isNow(ann.page, 'Bob', 'online', 10000 + TICK_MS); // the pause before he connects again
+    await isNow(ann.page, 'Bob', 'online', 10000 + TICK_MS); // allows for the reconnect backoff
     await done(ann, bob);
   });
 
-  test('a status, and who may know it', async () => {
+  test('a custom status is shown, and presence visibility can be restricted', async () => {
     const [cat, dan] = await pair('Cat', 'Dan');
     const choose = async (...items) => {
       await dan.page.click('#my-menu');
@@ -82,7 +83,7 @@ describe('presence', { concurrency: 2 }, () => {
     await dan.page.keyboard.press('Enter');
     await reads(cat.page, /^busy: at lunch$/, 2 * TICK_MS);
     await choose('Set status…', 'Clear automatically…', 'In 1 hour');
-    await until('it has an end', async () => {
+    await until('the status has an expiry', async () => {
       await choose('Set status…');
       const ends = await dan.page
         .locator('#popup')
@@ -102,7 +103,7 @@ describe('presence', { concurrency: 2 }, () => {
     await done(cat, dan);
   });
 
-  test('contacts have the name that one gives them, and see how one is', async () => {
+  test('a contact can see presence and can be renamed', async () => {
     const [eva, fin] = await Promise.all([login('eva', 'Eva'), login('fin', 'Fin')]);
     await startChat(eva.page, 'fin');
     await say(eva.page, 'hello');
@@ -114,23 +115,24 @@ describe('presence', { concurrency: 2 }, () => {
     await fin.page.keyboard.press('Enter');
     await row(fin.page, 'Evi').waitFor();
     await startChat(fin.page, 'eva gus');
-    assert.equal(await fin.page.locator('#chat-title').textContent(), 'Fin, Eva, gus'); // others read this name
+    // others see the title, so it has no contact names
+    assert.equal(await fin.page.locator('#chat-title').textContent(), 'Fin, Eva, gus');
     await chooseForChat(fin.page, 'Group info');
     await fin.page.locator('#members [data-user=eva]').getByRole('img', { name: 'online' }).waitFor();
     await done(eva, fin);
   });
 
-  test('without a connection, a page soon says nothing of others', async () => {
+  test('presence is hidden after a minute offline', async () => {
     const [jan, kai] = await pair('Jan', 'Kai');
     await isNow(jan.page, 'Kai', 'online', 2 * TICK_MS);
     await jan.page.clock.install();
     await jan.context.setOffline(true);
     await jan.page.locator('#state.off').waitFor();
-    await isNow(jan.page, 'Kai', 'online', 0); // as it was a moment ago
+    await isNow(jan.page, 'Kai', 'online', 0); // the last known state
     await jan.page.clock.fastForward('01:10');
     await row(jan.page, 'Kai').locator('.dot').waitFor({ state: 'detached' });
     await jan.context.setOffline(false);
-    await until('there is a connection', async () => {
+    await until('the client has reconnected', async () => {
       await jan.page.clock.fastForward('00:10');
       return (await jan.page.locator('#state.off').count()) === 0;
     });
@@ -138,7 +140,7 @@ describe('presence', { concurrency: 2 }, () => {
     await done(jan, kai);
   });
 
-  test('who does not touch the page for long is away, until they do', async () => {
+  test('an idle user is reported as away until the next input', async () => {
     const said = [];
     const { context, page } = await login('ivo', 'Ivo', {}, async (page) => {
       page.on('websocket', (socket) =>
@@ -146,15 +148,15 @@ describe('presence', { concurrency: 2 }, () => {
       );
       await page.clock.install();
     });
-    await until('he is there', () => said.at(-1) === '"state":"active"');
+    await until('the user is active', () => said.at(-1) === '"state":"active"');
     await page.clock.fastForward('05:01');
-    await until('he is away', () => said.at(-1) === '"state":"away"');
+    await until('the user is away', () => said.at(-1) === '"state":"away"');
     await page.mouse.move(100, 100);
-    await until('he is back', () => said.at(-1) === '"state":"active"');
+    await until('the user is active again', () => said.at(-1) === '"state":"active"');
     await done({ context, page });
   });
 
-  test('only who is in view is watched, however fast somebody scrolls', async () => {
+  test('only visible users are watched, and fast scrolling stays within the rate limit', async () => {
     const lists = [];
     const { context, page } = await login('hal', 'Hal', { viewport: { width: 900, height: 500 } }, (page) =>
       page.on('websocket', (socket) =>
@@ -170,7 +172,7 @@ describe('presence', { concurrency: 2 }, () => {
       const { model } = await import('/app/model.js');
       await Promise.all(Array.from({ length: 40 }, (_, i) => model.client.send({ to: `friend${i}`, body: 'hello' })));
     });
-    await until('all are listed', async () => (await page.locator('.chats button').count()) === 40);
+    await until('all chats are listed', async () => (await page.locator('.chats button').count()) === 40);
     await page.evaluate(async () => {
       const box = document.querySelector('#chats');
       for (let i = 0; i < 100; i++) {
@@ -185,10 +187,10 @@ describe('presence', { concurrency: 2 }, () => {
         .filter((one) => one.getBoundingClientRect().bottom > bottom.top)
         .map((one) => one.querySelector('.title').textContent);
     });
-    await until('the last list has who is in view', () => lists.at(-1)?.users.join() === inView.join());
+    await until('the last watch request lists the visible users', () => lists.at(-1)?.users.join() === inView.join());
     assert.ok(inView.length < 12, `${inView.length} in view`);
     for (const [i, { at }] of lists.entries())
-      assert.ok(i < 20 || at - lists[i - 20].at > 10000, 'more than 20 in 10 s');
+      assert.ok(i < 20 || at - lists[i - 20].at > 10000, 'more than 20 watch requests in 10 s');
     await done({ context, page });
   });
 });

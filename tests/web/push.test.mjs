@@ -1,5 +1,6 @@
-// Notifications, from the server to a click on the desktop. The push service is a gateway of the test, which hands on what comes by the
-// DevTools: the browser's own service is elsewhere, and all that is made up here is the subscription with it.
+// Web Push, from the server to a click on the desktop notification. A mock gateway replaces the push service, and the
+// test passes each payload to the service worker through the DevTools protocol. In the browser, only the subscription
+// is mocked.
 import assert from 'node:assert/strict';
 import { createDecipheriv, hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
@@ -13,12 +14,13 @@ const { x, y } = webKey.publicKey.export({ format: 'jwk' });
 const publicKey = Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')]).toString(
   'base64url',
 );
-Object.assign(process.env, environment({ ...web(), web_public_key: publicKey })); // for the server that lib.mjs starts
+// enables Web Push on the server that lib.mjs starts
+Object.assign(process.env, environment({ ...web(), web_public_key: publicKey }));
 
 let gateway, desktop, context, devtools, ann;
-let message; // as the service worker gets it
+let message; // the decrypted payload
 
-// RFC 8291 and 8188, for one record
+// Decrypts a single-record Web Push message (RFC 8291 and RFC 8188).
 function decrypt({ body }) {
   const [salt, sender] = [body.subarray(0, 16), body.subarray(21, 86)];
   const derive = (secret, from, info, n) => Buffer.from(hkdfSync('sha256', secret, from, info, n));
@@ -31,7 +33,8 @@ function decrypt({ body }) {
   return text.toString('utf8', 0, text.lastIndexOf(2));
 }
 
-// In the page: a subscription that stays in the browser, and who asks for permission.
+// Runs in the page. Mocks a persistent push subscription, and records whether each permission request had a user
+// gesture.
 function imitate({ endpoint, p256dh, auth }) {
   const state = () => JSON.parse(localStorage.getItem('subscribed') ?? '{"times":0}');
   const save = (change) => localStorage.setItem('subscribed', JSON.stringify({ ...state(), ...change }));
@@ -61,7 +64,7 @@ async function deliver() {
   const registrations = [];
   devtools.on('ServiceWorker.workerRegistrationUpdated', (e) => registrations.push(...e.registrations));
   await devtools.send('ServiceWorker.enable');
-  await until('the worker is known', () => registrations.length > 0);
+  await until('the service worker is registered', () => registrations.length > 0);
   await devtools.send('ServiceWorker.deliverPushMessage', {
     origin: base,
     registrationId: registrations.at(-1).registrationId,
@@ -69,7 +72,7 @@ async function deliver() {
   });
   await devtools.send('ServiceWorker.disable');
   devtools.removeAllListeners('ServiceWorker.workerRegistrationUpdated');
-  await until('it is shown', () => desktop.shown.size === 1);
+  await until('the notification is shown', () => desktop.shown.size === 1);
   return [...desktop.shown][0];
 }
 
@@ -89,7 +92,7 @@ before(async () => {
   await context.grantPermissions(['notifications'], { origin: base });
   await context.addInitScript(imitate, subscription(gateway, '/push/'));
   devtools = await context.newCDPSession(context.pages()[0]);
-  await until('the other browser is there', () => browser); // hooks run side by side
+  await until('the browser of lib.mjs has started', () => browser); // before() hooks run concurrently
   ann = await login('ann', 'Ann');
 });
 
@@ -99,19 +102,19 @@ after(async () => {
   gateway?.close();
 });
 
-test('nobody is asked before a click; a message rings, and its notification opens the chat', async () => {
+test('permission is requested only on a click, and clicking a push notification opens its chat', async () => {
   const page = await context.newPage();
   await page.goto(`${base}/#token=${token('bob', 'Bob')}`);
   await startChat(page, 'cat');
   assert.deepEqual(await page.evaluate(() => window.asked), []);
   await page.click('#my-menu');
   await pick(page, 'Notifications on this device');
-  await until('it is registered', () => page.evaluate(() => localStorage.getItem('notified') !== null));
+  await until('the subscription is registered', () => page.evaluate(() => localStorage.getItem('notified') !== null));
   assert.deepEqual(await page.evaluate(() => window.asked), [true]);
   await page.close();
   await startChat(ann.page, 'bob');
   await say(ann.page, 'are you there?');
-  await until('it rings', () => gateway.requests.length === 1);
+  await until('the gateway receives a push', () => gateway.requests.length === 1);
   message = decrypt(gateway.requests[0]);
   const [id, { body }] = await deliver();
   assert.match(body, /New message$/);
@@ -122,7 +125,7 @@ test('nobody is asked before a click; a message rings, and its notification open
   assert.equal(await pages()[0].locator('#chat-title').textContent(), 'Ann');
 });
 
-test('with a page open the click leads there; what is read elsewhere goes', async () => {
+test('a notification click reuses an open tab, and reading on another device closes the notification', async () => {
   const [page] = pages();
   await openChat(page, 'cat');
   await hide(page);
@@ -133,21 +136,21 @@ test('with a page open the click leads there; what is read elsewhere goes', asyn
   assert.equal(pages().length, 1);
   await openChat(page, 'cat');
   await say(ann.page, 'and then?');
-  await page.locator('.badge', { hasText: '2' }).waitFor(); // a hidden page reads nothing
+  await page.locator('.badge', { hasText: '2' }).waitFor(); // a hidden page sends no read receipts
   await deliver();
   const phone = await login('bob', 'Bob');
   await openChat(phone.page, 'Ann');
-  await until('it has gone', () => desktop.shown.size === 0);
+  await until('the notification is closed', () => desktop.shown.size === 0);
   assert.deepEqual([...ann.page.problems, ...phone.page.problems], []);
   await phone.context.close();
 });
 
-test('another key of the server: the page subscribes anew; who logs out is rung no more', async () => {
+test('the app resubscribes when the server key changes, and unsubscribes on logout', async () => {
   const [page] = pages();
   const subscribed = () => page.evaluate(() => JSON.parse(localStorage.getItem('subscribed')));
   await page.evaluate(() => localStorage.setItem('subscribed', '{"times":1,"key":"BOld"}'));
   await page.reload();
-  await until('it has a new one', async () => (await subscribed()).times === 2);
+  await until('a new subscription exists', async () => (await subscribed()).times === 2);
   assert.equal((await subscribed()).key, publicKey);
   await page.locator('#state', { hasText: 'online' }).waitFor();
   await page.click('#my-menu');

@@ -1,4 +1,4 @@
-// Coming back: to the list after somebody has taken back what was new, and to a chat where one had read in the middle.
+// Unread badges after deletions, the order of the chat list, and restoring the scroll position of a chat.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bubble, choose, login, numbered, openChat, say, sayAll, startChat, until } from './lib.mjs';
@@ -13,7 +13,7 @@ const done = async (...people) => {
   for (const { context } of people) await context.close();
 };
 
-test('what was taken back before it was read calls nobody, and moves no chat', async () => {
+test('messages deleted before they were read do not count as unread or reorder the chat list', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('bob', 'Bob'), login('cat', 'Cat')]);
   const [ann, bob, cat] = people.map(({ page }) => page);
   await startChat(cat, 'bob');
@@ -28,7 +28,7 @@ test('what was taken back before it was read calls nobody, and moves no chat', a
     assert.deepEqual(
       await titles(bob),
       ['Ann', 'Cat'],
-      'the last message of Ann is gone, and is still later than that of Cat',
+      'the deleted last message of Ann is still newer than that of Cat',
     );
     assert.equal(await bob.title(), '(2) parley');
   };
@@ -43,7 +43,7 @@ test('what was taken back before it was read calls nobody, and moves no chat', a
   await done(...people);
 });
 
-test('a chat where something waits for the connection stands first', async () => {
+test('a chat with an unsent message is listed first', async () => {
   const dee = await login('dee', 'Dee');
   const { page } = dee;
   for (const who of ['eva', 'fay']) {
@@ -56,11 +56,11 @@ test('a chat where something waits for the connection stands first', async () =>
   await dee.context.setOffline(true);
   await page.locator('#state.off').waitFor();
   await say(page, 'are you there?');
-  await until('it stands first', async () => (await titles(page))[0] === 'eva');
+  await until('the chat is listed first', async () => (await titles(page))[0] === 'eva');
   await done(dee);
 });
 
-test('who looks into another chat finds the place again where they read', async () => {
+test('the scroll position is restored after visiting another chat', async () => {
   const gus = await login('gus', 'Gus');
   const { page } = gus;
   await startChat(page, 'hal');
@@ -68,7 +68,7 @@ test('who looks into another chat finds the place again where they read', async 
   await sayAll(page, numbered('note', 90));
   const line = bubble(page, 'note 40');
   const top = () => line.evaluate((node) => Math.round(node.getBoundingClientRect().top));
-  await until('it is here', async () => {
+  await until('the message has loaded', async () => {
     await page.locator('#messages').evaluate((box) => (box.scrollTop = 0));
     return (await line.count()) > 0;
   });
@@ -79,22 +79,22 @@ test('who looks into another chat finds the place again where they read', async 
   await line.waitFor({ state: 'detached' });
   await openChat(page, 'Gus');
   await until(
-    'it is where it was',
+    'the scroll position is restored',
     async () => (await line.count()) > 0 && (await top()) === was,
     10000,
     async () => [was, await top()],
   );
   await page.click('#newer');
   await bubble(page, 'note 90').waitFor();
-  await until('the end is in view', () => page.locator('#newer').isHidden());
+  await until('the newest message is visible', () => page.locator('#newer').isHidden());
   await openChat(page, 'hal');
   await openChat(page, 'Gus');
   await bubble(page, 'note 90').waitFor();
-  await until('the end is in view again', () => page.locator('#newer').isHidden());
+  await until('the newest message is visible again', () => page.locator('#newer').isHidden());
   await done(gus);
 });
 
-test('the day that stays above does not cover where the new messages begin', async () => {
+test('the sticky date label does not cover the unread divider', async () => {
   const people = await Promise.all([login('ida', 'Ida'), login('jan', 'Jan')]);
   const [ida, jan] = people.map(({ page }) => page);
   await startChat(ida, 'jan');
@@ -112,7 +112,7 @@ test('the day that stays above does not cover where the new messages begin', asy
   await done(...people);
 });
 
-test('by keyboard, one step leads past the list of chats, and the cursor keys go through it', async () => {
+test('the chat list is one tab stop, and the arrow keys move within it', async () => {
   const kit = await login('kit', 'Kit');
   const { page } = kit;
   for (const who of ['lou', 'max', 'ned']) await startChat(page, who);

@@ -1,9 +1,9 @@
-// How long the messages of a chat are kept: who may set it does so on the page, and the others see it.
+// The message retention setting of a chat: who can change it, and how the other members see it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chooseForChat, login, openChat, pick, startChat } from './lib.mjs';
 
-test('the owner of a group sets how long messages are kept, and in a direct chat both do', async () => {
+test('the retention period is set by the owner in a group, and by either user in a direct chat', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('bob', 'Bob')]);
   const [ann, bob] = people.map(({ page }) => page);
   await startChat(ann, 'bob cat');
@@ -16,7 +16,7 @@ test('the owner of a group sets how long messages are kept, and in a direct chat
   await openChat(bob, 'Ann, bob, cat');
   await bob.click('#about-group');
   await bob.locator('#panel', { hasText: 'Keep for 30 days' }).waitFor();
-  assert.equal(await bob.locator('#keep').count(), 0, 'only the owner');
+  assert.equal(await bob.locator('#keep').count(), 0, 'only the owner can change it');
   await ann.click('#keep');
   await pick(ann, 'Server default');
   await ann.locator('#keep', { hasText: 'Server default' }).waitFor();

@@ -1,4 +1,4 @@
-// Pictures of the page's main states, for people to look at: build/screens/*.png.
+// Saves screenshots of the app's main states to build/screens/*.png, for manual review.
 import { mkdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { bubble, choose, login, openChat, pick, say, startChat } from './lib.mjs';
@@ -7,7 +7,7 @@ const dir = 'build/screens';
 const wide = { viewport: { width: 1200, height: 760 } };
 const phone = { viewport: { width: 320, height: 600 }, hasTouch: true, isMobile: true, colorScheme: 'dark' };
 
-test('pictures of the main states', async () => {
+test('takes screenshots of the main states', async () => {
   mkdirSync(dir, { recursive: true });
   const shoot = (page, name) => page.screenshot({ path: `${dir}/${name}.png` });
   const ann = (await login('ann', 'Ann Lee', wide)).page;

@@ -1,13 +1,13 @@
-// A server that takes nobody else: the page says so, and when it tries again.
+// When the server is at its connection limit, the app says so and shows a retry countdown.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import { base, browser, token } from './lib.mjs';
 
-test('who finds a full server at the first load reads that, and comes in when there is room', async () => {
+test('a full server is reported on the first load, and the app connects once there is capacity', async () => {
   const context = await browser.newContext({ bypassCSP: true });
   const page = await context.newPage();
-  let isFull = true; // what an edge with `max_sockets` clients answers
+  let isFull = true; // simulates an edge that has reached `max_sockets`
   await page.routeWebSocket('**/v1/ws', (socket) => void (isFull ? socket.close() : socket.connectToServer()));
   for (const path of ['about', 'poll'])
     await page.route(`**/v1/${path}`, (route) =>

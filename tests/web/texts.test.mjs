@@ -1,4 +1,4 @@
-// What the page says stands in web/app/texts/, in each language under the same keys, and nowhere else. Without a browser.
+// Checks that all UI strings are in web/app/texts/, with the same keys in every language. Needs no browser.
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import en from '../../web/app/texts/en.js';
 const app = new URL('../../web/app/', import.meta.url);
 const tables = readdirSync(new URL('texts/', app));
 
-/** "marks.sent string", "left function 1" … */
+/** Lists each key with its type and arity, such as "marks.sent string" or "left function 1". */
 const keysOf = (table, prefix = '') =>
   Object.entries(table).flatMap(([key, text]) =>
     typeof text === 'object'
@@ -16,7 +16,7 @@ const keysOf = (table, prefix = '') =>
       : `${prefix}${key} ${typeof text}${typeof text === 'function' ? ` ${text.length}` : ''}`,
   );
 
-test('every language has the same keys, and a text for each', async () => {
+test('every language has the same keys and no empty strings', async () => {
   assert.ok(tables.length > 1);
   for (const file of tables) {
     const { default: table } = await import(new URL(`texts/${file}`, app));
@@ -26,27 +26,27 @@ test('every language has the same keys, and a text for each', async () => {
   }
 });
 
-test('the page speaks the first language of the browser that it knows', () => {
+test('the first supported browser language is selected', () => {
   assert.equal(choose(['ar-EG', 'en']), 'ar');
   assert.equal(choose(['he', 'en-GB', 'ar']), 'en');
   assert.equal(choose(['xx']), 'en');
   assert.equal(choose([]), 'en');
 });
 
-test('what runs in the other direction is set apart in a sentence, and nothing else is', () => {
+test('only arguments in the opposite text direction are isolated', () => {
   assert.equal(t.left('Ann'), 'Ann left');
   assert.equal(t.left('דנה'), '\u2068דנה\u2069 left');
   assert.equal(t.added('Ann', ['دينا', 'Bob']), 'Ann added \u2068دينا\u2069, Bob');
 });
 
-// ---- no text anywhere else ----
+// ---- no hard-coded strings ----
 
 const BEFORE_REGEX = /(^|[(,=:[!&|?{};\n]|=>|return)\s*$/;
 
-/** The string literals of a module, and the fixed parts of its templates. */
+/** Returns the string literals of a module, and the static parts of its template literals. */
 function literals(source) {
   const found = [];
-  const open = []; // templates whose ${…} is being read, with the braces in it
+  const open = []; // stack of templates with an open placeholder, each with its brace depth
   let at = 0;
   const template = () => {
     let text = '';
@@ -92,9 +92,10 @@ function literals(source) {
   return found;
 }
 
-const NAMES = /^(parley|Enter|Escape|Tab|Home|End|Arrow\w+|Files|File|Bearer \0|PushManager|Menu)$/; // of the product, of keys, of headers
+// not UI text: the product name, key names, and API and header names
+const NAMES = /^(parley|Enter|Escape|Tab|Home|End|Arrow\w+|Files|File|Bearer \0|PushManager|Menu)$/;
 const WORDS = /\p{L}{2}/u;
-/** The words that somebody would read in this literal. */
+/** Returns the human-readable text in a literal. */
 function readable(literal) {
   const isMarkup = /<\/?\w/.test(literal);
   if (!isMarkup)
@@ -109,8 +110,8 @@ function readable(literal) {
   ].filter((text) => WORDS.test(text));
 }
 
-// boot.js speaks when no table may have arrived.
-test('no text is outside the tables', () => {
+// boot.js is exempt, because it must work when the string tables have failed to load.
+test('no UI string is hard-coded outside the tables', () => {
   assert.deepEqual(literals("a = 'one'; b = `x ${c ? `<b>${d}</b>` : 'two'} y`; // 'no'").sort(), [
     '<b>\0</b>',
     'one',

@@ -1,9 +1,9 @@
-// The page in real Chromium, against a real `parley serve`.
+// Basic end-to-end tests of the web app in Chromium, against a real `parley serve`.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { base, bodies, browser, bubble, login, numbered, say, sayAll, startChat, token, until } from './lib.mjs';
 
-test('two browsers talk: optimistic echo, sent mark, unread badge', async () => {
+test('two users chat, with optimistic echo, a sent mark and an unread badge', async () => {
   const ann = await login('ann', 'Ann');
   const bob = await login('bob', 'Bob');
   await startChat(ann.page, 'bob');
@@ -21,7 +21,7 @@ test('two browsers talk: optimistic echo, sent mark, unread badge', async () => 
   await bob.context.close();
 });
 
-test('one goes offline, comes back, and has everything once', async () => {
+test('after a reconnect, both users have every message exactly once', async () => {
   const ann = await login('carol', 'Carol');
   const bob = await login('dave', 'Dave');
   await startChat(ann.page, 'dave');
@@ -34,9 +34,9 @@ test('one goes offline, comes back, and has everything once', async () => {
   await say(bob.page, 'written offline');
   await bob.context.setOffline(false);
   const want = ['before', ...Array.from({ length: 20 }, (_, i) => `while away ${i + 1}`), 'written offline'].sort();
-  await until('everything is there', async () => (await bodies(bob.page)).length >= want.length);
+  await until('Dave has all messages', async () => (await bodies(bob.page)).length >= want.length);
   await bob.page.locator('.bubble.mine .meta', { hasText: '✓' }).waitFor();
-  await until('and at the other side', async () => (await bodies(ann.page)).length >= want.length);
+  await until('Carol has all messages', async () => (await bodies(ann.page)).length >= want.length);
   assert.deepEqual((await bodies(bob.page)).sort(), want);
   assert.deepEqual((await bodies(ann.page)).sort(), want);
   const order = (await bodies(bob.page)).filter((b) => b.startsWith('while away'));
@@ -48,7 +48,7 @@ test('one goes offline, comes back, and has everything once', async () => {
   await bob.context.close();
 });
 
-test('a chat that was opened without a connection is filled when there is one', async () => {
+test('a chat that was opened offline loads after the reconnect', async () => {
   const kim = await login('kim', 'Kim');
   await startChat(kim.page, 'kim');
   await sayAll(kim.page, numbered('note', 60));
@@ -67,7 +67,7 @@ test('a chat that was opened without a connection is filled when there is one', 
   await context.close();
 });
 
-test('a chat whose part of the server is silent is listed, and filled in later', async () => {
+test('a chat on an unavailable shard is listed, and loads when the shard is back', async () => {
   const ann = await login('ida', 'Ida');
   await startChat(ann.page, 'jo');
   await say(ann.page, 'first');
@@ -93,7 +93,7 @@ test('a chat whose part of the server is silent is listed, and filled in later',
   );
   const row = jo.page.locator('.chats button');
   await row.getByText('Temporarily unavailable').waitFor();
-  await until('it asks again', () => asked > 0);
+  await until('the client retries', () => asked > 0);
   assert.equal(await row.getByText('Temporarily unavailable').count(), 1);
   await row.click(); // nothing to show yet, and nothing breaks
   silent = false;
@@ -103,21 +103,21 @@ test('a chat whose part of the server is silent is listed, and filled in later',
   const was = asked;
   await say(ann.page, 'second');
   await jo.page.locator('.bubble', { hasText: 'second' }).waitFor();
-  assert.equal(asked, was, 'it asks no more');
+  assert.equal(asked, was, 'the client stops retrying');
   assert.deepEqual([...ann.page.problems, ...jo.page.problems], []);
   await ann.context.close();
   await jo.context.close();
 });
 
-test('history loads on scroll, and a reload shows the same', async () => {
+test('history loads on scroll after a reload', async () => {
   const { context, page } = await login('erin', 'Erin');
   await startChat(page, 'erin');
   await sayAll(page, numbered('note', 120));
   await page.reload();
   await page.locator('.chats button').first().click();
   await bubble(page, 'note 120').waitFor();
-  assert.ok((await bodies(page)).length < 120, 'only a page at first');
-  await until('older pages come by scrolling', async () => {
+  assert.ok((await bodies(page)).length < 120, 'only one page is loaded at first');
+  await until('scrolling loads older pages', async () => {
     await page.locator('#messages').evaluate((box) => (box.scrollTop = 0));
     return (await bodies(page)).length === 120;
   });
@@ -129,7 +129,7 @@ test('history loads on scroll, and a reload shows the same', async () => {
   await context.close();
 });
 
-test('hostile text stays text', async () => {
+test('HTML in a message is shown as text', async () => {
   const { context, page } = await login('mallory', 'Mallory');
   await startChat(page, 'mallory');
   const text = '<img src=x onerror="document.title=1"> <script>alert(1)</script> & "quotes" \u202e reversed';
@@ -141,7 +141,7 @@ test('hostile text stays text', async () => {
   await context.close();
 });
 
-test('a letter with 10,000 accents stays in its bubble', async () => {
+test('a letter with 10,000 combining marks is clipped to its bubble', async () => {
   const { context, page } = await login('nils', 'Nils');
   await startChat(page, 'nils');
   await say(page, 'above');
@@ -153,14 +153,15 @@ test('a letter with 10,000 accents stays in its bubble', async () => {
     .locator('.bubble .body')
     .last()
     .evaluate((body) => {
-      body.style.height = `${body.getBoundingClientRect().height}px`; // the message above stands on it
+      // fix the height, so that the message above does not move
+      body.style.height = `${body.getBoundingClientRect().height}px`;
       body.textContent = 'e';
     });
-  assert.ok(withAccents.equals(await page.screenshot({ clip })), 'the message above looks the same without them');
+  assert.ok(withAccents.equals(await page.screenshot({ clip })), 'the message above looks the same without the marks');
   await context.close();
 });
 
-test('a phone shows one thing at a time, without sideways scrolling', async () => {
+test('a phone shows one pane at a time, without horizontal scrolling', async () => {
   const { context, page } = await login('frank', 'Frank', {
     viewport: { width: 360, height: 640 },
     hasTouch: true,
@@ -178,12 +179,13 @@ test('a phone shows one thing at a time, without sideways scrolling', async () =
   await context.close();
 });
 
-test('examples/browser.mjs talks', async () => {
+test('examples/browser.mjs sends and receives a message', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   const module = (route) =>
     route.fulfill({ path: new URL(route.request().url()).pathname.slice(1), contentType: 'text/javascript' });
-  await page.route(`${base}/examples/*`, module); // the edge serves web/ only, and as its root
+  // the edge serves only the built app, so serve these from the source tree
+  await page.route(`${base}/examples/*`, module);
   await page.route(`${base}/web/**`, module);
   await page.goto(base);
   await page.evaluate(
@@ -194,6 +196,6 @@ test('examples/browser.mjs talks', async () => {
     },
     [`${base.replace('http', 'ws')}/v1/ws`, token('ivan', 'Ivan')],
   );
-  await until('the page shows it', async () => (await page.title()) === 'Ivan: from a page');
+  await until('the message is shown', async () => (await page.title()) === 'Ivan: from a page');
   await context.close();
 });

@@ -1,4 +1,5 @@
-// webdriver.mjs: Firefox, and WebKit as Safari has it, by W3C WebDriver. Programs that are not installed are named by missing().
+// A minimal W3C WebDriver client for Firefox and WebKit (Safari's engine). missing() lists the required programs that
+// are not installed.
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request as ask } from 'node:http';
@@ -14,9 +15,9 @@ const PLACES = [
   '/usr/lib/aarch64-linux-gnu/webkit2gtk-4.1',
 ];
 const find = (program) => PLACES.map((place) => join(place, program)).find(existsSync);
-const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf'; // so the standard calls the reference of an element
+const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf'; // the key of an element reference, as defined by WebDriver
 const ANSWER_MS = 60000;
-const START_MS = 20000; // WebKit's browser does not always start: then another one is tried
+const START_MS = 20000; // WebKit sometimes hangs at startup, and is then restarted
 const STARTS = 4;
 const ENTER = '\ue007';
 
@@ -40,9 +41,12 @@ const ENGINES = {
 };
 export const missing = (engine) => ENGINES[engine].programs.filter((program) => !find(program)).join(', ');
 
-/** The only way out of these browsers leads to one server on this machine, by any name. What they ask of others is refused. */
+/**
+ * Starts the browsers' HTTP proxy. It forwards requests for the port `served`, under any host name, to the local server
+ * and rejects all others.
+ */
 async function openProxy(served) {
-  const sockets = new Set(); // WebSockets to it
+  const sockets = new Set(); // open WebSocket tunnels
   const isServed = (port) => Number(port) === served;
   const proxy = createServer((request, answer) => {
     const { port, pathname, search } = new URL(request.url);
@@ -73,9 +77,9 @@ async function openProxy(served) {
   };
   proxy.on('connect', ({ url }, socket, head) =>
     tie(url.split(':').at(-1), socket, (way) => (socket.write('HTTP/1.1 200 OK\r\n\r\n'), way.write(head))),
-  ); // Firefox
+  ); // Firefox tunnels WebSockets with CONNECT
   proxy.on('upgrade', ({ url, rawHeaders }, socket, head) => {
-    // WebKit
+    // WebKit sends the upgrade request to the proxy.
     const { port, pathname } = new URL(url);
     const lines = rawHeaders.map((word, i) => word + (i % 2 ? '\r\n' : ': ')).join('');
     tie(port, socket, (way) => (way.write(`GET ${pathname} HTTP/1.1\r\n${lines}\r\n`), way.write(head)));
@@ -84,7 +88,7 @@ async function openProxy(served) {
   return Object.assign(proxy, { sockets });
 }
 
-/** A virtual screen, for programs that have no headless mode. */
+/** Starts a virtual display, for browsers without a headless mode. */
 async function openScreen() {
   const screen = spawn('Xvfb', ['-displayfd', '3', '-screen', '0', '1280x1000x24', '-nolisten', 'tcp'], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
@@ -99,7 +103,10 @@ async function openScreen() {
 }
 
 export class Browser {
-  /** @param {number} served the port of the only server that it can reach */
+  /**
+   * Starts a browser.
+   * @param {number} served The port of the only server that it can reach.
+   */
   static async open(engine, served, language = 'en') {
     for (let i = 1; ; i++) {
       const browser = new Browser();
@@ -121,7 +128,8 @@ export class Browser {
     const [program, args] = start(port);
     const locale = language.replace('-', '_');
     if (engine === 'WebKit' && locale !== 'en')
-      execFileSync('localedef', ['-i', locale, '-f', 'UTF-8', join(browser.home, locale)], { stdio: 'ignore' }); // it speaks what the system speaks
+      // WebKit takes its language from the system locale
+      execFileSync('localedef', ['-i', locale, '-f', 'UTF-8', join(browser.home, locale)], { stdio: 'ignore' });
     const env = {
       ...process.env,
       HOME: browser.home,
@@ -140,7 +148,7 @@ export class Browser {
       ...(screen ? [screen] : []),
     ];
     browser.url = `http://127.0.0.1:${port}`;
-    await until(`${engine} can be driven`, () =>
+    await until(`the ${engine} driver is ready`, () =>
       browser.ask('GET', '/status').then(
         ({ ready }) => ready,
         () => false,
@@ -178,11 +186,11 @@ export class Browser {
   reload() {
     return this.ask('POST', '/refresh');
   }
-  /** In the page; a promise is waited for. */
+  /** Runs a function in the page, and awaits its result. */
   evaluate(what, ...args) {
     return this.ask('POST', '/execute/sync', { script: `return (${what})(...arguments)`, args });
   }
-  // As soon as it is there and takes it.
+  // Performs an action on an element, retrying until the element exists and is interactable.
   #act(selector, action, fields) {
     return until(
       `${selector}: ${action}`,
@@ -204,11 +212,11 @@ export class Browser {
   click(selector) {
     return this.#act(selector, 'click');
   }
-  /** \n is the Enter key. */
+  /** Types text into an element; \n presses Enter. */
   type(selector, text) {
     return this.#act(selector, 'value', { text: text.replaceAll('\n', ENTER) });
   }
-  /** Wait for an element with this text. */
+  /** Waits for a visible element that contains this text. */
   see(selector, text = '') {
     const isThere = (one, words) =>
       [...document.querySelectorAll(one)].some(
@@ -219,7 +227,7 @@ export class Browser {
   texts(selector) {
     return this.evaluate((one) => [...document.querySelectorAll(one)].map(({ textContent }) => textContent), selector);
   }
-  /** A window, because WebKit's driver clicks nothing in a tab that is behind another one. */
+  /** Opens a window instead of a tab, because WebKit's driver cannot click in a background tab. */
   async openTab(url) {
     const { handle } = await this.ask('POST', '/window/new', { type: 'window' });
     await this.turnTo(handle);
@@ -236,7 +244,8 @@ export class Browser {
     return this.ask('DELETE', '/window');
   }
   async picture() {
-    await this.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done())))); // what is new is drawn
+    // wait for pending changes to be painted
+    await this.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done()))));
     return Buffer.from(await this.ask('GET', '/screenshot'), 'base64');
   }
 
@@ -252,6 +261,6 @@ export class Browser {
       program.kill();
       await ended;
     }
-    rmSync(this.home, { recursive: true, force: true, maxRetries: 20 }); // processes of the browser may still be ending
+    rmSync(this.home, { recursive: true, force: true, maxRetries: 20 }); // browser processes may still be exiting
   }
 }
