@@ -4,11 +4,11 @@ import { test } from 'node:test';
 import { Drafts } from '../../web/app/drafts.js';
 import { linesOf } from '../../web/app/lines.js';
 import { Model } from '../../web/app/model.js';
-import { Names, clean, findPeople, nearPeople } from '../../web/app/names.js';
-import { isQuiet } from '../../web/app/quiet.js';
-import { MOST, PAGE, Timeline } from '../../web/app/timeline.js';
+import { Names, sanitizeName, findUsers, similarUsers } from '../../web/app/names.js';
+import { isQuietHours } from '../../web/app/quiet.js';
+import { WINDOW_MAX, PAGE, Timeline } from '../../web/app/timeline.js';
 import { Unread } from '../../web/app/unread.js';
-import { day, describe, longAgo } from '../../web/app/format.js';
+import { formatDay, describe, formatLastSeen } from '../../web/app/format.js';
 
 const text = (seq, more = {}) => ({
   chat: 'g',
@@ -25,17 +25,17 @@ const seqs = ({ lines }) => lines.map(({ seq }) => seq);
 
 function opened(from, to, end = to) {
   const timeline = new Timeline();
-  timeline.expect(end);
-  timeline.begin(texts(from, to), from > 1);
+  timeline.startLoad(end);
+  timeline.replace(texts(from, to), from > 1);
   return timeline;
 }
 
 test('changes and new messages that arrive while a page is loading are applied exactly once', () => {
   const timeline = new Timeline();
-  timeline.expect(2);
+  timeline.startLoad(2);
   timeline.change(text(1, { reactions: [{ reaction: '❤️', count: 1 }] }));
   timeline.add(text(3), true);
-  timeline.begin(texts(1, 2), false);
+  timeline.replace(texts(1, 2), false);
   timeline.add(text(3), true);
   assert.deepEqual(seqs(timeline), [1, 2, 3]);
   assert.equal(timeline.find(1).reactions[0].count, 1);
@@ -44,28 +44,28 @@ test('changes and new messages that arrive while a page is loading are applied e
 test('the timeline stays bounded when scrolling in either direction', () => {
   const timeline = opened(951, 1000);
   for (let first = 951; first > 1; first -= PAGE) {
-    timeline.expect(1000);
-    timeline.takeOlder(texts(first - PAGE, first - 1), first - PAGE > 1);
-    assert.ok(timeline.lines.length <= MOST);
+    timeline.startLoad(1000);
+    timeline.prependPage(texts(first - PAGE, first - 1), first - PAGE > 1);
+    assert.ok(timeline.lines.length <= WINDOW_MAX);
   }
   assert.deepEqual([timeline.first, timeline.atStart, timeline.atEnd], [1, true, false]);
   timeline.add(text(1001), false);
-  assert.equal(timeline.last, MOST, 'a new message is not appended while the end is not loaded');
+  assert.equal(timeline.last, WINDOW_MAX, 'a new message is not appended while the end is not loaded');
   while (!timeline.atEnd) {
-    timeline.expect(1001);
-    timeline.takeNewer(texts(timeline.last + 1, Math.min(1001, timeline.last + PAGE)), timeline.last + PAGE < 1001);
+    timeline.startLoad(1001);
+    timeline.appendPage(texts(timeline.last + 1, Math.min(1001, timeline.last + PAGE)), timeline.last + PAGE < 1001);
   }
-  assert.deepEqual([timeline.last, timeline.lines.length, timeline.atStart], [1001, MOST, false]);
+  assert.deepEqual([timeline.last, timeline.lines.length, timeline.atStart], [1001, WINDOW_MAX, false]);
 });
 
 test('new messages do not evict the messages being read', () => {
   const timeline = opened(1, PAGE);
-  for (let seq = PAGE + 1; seq <= 2 * MOST; seq++) timeline.add(text(seq), false);
-  assert.deepEqual([timeline.first, timeline.last, timeline.atEnd], [1, MOST, false]);
+  for (let seq = PAGE + 1; seq <= 2 * WINDOW_MAX; seq++) timeline.add(text(seq), false);
+  assert.deepEqual([timeline.first, timeline.last, timeline.atEnd], [1, WINDOW_MAX, false]);
   const followed = opened(1, PAGE);
-  for (let seq = PAGE + 1; seq <= 2 * MOST; seq++) followed.add(text(seq), true);
-  assert.equal(followed.last, 2 * MOST);
-  assert.ok(followed.lines.length <= MOST + PAGE);
+  for (let seq = PAGE + 1; seq <= 2 * WINDOW_MAX; seq++) followed.add(text(seq), true);
+  assert.equal(followed.last, 2 * WINDOW_MAX);
+  assert.ok(followed.lines.length <= WINDOW_MAX + PAGE);
 });
 
 // Creates a model with a mock client for a chat of 1,000 messages. Offline, only `from` to `to` are available.
@@ -94,7 +94,7 @@ function modelWith(from, to) {
       return answer(texts(Math.max(low, before - limit), before - 1), Math.max(low, before - limit) > 1);
     return answer([], after !== undefined || before > 1);
   };
-  model.follow(client);
+  model.bindClient(client);
   const connect = (live) => {
     client.connection.live = live;
     on.connection({ state: live ? 'online' : 'offline', live });
@@ -213,7 +213,9 @@ test('a draft from another device does not overwrite local typing', () => {
 function storageWith(values = {}) {
   const storage = Object.create({
     getItem: (key) => storage[key] ?? null,
-    setItem: (key, value) => void (storage[key] = value),
+    setItem: (key, value) => {
+      storage[key] = value;
+    },
     removeItem: (key) => void delete storage[key],
   });
   return Object.assign(storage, values);
@@ -224,13 +226,13 @@ test('a draft that was unsaved at unload is saved on the next load, unless anoth
   const next = (draft) => {
     const storage = storageWith();
     const before = new Drafts();
-    before.keepIn('ann', storage);
+    before.useStorage('ann', storage);
     before.write(chat, { text: 'see you' });
-    before.keep('g');
+    before.persist('g');
     const drafts = new Drafts();
-    drafts.keepIn('ann', storage);
+    drafts.useStorage('ann', storage);
     assert.equal(drafts.get({ ...chat, draft }).text, 'see you');
-    const saved = drafts.takeFound(() => ({ ...chat, draft })).map((id) => drafts.save(id)?.text);
+    const saved = drafts.takeRestored(() => ({ ...chat, draft })).map((id) => drafts.save(id)?.text);
     return [saved, drafts.get({ ...chat, draft }).text, Object.keys(storage).length];
   };
   assert.deepEqual(next('see'), [['see you'], 'see you', 0]);
@@ -241,14 +243,14 @@ test('a draft that was unsaved at unload is saved on the next load, unless anoth
 test('a draft that is too long or that the server rejects stays in localStorage', () => {
   const storage = storageWith();
   const drafts = new Drafts();
-  drafts.keepIn('ann', storage);
+  drafts.useStorage('ann', storage);
   const chat = { id: 'g', draft: '', draftReplyTo: 0 };
   drafts.write(chat, { text: 'x'.repeat(4001) });
   assert.equal(drafts.save('g'), undefined);
   const later = new Drafts();
-  later.keepIn('ann', storage);
+  later.useStorage('ann', storage);
   assert.deepEqual(
-    later.takeFound(() => chat),
+    later.takeRestored(() => chat),
     [],
   );
   assert.equal(later.get(chat).text.length, 4001);
@@ -263,18 +265,18 @@ test('a draft that is too long or that the server rejects stays in localStorage'
 test('a contact name overrides the display name, except in text that others see', () => {
   const names = new Names();
   names.learn('bob', 'Bob');
-  names.takeContacts({ bob: 'Bobby', cat: '' });
+  names.setContacts({ bob: 'Bobby', cat: '' });
   assert.deepEqual([names.of('bob'), names.publicOf('bob'), names.of('cat')], ['Bobby', 'Bob', 'cat']);
-  assert.deepEqual(findPeople(names, 'bo'), ['bob']);
-  names.takeContacts({ cat: '' });
+  assert.deepEqual(findUsers(names, 'bo'), ['bob']);
+  names.setContacts({ cat: '' });
   assert.deepEqual([names.of('bob'), names.users], ['Bob', ['cat', 'bob']]);
 });
 
 test('invisible and bidi control characters are stripped from names', () => {
-  assert.equal(clean(' a\u202enn\u2066\u200b \t\u00ad b\u3164 '), 'ann b');
-  assert.equal(clean('\u200d\u2800'), '');
-  for (const name of ['👩‍💻 Eva', 'می‌خواهم', 'क्‍ष', 'Zoë 👍🏽']) assert.equal(clean(name), name);
-  assert.equal(clean('bo\u200db'), 'bob');
+  assert.equal(sanitizeName(' a\u202enn\u2066\u200b \t\u00ad b\u3164 '), 'ann b');
+  assert.equal(sanitizeName('\u200d\u2800'), '');
+  for (const name of ['👩‍💻 Eva', 'می‌خواهم', 'क्‍ष', 'Zoë 👍🏽']) assert.equal(sanitizeName(name), name);
+  assert.equal(sanitizeName('bo\u200db'), 'bob');
 });
 
 test('group names are sanitized in system messages', () => {
@@ -291,15 +293,15 @@ test('a system message describes a change of the retention period', () => {
 
 test('last-seen times and date separators are formatted relative to now', () => {
   const now = new Date(2026, 2, 9, 13, 30).getTime();
-  const ago = (...date) => longAgo(new Date(2026, ...date).getTime(), now);
+  const ago = (...date) => formatLastSeen(new Date(2026, ...date).getTime(), now);
   assert.equal(ago(2, 9, 13, 29), 'just now');
   assert.equal(ago(2, 9, 13, 10), '20 minutes ago');
   assert.match(ago(2, 9, 0, 5), /^at .*05/);
   assert.match(ago(2, 8, 23, 59), /^yesterday at .*59/);
   assert.match(ago(2, 7, 23, 59), /^on .*2026/);
-  assert.equal(day(new Date(2026, 2, 9, 0, 0).getTime(), now), 'Today');
-  assert.equal(day(new Date(2026, 2, 8, 23, 59).getTime(), now), 'Yesterday');
-  assert.match(day(new Date(2025, 2, 9).getTime(), now), /2025/);
+  assert.equal(formatDay(new Date(2026, 2, 9, 0, 0).getTime(), now), 'Today');
+  assert.equal(formatDay(new Date(2026, 2, 8, 23, 59).getTime(), now), 'Yesterday');
+  assert.match(formatDay(new Date(2025, 2, 9).getTime(), now), /2025/);
 });
 
 test('a mistyped ID suggests similar users', () => {
@@ -312,7 +314,7 @@ test('a mistyped ID suggests similar users', () => {
   ])
     names.learn(user, name);
   const near = { zeo: ['zoe'], zo: ['zoe'], milelr: ['zoe'], catharina: ['katharina'], ahn: ['u1'], xyz: [], '': [] };
-  for (const [typed, found] of Object.entries(near)) assert.deepEqual(nearPeople(names, typed), found, typed);
+  for (const [typed, found] of Object.entries(near)) assert.deepEqual(similarUsers(names, typed), found, typed);
 });
 
 test('messages deleted before they were read do not count as unread, even after a reload', () => {
@@ -324,29 +326,29 @@ test('messages deleted before they were read do not count as unread, even after 
   };
   const open = () => {
     const unread = new Unread();
-    unread.keepIn('ann', storage);
+    unread.useStorage('ann', storage);
     return unread;
   };
   const unread = open();
   const chat = { id: 'g', last: text(10), unread: 4 }; // 7 to 10
   const gone = (seq, more) => text(seq, { deleted: true, body: undefined, ...more });
-  for (const message of [gone(8), gone(8), gone(3), text(9), gone(9, { sender: 'ann' })]) unread.take(message, chat);
+  for (const message of [gone(8), gone(8), gone(3), text(9), gone(9, { sender: 'ann' })]) unread.record(message, chat);
   assert.equal(unread.of(chat), 3);
   assert.equal(open().of(chat), 3);
   assert.equal(open().of({ ...chat, last: gone(10) }), 2, 'the last deletion is known only from the chat list');
   assert.equal(unread.of({ ...chat, unread: 2 }), 2, 'the deleted message is before the read position');
   assert.equal(unread.of({ ...chat, unread: 0 }), 0);
-  open().forget();
+  open().clear();
   assert.equal(kept.size, 0);
 });
 
 test('quiet hours use the configured time zone and wrap around the end of the week', () => {
   const at = (text) => Date.parse(text);
   const nights = { zone: 'Europe/Berlin', quiet: [{ from: 22 * 60, to: 31 * 60 }] }; // Monday 22:00 to Tuesday 7:00
-  assert.equal(isQuiet(nights, at('2026-01-05T20:59:00Z')), false);
-  assert.equal(isQuiet(nights, at('2026-01-05T21:00:00Z')), true);
-  assert.equal(isQuiet(nights, at('2026-01-06T05:59:00Z')), true);
-  assert.equal(isQuiet(nights, at('2026-01-06T06:00:00Z')), false);
-  assert.equal(isQuiet({ quiet: [{ from: 10000, to: 10140 }] }, at('2026-01-05T00:30:00Z')), true); // Sunday 22:40 to Monday 1:00
-  assert.equal(isQuiet(), false);
+  assert.equal(isQuietHours(nights, at('2026-01-05T20:59:00Z')), false);
+  assert.equal(isQuietHours(nights, at('2026-01-05T21:00:00Z')), true);
+  assert.equal(isQuietHours(nights, at('2026-01-06T05:59:00Z')), true);
+  assert.equal(isQuietHours(nights, at('2026-01-06T06:00:00Z')), false);
+  assert.equal(isQuietHours({ quiet: [{ from: 10000, to: 10140 }] }, at('2026-01-05T00:30:00Z')), true); // Sunday 22:40 to Monday 1:00
+  assert.equal(isQuietHours(), false);
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
-import { choose, t } from '../../web/app/texts.js';
+import { selectLanguage, t } from '../../web/app/texts.js';
 import en from '../../web/app/texts/en.js';
 
 const app = new URL('../../web/app/', import.meta.url);
@@ -27,10 +27,10 @@ test('every language has the same keys and no empty strings', async () => {
 });
 
 test('the first supported browser language is selected', () => {
-  assert.equal(choose(['ar-EG', 'en']), 'ar');
-  assert.equal(choose(['he', 'en-GB', 'ar']), 'en');
-  assert.equal(choose(['xx']), 'en');
-  assert.equal(choose([]), 'en');
+  assert.equal(selectLanguage(['ar-EG', 'en']), 'ar');
+  assert.equal(selectLanguage(['he', 'en-GB', 'ar']), 'en');
+  assert.equal(selectLanguage(['xx']), 'en');
+  assert.equal(selectLanguage([]), 'en');
 });
 
 test('only arguments in the opposite text direction are isolated', () => {
@@ -112,6 +112,7 @@ function readable(literal) {
 
 // boot.js is exempt, because it must work when the string tables have failed to load.
 test('no UI string is hard-coded outside the tables', () => {
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: the string is JavaScript source for the scanner
   assert.deepEqual(literals("a = 'one'; b = `x ${c ? `<b>${d}</b>` : 'two'} y`; // 'no'").sort(), [
     '<b>\0</b>',
     'one',

@@ -2,11 +2,11 @@
 
 import { t } from './texts.js';
 
-const TRIES = 6; // attempts at a request while the server is overloaded or rate limiting
-const PAUSE_MS = 2000; // retry delay if the error has no after_ms
-const LATER = new Set(['busy', 'rate_limited', 'unavailable']);
+const MAX_ATTEMPTS = 6; // attempts at a request while the server is overloaded or rate limiting
+const RETRY_MS = 2000; // retry delay if the error has no after_ms
+const RETRYABLE = new Set(['busy', 'rate_limited', 'unavailable']);
 
-/** @typedef {{name: string, message: string, after_ms?: number}} Refusal */
+/** @typedef {{name: string, message: string, after_ms?: number}} ApiError */
 /** @typedef {{user: string, token: string}} Account */
 
 /**
@@ -15,7 +15,7 @@ const LATER = new Set(['busy', 'rate_limited', 'unavailable']);
  * @param {string} [token]
  * @returns {Promise<Account & {accounts?: boolean, login_only?: boolean}>}
  */
-async function once(type, fields, token) {
+async function post(type, fields, token) {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
   const answer = await fetch(`/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) })
     .then((response) => response.json())
@@ -30,18 +30,18 @@ async function once(type, fields, token) {
  * Sends an account request, and retries if the server is busy, unavailable or rate limiting.
  * @param {string} type
  * @param {Record<string, unknown>} fields
- * @param {{token?: string, waits?: (seconds: number, why: Refusal) => void}} [options] `waits` is called every second
+ * @param {{token?: string, waits?: (seconds: number, why: ApiError) => void}} [options] `waits` is called every second
  *   with the time left until the next attempt.
- * @returns {Promise<Account>} Only login requests return the account's fields. Rejects with a Refusal.
+ * @returns {Promise<Account>} Only login requests return the account's fields. Rejects with an ApiError.
  */
 export async function request(type, fields, { token, waits = () => {} } = {}) {
   for (let n = 1; ; n++) {
     try {
-      return await once(type, fields, token);
+      return await post(type, fields, token);
     } catch (error) {
-      const why = /** @type {Refusal} */ (error);
-      if (!LATER.has(why.name) || n === TRIES) throw why;
-      for (let seconds = Math.ceil((why.after_ms || PAUSE_MS) / 1000); seconds > 0; seconds--) {
+      const why = /** @type {ApiError} */ (error);
+      if (!RETRYABLE.has(why.name) || n === MAX_ATTEMPTS) throw why;
+      for (let seconds = Math.ceil((why.after_ms || RETRY_MS) / 1000); seconds > 0; seconds--) {
         waits(seconds, why);
         await new Promise((done) => setTimeout(done, 1000));
       }
@@ -50,8 +50,8 @@ export async function request(type, fields, { token, waits = () => {} } = {}) {
 }
 
 /** Asks the server whether password login and sign-up are enabled. */
-export const hasAccounts = () =>
-  once('about', {}).then(
+export const fetchLoginOptions = () =>
+  post('about', {}).then(
     ({ accounts = false, login_only = false }) => ({ accounts, signUp: accounts && !login_only }),
     () => ({ accounts: false, signUp: false }),
   );

@@ -3,10 +3,10 @@
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { PeopleBox } from './people_box.js';
-import { ID } from './form.js';
+import { USER_ID } from './form.js';
 import { $, avatar } from './text.js';
 import { t } from './texts.js';
-import { problemWords } from './format.js';
+import { errorMessage } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
@@ -16,7 +16,7 @@ let chosen = [];
 let problem = '';
 let isBusy = false;
 
-const isIn = (/** @type {string} */ user) =>
+const isIncluded = (/** @type {string} */ user) =>
   user === model.me || chosen.includes(user) || Boolean(model.members.get(chatId)?.has(user));
 const box = new PeopleBox({
   id: 'add-who',
@@ -24,8 +24,8 @@ const box = new PeopleBox({
   label: t.nameOrId,
   placeholder: t.nameOrId,
   title: t.nameOrIdHelp,
-  take: (user) => take(user),
-  isLeftOut: isIn,
+  take: (user) => select(user),
+  isLeftOut: isIncluded,
 });
 
 /** @param {{chosen?: string[], problem?: string, isBusy?: boolean}} change */
@@ -36,13 +36,13 @@ function set(change) {
   model.changed();
 }
 /** @param {string} user */
-function take(user) {
+function select(user) {
   box.close('');
   set({ chosen: [...chosen, user] });
 }
 
 /** @param {Chat} chat */
-export function openAdder({ id }) {
+export function toggleAddMembers({ id }) {
   const isOpen = chatId === id;
   chatId = isOpen ? '' : id;
   box.close('');
@@ -52,26 +52,26 @@ export function openAdder({ id }) {
 
 // ---- typed IDs ----
 
-async function takeTyped() {
+async function selectTyped() {
   const user = box.text.trim().replace(/^@/, '');
   if (!user) return;
   const named = model.names.users.filter(
-    (one) => model.names.of(one).toLowerCase() === user.toLowerCase() && !isIn(one),
+    (one) => model.names.of(one).toLowerCase() === user.toLowerCase() && !isIncluded(one),
   );
-  if (isIn(user)) return set({ problem: t.isInGroup(model.names.of(user)) });
-  if (model.names.isKnown(user) || user in model.client.me.contacts) return take(user);
-  if (named.length === 1) return take(named[0]);
-  if (!ID.test(user)) return set({ problem: t.nobodyCalled(user) });
+  if (isIncluded(user)) return set({ problem: t.isInGroup(model.names.of(user)) });
+  if (model.names.isKnown(user) || user in model.client.me.contacts) return select(user);
+  if (named.length === 1) return select(named[0]);
+  if (!USER_ID.test(user)) return set({ problem: t.nobodyCalled(user) });
   set({ isBusy: true });
   try {
     const { name } = await model.client.request('card', { user });
     model.names.learn(user, name);
     const words = model.names.isKnown(user) ? '' : t.addIfSure(user);
-    take(user);
+    select(user);
     set({ isBusy: false, problem: words });
   } catch (error) {
     const { name, message } = /** @type {Error} */ (error);
-    set({ isBusy: false, problem: name === 'no_such_user' ? t.nobodyHasId(user) : problemWords({ name, message }) });
+    set({ isBusy: false, problem: name === 'no_such_user' ? t.nobodyHasId(user) : errorMessage({ name, message }) });
   }
 }
 
@@ -84,7 +84,7 @@ async function add() {
     set({ chosen: [], isBusy: false });
     document.getElementById('add-people')?.focus();
   } catch (error) {
-    set({ isBusy: false, problem: problemWords(/** @type {Error} */ (error)) });
+    set({ isBusy: false, problem: errorMessage(/** @type {Error} */ (error)) });
   }
 }
 
@@ -92,8 +92,8 @@ async function add() {
 function submit(e) {
   e.preventDefault();
   if (isBusy) return;
-  if (box.chosen) take(box.chosen);
-  else if (box.text.trim()) takeTyped();
+  if (box.chosen) select(box.chosen);
+  else if (box.text.trim()) selectTyped();
   else if (chosen.length > 0) add();
 }
 
@@ -106,7 +106,7 @@ const chip = (
   aria-label=${t.leaveOut(model.names.of(user))} @click=${() => set({ chosen: chosen.filter((one) => one !== user) })}>✕</button></li>`;
 
 /** @param {Chat} chat */
-export function adder(chat) {
+export function addMembersForm(chat) {
   if (chat.id !== chatId) return nothing;
   const isTyped = box.text.trim() !== '';
   return html`<form id="adder" class="adder" @submit=${submit}><ul class="chips" aria-label=${t.toBeAdded} ?hidden=${chosen.length === 0}>${chosen.map(chip)}</ul>

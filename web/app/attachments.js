@@ -2,11 +2,11 @@
 // opens images, audio and video in the viewer and downloads any other file. File content is never executed.
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
-import { ownPictures } from './files.js';
-import { clean } from './names.js';
-import { $, complain } from './text.js';
+import { localPreviews } from './files.js';
+import { sanitizeName } from './names.js';
+import { $, showError } from './text.js';
 import { t } from './texts.js';
-import { sizeOf } from './format.js';
+import { formatSize } from './format.js';
 
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 
@@ -14,8 +14,8 @@ const SIDE = 320; // longest side of an inline image, in px
 const SIDE_MIN = 60;
 const UNKNOWN = { width: 4, height: 3 }; // aspect ratio if the sender gave no dimensions
 const NEAR = '600px'; // images within this distance of the viewport are loaded
-const AGAIN_MS = 5000; // first retry delay for an image; doubles on each failure
-const AGAIN_MAX_MS = 300000; // upper limit of the retry delay
+const RETRY_MS = 5000; // first retry delay for an image; doubles on each failure
+const RETRY_MAX_MS = 300000; // upper limit of the retry delay
 
 /**
  * Refs of downloaded images that this browser cannot decode, such as HEIC. They are shown as plain files.
@@ -32,7 +32,7 @@ const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|
  * @param {Attachment} file
  * @returns {{width: number, height: number}}
  */
-function roomOf({ width, height }) {
+function displaySize({ width, height }) {
   const given = width && height ? { width, height } : { width: UNKNOWN.width * SIDE, height: UNKNOWN.height * SIDE };
   const scale = Math.min(1, SIDE / Math.max(given.width, given.height));
   return {
@@ -48,7 +48,7 @@ const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAI
 
 /** @param {Attachment} file */
 const row = (file) =>
-  html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? sizeOf(file.size) : ''}</span>`;
+  html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
 
 /**
  * An attachment. `address` is the local data URL of an image that this tab is uploading.
@@ -61,8 +61,8 @@ const row = (file) =>
  * @param {{chat: string, seq: number}} [at]
  */
 function picture(file, shown, at) {
-  const room = roomOf(file);
-  const own = file.address || ownPictures.get(file.ref);
+  const room = displaySize(file);
+  const own = file.address || localPreviews.get(file.ref);
   return html`<img class="picture" src=${own ?? EMPTY} width=${room.width} .style=${`aspect-ratio: ${room.width} / ${room.height}`} alt=${file.name || t.picture}
     data-ref=${own || !at ? nothing : shown.ref} data-chat=${at?.chat ?? nothing} data-at=${at?.seq ?? nothing}>`;
 }
@@ -73,8 +73,8 @@ function picture(file, shown, at) {
  * @param {{chat: string, seq: number}} [at] The message; absent while it is still being sent.
  */
 function one(file, small, at) {
-  if (/^https?:\/\//i.test(file.ref)) return elsewhere(file);
-  const isHere = at || file.address || ownPictures.has(file.ref); // an unsent image can only be shown from a local copy
+  if (/^https?:\/\//i.test(file.ref)) return externalFile(file);
+  const isHere = at || file.address || localPreviews.has(file.ref); // an unsent image can only be shown from a local copy
   const inside = isPicture(file) && isPicture(small ?? file) && isHere ? picture(file, small ?? file, at) : row(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
   const verb = isShown(file) ? t.open : t.save;
@@ -85,7 +85,7 @@ function one(file, small, at) {
  * Renders a link to a file in the application's own storage. Only same-origin images are shown inline.
  * @param {Attachment} file
  */
-function elsewhere(file) {
+function externalFile(file) {
   const isHere = isPicture(file) && file.ref.startsWith(`${location.origin}/`);
   const inside = isHere
     ? html`<img class="picture" src=${file.ref} alt=${file.name || t.picture} loading="lazy">`
@@ -97,7 +97,7 @@ function elsewhere(file) {
  * Returns the external state that affects how these files render, as a dependency for guard().
  * @param {Attachment[]} [files]
  */
-export const lookOfFiles = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;
+export const attachmentDeps = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;
 
 /**
  * @param {Attachment[]} files
@@ -107,7 +107,7 @@ export const attachments = (files, at) =>
   files.map((file, i) =>
     file.preview && i > 0
       ? nothing
-      : one({ ...file, name: clean(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at),
+      : one({ ...file, name: sanitizeName(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at),
   );
 
 // ---- lazy loading of images ----
@@ -116,29 +116,29 @@ export const attachments = (files, at) =>
  * Checks whether the URL can be downloaded, to tell a decoding error from a network error.
  * @param {string} url
  */
-const hasCome = (url) =>
+const isDownloadable = (url) =>
   fetch(url).then(
     ({ ok, body }) => body?.cancel().then(() => ok) ?? ok,
     () => false,
   );
 
 /** @type {Map<string, number>} Ref -> next retry delay in ms. */
-const pauses = new Map();
+const retryDelays = new Map();
 /**
  * Handles a failed image: marks it as undecodable, or retries with exponential backoff.
  * @param {HTMLImageElement} img
  * @param {string} ref
  * @param {string} [url] The URL that failed to display.
  */
-async function giveUp(img, ref, url) {
+async function onImageError(img, ref, url) {
   img.onerror = null;
   img.src = EMPTY;
-  if (url && (await hasCome(url))) {
+  if (url && (await isDownloadable(url))) {
     unreadable.add(ref);
     return model.changed();
   }
-  const pause = pauses.get(ref) ?? AGAIN_MS;
-  pauses.set(ref, Math.min(2 * pause, AGAIN_MAX_MS));
+  const pause = retryDelays.get(ref) ?? RETRY_MS;
+  retryDelays.set(ref, Math.min(2 * pause, RETRY_MAX_MS));
   setTimeout(() => img.isConnected && watcher.observe(img), pause);
 }
 
@@ -148,12 +148,12 @@ async function load(img) {
   try {
     const url = await model.client.fileUrl(chat, Number(at), ref);
     if (img.dataset.ref !== ref) return;
-    img.onerror = () => giveUp(img, ref, url);
+    img.onerror = () => onImageError(img, ref, url);
     img.src = url;
   } catch (error) {
     const isGone = /** @type {Error} */ (error).name === 'not_found';
     if (isGone) img.classList.add('gone');
-    else giveUp(img, ref);
+    else onImageError(img, ref);
   }
 }
 
@@ -169,7 +169,7 @@ const watcher = new IntersectionObserver(
 );
 
 /** Starts lazy loading for new images. Call it after each render. */
-export function loadPictures() {
+export function observeImages() {
   for (const img of document.querySelectorAll('img[data-ref]:not([data-watched])')) {
     img.setAttribute('data-watched', '');
     watcher.observe(img);
@@ -213,7 +213,7 @@ async function open(file, { chat, seq }, small) {
     const viewer = $('viewer');
     const close = () => viewer.close();
     render(
-      html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? sizeOf(file.size) : ''}</span>
+      html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? formatSize(file.size) : ''}</span>
       <button class="plain" type="button" @click=${() => save(url, name)}>${t.save}</button>
       <button class="quiet" type="button" aria-label=${t.close} @click=${close}>✕</button></header>
       <div class="file" @click=${(/** @type {Event} */ e) => e.target === e.currentTarget && close()}>${inside}</div>`,
@@ -223,6 +223,6 @@ async function open(file, { chat, seq }, small) {
     viewer.onclose = () => render(nothing, viewer); // stops playback
     viewer.showModal();
   } catch (error) {
-    complain(error);
+    showError(error);
   }
 }

@@ -1,7 +1,7 @@
 // Profile photos. Each visible user's avatar is fetched once from the user directory. The user's own avatar is stored
 // as a data URL, because it is public and belongs to no chat that could hold a file.
 import { model } from './model.js';
-import { askForPicture, tinyOf } from './pictures.js';
+import { pickImage, avatarDataUrl } from './pictures.js';
 
 // Only data URLs and same-origin URLs are shown. Loading any other URL would let a third party track the viewer.
 const SHOWN = /^data:image\/(webp|jpeg|png|gif);base64,/;
@@ -16,21 +16,21 @@ let isAsking = false;
  * Fetches the avatars that have not been requested yet.
  * @param {string[]} users The visible users.
  */
-export function lookAtFaces(users) {
+export function fetchAvatars(users) {
   for (const user of users) {
     if (asked.has(user)) continue;
     asked.add(user);
     queue.push(user);
   }
-  if (!isAsking && model.client.connection.live) askAll();
+  if (!isAsking && model.client.connection.live) drainQueue();
 }
 
-async function askAll() {
+async function drainQueue() {
   isAsking = true;
   for (let user = queue[0]; user; user = queue[0]) {
     try {
       const { avatar = '' } = await model.client.request('card', { user });
-      take(user, avatar);
+      applyAvatar(user, avatar);
     } catch (error) {
       const { name } = /** @type {Error} */ (error);
       if (name === 'offline') break; // the next call resumes with this user
@@ -45,8 +45,8 @@ async function askAll() {
  * @param {string} user
  * @param {string} avatar
  */
-function take(user, avatar) {
-  model.names.learnFace(user, SHOWN.test(avatar) || avatar.startsWith(`${location.origin}/`) ? avatar : '');
+function applyAvatar(user, avatar) {
+  model.names.setAvatar(user, SHOWN.test(avatar) || avatar.startsWith(`${location.origin}/`) ? avatar : '');
   model.changed();
 }
 
@@ -54,7 +54,7 @@ function take(user, avatar) {
 async function save(avatar) {
   const { locale, zone } = await model.client.request('card', { user: model.me });
   await model.client.request('card.set', { avatar, locale, zone });
-  take(model.me, avatar);
+  applyAvatar(model.me, avatar);
 }
-export const chooseOwnFace = async () => save(await tinyOf(await askForPicture()));
-export const removeOwnFace = () => save('');
+export const chooseOwnAvatar = async () => save(await avatarDataUrl(await pickImage()));
+export const removeOwnAvatar = () => save('');

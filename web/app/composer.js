@@ -1,21 +1,28 @@
 // The message composer: per-chat drafts that sync across devices, replies, edits and the typing indicator. If the user
 // cannot post, a bar with the reason replaces it (see people.js).
 import { newId } from '../client/id.js';
-import { attachButton, chosenFiles, filesFor, pasted, readingFiles, sendFiles } from './files.js';
+import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './files.js';
 import { html, live, nothing } from './lit.js';
-import { chosenId, mentionsIn, offerNames, offerNone, offeredNames, takeKey } from './mentions.js';
+import {
+  activeSuggestionId,
+  mentionsIn,
+  updateSuggestions,
+  closeSuggestions,
+  suggestionList,
+  handleSuggestionKey,
+} from './mentions.js';
 import { model } from './model.js';
-import { barOf } from './people.js';
+import { postingRestriction } from './people.js';
 import { isNearEnd } from './scroll.js';
-import { $, complain, notice } from './text.js';
+import { $, showError, showToast } from './text.js';
 import { t } from './texts.js';
-import { callOf, textOf } from './format.js';
+import { senderLabel, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
 // Key code of an Enter that confirms IME input (Japanese, Chinese). Safari reports it only by this code.
-const ENDS_WORD = 229;
+const IME_KEY_CODE = 229;
 const SAVE_MS = 500; // debounce delay for saving a draft
 const FOUND_MS = 1000; // Delay before locally restored drafts are uploaded, so that the server's drafts arrive first.
 const TEXT_MAX = 100000; // maximum characters in a message
@@ -25,12 +32,12 @@ const focus = () => $('text').focus();
 // ---- drafts ----
 
 /** @type {Map<string, number>} Chat ID -> debounce timer. */
-const due = new Map();
+const saveTimers = new Map();
 
 /** @param {string} chat */
 function save(chat) {
-  clearTimeout(due.get(chat));
-  due.delete(chat);
+  clearTimeout(saveTimers.get(chat));
+  saveTimers.delete(chat);
   const draft = model.drafts.save(chat);
   if (!draft) return;
   const end = (/** @type {boolean} */ isTaken) => {
@@ -42,17 +49,17 @@ function save(chat) {
     () => end(false),
   );
 }
-const saveFound = () =>
-  void (model.client.connection.live && model.drafts.takeFound((id) => model.client.chat(id)).forEach(save));
+const saveRestored = () =>
+  void (model.client.connection.live && model.drafts.takeRestored((id) => model.client.chat(id)).forEach(save));
 
 // Writes unsaved drafts to localStorage. A page that is unloading has no time to upload them, so the next one does.
 function keepDrafts() {
   const { client, drafts } = model;
   for (const chat of drafts.saving) {
     const last = client.pending.findLast(({ type, fields }) => type === 'draft' && fields.chat === chat);
-    drafts.leave(chat, last?.fields);
+    drafts.onUnload(chat, last?.fields);
   }
-  for (const chat of due.keys()) drafts.keep(chat);
+  for (const chat of saveTimers.keys()) drafts.persist(chat);
 }
 
 export function startDrafts() {
@@ -60,7 +67,7 @@ export function startDrafts() {
   let timer = 0;
   const findLater = () => {
     clearTimeout(timer);
-    timer = window.setTimeout(saveFound, FOUND_MS);
+    timer = window.setTimeout(saveRestored, FOUND_MS);
   };
   addEventListener('pagehide', () => {
     isOver = true;
@@ -68,9 +75,12 @@ export function startDrafts() {
   });
   addEventListener('pageshow', () => (isOver = false)); // restored from the back/forward cache, with its timers
   // a hidden page may never become visible again
-  document.addEventListener('visibilitychange', () => document.hidden && !isOver && [...due.keys()].forEach(save));
+  document.addEventListener(
+    'visibilitychange',
+    () => document.hidden && !isOver && [...saveTimers.keys()].forEach(save),
+  );
   addEventListener('storage', (e) => {
-    if (!model.drafts.hear(e)) return;
+    if (!model.drafts.onStorageEvent(e)) return;
     model.changed();
     findLater();
   });
@@ -83,8 +93,8 @@ export function startDrafts() {
  */
 function write(chat, change) {
   model.drafts.write(chat, change);
-  clearTimeout(due.get(chat.id));
-  due.set(chat.id, window.setTimeout(save, SAVE_MS, chat.id));
+  clearTimeout(saveTimers.get(chat.id));
+  saveTimers.set(chat.id, window.setTimeout(save, SAVE_MS, chat.id));
   model.changed();
 }
 
@@ -93,7 +103,7 @@ function write(chat, change) {
  * @param {Chat} chat
  * @param {Partial<import('../client/index.js').NewMessage>} fields
  */
-export function takeBack(chat, { body, replyTo = 0 }) {
+export function restoreToComposer(chat, { body, replyTo = 0 }) {
   const draft = model.drafts.get(chat);
   write(chat, { text: [body, draft.text].filter(Boolean).join('\n'), replyTo: draft.replyTo || replyTo });
   save(chat.id);
@@ -108,7 +118,7 @@ export function takeBack(chat, { body, replyTo = 0 }) {
 export function moveDraft(from, to) {
   const { text } = 'text' in from ? from : model.drafts.get(from);
   if (!text) return;
-  takeBack(to, { body: text });
+  restoreToComposer(to, { body: text });
   if ('id' in from) write(from, { text: '', replyTo: 0 });
 }
 
@@ -148,7 +158,7 @@ function saveEdit(chat, { seq, text }) {
   model.changed();
   if (text === model.timeline.find(seq)?.body) return;
   model.client.edit(chat.id, seq, text, mentionsIn(chat, text)).catch((error) => {
-    complain(error);
+    showError(error);
     if (!model.edits.has(chat.id)) model.edits.set(chat.id, { seq, text, isChanged: true }); // keep the user's text
     model.changed();
   });
@@ -158,12 +168,12 @@ function saveEdit(chat, { seq, text }) {
  * Renders the banner above the composer during a reply or an edit.
  * @param {Chat} chat
  */
-function purpose(chat) {
+function banner(chat) {
   const editing = model.edits.get(chat.id);
   const { replyTo } = model.drafts.get(chat);
   if (!editing && !replyTo) return nothing;
   const about = model.timeline.find(editing?.seq ?? replyTo);
-  const what = editing ? t.editMessage : about ? t.replyTo(callOf(model.names, model.me, about.sender)) : t.reply;
+  const what = editing ? t.editMessage : about ? t.replyTo(senderLabel(model.names, model.me, about.sender)) : t.reply;
   return html`<div id="about" class="about">
     <div class="quote"><div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div>
     <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(chat)}>✕</button></div>`;
@@ -172,7 +182,7 @@ function purpose(chat) {
 // ---- text input ----
 
 // Resizes the textarea to fit its text, up to the maximum height in style.css.
-export function fitText() {
+export function resizeTextarea() {
   const box = $('text');
   if (!box) return;
   const messages = $('messages');
@@ -192,10 +202,10 @@ function submit(chat) {
   const reading = !editing && readingFiles();
   if (reading) return void reading.then(() => submit(chat));
   const hasFiles = !editing && filesFor(chat.id).length > 0;
-  if (!text.trim() && !hasFiles) return void (editing && notice(t.emptyEdit));
+  if (!text.trim() && !hasFiles) return void (editing && showToast(t.emptyEdit));
   if (editing) return saveEdit(chat, editing);
   // fail before uploading the files
-  if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return complain({ name: 'text_too_long' });
+  if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return showError({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
   save(chat.id);
   model.goToEnd();
@@ -208,8 +218,8 @@ function submit(chat) {
 function typed(chat) {
   const text = $('text').value;
   const editing = model.edits.get(chat.id);
-  fitText();
-  offerNames(chat);
+  resizeTextarea();
+  updateSuggestions(chat);
   if (editing) {
     model.edits.set(chat.id, { ...editing, text, isChanged: true });
     return model.changed();
@@ -231,9 +241,9 @@ const isPhone = () => matchMedia('(pointer: coarse)').matches;
  * @param {KeyboardEvent} e
  */
 function pressed(chat, e) {
-  const endsWord = e.isComposing || e.keyCode === ENDS_WORD;
+  const endsWord = e.isComposing || e.keyCode === IME_KEY_CODE;
   const own = e.key === 'ArrowUp' && $('text').value === '' && !model.edits.has(chat.id) && lastOwn();
-  if (endsWord || takeKey(e)) return;
+  if (endsWord || handleSuggestionKey(e)) return;
   if (own) edit(chat, own);
   else if (e.key === 'Escape' && $('about')) cancel(chat);
   else if (e.key === 'Enter' && (e.ctrlKey || e.metaKey || !(e.shiftKey || isPhone()))) submit(chat);
@@ -252,12 +262,12 @@ export function composer(chat) {
     submit(chat);
   };
   const files = model.edits.has(chat.id) ? nothing : chosenFiles({ chat: chat.id });
-  return html`${purpose(chat)}${files}${offeredNames()}
+  return html`${banner(chat)}${files}${suggestionList()}
     <form id="composer" class="composer" @submit=${send} @mousedown=${keepFocus}>
       ${attachButton(chat.id)}
-      <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${chosenId() ?? nothing} dir="auto"
-        .value=${live(text)} @input=${() => typed(chat)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${offerNone}
-        @paste=${(/** @type {ClipboardEvent} */ e) => pasted(chat.id, e)}></textarea>
+      <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId() ?? nothing} dir="auto"
+        .value=${live(text)} @input=${() => typed(chat)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${closeSuggestions}
+        @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(chat.id, e)}></textarea>
       <button type="submit" aria-label=${t.send}>➤</button>
     </form>`;
 }
@@ -266,12 +276,12 @@ export function composer(chat) {
  * Renders the bar that replaces the composer. Returns undefined if the user can post.
  * @param {Chat} chat
  */
-export function bar(chat) {
-  const { words, actions } = barOf(chat) ?? {};
+export function composerBar(chat) {
+  const { words, actions } = postingRestriction(chat) ?? {};
   if (!words) return;
   const buttons = Object.entries(actions ?? {}).map(
     ([label, run]) => html`<button class=${label === t.accept || label === t.unblock ? '' : 'plain'} type="button"
-    @click=${() => run().catch(complain)}>${label}</button>`,
+    @click=${() => run().catch(showError)}>${label}</button>`,
   );
   return html`<div id="answer" class="answer"><p>${words}</p><div class="actions">${buttons}</div></div>`;
 }

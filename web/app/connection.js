@@ -3,7 +3,7 @@
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
-import { problemWords } from './format.js';
+import { errorMessage } from './format.js';
 
 const ANSWER_MS = 5000;
 const LEAVING_MS = 3000; // if the page is still open by then, the user cancelled the navigation
@@ -18,7 +18,7 @@ let why = '';
 let isLeaving = false; // the page is reloading or navigating away
 let timer = 0; // updates the retry countdown while offline
 
-async function ask() {
+async function probeServer() {
   try {
     const { status } = await fetch('/v1/about', {
       method: 'POST',
@@ -38,7 +38,7 @@ async function ask() {
  * Returns the connection state to display.
  * @returns {import('../client/index.js').ConnectionState}
  */
-export const stateNow = () => (isLeaving ? 'connecting' : model.client.connection.state);
+export const connectionState = () => (isLeaving ? 'connecting' : model.client.connection.state);
 
 /** @param {boolean} now */
 function setLeaving(now) {
@@ -52,7 +52,7 @@ export function startConnection() {
     setTimeout(setLeaving, LEAVING_MS, false);
   });
   model.client.on('connection', ({ state }) => {
-    if (state === 'offline') ask();
+    if (state === 'offline') probeServer();
     if (state === 'online') why = '';
     if (state === 'online' || state === 'closed') {
       clearInterval(timer);
@@ -64,11 +64,11 @@ export function startConnection() {
 }
 
 /** Returns the reason for being offline, or '' if there is none or it is unknown. */
-export function whyOffline() {
+export function offlineReason() {
   const { state, error } = model.client.connection;
   if (state === 'online' || state === 'closed') return '';
   if (why) return why === 'tooMany' ? t.problems.rate_limited : t[why];
-  return error?.code ? problemWords(error) : '';
+  return error?.code ? errorMessage(error) : '';
 }
 
 /**
@@ -77,7 +77,7 @@ export function whyOffline() {
  */
 export function offlineNote() {
   const { state, retryAtMs = 0 } = model.client.connection;
-  const words = whyOffline();
+  const words = offlineReason();
   if (!words) return nothing;
   const seconds = state === 'offline' ? Math.max(0, Math.ceil((retryAtMs - Date.now()) / 1000)) : 0;
   return html`<p id="why-offline" class="lost"><span role="status">${words} <span class="said">${t.triesSoon}</span></span> <span aria-hidden="true">${t.triesIn(seconds)}</span></p>`;

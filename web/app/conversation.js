@@ -1,18 +1,18 @@
 // The open chat: header, message list, infinite scrolling and sending read receipts.
-import { whyOffline } from './connection.js';
+import { offlineReason } from './connection.js';
 import { openSearch } from './search.js';
 import { html, nothing } from './lit.js';
-import { bar, composer } from './composer.js';
+import { composerBar, composer } from './composer.js';
 import { openChatMenu } from './menus.js';
-import { lines } from './message.js';
+import { messageList } from './message.js';
 import { model } from './model.js';
 import { isWide, openChat, openPanel } from './open.js';
 import { openMember } from './people.js';
-import { followSize, isAtEnd, keepPlace, noteEnd } from './scroll.js';
-import { nobody, strangerIn } from './unknown_user.js';
-import { $, avatarOf, complain, notice } from './text.js';
+import { observeResize, isAtEnd, captureScroll, updateAtEnd } from './scroll.js';
+import { unknownUserChat, unknownPeerWarning } from './unknown_user.js';
+import { $, avatarOf, showError, showToast } from './text.js';
 import { t } from './texts.js';
-import { stateWords, textOf } from './format.js';
+import { presenceText, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
@@ -26,7 +26,7 @@ let reader = ''; // the chat that the user is reading
 
 const isCovered = () => $('viewer').open || (model.panel !== '' && !isWide());
 
-function readNow() {
+function markReadIfVisible() {
   const { chat, isActive, timeline } = model;
   if (
     !chat?.last ||
@@ -50,19 +50,19 @@ function readNow() {
 
 /** @param {Chat} chat */
 function detail(chat) {
-  if (model.wasOffline) return [t.sentLater, whyOffline()].filter(Boolean).join(' ');
+  if (model.wasOffline) return [t.sentLater, offlineReason()].filter(Boolean).join(' ');
   const names = model.typing.map((user) => model.names.of(user));
   if (names.length > TYPING_NAMES) return t.manyTyping(names.length);
   if (names.length > 0) return t.typing(names);
   if (chat.kind === 'direct')
-    return stateWords(model.personNow(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
-  return t.groupOf(model.countOf(chat));
+    return presenceText(model.presenceOf(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
+  return t.groupOf(model.memberCountOf(chat));
 }
 
 /** @param {Chat} chat */
 function head(chat) {
   const name = model.titleOf(chat);
-  const state = model.personNow(chat.peer)?.state;
+  const state = model.presenceOf(chat.peer)?.state;
   const style = model.typing.length > 0 ? 'typing' : model.wasOffline ? 'off' : '';
   return html`<header class="bar">
     <button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>‹</button>
@@ -103,8 +103,8 @@ function scrolled() {
 function onScroll() {
   if (!model.openId) return;
   scrolled();
-  noteEnd();
-  readNow();
+  updateAtEnd();
+  markReadIfVisible();
 }
 
 /** @param {Event} e */
@@ -114,20 +114,20 @@ async function onClick(e) {
   if (writer && model.chat)
     return openMember(model.chat, writer.parentElement?.querySelector('.sender')?.getAttribute('title') ?? '', writer);
   const seq = target.closest('[data-go]')?.getAttribute('data-go');
-  if (seq && !(await model.goTo(Number(seq)).catch(complain))) notice(t.messageGone);
+  if (seq && !(await model.goTo(Number(seq)).catch(showError))) showToast(t.messageGone);
 }
 
 export function conversation() {
   const { chat, isFollowed, timeline } = model;
-  if (!chat && model.nobody) return nobody();
+  if (!chat && model.nobody) return unknownUserChat();
   if (!chat) {
     return html`<main id="conversation" class="conversation empty"><p class="nothing">${t.chooseChat}</p></main>`;
   }
   return html`<main id="conversation" class="conversation" data-drop=${t.dropHere} @click=${onClick}>
     ${head(chat)}${pinned(chat)}
-    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${lines(chat)}${model.isEndMissing ? END_MISSING : nothing}</div>
+    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${messageList(chat)}${model.isEndMissing ? END_MISSING : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${model.unread.of(chat) > 0 ? t.newBelow : t.latest}</button></div>
-    ${bar(chat) ?? html`${strangerIn(chat)}${composer(chat)}`}
+    ${composerBar(chat) ?? html`${unknownPeerWarning(chat)}${composer(chat)}`}
   </main>`;
 }
 
@@ -135,13 +135,13 @@ export function conversation() {
  * Calls `draw` and preserves the scroll position of the message list.
  * @param {() => void} draw
  */
-export function drawAround(draw) {
-  const restore = keepPlace();
+export function renderKeepingScroll(draw) {
+  const restore = captureScroll();
   draw();
   restore();
-  followSize();
+  observeResize();
   if (reader !== model.openId) reader = '';
   if (!model.chat) return;
   scrolled(); // the loaded messages may not fill the viewport
-  readNow();
+  markReadIfVisible();
 }

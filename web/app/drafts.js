@@ -6,7 +6,7 @@
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
 
-const MOST = 4000; // the server's limit for a draft, in characters
+const DRAFT_MAX = 4000; // the server's limit for a draft, in characters
 
 /** @param {Draft} draft */
 // the server does not store a draft without text
@@ -15,16 +15,16 @@ const keyOf = ({ text, replyTo }) => (text ? `${replyTo} ${text}` : '');
 const keptKey = ({ draft, draftReplyTo }) => keyOf({ text: draft, replyTo: draftReplyTo });
 
 // A draft that was edited locally.
-class Typed {
+class LocalDraft {
   text = '';
   replyTo = 0;
   /** @type {string | null} Key of the client's draft once all saves have finished; null if unknown. */
   known = null;
   saving = 0; // number of saves in flight
-  isFound = false; // restored from localStorage and not edited since
+  isRestored = false; // restored from localStorage and not edited since
 
   get isLong() {
-    return this.text.length > MOST;
+    return this.text.length > DRAFT_MAX;
   }
   /** The serialized form for localStorage. */
   get value() {
@@ -32,13 +32,13 @@ class Typed {
     return JSON.stringify({ text, replyTo, known: isLong ? null : known });
   }
   /** True if the client has exactly this draft. A reply without text exists only locally. */
-  get isOver() {
+  get isSynced() {
     return this.saving === 0 && this.known === keyOf(this) && !(this.replyTo && !this.text);
   }
 }
 
 export class Drafts {
-  /** @type {Map<string, Typed>} Keyed by chat ID. */
+  /** @type {Map<string, LocalDraft>} Keyed by chat ID. */
   #typed = new Map();
   #prefix = '';
   /** @type {Storage | undefined} */
@@ -49,7 +49,7 @@ export class Drafts {
    * @param {string} user
    * @param {Storage} [storage] Absent if the browser blocks storage.
    */
-  keepIn(user, storage) {
+  useStorage(user, storage) {
     this.#prefix = `draft ${user} `;
     this.#storage = storage;
     for (const key of this.#kept()) this.#find(key.slice(this.#prefix.length), storage?.getItem(key) ?? '{}');
@@ -60,14 +60,14 @@ export class Drafts {
    */
   #find(chat, value) {
     const { text = '', replyTo = 0, known = null } = JSON.parse(value);
-    this.#typed.set(chat, Object.assign(new Typed(), { text, replyTo, known, isFound: true }));
+    this.#typed.set(chat, Object.assign(new LocalDraft(), { text, replyTo, known, isRestored: true }));
   }
   /**
    * Applies a storage event: another tab has changed or sent a locally stored draft.
    * @param {Pick<StorageEvent, 'key' | 'oldValue' | 'newValue'>} event
    * @returns {boolean} True if the draft changed in this tab.
    */
-  hear({ key, oldValue, newValue }) {
+  onStorageEvent({ key, oldValue, newValue }) {
     if (!this.#prefix || !key?.startsWith(this.#prefix)) return false;
     const chat = key.slice(this.#prefix.length);
     const typed = this.#typed.get(chat);
@@ -82,19 +82,19 @@ export class Drafts {
    * @param {(id: string) => Chat | undefined} chatOf
    * @returns {string[]} Chat IDs.
    */
-  takeFound(chatOf) {
+  takeRestored(chatOf) {
     const ready = [];
     for (const [id, typed] of this.#typed) {
-      const chat = typed.isFound && !typed.isLong && chatOf(id);
+      const chat = typed.isRestored && !typed.isLong && chatOf(id);
       if (!chat) continue;
-      typed.isFound = false;
+      typed.isRestored = false;
       if (typed.known === null || typed.known === keptKey(chat)) ready.push(id);
       else this.#drop(id);
     }
     return ready;
   }
   /** Deletes all local drafts on logout. */
-  forget() {
+  clear() {
     for (const key of this.#kept()) this.#storage?.removeItem(key);
     this.#typed.clear();
   }
@@ -121,8 +121,8 @@ export class Drafts {
    */
   write(chat, change) {
     const { text, replyTo } = this.get(chat);
-    const typed = this.#typed.get(chat.id) ?? Object.assign(new Typed(), { known: keptKey(chat) });
-    this.#typed.set(chat.id, Object.assign(typed, { text, replyTo, isFound: false, ...change }));
+    const typed = this.#typed.get(chat.id) ?? Object.assign(new LocalDraft(), { known: keptKey(chat) });
+    this.#typed.set(chat.id, Object.assign(typed, { text, replyTo, isRestored: false, ...change }));
   }
 
   /**
@@ -133,9 +133,9 @@ export class Drafts {
   save(chat) {
     const typed = this.#typed.get(chat);
     if (!typed) return;
-    if (typed.isLong) return void this.keep(chat);
+    if (typed.isLong) return void this.persist(chat);
     this.#storage?.removeItem(this.#prefix + chat);
-    if (typed.isOver) this.#typed.delete(chat);
+    if (typed.isSynced) this.#typed.delete(chat);
     if (typed.known === keyOf(typed)) return;
     typed.known = keyOf(typed);
     typed.saving++;
@@ -154,28 +154,28 @@ export class Drafts {
     const typed = this.#typed.get(chat);
     if (!typed) return;
     typed.saving = Math.max(0, typed.saving - 1);
-    if (typed.isOver && isTaken) this.#typed.delete(chat);
+    if (typed.isSynced && isTaken) this.#typed.delete(chat);
     if (isTaken || typed.saving > 0) return; // a later save supersedes this one
     typed.known = null;
-    this.keep(chat);
+    this.persist(chat);
   }
   /**
    * Handles page unload while a save is in flight. Its result will never arrive, so the draft is kept in localStorage.
    * @param {string} chat
    * @param {{body?: string, replyTo?: number}} [taken] The last draft that the client is known to have stored.
    */
-  leave(chat, taken) {
+  onUnload(chat, taken) {
     const typed = this.#typed.get(chat);
     if (!typed || (taken && typed.known === keyOf({ text: taken.body ?? '', replyTo: taken.replyTo ?? 0 }))) return;
     typed.saving = 0;
     typed.known = null;
-    this.keep(chat);
+    this.persist(chat);
   }
   /**
    * Writes the draft to localStorage. An empty draft is written too, to record that the text was cleared.
    * @param {string} chat
    */
-  keep(chat) {
+  persist(chat) {
     const typed = this.#typed.get(chat);
     if (!typed || (!typed.text && typed.known === '')) return this.#storage?.removeItem(this.#prefix + chat);
     try {

@@ -2,12 +2,12 @@
 // created in pictures.js, and received files are rendered by attachments.js.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
-import { clean } from './names.js';
-import { pictureOf } from './pictures.js';
-import { isKept } from './storage.js';
-import { $, notice } from './text.js';
+import { sanitizeName } from './names.js';
+import { prepareImage } from './pictures.js';
+import { hasStorage } from './storage.js';
+import { $, showToast } from './text.js';
 import { t } from './texts.js';
-import { problemWords, sizeOf } from './format.js';
+import { errorMessage, formatSize } from './format.js';
 
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 /** @typedef {import('../client/index.js').Pending} Pending */
@@ -30,10 +30,10 @@ let limits = { fileBytes: 0, fileTypes: '' };
 let reading = null;
 
 /** @type {Map<string, string>} Ref -> data URL of the preview, for files sent from this tab. */
-export const ownPictures = new Map();
+export const localPreviews = new Map();
 
 /** Returns true if the server has file uploads enabled. */
-export function takesFiles() {
+export function uploadsEnabled() {
   const { server } = model.client.connection;
   if (server) limits = { fileBytes: 0, fileTypes: '', ...server.limits }; // while offline, keep the last known limits
   return limits.fileBytes > 0;
@@ -45,7 +45,7 @@ export const filesFor = (chat) => chosen.get(chat) ?? [];
 // ---- file selection ----
 
 /** @param {string} type */
-const isTaken = (type) =>
+const isAllowedType = (type) =>
   limits.fileTypes
     .split(' ')
     .some((one) => one === '*' || one === type || (one.endsWith('*') && type.startsWith(one.slice(0, -1))));
@@ -56,14 +56,15 @@ const typeOf = (/** @type {File} */ { type }) => type.split(';')[0].toLowerCase(
  * @param {File} file
  * @returns {string} An error message, or '' if the file can be sent.
  */
-function wrong(file) {
+function validate(file) {
   const kinds = limits.fileTypes
     .split(' ')
     .map((type) => /** @type {Record<string, string>} */ (t.fileKinds)[type] ?? type)
     .join(', ');
-  if (!isTaken(typeOf(file))) return t.fileNotTaken(clean(file.name), kinds);
-  if (file.size > limits.fileBytes) return t.fileTooBig(clean(file.name), sizeOf(file.size), sizeOf(limits.fileBytes));
-  return file.size === 0 ? t.fileEmpty(clean(file.name)) : '';
+  if (!isAllowedType(typeOf(file))) return t.fileNotTaken(sanitizeName(file.name), kinds);
+  if (file.size > limits.fileBytes)
+    return t.fileTooBig(sanitizeName(file.name), formatSize(file.size), formatSize(limits.fileBytes));
+  return file.size === 0 ? t.fileEmpty(sanitizeName(file.name)) : '';
 }
 
 /** Returns a promise while selected files are still being read, and null otherwise. */
@@ -73,10 +74,10 @@ export const readingFiles = () => reading;
  * @param {string} chat
  * @param {Iterable<File>} files
  */
-export function choose(chat, files) {
+export function addFiles(chat, files) {
   const all = [...files];
   const mine = (reading ?? Promise.resolve())
-    .then(() => take(chat, all))
+    .then(() => readFiles(chat, all))
     .finally(() => {
       if (reading === mine) reading = null;
     });
@@ -88,18 +89,18 @@ export function choose(chat, files) {
  * @param {string} chat
  * @param {File[]} all
  */
-async function take(chat, all) {
-  const problems = all.map(wrong).filter(Boolean);
+async function readFiles(chat, all) {
+  const problems = all.map(validate).filter(Boolean);
   const room = FILES_MAX - filesFor(chat).length;
-  const good = all.filter((file) => !wrong(file));
+  const good = all.filter((file) => !validate(file));
   if (good.length > room) problems.push(t.filesMax(FILES_MAX));
-  if (problems.length > 0) notice(problems.join(' '));
+  if (problems.length > 0) showToast(problems.join(' '));
   for (const file of good.slice(0, room)) {
-    const picture = await pictureOf(file);
+    const picture = await prepareImage(file);
     const address = picture?.address ?? '';
     chosen.set(chat, [
       ...filesFor(chat),
-      { file, name: clean(file.name), size: file.size, type: typeOf(file), picture, address },
+      { file, name: sanitizeName(file.name), size: file.size, type: typeOf(file), picture, address },
     ]);
     model.changed();
   }
@@ -109,7 +110,7 @@ async function take(chat, all) {
  * @param {string} chat
  * @param {Chosen} one
  */
-function leaveOut(chat, one) {
+function removeFile(chat, one) {
   chosen.set(
     chat,
     filesFor(chat).filter((other) => other !== one),
@@ -128,18 +129,18 @@ export function chosenFiles({ chat }) {
   return html`<ul id="chosen" class="chosen" aria-label=${t.filesToSend}>${files.map(
     (one) => html`<li>
     ${one.address ? html`<img src=${one.address} alt="">` : html`<span class="sign file"></span>`}
-    <span class="name" dir="auto">${one.name}</span> <span class="size">${sizeOf(one.size)}</span>
-    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => leaveOut(chat, one)}>✕</button></li>`,
+    <span class="name" dir="auto">${one.name}</span> <span class="size">${formatSize(one.size)}</span>
+    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => removeFile(chat, one)}>✕</button></li>`,
   )}</ul>`;
 }
 
 /** @param {string} chat */
 export function attachButton(chat) {
-  if (!takesFiles()) return nothing;
+  if (!uploadsEnabled()) return nothing;
   const types = limits.fileTypes.split(' ').includes('*') ? nothing : limits.fileTypes.replaceAll(' ', ',');
   const given = (/** @type {Event} */ e) => {
     const input = /** @type {HTMLInputElement} */ (e.target);
-    choose(chat, input.files ?? []).finally(() => (input.value = '')); // lets the user select the same file again
+    addFiles(chat, input.files ?? []).finally(() => (input.value = '')); // lets the user select the same file again
   };
   return html`<button id="attach" class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $('file').click()}><span class="sign clip"></span></button>
     <input id="file" type="file" multiple hidden accept=${types} @change=${given}>`;
@@ -153,16 +154,16 @@ export function attachButton(chat) {
  * @param {string} chat
  * @param {ClipboardEvent} e
  */
-export function pasted(chat, e) {
+export function onPaste(chat, e) {
   const { files = [], types = [] } = e.clipboardData ?? {};
-  if (files.length === 0 || types.includes('text/plain') || !takesFiles()) return;
+  if (files.length === 0 || types.includes('text/plain') || !uploadsEnabled()) return;
   e.preventDefault();
-  choose(chat, files);
+  addFiles(chat, files);
 }
 
 /** @param {DragEvent} e */
 const hasFiles = (e) => Boolean(e.dataTransfer?.types.includes('Files'));
-const canDrop = () => Boolean($('composer')) && takesFiles();
+const canDrop = () => Boolean($('composer')) && uploadsEnabled();
 /** @param {boolean} on */
 const showDrop = (on) => $('conversation')?.classList.toggle('dropping', on);
 
@@ -182,13 +183,14 @@ export function startFiles() {
       (item) => item.kind === 'file' && !item.webkitGetAsEntry()?.isDirectory,
     );
     const files = items.map((item) => item.getAsFile()).filter((file) => file !== null);
-    if (canDrop() && files.length > 0) choose(model.openId, files);
+    if (canDrop() && files.length > 0) addFiles(model.openId, files);
   });
   addEventListener('beforeunload', (e) => {
-    const waiting = isKept ? 0 : countSends(model.client.pending);
+    const waiting = hasStorage ? 0 : countSends(model.client.pending);
     const isEditing = [...model.edits.values()].some(({ isChanged }) => isChanged);
     const isChosen = [...chosen.values()].some(({ length }) => length > 0);
-    if (isEditing || isChosen || onlyHere().some(({ id }) => !model.kept.has(id)) || waiting > 0) e.preventDefault();
+    if (isEditing || isChosen || unsavedMessages().some(({ id }) => !model.kept.has(id)) || waiting > 0)
+      e.preventDefault();
   });
 }
 
@@ -198,9 +200,9 @@ export function startFiles() {
  * Returns the messages of all chats that are not in the client's outbox, and would be lost with this tab.
  * @returns {Pending[]}
  */
-const onlyHere = () => [...uploads.map(({ item }) => item), ...model.written];
+const unsavedMessages = () => [...uploads.map(({ item }) => item), ...model.written];
 /** Counts the unsent messages that a logout would discard. */
-export const countUnsent = () => onlyHere().length + countSends(model.client.pending);
+export const countUnsent = () => unsavedMessages().length + countSends(model.client.pending);
 /** @param {Pending[]} items */
 export const countSends = (items) => items.filter(({ type }) => type === 'send').length;
 
@@ -259,9 +261,9 @@ async function run(upload) {
           onProgress,
         }));
       attachments.push({ ...stored, ...(width && { width, height }) });
-      if (address) ownPictures.set(stored.ref, address);
+      if (address) localPreviews.set(stored.ref, address);
       before += size;
-      if (!(knownSmall || (small && isTaken(small.type))) || room-- <= 0) continue;
+      if (!(knownSmall || (small && isAllowedType(small.type))) || room-- <= 0) continue;
       attachments.push(
         knownSmall ?? {
           ...(await model.client.upload({ chat }, /** @type {Blob} */ (small), { name, signal })),
@@ -272,7 +274,7 @@ async function run(upload) {
   } catch (error) {
     if (signal.aborted) return;
     const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
-    upload.item = { ...item, error: { name, message: problemWords({ name, message }), code } };
+    upload.item = { ...item, error: { name, message: errorMessage({ name, message }), code } };
     return model.changed();
   }
   drop(upload);
@@ -288,7 +290,7 @@ function drop(upload) {
  * Cancels an upload and returns its files to the composer.
  * @param {Upload} upload
  */
-export function cancel(upload) {
+export function cancelUpload(upload) {
   upload.control.abort();
   drop(upload);
   chooseAgain(upload.item, upload.files);
@@ -297,7 +299,7 @@ export function cancel(upload) {
  * Returns the already uploaded files of a failed message to the composer.
  * @param {Pending} item
  */
-export function giveBack(item) {
+export function restoreFiles(item) {
   /** @type {Chosen[]} */
   const files = [];
   for (const one of /** @type {Attachment[]} */ (item.fields.attachments ?? [])) {
@@ -310,7 +312,7 @@ export function giveBack(item) {
         size,
         type,
         picture: width ? { width, height } : null,
-        address: ownPictures.get(ref) ?? '',
+        address: localPreviews.get(ref) ?? '',
         stored: [one],
       });
   }
@@ -323,7 +325,7 @@ export function giveBack(item) {
 const chooseAgain = ({ fields }, files) =>
   chosen.set(fields.chat, [...files, ...filesFor(fields.chat)].slice(0, FILES_MAX));
 /** @param {Upload} upload */
-export function discard(upload) {
+export function discardUpload(upload) {
   upload.control.abort();
   drop(upload);
 }

@@ -1,14 +1,14 @@
 // The login and sign-up form. It accepts a token, and also a username and password if the server has accounts enabled.
-import { hasAccounts, request } from './accounts.js';
+import { fetchLoginOptions, request } from './accounts.js';
 import { html, nothing, render } from './lit.js';
 import { userOf } from './login.js';
 import { $ } from './text.js';
 import { t } from './texts.js';
 
 /** @typedef {import('./login.js').Login} Login */
-/** @typedef {import('./accounts.js').Refusal} Refusal */
+/** @typedef {import('./accounts.js').ApiError} Refusal */
 
-export const ID = /^[A-Za-z0-9_.:-]{1,64}$/;
+export const USER_ID = /^[A-Za-z0-9_.:-]{1,64}$/;
 export const PASSWORD_MIN = 8;
 
 let problem = '';
@@ -30,7 +30,7 @@ function set(change) {
  * @param {number} seconds
  * @param {Refusal} why
  */
-const waits = (seconds, { name }) =>
+const showRetry = (seconds, { name }) =>
   set({ problem: name === 'rate_limited' ? t.waitsName(seconds) : t.waitsMany(seconds) });
 
 /**
@@ -39,8 +39,8 @@ const waits = (seconds, { name }) =>
  * @param {string} password
  * @returns {string} An error message, or '' if they are well-formed.
  */
-function wrong(user, password) {
-  if (!ID.test(user)) return t.wrongUser;
+function validate(user, password) {
+  if (!USER_ID.test(user)) return t.wrongUser;
   return new TextEncoder().encode(password).length < PASSWORD_MIN ? t.shortPassword(PASSWORD_MIN) : '';
 }
 
@@ -51,11 +51,15 @@ async function submitPassword(e) {
   const user = $('user').value.trim();
   const password = $('password').value;
   const name = $('name')?.value.trim() || undefined;
-  set({ problem: wrong(user, password) });
-  if (problem) return $(ID.test(user) ? 'password' : 'user').focus();
+  set({ problem: validate(user, password) });
+  if (problem) return $(USER_ID.test(user) ? 'password' : 'user').focus();
   set({ isBusy: true });
   try {
-    const account = await request(isNew ? 'account.create' : 'account.login', { user, password, name }, { waits });
+    const account = await request(
+      isNew ? 'account.create' : 'account.login',
+      { user, password, name },
+      { waits: showRetry },
+    );
     start({ user: account.user, token: account.token, hasPassword: true });
   } catch (error) {
     const { name: kind, message } = /** @type {Refusal} */ (error);
@@ -80,7 +84,7 @@ const tokenField = () => html`<label for="token">${t.yourToken}</label>
     // Enter submits, because a token is a single line
     placeholder=${t.pasteToken} @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && submitToken(e)}></textarea>`;
 
-const said = () => html`<p id="login-error" class="problem" role="alert">${problem}</p>`;
+const errorText = () => html`<p id="login-error" class="problem" role="alert">${problem}</p>`;
 
 // The `autocomplete` attributes tell password managers what to fill in and what to save.
 const passwordForm = () => html`<form id="login-form" novalidate @submit=${submitPassword}>
@@ -90,14 +94,14 @@ const passwordForm = () => html`<form id="login-form" novalidate @submit=${submi
     ${isNew ? html`<label for="name">${t.othersCall}</label><input id="name" name="name" autocomplete="name" maxlength="64">` : nothing}
     <label for="password">${t.password}</label>
     <input id="password" name="password" type="password" autocomplete=${isNew ? 'new-password' : 'current-password'} maxlength="1024" aria-describedby="login-error">
-    ${said()}
+    ${errorText()}
     <button type="submit" aria-disabled=${isBusy}>${isNew ? t.signUp : t.logIn}</button>
     ${signUp ? html`<button id="other-way" class="plain" type="button" @click=${() => set({ isNew: !isNew, problem: '' })}>${isNew ? t.haveAccount : t.createAccount}</button>` : nothing}
   </form>
   <details><summary>${t.withToken}</summary><form id="token-form" @submit=${submitToken}>${tokenField()}<button type="submit">${t.logIn}</button></form></details>`;
 
 const tokenForm = () =>
-  html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${said()}<button type="submit">${t.logIn}</button></form>`;
+  html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${errorText()}<button type="submit">${t.logIn}</button></form>`;
 
 function draw() {
   document.title = 'parley';
@@ -107,7 +111,7 @@ function draw() {
 }
 /** Hides the form after login. */
 export function hideForm() {
-  render(said(), $('login'));
+  render(errorText(), $('login'));
   $('login').hidden = true;
 }
 
@@ -118,7 +122,7 @@ export function hideForm() {
  */
 export async function showForm(then, options = {}) {
   start = then;
-  ({ accounts, signUp } = await hasAccounts());
+  ({ accounts, signUp } = await fetchLoginOptions());
   set({ problem: options.problem ?? '', isBusy: false, isNew: false });
   if (accounts && options.user) $('user').value = options.user;
   $(!accounts ? 'token' : options.user ? 'password' : 'user').focus();

@@ -1,5 +1,5 @@
 // Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
-import { clean } from './names.js';
+import { sanitizeName } from './names.js';
 import { locale, t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
@@ -21,7 +21,7 @@ function makeFormats() {
     date: new Intl.DateTimeFormat(locale),
   };
 }
-export function lookAtZone() {
+export function refreshTimeZone() {
   const now = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (now !== zone) formats = makeFormats();
   zone = now;
@@ -34,21 +34,22 @@ const midnight = (ms) => new Date(ms).setHours(0, 0, 0, 0);
  * @param {number} ms
  * @param {number} now
  */
-const nights = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY_MS); // a day may have 23 or 25 hours
+const daysBetween = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY_MS); // a day may have 23 or 25 hours
 
 /** @param {number} ms */
-export const clock = (ms) => formats.clock.format(ms);
+export const formatTime = (ms) => formats.clock.format(ms);
 /**
  * Formats a timestamp for the chat list: the time if it is today, otherwise the date.
  * @param {number} ms
  */
-export const when = (ms, now = Date.now()) => (nights(ms, now) === 0 ? clock(ms) : formats.date.format(ms));
+export const formatTimestamp = (ms, now = Date.now()) =>
+  daysBetween(ms, now) === 0 ? formatTime(ms) : formats.date.format(ms);
 /**
  * Formats the date separator above a day's messages.
  * @param {number} ms
  */
-export function day(ms, now = Date.now()) {
-  const ago = nights(ms, now);
+export function formatDay(ms, now = Date.now()) {
+  const ago = daysBetween(ms, now);
   if (ago === 0) return t.today;
   if (ago === 1) return t.yesterday;
   return (new Date(ms).getFullYear() === new Date(now).getFullYear() ? formats.day : formats.dayOfYear).format(ms);
@@ -64,13 +65,13 @@ const minutesFormat = new Intl.RelativeTimeFormat(locale);
  * Formats a "last seen" time, which the server reports to the minute.
  * @param {number} ms
  */
-export function longAgo(ms, now = Date.now()) {
+export function formatLastSeen(ms, now = Date.now()) {
   const minutes = Math.floor((now - ms) / MINUTE_MS);
   if (minutes < 2) return t.justNow;
   if (minutes < 60) return minutesFormat.format(-minutes, 'minute');
-  const ago = nights(ms, now);
+  const ago = daysBetween(ms, now);
   if (ago > 1) return t.onDay(formats.date.format(ms));
-  return ago === 1 ? t.yesterdayAt(clock(ms)) : t.atTime(clock(ms));
+  return ago === 1 ? t.yesterdayAt(formatTime(ms)) : t.atTime(formatTime(ms));
 }
 
 // ---- messages ----
@@ -91,11 +92,11 @@ function describeRules(rules = {}) {
  * @param {string} me
  * @param {string} user
  */
-export const callOf = (names, me, user) => (user === me ? t.You : names.of(user));
+export const senderLabel = (names, me, user) => (user === me ? t.You : names.of(user));
 
 const SIZES = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 /** @param {number} bytes */
-export function sizeOf(bytes) {
+export function formatSize(bytes) {
   const step = bytes < 1000 ? 0 : Math.min(SIZES.length - 1, Math.floor(Math.log10(bytes) / 3));
   const value = bytes / 1000 ** step;
   return new Intl.NumberFormat([], {
@@ -112,7 +113,7 @@ export function textOf({ deleted, body, attachments = [] }) {
     : body ||
         attachments
           .filter(({ preview }) => !preview)
-          .map(({ name, ref }) => clean(name ?? '') || ref)
+          .map(({ name, ref }) => sanitizeName(name ?? '') || ref)
           .join(', ');
 }
 
@@ -123,7 +124,7 @@ export function textOf({ deleted, body, attachments = [] }) {
  */
 function describeCard({ name = '', attachments, off }, who) {
   if (attachments) return t.newPicture(who);
-  return off ? t.noPicture(who) : t.renamed(who, clean(name));
+  return off ? t.noPicture(who) : t.renamed(who, sanitizeName(name));
 }
 
 /**
@@ -132,13 +133,13 @@ function describeCard({ name = '', attachments, off }, who) {
  * @param {string} me
  */
 export function describe(message, names, me) {
-  const who = callOf(names, me, message.sender);
+  const who = senderLabel(names, me, message.sender);
   const users = (message.users ?? []).map((user) => (user === me ? t.you : names.of(user)));
   switch (message.kind) {
     case 'text':
       return textOf(message);
     case 'created':
-      return t.started(who, clean(message.name ?? ''));
+      return t.started(who, sanitizeName(message.name ?? ''));
     case 'added':
       return t.added(who, users);
     case 'removed':
@@ -165,12 +166,12 @@ export function describe(message, names, me) {
  * so no status is shown.
  * @param {PersonNow} [person]
  */
-export const isUntold = (person) => person?.state === 'offline' && !person.lastSeenMs;
+export const isPresenceHidden = (person) => person?.state === 'offline' && !person.lastSeenMs;
 
 /** @param {PersonNow} [person] */
-export function stateWords(person) {
-  if (!person || isUntold(person) || person.state === 'unknown') return '';
-  if (person.state === 'offline') return t.lastSeen(longAgo(person.lastSeenMs ?? 0));
+export function presenceText(person) {
+  if (!person || isPresenceHidden(person) || person.state === 'unknown') return '';
+  if (person.state === 'offline') return t.lastSeen(formatLastSeen(person.lastSeenMs ?? 0));
   const state = t.states[person.state ?? 'unknown'];
   return person.text ? `${state}: ${person.text}` : state;
 }
@@ -178,7 +179,7 @@ export function stateWords(person) {
 // ---- errors ----
 
 /** @param {number} count */
-export const unsentWords = (count) => t.unsent(count);
+export const unsentText = (count) => t.unsent(count);
 
 /** @param {{name: string, message: string}} error */
-export const problemWords = ({ name, message }) => /** @type {Record<string, string>} */ (t.problems)[name] ?? message;
+export const errorMessage = ({ name, message }) => /** @type {Record<string, string>} */ (t.problems)[name] ?? message;

@@ -1,20 +1,20 @@
 // The group info panel: name and photo, pinned messages, members and their roles, and permissions.
-import { adder, openAdder } from './add_members.js';
-import { takesFiles } from './files.js';
+import { addMembersForm, toggleAddMembers } from './add_members.js';
+import { uploadsEnabled } from './files.js';
 import { openSearch } from './search.js';
-import { keep } from './retention.js';
+import { retentionSection } from './retention.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { muteItems } from './menus.js';
 import { model } from './model.js';
-import { clean } from './names.js';
+import { sanitizeName } from './names.js';
 import { openChat } from './open.js';
-import { leave, openMember, TITLE_MAX } from './people.js';
-import { openMenu, openQuestion } from './popup.js';
-import { askForPicture, squareOf } from './pictures.js';
-import { isChief, may, RANKS } from './roles.js';
-import { avatar, avatarOf, complain } from './text.js';
+import { confirmLeave, openMember, TITLE_MAX } from './people.js';
+import { openMenu, openPrompt } from './popup.js';
+import { pickImage, cropSquare } from './pictures.js';
+import { isAdminOrOwner, isPermitted, RANKS } from './roles.js';
+import { avatar, avatarOf, showError } from './text.js';
 import { t } from './texts.js';
-import { callOf, stateWords, textOf, when } from './format.js';
+import { senderLabel, presenceText, textOf, formatTimestamp } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Role} Role */
@@ -31,10 +31,11 @@ const at = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);
  * @param {Element} button
  */
 function rename({ id, title }, button) {
-  const save = (/** @type {string} */ name) => clean(name) && model.client.rename(id, clean(name)).catch(complain);
-  openQuestion(
+  const save = (/** @type {string} */ name) =>
+    sanitizeName(name) && model.client.rename(id, sanitizeName(name)).catch(showError);
+  openPrompt(
     { at: button, title: t.groupName },
-    { label: t.name, action: t.save, max: TITLE_MAX, value: clean(title) },
+    { label: t.name, action: t.save, max: TITLE_MAX, value: sanitizeName(title) },
     save,
   );
 }
@@ -43,7 +44,7 @@ const SIDE = 256; // size of the group photo, in px
 
 /** @param {string} id */
 async function choosePicture(id) {
-  const square = await squareOf(await askForPicture(), SIDE);
+  const square = await cropSquare(await pickImage(), SIDE);
   const file = await model.client.upload({ chat: id }, square, { name: '' });
   await model.client.setPicture(id, { ...file, width: SIDE, height: SIDE });
 }
@@ -53,8 +54,8 @@ async function choosePicture(id) {
  */
 const openPicture = ({ id, picture }, button) =>
   openMenu({ at: button, title: t.picture }, [
-    { label: t.choosePicture, run: () => choosePicture(id).catch(complain) },
-    picture && { label: t.removePicture, run: () => model.client.setPicture(id).catch(complain), isDanger: true },
+    { label: t.choosePicture, run: () => choosePicture(id).catch(showError) },
+    picture && { label: t.removePicture, run: () => model.client.setPicture(id).catch(showError), isDanger: true },
   ]);
 
 /** @param {Chat} chat */
@@ -63,8 +64,8 @@ function head(chat) {
   const isMuted = chat.mutedUntilMs > Date.now();
   return html`<section class="face">${avatarOf(chat)}<h3 id="group-name" dir="auto">${name}</h3>
     <div class="actions">
-      <button class="plain" type="button" ?hidden=${!may(chat, 'rename')} @click=${(/** @type {Event} */ e) => rename(chat, at(e))}>${t.rename}</button>
-      <button class="plain" type="button" aria-haspopup="menu" ?hidden=${!may(chat, 'rename') || !takesFiles()} @click=${(/** @type {Event} */ e) => openPicture(chat, at(e))}>${t.changePicture}</button>
+      <button class="plain" type="button" ?hidden=${!isPermitted(chat, 'rename')} @click=${(/** @type {Event} */ e) => rename(chat, at(e))}>${t.rename}</button>
+      <button class="plain" type="button" aria-haspopup="menu" ?hidden=${!isPermitted(chat, 'rename') || !uploadsEnabled()} @click=${(/** @type {Event} */ e) => openPicture(chat, at(e))}>${t.changePicture}</button>
       <button class="plain" type="button" aria-haspopup="menu" @click=${(/** @type {Event} */ e) => openMenu({ at: at(e), title: t.notifications }, muteItems(chat))}>${isMuted ? t.isMuted : t.mute}</button>
       <button class="plain" type="button" @click=${() => openSearch(true)}>${t.search}</button>
     </div></section>`;
@@ -78,7 +79,7 @@ function pinned(chat) {
   const row = (/** @type {number} */ seq) => {
     const message = model.pinnedMessage(chat.id, seq);
     const words = message
-      ? html`<span class="top"><b dir="auto">${callOf(model.names, model.me, message.sender)}</b> <time>${when(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>`
+      ? html`<span class="top"><b dir="auto">${senderLabel(model.names, model.me, message.sender)}</b> <time>${formatTimestamp(message.tsMs ?? 0)}</time></span><span class="text" dir="auto">${textOf(message)}</span>`
       : t.pinnedMessage;
     return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(chat.id, seq)}>${words}</button></li>`;
   };
@@ -106,7 +107,7 @@ function membersOf(chat) {
  * @returns {[string, Role][]}
  */
 function listMembers({ id }) {
-  const nameOf = (/** @type {string} */ user) => callOf(model.names, model.me, user);
+  const nameOf = (/** @type {string} */ user) => senderLabel(model.names, model.me, user);
   const all = [...(model.members.get(id) ?? [])];
   const begin = wanted.trim().toLowerCase();
   const isWanted = (/** @type {string} */ user) =>
@@ -130,9 +131,9 @@ async function findMember(chat, text) {
 
 /** @param {[string, Role]} member */
 function member([user, role]) {
-  const person = model.personNow(user);
-  const name = callOf(model.names, model.me, user);
-  const inside = html`${avatar({ id: user, name: model.names.of(user), state: person?.state })}<span class="who"><b dir="auto">${name}</b> <span class="state">${stateWords(person) || (name === user ? '' : user)}</span></span><span
+  const person = model.presenceOf(user);
+  const name = senderLabel(model.names, model.me, user);
+  const inside = html`${avatar({ id: user, name: model.names.of(user), state: person?.state })}<span class="who"><b dir="auto">${name}</b> <span class="state">${presenceText(person) || (name === user ? '' : user)}</span></span><span
     class="role">${t.roles[role]}</span>`;
   if (user === model.me) return html`<li class="member">${inside}</li>`;
   return html`<li><button type="button" class="member" data-user=${user} aria-haspopup="menu" @click=${(/** @type {Event} */ e) => model.chat && openMember(model.chat, user, at(e))}>${inside}</button></li>`;
@@ -145,11 +146,11 @@ function members(chat) {
   const rest = model.membersEnd.get(chat.id);
   const minute = Math.floor(Date.now() / 60000); // re-renders relative times such as "5 minutes ago"
   const look = (/** @type {[string, Role]} */ one) =>
-    guard([...one, minute, model.names.version, model.personNow(one[0])], () => member(one));
-  return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${t.members(model.countOf(chat))}</h3>
-      <button id="add-people" class="plain" type="button" ?hidden=${!may(chat, 'add')} @click=${() => openAdder(chat)}>${t.addPeople}</button></div>
-    ${may(chat, 'add') ? adder(chat) : nothing}
-    <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${model.countOf(chat) < MANY} .value=${live(wanted)}
+    guard([...one, minute, model.names.version, model.presenceOf(one[0])], () => member(one));
+  return html`<section aria-labelledby="members-title"><div class="row"><h3 id="members-title">${t.members(model.memberCountOf(chat))}</h3>
+      <button id="add-people" class="plain" type="button" ?hidden=${!isPermitted(chat, 'add')} @click=${() => toggleAddMembers(chat)}>${t.addPeople}</button></div>
+    ${isPermitted(chat, 'add') ? addMembersForm(chat) : nothing}
+    <input id="find-member" type="search" placeholder=${t.findMember} aria-label=${t.findMember} autocomplete="off" ?hidden=${model.memberCountOf(chat) < MANY} .value=${live(wanted)}
       @input=${(/** @type {Event} */ e) => findMember(chat, /** @type {HTMLInputElement} */ (e.target).value)}>
     <ul id="members" class="members">${repeat(all, ([user]) => user, look)}</ul>
     <button id="more-members" class="plain wide" type="button" ?hidden=${!rest} @click=${() => model.loadMoreMembers(chat.id)}>${t.moreMembers}</button></section>`;
@@ -167,8 +168,8 @@ function rule(chat, rule) {
   );
   const now = waits?.fields[rule] ?? chat.rules[rule] ?? 'admin';
   const set = (/** @type {Event} */ e) =>
-    model.client.setRules(chat.id, { [rule]: /** @type {HTMLSelectElement} */ (e.target).value }).catch(complain);
-  if (!isChief(chat))
+    model.client.setRules(chat.id, { [rule]: /** @type {HTMLSelectElement} */ (e.target).value }).catch(showError);
+  if (!isAdminOrOwner(chat))
     return html`<div class="row"><span>${t.rules[rule]}</span><span class="state">${t.circles[/** @type {keyof typeof t.circles} */ (now)]}</span></div>`;
   const roles = Object.entries(t.circles).filter(
     ([role]) => role !== 'owner' || chat.role === 'owner' || now === 'owner',
@@ -192,8 +193,8 @@ function scrolled(e, id) {
 }
 
 /** @param {Chat} chat */
-export function group(chat) {
+export function groupInfo(chat) {
   if (chat.role === 'none') return html`<div class="inside">${head(chat)}<p class="note">${t.notInGroup}</p></div>`;
-  return html`<div id="group" class="inside" @scroll=${(/** @type {Event} */ e) => scrolled(e, chat.id)}>${head(chat)}${pinned(chat)}${members(chat)}${rules(chat)}${keep(chat)}
-    <button id="leave" class="plain wide danger" type="button" @click=${(/** @type {Event} */ e) => leave(chat, at(e))}>${t.leaveThis}</button></div>`;
+  return html`<div id="group" class="inside" @scroll=${(/** @type {Event} */ e) => scrolled(e, chat.id)}>${head(chat)}${pinned(chat)}${members(chat)}${rules(chat)}${retentionSection(chat)}
+    <button id="leave" class="plain wide danger" type="button" @click=${(/** @type {Event} */ e) => confirmLeave(chat, at(e))}>${t.leaveThis}</button></div>`;
 }

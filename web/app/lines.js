@@ -19,7 +19,7 @@ import { isSameDay } from './format.js';
  * @param {number} seen The number of messages that had been read.
  * @param {string} me
  */
-export function firstNew(messages, atStart, seen, me) {
+export function firstUnread(messages, atStart, seen, me) {
   const isBegun = atStart || (messages[0]?.count ?? 0) <= seen; // otherwise the first unread message is not loaded
   return isBegun
     ? messages.find(
@@ -42,7 +42,7 @@ const keyOf = ({ sender, clientMsgId, seq }, me) => (sender === me && clientMsgI
 export function linesOf({ messages, atStart, atEnd, pending, seen, me, readBy }) {
   /** @type {Line[]} */
   const lines = [];
-  const isNew = firstNew(messages, atStart, seen, me);
+  const isNew = firstUnread(messages, atStart, seen, me);
   const keys = new Set();
   /** @type {Message | undefined} */
   let before;

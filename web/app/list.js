@@ -2,9 +2,9 @@
 import { guard, html, nothing, repeat } from './lit.js';
 import { model } from './model.js';
 import { openChat } from './open.js';
-import { avatarOf, saidBy } from './text.js';
+import { avatarOf, withSender } from './text.js';
 import { t } from './texts.js';
-import { callOf, describe, when } from './format.js';
+import { senderLabel, describe, formatTimestamp } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
@@ -20,13 +20,13 @@ function preview(chat) {
   const draft = chat.id === openId ? '' : model.drafts.get(chat).text;
   if (draft) return html`<em>${t.draft}</em> ${draft}`;
   const waits = client.pending.findLast(({ type, fields }) => type === 'send' && fields.chat === chat.id);
-  if (waits) return saidBy(t.You, waits.fields.body ?? t.aForwarded);
+  if (waits) return withSender(t.You, waits.fields.body ?? t.aForwarded);
   if (!chat.last) return chat.unavailable ? t.notAvailable : '';
   const { kind, sender } = chat.last;
   const words = describe(chat.last, names, me);
   return kind !== 'text' || (chat.kind === 'direct' && sender !== me)
     ? words
-    : saidBy(callOf(names, me, sender), words);
+    : withSender(senderLabel(names, me, sender), words);
 }
 
 /** @param {Chat} chat */
@@ -51,11 +51,11 @@ const sign = (name, words) => html`<span class="sign ${name}" role="img" aria-la
 function row(chat, isStop) {
   const isOpen = chat.id === model.openId;
   const name = model.titleOf(chat);
-  const state = model.personNow(chat.peer)?.state;
+  const state = model.presenceOf(chat.peer)?.state;
   return html`<li class=${isOpen ? 'open' : ''}><button type="button" data-chat=${chat.id} tabindex=${isStop ? 0 : -1} aria-current=${isOpen ? 'true' : nothing} @click=${() => openChat(chat.id)}>
     ${avatarOf(chat, state)}
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(chat)}</div></div>
-    <div class="side"><time>${chat.last?.tsMs ? when(chat.last.tsMs) : ''}</time><div class="signs">
+    <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
       ${isMuted(chat) ? sign('muted', t.muted) : nothing}${chat.pinned ? sign('pin', t.pinned) : nothing}
       ${chat.mentions && (chat.unread === 0 || model.unread.of(chat) > 0) ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${badge(chat)}
     </div></div></button></li>`;
@@ -65,7 +65,7 @@ function row(chat, isStop) {
  * Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
  * @param {Chat} chat
  */
-function lookOf(chat) {
+function rowDeps(chat) {
   const { names, client, openId, drafts, unread } = model;
   const waits = client.pending.findLast(({ fields }) => fields.chat === chat.id);
   return [
@@ -73,7 +73,7 @@ function lookOf(chat) {
     unread.of(chat),
     model.titleOf(chat),
     names.version,
-    model.personNow(chat.peer),
+    model.presenceOf(chat.peer),
     openId === chat.id,
     drafts.get(chat).text,
     waits,
@@ -108,7 +108,7 @@ function inOrder(chats) {
 
 const idOf = (/** @type {Chat} */ { id }) => id;
 const look = (/** @type {Chat} */ chat) =>
-  guard([chat.id === stop, ...lookOf(chat)], () => row(chat, chat.id === stop));
+  guard([chat.id === stop, ...rowDeps(chat)], () => row(chat, chat.id === stop));
 
 /**
  * Moves the focus between chats with Up, Down, Home and End.
@@ -133,7 +133,7 @@ const toggle = () => {
 };
 const NONE = html`<p class="no-chats"><b>${t.noChats}</b><br>${t.noChatsHow}</p>`;
 
-export function list() {
+export function chatList() {
   const chats = inOrder(model.client.chats.filter(isListed));
   const archived = chats.filter((chat) => chat.archived);
   if (archived.length === 0) showsArchived = false;

@@ -5,9 +5,9 @@ import { Client } from '../client/index.js';
 import { request } from './accounts.js';
 import { countSends } from './files.js';
 import { model } from './model.js';
-import { isKept, ofBrowser, ofTab } from './storage.js';
+import { hasStorage, browserStorage, tabStorage } from './storage.js';
 import { t } from './texts.js';
-import { problemWords, unsentWords } from './format.js';
+import { errorMessage, unsentText } from './format.js';
 
 /**
  * A stored login. `hasPassword` is true if the token was obtained with a password.
@@ -20,7 +20,7 @@ const LOGOUT_MS = 3000; // log out locally if the server has not responded by th
 const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/v1/ws`;
 
 /**
- * @param {import('./storage.js').Keeper} storage
+ * @param {import('./storage.js').KeyValueStore} storage
  * @returns {Login | null}
  */
 const read = (storage) => JSON.parse(storage.getItem('login') ?? 'null');
@@ -29,22 +29,24 @@ const read = (storage) => JSON.parse(storage.getItem('login') ?? 'null');
  * @param {string} user
  */
 const loginOf = (user) =>
-  [read(ofTab), read(ofBrowser)].filter((login) => login?.user === user).sort((a, b) => endOf(b) - endOf(a))[0];
+  [read(tabStorage), read(browserStorage)]
+    .filter((login) => login?.user === user)
+    .sort((a, b) => expiryOf(b) - expiryOf(a))[0];
 
 /** @param {Login} login */
-function keep(login) {
+function storeLogin(login) {
   const text = JSON.stringify(login);
-  ofTab.setItem('login', text);
-  const others = read(ofBrowser);
-  if (!others || others.user === login.user) ofBrowser.setItem('login', text); // the default login for new tabs
+  tabStorage.setItem('login', text);
+  const others = read(browserStorage);
+  if (!others || others.user === login.user) browserStorage.setItem('login', text); // the default login for new tabs
 }
 /**
  * Removes the user's stored login.
  * @param {string} user
  * @param {string} [token] If given, only a login with this token is removed.
  */
-function forget(user, token) {
-  for (const storage of [ofTab, ofBrowser]) {
+function removeLogin(user, token) {
+  for (const storage of [tabStorage, browserStorage]) {
     const login = read(storage);
     if (login?.user === user && (!token || login.token === token)) storage.removeItem('login');
   }
@@ -54,8 +56,8 @@ function forget(user, token) {
  * Reloads the page with this login.
  * @param {Login} login
  */
-export function begin(login) {
-  if (isKept) ofTab.setItem('login', JSON.stringify(login));
+export function reloadAs(login) {
+  if (hasStorage) tabStorage.setItem('login', JSON.stringify(login));
   else history.replaceState(null, '', `#token=${login.token}`);
   location.reload();
 }
@@ -80,7 +82,7 @@ export function userOf(token) {
   const { sub } = claimsOf(token);
   return typeof sub === 'string' ? sub : '';
 }
-const endOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
+const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 
 let used = ''; // the token that this tab last gave to the client; one tab supplies it for all
 
@@ -108,12 +110,12 @@ async function countUnsentOf(user) {
  * @param {string} user
  * @returns {Promise<boolean>}
  */
-async function isWanted(user) {
-  const here = read(ofTab);
-  const browser = read(ofBrowser);
+async function confirmSwitch(user) {
+  const here = read(tabStorage);
+  const browser = read(browserStorage);
   if (here && here.user !== user) {
     const unsent = await countUnsentOf(here.user).catch(() => 0);
-    return confirm(t.insteadOf(here.user, unsent > 0 ? unsentWords(unsent) : '', user));
+    return confirm(t.insteadOf(here.user, unsent > 0 ? unsentText(unsent) : '', user));
   }
   return here !== null || !browser || browser.user === user || confirm(t.inThisTab(browser.user, user));
 }
@@ -123,9 +125,9 @@ async function isWanted(user) {
  * @param {string} user
  */
 function replace(user) {
-  const here = read(ofTab);
+  const here = read(tabStorage);
   if (!here || here.user === user) return;
-  forget(here.user);
+  removeLogin(here.user);
   clientOf(here)
     .erase()
     .catch(() => {}); // affects all tabs
@@ -137,10 +139,10 @@ function replace(user) {
  * @returns {Promise<Login>}
  */
 async function exchange(code) {
-  const id = ofTab.getItem('entry') ?? newId();
-  ofTab.setItem('entry', id); // makes a retry idempotent if the response is lost
+  const id = tabStorage.getItem('entry') ?? newId();
+  tabStorage.setItem('entry', id); // makes a retry idempotent if the response is lost
   const { user, token } = await request('account.code', { code, client_msg_id: id });
-  ofTab.removeItem('entry');
+  tabStorage.removeItem('entry');
   return { user, token };
 }
 
@@ -156,8 +158,8 @@ export async function findLogin() {
   const token = hash.get('token') ?? '';
   if (token) cleanAddress();
   const user = userOf(token || code);
-  const known = read(ofTab) ?? read(ofBrowser);
-  if (!user || !(await isWanted(user))) {
+  const known = read(tabStorage) ?? read(browserStorage);
+  if (!user || !(await confirmSwitch(user))) {
     if (code) cleanAddress();
     return { login: known, problem: code && !user ? t.linkIncomplete : '' };
   }
@@ -171,14 +173,14 @@ export async function findLogin() {
     replace(user);
     return { login };
   } catch (error) {
-    const { name, message } = /** @type {import('./accounts.js').Refusal} */ (error);
+    const { name, message } = /** @type {import('./accounts.js').ApiError} */ (error);
     const isOver = name in t.linkProblems;
     if (isOver) cleanAddress();
     if (isOver && known?.user === user) return { login: known }; // the user reopened the link that they logged in with
     return {
       login: null,
       problem:
-        /** @type {Record<string, string>} */ (t.linkProblems)[name] ?? t.loadAgain(problemWords({ name, message })),
+        /** @type {Record<string, string>} */ (t.linkProblems)[name] ?? t.loadAgain(errorMessage({ name, message })),
     };
   }
 }
@@ -194,7 +196,7 @@ let end = (/** @type {string} */ _) => {}; // shows the login form
  * @returns {Client}
  */
 export function logIn(login, ended) {
-  keep(login);
+  storeLogin(login);
   end = ended;
   const client = clientOf(login);
   let isOver = false; // report only once; close() emits another event without the reason
@@ -202,10 +204,10 @@ export function logIn(login, ended) {
     const needsToken = REAUTH.has(error?.code ?? 0);
     if (isOver || isLeaving || (state !== 'closed' && !needsToken)) return;
     isOver = true;
-    forget(login.user, needsToken ? used || login.token : undefined);
+    removeLogin(login.user, needsToken ? used || login.token : undefined);
     if (needsToken) client.close(); // unsent messages are kept for the next login
     addEventListener('storage', () => loginOf(login.user) && location.reload()); // another tab has logged in again
-    ended(error ? t.sessionEnded(problemWords(error)) : '');
+    ended(error ? t.sessionEnded(errorMessage(error)) : '');
   });
   return client;
 }
@@ -218,13 +220,13 @@ export const hasPassword = () => Boolean(loginOf(model.me)?.hasPassword);
  * @param {string} type
  * @param {Record<string, unknown>} fields
  */
-export const askAccount = (type, fields) => request(type, fields, { token: loginOf(model.me)?.token });
+export const accountRequest = (type, fields) => request(type, fields, { token: loginOf(model.me)?.token });
 
-async function eraseHere(problem = '') {
+async function eraseLocalData(problem = '') {
   isLeaving = true;
   history.replaceState(null, '');
-  forget(model.me);
-  model.forget();
+  removeLogin(model.me);
+  model.clearStorage();
   await model.client.erase();
   end(problem);
 }
@@ -232,11 +234,11 @@ async function eraseHere(problem = '') {
 /** Logs out and erases all local data. Every tab then shows the login form. */
 export async function logOut() {
   const isToldBy = new Promise((done) => setTimeout(done, LOGOUT_MS));
-  await Promise.race([askAccount('account.logout', {}).catch(() => {}), isToldBy]);
-  await eraseHere();
+  await Promise.race([accountRequest('account.logout', {}).catch(() => {}), isToldBy]);
+  await eraseLocalData();
 }
 
-/** Revokes the user's tokens on all devices and logs out. On failure it rejects with a Refusal and changes nothing. */
+/** Revokes the user's tokens on all devices and logs out. On failure it rejects with an ApiError and changes nothing. */
 export const logOutEverywhere = () => leaveBy('account.logout', { all: true }, '');
 /** @param {string} password */
 export const deleteAccount = (password) => leaveBy('account.delete', { password }, t.accountDeleted);
@@ -248,11 +250,11 @@ export const deleteAccount = (password) => leaveBy('account.delete', { password 
  */
 async function leaveBy(type, fields, words) {
   isLeaving = true;
-  await askAccount(type, fields).catch((error) => {
+  await accountRequest(type, fields).catch((error) => {
     isLeaving = false;
     throw error;
   });
-  await eraseHere(words);
+  await eraseLocalData(words);
 }
 
 /**
@@ -263,10 +265,10 @@ async function leaveBy(type, fields, words) {
 export async function changePassword(password, fresh) {
   isLeaving = true;
   try {
-    await askAccount('account.password', { password, new_password: fresh });
+    await accountRequest('account.password', { password, new_password: fresh });
     const { user, token } = await request('account.login', { user: model.me, password: fresh });
-    keep({ user, token, hasPassword: true });
-    begin({ user, token, hasPassword: true });
+    storeLogin({ user, token, hasPassword: true });
+    reloadAs({ user, token, hasPassword: true });
   } catch (error) {
     isLeaving = false;
     throw error;

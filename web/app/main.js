@@ -1,24 +1,24 @@
 // Entry point of the web app: logs the user in and re-renders on every change. UI state is in model.js; chat data is in
 // the client (web/client/).
-import { loadPictures } from './attachments.js';
-import { fitText, startDrafts } from './composer.js';
+import { observeImages } from './attachments.js';
+import { resizeTextarea, startDrafts } from './composer.js';
 import { startConnection } from './connection.js';
-import { conversation, drawAround } from './conversation.js';
+import { conversation, renderKeepingScroll } from './conversation.js';
 import { startFiles } from './files.js';
 import { hideForm, showForm } from './form.js';
 import { html, render } from './lit.js';
-import { list } from './list.js';
-import { begin, findLogin, logIn } from './login.js';
+import { chatList } from './list.js';
+import { reloadAs, findLogin, logIn } from './login.js';
 import { startMenus } from './menus.js';
 import { model } from './model.js';
-import { myself } from './profile_menu.js';
+import { profileHeader } from './profile_menu.js';
 import { startNotifications } from './notify.js';
-import { startOpening } from './open.js';
+import { startNavigation } from './open.js';
 import { panel } from './panel.js';
 import { startPopup } from './popup.js';
 import { startPresence } from './presence.js';
-import { starter } from './new_chat.js';
-import { $, noticed } from './text.js';
+import { newChatForm } from './new_chat.js';
+import { $, toastText } from './text.js';
 import { direction, language, t } from './texts.js';
 
 const IDLE_MS = 5 * 60000; // the user counts as idle after this long without input
@@ -27,14 +27,14 @@ const IDLE_MS = 5 * 60000; // the user counts as idle after this long without in
 
 const page =
   () => html`<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
-  <nav class="sidebar" aria-label=${t.chats}>${myself()}${starter()}${list()}</nav>${conversation()}${panel()}
-  <p id="notice" class="notice" role="status">${noticed}</p></div>`;
+  <nav class="sidebar" aria-label=${t.chats}>${profileHeader()}${newChatForm()}${chatList()}</nav>${conversation()}${panel()}
+  <p id="notice" class="notice" role="status">${toastText}</p></div>`;
 
 function draw() {
   const text = $('text')?.value;
-  drawAround(() => render(page(), $('root')));
-  loadPictures();
-  if ($('text') && $('text').value !== text) fitText();
+  renderKeepingScroll(() => render(page(), $('root')));
+  observeImages();
+  if ($('text') && $('text').value !== text) resizeTextarea();
 }
 
 // ---- user activity ----
@@ -85,17 +85,17 @@ function ended(problem) {
   isOver = true;
   $('popup').close();
   $('viewer').close();
-  showForm(begin, { problem, user: model.me });
+  showForm(reloadAs, { problem, user: model.me });
 }
 
 /** @param {import('./login.js').Login} login */
 async function start(login) {
   hideForm();
   const client = logIn(login, ended);
-  model.follow(client);
+  model.bindClient(client);
   model.onChange(() => isOver || draw());
   startConnection();
-  startOpening();
+  startNavigation();
   startPopup();
   startMenus();
   startPresence();
@@ -104,7 +104,7 @@ async function start(login) {
   startDrafts();
   followUse();
   followKeyboard();
-  addEventListener('resize', fitText);
+  addEventListener('resize', resizeTextarea);
   $('viewer').addEventListener('close', () => model.changed()); // the chat is visible again
   await client.connect();
   model.changed();

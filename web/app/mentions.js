@@ -1,7 +1,7 @@
 // Mentions: finds the users that a text mentions with @, and shows autocomplete suggestions above the composer.
 import { html } from './lit.js';
 import { model } from './model.js';
-import { isChief } from './roles.js';
+import { isAdminOrOwner } from './roles.js';
 import { $ } from './text.js';
 import { t } from './texts.js';
 
@@ -29,12 +29,12 @@ function namesOf(chat) {
   const names = others(chat).flatMap((user) =>
     [...new Set([model.names.publicOf(user), user])].map((name) => ({ user, name })),
   );
-  if (isChief(chat)) names.push({ user: EVERYBODY, name: EVERYBODY });
+  if (isAdminOrOwner(chat)) names.push({ user: EVERYBODY, name: EVERYBODY });
   return names.sort((a, b) => b.name.length - a.name.length);
 }
 
 /** @param {string} name */
-const called = (name) =>
+const mentionPattern = (name) =>
   new RegExp(`(^|\\s)@${name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?![\\p{L}\\p{N}_])`, 'giu');
 
 /**
@@ -46,7 +46,7 @@ export function mentionsIn(chat, text) {
   if (!text.includes('@')) return {};
   const found = new Set();
   for (const { user, name } of namesOf(chat)) {
-    const rest = text.replace(called(name), '$1 ');
+    const rest = text.replace(mentionPattern(name), '$1 ');
     if (rest !== text) found.add(user);
     text = rest;
   }
@@ -72,7 +72,7 @@ async function loadRest({ id }) {
 }
 
 /** @param {Chat} chat */
-export function offerNames(chat) {
+export function updateSuggestions(chat) {
   offer(chat);
   if (isLoading || !model.membersEnd.get(chat.id) || !$('text').value.includes('@')) return;
   loadRest(chat).then(() => model.openId === chat.id && $('text') && offer(chat));
@@ -91,7 +91,7 @@ function offer(chat) {
   chosen = 0;
   model.changed();
 }
-export function offerNone() {
+export function closeSuggestions() {
   offered = [];
   model.changed();
 }
@@ -99,7 +99,7 @@ export function offerNone() {
 /** @param {string} name */
 function take(name) {
   const found = begun();
-  offerNone();
+  closeSuggestions();
   if (!found) return;
   $('text').setRangeText(`@${name} `, (found.index ?? 0) + found[1].length, $('text').selectionStart, 'end');
   $('text').dispatchEvent(new Event('input'));
@@ -109,7 +109,7 @@ function take(name) {
  * Handles a key press for the suggestion list. Returns true if the key was consumed.
  * @param {KeyboardEvent} e
  */
-export function takeKey(e) {
+export function handleSuggestionKey(e) {
   const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
   if (offered.length === 0 || !(step || ['Enter', 'Tab', 'Escape'].includes(e.key))) return false;
   e.preventDefault();
@@ -121,9 +121,9 @@ export function takeKey(e) {
 }
 
 /** Returns the element ID of the highlighted suggestion, for aria-activedescendant. */
-export const chosenId = () => (offered.length > 0 ? `name-${chosen}` : undefined);
+export const activeSuggestionId = () => (offered.length > 0 ? `name-${chosen}` : undefined);
 
 const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // keep the focus in the composer
-export const offeredNames =
+export const suggestionList =
   () => html`<div id="names" class="names" role="listbox" aria-label=${t.peopleToMention} ?hidden=${offered.length === 0} @mousedown=${keepFocus}
   >${offered.map((name, i) => html`<div role="option" id="name-${i}" aria-selected=${i === chosen} @click=${() => take(name)}>${name}</div>`)}</div>`;

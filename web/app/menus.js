@@ -1,15 +1,15 @@
 // Context menus for messages and chats. They open from a button or, on touch screens, by a long press.
 import { edit, reply } from './composer.js';
 import { openSearch } from './search.js';
-import { mayKeep, openKeep } from './retention.js';
+import { canSetRetention, openRetentionMenu } from './retention.js';
 import { model } from './model.js';
 import { openChat } from './open.js';
 import { peopleItems } from './people.js';
-import { openList, openMenu, openQuestion } from './popup.js';
-import { isChief, may } from './roles.js';
-import { $, complain, notice, saidBy } from './text.js';
+import { openList, openMenu, openPrompt } from './popup.js';
+import { isAdminOrOwner, isPermitted } from './roles.js';
+import { $, showError, showToast, withSender } from './text.js';
 import { t } from './texts.js';
-import { callOf, describe, problemWords } from './format.js';
+import { senderLabel, describe, errorMessage } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -23,10 +23,10 @@ const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 // ---- message menu ----
 
 /**
- * Shows client-side errors only. Server errors have a code, and sayRefused() shows them.
+ * Shows client-side errors only. Server errors have a code, and showRejection() shows them.
  * @param {{code?: number}} error
  */
-const complainHere = (error) => error.code || complain(error);
+const showClientError = (error) => error.code || showError(error);
 /**
  * @param {Message} message
  * @param {string} reaction
@@ -37,13 +37,13 @@ const hasReacted = ({ reactions = [] }, reaction) => reactions.some((one) => one
  * @param {string} reaction
  */
 export const react = (message, reaction) =>
-  model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(complainHere);
+  model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(showClientError);
 
 async function copy(text = '') {
   try {
     await navigator.clipboard.writeText(text);
   } catch {
-    if (!copySelected(text)) notice(t.needsHttps);
+    if (!copySelected(text)) showToast(t.needsHttps);
   }
 }
 /**
@@ -69,7 +69,7 @@ function forward({ chat, seq }, at) {
   const { client } = model;
   const send = (/** @type {Chat} */ { id }) => {
     openChat(id); // open it now; by the time the server responds, the user may be typing elsewhere
-    client.send({ chat: id, forward: { chat, seq } }).catch(complain);
+    client.send({ chat: id, forward: { chat, seq } }).catch(showError);
   };
   openMenu(
     { at, title: t.forwardTo },
@@ -86,10 +86,10 @@ function remove(chat, { seq, sender }, at) {
   const run =
     (forMe = false) =>
     () =>
-      model.client.remove(chat.id, seq, { forMe }).catch(complainHere);
+      model.client.remove(chat.id, seq, { forMe }).catch(showClientError);
   openMenu({ at, title: t.deleteThis }, [
     { label: t.deleteForMe, run: run(true), isDanger: true },
-    (sender === model.me || isChief(chat)) && { label: t.deleteForAll, run: run(), isDanger: true },
+    (sender === model.me || isAdminOrOwner(chat)) && { label: t.deleteForAll, run: run(), isDanger: true },
   ]);
 }
 
@@ -99,8 +99,8 @@ function remove(chat, { seq, sender }, at) {
  */
 function report({ chat, seq }, at) {
   const send = (/** @type {string} */ reason) =>
-    model.client.report(chat, seq, reason).then(() => notice(t.reported), complain);
-  openQuestion({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX }, send);
+    model.client.report(chat, seq, reason).then(() => showToast(t.reported), showError);
+  openPrompt({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX }, send);
 }
 
 /**
@@ -130,7 +130,9 @@ async function showThread({ chat, seq, thread }, at) {
   const { messages } = await model.client.history(chat, { thread: thread || seq });
   openList(
     { at, title: t.replies },
-    messages.map((one) => saidBy(callOf(model.names, model.me, one.sender), describe(one, model.names, model.me))),
+    messages.map((one) =>
+      withSender(senderLabel(model.names, model.me, one.sender), describe(one, model.names, model.me)),
+    ),
   );
 }
 
@@ -155,14 +157,14 @@ export function openMessageMenu(at, seq, byFinger = false) {
     [
       { label: t.reply, run: () => reply(chat, message) },
       { label: t.copyText, run: () => copy(message.body) },
-      isMine && !message.forwarded && may(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
-      may(chat, 'pin') && {
+      isMine && !message.forwarded && isPermitted(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
+      isPermitted(chat, 'pin') && {
         label: isPinned ? t.unpin : t.pin,
-        run: () => client.pin(chat.id, seq, !isPinned).catch(complain),
+        run: () => client.pin(chat.id, seq, !isPinned).catch(showError),
       },
       { label: t.forward, run: () => forward(message, at) },
-      hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(complain) },
-      isMine && { label: t.whoHasRead, run: () => showReaders(message, at).catch(complain) },
+      hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(showError) },
+      isMine && { label: t.whoHasRead, run: () => showReaders(message, at).catch(showError) },
       !isMine && { label: t.report, run: () => report(message, at) },
       { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
     ],
@@ -175,13 +177,13 @@ export function openMessageMenu(at, seq, byFinger = false) {
 /** @param {Chat} chat */
 function markUnread({ id }) {
   if (model.openId === id) openChat(''); // an open chat would be marked as read again immediately
-  model.client.markUnread(id).catch(complain);
+  model.client.markUnread(id).catch(showError);
 }
 
 /** @param {Chat} chat */
 export function muteItems({ id, mutedUntilMs }) {
   const mute = (/** @type {number} */ ms) => () =>
-    model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch(complain);
+    model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch(showError);
   if (mutedUntilMs > Date.now()) return [{ label: t.unmute, run: mute(0) }];
   return [
     { label: t.mute8, run: mute(8 * HOUR_MS) },
@@ -203,10 +205,10 @@ export function openChatMenu(chat, at, byFinger = false) {
   openMenu({ at, byFinger }, [
     { label: t.search, run: search },
     { label: t.markUnread, run: () => markUnread(chat) },
-    { label: pinned ? t.unpin : t.pin, run: () => client.pinChat(id, !pinned).catch(complain) },
+    { label: pinned ? t.unpin : t.pin, run: () => client.pinChat(id, !pinned).catch(showError) },
     ...muteItems(chat),
-    chat.kind === 'direct' && mayKeep(chat) && { label: t.keepAsk, run: () => openKeep(chat, at) },
-    { label: archived ? t.unarchive : t.archive, run: () => client.archiveChat(id, !archived).catch(complain) },
+    chat.kind === 'direct' && canSetRetention(chat) && { label: t.keepAsk, run: () => openRetentionMenu(chat, at) },
+    { label: archived ? t.unarchive : t.archive, run: () => client.archiveChat(id, !archived).catch(showError) },
     ...peopleItems(chat, at),
   ]);
 }
@@ -235,7 +237,7 @@ function openAt(target, byFinger) {
   return Boolean((bubble && byFinger) || chat);
 }
 
-function followFingers() {
+function listenForLongPress() {
   let timer = 0;
   /** @type {PointerEvent | null} */
   let from = null;
@@ -285,12 +287,12 @@ function moveInMessages(e) {
 /** @type {Record<string, string>} */
 const CHANGES = { 'message.edit': t.notEdited, 'message.delete': t.notDeleted, 'message.react': t.notReacted };
 /** @param {import('../client/index.js').Pending} refused */
-function sayRefused({ type, error }) {
-  if (error && CHANGES[type]) notice(`${CHANGES[type]}: ${problemWords(error)}`);
+function showRejection({ type, error }) {
+  if (error && CHANGES[type]) showToast(`${CHANGES[type]}: ${errorMessage(error)}`);
 }
 
 export function startMenus() {
-  model.client.on('refused', sayRefused);
-  followFingers();
+  model.client.on('refused', showRejection);
+  listenForLongPress();
   document.addEventListener('keydown', moveInMessages);
 }

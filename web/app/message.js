@@ -1,14 +1,14 @@
 // Renders the rows of the message list: message bubbles, pending messages, system events and separators.
-import { attachments, lookOfFiles } from './attachments.js';
-import { takeBack } from './composer.js';
-import { cancel, discard, giveBack, uploadOf, uploading } from './files.js';
+import { attachments, attachmentDeps } from './attachments.js';
+import { restoreToComposer } from './composer.js';
+import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from './files.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { linesOf } from './lines.js';
 import { openMessageMenu, react } from './menus.js';
 import { model } from './model.js';
-import { avatar, complain, hue, linked } from './text.js';
+import { avatar, showError, hue, linkify } from './text.js';
 import { t } from './texts.js';
-import { callOf, clock, day, describe, problemWords, sizeOf, textOf } from './format.js';
+import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -25,7 +25,7 @@ function showWhole(id) {
   model.changed();
 }
 
-const call = (/** @type {string} */ user) => callOf(model.names, model.me, user);
+const call = (/** @type {string} */ user) => senderLabel(model.names, model.me, user);
 
 /**
  * Returns the delivery status of one of the user's own messages.
@@ -68,7 +68,7 @@ const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 function body(id, text, { author = '', time = '' } = {}) {
   const isCut = text.length > LONG && !whole.has(id);
   const isMixed = text.includes('\n') && LEFTWARD.test(text);
-  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linked(isCut ? `${text.slice(0, LONG)}…` : text)}${
+  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linkify(isCut ? `${text.slice(0, LONG)}…` : text)}${
     isCut ? html`<button class="plain whole" type="button" @click=${() => showWhole(id)}>${t.showAll}</button>` : ''
   }</div>`;
 }
@@ -76,9 +76,9 @@ function body(id, text, { author = '', time = '' } = {}) {
 /** @param {import('./files.js').Upload} upload */
 function progress(upload) {
   const { sent, size } = upload;
-  const words = sent > 0 ? t.sentOf(sizeOf(sent), sizeOf(size)) : sizeOf(size);
+  const words = sent > 0 ? t.sentOf(formatSize(sent), formatSize(size)) : formatSize(size);
   return html`<div class="upload"><progress max=${size} .value=${sent} aria-label=${t.filesOnWay}></progress><span>${words}</span>
-    <button class="plain cancel" type="button" @click=${() => writeAgain(upload.item)}>${t.cancel}</button></div>`;
+    <button class="plain cancel" type="button" @click=${() => editAndResend(upload.item)}>${t.cancel}</button></div>`;
 }
 
 /** @param {Message} message */
@@ -131,7 +131,7 @@ function stored(chat, message, isNext) {
   const isAction = message.contentType === 'text/x-irc-action';
   const isForMe = !isMine && (message.mentionAll || message.mentions?.includes(me));
   const classes = [isMine && 'mine', isForMe && 'for-me', isAction && 'action', deleted && 'deleted', isNext && 'next'];
-  const time = editedMs ? `${t.edited} ${clock(tsMs)}` : clock(tsMs);
+  const time = editedMs ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine ? markOf(chat, seq) : '';
   const withMark = mark ? `${time} ${MARKS[mark]}` : time;
   const isTextLast = !message.attachments?.length && !message.reactions?.length;
@@ -172,20 +172,20 @@ function stored(chat, message, isNext) {
  * Returns a failed or still uploading message to the composer, with its reply and attachments.
  * @param {Pending} item
  */
-function writeAgain(item) {
+function editAndResend(item) {
   const { chat } = model;
   if (!chat) return;
   const upload = uploadOf(item);
-  if (upload) cancel(upload);
-  else giveBack(item);
-  takeBack(chat, item.fields);
-  if (!upload) model.discard(item.id).catch(complain);
+  if (upload) cancelUpload(upload);
+  else restoreFiles(item);
+  restoreToComposer(chat, item.fields);
+  if (!upload) model.discard(item.id).catch(showError);
 }
 /** @param {Pending} item */
 function drop(item) {
   const upload = uploadOf(item);
-  if (upload) discard(upload);
-  else model.discard(item.id).catch(complain);
+  if (upload) discardUpload(upload);
+  else model.discard(item.id).catch(showError);
 }
 
 /** @param {Pending} item */
@@ -197,10 +197,10 @@ function waiting(item) {
     ? upload.files.map(({ name, size, type, picture }) => ({ ref: '', name, size, contentType: type, ...picture }))
     : fields.attachments;
   const replied = fields.replyTo && model.timeline.find(fields.replyTo);
-  const time = problem ? `${clock(atMs)} ${problemWords(problem)}` : clock(atMs);
+  const time = problem ? `${formatTime(atMs)} ${errorMessage(problem)}` : formatTime(atMs);
   const again =
     !fields.forward &&
-    html`<button class="plain again" type="button" @click=${() => writeAgain(item)}>${t.writeAgain}</button>`;
+    html`<button class="plain again" type="button" @click=${() => editAndResend(item)}>${t.writeAgain}</button>`;
   const actions = html`<div class="actions">${again || nothing}<button class="plain discard" type="button" @click=${() => drop(item)}>${t.discard}</button></div>`;
   return bubble({
     classes: ['mine', error && 'failed'],
@@ -222,7 +222,7 @@ function waiting(item) {
 function draw(chat, line) {
   switch (line.type) {
     case 'day':
-      return html`<div class="day"><span>${day(line.ms)}</span></div>`;
+      return html`<div class="day"><span>${formatDay(line.ms)}</span></div>`;
     case 'new':
       return html`<div class="first-new">${t.newMessages}</div>`;
     case 'event':
@@ -241,11 +241,11 @@ function draw(chat, line) {
  * @param {Chat} chat
  * @param {import('./lines.js').Line} line
  */
-function lookOf(chat, line) {
+function rowDeps(chat, line) {
   const { names, me } = model;
   switch (line.type) {
     case 'day':
-      return [day(line.ms)];
+      return [formatDay(line.ms)];
     case 'event':
       return [line.message, names.version];
     case 'readBy':
@@ -270,13 +270,13 @@ function lookOf(chat, line) {
         line.message.sender === me && markOf(chat, line.message.seq),
         whole.has(String(line.message.seq)),
         line.message.quote && quotedText(line.message.quote),
-        lookOfFiles(line.message.attachments),
+        attachmentDeps(line.message.attachments),
       ];
   }
 }
 
 /** @param {Chat} chat */
-export function lines(chat) {
+export function messageList(chat) {
   const { timeline, seen, me, readBy } = model;
   const pending = [...model.pending, ...uploading()];
   const hasRead = chat.kind === 'group' && readBy.seq === chat.last?.seq;
@@ -289,6 +289,6 @@ export function lines(chat) {
     me,
     readBy: hasRead ? readBy.count : 0,
   });
-  const look = (/** @type {import('./lines.js').Line} */ line) => guard(lookOf(chat, line), () => draw(chat, line));
+  const look = (/** @type {import('./lines.js').Line} */ line) => guard(rowDeps(chat, line), () => draw(chat, line));
   return repeat(all, (/** @type {import('./lines.js').Line} */ { key }) => key, look);
 }

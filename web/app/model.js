@@ -1,7 +1,7 @@
 // UI state on top of the client: the open chat and its loaded messages, display names, drafts and just-written
 // messages. Views subscribe with onChange(). Does not use the DOM.
 import { Drafts } from './drafts.js';
-import { Names, clean } from './names.js';
+import { Names, sanitizeName } from './names.js';
 import { storage } from './storage.js';
 import { t } from './texts.js';
 import { PAGE, Timeline } from './timeline.js';
@@ -15,11 +15,11 @@ import { Unread } from './unread.js';
 /** @typedef {'' | 'group' | 'search'} Panel */
 
 const LOADS_MAX = 20; // maximum pages to load to reach the first unread message
-const KNOWN_MS = 60000; // presence is treated as unknown after this long offline
-const AGAIN_MS = 5000; // retry delay for a page of history that failed while online
+const PRESENCE_STALE_MS = 60000; // presence is treated as unknown after this long offline
+const RETRY_MS = 5000; // retry delay for a page of history that failed while online
 
 export class Model {
-  /** Set by follow(), before any view runs. */
+  /** Set by bindClient(), before any view runs. */
   client = /** @type {Client} */ (/** @type {unknown} */ (null));
   names = new Names();
   drafts = new Drafts();
@@ -107,28 +107,28 @@ export class Model {
   // ---- client events ----
 
   /** @param {Client} client */
-  follow(client) {
+  bindClient(client) {
     this.client = client;
-    this.drafts.keepIn(client.user, storage);
-    this.unread.keepIn(client.user, storage);
-    this.#recall();
+    this.drafts.useStorage(client.user, storage);
+    this.unread.useStorage(client.user, storage);
+    this.#loadRejected();
     client.on('connection', ({ state, live, server }) => {
       this.names.learn(client.user, server?.name);
       this.isListed ||= live;
       this.#lostMs = state === 'online' ? 0 : this.#lostMs || Date.now();
       this.wasOffline = state === 'offline' || (this.wasOffline && state !== 'online');
-      if (live && (this.isMissing || this.isEndMissing)) this.#fill();
+      if (live && (this.isMissing || this.isEndMissing)) this.#reload();
       this.changed();
     });
     client.on('chats', (chats) => {
-      for (const chat of chats) this.#meet(chat);
-      if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#fill();
+      for (const chat of chats) this.#learnChat(chat);
+      if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
       setTimeout(() => this.#catchUp()); // deferred, because the message event may follow
     });
-    client.on('message', (message) => void this.#take(message));
+    client.on('message', (message) => void this.#onMessage(message));
     client.on('changed', (message) => {
-      this.unread.take(message, client.chat(message.chat));
+      this.unread.record(message, client.chat(message.chat));
       const key = `${message.chat} ${message.seq}`;
       if (this.pins.has(key)) this.pins.set(key, message);
       if (message.chat === this.openId) this.timeline.change(message);
@@ -144,7 +144,7 @@ export class Model {
       this.pins.clear();
       this.#isOld = true; // until the new chat list arrives
     });
-    client.on('gap', ({ chat }) => void (chat === this.openId && this.#fill()));
+    client.on('gap', ({ chat }) => void (chat === this.openId && this.#reload()));
     client.on('typing', ({ chat, users = [] }) => {
       if (chat === this.openId) this.typing = users.filter((user) => user !== this.me);
       this.changed();
@@ -154,29 +154,29 @@ export class Model {
       this.changed();
     });
     client.on('me', ({ contacts }) => {
-      this.names.takeContacts(contacts);
+      this.names.setContacts(contacts);
       this.changed();
     });
     client.on('presence', () => this.changed());
   }
 
   /** @param {Chat} chat */
-  #meet({ kind, peer, title, last }) {
-    if (last) this.#learn(last);
+  #learnChat({ kind, peer, title, last }) {
+    if (last) this.#learnNames(last);
     if (kind === 'direct' && title !== peer && !this.client.me.contacts[peer]) this.names.learn(peer, title);
   }
   /** @param {Message} message */
-  #learn({ sender, senderName, users = [], userNames = [], quote, forwarded }) {
+  #learnNames({ sender, senderName, users = [], userNames = [], quote, forwarded }) {
     this.names.learn(sender, senderName);
     for (const [i, user] of users.entries()) this.names.learn(user, userNames[i]);
     for (const other of [quote, forwarded]) this.names.learn(other?.sender, other?.senderName);
   }
 
   /** @param {Message} message */
-  #take(message) {
-    this.#learn(message);
-    this.#takeRoles(message);
-    this.unread.take(message, this.client.chat(message.chat));
+  #onMessage(message) {
+    this.#learnNames(message);
+    this.#updateRoles(message);
+    this.unread.record(message, this.client.chat(message.chat));
     if (message.chat === this.openId) {
       this.timeline.add(message, this.isFollowed);
       this.typing = this.typing.filter((user) => user !== message.sender);
@@ -185,7 +185,7 @@ export class Model {
   }
 
   /** @param {Message} message */
-  #takeRoles({ chat, kind, sender, users = [], role }) {
+  #updateRoles({ chat, kind, sender, users = [], role }) {
     if (!this.members.has(chat) || kind === 'text') return;
     const members = new Map(this.members.get(chat));
     this.members.set(chat, members);
@@ -201,8 +201,8 @@ export class Model {
    * Returns the user's presence, or undefined if it is unknown or stale.
    * @param {string} user
    */
-  personNow(user) {
-    const isLost = this.#lostMs > 0 && Date.now() - this.#lostMs > KNOWN_MS;
+  presenceOf(user) {
+    const isLost = this.#lostMs > 0 && Date.now() - this.#lostMs > PRESENCE_STALE_MS;
     return isLost ? undefined : this.client.presence.get(user);
   }
 
@@ -210,7 +210,7 @@ export class Model {
 
   /** @param {Chat} chat */
   titleOf({ id, kind, peer, title }) {
-    if (kind === 'group') return clean(title) || id;
+    if (kind === 'group') return sanitizeName(title) || id;
     const name = this.names.of(peer);
     if (peer === this.me) return t.notes(name);
     return this.#namesakes.has(name.toLowerCase()) && name !== peer ? t.withId(name, peer) : name || id;
@@ -304,18 +304,19 @@ export class Model {
   /** @param {import('../client/index.js').HistoryOptions} where */
   async #loadNow(where) {
     const { timeline, openId, client } = this;
-    timeline.expect(client.chat(openId)?.last?.seq ?? 0);
+    timeline.startLoad(client.chat(openId)?.last?.seq ?? 0);
     try {
       const { messages, hasMore, from } = await client.history(openId, { limit: PAGE, ...where });
       if (timeline === this.timeline)
-        this.#note(where, messages.length, hasMore && from === 'device' && messages.length < PAGE);
-      for (const message of messages) this.#learn(message);
-      if (where.before) timeline.takeOlder(messages, hasMore);
-      else if (where.after) timeline.takeNewer(messages, hasMore);
-      else timeline.begin(messages, hasMore);
+        this.#recordMissing(where, messages.length, hasMore && from === 'device' && messages.length < PAGE);
+      for (const message of messages) this.#learnNames(message);
+      if (where.before) timeline.prependPage(messages, hasMore);
+      else if (where.after) timeline.appendPage(messages, hasMore);
+      else timeline.replace(messages, hasMore);
     } catch (error) {
-      timeline.giveUp(); // for example, the user has left the chat
-      if (timeline === this.timeline && /** @type {Error} */ (error).name === 'offline') this.#note(where, 0, true);
+      timeline.failLoad(); // for example, the user has left the chat
+      if (timeline === this.timeline && /** @type {Error} */ (error).name === 'offline')
+        this.#recordMissing(where, 0, true);
     }
     this.changed();
   }
@@ -327,16 +328,16 @@ export class Model {
    * @param {number} count
    * @param {boolean} isShort The page lacks messages that only the server has.
    */
-  #note({ before, after }, count, isShort) {
+  #recordMissing({ before, after }, count, isShort) {
     if (after) this.isEndMissing = isShort;
     else this.isMissing = isShort;
     if (after && count > 0) this.isMissing = false;
     if (!after && (count > 0 || !before)) this.isEndMissing = false;
     if (isShort && this.client.connection.live)
-      setTimeout(() => (this.isMissing || this.isEndMissing) && this.#fill(), AGAIN_MS);
+      setTimeout(() => (this.isMissing || this.isEndMissing) && this.#reload(), RETRY_MS);
   }
   // Reloads the timeline, which may have gaps, around the current scroll position.
-  async #fill() {
+  async #reload() {
     const { timeline } = this;
     await this.#loading;
     if (!this.openId || timeline !== this.timeline) return;
@@ -420,7 +421,7 @@ export class Model {
    * @param {Chat} chat
    * @returns {number} 0 if unknown.
    */
-  countOf({ id, role, memberCount }) {
+  memberCountOf({ id, role, memberCount }) {
     const loaded = this.members.get(id)?.size ?? 0;
     if (role === 'none') return 0;
     return this.membersEnd.get(id) === '' ? loaded : Math.max(memberCount, loaded);
@@ -471,13 +472,13 @@ export class Model {
   get #refusedPrefix() {
     return `refused ${this.me} `;
   }
-  #recall() {
+  #loadRejected() {
     const keys = Object.keys(storage ?? {}).filter((key) => key.startsWith(this.#refusedPrefix));
     this.#written = keys.map((key) => JSON.parse(storage?.getItem(key) ?? 'null')).filter(Boolean);
     for (const { id } of this.#written) this.kept.add(id);
   }
   /** @param {Pending} item */
-  #keep(item) {
+  #saveRejected(item) {
     try {
       storage?.setItem(this.#refusedPrefix + item.id, JSON.stringify(item));
       if (storage) this.kept.add(item.id);
@@ -486,9 +487,9 @@ export class Model {
     }
   }
   /** Deletes the user's data from localStorage on logout. */
-  forget() {
-    this.drafts.forget();
-    this.unread.forget();
+  clearStorage() {
+    this.drafts.clear();
+    this.unread.clear();
     for (const id of this.kept) storage?.removeItem(this.#refusedPrefix + id);
   }
 
@@ -520,7 +521,7 @@ export class Model {
       const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
       const refused = { ...item, error: { name, message, code } };
       this.#written = this.#written.map((one) => (one === item ? refused : one));
-      this.#keep(refused);
+      this.#saveRejected(refused);
     }
     this.changed();
   }

@@ -20,7 +20,7 @@ function areJoined(before, after) {
  * Sanitizes a name for display. Returns '' if it has no visible characters.
  * @param {string} text
  */
-export function clean(text) {
+export function sanitizeName(text) {
   const visible = text.replace(HIDDEN, (found, at) => {
     if (found === '\n' || found === '\t') return ' ';
     const isJoiner = found === '\u200c' || found === '\u200d';
@@ -35,7 +35,7 @@ export class Names {
   /** @type {Map<string, string>} User ID -> the display name that the user chose. */
   #own = new Map();
   /** @type {Map<string, string>} User ID -> avatar URL. */
-  #faces = new Map();
+  #avatars = new Map();
   /** @type {Record<string, string>} User ID -> contact name; may be empty. */
   #contacts = {};
 
@@ -44,7 +44,7 @@ export class Names {
    * @param {string} [name]
    */
   learn(user, name) {
-    const now = clean(name ?? '');
+    const now = sanitizeName(name ?? '');
     if (!user || !now || this.#own.get(user) === now) return;
     this.#own.set(user, now);
     this.version++;
@@ -53,20 +53,20 @@ export class Names {
    * @param {string} user
    * @param {string} address The avatar URL, or '' for none.
    */
-  learnFace(user, address) {
-    if (this.faceOf(user) === address) return;
-    this.#faces.set(user, address);
+  setAvatar(user, address) {
+    if (this.avatarUrl(user) === address) return;
+    this.#avatars.set(user, address);
     this.version++;
   }
   /** @param {Record<string, string>} contacts */
-  takeContacts(contacts) {
+  setContacts(contacts) {
     this.#contacts = contacts;
     this.version++;
   }
 
   /** @param {string} user */
-  faceOf(user) {
-    return this.#faces.get(user) ?? '';
+  avatarUrl(user) {
+    return this.#avatars.get(user) ?? '';
   }
   /** @param {string} user */
   isKnown(user) {
@@ -81,7 +81,7 @@ export class Names {
   }
   /** @param {string} user */
   of(user) {
-    return clean(this.#contacts[user] ?? '') || this.publicOf(user);
+    return sanitizeName(this.#contacts[user] ?? '') || this.publicOf(user);
   }
   /**
    * IDs of all contacts and all users with a known name.
@@ -98,7 +98,7 @@ export class Names {
  * @param {string} text
  * @returns {string[]}
  */
-export function findPeople(names, text) {
+export function findUsers(names, text) {
   const begin = text.replace(/^@/, '').toLowerCase();
   const place = (/** @type {string} */ user) => {
     if (user.toLowerCase() === begin) return 0;
@@ -112,7 +112,7 @@ export function findPeople(names, text) {
 
 // ---- "did you mean" suggestions ----
 
-const SLIPS = 2; // maximum edit distance; 1 for IDs of up to SHORT characters
+const DISTANCE_MAX = 2; // maximum edit distance; 1 for IDs of up to SHORT characters
 const SHORT = 4;
 
 /**
@@ -120,7 +120,7 @@ const SHORT = 4;
  * @param {string} a
  * @param {string} b
  */
-export function slips(a, b) {
+export function editDistance(a, b) {
   let before = /** @type {number[]} */ ([]);
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (let i = 1; i <= a.length; i++) {
@@ -141,13 +141,15 @@ export function slips(a, b) {
  * @param {string} text
  * @returns {string[]}
  */
-export function nearPeople(names, text) {
+export function similarUsers(names, text) {
   const word = text.toLowerCase();
-  const max = word.length <= SHORT ? 1 : SLIPS;
+  const max = word.length <= SHORT ? 1 : DISTANCE_MAX;
   const place = (/** @type {string} */ user) => {
     const all = [user, names.of(user), names.publicOf(user)].flatMap((name) => [name, ...name.split(' ')]);
     return Math.min(
-      ...all.filter((one) => Math.abs(one.length - word.length) <= max).map((one) => slips(one.toLowerCase(), word)),
+      ...all
+        .filter((one) => Math.abs(one.length - word.length) <= max)
+        .map((one) => editDistance(one.toLowerCase(), word)),
       max + 1,
     );
   };

@@ -1,18 +1,18 @@
 // The "new chat" input above the chat list. One name or ID starts a direct chat; several start a group. Warnings about
 // unknown IDs are in unknown_user.js.
 import { openSearch } from './search.js';
-import { ID } from './form.js';
+import { USER_ID } from './form.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
-import { clean } from './names.js';
-import { openMade, openNobody } from './open.js';
-import { openPerson, TITLE_MAX } from './people.js';
+import { sanitizeName } from './names.js';
+import { createAndOpen, openUnknownUser } from './open.js';
+import { openDirectChat, TITLE_MAX } from './people.js';
 import { PeopleBox } from './people_box.js';
-import { openMenu, openQuestion } from './popup.js';
-import { doubt, isKnown } from './unknown_user.js';
+import { openMenu, openPrompt } from './popup.js';
+import { unknownUserWarning, isKnown } from './unknown_user.js';
 import { $ } from './text.js';
 import { t } from './texts.js';
-import { problemWords } from './format.js';
+import { errorMessage } from './format.js';
 
 let problem = '';
 const box = new PeopleBox({
@@ -26,7 +26,7 @@ const box = new PeopleBox({
 });
 
 /** @param {string} words */
-function complain(words) {
+function setProblem(words) {
   problem = words;
   model.changed();
 }
@@ -37,13 +37,13 @@ function complain(words) {
  * @param {() => Promise<void>} open
  * @param {(why: Error) => void} [refused]
  */
-async function begin(open, refused = (why) => complain(problemWords(why))) {
+async function begin(open, refused = (why) => setProblem(errorMessage(why))) {
   const { text } = box;
   const done = () => void (box.text === text && box.close(''));
   try {
     await open();
     done();
-    complain('');
+    setProblem('');
   } catch (error) {
     const why = /** @type {Error} */ (error);
     if (why.name === 'no_such_user') done();
@@ -53,16 +53,16 @@ async function begin(open, refused = (why) => complain(problemWords(why))) {
 /** @param {string} user */
 const talk = (user) =>
   begin(
-    () => openPerson(user),
-    (why) => (why.name === 'no_such_user' ? openNobody(user) : complain(problemWords(why))),
+    () => openDirectChat(user),
+    (why) => (why.name === 'no_such_user' ? openUnknownUser(user) : setProblem(errorMessage(why))),
   );
 
 /**
  * Returns the users with exactly this display name, such as "Ann Lee".
  * @param {string} words
  */
-function calledSo(words) {
-  const name = clean(words).toLowerCase();
+function usersNamed(words) {
+  const name = sanitizeName(words).toLowerCase();
   return model.names.users.filter((user) =>
     [model.names.of(user), model.names.publicOf(user)].some((one) => one.toLowerCase() === name),
   );
@@ -75,7 +75,7 @@ function calledSo(words) {
 function ask(users, others) {
   openMenu({ at: $('new-who'), title: t.whom }, [
     ...others.map((user) => ({ label: `${model.names.of(user)} (${user})`, user, run: () => talk(user) })),
-    users.every((user) => ID.test(user)) && { label: t.groupWith(users), run: () => startGroup(users) },
+    users.every((user) => USER_ID.test(user)) && { label: t.groupWith(users), run: () => startGroup(users) },
   ]);
 }
 
@@ -120,21 +120,21 @@ async function startGroup(users) {
             .map((user) => t.nobodyHasId(user))
             .join(' ')
         : t.neverSeen(unknown);
-    return doubt(words, unknown, (wrong, right) =>
+    return unknownUserWarning(words, unknown, (wrong, right) =>
       startGroup([...new Set(users.map((user) => (user === wrong ? right : user)))]),
     );
   };
   const create = (/** @type {string} */ name) =>
     begin(
-      () => openMade(() => model.client.createGroup(clean(name) || value, users)),
+      () => createAndOpen(() => model.client.createGroup(sanitizeName(name) || value, users)),
       (why) =>
-        complain(
+        setProblem(
           missing()
             .map((user) => t.nobodyHasId(user))
-            .join(' ') || problemWords(why),
+            .join(' ') || errorMessage(why),
         ),
     );
-  openQuestion(
+  openPrompt(
     { at: $('new-who'), title: t.newGroupWith(users.map((user) => names.of(user))) },
     { label: t.groupName, action: t.begin, max: TITLE_MAX, value, note },
     create,
@@ -146,13 +146,13 @@ async function startGroup(users) {
  * @param {string} part
  * @returns {string[]}
  */
-function meantBy(part) {
+function resolveUsers(part) {
   const words = part
     .trim()
     .split(/\s+/)
     .map((one) => one.replace(/^@/, ''))
     .filter(Boolean);
-  const called = words.length === 1 && isKnown(words[0]) ? [] : calledSo(words.join(' '));
+  const called = words.length === 1 && isKnown(words[0]) ? [] : usersNamed(words.join(' '));
   if (called.length > 1) throw new Error(t.severalCalled(words.join(' '), called));
   return called.length > 0 ? called : words;
 }
@@ -165,7 +165,7 @@ function usersIn(text) {
   return [
     ...new Set(
       parts.length > 1
-        ? parts.flatMap(meantBy)
+        ? parts.flatMap(resolveUsers)
         : text
             .split(/[\s,]+/)
             .map((one) => one.replace(/^@/, ''))
@@ -180,16 +180,16 @@ function submit(e) {
   try {
     startWith();
   } catch (error) {
-    complain(/** @type {Error} */ (error).message);
+    setProblem(/** @type {Error} */ (error).message);
   }
 }
 function startWith() {
   const { text, chosen: user } = box;
   const users = user ? [] : usersIn(text);
-  const others = users.length === 1 && ID.test(users[0]) ? [] : calledSo(text.trim().replace(/^@/, ''));
-  const bad = others.length > 0 ? undefined : users.find((one) => !ID.test(one));
+  const others = users.length === 1 && USER_ID.test(users[0]) ? [] : usersNamed(text.trim().replace(/^@/, ''));
+  const bad = others.length > 0 ? undefined : users.find((one) => !USER_ID.test(one));
   box.close();
-  complain(!user && bad ? t.noId(bad) : '');
+  setProblem(!user && bad ? t.noId(bad) : '');
   if (user) talk(user);
   else if (others.length > 0) ask(users, others);
   else if (!bad && users.length === 1) talk(users[0]);
@@ -198,8 +198,8 @@ function startWith() {
 
 // ---- view ----
 
-export const starter = () => html`<form id="new-form" class="new" @submit=${submit}>
-    ${box.input(() => complain(''))}
+export const newChatForm = () => html`<form id="new-form" class="new" @submit=${submit}>
+    ${box.input(() => setProblem(''))}
     <button type="submit" class=${box.text.trim() ? '' : 'quiet'} aria-label=${t.start}>+</button>
     <button id="find-all" class="quiet" type="button" title=${t.search} aria-label=${t.searchAll} @click=${() => openSearch(false)}><span class="sign search"></span></button>
     ${box.list()}

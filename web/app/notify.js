@@ -3,17 +3,17 @@
 // and reading the chat closes it.
 import { model } from './model.js';
 import { openChat } from './open.js';
-import { isQuiet } from './quiet.js';
-import { isKept, ofBrowser } from './storage.js';
+import { isQuietHours } from './quiet.js';
+import { hasStorage, browserStorage } from './storage.js';
 import { t } from './texts.js';
-import { callOf, describe } from './format.js';
+import { senderLabel, describe } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
 const READ_MS = 500; // delay before closing the notifications of chats that were read
 // Delay before a local notification. After a reconnect, messages can arrive before the read receipts of other devices.
-const RING_MS = 1000;
+const NOTIFY_DELAY_MS = 1000;
 const PAGE = 'page'; // device name used in the chat hashes of local notifications
 
 let key = ''; // the server's VAPID public key; empty if Web Push is disabled
@@ -23,16 +23,16 @@ if (wanted !== null) history.replaceState(null, '', location.pathname);
 
 // Returns {user, devices}: the user who enabled notifications in this browser, and the device names that a chat hash
 // may be based on.
-const recall = () => JSON.parse(ofBrowser.getItem('notified') ?? 'null');
+const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
-const canNotify = () => Boolean(isKept && globalThis.Notification && navigator.serviceWorker);
-const rings = () => Boolean(key && 'PushManager' in globalThis);
+const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
+const hasWebPush = () => Boolean(key && 'PushManager' in globalThis);
 /**
  * Returns true if the menu should offer notifications. On plain HTTP it does, in order to explain that they need HTTPS.
  */
-export const mayNotify = () => canNotify() || !isSecureContext;
-const isMine = () => recall()?.user === model.me;
-export const isNotified = () => isMine() && Notification.permission === 'granted';
+export const offersNotifications = () => canNotify() || !isSecureContext;
+const isMine = () => readRegistration()?.user === model.me;
+export const notificationsEnabled = () => isMine() && Notification.permission === 'granted';
 
 // ---- Web Push subscription ----
 
@@ -54,19 +54,19 @@ async function subscribe() {
 }
 
 /** @param {string[]} devices */
-const remember = (devices) =>
-  ofBrowser.setItem('notified', JSON.stringify({ user: model.me, devices: [PAGE, ...devices] }));
+const saveRegistration = (devices) =>
+  browserStorage.setItem('notified', JSON.stringify({ user: model.me, devices: [PAGE, ...devices] }));
 
 async function register() {
-  if (!rings()) return remember([]);
+  if (!hasWebPush()) return saveRegistration([]);
   const { endpoint, keys = {} } = (await subscribe()).toJSON();
   await model.client.registerPush({ platform: 'web', endpoint, p256dh: keys.p256dh, auth: keys.auth, key });
   const { devices = [] } = await model.client.pushes();
-  remember(devices.map(({ device }) => device));
+  saveRegistration(devices.map(({ device }) => device));
 }
 
 // Saves the time zone and locale, which the server uses for quiet hours and for the language of notifications.
-function savePlace() {
+function saveLocale() {
   const { settings } = model.client.me;
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (!settings.push?.zone)
@@ -79,18 +79,18 @@ function savePlace() {
  * Enables or disables notifications. Call it from a click handler, because the permission prompt needs a user gesture.
  * @param {boolean} on
  */
-export async function turnNotifications(on) {
+export async function setNotifications(on) {
   if (!isSecureContext) throw new Error(t.needsHttps);
   if (!on) return stopNotifying();
   if ((await Notification.requestPermission()) !== 'granted') throw new Error(t.notAllowed);
   await register();
-  savePlace();
+  saveLocale();
 }
 
 // Disables notifications. It does not wait for the server, because unsubscribing already stops delivery.
 export async function stopNotifying() {
   if (!isMine()) return;
-  ofBrowser.removeItem('notified');
+  browserStorage.removeItem('notified');
   model.client.registerPush().catch(() => {});
   const worker = await navigator.serviceWorker.getRegistration();
   await (await worker?.pushManager?.getSubscription())?.unsubscribe();
@@ -102,16 +102,23 @@ export async function stopNotifying() {
 const isLookedAt = () => model.isActive && document.hasFocus();
 
 /** @param {Message} message */
-async function ring(message) {
+async function notifyLocally(message) {
   const { client, names, me } = model;
-  if (rings() || !isNotified() || isLookedAt() || message.kind !== 'text' || message.deleted || message.sender === me)
+  if (
+    hasWebPush() ||
+    !notificationsEnabled() ||
+    isLookedAt() ||
+    message.kind !== 'text' ||
+    message.deleted ||
+    message.sender === me
+  )
     return;
-  await new Promise((done) => setTimeout(done, RING_MS));
+  await new Promise((done) => setTimeout(done, NOTIFY_DELAY_MS));
   const chat = client.chat(message.chat);
   const isMuted = chat && chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);
-  if (!chat || chat.request || chat.readSeq >= message.seq || isMuted || isQuiet(client.me.settings.push)) return;
+  if (!chat || chat.request || chat.readSeq >= message.seq || isMuted || isQuietHours(client.me.settings.push)) return;
   const words = describe(message, names, me);
-  const body = chat.kind === 'direct' ? words : `${callOf(names, me, message.sender)}: ${words}`;
+  const body = chat.kind === 'direct' ? words : `${senderLabel(names, me, message.sender)}: ${words}`;
   const worker = await navigator.serviceWorker.ready;
   worker.active?.postMessage({ title: model.titleOf(chat), body, chat: await hashOf(PAGE, chat.id) });
 }
@@ -133,7 +140,7 @@ async function hashOf(device, chat) {
  * @returns {Promise<Chat | undefined>}
  */
 async function chatOf(hash) {
-  for (const device of recall()?.devices ?? []) {
+  for (const device of readRegistration()?.devices ?? []) {
     for (const chat of model.client.chats) if (hash === (await hashOf(device, chat.id))) return chat;
   }
 }
@@ -165,12 +172,12 @@ export function startNotifications() {
     key = server?.pushKey ?? key;
     if (state !== 'online' || !server || said === server.session) return;
     said = server.session;
-    if (canNotify() && isNotified()) register().catch(() => {}); // retried on the next connection
+    if (canNotify() && notificationsEnabled()) register().catch(() => {}); // retried on the next connection
   });
-  model.client.on('message', (message) => void ring(message).catch(() => {}));
+  model.client.on('message', (message) => void notifyLocally(message).catch(() => {}));
   model.onChange(() => {
     if (wanted) openWanted();
-    if (canNotify() && isNotified() && !reading) reading = window.setTimeout(closeRead, READ_MS);
+    if (canNotify() && notificationsEnabled() && !reading) reading = window.setTimeout(closeRead, READ_MS);
   });
   navigator.serviceWorker?.addEventListener('message', (e) => {
     e.ports[0].postMessage(isMine() && (!e.data.looks || isLookedAt()));

@@ -1,7 +1,7 @@
 // Navigation: opens and closes chats and the side panel through the History API. Back closes them one at a time, down
 // to the chat list, and a reload restores what was open.
 import { model } from './model.js';
-import { $, notice } from './text.js';
+import { $, showToast } from './text.js';
 import { t } from './texts.js';
 
 /**
@@ -29,7 +29,7 @@ const here = () => history.state ?? {};
 function go(place, isStep, at = 0) {
   const depth = (here().depth ?? 0) + Number(isStep);
   history[isStep ? 'pushState' : 'replaceState']({ ...place, depth }, '');
-  turnTo(place, at);
+  showPlace(place, at);
 }
 
 /**
@@ -41,27 +41,27 @@ export function openChat(id, at = 0) {
   const stays = panel === 'search' && at > 0; // keep the search open for the next result
   if (id) return go({ chat: id, panel: stays && isWide() ? panel : '' }, depth === 0 || (stays && !isWide()), at);
   if (depth > 0) history.go(-depth);
-  turnTo({});
+  showPlace({});
 }
 
 /**
  * Shows the placeholder chat for a user ID that does not exist.
  * @param {string} user
  */
-export const openNobody = (user) => go({ nobody: user }, (here().depth ?? 0) === 0);
+export const openUnknownUser = (user) => go({ nobody: user }, (here().depth ?? 0) === 0);
 
 /**
  * Creates a chat and opens it. When offline, the response may come hours later; if the user has done anything else by
  * then, a toast is shown instead.
  * @param {() => Promise<{chat: string}>} make
  */
-export async function openMade(make) {
+export async function createAndOpen(make) {
   const now = uses;
-  if (!model.client.connection.live) notice(t.beginsLater);
+  if (!model.client.connection.live) showToast(t.beginsLater);
   const { chat: id } = await make();
   if (uses === now) return openChat(id);
   const chat = model.client.chat(id);
-  notice(t.inListNow(chat ? model.titleOf(chat) : t.newChat));
+  showToast(t.inListNow(chat ? model.titleOf(chat) : t.newChat));
 }
 
 /** @param {import('./model.js').Panel} panel '' closes the panel. */
@@ -92,17 +92,17 @@ function stay(cover, depth) {
  * is already closed.
  * @param {Place} place
  */
-function wentTo(place) {
+function onPopState(place) {
   const isBack = (place.depth ?? 0) < shown;
   const cover = [$('popup'), $('viewer')].find(({ open }) => open);
   if (isBack && cover) return stay(cover, (place.depth ?? 0) + 1);
-  if (!isBack || !place.chat || place.panel) turnTo(place);
+  if (!isBack || !place.chat || place.panel) showPlace(place);
   else if (model.panel) go({ chat: model.openId }, false);
   else history.back();
 }
 
 /** @param {Place} place */
-function turnTo({ chat = '', nobody = '', panel = '' }, at = 0) {
+function showPlace({ chat = '', nobody = '', panel = '' }, at = 0) {
   const had = model.panel;
   uses++;
   shown = here().depth ?? 0;
@@ -120,9 +120,9 @@ function turnTo({ chat = '', nobody = '', panel = '' }, at = 0) {
   });
 }
 
-export function startOpening() {
+export function startNavigation() {
   kept = history.state;
   for (const type of ['input', 'pointerdown']) addEventListener(type, () => uses++, true);
-  addEventListener('popstate', (e) => wentTo(e.state ?? {}));
-  model.onChange(() => kept && (!kept.chat || model.client.chat(kept.chat)) && turnTo(kept));
+  addEventListener('popstate', (e) => onPopState(e.state ?? {}));
+  model.onChange(() => kept && (!kept.chat || model.client.chat(kept.chat)) && showPlace(kept));
 }

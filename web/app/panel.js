@@ -1,6 +1,6 @@
 // The side panel, which shows group info (group.js) or search (search.js). On a phone it replaces the chat.
-import { find } from './search.js';
-import { group } from './group.js';
+import { searchPanel } from './search.js';
+import { groupInfo } from './group.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { openPanel } from './open.js';
@@ -21,7 +21,7 @@ const frame = (title, inside) => html`<aside id="panel" class="panel" aria-label
 
 export function panel() {
   const { chat, panel: name } = model;
-  if (name === 'search') return frame(t.search, find());
-  if (name === 'group' && chat?.kind === 'group') return frame(t.aboutGroup, group(chat));
+  if (name === 'search') return frame(t.search, searchPanel());
+  if (name === 'group' && chat?.kind === 'group') return frame(t.aboutGroup, groupInfo(chat));
   return nothing;
 }

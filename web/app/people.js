@@ -1,12 +1,12 @@
 // Actions on other users: message requests, contacts, blocking, member roles and leaving a chat.
 import { model } from './model.js';
-import { openChat, openMade, openPanel } from './open.js';
-import { openMenu, openQuestion } from './popup.js';
-import { isChief, may } from './roles.js';
-import { complain } from './text.js';
+import { openChat, createAndOpen, openPanel } from './open.js';
+import { openMenu, openPrompt } from './popup.js';
+import { isAdminOrOwner, isPermitted } from './roles.js';
+import { showError } from './text.js';
 import { t } from './texts.js';
-import { stateWords } from './format.js';
-import { clean } from './names.js';
+import { presenceText } from './format.js';
+import { sanitizeName } from './names.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Role} Role */
@@ -36,7 +36,7 @@ async function answer({ id, kind, peer }, accept, block = false) {
  * @param {Chat} chat
  * @returns {{words: string, actions: Record<string, () => Promise<unknown>>} | undefined}
  */
-export function barOf(chat) {
+export function postingRestriction(chat) {
   const { client } = model;
   const name = model.titleOf(chat);
   if (chat.request) {
@@ -50,7 +50,7 @@ export function barOf(chat) {
   if (chat.kind === 'direct' && client.me.blocked.includes(chat.peer))
     return { words: t.youBlocked(name), actions: { [t.unblock]: () => client.block(chat.peer, false) } };
   if (chat.kind === 'group' && chat.role === 'none') return { words: t.notInGroup, actions: {} };
-  if (!may(chat, 'post'))
+  if (!isPermitted(chat, 'post'))
     return { words: chat.rules.post === 'owner' ? t.onlyOwnerWrites : t.onlyAdminsWrite, actions: {} };
 }
 
@@ -60,20 +60,20 @@ export function barOf(chat) {
  * Opens the direct chat with the user, creating it if needed.
  * @param {string} user
  */
-export async function openPerson(user) {
+export async function openDirectChat(user) {
   const chat = model.client.directWith(user);
   if (chat && chat.role !== 'none' && !chat.request) openChat(chat.id);
-  else await openMade(() => model.client.createDirect(user));
+  else await createAndOpen(() => model.client.createDirect(user));
 }
 /** @param {string} user */
-export const talkTo = (user) => openPerson(user).catch(complain);
+export const messageUser = (user) => openDirectChat(user).catch(showError);
 
 /** @param {string} user */
 function blockItem(user) {
   const isOn = model.client.me.blocked.includes(user);
   return {
     label: isOn ? t.unblock : t.blockName(nameOf(user)),
-    run: () => model.client.block(user, !isOn).catch(complain),
+    run: () => model.client.block(user, !isOn).catch(showError),
     isDanger: !isOn,
   };
 }
@@ -86,8 +86,8 @@ function blockItem(user) {
 function askContactName(user, at) {
   const own = model.names.publicOf(user);
   const save = (/** @type {string} */ name) =>
-    model.client.addContact(user, clean(name) === own ? '' : clean(name)).catch(complain);
-  openQuestion(
+    model.client.addContact(user, sanitizeName(name) === own ? '' : sanitizeName(name)).catch(showError);
+  openPrompt(
     { at, title: t.whatDoYouCall(own) },
     { label: t.name, action: t.save, max: NAME_MAX, value: nameOf(user) },
     save,
@@ -101,10 +101,10 @@ function askContactName(user, at) {
 function contactItems(user, at) {
   const { client } = model;
   if (!(user in client.me.contacts))
-    return [{ label: t.addContact, run: () => client.addContact(user).catch(complain) }];
+    return [{ label: t.addContact, run: () => client.addContact(user).catch(showError) }];
   return [
     { label: t.callThem, run: () => askContactName(user, at) },
-    { label: t.removeContact, run: () => client.removeContact(user).catch(complain) },
+    { label: t.removeContact, run: () => client.removeContact(user).catch(showError) },
   ];
 }
 
@@ -116,19 +116,19 @@ function contactItems(user, at) {
 export function openMember(chat, user, at) {
   const { client } = model;
   const role = model.members.get(chat.id)?.get(user);
-  const make = (/** @type {Role} */ to) => () => client.setRole(chat.id, user, to).catch(complain);
+  const make = (/** @type {Role} */ to) => () => client.setRole(chat.id, user, to).catch(showError);
   const isOwner = chat.role === 'owner';
   const pass = { label: t.makeOwner, run: make('owner'), isDanger: true };
-  openMenu({ at, title: [nameOf(user), stateWords(model.personNow(user))].filter(Boolean).join(', ') }, [
-    { label: t.writeToThem, run: () => talkTo(user) },
+  openMenu({ at, title: [nameOf(user), presenceText(model.presenceOf(user))].filter(Boolean).join(', ') }, [
+    { label: t.writeToThem, run: () => messageUser(user) },
     ...contactItems(user, at),
     isOwner && role === 'member' && { label: t.makeAdmin, run: make('admin') },
     isOwner && role === 'admin' && { label: t.makeMember, run: make('member') },
     isOwner && { label: t.makeOwnerAsk, run: () => openMenu({ at, title: t.ownerInstead(nameOf(user)) }, [pass]) },
-    isChief(chat) &&
+    isAdminOrOwner(chat) &&
       role !== 'owner' && {
         label: t.removeMember,
-        run: () => client.removeMembers(chat.id, [user]).catch(complain),
+        run: () => client.removeMembers(chat.id, [user]).catch(showError),
         isDanger: true,
       },
     blockItem(user),
@@ -141,9 +141,9 @@ export function openMember(chat, user, at) {
  * @param {Chat} chat
  * @param {Element} at
  */
-export function leave(chat, at) {
+export function confirmLeave(chat, at) {
   const name = model.titleOf(chat);
-  const run = () => model.client.leave(chat.id).then(() => void (model.openId === chat.id && openChat('')), complain);
+  const run = () => model.client.leave(chat.id).then(() => void (model.openId === chat.id && openChat('')), showError);
   openMenu({ at, title: chat.kind === 'direct' ? t.leaveDirect(name) : t.leaveGroup(name) }, [
     { label: t.leave, run, isDanger: true },
   ]);
@@ -155,7 +155,7 @@ export function leave(chat, at) {
  * @param {Element} at
  */
 export function peopleItems(chat, at) {
-  const leaves = { label: t.leaveAsk, run: () => leave(chat, at), isDanger: true };
+  const leaves = { label: t.leaveAsk, run: () => confirmLeave(chat, at), isDanger: true };
   if (chat.kind === 'direct')
     return chat.peer === model.me ? [] : [...contactItems(chat.peer, at), blockItem(chat.peer), leaves];
   if (chat.role === 'none') return [];

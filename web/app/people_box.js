@@ -1,7 +1,7 @@
 // A combobox that suggests users by partial name or ID.
 import { html, live, nothing } from './lit.js';
 import { model } from './model.js';
-import { findPeople } from './names.js';
+import { findUsers } from './names.js';
 import { avatar } from './text.js';
 import { t } from './texts.js';
 
@@ -21,7 +21,7 @@ export class PeopleBox {
   get #offered() {
     const text = this.text.trim();
     return this.#isOpen && text
-      ? findPeople(model.names, text)
+      ? findUsers(model.names, text)
           .filter((user) => !this.#o.isLeftOut(user))
           .slice(0, OFFERED)
       : [];

@@ -16,7 +16,7 @@ const READ_MAX = 80000000; // images over this many bytes are sent without being
  * @param {Blob} blob
  * @returns {Promise<string>}
  */
-const addressOf = (blob) =>
+const dataUrlOf = (blob) =>
   new Promise((done, fail) => {
     const reader = new FileReader();
     reader.onload = () => done(String(reader.result));
@@ -30,7 +30,7 @@ const addressOf = (blob) =>
  * @param {number[]} part Width and height of the crop.
  * @param {number[]} size Width and height of the result.
  */
-function drawn(bitmap, part, size) {
+function cropAndScale(bitmap, part, size) {
   const canvas = document.createElement('canvas');
   [canvas.width, canvas.height] = size.map((side) => Math.max(1, Math.round(side)));
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
@@ -54,7 +54,7 @@ function drawn(bitmap, part, size) {
  * @param {number} [quality]
  * @returns {Promise<Blob | null>}
  */
-async function packed(canvas, quality = 0.8) {
+async function encode(canvas, quality = 0.8) {
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
   const made = (/** @type {string} */ type) =>
     new Promise((/** @type {(blob: Blob | null) => void} */ done) => canvas.toBlob(done, type, quality));
@@ -70,7 +70,7 @@ async function packed(canvas, quality = 0.8) {
 function shrink(bitmap) {
   const { width, height } = bitmap;
   const scale = Math.min(1, SIDE / Math.max(width, height));
-  return packed(drawn(bitmap, [width, height], [width * scale, height * scale]));
+  return encode(cropAndScale(bitmap, [width, height], [width * scale, height * scale]));
 }
 
 // ---- user and group avatars ----
@@ -79,7 +79,7 @@ function shrink(bitmap) {
  * Opens the file picker for one image.
  * @returns {Promise<File>}
  */
-export const askForPicture = () =>
+export const pickImage = () =>
   new Promise((done) => {
     const input = Object.assign(document.createElement('input'), { type: 'file', accept: 'image/*' });
     input.onchange = () => input.files?.[0] && done(input.files[0]);
@@ -107,8 +107,8 @@ async function read(file, make) {
  * @param {number} to The side of the result, in px.
  * @returns {Promise<Blob>}
  */
-export const squareOf = (file, to) =>
-  read(file, (bitmap, side) => /** @type {Promise<Blob>} */ (packed(drawn(bitmap, [side, side], [to, to]))));
+export const cropSquare = (file, to) =>
+  read(file, (bitmap, side) => /** @type {Promise<Blob>} */ (encode(cropAndScale(bitmap, [side, side], [to, to]))));
 
 const TINY = [64, 56, 48, 40, 32, 24]; // avatar sizes to try, in px
 const TINY_QUALITIES = [0.7, 0.5, 0.3];
@@ -119,12 +119,12 @@ const TINY_MAX = 1024; // maximum length of an avatar URL in the user directory
  * @param {File} file
  * @returns {Promise<string>}
  */
-export const tinyOf = (file) =>
+export const avatarDataUrl = (file) =>
   read(file, async (bitmap, side) => {
     for (const to of TINY) {
       for (const quality of TINY_QUALITIES) {
-        const blob = await packed(drawn(bitmap, [side, side], [to, to]), quality);
-        const address = blob ? await addressOf(blob) : '';
+        const blob = await encode(cropAndScale(bitmap, [side, side], [to, to]), quality);
+        const address = blob ? await dataUrlOf(blob) : '';
         if (address && address.length <= TINY_MAX) return address;
       }
     }
@@ -138,7 +138,7 @@ export const tinyOf = (file) =>
  * @returns {Promise<Picture | null>} Null if the file is not an image that the browser can decode, or is too large to
  *   decode.
  */
-export async function pictureOf(file) {
+export async function prepareImage(file) {
   if (!file.type.startsWith('image/') || file.size > READ_MAX) return null;
   const bitmap = await createImageBitmap(file).catch(() => null);
   if (!bitmap) return null;
@@ -146,5 +146,5 @@ export async function pictureOf(file) {
   const small = file.size > SMALL_BYTES ? await shrink(bitmap) : null;
   bitmap.close();
   const shown = small ?? file;
-  return { width, height, ...(small && { small }), address: await addressOf(shown) };
+  return { width, height, ...(small && { small }), address: await dataUrlOf(shown) };
 }

@@ -2,7 +2,7 @@
 // <dialog>, which traps the focus, closes on Escape and then restores the focus.
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
-import { $, dot, hasWords } from './text.js';
+import { $, presenceDot, matchesQuery } from './text.js';
 import { direction, t } from './texts.js';
 
 const GAP = 4; // px between the popup and its anchor
@@ -68,14 +68,14 @@ const button = ({
   user,
 }) => html`<button type="button" class=${isDanger ? 'danger' : ''}
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
-  data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? dot(model.personNow(user)?.state) : ''}${label}</button>`;
+  data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? presenceDot(model.presenceOf(user)?.state) : ''}${label}</button>`;
 
 /**
  * Renders the search box of a long menu. Enter activates the first match.
  * @param {string} text
  * @param {(text: string) => void} look
  */
-const seeker = (
+const searchBox = (
   text,
   look,
 ) => html`<input id="seek" type="search" aria-label=${t.search} placeholder=${t.search} autocomplete="off" autocapitalize="none" .value=${text}
@@ -99,11 +99,11 @@ export function openMenu(options, items, first = []) {
     text = now;
     draw();
   };
-  const found = () => (text.trim() ? all.filter(({ label }) => hasWords(label, text)) : all);
+  const found = () => (text.trim() ? all.filter(({ label }) => matchesQuery(label, text)) : all);
   open(
     options,
     () =>
-      html`${isLong ? seeker(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
+      html`${isLong ? searchBox(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
   );
   if (isLong && matchMedia('(pointer: coarse)').matches)
     // avoid opening the on-screen keyboard over the list
@@ -128,7 +128,7 @@ export function openList(options, lines) {
  * @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => unknown}} question
  * @param {(text: string) => void} run
  */
-export function openQuestion(options, { label, action, max, value = '', isId = false, note = () => nothing }, run) {
+export function openPrompt(options, { label, action, max, value = '', isId = false, note = () => nothing }, run) {
   const submit = (/** @type {Event} */ e) => {
     e.preventDefault();
     closeAnd(() => run(promptInput().value))();
@@ -149,7 +149,7 @@ export function openQuestion(options, { label, action, max, value = '', isId = f
  * @param {{id: string, label: string, isNew?: boolean}[]} fields
  * @param {{action: string, isDanger?: boolean, run: (values: string[]) => Promise<void>}} what
  */
-export function openPasswords(options, fields, { action, isDanger = false, run }) {
+export function openPasswordPrompt(options, fields, { action, isDanger = false, run }) {
   let problem = '';
   let isBusy = false;
   const submit = async (/** @type {Event} */ e) => {

@@ -1,13 +1,13 @@
 // Subscribes to the presence (online status) of the users who are currently visible, and of no others.
-import { lookAtFaces } from './avatars.js';
+import { fetchAvatars } from './avatars.js';
 import { model } from './model.js';
 import { $ } from './text.js';
-import { lookAtZone } from './format.js';
+import { refreshTimeZone } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const AGAIN_MS = 30000; // interval for refreshing relative times and date labels
-const LOOK_MS = 600; // the server allows 20 watch requests per 10 s
+const REFRESH_MS = 30000; // interval for refreshing relative times and date labels
+const WATCH_INTERVAL_MS = 600; // the server allows 20 watch requests per 10 s
 
 /**
  * @param {Element | null} box
@@ -23,12 +23,12 @@ function inView(box, selector) {
   });
 }
 
-let told = '';
+let watched = '';
 
 /** @param {Chat} [chat] */
 const personOf = (chat) => chat?.peer ?? '';
 
-function look() {
+function updateWatched() {
   const listed = inView($('chats'), 'button[data-chat]').map((row) =>
     personOf(model.client.chat(row.dataset.chat ?? '')),
   );
@@ -40,32 +40,32 @@ function look() {
         ...listed,
       ];
   const users = [...new Set(all)].filter((user) => user && user !== model.me);
-  lookAtFaces([model.me, ...users]);
-  if (users.join() === told) return;
-  told = users.join();
+  fetchAvatars([model.me, ...users]);
+  if (users.join() === watched) return;
+  watched = users.join();
   model.client.watch(users);
 }
 
 let due = 0;
 let looked = 0;
 /** Schedules an update of the watched users after the render, at most once per LOOK_MS. */
-function lookSoon() {
+function scheduleUpdate() {
   if (due) return;
-  const wait = Math.max(0, looked + LOOK_MS - performance.now());
+  const wait = Math.max(0, looked + WATCH_INTERVAL_MS - performance.now());
   due = window.setTimeout(() => {
     due = 0;
     looked = performance.now();
-    look();
+    updateWatched();
   }, wait);
 }
 
 export function startPresence() {
-  model.onChange(lookSoon);
-  document.addEventListener('scroll', lookSoon, true);
-  addEventListener('resize', lookSoon);
-  document.addEventListener('visibilitychange', lookSoon);
+  model.onChange(scheduleUpdate);
+  document.addEventListener('scroll', scheduleUpdate, true);
+  addEventListener('resize', scheduleUpdate);
+  document.addEventListener('visibilitychange', scheduleUpdate);
   setInterval(() => {
-    lookAtZone();
+    refreshTimeZone();
     if (!document.hidden) model.changed();
-  }, AGAIN_MS);
+  }, REFRESH_MS);
 }

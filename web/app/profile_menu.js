@@ -1,19 +1,19 @@
 // The sidebar header and the profile menu: name, photo, status, privacy, contacts, notifications, account and logout.
-import { offlineNote, stateNow } from './connection.js';
-import { chooseOwnFace, removeOwnFace } from './avatars.js';
+import { offlineNote, connectionState } from './connection.js';
+import { chooseOwnAvatar, removeOwnAvatar } from './avatars.js';
 import { countUnsent } from './files.js';
 import { PASSWORD_MIN } from './form.js';
 import { html, nothing } from './lit.js';
 import { changePassword, deleteAccount, hasPassword, logOut, logOutEverywhere } from './login.js';
 import { model } from './model.js';
-import { clean } from './names.js';
-import { isNotified, mayNotify, stopNotifying, turnNotifications } from './notify.js';
-import { talkTo } from './people.js';
-import { openList, openMenu, openPasswords, openQuestion } from './popup.js';
-import { isKept } from './storage.js';
-import { avatar, complain } from './text.js';
+import { sanitizeName } from './names.js';
+import { notificationsEnabled, offersNotifications, stopNotifying, setNotifications } from './notify.js';
+import { messageUser } from './people.js';
+import { openList, openMenu, openPasswordPrompt, openPrompt } from './popup.js';
+import { hasStorage } from './storage.js';
+import { avatar, showError } from './text.js';
 import { t } from './texts.js';
-import { problemWords, unsentWords, when } from './format.js';
+import { errorMessage, unsentText, formatTimestamp } from './format.js';
 
 /** @typedef {import('../client/index.js').Shown} Shown */
 /** @typedef {import('../client/index.js').Status} Status */
@@ -36,7 +36,7 @@ function statusNow() {
   return untilMs && untilMs <= Date.now() ? { show: 'auto', text: '', untilMs: 0 } : { show, text, untilMs };
 }
 /** @param {Status} change */
-const setStatus = (change) => model.client.setStatus({ ...statusNow(), ...change }).catch(complain);
+const setStatus = (change) => model.client.setStatus({ ...statusNow(), ...change }).catch(showError);
 
 /** @param {Element} at */
 function openStatus(at) {
@@ -47,10 +47,8 @@ function openStatus(at) {
     run: () => setStatus({ show: /** @type {Status['show']} */ (value) }),
   }));
   const ask = () =>
-    openQuestion(
-      { at, title: t.besideName },
-      { label: t.text, action: t.save, max: STATUS_MAX, value: text },
-      (words) => setStatus({ text: words.trim() }),
+    openPrompt({ at, title: t.besideName }, { label: t.text, action: t.save, max: STATUS_MAX, value: text }, (words) =>
+      setStatus({ text: words.trim() }),
     );
   const ends = Object.entries(t.ends).map(([minutes, label]) => ({
     label,
@@ -61,7 +59,7 @@ function openStatus(at) {
     ...shows,
     { label: text ? t.textIs(text) : t.textAsk, run: ask },
     isSet && {
-      label: untilMs ? t.endsAt(when(untilMs)) : t.endsAsk,
+      label: untilMs ? t.endsAt(formatTimestamp(untilMs)) : t.endsAsk,
       run: () =>
         openMenu({ at, title: t.statusEnds }, [...ends, { label: t.never, run: () => setStatus({ untilMs: 0 }) }]),
     },
@@ -75,34 +73,34 @@ function openStatus(at) {
  * @param {keyof typeof t.know} what
  * @returns {Required<Shown>}
  */
-const circleOf = (what) => ({ to: 'known', except: [], ...model.client.me.audience[what] });
+const visibilityOf = (what) => ({ to: 'known', except: [], ...model.client.me.audience[what] });
 /**
  * @param {keyof typeof t.know} what
  * @param {Shown} change
  */
-function saveCircle(what, change) {
-  const all = { online: circleOf('online'), lastSeen: circleOf('lastSeen') };
+function saveVisibility(what, change) {
+  const all = { online: visibilityOf('online'), lastSeen: visibilityOf('lastSeen') };
   Object.assign(all[what], change);
-  model.client.setAudience(all).catch(complain);
+  model.client.setAudience(all).catch(showError);
 }
 
 /**
  * @param {keyof typeof t.know} what
  * @param {Element} at
  */
-function openCircle(what, at) {
-  const { to, except } = circleOf(what);
-  const save = (/** @type {string} */ text) => saveCircle(what, { except: text.split(/[\s,]+/).filter(Boolean) });
+function openVisibility(what, at) {
+  const { to, except } = visibilityOf(what);
+  const save = (/** @type {string} */ text) => saveVisibility(what, { except: text.split(/[\s,]+/).filter(Boolean) });
   const question = { label: t.theirIds, action: t.save, max: EXCEPT_MAX, value: except.join(' '), isId: true };
   openMenu({ at, title: t.mayKnow(t.know[what]) }, [
     ...Object.entries(t.knownTo).map(([circle, label]) => ({
       label,
       isOn: circle === to,
-      run: () => saveCircle(what, { to: /** @type {Shown['to']} */ (circle) }),
+      run: () => saveVisibility(what, { to: /** @type {Shown['to']} */ (circle) }),
     })),
     {
       label: except.length > 0 ? t.except(except.map(nameOf)) : t.exceptAsk,
-      run: () => openQuestion({ at, title: t.allExcept }, question, save),
+      run: () => openPrompt({ at, title: t.allExcept }, question, save),
     },
   ]);
 }
@@ -110,8 +108,8 @@ function openCircle(what, at) {
 /** @param {Element} at */
 const openAudience = (at) =>
   openMenu({ at, title: t.whoMayKnow }, [
-    { label: t.knowAsk(t.know.online), run: () => openCircle('online', at) },
-    { label: t.knowAsk(t.know.lastSeen), run: () => openCircle('lastSeen', at) },
+    { label: t.knowAsk(t.know.online), run: () => openVisibility('online', at) },
+    { label: t.knowAsk(t.know.lastSeen), run: () => openVisibility('lastSeen', at) },
   ]);
 
 // ---- contacts and blocked users ----
@@ -123,7 +121,7 @@ function openContacts(at) {
   else
     openMenu(
       { at, title: t.contacts },
-      users.map((user) => ({ label: nameOf(user), user, run: () => talkTo(user) })),
+      users.map((user) => ({ label: nameOf(user), user, run: () => messageUser(user) })),
     );
 }
 
@@ -134,7 +132,7 @@ function openBlocked(at) {
   else
     openMenu(
       { at, title: t.unblock },
-      client.me.blocked.map((user) => ({ label: nameOf(user), run: () => client.block(user, false).catch(complain) })),
+      client.me.blocked.map((user) => ({ label: nameOf(user), run: () => client.block(user, false).catch(showError) })),
     );
 }
 
@@ -143,7 +141,7 @@ function openBlocked(at) {
 /** @param {import('../client/index.js').Settings} change */
 function saveSetting(change) {
   const { hideRead = false, requests = false } = model.client.me.settings;
-  model.client.saveSettings({ hideRead, requests, ...change }).catch(complain);
+  model.client.saveSettings({ hideRead, requests, ...change }).catch(showError);
 }
 
 /** @param {Element} at */
@@ -153,19 +151,19 @@ function askName(at) {
     model.names.learn(model.me, name);
     model.changed();
   };
-  openQuestion(
+  openPrompt(
     { at, title: t.yourName },
     { label: t.name, action: t.save, max: NAME_MAX, value: nameOf(model.me) },
-    (name) => clean(name) && save(clean(name)).catch(complain),
+    (name) => sanitizeName(name) && save(sanitizeName(name)).catch(showError),
   );
 }
 
 /** @param {Element} at */
-function openFace(at) {
-  if (!model.names.faceOf(model.me)) return void chooseOwnFace().catch(complain);
+function openAvatarMenu(at) {
+  if (!model.names.avatarUrl(model.me)) return void chooseOwnAvatar().catch(showError);
   openMenu({ at, title: t.picture }, [
-    { label: t.choosePicture, run: () => chooseOwnFace().catch(complain) },
-    { label: t.removePicture, run: () => removeOwnFace().catch(complain), isDanger: true },
+    { label: t.choosePicture, run: () => chooseOwnAvatar().catch(showError) },
+    { label: t.removePicture, run: () => removeOwnAvatar().catch(showError), isDanger: true },
   ]);
 }
 
@@ -178,10 +176,10 @@ function leave(at, how = logOut) {
   const unsent = countUnsent();
   const run = async () => {
     await stopNotifying().catch(() => {});
-    await how().catch(complain);
+    await how().catch(showError);
   };
   if (unsent === 0) return run();
-  openMenu({ at, title: unsentWords(unsent) }, [{ label: t.logOutAnyway, run, isDanger: true }]);
+  openMenu({ at, title: unsentText(unsent) }, [{ label: t.logOutAnyway, run, isDanger: true }]);
 }
 
 // ---- password accounts ----
@@ -191,14 +189,14 @@ const WRONG = /** @type {Record<string, string>} */ ({ denied: t.wrongPassword, 
 /** @param {Promise<void>} done */
 const inWords = (done) =>
   done.catch((error) => {
-    throw new Error(WRONG[error.name] ?? problemWords(error));
+    throw new Error(WRONG[error.name] ?? errorMessage(error));
   });
 
 /** @param {Element} at */
 function openAccount(at) {
   const old = { id: 'old-password', label: t.yourPassword };
   const change = () =>
-    openPasswords(
+    openPasswordPrompt(
       { at, title: t.newPassword },
       [
         { ...old, label: t.oldPassword },
@@ -213,7 +211,7 @@ function openAccount(at) {
       },
     );
   const end = () =>
-    openPasswords({ at, title: t.deleteAccountAsk }, [old], {
+    openPasswordPrompt({ at, title: t.deleteAccountAsk }, [old], {
       action: t.deleteForEver,
       isDanger: true,
       run: ([password]) => inWords(deleteAccount(password)),
@@ -226,19 +224,19 @@ function openAccount(at) {
 }
 
 /** @param {Element} at */
-function openMine(at) {
+function openProfileMenu(at) {
   const { hideRead = false, requests = false } = model.client.me.settings;
   const turn = () =>
-    turnNotifications(!isNotified()).catch((error) =>
-      openList({ at, title: t.noNotifications }, [problemWords(error)]),
+    setNotifications(!notificationsEnabled()).catch((error) =>
+      openList({ at, title: t.noNotifications }, [errorMessage(error)]),
     );
   openMenu({ at }, [
     { label: t.yourStatusAsk, run: () => openStatus(at) },
     { label: t.yourNameAsk, run: () => askName(at) },
-    { label: t.yourPicture, run: () => openFace(at) },
+    { label: t.yourPicture, run: () => openAvatarMenu(at) },
     { label: t.contacts, run: () => openContacts(at) },
-    { label: t.readAll, run: () => model.client.readAll().catch(complain) },
-    mayNotify() && { label: t.notifyHere, isOn: isNotified(), run: turn },
+    { label: t.readAll, run: () => model.client.readAll().catch(showError) },
+    offersNotifications() && { label: t.notifyHere, isOn: notificationsEnabled(), run: turn },
     { label: t.whoMayKnowAsk, run: () => openAudience(at) },
     { label: t.othersSeeRead, isOn: !hideRead, run: () => saveSetting({ hideRead: !hideRead }) },
     { label: t.strangersAsk, isOn: requests, run: () => saveSetting({ requests: !requests }) },
@@ -249,9 +247,9 @@ function openMine(at) {
 }
 
 /** Renders the sidebar header. */
-export function myself() {
+export function profileHeader() {
   const { show, text } = statusNow();
-  const state = stateNow();
+  const state = connectionState();
   const shown = show === 'auto' ? 'online' : show;
   const isTold = state === 'online' && (show !== 'auto' || text !== '');
   const name = nameOf(model.me);
@@ -260,6 +258,6 @@ export function myself() {
     <div class="who"><h2 id="me" dir="auto" title=${model.me}>${name}</h2><span id="state" class="state ${state === 'online' ? '' : 'off'}" role="status"
       ?hidden=${isTold}>${t.states[state]}</span><span id="my-status" class="state" ?hidden=${!isTold}>${isTold ? [t.states[shown], text].filter(Boolean).join(': ') : ''}</span></div>
     <button id="my-menu" class="quiet" type="button" title=${t.options} aria-label=${t.yourOptions} aria-haspopup="menu"
-      @click=${(/** @type {Event} */ e) => openMine(/** @type {Element} */ (e.currentTarget))}>⋮</button>
-  </header>${offlineNote()}${isKept ? nothing : html`<p id="not-kept" class="lost" role="status">${t.nothingKept}</p>`}`;
+      @click=${(/** @type {Event} */ e) => openProfileMenu(/** @type {Element} */ (e.currentTarget))}>⋮</button>
+  </header>${offlineNote()}${hasStorage ? nothing : html`<p id="not-kept" class="lost" role="status">${t.nothingKept}</p>`}`;
 }

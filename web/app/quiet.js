@@ -7,7 +7,7 @@ const WEEK = 7 * DAY;
  * @param {import('../client/index.js').PushSettings} [push]
  * @param {number} [now]
  */
-export function isQuiet({ zone, quiet = [] } = {}, now = Date.now()) {
+export function isQuietHours({ zone, quiet = [] } = {}, now = Date.now()) {
   if (quiet.length === 0) return false;
   // "2026-01-05 22:00:00" in that zone
   const words = new Date(now).toLocaleString('sv-SE', { timeZone: zone || 'UTC' });

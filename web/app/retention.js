@@ -2,7 +2,7 @@
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { openMenu } from './popup.js';
-import { complain } from './text.js';
+import { showError } from './text.js';
 import { t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -11,7 +11,7 @@ const OFFERED = [0, 1, 7, 30, 90, 365]; // retention periods in days; 0 means th
 const NO_RULE = 36500; // the keepDays value that clears the chat's own period
 
 /** @param {Chat} chat */
-export const mayKeep = ({ kind, role, request }) =>
+export const canSetRetention = ({ kind, role, request }) =>
   !request && (kind === 'direct' ? role !== 'none' : role === 'owner');
 
 /** @param {Chat} chat */
@@ -27,11 +27,11 @@ function daysOf({ id, rules }) {
  * @param {Chat} chat
  * @param {Element} at
  */
-export function openKeep(chat, at) {
+export function openRetentionMenu(chat, at) {
   const now = daysOf(chat);
   const all = [...new Set([...OFFERED, now])].sort((a, b) => a - b);
   const set = (/** @type {number} */ days) => () =>
-    days !== now && model.client.setRules(chat.id, { keepDays: days || NO_RULE }).catch(complain);
+    days !== now && model.client.setRules(chat.id, { keepDays: days || NO_RULE }).catch(showError);
   openMenu(
     { at, title: t.keepTitle },
     all.map((days) => ({ label: t.keptFor(days), isOn: days === now, run: set(days) })),
@@ -42,13 +42,13 @@ export function openKeep(chat, at) {
  * Renders the retention section of the group panel.
  * @param {Chat} chat
  */
-export function keep(chat) {
+export function retentionSection(chat) {
   const words = t.keptFor(daysOf(chat));
-  const open = (/** @type {Event} */ e) => openKeep(chat, /** @type {Element} */ (e.currentTarget));
+  const open = (/** @type {Event} */ e) => openRetentionMenu(chat, /** @type {Element} */ (e.currentTarget));
   return html`<section aria-labelledby="keep-title"><h3 id="keep-title">${t.keepMessages}</h3><div class="row">${
-    mayKeep(chat)
+    canSetRetention(chat)
       ? html`<button id="keep" class="plain" type="button" aria-haspopup="menu" @click=${open}>${words}</button>`
       : html`<span class="state">${words}</span>`
   }</div>
-    ${mayKeep(chat) ? html`<p class="note">${t.shorterLater}</p>` : nothing}</section>`;
+    ${canSetRetention(chat) ? html`<p class="note">${t.shorterLater}</p>` : nothing}</section>`;
 }

@@ -5,11 +5,11 @@
 export const RANKS = { owner: 1, admin: 2, member: 3, none: 4 };
 
 /** @param {Chat} chat */
-export const isChief = ({ kind, role }) => kind === 'group' && (role === 'owner' || role === 'admin');
+export const isAdminOrOwner = ({ kind, role }) => kind === 'group' && (role === 'owner' || role === 'admin');
 /**
  * Returns true if the current user's role permits the action in this chat.
  * @param {Chat} chat
  * @param {'add' | 'rename' | 'pin' | 'post'} action
  */
-export const may = ({ kind, role, rules }, action) =>
+export const isPermitted = ({ kind, role, rules }, action) =>
   kind === 'direct' || RANKS[role] <= RANKS[rules[action] ?? 'admin'];

@@ -49,7 +49,7 @@ model.inView = () => {
  * Records the scroll position before a render.
  * @returns {() => void} Call it after the render to restore the position.
  */
-export function keepPlace() {
+export function captureScroll() {
   const old = $('messages');
   const line = old && firstInView(old);
   const top = line?.offsetTop ?? 0;
@@ -62,7 +62,7 @@ export function keepPlace() {
     else if (isStuck) box.scrollTop = box.scrollHeight;
     else if (line?.isConnected) box.scrollTop += line.offsetTop - top;
     hadEnd = model.timeline.atEnd;
-    noteEnd();
+    updateAtEnd();
   };
 }
 
@@ -94,7 +94,7 @@ function goToPlace(box) {
 }
 
 /** Records whether the list is at the end, in which case it follows new messages. */
-export function noteEnd() {
+export function updateAtEnd() {
   wasAtEnd = isNearEnd();
   const isFollowed = isAtEnd();
   if (isFollowed !== model.isFollowed) model.changed();
@@ -106,11 +106,11 @@ const sizes = new ResizeObserver(() => {
   const box = $('messages');
   if (!box) return;
   if (wasAtEnd && model.place === '') box.scrollTop = box.scrollHeight;
-  noteEnd(); // all messages may fit now
+  updateAtEnd(); // all messages may fit now
 });
 /** @type {Element | null} */
 let sized = null;
-export function followSize() {
+export function observeResize() {
   const box = $('messages');
   if (box === sized) return;
   if (sized) sizes.unobserve(sized);

@@ -4,9 +4,9 @@ import { marks } from '../client/index.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { model } from './model.js';
 import { openChat, openPanel } from './open.js';
-import { avatarOf, hasWords, saidBy } from './text.js';
+import { avatarOf, matchesQuery, withSender } from './text.js';
 import { t } from './texts.js';
-import { callOf, day, problemWords, when } from './format.js';
+import { senderLabel, formatDay, errorMessage, formatTimestamp } from './format.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 
@@ -35,7 +35,9 @@ const wanted = () => `${limit} ${scope()} ${words.trim()}`;
 const lastOnes = () =>
   model.client.chats.flatMap(({ id, last }) => {
     const isFound =
-      last?.kind === 'text' && (!isHere || id === model.openId) && hasWords((last.body ?? '').slice(0, LOOKED), words);
+      last?.kind === 'text' &&
+      (!isHere || id === model.openId) &&
+      matchesQuery((last.body ?? '').slice(0, LOOKED), words);
     return isFound ? [last] : [];
   });
 
@@ -45,7 +47,9 @@ async function search() {
   foundFor = key;
   older = { isBusy: false, before: 0, beforeMs: 0, hasMore: true };
   problem = '';
-  foundChats = isHere ? [] : model.client.chats.filter((chat) => hasWords(model.titleOf(chat), words)).slice(0, CHATS);
+  foundChats = isHere
+    ? []
+    : model.client.chats.filter((chat) => matchesQuery(model.titleOf(chat), words)).slice(0, CHATS);
   try {
     const messages = words.trim() ? await model.client.search(words, { limit, ...(scope() && { chat: scope() }) }) : [];
     const known = new Set(messages.map(({ chat, seq }) => `${chat} ${seq}`));
@@ -53,7 +57,7 @@ async function search() {
     if (key === wanted())
       found = [...messages, ...others].sort((a, b) => (b.tsMs ?? 0) - (a.tsMs ?? 0)).slice(0, limit);
   } catch (error) {
-    problem = problemWords(/** @type {Error} */ (error));
+    problem = errorMessage(/** @type {Error} */ (error));
   }
   model.changed();
 }
@@ -71,14 +75,14 @@ async function searchOlder() {
     older = { isBusy: false, ...rest };
   } catch (error) {
     if (key !== wanted()) return;
-    problem = problemWords(/** @type {Error} */ (error));
+    problem = errorMessage(/** @type {Error} */ (error));
     older = { ...older, isBusy: false };
   }
   model.changed();
 }
 
 /** @param {{words?: string, isHere?: boolean, limit?: number}} change */
-function look(change) {
+function setQuery(change) {
   words = change.words ?? words;
   isHere = change.isHere ?? isHere;
   limit = change.limit ?? PAGE;
@@ -88,7 +92,7 @@ function look(change) {
 
 /** @param {boolean} inChat True to search only the open chat. */
 export function openSearch(inChat) {
-  look({ isHere: inChat });
+  setQuery({ isHere: inChat });
   openPanel('search');
 }
 
@@ -115,11 +119,11 @@ function marked(text) {
 function result({ chat: id, seq, sender, tsMs = 0, body = '' }) {
   const chat = model.client.chat(id);
   if (!chat) return nothing;
-  const who = callOf(model.names, model.me, sender);
+  const who = senderLabel(model.names, model.me, sender);
   const title = isHere ? who : model.fullTitleOf(chat);
   const isPlain = isHere || (chat.kind === 'direct' && sender !== model.me);
-  return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(id, seq)}><span class="top"><b dir="auto">${title}</b> <time>${when(tsMs)}</time></span><span
-    class="text" dir="auto">${isPlain ? marked(body) : saidBy(who, marked(body))}</span></button></li>`;
+  return html`<li><button type="button" class="found" data-found=${seq} @click=${() => openChat(id, seq)}><span class="top"><b dir="auto">${title}</b> <time>${formatTimestamp(tsMs)}</time></span><span
+    class="text" dir="auto">${isPlain ? marked(body) : withSender(who, marked(body))}</span></button></li>`;
 }
 
 /** @param {import('../client/index.js').Chat} chat */
@@ -131,9 +135,9 @@ const chatFound = (
 function rest() {
   if (!words.trim() || (found.length === 0 && !isHere)) return nothing;
   if (found.length >= limit && !older.beforeMs)
-    return html`<button id="find-more" class="plain wide" type="button" @click=${() => look({ limit: limit + PAGE })}>${t.more}</button>`;
+    return html`<button id="find-more" class="plain wide" type="button" @click=${() => setQuery({ limit: limit + PAGE })}>${t.more}</button>`;
   if (!isHere) return nothing;
-  const upTo = older.beforeMs ? t.lookedSince(day(older.beforeMs)) : '';
+  const upTo = older.beforeMs ? t.lookedSince(formatDay(older.beforeMs)) : '';
   return html`<p class="note">${older.hasMore ? upTo : t.lookedAll}</p><button id="find-older" class="plain wide" type="button" ?hidden=${!older.hasMore} ?disabled=${older.isBusy}
     @click=${searchOlder}>${older.isBusy ? t.looking : t.lookOlder}</button>`;
 }
@@ -153,17 +157,17 @@ function submit(e) {
   /** @type {HTMLElement | null} */ (document.querySelector('.panel .found'))?.focus();
 }
 
-export function find() {
+export function searchPanel() {
   const { chat } = model;
-  if (!chat && isHere) look({ isHere: false });
+  if (!chat && isHere) setQuery({ isHere: false });
   search(); // the open chat may have changed
   const drawn = (/** @type {Message} */ message) =>
     guard([message, words, isHere, model.names.version], () => result(message));
   const choice = (/** @type {boolean} */ here, /** @type {string} */ label) =>
-    html`<label><input type="radio" name="scope" .checked=${live(isHere === here)} @change=${() => look({ isHere: here })}>${label}</label>`;
+    html`<label><input type="radio" name="scope" .checked=${live(isHere === here)} @change=${() => setQuery({ isHere: here })}>${label}</label>`;
   return html`<form class="find" role="search" @submit=${submit}>
       <input id="find" type="search" placeholder=${t.search} aria-label=${t.searchFor} autocomplete="off" enterkeyhint="search" .value=${live(words)}
-        @input=${(/** @type {Event} */ e) => look({ words: /** @type {HTMLInputElement} */ (e.target).value })}>
+        @input=${(/** @type {Event} */ e) => setQuery({ words: /** @type {HTMLInputElement} */ (e.target).value })}>
       <fieldset ?hidden=${!chat}><legend class="said">${t.where}</legend>${choice(false, t.inAll)}${choice(true, t.inThis)}</fieldset>
       <p id="find-count" class="note" role="status">${count()}</p><p class="problem" role="alert">${problem}</p>
     </form>

@@ -1,8 +1,8 @@
 // Access to sessionStorage (per tab) and localStorage (all tabs). If the browser blocks storage, in-memory fallbacks
-// are used and `isKept` is false.
+// are used and `hasStorage` is false.
 
 /** An in-memory substitute for Storage. */
-class Forgetful {
+class MemoryStorage {
   /** @type {Record<string, string>} */
   #values = {};
   /** @param {string} key */
@@ -36,9 +36,9 @@ function allowed(name) {
 
 /** localStorage, or undefined if the browser blocks it. */
 export const storage = allowed('localStorage');
-export const isKept = Boolean(storage && allowed('sessionStorage'));
-/** @typedef {Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>} Keeper */
-/** @type {Keeper} */
-export const ofTab = allowed('sessionStorage') ?? new Forgetful();
-/** @type {Keeper} */
-export const ofBrowser = storage ?? new Forgetful();
+export const hasStorage = Boolean(storage && allowed('sessionStorage'));
+/** @typedef {Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>} KeyValueStore */
+/** @type {KeyValueStore} */
+export const tabStorage = allowed('sessionStorage') ?? new MemoryStorage();
+/** @type {KeyValueStore} */
+export const browserStorage = storage ?? new MemoryStorage();

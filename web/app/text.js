@@ -3,7 +3,7 @@ import { marks } from '../client/index.js';
 import { html, repeat } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
-import { problemWords } from './format.js';
+import { errorMessage } from './format.js';
 
 /**
  * Element types by ID. Every other ID is a plain HTMLElement.
@@ -24,14 +24,14 @@ export const $ = (id) =>
  * @param {string} who
  * @param {unknown} what
  */
-export const saidBy = (who, what) => html`<bdi>${who}</bdi>: ${what}`;
+export const withSender = (who, what) => html`<bdi>${who}</bdi>: ${what}`;
 
 /**
  * Returns true if each of the search words is a prefix of some word in the text.
  * @param {string} text
  * @param {string} words
  */
-export function hasWords(text, words) {
+export function matchesQuery(text, words) {
   const parts = words.split(/\s+/).filter((one) => /[\p{L}\p{N}]/u.test(one));
   return parts.length > 0 && parts.every((one) => marks(text, one).length > 0);
 }
@@ -56,7 +56,7 @@ const hrefOf = (address) =>
  * Returns the text with URLs and email addresses turned into links.
  * @param {string} text
  */
-export function linked(text) {
+export function linkify(text) {
   const parts = [];
   let end = 0;
   for (const { 0: found, index } of text.matchAll(LINK)) {
@@ -81,7 +81,7 @@ const DOTS = new Set(['online', 'away', 'busy']);
  * Renders a presence dot, or nothing if the user is offline or their presence is unknown.
  * @param {string} [state]
  */
-export const dot = (state = '') =>
+export const presenceDot = (state = '') =>
   DOTS.has(state)
     ? html`<span class="dot ${state}" role="img" aria-label=${t.states[/** @type {'online'} */ (state)]}></span>`
     : '';
@@ -91,7 +91,7 @@ export const dot = (state = '') =>
  * @param {string} chat
  * @param {{seq: number, ref: string}} picture
  */
-const groupFace = (chat, { seq, ref }) =>
+const groupPhoto = (chat, { seq, ref }) =>
   html`<img class="face-picture" alt="" data-ref=${ref} data-chat=${chat} data-at=${seq}>`;
 
 /**
@@ -101,12 +101,12 @@ const groupFace = (chat, { seq, ref }) =>
  */
 export function avatar({ id, name, isGroup = false, state, picture }) {
   const letter = [...name.replace(/^[^\p{L}\p{N}]+/u, '')][0] ?? [...name][0] ?? '?';
-  const face = isGroup ? '' : model.names.faceOf(id);
+  const face = isGroup ? '' : model.names.avatarUrl(id);
   return html`<div class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}"><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
     picture ? [picture] : [],
     ({ ref }) => ref,
-    (one) => groupFace(id, one),
-  )}${dot(state)}</div>`;
+    (one) => groupPhoto(id, one),
+  )}${presenceDot(state)}</div>`;
 }
 
 /**
@@ -124,17 +124,17 @@ export const avatarOf = (chat, state) =>
 
 // ---- toasts ----
 
-export let noticed = '';
+export let toastText = '';
 let timer = 0;
 /**
  * Shows a toast for 6 seconds.
  * @param {string} text
  */
-export function notice(text) {
+export function showToast(text) {
   clearTimeout(timer);
-  noticed = text;
+  toastText = text;
   timer = window.setTimeout(() => {
-    noticed = '';
+    toastText = '';
     model.changed();
   }, 6000);
   model.changed();
@@ -143,4 +143,4 @@ export function notice(text) {
  * Shows an error in a toast.
  * @param {unknown} error An Error, or an object with its `name` and `message`.
  */
-export const complain = (error) => notice(problemWords(/** @type {Error} */ (error)));
+export const showError = (error) => showToast(errorMessage(/** @type {Error} */ (error)));

@@ -12,7 +12,7 @@ const OTHERS = { ar: () => import('./texts/ar.js') };
  * @param {readonly string[]} wanted Language tags, as in navigator.languages.
  * @returns {string}
  */
-export function choose(wanted) {
+export function selectLanguage(wanted) {
   const known = wanted
     .map((tag) => tag.toLowerCase().split('-')[0])
     .find((language) => language === 'en' || language in OTHERS);
@@ -20,7 +20,7 @@ export function choose(wanted) {
 }
 
 const wanted = globalThis.navigator?.languages ?? [];
-export const language = choose(wanted);
+export const language = selectLanguage(wanted);
 /** The UI language with its region, for formatting dates and times. */
 export const locale = wanted.find((tag) => tag.toLowerCase().split('-')[0] === language) ?? language;
 const table = language === 'en' ? en : (await OTHERS[language]()).default;
@@ -35,8 +35,8 @@ const RIGHTWARD =
  * @param {unknown} value
  * @returns {unknown}
  */
-function apart(value) {
-  if (Array.isArray(value)) return value.map(apart);
+function isolate(value) {
+  if (Array.isArray(value)) return value.map(isolate);
   return typeof value === 'string' && (table.direction === 'rtl' ? RIGHTWARD : LEFTWARD).test(value)
     ? `\u2068${value}\u2069`
     : value;
@@ -44,7 +44,7 @@ function apart(value) {
 
 /** @param {unknown} text */
 const ready = (text) =>
-  typeof text === 'function' ? (/** @type {unknown[]} */ ...values) => text(...values.map(apart)) : text;
+  typeof text === 'function' ? (/** @type {unknown[]} */ ...values) => text(...values.map(isolate)) : text;
 export const t = /** @type {Texts} */ (
   Object.fromEntries(Object.entries(table).map(([key, text]) => [key, ready(text)]))
 );

@@ -4,7 +4,7 @@
 /** @typedef {import('../client/index.js').Message} Message */
 
 export const PAGE = 50; // messages per history request
-export const MOST = 300; // size of the window, in messages
+export const WINDOW_MAX = 300; // size of the window, in messages
 
 export class Timeline {
   /** @type {Message[]} Replaced on every change, never mutated. */
@@ -13,7 +13,7 @@ export class Timeline {
   atStart = false; // the window includes the chat's first message
   atEnd = false;
   /** @type {Map<number, Message>} New and changed messages that arrived while a page was loading. */
-  #news = new Map();
+  #updates = new Map();
   #end = 0;
   isLoading = false;
 
@@ -28,13 +28,13 @@ export class Timeline {
    * Marks the start of a history request.
    * @param {number} end The seq of the chat's last message.
    */
-  expect(end) {
+  startLoad(end) {
     this.isLoading = true;
     this.#end = end;
-    this.#news.clear();
+    this.#updates.clear();
   }
   /** Marks the history request as failed. */
-  giveUp() {
+  failLoad() {
     this.isLoading = false;
   }
 
@@ -43,7 +43,7 @@ export class Timeline {
    * @param {Message[]} page
    * @param {boolean} hasOlder
    */
-  begin(page, hasOlder) {
+  replace(page, hasOlder) {
     this.#put(page, page.at(-1)?.seq ?? (hasOlder ? 0 : Infinity));
     this.atStart = !hasOlder;
   }
@@ -51,19 +51,19 @@ export class Timeline {
    * @param {Message[]} page
    * @param {boolean} hasOlder
    */
-  takeOlder(page, hasOlder) {
+  prependPage(page, hasOlder) {
     const { first, last } = this;
     this.#put([...page.filter(({ seq }) => seq < first), ...this.lines], last);
     this.atStart = !hasOlder;
-    if (this.lines.length <= MOST) return;
-    this.lines = this.lines.slice(0, MOST);
+    if (this.lines.length <= WINDOW_MAX) return;
+    this.lines = this.lines.slice(0, WINDOW_MAX);
     this.atEnd = false;
   }
   /**
    * @param {Message[]} page
    * @param {boolean} hasNewer
    */
-  takeNewer(page, hasNewer) {
+  appendPage(page, hasNewer) {
     const { last } = this;
     this.#put(
       [...this.lines, ...page.filter(({ seq }) => seq > last)],
@@ -80,14 +80,14 @@ export class Timeline {
     this.isLoaded = true;
     this.isLoading = false;
     this.atEnd = last >= this.#end;
-    this.lines = lines.map((line) => this.#news.get(line.seq) ?? line);
+    this.lines = lines.map((line) => this.#updates.get(line.seq) ?? line);
     const end = Math.max(this.#end, this.last);
-    if (this.atEnd) this.lines.push(...[...this.#news.values()].filter(({ seq }) => seq > end));
+    if (this.atEnd) this.lines.push(...[...this.#updates.values()].filter(({ seq }) => seq > end));
   }
 
   #trimStart() {
-    if (this.lines.length <= MOST) return;
-    this.lines = this.lines.slice(-MOST);
+    if (this.lines.length <= WINDOW_MAX) return;
+    this.lines = this.lines.slice(-WINDOW_MAX);
     this.atStart = false;
   }
 
@@ -97,14 +97,14 @@ export class Timeline {
    * @param {boolean} isFollowed True if the list is scrolled to the end.
    */
   add(message, isFollowed) {
-    if (this.isLoading) this.#news.set(message.seq, message);
+    if (this.isLoading) this.#updates.set(message.seq, message);
     if (!this.atEnd || message.seq <= this.last) return;
-    if (!isFollowed && this.lines.length >= MOST) {
+    if (!isFollowed && this.lines.length >= WINDOW_MAX) {
       this.atEnd = false; // do not drop messages that the user is reading
       return;
     }
     this.lines = [...this.lines, message];
-    if (this.lines.length > MOST + PAGE) this.#trimStart(); // trim in batches
+    if (this.lines.length > WINDOW_MAX + PAGE) this.#trimStart(); // trim in batches
   }
 
   /**
@@ -112,7 +112,7 @@ export class Timeline {
    * @param {Message} message
    */
   change(message) {
-    if (this.isLoading) this.#news.set(message.seq, message);
+    if (this.isLoading) this.#updates.set(message.seq, message);
     const at = this.lines.findIndex(({ seq }) => seq === message.seq);
     if (at >= 0)
       this.lines = this.lines.with?.(at, message) ?? this.lines.map((line, i) => (i === at ? message : line));

@@ -3,10 +3,10 @@
 import { moveDraft } from './composer.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
-import { nearPeople } from './names.js';
+import { similarUsers } from './names.js';
 import { openChat } from './open.js';
-import { openPerson } from './people.js';
-import { avatar, complain } from './text.js';
+import { openDirectChat } from './people.js';
+import { avatar, showError } from './text.js';
 import { t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
@@ -25,7 +25,7 @@ const asked = new Set();
  * Looks up the lowercase form of the ID, because "Bob" may mean bob.
  * @param {string} user
  */
-async function lookUpSmall(user) {
+async function lookUpLowercase(user) {
   const id = user.toLowerCase();
   if (id === user || asked.has(id) || isKnown(id)) return;
   asked.add(id);
@@ -41,9 +41,9 @@ async function lookUpSmall(user) {
  * @param {string[]} users The unknown IDs.
  * @param {(wrong: string, right: string) => void} choose
  */
-export function doubt(words, users, choose) {
+export function unknownUserWarning(words, users, choose) {
   const offer = (/** @type {string} */ user) =>
-    nearPeople(model.names, user)
+    similarUsers(model.names, user)
       .filter((one) => one !== model.me)
       .slice(0, NEAR)
       .map(
@@ -53,7 +53,7 @@ export function doubt(words, users, choose) {
   const near = users.flatMap(offer);
   // retried on a later render
   for (const user of users)
-    lookUpSmall(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase()));
+    lookUpLowercase(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase()));
   return html`<div class="doubt" role="status"><p>${words}${near.length > 0 ? ` ${t.didYouMean}` : nothing}</p>${near}</div>`;
 }
 
@@ -65,14 +65,14 @@ export function doubt(words, users, choose) {
  * @param {string} user
  */
 async function turnFrom(chat, user) {
-  await openPerson(user);
+  await openDirectChat(user);
   const right = model.client.directWith(user);
   if (right) moveDraft(chat, right);
   await model.client.leave(chat.id);
 }
 
 /** @param {Chat} chat */
-export function strangerIn(chat) {
+export function unknownPeerWarning(chat) {
   const { kind, peer, last, id } = chat;
   const isAsked = model.members.has(id); // the member list has loaded, so the peer's name is known if they have one
   if (
@@ -84,7 +84,7 @@ export function strangerIn(chat) {
     model.pending.length > 0
   )
     return nothing;
-  return doubt(t.neverSeen([peer]), [peer], (_, right) => void turnFrom(chat, right).catch(complain));
+  return unknownUserWarning(t.neverSeen([peer]), [peer], (_, right) => void turnFrom(chat, right).catch(showError));
 }
 
 // ---- a user ID that does not exist ----
@@ -93,26 +93,26 @@ let text = ''; // the typed text, carried over if the user picks a suggestion
 
 /** @param {string} user */
 async function turnTo(user) {
-  await openPerson(user);
+  await openDirectChat(user);
   const chat = model.client.directWith(user);
   if (chat && text) moveDraft({ text }, chat);
   text = '';
 }
 
 /** Renders the placeholder chat. */
-export function nobody() {
+export function unknownUserChat() {
   const user = model.nobody;
   const words = t.nobodyHasId(user);
   const refuse = (/** @type {Event} */ e) => {
     e.preventDefault();
-    complain({ name: 'no_such_user', message: words });
+    showError({ name: 'no_such_user', message: words });
   };
   const pressed = (/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.shiftKey && !e.isComposing && refuse(e);
   return html`<main id="conversation" class="conversation">
     <header class="bar"><button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>‹</button>
       ${avatar({ id: user, name: user })}<div class="who"><h2 id="chat-title" dir="auto">${user}</h2></div></header>
     <div id="messages" class="messages"></div>
-    ${doubt(words, [user], (_, right) => void turnTo(right).catch(complain))}
+    ${unknownUserWarning(words, [user], (_, right) => void turnTo(right).catch(showError))}
     <form id="composer" class="composer" @submit=${refuse}><textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} dir="auto"
       .value=${text} @input=${(/** @type {Event} */ e) => (text = /** @type {HTMLTextAreaElement} */ (e.target).value)} @keydown=${pressed}></textarea>
       <button type="submit" aria-label=${t.send}>➤</button></form>

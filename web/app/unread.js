@@ -3,7 +3,7 @@
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
-const MOST = 100; // deleted messages tracked per chat; the badge shows at most "99+"
+const TRACKED_MAX = 100; // deleted messages tracked per chat; the badge shows at most "99+"
 
 /**
  * Returns the number of messages in the chat that have been read.
@@ -14,7 +14,7 @@ const seenIn = ({ last, unread }) => (last?.count ?? 0) - unread;
 export class Unread {
   #me = '';
   /** @type {Record<string, number[]>} Chat ID -> the `count` of each message that was deleted while unread. */
-  #gone = {};
+  #deleted = {};
   /** @type {Storage | undefined} */
   #storage;
 
@@ -26,14 +26,14 @@ export class Unread {
    * @param {string} user
    * @param {Storage} [storage] Absent if the browser blocks storage.
    */
-  keepIn(user, storage) {
+  useStorage(user, storage) {
     this.#me = user;
     this.#storage = storage;
-    this.#gone = JSON.parse(storage?.getItem(this.#key) ?? '{}');
+    this.#deleted = JSON.parse(storage?.getItem(this.#key) ?? '{}');
   }
   /** Deletes the stored data on logout. */
-  forget() {
-    this.#gone = {};
+  clear() {
+    this.#deleted = {};
     this.#storage?.removeItem(this.#key);
   }
 
@@ -41,7 +41,7 @@ export class Unread {
    * Returns true for a deleted message from another user.
    * @param {Message} message
    */
-  #isGone({ kind, deleted, sender }) {
+  #isDeleted({ kind, deleted, sender }) {
     return kind === 'text' && deleted && sender !== this.#me;
   }
 
@@ -50,13 +50,13 @@ export class Unread {
    * @param {Message} message
    * @param {Chat} [chat] The message's chat.
    */
-  take(message, chat) {
+  record(message, chat) {
     const { count = 0 } = message;
-    if (!chat || !this.#isGone(message) || count <= seenIn(chat)) return;
-    const others = (this.#gone[chat.id] ?? []).filter((one) => one > seenIn(chat) && one !== count);
-    this.#gone[chat.id] = [...others, count].slice(-MOST);
+    if (!chat || !this.#isDeleted(message) || count <= seenIn(chat)) return;
+    const others = (this.#deleted[chat.id] ?? []).filter((one) => one > seenIn(chat) && one !== count);
+    this.#deleted[chat.id] = [...others, count].slice(-TRACKED_MAX);
     try {
-      this.#storage?.setItem(this.#key, JSON.stringify(this.#gone));
+      this.#storage?.setItem(this.#key, JSON.stringify(this.#deleted));
     } catch {
       return; // storage is full; these messages count as unread again after a reload
     }
@@ -66,12 +66,12 @@ export class Unread {
   of(chat) {
     const { id, last, unread } = chat;
     if (unread === 0) {
-      delete this.#gone[id];
+      delete this.#deleted[id];
       return 0;
     }
-    const gone = new Set(this.#gone[id]);
+    const gone = new Set(this.#deleted[id]);
     // after a long time offline, only the chat list has this deletion
-    if (last && this.#isGone(last)) gone.add(last.count ?? 0);
+    if (last && this.#isDeleted(last)) gone.add(last.count ?? 0);
     return Math.max(0, unread - [...gone].filter((count) => count > seenIn(chat)).length);
   }
 }

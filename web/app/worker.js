@@ -14,26 +14,26 @@ const PAGE_MS = 5000; // network timeout before the app is served from the cache
 // scripts/page.sh prepends `release`: a version that changes with every release, and the SHA-256 of each path.
 const { version, files } = worker.release ?? { version: '', files: {} };
 const PREFIX = 'parley '; // other applications on this origin may have caches too
-const kept = () => caches.open(PREFIX + version);
+const openCache = () => caches.open(PREFIX + version);
 
 // Caches all files or none. During a rolling upgrade an old edge may serve a file that fails the integrity check; the
 // next attempt then fills the cache.
-async function keep() {
-  const cache = await kept();
+async function fillCache() {
+  const cache = await openCache();
   await cache.addAll(
     Object.entries(files).map(([file, hash]) => new Request(file, { cache: 'no-cache', integrity: `sha256-${hash}` })),
   );
 }
 
 // Fills the cache if an earlier attempt failed.
-const keepMissing = async () => (await (await kept()).match('./')) ?? keep();
+const ensureCache = async () => (await (await openCache()).match('./')) ?? fillCache();
 
-async function forgetOthers() {
+async function deleteOldCaches() {
   for (const name of await caches.keys())
     if (name.startsWith(PREFIX) && name !== PREFIX + version) await caches.delete(name);
 }
 
-let isAway = false; // the server was down at the last navigation, so serve all files from the cache
+let isServerDown = false; // the server was down at the last navigation, so serve all files from the cache
 
 /**
  * Fetches the app's HTML, falling back to the cache on a timeout, a network error or a 5xx response.
@@ -43,22 +43,22 @@ async function openPage(request) {
   /** @type {Promise<undefined>} */
   const late = new Promise((done) => setTimeout(done, PAGE_MS));
   const answer = await Promise.race([fetch(request), late]).catch(() => undefined);
-  const page = answer && answer.status < 500 ? undefined : await (await kept()).match('./');
-  isAway = Boolean(page);
+  const page = answer && answer.status < 500 ? undefined : await (await openCache()).match('./');
+  isServerDown = Boolean(page);
   return page ?? answer ?? fetch(request);
 }
 
 /** @param {FetchEvent} e */
-function answer(e) {
+function onFetch(e) {
   const { request } = e;
   if (request.mode === 'navigate') {
     if (new URL(request.url).pathname !== new URL(worker.registration.scope).pathname) return;
     const opening = openPage(request);
     e.respondWith(opening);
-    e.waitUntil(opening.then(() => (isAway ? undefined : keepMissing())).catch(() => {}));
-  } else if (isAway && request.method === 'GET') {
+    e.waitUntil(opening.then(() => (isServerDown ? undefined : ensureCache())).catch(() => {}));
+  } else if (isServerDown && request.method === 'GET') {
     e.respondWith(
-      kept()
+      openCache()
         .then((cache) => cache.match(request))
         .then((file) => file ?? fetch(request)),
     );
@@ -85,7 +85,7 @@ async function show({ title = 'parley', body, tag, chat }) {
  * @param {{chat: string} | {looks: true}} question
  * @returns {Promise<boolean>}
  */
-function asks(page, question) {
+function queryTab(page, question) {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {
     port1.onmessage = (e) => resolve(e.data);
@@ -100,7 +100,7 @@ function asks(page, question) {
  * @param {Payload & {title: string}} payload
  */
 async function showUnlessSeen({ title, body, chat }) {
-  const looks = (await worker.clients.matchAll({ type: 'window' })).map((page) => asks(page, { looks: true }));
+  const looks = (await worker.clients.matchAll({ type: 'window' })).map((page) => queryTab(page, { looks: true }));
   if (!(await Promise.all(looks)).includes(true))
     await worker.registration.showNotification(title, { body, tag: chat, data: { chat } });
 }
@@ -111,21 +111,21 @@ async function showUnlessSeen({ title, body, chat }) {
  */
 async function open(chat) {
   for (const page of await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })) {
-    if (await asks(page, { chat })) return page.focus();
+    if (await queryTab(page, { chat })) return page.focus();
   }
   return worker.clients.openWindow(`./#chat=${chat}`);
 }
 
 worker.addEventListener('install', (e) =>
   e.waitUntil(
-    keep()
+    fillCache()
       .catch(() => {})
       .then(() => worker.skipWaiting()),
   ),
 ); // notifications work even if caching fails
 // also take over tabs that are already open
-worker.addEventListener('activate', (e) => e.waitUntil(forgetOthers().then(() => worker.clients.claim())));
-worker.addEventListener('fetch', answer);
+worker.addEventListener('activate', (e) => e.waitUntil(deleteOldCaches().then(() => worker.clients.claim())));
+worker.addEventListener('fetch', onFetch);
 worker.addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));
 worker.addEventListener('push', (e) => e.waitUntil(show(/** @type {PushMessageData} */ (e.data).json())));
 worker.addEventListener('notificationclick', (e) => {
