@@ -26,11 +26,9 @@ async function photo(page) {
     const canvas = new OffscreenCanvas(900, 600);
     const context = canvas.getContext('2d');
     const sky = context.createLinearGradient(0, 0, 900, 600);
-    [
-      ['#fc9', 0],
-      ['#48a', 0.5],
-      ['#243', 1],
-    ].forEach(([colour, at]) => sky.addColorStop(at, colour));
+    sky.addColorStop(0, '#fc9');
+    sky.addColorStop(0.5, '#48a');
+    sky.addColorStop(1, '#243');
     context.fillStyle = sky;
     context.fillRect(0, 0, 900, 600);
     for (let i = 0; i < 300; i++) {
@@ -60,7 +58,7 @@ test('the owner sets and removes a group photo, and all members see it', async (
     await button(ann, 'Photo').click();
     await pick(ann, 'Choose photo…');
   });
-  await ann.locator('.event', { hasText: "You changed the group photo" }).waitFor();
+  await ann.locator('.event', { hasText: 'You changed the group photo' }).waitFor();
   await openChat(bob, 'Ann, Bob, Cat');
   await bob.click('#about-group');
   for (const place of ['.chats', '#conversation .bar', '#panel'])
@@ -73,7 +71,7 @@ test('the owner sets and removes a group photo, and all members see it', async (
 
   await button(ann, 'Photo').click();
   await pick(ann, 'Remove photo');
-  await bob.locator('.event', { hasText: "Ann removed the group photo" }).waitFor();
+  await bob.locator('.event', { hasText: 'Ann removed the group photo' }).waitFor();
   for (const page of [ann, bob, cat]) await page.locator('.avatar.group img').first().waitFor({ state: 'detached' });
   await done(...people);
 });

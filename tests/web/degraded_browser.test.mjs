@@ -19,7 +19,10 @@ test('a failed script load causes one reload, and then shows an error', async ()
   assert.equal(await page.locator('#late').count(), 0);
 
   let tries = 0;
-  await page.route('**/client/codec.js', (route) => (tries++, route.abort()));
+  await page.route('**/client/codec.js', (route) => {
+    tries++;
+    return route.abort();
+  });
   await page.goto('about:blank');
   await page.goto(address);
   await until('the script was requested twice', () => tries === 2);

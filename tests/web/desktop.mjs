@@ -59,12 +59,15 @@ function message(kind, serial, fields, values) {
 // Reads numbers and strings in sequence from the start of a message body.
 function reader(bytes, at = 0) {
   const number = () => {
-    at = (at + 3) & ~3;
-    return bytes.readUInt32LE((at += 4) - 4);
+    const start = (at + 3) & ~3;
+    at = start + 4;
+    return bytes.readUInt32LE(start);
   };
   const string = () => {
     const n = number();
-    return bytes.toString('utf8', at, (at += n + 1) - 1);
+    const start = at;
+    at += n + 1;
+    return bytes.toString('utf8', start, start + n);
   };
   return { number, string };
 }
@@ -125,8 +128,10 @@ export class Desktop {
     socket.on('close', () => this.#sockets.delete(socket)).on('error', () => {});
     socket.on('data', (data) => {
       rest = Buffer.concat([rest, data]);
-      for (let end; !isBegun && (end = rest.indexOf('\r\n')) >= 0; rest = rest.subarray(end + 2)) {
+      while (!isBegun && rest.includes('\r\n')) {
+        const end = rest.indexOf('\r\n');
         const line = rest.toString('latin1', 0, end).replace('\0', '');
+        rest = rest.subarray(end + 2);
         isBegun = line === 'BEGIN';
         if (!isBegun) socket.write(line.startsWith('AUTH EXTERNAL') ? `OK ${'0'.repeat(32)}\r\n` : 'ERROR\r\n');
       }

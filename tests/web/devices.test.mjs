@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { bubble, chooseForChat, login, openChat, say, startChat, until } from './lib.mjs';
 
 const mark = (page, text, word) => bubble(page, text).getByRole('img', { name: word, exact: true }).waitFor();
-const SECOND = 1000;
 
 test('a message is marked as sent, then delivered, then read', async () => {
   const ann = await login('jan', 'Jan');

@@ -124,7 +124,11 @@ test('a reaction preserves the text selection, and the message menu works by key
   await one.keyboard.press('Enter'); // the second reaction
   await bubble(two, 'at eight?').locator('.reaction', { hasText: '❤️ 1' }).waitFor();
   assert.equal(await two.evaluate(() => String(getSelection())), 'at eight?');
-  assert.equal(await one.evaluate(() => document.activeElement.className), 'more', 'the focus returns to the menu button');
+  assert.equal(
+    await one.evaluate(() => document.activeElement.className),
+    'more',
+    'the focus returns to the menu button',
+  );
   await one.keyboard.press('Enter');
   await one.keyboard.press('Escape');
   assert.equal(await one.locator('#popup').isVisible(), false);

@@ -100,7 +100,9 @@ for (const engine of ['Firefox', 'WebKit']) {
     await page.see('.chosen');
     await page.type('#text', 'a picture\n');
     await until('Bob receives the image', () => bob.told.includes('a picture'));
-    await until('the image is shown', () => page.evaluate(() => document.querySelector('.bubble img')?.naturalWidth > 0));
+    await until('the image is shown', () =>
+      page.evaluate(() => document.querySelector('.bubble img')?.naturalWidth > 0),
+    );
     await bob.send({ to: ann, body: 'مرحبا يا صديقي، كيف حالك؟' });
     await page.see('.bubble .body', 'مرحبا');
     await shoot(page, `${engine}-chat`);

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { findings } from './axe.mjs';
-import { asksBeforeItGoes, data, login, openChat, say, startChat, until } from './lib.mjs';
+import { warnsBeforeUnload, data, login, openChat, say, startChat, until } from './lib.mjs';
 
 Object.assign(process.env, {
   PARLEY_MEDIA_DIR: join(data, 'media'),
@@ -73,7 +73,7 @@ test('the recipient can view a sent image and download a sent file', async () =>
   ]);
   await ann.locator('#chosen li').nth(1).waitFor();
   assert.deepEqual(await findings(ann), [], 'selected files');
-  assert.ok(await asksBeforeItGoes(ann));
+  assert.ok(await warnsBeforeUnload(ann));
   await ann.screenshot({ path: `${dir}/files-chosen.png` });
   await ann.fill('#text', 'The hall');
   await ann.press('#text', 'Enter');
@@ -197,12 +197,15 @@ test('a failed message keeps its files, whether or not they were uploaded', asyn
   await page.locator('#chosen li').waitFor();
   await say(page, 'The hall');
   await page.locator('.bubble.failed').waitFor();
-  assert.ok(await asksBeforeItGoes(page), 'the upload failed');
+  assert.ok(await warnsBeforeUnload(page), 'the upload failed');
   await page.getByRole('button', { name: 'Edit and resend' }).click();
   isRefused = false;
   await page.evaluate(async () => {
     const { client } = (await import('/app/model.js')).model;
-    client.send = () => (delete client.send, Promise.reject(Object.assign(new Error('refused'), { name: 'denied' })));
+    client.send = () => {
+      delete client.send;
+      return Promise.reject(Object.assign(new Error('refused'), { name: 'denied' }));
+    };
   });
   await page.press('#text', 'Enter');
   await page.locator('.bubble.failed', { hasText: 'refused' }).waitFor();

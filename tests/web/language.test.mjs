@@ -13,6 +13,7 @@ const foreign = (page) =>
       const labels = [...document.querySelectorAll('[aria-label], [title], [placeholder]')].flatMap((node) =>
         ['aria-label', 'title', 'placeholder'].map((name) => node.getAttribute(name) ?? ''),
       );
+      // biome-ignore lint/performance/useDomNodeTextContent: only rendered text counts, and textContent includes <noscript>
       return [document.body.innerText, ...labels].join('\n');
     })
     .then((text) => text.replace(NAMES, '').match(/[A-Za-z]{2,}/g) ?? []);

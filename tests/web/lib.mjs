@@ -102,7 +102,7 @@ export async function sayAll(page, texts) {
   );
 }
 /** Returns true if the app would ask for confirmation before the page is closed or reloaded. */
-export const asksBeforeItGoes = (page) =>
+export const warnsBeforeUnload = (page) =>
   page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
 /** Returns ["line 1", "line 2", ...] for the word "line". */
 export const numbered = (word, count) => Array.from({ length: count }, (_, i) => `${word} ${i + 1}`);

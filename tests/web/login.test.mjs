@@ -37,7 +37,10 @@ test('a login link works only once', async () => {
   await online(theirs, 'Bob');
 
   const asked = [];
-  page.once('dialog', (dialog) => (asked.push(dialog.message()), dialog.dismiss()));
+  page.once('dialog', (dialog) => {
+    asked.push(dialog.message());
+    return dialog.dismiss();
+  });
   const other = link('cat', 'Cat');
   await page.goto(other);
   await online(page, 'Ann');

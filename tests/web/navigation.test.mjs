@@ -194,7 +194,10 @@ test('a message that arrives while the chat is covered is not marked as read', a
     const { client } = (await import('/app/model.js')).model;
     const read = client.read.bind(client);
     window.reads = 0;
-    client.read = (chat) => (window.reads++, read(chat));
+    client.read = (chat) => {
+      window.reads++;
+      return read(chat);
+    };
   });
   const viewer = (what) => max.page.evaluate((name) => document.querySelector('#viewer')[name](), what);
   const covers = [
@@ -278,7 +281,10 @@ test('the composer grows with its text, and the last message stays visible', asy
   await page
     .locator('#text')
     .pressSequentially('A message without a line end that needs three lines in this window, or even four.');
-  await until('the composer has grown', async () => (await page.locator('#text').boundingBox()).height > 2 * low.height - 10);
+  await until(
+    'the composer has grown',
+    async () => (await page.locator('#text').boundingBox()).height > 2 * low.height - 10,
+  );
   await until('the last message is visible', () => isInView(last));
   await draws(true);
   await page.press('#text', 'Enter');

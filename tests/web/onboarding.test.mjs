@@ -16,7 +16,10 @@ test('a new tab shares the login, a link for another user asks first, and logout
   await second.locator('#me', { hasText: 'Ada' }).waitFor();
   const other = await context.newPage();
   const asked = [];
-  other.on('dialog', (dialog) => (asked.push(dialog.message()), dialog.accept()));
+  other.on('dialog', (dialog) => {
+    asked.push(dialog.message());
+    return dialog.accept();
+  });
   await other.goto(`${base}/#token=${token('ben', 'Ben')}`);
   await online(other);
   assert.deepEqual(asked, ['You’re logged in as ada in this browser. Log in as ben in this tab?']);
@@ -39,7 +42,10 @@ test('logging out or switching users warns about unsent messages', async () => {
   await page.evaluate(async () => {
     const { client } = (await import('/app/model.js')).model;
     await client.send({ chat: 'no such chat', body: 'refused, and kept' }).catch(() => {});
-    client.send = () => (delete client.send, Promise.reject(Object.assign(new Error('refused'), { name: 'denied' })));
+    client.send = () => {
+      delete client.send;
+      return Promise.reject(Object.assign(new Error('refused'), { name: 'denied' }));
+    };
   });
   await say(page, 'only in this tab');
   await page.locator('.bubble.failed').waitFor();
@@ -49,13 +55,13 @@ test('logging out or switching users warns about unsent messages', async () => {
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Discard' }).click();
   const asked = [];
-  page.on('dialog', (dialog) => (asked.push(dialog.message()), dialog.dismiss()));
+  page.on('dialog', (dialog) => {
+    asked.push(dialog.message());
+    return dialog.dismiss();
+  });
   await page.evaluate((hash) => (location.hash = hash), `token=${token('bela', 'Bela')}`);
   await until('the confirmation was shown', () => asked.length === 1);
-  assert.equal(
-    asked[0],
-    'You’re logged in as amal. 1 unsent message will be lost. Log out and switch to bela?',
-  );
+  assert.equal(asked[0], 'You’re logged in as amal. 1 unsent message will be lost. Log out and switch to bela?');
   await page.locator('#me', { hasText: 'Amal' }).waitFor();
   await online(page);
   assert.equal(await page.evaluate(async () => (await import('/app/model.js')).model.client.pending.length), 1);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  asksBeforeItGoes,
+  warnsBeforeUnload,
   base,
   bodies,
   bubble,
@@ -126,11 +126,14 @@ test('a rejected message returns to the composer with its reply, and survives a 
   await choose(page, 'a question', 'Reply');
   await page.evaluate(async () => {
     const { client } = (await import('/app/model.js')).model;
-    client.send = () => (delete client.send, Promise.reject(Object.assign(new Error('refused'), { name: 'denied' })));
+    client.send = () => {
+      delete client.send;
+      return Promise.reject(Object.assign(new Error('refused'), { name: 'denied' }));
+    };
   });
   await say(page, 'an answer');
   await page.locator('.bubble.failed').waitFor();
-  assert.ok(!(await asksBeforeItGoes(page)), 'the message is saved in localStorage');
+  assert.ok(!(await warnsBeforeUnload(page)), 'the message is saved in localStorage');
   await page.getByRole('button', { name: 'Edit and resend' }).click();
   await page.locator('.bubble.failed').waitFor({ state: 'detached' });
   await page.reload();
@@ -139,11 +142,11 @@ test('a rejected message returns to the composer with its reply, and survives a 
     async () => (await page.locator('#text').count()) === 1 && (await page.inputValue('#text')) === 'an answer',
   );
   await page.locator('#about-text', { hasText: 'a question' }).waitFor();
-  assert.ok(!(await asksBeforeItGoes(page)));
+  assert.ok(!(await warnsBeforeUnload(page)));
   await choose(page, 'a question', 'Edit');
-  assert.ok(!(await asksBeforeItGoes(page)));
+  assert.ok(!(await warnsBeforeUnload(page)));
   await page.fill('#text', 'a better question');
-  assert.ok(await asksBeforeItGoes(page), 'an edit in progress is not saved as a draft');
+  assert.ok(await warnsBeforeUnload(page), 'an edit in progress is not saved as a draft');
   await context.close();
 });
 
@@ -161,7 +164,7 @@ test('a delayed message shows the reason for the delay', async () => {
     pending = [{ ...item, delay: { name: 'disk_full', message: 'full', code: 403 } }];
     model.changed();
   });
-  await page.locator('.bubble .meta', { hasText: "The server is out of storage" }).locator('.sending').waitFor();
+  await page.locator('.bubble .meta', { hasText: 'The server is out of storage' }).locator('.sending').waitFor();
   await context.close();
 });
 

@@ -84,14 +84,19 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
     await openChat(page, 'Lunch');
     await say(page, 'here');
   }
-  await until('both messages have arrived', async () => (await ava.locator('.bubble', { hasText: 'here' }).count()) === 2);
+  await until(
+    'both messages have arrived',
+    async () => (await ava.locator('.bubble', { hasText: 'here' }).count()) === 2,
+  );
   await cid.evaluate(() => document.querySelector('#back').click());
   await ava.locator('#members [data-user=ben]').click();
   await pick(ava, 'Make admin');
   await ben.locator('.event', { hasText: 'Ava made you an admin' }).waitFor();
   await chooseForChat(ben, 'Group info');
   await ben.selectOption('[data-rule=post]', 'admin');
-  await row(cid, 'Lunch').getByText('Ben changed the chat settings: admins can send messages, add members, edit group info, pin messages').waitFor();
+  await row(cid, 'Lunch')
+    .getByText('Ben changed the chat settings: admins can send messages, add members, edit group info, pin messages')
+    .waitFor();
   await cid.reload(); // the chat list must include the permissions too
   await openChat(cid, 'Lunch');
   await cid.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();

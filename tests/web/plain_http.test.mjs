@@ -4,20 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { environment, web, webKey } from '../push/lib.mjs';
-import {
-  base,
-  bodies,
-  bubble,
-  choose,
-  launching,
-  login,
-  openChat,
-  pick,
-  say,
-  startChat,
-  token,
-  until,
-} from './lib.mjs';
+import { base, bodies, bubble, choose, launching, login, openChat, pick, say, startChat, token } from './lib.mjs';
 
 const key = webKey.publicKey.export({ format: 'der', type: 'spki' }).subarray(-65).toString('base64url');
 // enables Web Push on the server that lib.mjs starts

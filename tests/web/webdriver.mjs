@@ -76,13 +76,19 @@ async function openProxy(served) {
       one.on('error', () => other.destroy()).on('close', () => other.destroy());
   };
   proxy.on('connect', ({ url }, socket, head) =>
-    tie(url.split(':').at(-1), socket, (way) => (socket.write('HTTP/1.1 200 OK\r\n\r\n'), way.write(head))),
+    tie(url.split(':').at(-1), socket, (way) => {
+      socket.write('HTTP/1.1 200 OK\r\n\r\n');
+      way.write(head);
+    }),
   ); // Firefox tunnels WebSockets with CONNECT
   proxy.on('upgrade', ({ url, rawHeaders }, socket, head) => {
     // WebKit sends the upgrade request to the proxy.
     const { port, pathname } = new URL(url);
     const lines = rawHeaders.map((word, i) => word + (i % 2 ? '\r\n' : ': ')).join('');
-    tie(port, socket, (way) => (way.write(`GET ${pathname} HTTP/1.1\r\n${lines}\r\n`), way.write(head)));
+    tie(port, socket, (way) => {
+      way.write(`GET ${pathname} HTTP/1.1\r\n${lines}\r\n`);
+      way.write(head);
+    });
   });
   await new Promise((done) => proxy.listen(0, '127.0.0.1', done));
   return Object.assign(proxy, { sockets });
@@ -93,12 +99,10 @@ async function openScreen() {
   const screen = spawn('Xvfb', ['-displayfd', '3', '-screen', '0', '1280x1000x24', '-nolisten', 'tcp'], {
     stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
   });
-  const [number] = await new Promise(
-    (done, fail) => (
-      screen.stdio[3].once('data', (data) => done(String(data).split('\n'))),
-      screen.once('exit', () => fail(new Error('no Xvfb')))
-    ),
-  );
+  const [number] = await new Promise((done, fail) => {
+    screen.stdio[3].once('data', (data) => done(String(data).split('\n')));
+    screen.once('exit', () => fail(new Error('Xvfb exited')));
+  });
   return { screen, display: `:${number}` };
 }
 
@@ -120,53 +124,52 @@ export class Browser {
   }
 
   async #start(engine, served, language) {
-    const browser = this;
     const { start, capabilities, programs } = ENGINES[engine];
     const port = await freePort(0);
     const { screen, display = '' } = programs.includes('Xvfb') ? await openScreen() : {};
-    browser.home = mkdtempSync(join(tmpdir(), 'parley-browser-'));
+    this.home = mkdtempSync(join(tmpdir(), 'parley-browser-'));
     const [program, args] = start(port);
     const locale = language.replace('-', '_');
     if (engine === 'WebKit' && locale !== 'en')
       // WebKit takes its language from the system locale
-      execFileSync('localedef', ['-i', locale, '-f', 'UTF-8', join(browser.home, locale)], { stdio: 'ignore' });
+      execFileSync('localedef', ['-i', locale, '-f', 'UTF-8', join(this.home, locale)], { stdio: 'ignore' });
     const env = {
       ...process.env,
-      HOME: browser.home,
-      XDG_CACHE_HOME: browser.home,
-      XDG_DATA_HOME: browser.home,
-      XDG_CONFIG_HOME: browser.home,
+      HOME: this.home,
+      XDG_CACHE_HOME: this.home,
+      XDG_DATA_HOME: this.home,
+      XDG_CONFIG_HOME: this.home,
       DISPLAY: display,
       MESA_SHADER_CACHE_DISABLE: 'true',
-      ...(locale !== 'en' && { LOCPATH: browser.home, LC_ALL: locale }),
+      ...(locale !== 'en' && { LOCPATH: this.home, LC_ALL: locale }),
     };
-    browser.programs = [
+    this.programs = [
       spawn('setpriv', ['--pdeathsig', 'TERM', program, ...args.map(String)], {
         env,
         stdio: ['ignore', 'ignore', process.env.DRIVER_LOG ? 'inherit' : 'ignore'],
       }),
       ...(screen ? [screen] : []),
     ];
-    browser.url = `http://127.0.0.1:${port}`;
+    this.url = `http://127.0.0.1:${port}`;
     await until(`the ${engine} driver is ready`, () =>
-      browser.ask('GET', '/status').then(
+      this.ask('GET', '/status').then(
         ({ ready }) => ready,
         () => false,
       ),
     );
-    browser.proxy = await openProxy(served);
-    const way = `127.0.0.1:${browser.proxy.address().port}`;
+    this.proxy = await openProxy(served);
+    const way = `127.0.0.1:${this.proxy.address().port}`;
     const proxy = { proxyType: 'manual', httpProxy: way, sslProxy: way, noProxy: ['127.0.0.1'] };
-    const { sessionId, capabilities: got } = await browser.ask(
+    const { sessionId, capabilities: got } = await this.ask(
       'POST',
       '/session',
       { capabilities: { alwaysMatch: { ...capabilities(language), proxy } } },
       START_MS,
     );
-    browser.url += `/session/${sessionId}`;
-    browser.version = `${got.browserName} ${got.browserVersion}`;
-    await browser.ask('POST', '/timeouts', { script: 60000, implicit: 0 });
-    return browser;
+    this.url += `/session/${sessionId}`;
+    this.version = `${got.browserName} ${got.browserVersion}`;
+    await this.ask('POST', '/timeouts', { script: 60000, implicit: 0 });
+    return this;
   }
 
   async ask(method, path, body = {}, ms = ANSWER_MS) {
