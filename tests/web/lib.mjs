@@ -40,8 +40,12 @@ export function token(user, name) {
   return `${text}.${createHmac('sha256', key).update(text).digest('base64url')}`;
 }
 
+/**
+ * Logs a user in, in a new browser context, and waits until the app is online. `prepare` runs before the app loads.
+ * The service worker downloads the whole app a second time, so it is blocked unless `options` allows it.
+ */
 export async function login(user, name, options = {}, prepare = async () => {}) {
-  const context = await browser.newContext(options);
+  const context = await browser.newContext({ serviceWorkers: 'block', ...options });
   const page = await context.newPage();
   await prepare(page);
   page.problems = [];

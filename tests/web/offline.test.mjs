@@ -7,7 +7,7 @@ import { bodies, bubble, hang, login, openChat, say, startChat, until } from './
 after(() => hang(false));
 
 test('messages can be read and written while the server is unresponsive', async () => {
-  const { page } = await login('ann', 'Ann');
+  const { page } = await login('ann', 'Ann', { serviceWorkers: 'allow' });
   const isState = (state) => page.locator(`#state${state}`).waitFor();
   await startChat(page, 'bob');
   await say(page, 'before');
