@@ -141,7 +141,7 @@ test('bidi overrides in a file name cannot disguise its extension', async () => 
       name: called,
       contentType: 'application/octet-stream',
     });
-    // bypasses the UI, which would sanitize the name
+    // Bypasses the UI, which would sanitize the name.
     await model.client.send({ chat: model.openId, body: 'see', attachments: [file] });
     await model.client.send({ chat: model.openId, body: '', attachments: [file] });
   }, name);

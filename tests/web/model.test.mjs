@@ -86,7 +86,7 @@ function modelWith(from, to) {
     const { live } = client.connection;
     const [low, high] = live ? [1, 1000] : [from, to];
     const answer = (messages, hasMore) => ({ messages, hasMore, from: live ? 'server' : 'device' });
-    // cached by an earlier visit
+    // Cached by an earlier visit.
     if (around) return answer(texts(Math.max(1, around - limit / 2), Math.min(1000, around + limit / 2)), true);
     if (after !== undefined && after >= low - 1)
       return answer(texts(after + 1, Math.min(high, after + limit)), after + limit < high);

@@ -157,7 +157,7 @@ test('a delayed message shows the reason for the delay', async () => {
     const { model } = await import('/app/model.js');
     const item = { id: 'late', type: 'send', fields: { chat: model.openId, body: 'patience' }, atMs: Date.now() };
     let pending = [item];
-    // ignore updates from the real client
+    // Ignore updates from the real client.
     Object.defineProperty(model.client, 'pending', { get: () => pending, set() {} });
     model.changed();
     await new Promise(requestAnimationFrame);
@@ -246,7 +246,7 @@ test('older messages can be loaded after a resync', async () => {
     p.routeWebSocket(/v1\/ws/, (socket) => {
       const server = socket.connectToServer();
       drop = () => socket.close({ code: 1012 });
-      // without a cursor, the server always responds with a resync
+      // Without a cursor, the server always responds with a resync.
       socket.onMessage((text) => server.send(text.replace(/"cursor":\{[^}]*\},?/, '')));
     }),
   );

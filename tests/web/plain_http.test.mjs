@@ -7,7 +7,7 @@ import { environment, web, webKey } from '../push/lib.mjs';
 import { base, bodies, bubble, choose, launching, login, openChat, pick, say, startChat, token } from './lib.mjs';
 
 const key = webKey.publicKey.export({ format: 'der', type: 'spki' }).subarray(-65).toString('base64url');
-// enables Web Push on the server that lib.mjs starts
+// Enables Web Push on the server that lib.mjs starts.
 Object.assign(process.env, environment({ ...web(), web_public_key: key }));
 
 const NAME = 'chat.test'; // resolves only in this browser

@@ -115,7 +115,7 @@ describe('presence', { concurrency: 2 }, () => {
     await fin.page.keyboard.press('Enter');
     await row(fin.page, 'Evi').waitFor();
     await startChat(fin.page, 'eva gus');
-    // others see the title, so it has no contact names
+    // Others see the title, so it has no contact names.
     assert.equal(await fin.page.locator('#chat-title').textContent(), 'Fin, Eva, gus');
     await chooseForChat(fin.page, 'Group info');
     await fin.page.locator('#members [data-user=eva]').getByRole('img', { name: 'online' }).waitFor();

@@ -14,7 +14,7 @@ const { x, y } = webKey.publicKey.export({ format: 'jwk' });
 const publicKey = Buffer.concat([Buffer.of(4), Buffer.from(x, 'base64url'), Buffer.from(y, 'base64url')]).toString(
   'base64url',
 );
-// enables Web Push on the server that lib.mjs starts
+// Enables Web Push on the server that lib.mjs starts.
 Object.assign(process.env, environment({ ...web(), web_public_key: publicKey }));
 
 let gateway, desktop, context, devtools, ann;

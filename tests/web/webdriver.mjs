@@ -247,7 +247,7 @@ export class Browser {
     return this.ask('DELETE', '/window');
   }
   async picture() {
-    // wait for pending changes to be painted
+    // Wait for pending changes to be painted.
     await this.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(() => done()))));
     return Buffer.from(await this.ask('GET', '/screenshot'), 'base64');
   }

@@ -41,7 +41,7 @@ function displaySize({ width, height }) {
   };
 }
 
-// placeholder until the image has loaded
+// Placeholder until the image has loaded.
 const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw==';
 
 // ---- attachments in a message ----

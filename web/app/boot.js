@@ -46,8 +46,8 @@
         target instanceof HTMLScriptElement || (target instanceof HTMLLinkElement && target.rel === 'stylesheet');
       if (isPart) fail();
     },
-    true,
-  ); // capture, because resource errors do not bubble
+    true, // capture, because resource errors do not bubble
+  );
   addEventListener('unhandledrejection', () => isDrawn() || fail()); // a failed dynamic import
   setTimeout(() => isDrawn() || say(), LATE_MS);
 })();

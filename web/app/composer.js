@@ -74,7 +74,7 @@ export function startDrafts() {
     keepDrafts();
   });
   addEventListener('pageshow', () => (isOver = false)); // restored from the back/forward cache, with its timers
-  // a hidden page may never become visible again
+  // A hidden page may never become visible again.
   document.addEventListener(
     'visibilitychange',
     () => document.hidden && !isOver && [...saveTimers.keys()].forEach(save),
@@ -204,7 +204,7 @@ function submit(chat) {
   const hasFiles = !editing && filesFor(chat.id).length > 0;
   if (!text.trim() && !hasFiles) return void (editing && showToast(t.emptyEdit));
   if (editing) return saveEdit(chat, editing);
-  // fail before uploading the files
+  // Fail before uploading the files.
   if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return showError({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
   save(chat.id);

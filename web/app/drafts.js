@@ -8,8 +8,10 @@
 
 const DRAFT_MAX = 4000; // the server's limit for a draft, in characters
 
-/** @param {Draft} draft */
-// the server does not store a draft without text
+/**
+ * Returns a key for comparing drafts. It is empty without text, because the server does not store such a draft.
+ * @param {Draft} draft
+ */
 const keyOf = ({ text, replyTo }) => (text ? `${replyTo} ${text}` : '');
 /** @param {Chat} chat */
 const keptKey = ({ draft, draftReplyTo }) => keyOf({ text: draft, replyTo: draftReplyTo });

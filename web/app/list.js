@@ -100,7 +100,7 @@ function inOrder(chats) {
   const waiting = new Set(
     model.client.pending.filter(({ type, error }) => type === 'send' && !error).map(({ fields }) => fields.chat),
   );
-  // a chat without messages was just created
+  // A chat without messages was just created.
   const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
   const timeOf = (/** @type {Chat} */ chat) => (isNewest(chat) ? Number.MAX_VALUE : (chat.last?.tsMs ?? 0));
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));

@@ -238,7 +238,7 @@ export async function logOut() {
   await eraseLocalData();
 }
 
-/** Revokes the user's tokens on all devices and logs out. On failure it rejects with an ApiError and changes nothing. */
+/** Revokes the user's tokens on all devices and logs out. On failure, rejects with an ApiError and changes nothing. */
 export const logOutEverywhere = () => leaveBy('account.logout', { all: true }, '');
 /** @param {string} password */
 export const deleteAccount = (password) => leaveBy('account.delete', { password }, t.accountDeleted);

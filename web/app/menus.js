@@ -274,7 +274,7 @@ function moveInMessages(e) {
   if (!step || !box?.contains(/** @type {Node} */ (e.target))) return;
   const buttons = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.more')]);
   const now = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
-  // after a mouse click, the arrow keys scroll instead
+  // After a mouse click, the arrow keys scroll instead.
   if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return;
   const next = now < 0 ? buttons.at(-1) : buttons[now + step];
   if (!next) return;

@@ -433,7 +433,7 @@ export class Model {
    * @param {string} [after] The pagination cursor; '' for the first page.
    */
   async loadMembers(id, after = '') {
-    // fails if the user has left the chat
+    // Fails if the user has left the chat.
     const page = await this.client.members(id, after ? { after } : {}).catch(() => null);
     if (!page || (after && after !== this.membersEnd.get(id))) return;
     const members = new Map(after ? this.members.get(id) : []);

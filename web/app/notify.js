@@ -17,7 +17,7 @@ const NOTIFY_DELAY_MS = 1000;
 const PAGE = 'page'; // device name used in the chat hashes of local notifications
 
 let key = ''; // the server's VAPID public key; empty if Web Push is disabled
-// hash of the chat to open, from a clicked notification
+// Hash of the chat to open, from a clicked notification.
 let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
 if (wanted !== null) history.replaceState(null, '', location.pathname);
 

@@ -68,7 +68,7 @@ export async function createAndOpen(make) {
 export function openPanel(panel) {
   if (panel === model.panel) return;
   if (!model.panel) opener = /** @type {HTMLElement | null} */ (document.activeElement);
-  // the search was opened from the chat list and led to this chat
+  // The search was opened from the chat list and led to this chat.
   const isOverList = here().depth === 1 && model.openId;
   if (panel || isOverList) go({ chat: model.openId, panel }, panel !== '' && !model.panel);
   else history.back();

@@ -13,7 +13,10 @@ export class PeopleBox {
   #isOpen = false;
   #o;
 
-  /** @param {{id: string, list: string, label: string, placeholder: string, title: string, take: (user: string) => void, isLeftOut: (user: string) => boolean}} options */
+  /**
+   * @param {{id: string, list: string, label: string, placeholder: string, title: string,
+   *   take: (user: string) => void, isLeftOut: (user: string) => boolean}} options `id` and `list` are element IDs.
+   */
   constructor(options) {
     this.#o = options;
   }

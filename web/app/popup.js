@@ -106,7 +106,7 @@ export function openMenu(options, items, first = []) {
       html`${isLong ? searchBox(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
   );
   if (isLong && matchMedia('(pointer: coarse)').matches)
-    // avoid opening the on-screen keyboard over the list
+    // Avoid opening the on-screen keyboard over the list.
     menuButtons()[0].focus();
 }
 
@@ -190,7 +190,7 @@ function moveFocus(e) {
   const buttons = menuButtons();
   const at = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
   const to = e.key in STEPS ? Math.max(at, STEPS[e.key] < 0 ? 0 : -1) + STEPS[e.key] : ENDS[e.key];
-  // in a text input, these keys move the cursor
+  // In a text input, these keys move the cursor.
   if (buttons.length === 0 || to === undefined || (at < 0 && !/^Arrow(Up|Down)$/.test(e.key))) return;
   e.preventDefault();
   buttons.at(to % buttons.length)?.focus();

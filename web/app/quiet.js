@@ -12,7 +12,7 @@ export function isQuietHours({ zone, quiet = [] } = {}, now = Date.now()) {
   // "2026-01-05 22:00:00" in that zone
   const words = new Date(now).toLocaleString('sv-SE', { timeZone: zone || 'UTC' });
   const there = new Date(`${words.replace(' ', 'T')}Z`);
-  // the week starts on Monday
+  // The week starts on Monday.
   const at = ((there.getUTCDay() + 6) % 7) * DAY + there.getUTCHours() * 60 + there.getUTCMinutes();
   return quiet.some(({ from = 0, to = 0 }) => (at - from + WEEK) % WEEK < (to - from + WEEK) % WEEK);
 }

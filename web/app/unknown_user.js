@@ -51,7 +51,7 @@ export function unknownUserWarning(words, users, choose) {
     data-user=${one} @click=${() => choose(user, one)}>${model.names.of(one)} (${one})</button>`,
       );
   const near = users.flatMap(offer);
-  // retried on a later render
+  // Retried on a later render.
   for (const user of users)
     lookUpLowercase(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase()));
   return html`<div class="doubt" role="status"><p>${words}${near.length > 0 ? ` ${t.didYouMean}` : nothing}</p>${near}</div>`;

@@ -119,11 +119,12 @@ async function open(chat) {
 worker.addEventListener('install', (e) =>
   e.waitUntil(
     fillCache()
-      .catch(() => {})
+      .catch(() => {}) // notifications work even if caching fails
+
       .then(() => worker.skipWaiting()),
   ),
-); // notifications work even if caching fails
-// also take over tabs that are already open
+);
+// Also take over tabs that are already open.
 worker.addEventListener('activate', (e) => e.waitUntil(deleteOldCaches().then(() => worker.clients.claim())));
 worker.addEventListener('fetch', onFetch);
 worker.addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));

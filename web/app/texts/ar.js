@@ -2,8 +2,9 @@
 
 const rules = new Intl.PluralRules('ar');
 /**
+ * Formats a count with the right plural form. The forms `one` and `two` already express the number.
  * @param {number} n
- * @param {{one: string, two: string, few: string, many: string, other: string}} forms `one` and `two` include the number.
+ * @param {{one: string, two: string, few: string, many: string, other: string}} forms
  */
 function count(n, { one, two, few, many, other }) {
   const form = rules.select(n);
