@@ -1,7 +1,7 @@
 // Resolving names to users: display names, ambiguous names, and mentions in a large group.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bubble, choose, login, openChat, say, startChat, until } from './lib.mjs';
+import { bubble, choose, login, numbered, openChat, say, sayAll, startChat, until } from './lib.mjs';
 
 process.env.PARLEY_EDGE_RATE = '1000'; // raises the rate limit, because creating a large group has a high cost
 
@@ -94,10 +94,7 @@ test('the pinned bar shows a message that is outside the loaded range', async ()
   await say(page, 'the plan');
   await choose(page, 'the plan', 'Pin');
   await page.locator('#pinned', { hasText: 'the plan' }).waitFor();
-  await page.evaluate(async () => {
-    const { model } = await import('/app/model.js');
-    for (let i = 1; i <= 80; i++) await model.client.send({ chat: model.openId, body: `line ${i}` });
-  });
+  await sayAll(page, numbered('line', 80));
   await page.reload();
   await page.locator('.bubble', { hasText: 'line 80' }).waitFor();
   await page.locator('#pinned', { hasText: 'the plan' }).waitFor();
