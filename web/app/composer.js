@@ -1,35 +1,43 @@
-// The box where people write: drafts that stay with their chat and follow to other devices, replies, edits, "is typing". Where one
-// cannot simply write, a bar says why (people.js).
+// The message composer: per-chat drafts that sync across devices, replies, edits and the typing indicator. If the user
+// cannot post, a bar with the reason replaces it (see people.js).
 import { newId } from '../client/id.js';
-import { attachButton, chosenFiles, filesFor, pasted, readingFiles, sendFiles } from './files.js';
+import { attachButton, chosenFiles, filesFor, onPaste, readingFiles, sendFiles } from './files.js';
 import { html, live, nothing } from './lit.js';
-import { chosenId, mentionsIn, offerNames, offerNone, offeredNames, takeKey } from './mentions.js';
+import {
+  activeSuggestionId,
+  mentionsIn,
+  updateSuggestions,
+  closeSuggestions,
+  suggestionList,
+  handleSuggestionKey,
+} from './mentions.js';
 import { model } from './model.js';
-import { barOf } from './people.js';
+import { postingRestriction } from './people.js';
 import { isNearEnd } from './scroll.js';
-import { $, complain, notice } from './text.js';
+import { $, showError, showToast } from './text.js';
 import { t } from './texts.js';
-import { callOf, textOf } from './format.js';
+import { senderLabel, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
-const ENDS_WORD = 229; // Enter that ends a word of a Japanese or Chinese keyboard; Safari says so by this key code alone
-const SAVE_MS = 500; // a draft is saved after such a pause in typing
-const FOUND_MS = 1000; // what the server has to tell of drafts comes before those that were found here go there
-const TEXT_MAX = 100000; // characters of a message
+// Key code of an Enter that confirms IME input (Japanese, Chinese). Safari reports it only by this code.
+const IME_KEY_CODE = 229;
+const SAVE_MS = 500; // debounce delay for saving a draft
+const FOUND_MS = 1000; // Delay before locally restored drafts are uploaded, so that the server's drafts arrive first.
+const TEXT_MAX = 100000; // maximum characters in a message
 
 const focus = () => $('text').focus();
 
 // ---- drafts ----
 
-/** @type {Map<string, number>} chat -> timer */
-const due = new Map();
+/** @type {Map<string, number>} Chat ID -> debounce timer. */
+const saveTimers = new Map();
 
 /** @param {string} chat */
 function save(chat) {
-  clearTimeout(due.get(chat));
-  due.delete(chat);
+  clearTimeout(saveTimers.get(chat));
+  saveTimers.delete(chat);
   const draft = model.drafts.save(chat);
   if (!draft) return;
   const end = (/** @type {boolean} */ isTaken) => {
@@ -41,17 +49,17 @@ function save(chat) {
     () => end(false),
   );
 }
-const saveFound = () =>
-  void (model.client.connection.live && model.drafts.takeFound((id) => model.client.chat(id)).forEach(save));
+const saveRestored = () =>
+  void (model.client.connection.live && model.drafts.takeRestored((id) => model.client.chat(id)).forEach(save));
 
-// A page that ends has no time to save anything: its next one does.
+// Writes unsaved drafts to localStorage. A page that is unloading has no time to upload them, so the next one does.
 function keepDrafts() {
   const { client, drafts } = model;
   for (const chat of drafts.saving) {
     const last = client.pending.findLast(({ type, fields }) => type === 'draft' && fields.chat === chat);
-    drafts.leave(chat, last?.fields);
+    drafts.onUnload(chat, last?.fields);
   }
-  for (const chat of due.keys()) drafts.keep(chat);
+  for (const chat of saveTimers.keys()) drafts.persist(chat);
 }
 
 export function startDrafts() {
@@ -59,55 +67,76 @@ export function startDrafts() {
   let timer = 0;
   const findLater = () => {
     clearTimeout(timer);
-    timer = window.setTimeout(saveFound, FOUND_MS);
+    timer = window.setTimeout(saveRestored, FOUND_MS);
   };
   addEventListener('pagehide', () => {
     isOver = true;
     keepDrafts();
   });
-  addEventListener('pageshow', () => (isOver = false)); // Back has brought it again, with its timers
-  document.addEventListener('visibilitychange', () => document.hidden && !isOver && [...due.keys()].forEach(save)); // nobody knows when it comes back
+  addEventListener('pageshow', () => (isOver = false)); // restored from the back/forward cache, with its timers
+  // A hidden page may never become visible again.
+  document.addEventListener(
+    'visibilitychange',
+    () => document.hidden && !isOver && [...saveTimers.keys()].forEach(save),
+  );
   addEventListener('storage', (e) => {
-    if (!model.drafts.hear(e)) return;
+    if (!model.drafts.onStorageEvent(e)) return;
     model.changed();
     findLater();
   });
   model.client.on('connection', ({ live }) => void (live && findLater()));
 }
 
-/** @param {Chat} chat @param {Partial<import('./drafts.js').Draft>} change */
+/**
+ * @param {Chat} chat
+ * @param {Partial<import('./drafts.js').Draft>} change
+ */
 function write(chat, change) {
   model.drafts.write(chat, change);
-  clearTimeout(due.get(chat.id));
-  due.set(chat.id, window.setTimeout(save, SAVE_MS, chat.id));
+  clearTimeout(saveTimers.get(chat.id));
+  saveTimers.set(chat.id, window.setTimeout(save, SAVE_MS, chat.id));
   model.changed();
 }
 
-/** What was not sent goes back into the box, and is kept as any draft. @param {Chat} chat @param {Partial<import('../client/index.js').NewMessage>} fields */
-export function takeBack(chat, { body, replyTo = 0 }) {
+/**
+ * Puts the text of an unsent message back into the composer and saves it as a draft.
+ * @param {Chat} chat
+ * @param {Partial<import('../client/index.js').NewMessage>} fields
+ */
+export function restoreToComposer(chat, { body, replyTo = 0 }) {
   const draft = model.drafts.get(chat);
   write(chat, { text: [body, draft.text].filter(Boolean).join('\n'), replyTo: draft.replyTo || replyTo });
   save(chat.id);
   focus();
 }
 
-/** What was typed in one chat is for another one. @param {Chat | {text: string}} from @param {Chat} to */
+/**
+ * Moves typed text to the composer of another chat.
+ * @param {Chat | {text: string}} from
+ * @param {Chat} to
+ */
 export function moveDraft(from, to) {
   const { text } = 'text' in from ? from : model.drafts.get(from);
   if (!text) return;
-  takeBack(to, { body: text });
+  restoreToComposer(to, { body: text });
   if ('id' in from) write(from, { text: '', replyTo: 0 });
 }
 
 // ---- replies and edits ----
 
-/** @param {Chat} chat @param {Message} message */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ */
 export function reply(chat, { seq }) {
   model.edits.delete(chat.id);
   write(chat, { replyTo: seq });
   focus();
 }
-/** @param {Chat} chat @param {Message} message */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ */
 export function edit(chat, { seq, body = '' }) {
   model.edits.set(chat.id, { seq, text: body });
   model.changed();
@@ -120,39 +149,45 @@ function cancel(chat) {
   focus();
 }
 
-/** @param {Chat} chat @param {{seq: number, text: string}} editing */
+/**
+ * @param {Chat} chat
+ * @param {{seq: number, text: string}} editing
+ */
 function saveEdit(chat, { seq, text }) {
   model.edits.delete(chat.id);
   model.changed();
   if (text === model.timeline.find(seq)?.body) return;
   model.client.edit(chat.id, seq, text, mentionsIn(chat, text)).catch((error) => {
-    complain(error);
-    if (!model.edits.has(chat.id)) model.edits.set(chat.id, { seq, text, isChanged: true }); // nothing that somebody wrote is lost
+    showError(error);
+    if (!model.edits.has(chat.id)) model.edits.set(chat.id, { seq, text, isChanged: true }); // keep the user's text
     model.changed();
   });
 }
 
-// What the box is for, when it is not just a new message.
-/** @param {Chat} chat */
-function purpose(chat) {
+/**
+ * Renders the banner above the composer during a reply or an edit.
+ * @param {Chat} chat
+ */
+function banner(chat) {
   const editing = model.edits.get(chat.id);
   const { replyTo } = model.drafts.get(chat);
   if (!editing && !replyTo) return nothing;
   const about = model.timeline.find(editing?.seq ?? replyTo);
-  const what = editing ? t.editMessage : about ? t.replyTo(callOf(model.names, model.me, about.sender)) : t.reply;
+  const what = editing ? t.editMessage : about ? t.replyTo(senderLabel(model.names, model.me, about.sender)) : t.reply;
   return html`<div id="about" class="about">
     <div class="quote"><div id="about-what" class="who">${what}</div><div id="about-text" class="quoted" dir="auto">${about ? textOf(about) : ''}</div></div>
     <button id="about-cancel" class="quiet" type="button" aria-label=${t.cancel} @click=${() => cancel(chat)}>✕</button></div>`;
 }
 
-// ---- the box ----
+// ---- text input ----
 
-// The box is as high as its text, up to what style.css allows.
-export function fitText() {
+// Resizes the textarea to fit its text, up to the maximum height in style.css.
+export function resizeTextarea() {
   const box = $('text');
   if (!box) return;
   const messages = $('messages');
-  const { scrollTop } = messages; // a low box leaves them more room for a moment, and moves them
+  // Resetting the height briefly enlarges the message list, which changes its scroll position.
+  const { scrollTop } = messages;
   const isEnd = isNearEnd();
   box.style.height = '';
   if (box.scrollHeight > box.clientHeight)
@@ -167,9 +202,10 @@ function submit(chat) {
   const reading = !editing && readingFiles();
   if (reading) return void reading.then(() => submit(chat));
   const hasFiles = !editing && filesFor(chat.id).length > 0;
-  if (!text.trim() && !hasFiles) return void (editing && notice(t.emptyEdit));
+  if (!text.trim() && !hasFiles) return void (editing && showToast(t.emptyEdit));
   if (editing) return saveEdit(chat, editing);
-  if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return complain({ name: 'text_too_long' }); // before they are uploaded
+  // Fail before uploading the files.
+  if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return showError({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
   save(chat.id);
   model.goToEnd();
@@ -182,8 +218,8 @@ function submit(chat) {
 function typed(chat) {
   const text = $('text').value;
   const editing = model.edits.get(chat.id);
-  fitText();
-  offerNames(chat);
+  resizeTextarea();
+  updateSuggestions(chat);
   if (editing) {
     model.edits.set(chat.id, { ...editing, text, isChanged: true });
     return model.changed();
@@ -197,14 +233,17 @@ const lastOwn = () =>
     ({ kind, sender, deleted, forwarded }) => kind === 'text' && sender === model.me && !deleted && !forwarded,
   );
 
-// Its keyboard has no Shift+Enter: Enter begins a line, and the button sends.
+// On-screen keyboards have no Shift+Enter, so Enter inserts a newline and only the button sends.
 const isPhone = () => matchMedia('(pointer: coarse)').matches;
 
-/** @param {Chat} chat @param {KeyboardEvent} e */
+/**
+ * @param {Chat} chat
+ * @param {KeyboardEvent} e
+ */
 function pressed(chat, e) {
-  const endsWord = e.isComposing || e.keyCode === ENDS_WORD;
+  const endsWord = e.isComposing || e.keyCode === IME_KEY_CODE;
   const own = e.key === 'ArrowUp' && $('text').value === '' && !model.edits.has(chat.id) && lastOwn();
-  if (endsWord || takeKey(e)) return;
+  if (endsWord || handleSuggestionKey(e)) return;
   if (own) edit(chat, own);
   else if (e.key === 'Escape' && $('about')) cancel(chat);
   else if (e.key === 'Enter' && (e.ctrlKey || e.metaKey || !(e.shiftKey || isPhone()))) submit(chat);
@@ -212,7 +251,7 @@ function pressed(chat, e) {
   e.preventDefault();
 }
 
-// The text keeps the focus, and a phone its keyboard.
+// Keeps the focus in the textarea, so that the on-screen keyboard stays open.
 const keepFocus = (/** @type {Event} */ e) => e.target !== $('text') && e.preventDefault();
 
 /** @param {Chat} chat */
@@ -223,23 +262,26 @@ export function composer(chat) {
     submit(chat);
   };
   const files = model.edits.has(chat.id) ? nothing : chosenFiles({ chat: chat.id });
-  return html`${purpose(chat)}${files}${offeredNames()}
+  return html`${banner(chat)}${files}${suggestionList()}
     <form id="composer" class="composer" @submit=${send} @mousedown=${keepFocus}>
       ${attachButton(chat.id)}
-      <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${chosenId() ?? nothing} dir="auto"
-        .value=${live(text)} @input=${() => typed(chat)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${offerNone}
-        @paste=${(/** @type {ClipboardEvent} */ e) => pasted(chat.id, e)}></textarea>
+      <textarea id="text" rows="1" placeholder=${t.message} aria-label=${t.message} aria-controls="names" aria-activedescendant=${activeSuggestionId() ?? nothing} dir="auto"
+        .value=${live(text)} @input=${() => typed(chat)} @keydown=${(/** @type {KeyboardEvent} */ e) => pressed(chat, e)} @blur=${closeSuggestions}
+        @paste=${(/** @type {ClipboardEvent} */ e) => onPaste(chat.id, e)}></textarea>
       <button type="submit" aria-label=${t.send}>➤</button>
     </form>`;
 }
 
-/** @param {Chat} chat what stands in the place of the composer; undefined: the composer does */
-export function bar(chat) {
-  const { words, actions } = barOf(chat) ?? {};
+/**
+ * Renders the bar that replaces the composer. Returns undefined if the user can post.
+ * @param {Chat} chat
+ */
+export function composerBar(chat) {
+  const { words, actions } = postingRestriction(chat) ?? {};
   if (!words) return;
   const buttons = Object.entries(actions ?? {}).map(
     ([label, run]) => html`<button class=${label === t.accept || label === t.unblock ? '' : 'plain'} type="button"
-    @click=${() => run().catch(complain)}>${label}</button>`,
+    @click=${() => run().catch(showError)}>${label}</button>`,
   );
   return html`<div id="answer" class="answer"><p>${words}</p><div class="actions">${buttons}</div></div>`;
 }

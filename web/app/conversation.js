@@ -1,32 +1,32 @@
-// The open chat: its head, its messages, and what was read of them. composer.js is the box below.
-import { whyOffline } from './connection.js';
+// The open chat: header, message list, infinite scrolling and sending read receipts.
+import { offlineReason } from './connection.js';
 import { openSearch } from './search.js';
 import { html, nothing } from './lit.js';
-import { bar, composer } from './composer.js';
+import { composerBar, composer } from './composer.js';
 import { openChatMenu } from './menus.js';
-import { lines } from './message.js';
+import { messageList } from './message.js';
 import { model } from './model.js';
 import { isWide, openChat, openPanel } from './open.js';
 import { openMember } from './people.js';
-import { followSize, isAtEnd, keepPlace, noteEnd } from './scroll.js';
-import { nobody, strangerIn } from './unknown_user.js';
-import { $, avatarOf, complain, notice } from './text.js';
+import { observeResize, isAtEnd, captureScroll, updateAtEnd } from './scroll.js';
+import { unknownUserChat, unknownPeerWarning } from './unknown_user.js';
+import { $, avatarOf, showError, showToast } from './text.js';
 import { t } from './texts.js';
-import { stateWords, textOf } from './format.js';
+import { presenceText, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const NEAR_WINDOWS = 1.5; // so many heights of the window before the end of what is loaded, more is fetched
-const TYPING_NAMES = 2; // more are only counted
+const NEAR_WINDOWS = 1.5; // load the next page within this many viewport heights of either end
+const TYPING_NAMES = 2; // with more users typing, only their number is shown
 
-// ---- what has been read ----
+// ---- read receipts ----
 
-let readTo = ''; // chat and line that the client was told last
-let reader = ''; // the chat that somebody reads
+let readTo = ''; // "chat seq" of the last read receipt sent
+let reader = ''; // the chat that the user is reading
 
 const isCovered = () => $('viewer').open || (model.panel !== '' && !isWide());
 
-function readNow() {
+function markReadIfVisible() {
   const { chat, isActive, timeline } = model;
   if (
     !chat?.last ||
@@ -38,7 +38,7 @@ function readNow() {
     !isAtEnd()
   )
     return;
-  const isOpened = reader !== chat.id; // then what was marked as unread is read again
+  const isOpened = reader !== chat.id; // opening a chat clears its "marked as unread" flag
   reader = chat.id;
   const now = `${chat.id} ${chat.last.seq}`;
   if (chat.last.seq <= chat.readSeq ? !(isOpened && chat.markedUnread) : now === readTo) return;
@@ -46,23 +46,23 @@ function readNow() {
   model.client.read(chat.id).catch(() => {});
 }
 
-// ---- the head ----
+// ---- header ----
 
 /** @param {Chat} chat */
 function detail(chat) {
-  if (model.wasOffline) return [t.sentLater, whyOffline()].filter(Boolean).join(' ');
+  if (model.wasOffline) return [t.sentLater, offlineReason()].filter(Boolean).join(' ');
   const names = model.typing.map((user) => model.names.of(user));
   if (names.length > TYPING_NAMES) return t.manyTyping(names.length);
   if (names.length > 0) return t.typing(names);
   if (chat.kind === 'direct')
-    return stateWords(model.personNow(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
-  return t.groupOf(model.countOf(chat));
+    return presenceText(model.presenceOf(chat.peer)) || (model.titleOf(chat) === chat.peer ? '' : chat.peer);
+  return t.groupOf(model.memberCountOf(chat));
 }
 
 /** @param {Chat} chat */
 function head(chat) {
   const name = model.titleOf(chat);
-  const state = model.personNow(chat.peer)?.state;
+  const state = model.presenceOf(chat.peer)?.state;
   const style = model.typing.length > 0 ? 'typing' : model.wasOffline ? 'off' : '';
   return html`<header class="bar">
     <button id="back" class="quiet back" type="button" aria-label=${t.back} @click=${() => openChat('')}>‹</button>
@@ -90,7 +90,7 @@ function pinned({ id, pinnedMessages }) {
 const MISSING = html`<p class="event">${t.olderLater}</p>`;
 const END_MISSING = html`<p class="event">${t.newerLater}</p>`;
 
-// ---- the whole ----
+// ---- view ----
 
 function scrolled() {
   if (model.isMoving) return;
@@ -103,8 +103,8 @@ function scrolled() {
 function onScroll() {
   if (!model.openId) return;
   scrolled();
-  noteEnd();
-  readNow();
+  updateAtEnd();
+  markReadIfVisible();
 }
 
 /** @param {Event} e */
@@ -114,31 +114,34 @@ async function onClick(e) {
   if (writer && model.chat)
     return openMember(model.chat, writer.parentElement?.querySelector('.sender')?.getAttribute('title') ?? '', writer);
   const seq = target.closest('[data-go]')?.getAttribute('data-go');
-  if (seq && !(await model.goTo(Number(seq)).catch(complain))) notice(t.messageGone);
+  if (seq && !(await model.goTo(Number(seq)).catch(showError))) showToast(t.messageGone);
 }
 
 export function conversation() {
   const { chat, isFollowed, timeline } = model;
-  if (!chat && model.nobody) return nobody();
+  if (!chat && model.nobody) return unknownUserChat();
   if (!chat) {
     return html`<main id="conversation" class="conversation empty"><p class="nothing">${t.chooseChat}</p></main>`;
   }
   return html`<main id="conversation" class="conversation" data-drop=${t.dropHere} @click=${onClick}>
     ${head(chat)}${pinned(chat)}
-    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${lines(chat)}${model.isEndMissing ? END_MISSING : nothing}</div>
+    <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${messageList(chat)}${model.isEndMissing ? END_MISSING : nothing}</div>
     <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${model.unread.of(chat) > 0 ? t.newBelow : t.latest}</button></div>
-    ${bar(chat) ?? html`${strangerIn(chat)}${composer(chat)}`}
+    ${composerBar(chat) ?? html`${unknownPeerWarning(chat)}${composer(chat)}`}
   </main>`;
 }
 
-/** Draw the page, and keep the place in the conversation. @param {() => void} draw */
-export function drawAround(draw) {
-  const restore = keepPlace();
+/**
+ * Calls `draw` and preserves the scroll position of the message list.
+ * @param {() => void} draw
+ */
+export function renderKeepingScroll(draw) {
+  const restore = captureScroll();
   draw();
   restore();
-  followSize();
+  observeResize();
   if (reader !== model.openId) reader = '';
   if (!model.chat) return;
-  scrolled(); // what is loaded may be shorter than the window
-  readNow();
+  scrolled(); // the loaded messages may not fill the viewport
+  markReadIfVisible();
 }

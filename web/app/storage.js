@@ -1,15 +1,18 @@
-// What the browser keeps for this page: in the tab, and for all tabs. A browser may forbid sites to keep anything: then all of it
-// lasts as long as the page is open, and isKept says so.
+// Access to sessionStorage (per tab) and localStorage (all tabs). If the browser blocks storage, in-memory fallbacks
+// are used and `hasStorage` is false.
 
-/** As a Storage, until the page is closed. */
-class Forgetful {
+/** An in-memory substitute for Storage. */
+class MemoryStorage {
   /** @type {Record<string, string>} */
   #values = {};
   /** @param {string} key */
   getItem(key) {
     return this.#values[key] ?? null;
   }
-  /** @param {string} key @param {string} value */
+  /**
+   * @param {string} key
+   * @param {string} value
+   */
   setItem(key, value) {
     this.#values[key] = value;
   }
@@ -19,7 +22,10 @@ class Forgetful {
   }
 }
 
-/** @param {'sessionStorage' | 'localStorage'} name @returns {Storage | undefined} */
+/**
+ * @param {'sessionStorage' | 'localStorage'} name
+ * @returns {Storage | undefined}
+ */
 function allowed(name) {
   try {
     return globalThis[name] ?? undefined;
@@ -28,11 +34,11 @@ function allowed(name) {
   }
 }
 
-/** Absent where nothing is kept. */
+/** localStorage, or undefined if the browser blocks it. */
 export const storage = allowed('localStorage');
-export const isKept = Boolean(storage && allowed('sessionStorage'));
-/** @typedef {Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>} Keeper */
-/** @type {Keeper} */
-export const ofTab = allowed('sessionStorage') ?? new Forgetful();
-/** @type {Keeper} */
-export const ofBrowser = storage ?? new Forgetful();
+export const hasStorage = Boolean(storage && allowed('sessionStorage'));
+/** @typedef {Pick<Storage, 'getItem' | 'setItem' | 'removeItem'>} KeyValueStore */
+/** @type {KeyValueStore} */
+export const tabStorage = allowed('sessionStorage') ?? new MemoryStorage();
+/** @type {KeyValueStore} */
+export const browserStorage = storage ?? new MemoryStorage();
