@@ -7,11 +7,11 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "edge/auth/p256.h"
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/fault.h"
-#include "mesh/p256.h"
 
 #define AUTH_BYTES 16
 
@@ -58,14 +58,14 @@ static bool decode(const mesh_turn *turn, const char *text, size_t max, Protobuf
  * sent none, and NULL if it is invalid. */
 static char *server_key(const mesh_turn *turn, const char *text)
 {
-    size_t size = sodium_base64_ENCODED_LEN(MESH_P256_POINT, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    size_t size = sodium_base64_ENCODED_LEN(EDGE_P256_POINT, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
     char *key = mesh_arena_alloc(turn->arena, size);
     ProtobufCBinaryData point;
     key[0] = '\0';
     if (text[0] == '\0') {
         return key;
     }
-    if (!decode(turn, text, MESH_P256_POINT, &point) || !mesh_p256_is_point((mesh_slice){ point.data, point.len })) {
+    if (!decode(turn, text, EDGE_P256_POINT, &point) || !edge_p256_is_point((mesh_slice){ point.data, point.len })) {
         return NULL;
     }
     return sodium_bin2base64(key, size, point.data, point.len, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
@@ -77,8 +77,8 @@ static const char *web_target(const mesh_turn *turn, const Client__DevicePush *p
     if (error != NULL) {
         return error;
     }
-    if (!decode(turn, push->p256dh, MESH_P256_POINT, &to->p256dh) ||
-        !mesh_p256_is_point((mesh_slice){ to->p256dh.data, to->p256dh.len })) {
+    if (!decode(turn, push->p256dh, EDGE_P256_POINT, &to->p256dh) ||
+        !edge_p256_is_point((mesh_slice){ to->p256dh.data, to->p256dh.len })) {
         return "p256dh: must be a public key on the curve P-256, in base64url";
     }
     if (!decode(turn, push->auth, AUTH_BYTES, &to->auth) || to->auth.len != AUTH_BYTES) {
