@@ -9,11 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "mesh/alloc.h"
 #include "mesh/ip_filter.h"
 #include "mesh/log.h"
+#include "push/http/easy.h"
 
 struct edge_jwks_fetch {
     const char *url, *ca_file; /* borrowed from the config */
@@ -28,21 +28,10 @@ struct edge_jwks_fetch {
     atomic_bool give_up;
     /* Owned by the thread while it runs. */
     mesh_buf text;
-    bool bad_address;
     char why[CURL_ERROR_SIZE];
 };
 
 /* ---- fetch thread ---- */
-
-static size_t on_body(char *bytes, size_t one, size_t n, void *arg)
-{
-    edge_jwks_fetch *f = arg;
-    if (f->text.size + one * n > EDGE_JWKS_BYTES_MAX) {
-        return 0; /* aborts the transfer */
-    }
-    mesh_buf_put(&f->text, bytes, one * n);
-    return one * n;
-}
 
 static int on_progress(void *arg, curl_off_t all, curl_off_t now, curl_off_t up_all, curl_off_t up_now)
 {
@@ -54,50 +43,26 @@ static int on_progress(void *arg, curl_off_t all, curl_off_t now, curl_off_t up_
     return atomic_load(&f->give_up);
 }
 
-static curl_socket_t open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    edge_jwks_fetch *f = arg;
-    (void)purpose;
-    if (!mesh_ip_filter_good(&f->allow, &address->addr)) {
-        f->bad_address = true;
-        return CURL_SOCKET_BAD;
-    }
-    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
-static void set_up(edge_jwks_fetch *f, CURL *easy)
-{
-    curl_easy_setopt(easy, CURLOPT_URL, f->url);
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https");
-    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
-    curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
-    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)EDGE_JWKS_CONNECT_MS);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)EDGE_JWKS_ANSWER_MS);
-    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, f->why);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, f);
-    curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
-    curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_progress);
-    curl_easy_setopt(easy, CURLOPT_XFERINFODATA, f);
-    curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
-    curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, f);
-    if (f->ca_file[0] != '\0') {
-        curl_easy_setopt(easy, CURLOPT_CAINFO, f->ca_file);
-    }
-}
-
 /* Runs one fetch. Leaves f->why empty on success. */
 static void *run(void *arg)
 {
     edge_jwks_fetch *f = arg;
-    CURL *easy = curl_easy_init();
-    assert(easy);
-    set_up(f, easy);
+    push_easy request = { .ca_file = f->ca_file,
+                          .connect_ms = EDGE_JWKS_CONNECT_MS,
+                          .timeout_ms = EDGE_JWKS_ANSWER_MS,
+                          .body = &f->text,
+                          .body_max = EDGE_JWKS_BYTES_MAX,
+                          .public_only = true,
+                          .allow = &f->allow };
+    CURL *easy = push_easy_new(&request, f->url);
+    curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, f->why);
+    curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_progress);
+    curl_easy_setopt(easy, CURLOPT_XFERINFODATA, f);
     CURLcode code = curl_easy_perform(easy);
     long status = 0;
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-    if (f->bad_address) {
+    if (request.bad_address) {
         (void)snprintf(f->why, sizeof f->why, "its address is not public: see edge.token_jwks_allow");
     } else if (code == CURLE_WRITE_ERROR) {
         (void)snprintf(f->why, sizeof f->why, "larger than 64 KiB");
@@ -122,7 +87,6 @@ void edge_jwks_fetch_now(edge_jwks_fetch *f)
         return;
     }
     mesh_buf_clear(&f->text);
-    f->bad_address = false;
     f->why[0] = '\0';
     int rc = pthread_create(&f->thread, NULL, run, f);
     assert(rc == 0);

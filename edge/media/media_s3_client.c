@@ -7,6 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "push/http/easy.h"
 
 #define ABORT_CHECK_MS 100 /* interval between checks of give_up */
 
@@ -21,34 +22,19 @@ void edge_media_call_fini(edge_media_call *call)
     mesh_buf_fini(&call->answer);
 }
 
-static size_t on_body(char *bytes, size_t one, size_t n, void *arg)
+static CURL *begin(edge_media_call *call, push_easy *request, struct curl_slist *headers)
 {
-    edge_media_call *call = arg;
-    if (call->answer.size + one * n > EDGE_MEDIA_S3_CLIENT_MAX) {
-        return 0; /* aborts the transfer */
-    }
-    mesh_buf_put(&call->answer, bytes, one * n);
-    return one * n;
-}
-
-static CURL *begin(edge_media_call *call, struct curl_slist *headers)
-{
-    CURL *easy = curl_easy_init();
-    assert(easy);
-    curl_easy_setopt(easy, CURLOPT_URL, (const char *)call->url.data);
+    *request = (push_easy){ .plain = true,
+                            .connect_ms = EDGE_MEDIA_S3_CLIENT_CONNECT_MS,
+                            .timeout_ms = EDGE_MEDIA_S3_CLIENT_ANSWER_MS,
+                            .body = &call->answer,
+                            .body_max = EDGE_MEDIA_S3_CLIENT_MAX };
+    CURL *easy = push_easy_new(request, (const char *)call->url.data);
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->method);
     if (call->body != NULL) {
         curl_easy_setopt(easy, CURLOPT_POSTFIELDS, call->body);
         curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
     }
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https,http");
-    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
-    curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
-    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)EDGE_MEDIA_S3_CLIENT_CONNECT_MS);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)EDGE_MEDIA_S3_CLIENT_ANSWER_MS);
-    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
-    curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
     curl_easy_setopt(easy, CURLOPT_PRIVATE, call);
     return easy;
 }
@@ -67,12 +53,13 @@ static void collect(edge_media_s3_client *http)
 
 static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t n)
 {
+    push_easy requests[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     CURL *easy[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     /* suppresses libcurl's default form content type */
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:");
     int running = 1;
     for (size_t i = 0; i < n; i++) {
-        easy[i] = begin(&calls[i], headers);
+        easy[i] = begin(&calls[i], &requests[i], headers);
         curl_multi_add_handle(http->multi, easy[i]);
     }
     while (running > 0 && !atomic_load(http->give_up) && curl_multi_perform(http->multi, &running) == CURLM_OK) {

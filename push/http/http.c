@@ -15,6 +15,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "push/http/easy.h"
 #include "push/http/resolve.h"
 
 #define HEADER_MAX 64 /* buffer size for a response header value */
@@ -23,10 +24,10 @@ typedef struct transfer {
     struct transfer *next, **link;
     push_http *http;
     void *ticket;
+    push_easy options;
     CURL *easy;
     struct curl_slist *headers, *pins;
     mesh_ms token_at;
-    bool bad_address;
     bool is_chunked, is_whole;
     mesh_buf answer;
     char retry_after[HEADER_MAX], date[HEADER_MAX], ttl[HEADER_MAX];
@@ -115,7 +116,7 @@ static void finish(transfer *t, push_trouble trouble, int status)
 
 static push_trouble trouble_of(const transfer *t, CURLcode code)
 {
-    if (t->bad_address) {
+    if (t->options.bad_address) {
         return PUSH_BAD_ADDRESS;
     }
     switch (code) {
@@ -233,14 +234,6 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *s
 
 /* ---- request setup ---- */
 
-static size_t on_body(char *data, size_t size, size_t n, void *arg)
-{
-    transfer *t = arg;
-    size_t fits = mesh_min(n * size, t->http->conf.body_max - t->answer.size);
-    mesh_buf_put(&t->answer, data, fits);
-    return fits; /* a short count makes libcurl abort the request */
-}
-
 static size_t on_header(char *data, size_t size, size_t n, void *arg)
 {
     transfer *t = arg;
@@ -267,18 +260,6 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
     return n * size;
 }
 
-/* Applies the address filter to the exact address that libcurl is about to connect to, which prevents DNS rebinding. */
-static curl_socket_t open_foreign(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
-{
-    transfer *t = arg;
-    (void)purpose;
-    if (t->bad_address || !mesh_ip_filter_good(t->http->conf.allow, &address->addr)) {
-        t->bad_address = true;
-        return CURL_SOCKET_BAD;
-    }
-    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
 /* Sets TCP_USER_TIMEOUT, so that a silently dropped connection fails before its requests time out. */
 static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
@@ -289,27 +270,18 @@ static int set_up_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
     return CURL_SOCKOPT_OK;
 }
 
-static void set_connection(CURL *easy, const push_http *http)
+static void set_connection(CURL *easy)
 {
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, http->conf.plain ? "https,http" : "https");
-    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
-    curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_2TLS);
     curl_easy_setopt(easy, CURLOPT_PIPEWAIT, 1L); /* prefer multiplexing to opening another connection */
-    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)PUSH_HTTP_CONNECT_MS);
-    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)http->conf.answer_ms);
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPIDLE, (long)PUSH_HTTP_KEEPALIVE_S);
     curl_easy_setopt(easy, CURLOPT_TCP_KEEPINTVL, (long)PUSH_HTTP_KEEPALIVE_S);
     curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)PUSH_HTTP_IDLE_S);
     curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, set_up_socket);
-    if (http->conf.ca_file[0] != '\0') {
-        curl_easy_setopt(easy, CURLOPT_CAINFO, http->conf.ca_file);
-    }
 }
 
-static void set_request(transfer *t, const push_request *request, const char *url)
+static void set_request(transfer *t, const push_request *request)
 {
     const char *header = (const char *)request->headers.data;
     const char *end = header + request->headers.size;
@@ -320,12 +292,9 @@ static void set_request(transfer *t, const push_request *request, const char *ur
         mesh_ms age = (mesh_clock_now().mono - request->renewed_at) / 1000;
         curl_easy_setopt(t->easy, CURLOPT_MAXLIFETIME_CONN, (long)mesh_later(age, 1));
     }
-    curl_easy_setopt(t->easy, CURLOPT_URL, url);
     curl_easy_setopt(t->easy, CURLOPT_HTTPHEADER, t->headers);
     curl_easy_setopt(t->easy, CURLOPT_POSTFIELDSIZE, (long)request->body.size);
     curl_easy_setopt(t->easy, CURLOPT_COPYPOSTFIELDS, request->body.data);
-    curl_easy_setopt(t->easy, CURLOPT_WRITEFUNCTION, on_body);
-    curl_easy_setopt(t->easy, CURLOPT_WRITEDATA, t);
     curl_easy_setopt(t->easy, CURLOPT_HEADERFUNCTION, on_header);
     curl_easy_setopt(t->easy, CURLOPT_HEADERDATA, t);
     curl_easy_setopt(t->easy, CURLOPT_PRIVATE, t);
@@ -354,15 +323,13 @@ static void start_foreign(transfer *t, const char *url)
 {
     CURLU *parts = curl_url();
     char *host = NULL, *port = NULL;
-    curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETFUNCTION, open_foreign);
-    curl_easy_setopt(t->easy, CURLOPT_OPENSOCKETDATA, t);
     bool ok = curl_url_set(parts, CURLUPART_URL, url, 0) == CURLUE_OK &&
               curl_url_get(parts, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
               curl_url_get(parts, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) == CURLUE_OK;
     if (!ok) {
         finish(t, PUSH_BAD_ADDRESS, 0);
     } else if (host[0] == '[') {
-        start(t); /* an IPv6 literal needs no DNS lookup; open_foreign checks it */
+        start(t); /* an IPv6 literal needs no DNS lookup; it is checked when the socket is opened */
     } else {
         push_resolve(t->http->resolver, host, port, on_resolved, t);
     }
@@ -379,16 +346,23 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
     t->http = http;
     t->ticket = ticket;
     t->token_at = request->token_at;
-    t->easy = curl_easy_init();
-    assert(t->easy);
+    t->options = (push_easy){ .plain = http->conf.plain,
+                              .ca_file = http->conf.ca_file,
+                              .connect_ms = PUSH_HTTP_CONNECT_MS,
+                              .timeout_ms = http->conf.answer_ms,
+                              .body = &t->answer,
+                              .body_max = http->conf.body_max,
+                              .public_only = request->foreign,
+                              .allow = http->conf.allow };
+    t->easy = push_easy_new(&t->options, url);
     t->next = http->transfers;
     t->link = &http->transfers;
     if (t->next) {
         t->next->link = &t->next;
     }
     http->transfers = t;
-    set_connection(t->easy, http);
-    set_request(t, request, url);
+    set_connection(t->easy);
+    set_request(t, request);
     if (request->foreign) {
         start_foreign(t, url);
     } else {

@@ -1,0 +1,51 @@
+/* Sets the libcurl options that all outgoing requests share. */
+#include "push/http/easy.h"
+
+#include <assert.h>
+#include <sys/socket.h>
+
+#include "mesh/num.h"
+
+static size_t on_body(char *data, size_t size, size_t n, void *arg)
+{
+    push_easy *request = arg;
+    size_t fits = mesh_min(n * size, request->body_max - request->body->size);
+    mesh_buf_put(request->body, data, fits);
+    return fits; /* a short count makes libcurl abort the request */
+}
+
+/* Applies the address filter to the exact address that libcurl is about to connect to, which prevents DNS rebinding. */
+static curl_socket_t open_public(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    push_easy *request = arg;
+    (void)purpose;
+    if (request->bad_address || !mesh_ip_filter_good(request->allow, &address->addr)) {
+        request->bad_address = true;
+        return CURL_SOCKET_BAD;
+    }
+    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+}
+
+CURL *push_easy_new(push_easy *request, const char *url)
+{
+    CURL *easy = curl_easy_init();
+    assert(easy);
+    assert(request->body->size <= request->body_max);
+    curl_easy_setopt(easy, CURLOPT_URL, url);
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, request->plain ? "https,http" : "https");
+    curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
+    curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
+    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, (long)request->connect_ms);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
+    curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, request);
+    if (request->ca_file != NULL && request->ca_file[0] != '\0') {
+        curl_easy_setopt(easy, CURLOPT_CAINFO, request->ca_file);
+    }
+    if (request->public_only) {
+        curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_public);
+        curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, request);
+    }
+    return easy;
+}
