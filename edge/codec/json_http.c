@@ -6,6 +6,7 @@
 
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
+#include "mesh/percent.h"
 
 #define TYPE_MAX 31
 #define UNKNOWN "unknown request type; see /v1/openapi.json"
@@ -68,31 +69,11 @@ static mesh_err put_body(mesh_slice body, mesh_buf *out, edge_json_error *error)
 
 /* ---- fields in the query string (application/x-www-form-urlencoded) ---- */
 
-static int hex_value(uint8_t c)
-{
-    return isdigit(c) ? c - '0' : isxdigit(c) ? tolower(c) - 'a' + 10 : -1;
-}
-
 /* Percent-decodes s into arena. Returns NULL for an invalid escape or a NUL. */
 static char *unescape(mesh_slice s, mesh_arena *arena)
 {
     char *text = mesh_arena_alloc(arena, s.size + 1);
-    size_t n = 0;
-    for (size_t i = 0; i < s.size; i++) {
-        int c = s.data[i] == '+' ? ' ' : s.data[i];
-        if (c == '%') {
-            int high = i + 2 < s.size ? hex_value(s.data[i + 1]) : -1;
-            int low = i + 2 < s.size ? hex_value(s.data[i + 2]) : -1;
-            c = high < 0 || low < 0 ? 0 : high * 16 + low;
-            i += 2;
-        }
-        if (c == 0) {
-            return NULL;
-        }
-        text[n++] = (char)c;
-    }
-    text[n] = '\0';
-    return text;
+    return mesh_percent_decode(s, MESH_PERCENT_FORM, text, s.size + 1) ? text : NULL;
 }
 
 /* Appends a query value as JSON of the field's type. */

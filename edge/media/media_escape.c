@@ -1,7 +1,6 @@
 /* Percent-encoding and HMAC helpers for file references and signed URLs. */
 #include "edge/media/media_escape.h"
 
-#include <ctype.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -36,29 +35,4 @@ void edge_media_put_escaped(const char *text, mesh_buf *out)
             mesh_buf_printf(out, "%%%02X", (unsigned char)*p);
         }
     }
-}
-
-static int hex_value(uint8_t c)
-{
-    return isdigit(c) ? c - '0' : isxdigit(c) ? tolower(c) - 'a' + 10 : -1;
-}
-
-bool edge_media_unescape(mesh_slice from, char *to, size_t size)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < from.size; i++, n++) {
-        int c = from.data[i];
-        if (c == '%') {
-            int high = from.size - i > 2 ? hex_value(from.data[i + 1]) : -1;
-            int low = from.size - i > 2 ? hex_value(from.data[i + 2]) : -1;
-            c = high < 0 || low < 0 ? 0 : high * 16 + low;
-            i += 2;
-        }
-        if (c == 0 || n + 1 >= size) {
-            return false;
-        }
-        to[n] = (char)c;
-    }
-    to[n] = '\0';
-    return true;
 }

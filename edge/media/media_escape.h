@@ -13,7 +13,5 @@ void edge_media_put_hex(const uint8_t *bytes, size_t n, mesh_buf *out);
 
 /* Percent-encodes everything except A-Z a-z 0-9 - . _ ~ (RFC 3986), as AWS Signature V4 and RFC 8187 require. */
 void edge_media_put_escaped(const char *text, mesh_buf *out);
-/* Percent-decodes into a string. Returns false for an invalid escape, a NUL, or a result longer than size - 1 bytes. */
-bool edge_media_unescape(mesh_slice from, char *to, size_t size);
 
 #endif

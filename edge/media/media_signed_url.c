@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/percent.h"
+
 static const char SIG[] = "&sig=";
 #define SIG_SIZE (sizeof SIG - 1)
 #define HEX_SIZE ((size_t)2 * EDGE_MEDIA_MAC)
@@ -73,7 +75,8 @@ static bool take(mesh_slice query, const char *name, char *to, size_t size)
         const uint8_t *and = memchr(query.data, '&', query.size);
         size_t length = and != NULL ? (size_t)(and-query.data) : query.size;
         if (length > n && memcmp(query.data, name, n) == 0 && query.data[n] == '=') {
-            return edge_media_unescape((mesh_slice){ query.data + n + 1, length - n - 1 }, to, size);
+            mesh_slice value = { query.data + n + 1, length - n - 1 };
+            return mesh_percent_decode(value, MESH_PERCENT_URL, to, size);
         }
         length += and != NULL;
         query = (mesh_slice){ query.data + length, query.size - length };

@@ -6,6 +6,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -296,30 +297,13 @@ bool mesh_conf_name_valid(const char *name)
     return n >= 1 && n <= MESH_NODE_NAME_MAX && name[n] == '\0';
 }
 
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
-
 static bool parse_hash_key(const char *text, mesh_hash_key *out)
 {
-    if (strlen(text) != 2 * sizeof out->bytes) {
-        return false;
-    }
     mesh_hash_key key;
-    for (size_t i = 0; i < sizeof key.bytes; i++) {
-        int high = hex_digit(text[2 * i]);
-        int low = hex_digit(text[2 * i + 1]);
-        if (high < 0 || low < 0) {
-            return false;
-        }
-        key.bytes[i] = (uint8_t)(high << 4 | low);
+    size_t digits = strlen(text);
+    if (digits != 2 * sizeof key.bytes ||
+        sodium_hex2bin(key.bytes, sizeof key.bytes, text, digits, NULL, NULL, NULL) != 0) {
+        return false;
     }
     *out = key;
     return true;

@@ -4,6 +4,7 @@
 #include "command/talk/replay/irc_text.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,12 +47,11 @@ mesh_err talk_irc_id(mesh_slice nick, char out[MESH_ID_MAX + 1])
     return MESH_OK;
 }
 
-static int hex(char c)
+/* Decodes the escape at p, such as ".5b". Uppercase digits are rejected, so that each nick has only one ID. */
+static bool read_escape(const char *p, uint8_t *c)
 {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    return p[0] == '.' && strspn(p + 1, "0123456789abcdef") >= 2 &&
+           sodium_hex2bin(c, 1, p + 1, 2, NULL, NULL, NULL) == 0;
 }
 
 mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1])
@@ -66,12 +66,11 @@ mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1])
             nick[n++] = *p;
             continue;
         }
-        int high = *p == '.' ? hex(p[1]) : -1;
-        int low = high >= 0 ? hex(p[2]) : -1;
-        if (low < 0 || plain((uint8_t)(high << 4 | low))) {
+        uint8_t c;
+        if (!read_escape(p, &c) || plain(c)) {
             return MESH_MALFORMED;
         }
-        nick[n++] = (char)(high << 4 | low);
+        nick[n++] = (char)c;
         p += 2;
     }
     nick[n] = '\0';

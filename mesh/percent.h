@@ -1,0 +1,18 @@
+/* Percent-decoding of URL components (RFC 3986, 2.1). */
+#ifndef MESH_PERCENT_H
+#define MESH_PERCENT_H
+
+#include <stdbool.h>
+
+#include "mesh/buf.h"
+
+typedef enum mesh_percent_mode {
+    MESH_PERCENT_URL,  /* "+" is a plus sign */
+    MESH_PERCENT_FORM, /* "+" is a space, as in application/x-www-form-urlencoded */
+} mesh_percent_mode;
+
+/* Decodes `from` into a NUL-terminated string. `size` is the size of `to`, at least 1; from.size + 1 is always enough.
+ * Returns false for an invalid escape, a NUL, or a result that does not fit. */
+bool mesh_percent_decode(mesh_slice from, mesh_percent_mode mode, char *to, size_t size);
+
+#endif
