@@ -1,7 +1,7 @@
 /* Counts failed WebSockets and schedules the trials for returning from long polling. */
 #include "client/fallback.h"
 
-#include "mesh/num.h"
+#include "mesh/backoff.h"
 
 bool client_fallback_polls(const client_fallback *f)
 {
@@ -21,7 +21,7 @@ void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms)
 
 static void schedule_trial(client_fallback *f, mesh_ms now)
 {
-    f->pause = f->pause == 0 ? CLIENT_FALLBACK_AGAIN_MS : mesh_earlier(2 * f->pause, CLIENT_FALLBACK_AGAIN_MAX_MS);
+    f->pause = mesh_backoff_next(CLIENT_FALLBACK_AGAIN_MS, CLIENT_FALLBACK_AGAIN_MAX_MS, f->pause);
     f->try_at = now + f->pause;
 }
 

@@ -8,6 +8,7 @@
 
 #include "client/session_priv.h"
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 
 #define TO(s) (1u << CLIENT_##s)
 static const struct {
@@ -95,12 +96,9 @@ mesh_ms client_session_draw(client_session *s, mesh_ms limit)
 /* Exponential backoff with full jitter, so that thousands of clients do not reconnect at once. */
 mesh_ms client_session_backoff(client_session *s)
 {
-    mesh_ms limit = CLIENT_BACKOFF_BASE_MS;
-    for (unsigned i = 0; i < s->failures && limit < CLIENT_BACKOFF_CAP_MS; i++) {
-        limit *= 2;
-    }
+    mesh_ms limit = mesh_backoff(CLIENT_BACKOFF_BASE_MS, CLIENT_BACKOFF_CAP_MS, s->failures);
     s->failures++;
-    return client_session_draw(s, mesh_earlier(limit, CLIENT_BACKOFF_CAP_MS));
+    return client_session_draw(s, limit);
 }
 
 static void note(client_session *s, const char *why)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
@@ -239,8 +240,8 @@ static void log_service_error(const push_lane *lane, const push_meaning *meaning
 /* Returns the retry delay: exponential backoff on the service's consecutive failures, with jitter. */
 static mesh_ms retry_delay(push_core *core, const push_lane *lane, const push_meaning *meaning)
 {
-    mesh_ms least = meaning->wait_min << mesh_min(lane->sender.troubles, 4);
-    least = mesh_earlier(least, meaning->wait_min + (meaning->wait_max - meaning->wait_min) / 2);
+    mesh_ms middle = meaning->wait_min + (meaning->wait_max - meaning->wait_min) / 2;
+    mesh_ms least = mesh_backoff(meaning->wait_min, middle, mesh_min(lane->sender.troubles, 4));
     return least + jitter(core, mesh_earlier(meaning->wait_max - least, mesh_later(least / 2, 1000)));
 }
 

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "mesh/backoff.h"
 #include "mesh/num.h"
 
 void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform platform, mesh_ms now)
@@ -41,8 +42,8 @@ static void learn_trouble(push_sender *sender, mesh_ms now)
     sender->window = (sender->window + 1) / 2;
     sender->troubles++;
     if (sender->troubles >= PUSH_TROUBLES_MAX) {
-        unsigned doubled = (unsigned)mesh_min(sender->troubles - PUSH_TROUBLES_MAX, 10);
-        pause_for(sender, now, mesh_earlier((mesh_ms)PUSH_TROUBLE_MS << doubled, PUSH_TROUBLE_MAX_MS));
+        pause_for(sender, now,
+                  mesh_backoff(PUSH_TROUBLE_MS, PUSH_TROUBLE_MAX_MS, sender->troubles - PUSH_TROUBLES_MAX));
     }
 }
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "mesh/alloc.h"
-#include "mesh/num.h"
+#include "mesh/backoff.h"
 
 typedef struct shard {
     uint32_t number;
@@ -184,7 +184,7 @@ static void switch_target(router_leaders *leaders, shard *s, mesh_peer hint, mes
         }
     }
     s->at = to == s->n ? s->at : to;
-    s->pause = mesh_earlier(mesh_later(s->pause * 2, ROUTER_PAUSE_MIN_MS), ROUTER_PAUSE_MAX_MS);
+    s->pause = mesh_backoff_next(ROUTER_PAUSE_MIN_MS, ROUTER_PAUSE_MAX_MS, s->pause);
     s->ready_at = now.mono + s->pause;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/table.h"
 #include "router/core.h"
 
@@ -64,10 +65,7 @@ router_session *router_registry_claim(router_registry *registry, uint64_t id, co
     if (registry->count >= registry->max) {
         return NULL;
     }
-    if (registry->count == registry->cap) {
-        registry->cap = registry->cap ? registry->cap * 2 : 64;
-        registry->all = mesh_realloc(registry->all, registry->cap * sizeof *registry->all);
-    }
+    MESH_ARRAY_GROW(registry->all, registry->count, registry->cap, 64);
     router_session *session = mesh_alloc(sizeof *session);
     session->id = id;
     session->edge = edge;

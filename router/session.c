@@ -2,7 +2,7 @@
  * date gets new entries from router/fanout.c; one that lags reads pages from the store. */
 #include "router/session.h"
 
-#include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "router/presence.h"
 #include "router/upstream.h"
 
@@ -49,10 +49,7 @@ static bool may_send(const router_session *s, uint64_t inbox_seq)
 
 static void add_target(router_core *core, size_t n, const router_session *s, uint64_t era, uint64_t inbox_seq)
 {
-    if (n == core->targets_cap) {
-        core->targets_cap = core->targets_cap ? core->targets_cap * 2 : 256;
-        core->targets = mesh_realloc(core->targets, core->targets_cap * sizeof *core->targets);
-    }
+    MESH_ARRAY_GROW(core->targets, n, core->targets_cap, 256);
     core->targets[n] = (struct router_target){ s->edge, s->id, inbox_seq, era };
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/version.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/core.h"
@@ -81,10 +82,7 @@ void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed)
     size_t before = entry->payload.size;
     mesh_frame_put_packed(&entry->payload, packed);
     batch->bytes += entry->payload.size - before;
-    if (entry->n == entry->cap) {
-        entry->cap = entry->cap == 0 ? 64 : 2 * entry->cap;
-        entry->waiters = mesh_realloc(entry->waiters, entry->cap * sizeof *entry->waiters);
-    }
+    MESH_ARRAY_GROW(entry->waiters, entry->n, entry->cap, 64);
     entry->waiters[entry->n++] = waiter;
     entry->more += waiter.more;
 }

@@ -12,6 +12,7 @@
 #include "edge/session/core_state.h"
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/dedupe_hash.h"
@@ -119,8 +120,8 @@ static void fail(edge_core *core, const char *why, mesh_time now)
                  b->hook->before_default == MESH_BEFORE_ALLOW ? "messages are allowed without moderation"
                                                               : "messages are rejected until the webhook recovers");
     }
-    mesh_ms doubled = (mesh_ms)EDGE_MODERATION_PAUSE_MS << mesh_min(b->failures - EDGE_MODERATION_FAILURES, 10);
-    b->paused_until = now.mono + mesh_earlier(doubled, EDGE_MODERATION_PAUSE_MAX_MS);
+    size_t doublings = b->failures - EDGE_MODERATION_FAILURES;
+    b->paused_until = now.mono + mesh_backoff(EDGE_MODERATION_PAUSE_MS, EDGE_MODERATION_PAUSE_MAX_MS, doublings);
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 1);
 }
 

@@ -18,10 +18,10 @@
 #include "edge/session/http_types.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
 {
@@ -284,8 +284,10 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         return;
     }
-    mesh_ms pause = EDGE_ATTACH_RETRY_MS << (s->attach_retry < 5 ? s->attach_retry++ : 5);
-    pause = mesh_earlier(pause, EDGE_ATTACH_MS);
+    mesh_ms pause = mesh_backoff(EDGE_ATTACH_RETRY_MS, EDGE_ATTACH_MS, s->attach_retry);
+    if (s->attach_retry < UINT8_MAX) {
+        s->attach_retry++;
+    }
     retry_in(turn, core, s, pause / 2 + (mesh_ms)mesh_rand_below(&core->rand, (uint64_t)pause));
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/link/link_sock.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -87,8 +88,7 @@ static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
     const mesh_link_keys *keys = hints->secure ? &hints->keys : NULL;
     bool publish = s->node == hints->node;
     close_source(hints, s);
-    s->retry_at =
-        now.mono + mesh_earlier(MESH_HINT_SOCKET_RETRY_MS << mesh_min(s->tries, 5), MESH_HINT_SOCKET_RETRY_MAX);
+    s->retry_at = now.mono + mesh_backoff(MESH_HINT_SOCKET_RETRY_MS, MESH_HINT_SOCKET_RETRY_MAX, s->tries);
     s->tries++;
     s->socket = publish ? mesh_link_sock_publish(s->endpoint, keys, MESH_HINT_SOCKET_HWM)
                         : mesh_link_sock_subscribe(s->endpoint, s->node->public_key, hints->node->name, s->tries, keys,

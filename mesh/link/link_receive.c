@@ -9,7 +9,7 @@
  * belong to the name that the sender uses. */
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/link/link_priv.h"
 #include "mesh/log.h"
 
@@ -48,10 +48,7 @@ static long unpack_frame(mesh_link *link, mesh_slice bytes)
         return -1;
     }
     for (size_t n = 0;; n++) {
-        if (n == link->inbox_cap) {
-            link->inbox_cap = link->inbox_cap == 0 ? 64 : 2 * link->inbox_cap;
-            link->inbox = mesh_realloc(link->inbox, link->inbox_cap * sizeof *link->inbox);
-        }
+        MESH_ARRAY_GROW(link->inbox, n, link->inbox_cap, 64);
         mesh_err err = mesh_frame_next(&reader, link->arena, &link->inbox[n].msg, &link->inbox[n].packed);
         if (err == MESH_AGAIN) {
             return (long)n;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/msg/content_check.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
@@ -87,10 +87,7 @@ bool store_slot_has(mesh_slot slot, mesh_slice key)
 
 void store_slot_touch(store_fsm *fsm, mesh_slot slot)
 {
-    if (fsm->n_moved == fsm->cap_moved) {
-        fsm->cap_moved = fsm->cap_moved == 0 ? 4 : 2 * fsm->cap_moved;
-        fsm->moved = mesh_realloc(fsm->moved, fsm->cap_moved * sizeof *fsm->moved);
-    }
+    MESH_ARRAY_GROW(fsm->moved, fsm->n_moved, fsm->cap_moved, 4);
     fsm->moved[fsm->n_moved++] = slot;
     fsm->slots_changed = true;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
 #include "mesh/wire.h"
@@ -38,10 +39,7 @@ static log_key key_of(uint64_t index)
 
 static consensus_note *note_add(consensus_notes *notes, uint64_t index, uint64_t value)
 {
-    if (notes->n == notes->cap) {
-        notes->cap = notes->cap > 0 ? notes->cap * 2 : 16;
-        notes->items = mesh_realloc(notes->items, notes->cap * sizeof *notes->items);
-    }
+    MESH_ARRAY_GROW(notes->items, notes->n, notes->cap, 16);
     consensus_note *note = &notes->items[notes->n++];
     *note = (consensus_note){ .index = index, .value = value };
     return note;

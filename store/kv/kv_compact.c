@@ -13,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/clock.h"
 #include "store/kv/kv_leveldb.h"
 
@@ -42,10 +42,7 @@ static void add(kv_deleted_list *list, uint32_t prefix, uint64_t bytes)
         list->items[at].bytes += bytes;
         return;
     }
-    if (list->n == list->cap) {
-        list->cap = list->cap == 0 ? 64 : 2 * list->cap;
-        list->items = mesh_realloc(list->items, list->cap * sizeof *list->items);
-    }
+    MESH_ARRAY_GROW(list->items, list->n, list->cap, 64);
     memmove(list->items + at + 1, list->items + at, (list->n - at) * sizeof *list->items);
     list->items[at] = (kv_deleted){ prefix, bytes };
     list->n++;

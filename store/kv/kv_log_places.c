@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/num.h"
 #include "store/kv/kv_fault.h"
 #include "store/kv/kv_log_priv.h"
@@ -104,10 +105,7 @@ void kv_log_places_put(kv_log_places *places, uint64_t index, kv_log_place place
         places->first = index;
         places->gone = places->n = 0;
     }
-    if (places->gone + places->n == places->cap) {
-        places->cap = mesh_max(SLACK, 2 * places->cap);
-        places->items = mesh_realloc(places->items, places->cap * sizeof *places->items);
-    }
+    MESH_ARRAY_GROW(places->items, places->gone + places->n, places->cap, SLACK);
     places->items[places->gone + places->n++] = place;
 }
 

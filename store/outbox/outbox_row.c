@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/msg/content_check.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
@@ -33,10 +34,7 @@ static void settle(store_outbox *ob, store_outbox_row *row)
     if (--row->left > 0) {
         return;
     }
-    if (ob->n_done == ob->cap_done) {
-        ob->cap_done = ob->cap_done == 0 ? 256 : 2 * ob->cap_done;
-        ob->done = mesh_realloc(ob->done, ob->cap_done * sizeof *ob->done);
-    }
+    MESH_ARRAY_GROW(ob->done, ob->n_done, ob->cap_done, 256);
     ob->done[ob->n_done++] = row->index;
     mesh_table_remove(ob->rows, mesh_table_u64(&row->index));
     free(row);

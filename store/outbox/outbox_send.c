@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
@@ -83,11 +84,6 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 
 /* ---- sending ---- */
 
-static mesh_ms backoff(mesh_ms wait)
-{
-    return mesh_earlier(2 * wait, WAIT_MAX);
-}
-
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,
                       mesh_out *out)
 {
@@ -106,7 +102,7 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
-    d->timeout = d->timeout == 0 ? STORE_RESEND_MS : backoff(d->timeout);
+    d->timeout = mesh_backoff_next(STORE_RESEND_MS, WAIT_MAX, d->timeout);
     d->flight = mesh_wire_size(&msg);
     ob->routers[router].flight += d->flight;
     set_gap(ob, d, false);
@@ -224,7 +220,7 @@ static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 /* Schedules a retry: soon while attempts make progress, otherwise with exponential backoff. */
 static void retry_later(store_outbox *ob, store_delivery *d, bool further, mesh_time now)
 {
-    d->retry = further || d->retry == 0 ? RETRY_MS : backoff(d->retry);
+    d->retry = further ? RETRY_MS : mesh_backoff_next(RETRY_MS, WAIT_MAX, d->retry);
     d->timeout = STORE_RESEND_MS / 2; /* the router is responsive, so reset the timeout */
     due_at(ob, d, now.mono + d->retry);
 }

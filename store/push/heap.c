@@ -1,5 +1,5 @@
 /* A binary min-heap of users, ordered by their next deadline. */
-#include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "store/push/state.h"
 
 static void set_at(push_heap *heap, size_t i, push_user *user)
@@ -46,10 +46,7 @@ void store_push_heap_remove(push_heap *heap, push_user *user)
 void store_push_heap_put(push_heap *heap, push_user *user, mesh_ms due)
 {
     store_push_heap_remove(heap, user);
-    if (heap->n == heap->cap) {
-        heap->cap = heap->cap == 0 ? 64 : 2 * heap->cap;
-        heap->users = mesh_realloc(heap->users, heap->cap * sizeof *heap->users);
-    }
+    MESH_ARRAY_GROW(heap->users, heap->n, heap->cap, 64);
     user->due = due;
     sift_up(heap, heap->n++, user);
 }

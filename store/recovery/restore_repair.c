@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/num.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
@@ -290,10 +291,7 @@ static void add_end(repairer *m, uint64_t end)
     if (at > 0 && m->ends[at - 1] == end) {
         return;
     }
-    if (m->n_ends == m->cap_ends) {
-        m->cap_ends = m->cap_ends > 0 ? 2 * m->cap_ends : 16;
-        m->ends = mesh_realloc(m->ends, m->cap_ends * sizeof *m->ends);
-    }
+    MESH_ARRAY_GROW(m->ends, m->n_ends, m->cap_ends, 16);
     memmove(m->ends + at + 1, m->ends + at, (m->n_ends - at) * sizeof *m->ends);
     m->ends[at] = end;
     m->n_ends++;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
@@ -182,8 +183,8 @@ void store_webhooks_noted(store_webhooks *h)
 static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
     bool dead = q->failing_since != 0 && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
-    mesh_ms doubled = (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << mesh_min(failures - 1, 20);
-    mesh_ms pause = dead ? STORE_WEBHOOKS_DEAD_PAUSE_MS : mesh_earlier(doubled, STORE_WEBHOOKS_PAUSE_MAX_MS);
+    mesh_ms pause = dead ? STORE_WEBHOOKS_DEAD_PAUSE_MS
+                         : mesh_backoff(STORE_WEBHOOKS_PAUSE_MS, STORE_WEBHOOKS_PAUSE_MAX_MS, failures - 1);
     return pause + (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)pause / 4 + 1);
 }
 

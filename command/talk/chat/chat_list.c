@@ -5,6 +5,7 @@
 
 #include "command/talk/chat/chat_priv.h"
 #include "command/talk/term/term.h"
+#include "mesh/backoff.h"
 #include "mesh/num.h"
 
 #define PREVIEW 60 /* length of the last-message preview, in bytes */
@@ -226,7 +227,7 @@ mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now)
         return MESH_NEVER; /* The response or the reconnect triggers the next turn. */
     }
     if (chat->again_at == 0) {
-        chat->again_ms = mesh_earlier(mesh_later(chat->again_ms * 2, TALK_CHAT_AGAIN_MS), TALK_CHAT_AGAIN_MAX_MS);
+        chat->again_ms = mesh_backoff_next(TALK_CHAT_AGAIN_MS, TALK_CHAT_AGAIN_MAX_MS, chat->again_ms);
         chat->again_at = now + chat->again_ms;
     }
     if (now < chat->again_at) {

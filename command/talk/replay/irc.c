@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/file.h"
 #include "mesh/table.h"
 #include "mesh/utf8.h"
@@ -113,10 +114,7 @@ static mesh_err add_user(reader *r, const char *nick, size_t *user_p)
     }
     snprintf(user.nick, sizeof user.nick, "%s", nick);
     talk_irc_log *log = &r->log;
-    if (log->n_users == r->users_cap) {
-        r->users_cap = r->users_cap ? 2 * r->users_cap : 64;
-        log->users = mesh_realloc(log->users, r->users_cap * sizeof *log->users);
-    }
+    MESH_ARRAY_GROW(log->users, log->n_users, r->users_cap, 64);
     *user_p = log->n_users;
     log->users[log->n_users++] = user;
     set_nick(r->first, nick, *user_p);
@@ -178,10 +176,7 @@ static mesh_err add_line(reader *r, const talk_irc_line *line)
         memcpy(entry.text, line->text.data, line->text.size);
         log->lines++;
     }
-    if (log->n_entries == r->entries_cap) {
-        r->entries_cap = r->entries_cap ? 2 * r->entries_cap : 1024;
-        log->entries = mesh_realloc(log->entries, r->entries_cap * sizeof *log->entries);
-    }
+    MESH_ARRAY_GROW(log->entries, log->n_entries, r->entries_cap, 1024);
     log->entries[log->n_entries++] = entry;
     return MESH_OK;
 }

@@ -2,7 +2,7 @@
  * (store/apply/notice_dispatch.c), and are delivered like messages. */
 #include "store/apply/common/notice.h"
 
-#include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "store/apply/model/metrics.h"
 
 bool store_marks_full(const store_fsm *fsm)
@@ -21,10 +21,7 @@ void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks)
 
 void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks)
 {
-    if (fsm->n_notices == fsm->cap_notices) {
-        fsm->cap_notices = fsm->cap_notices == 0 ? 64 : 2 * fsm->cap_notices;
-        fsm->notices = mesh_realloc(fsm->notices, fsm->cap_notices * sizeof *fsm->notices);
-    }
+    MESH_ARRAY_GROW(fsm->notices, fsm->n_notices, fsm->cap_notices, 64);
     Mesh__Marks *copy = mesh_arena_alloc(fsm->arena, sizeof *copy);
     *copy = *marks;
     copy->to = mesh_arena_strdup(fsm->arena, marks->to);

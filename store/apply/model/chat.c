@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/table.h"
 #include "store.pb-c.h"
 
@@ -136,10 +137,7 @@ static store_member *member_insert(store_chat *chat, size_t at, const char *user
 {
     store_member *member = mesh_alloc(sizeof *member + size + 1);
     memcpy(member->user, user, size);
-    if (chat->n_members == chat->cap_members) {
-        chat->cap_members = chat->cap_members == 0 ? 2 : 2 * chat->cap_members;
-        chat->members = mesh_realloc(chat->members, chat->cap_members * sizeof *chat->members);
-    }
+    MESH_ARRAY_GROW(chat->members, chat->n_members, chat->cap_members, 2);
     memmove(chat->members + at + 1, chat->members + at, (chat->n_members - at) * sizeof *chat->members);
     chat->members[at] = member;
     chat->n_members++;

@@ -11,6 +11,7 @@
 #include <sys/queue.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 
 #define EMPTY UINT32_MAX
 
@@ -93,10 +94,7 @@ static void append(store_recent *recent, place p)
     if (recent->n == recent->cap && recent->n > 2 * recent->chats) {
         compact(recent);
     }
-    if (recent->n == recent->cap) {
-        recent->cap = recent->cap == 0 ? 64 : 2 * recent->cap;
-        recent->places = mesh_realloc(recent->places, recent->cap * sizeof *recent->places);
-    }
+    MESH_ARRAY_GROW(recent->places, recent->n, recent->cap, 64);
     recent->places[recent->n++] = p;
 }
 

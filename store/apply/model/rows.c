@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/table.h"
 #include "mesh/wire.h"
 
@@ -107,10 +108,7 @@ static void row_dirty(store_rows *rows, row *r)
         return;
     }
     r->dirty = true;
-    if (rows->n_dirty == rows->cap_dirty) {
-        rows->cap_dirty = rows->cap_dirty == 0 ? 256 : 2 * rows->cap_dirty;
-        rows->dirty = mesh_realloc(rows->dirty, rows->cap_dirty * sizeof *rows->dirty);
-    }
+    MESH_ARRAY_GROW(rows->dirty, rows->n_dirty, rows->cap_dirty, 256);
     rows->dirty[rows->n_dirty++] = r;
 }
 

@@ -1,0 +1,18 @@
+/* Growable arrays that are kept as a pointer, a count and a capacity. */
+#ifndef MESH_ARRAY_H
+#define MESH_ARRAY_H
+
+#include "mesh/alloc.h"
+
+/* Makes room for one more element in `items`, which holds `n` of `cap` elements. If the array is full, its capacity
+ * doubles, or becomes `first_cap` if it was 0. Growing may move the array, and does not zero the new elements.
+ * `items` and `cap` are assigned to and evaluated more than once. The caller frees `items` with free(). */
+#define MESH_ARRAY_GROW(items, n, cap, first_cap)                                                                      \
+    do {                                                                                                               \
+        if ((n) == (cap)) {                                                                                            \
+            (cap) = (cap) == 0 ? (first_cap) : 2 * (cap);                                                              \
+            (items) = mesh_realloc((items), (cap) * sizeof *(items));                                                  \
+        }                                                                                                              \
+    } while (0)
+
+#endif
