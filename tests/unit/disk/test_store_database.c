@@ -1,4 +1,4 @@
-/* What a store does when its database does not open. */
+/* Tests how a store behaves when its database cannot be opened. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,7 +14,7 @@
 #include "store/database.h"
 #include "tests/fixtures/test.h"
 
-#define SLOW_MS 10000 /* how long ago the turn began: opening took so long */
+#define SLOW_MS 10000 /* simulated duration of an attempt to open */
 
 static mesh_ms no_turn(void *arg, mesh_time now)
 {
@@ -66,8 +66,8 @@ static void end(opened *o)
     run("rm -r", o->path);
 }
 
-/* The disk is full: between two tries to open the database the store has time for others. */
-TEST(a_pause_follows_a_long_try)
+/* With a full disk, the store waits between attempts to open the database, so that it can serve other work. */
+TEST(slow_failed_open_is_retried_after_a_delay)
 {
     opened o;
     begin(&o);
@@ -78,7 +78,7 @@ TEST(a_pause_follows_a_long_try)
     before.mono -= SLOW_MS;
     int status = store_database_open(o.database, before);
     mesh_ms first = store_database_turn(o.database, before);
-    before.mono = first; /* the second try */
+    before.mono = first; /* the second attempt */
     mesh_ms second = store_database_turn(o.database, before);
     bool closed = store_database_core(o.database) == NULL;
     limit_files(RLIM_INFINITY);
@@ -89,8 +89,8 @@ TEST(a_pause_follows_a_long_try)
     end(&o);
 }
 
-/* Otherwise people would begin an empty one, and the restore would find data. */
-TEST(half_a_restore_is_no_new_database)
+/* Otherwise the store would create an empty database, and a repeated restore would reject it as existing data. */
+TEST(interrupted_restore_prevents_startup)
 {
     opened o;
     char incoming[64];

@@ -1,7 +1,7 @@
-/* Messages that are too old give their space back to the disk, on every replica, though nothing new is written there.
+/* Tests that expired messages free their disk space on every replica, even if nothing new is written.
  *
- * Its figures stand in docs/run.md. MESSAGES=100000 before the command takes another number. */
-#pragma GCC diagnostic ignored "-Wunused-function" /* not all of what it offers */
+ * The documented retention figures come from this test. Set MESSAGES=100000 to run it with another message count. */
+#pragma GCC diagnostic ignored "-Wunused-function" /* not every fixture function is used */
 #include "tests/fixtures/replica/three_replicas.h"
 
 #include <dirent.h>
@@ -16,9 +16,9 @@
 #define AT_ONCE 200
 #define TEXT 200
 #define DAY_MS (24LL * 3600 * 1000)
-#define FREE_S 120 /* by the real clock: the disk may be busy */
+#define FREE_S 120 /* real time; the disk may be busy */
 
-/* Bytes of LevelDB's files; those of the log are given back as it is trimmed. */
+/* Returns the size of LevelDB's files. The Raft log is excluded, because trimming frees it. */
 static uint64_t size_of(const trio *t, size_t i)
 {
     char path[160], file[512];
@@ -55,7 +55,7 @@ static void wait_for_last(trio *t)
     assert_int_equal(t->answered, t->corr);
 }
 
-/* So many messages of ann's to bob, who has an inbox with rows. */
+/* Attaches bob, so that he gets inbox rows, and sends him messages from ann. */
 static void talk(trio *t, unsigned messages)
 {
     mesh_qid ann, bob, chat;
@@ -91,7 +91,7 @@ static void talk(trio *t, unsigned messages)
     }
 }
 
-/* Time passes for the stores, in steps that no follower takes for the leader's death. */
+/* Advances time in steps that are too short to trigger an election. */
 static void pass(trio *t, mesh_ms ms)
 {
     for (mesh_ms end = t->now.mono + ms; t->now.mono < end;) {
@@ -101,7 +101,7 @@ static void pass(trio *t, mesh_ms ms)
     }
 }
 
-TEST(the_disk_has_the_space_again)
+TEST(expired_messages_free_disk_space)
 {
     char root[64] = "/tmp/parley-space.XXXXXX", command[96];
     const char *asked = getenv("MESSAGES");
@@ -124,10 +124,10 @@ TEST(the_disk_has_the_space_again)
         t->now.wall += DAY_MS;
         pass(t, STORE_EXPIRY_FIRST_MS);
     }
-    const uint64_t gone = messages - 1; /* the last one stays, without its text */
+    const uint64_t gone = messages - 1; /* the last entry is kept without its text */
     size_t leader = trio_leader(t);
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_stat(t, leader, STORE_M_TRIMMED) < gone; turn++) {
-        trio_turn(t); /* the inbox goes after the chat */
+        trio_turn(t); /* the inbox is trimmed after the chat */
     }
     assert_int_equal(trio_stat(t, leader, STORE_M_EXPIRED), gone);
     assert_int_equal(trio_stat(t, leader, STORE_M_TRIMMED), gone);

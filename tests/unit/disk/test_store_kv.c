@@ -1,6 +1,6 @@
 
-/* The store's key-value layer on real LevelDB: reads see what is queued, order, group commit, kill -9, a full disk, and
- * what open refuses. */
+/* Tests the key-value layer on real LevelDB: reads of queued writes, ordering, group commit, kill -9 and a full
+ * disk. */
 #include "mesh/clock.h"
 #include "tests/fixtures/disk/kv.h"
 #include "tests/fixtures/disk/kv_steps.h"
@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-TEST(same_as_a_model)
+TEST(random_operations_match_the_model)
 {
     for (uint64_t seed = 1; seed <= 4; seed++) {
         char name[16];
@@ -28,7 +28,7 @@ TEST(same_as_a_model)
         for (int i = 0; i < 1500; i++) {
             model_write(m, kv, batch, &r, mesh_rand_below(&r, 4) == 0);
             if (mesh_rand_below(&r, 3) == 0) {
-                (void)store_kv_durable(kv); /* rows move from the overlay to LevelDB at some time of its own */
+                (void)store_kv_durable(kv); /* moves durable rows from the overlay to LevelDB at random times */
             }
             model_walk(m, kv, &r);
             if (i % 300 == 299) {
@@ -44,7 +44,7 @@ TEST(same_as_a_model)
     }
 }
 
-TEST(iterator_lives_through_writes)
+TEST(iterator_survives_concurrent_writes)
 {
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("through"));
     uint64_t ticket = 0;
@@ -59,7 +59,7 @@ TEST(iterator_lives_through_writes)
         char key[16];
         snprintf(key, sizeof key, "k%02d", i);
         assert_int_equal(store_omap_compare(store_kv_iter_key(it), text(key)), 0);
-        if (i == 10) { /* rows become durable and get another version under the iterator */
+        if (i == 10) { /* rows become durable and are overwritten while the iterator is open */
             assert_int_equal(store_kv_wait(kv, kv_steps_put(kv, "k10", "new", true)), MESH_OK);
             assert_true(store_kv_durable(kv) > ticket);
         }
@@ -73,7 +73,7 @@ TEST(iterator_lives_through_writes)
     store_kv_close(&kv);
 }
 
-TEST(tickets_and_eventfd)
+TEST(durable_tickets_are_signalled_on_the_eventfd)
 {
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("tickets"));
     assert_int_equal(store_kv_durable(kv), 0);
@@ -85,7 +85,7 @@ TEST(tickets_and_eventfd)
         assert_int_equal(poll(&p, 1, 10000), 1);
         store_kv_fd_clear(kv);
     }
-    assert_int_equal(kv_steps_put(kv, "a", "4", false), 4); /* nobody asks for sync: it still gets there */
+    assert_int_equal(kv_steps_put(kv, "a", "4", false), 4); /* becomes durable even without a requested sync */
     while (store_kv_durable(kv) < 4) {
         assert_int_equal(poll(&p, 1, 10000), 1);
         store_kv_fd_clear(kv);
@@ -101,9 +101,8 @@ TEST(tickets_and_eventfd)
     store_kv_close(&kv);
 }
 
-/* What is queued counts until the loop has taken note that it is on disk, so the writer's speed does not matter here.
- */
-TEST(so_much_is_queued)
+/* Writes count as queued until the loop sees that they are durable, so the writer's speed does not affect this test. */
+TEST(write_queue_reports_full_at_its_limit)
 {
     enum { SIZE = 600 * 1024 };
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("queue"));
@@ -123,7 +122,7 @@ TEST(so_much_is_queued)
     assert_int_equal(store_kv_wait(kv, last), MESH_OK);
     assert_false(store_kv_full(kv));
     assert_int_equal(store_kv_counted(kv).queued_bytes, 0);
-    assert_int_equal(store_kv_counted(kv).syncs, 2); /* the first batch alone, then all that came meanwhile */
+    assert_int_equal(store_kv_counted(kv).syncs, 2); /* one for the first batch, one for all the others */
     kv_steps_expect(kv, "q001", value);
     kv_steps_expect(kv, key, value);
     assert_int_equal(store_kv_wait(kv, kv_steps_put(kv, "after", "it goes on", true)), MESH_OK);
@@ -131,7 +130,7 @@ TEST(so_much_is_queued)
     free(value);
 }
 
-TEST(waiting_batches_share_a_sync)
+TEST(queued_batches_share_a_sync)
 {
     store_kv *kv = kv_steps_open_ok(kv_steps_dir_named("share"));
     uint64_t last = 0;
@@ -145,7 +144,7 @@ TEST(waiting_batches_share_a_sync)
     store_kv_close(&kv);
 }
 
-/* LevelDB's background thread does not survive a fork: a child is this program again, with other arguments. */
+/* Re-executes this program as the child, because LevelDB's background thread does not survive a fork. */
 static pid_t start_child(const char *what, const char *path, int fd)
 {
     pid_t child = fixture_fork();
@@ -158,7 +157,7 @@ static pid_t start_child(const char *what, const char *path, int fd)
     return child;
 }
 
-/* The child writes for ever and tells each durable ticket through the pipe. */
+/* Runs in the child: writes forever and reports each durable ticket through the pipe. */
 static int write_for_ever(const char *path, int fd)
 {
     store_kv *kv = NULL;
@@ -181,7 +180,7 @@ static int write_for_ever(const char *path, int fd)
         }
         uint64_t durable = store_kv_durable(kv), last = store_kv_counted(kv).batches;
         if (last - durable > 1000 && store_kv_wait(kv, last) == MESH_OK) {
-            durable = last; /* the disk would never catch up */
+            durable = last; /* let the disk catch up */
         }
         if (durable > told) {
             told = durable;
@@ -192,7 +191,7 @@ static int write_for_ever(const char *path, int fd)
     }
 }
 
-TEST(killed_store_keeps_what_was_durable)
+TEST(durable_writes_survive_sigkill)
 {
     const char *path = kv_steps_dir_named("killed");
     for (int round = 0; round < 5; round++) {
@@ -227,16 +226,16 @@ TEST(killed_store_keeps_what_was_durable)
             bool has_a = store_kv_get(kv, text(a), &out) == MESH_OK;
             bool has_b = store_kv_get(kv, text(b), &out) == MESH_OK;
             mesh_buf_fini(&out);
-            assert_int_equal(has_a, has_b); /* all of a batch or nothing */
-            assert_true(has_a || t > told); /* durable is there */
-            assert_false(has_a && ended);   /* a prefix */
+            assert_int_equal(has_a, has_b); /* batches are atomic */
+            assert_true(has_a || t > told); /* durable batches are present */
+            assert_false(has_a && ended);   /* the surviving batches form a prefix */
             ended = ended || !has_a;
         }
         store_kv_close(&kv);
     }
 }
 
-/* RLIMIT_FSIZE makes a short write, as a full disk does. In a child, whose limit it is. */
+/* Simulates a full disk with RLIMIT_FSIZE, which causes a short write. Runs in a child to confine the limit. */
 static int fill_the_disk(const char *path, int fd)
 {
     signal(SIGXFSZ, SIG_IGN);
@@ -261,7 +260,7 @@ static int fill_the_disk(const char *path, int fd)
     if (err != MESH_NO_SPACE || store_kv_error(kv) != MESH_NO_SPACE) {
         return 4;
     }
-    /* space comes back: this handle must stay finished all the same */
+    /* the handle must stay failed even when space is available again */
     limit.rlim_cur = limit.rlim_max;
     setrlimit(RLIMIT_FSIZE, &limit);
     for (int i = 0; i < 20; i++) {
@@ -277,7 +276,7 @@ static int fill_the_disk(const char *path, int fd)
     return 0;
 }
 
-TEST(full_disk_ends_the_handle)
+TEST(full_disk_fails_the_handle_permanently)
 {
     const char *path = kv_steps_dir_named("full");
     int fds[2];
@@ -292,7 +291,7 @@ TEST(full_disk_ends_the_handle)
     assert_true(durable > 100);
     close(fds[0]);
     close(fds[1]);
-    store_kv *kv = kv_steps_open_ok(path); /* the torn end is what a crash leaves too */
+    store_kv *kv = kv_steps_open_ok(path); /* a torn tail is accepted, as after a crash */
     mesh_buf out = { 0 };
     for (uint64_t i = 1; i <= durable; i++) {
         char key[16];

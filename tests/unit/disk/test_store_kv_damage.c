@@ -1,6 +1,4 @@
-/* Databases with damage: flipped bits, files that are gone, rows that cannot be read. */
-/* The store's key-value layer on real LevelDB: reads see what is queued, order, group commit, kill -9, a full disk, and
- * what open refuses. */
+/* Tests corrupt LevelDB databases: flipped bits, missing files, unreadable rows and quarantine. */
 #include "mesh/clock.h"
 #include "mesh/file.h"
 #include "store/kv/kv_files.h"
@@ -36,7 +34,7 @@ static void refused(const char *path, mesh_err want, const char *names)
     assert_int_equal(store_kv_open(path, &kv_steps_options, &kv, why, sizeof why), want);
     assert_null(kv);
     if (strstr(why, names) == NULL) {
-        fail_msg("'%s' does not say '%s'", why, names);
+        fail_msg("'%s' does not contain '%s'", why, names);
     }
 }
 
@@ -48,7 +46,7 @@ static void shell(const char *format, const char *path)
     assert_int_equal(system(command), 0);
 }
 
-TEST(flipped_bit_is_refused_with_file_and_offset)
+TEST(flipped_bit_is_reported_with_file_and_offset)
 {
     const char *path = kv_steps_dir_named("flipped");
     build_closed(path);
@@ -56,12 +54,12 @@ TEST(flipped_bit_is_refused_with_file_and_offset)
     snprintf(command, sizeof command, "f=$(ls %s/*.log); printf X | dd of=$f bs=1 seek=3000 conv=notrunc 2>/dev/null",
              path);
     assert_int_equal(system(command), 0);
-    refused(path, MESH_CORRUPT, ".log: a record's checksum is wrong at offset ");
+    refused(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
 }
 
-/* Wherever a byte of a log file goes bad, it is noticed: in the length of the last record, too, which looks like an end
- * that a crash has torn. Only LevelDB's padding at the end of a block belongs to nobody. */
-TEST(every_byte_of_a_log_counts)
+/* Corruption of any byte is detected, including the length of the last record, where it resembles a torn write. Only
+ * LevelDB's padding at the end of a block is unchecked. */
+TEST(corruption_of_any_log_byte_is_detected)
 {
     const char *path = kv_steps_dir_named("every");
     char file[512], why[512];
@@ -76,13 +74,13 @@ TEST(every_byte_of_a_log_counts)
             uint8_t bad = (uint8_t)(bytes.data[at] ^ 1 << bit);
             assert_int_equal(pwrite(fd, &bad, 1, (off_t)at), 1);
             if (store_kv_files_check(path, why, sizeof why) != MESH_CORRUPT) {
-                fail_msg("bit %d of byte %zu of %zu is not missed", bit, at, bytes.size);
+                fail_msg("flipping bit %d of byte %zu of %zu was not detected", bit, at, bytes.size);
             }
         }
         assert_int_equal(pwrite(fd, &bytes.data[at], 1, (off_t)at), 1);
     }
     assert_int_equal(store_kv_files_check(path, why, sizeof why), MESH_OK);
-    for (size_t size = bytes.size - 1; size > bytes.size - 60; size--) { /* a torn end is none of this */
+    for (size_t size = bytes.size - 1; size > bytes.size - 60; size--) { /* a torn tail is not corruption */
         assert_int_equal(ftruncate(fd, (off_t)size), 0);
         assert_int_equal(store_kv_files_check(path, why, sizeof why), MESH_OK);
     }
@@ -90,7 +88,7 @@ TEST(every_byte_of_a_log_counts)
     mesh_buf_fini(&bytes);
 }
 
-TEST(missing_files_are_refused)
+TEST(open_fails_if_files_are_missing)
 {
     const char *path = kv_steps_dir_named("missing");
     build_closed(path);
@@ -102,12 +100,12 @@ TEST(missing_files_are_refused)
     shell("mv %2$s.log %1$s/000003.log", path);
     store_kv *kv = kv_steps_open_ok(path);
     kv_steps_expect(kv, "k199", "some value of a row");
-    refused(path, MESH_IO, STORE_KV_IN_USE); /* open twice */
+    refused(path, MESH_IO, STORE_KV_IN_USE); /* already open */
     store_kv_close(&kv);
     refused(kv_steps_dir_named("no/parent"), MESH_IO, "no/parent");
 }
 
-TEST(unreadable_row_ends_the_handle)
+TEST(corrupt_row_fails_the_handle)
 {
     const char *path = kv_steps_dir_named("rotten");
     store_kv *kv = kv_steps_open_ok(path);
@@ -122,7 +120,7 @@ TEST(unreadable_row_ends_the_handle)
         (void)kv_steps_put(kv, key, value, true);
     }
     store_kv_close(&kv);
-    kv = kv_steps_open_ok(path); /* what the log files hold goes into table files */
+    kv = kv_steps_open_ok(path); /* reopening moves the log's contents into table files */
     store_kv_close(&kv);
     char command[512];
     snprintf(command, sizeof command,
@@ -137,7 +135,7 @@ TEST(unreadable_row_ends_the_handle)
             char key[16];
             snprintf(key, sizeof key, "k%04d", i);
             mesh_err e = store_kv_get(kv, text(key), &out);
-            assert_true(e == MESH_OK || e == MESH_CORRUPT); /* never "not there" */
+            assert_true(e == MESH_OK || e == MESH_CORRUPT); /* never MESH_NOT_FOUND */
             worst = e != MESH_OK ? e : worst;
         }
         mesh_buf_fini(&out);
@@ -149,9 +147,9 @@ TEST(unreadable_row_ends_the_handle)
     }
 }
 
-/* One byte, in the middle of a table file: rows of that block are MESH_CORRUPT by every way of reading, others are
- * right. */
-TEST(flipped_byte_in_a_table)
+/* After one byte in the middle of a table file is flipped, both lookups and iterators report MESH_CORRUPT for that
+ * block. Other rows stay readable. */
+TEST(flipped_table_byte_corrupts_only_its_block)
 {
     const char *path = kv_steps_dir_named("byte");
     char key[16], value[64];
@@ -162,7 +160,7 @@ TEST(flipped_byte_in_a_table)
         (void)kv_steps_put(kv, key, value, true);
     }
     store_kv_close(&kv);
-    kv = kv_steps_open_ok(path); /* what the log holds goes into a table file */
+    kv = kv_steps_open_ok(path); /* reopening moves the log's contents into a table file */
     store_kv_close(&kv);
     shell("f=$(ls %s/*.ldb | tail -n 1); s=$(($(stat -c %%s $f) / 2)); b=$(od -An -tu1 -j $s -N1 $f); "
           "printf \"\\\\$(printf %%o $((b ^ 16)))\" | dd of=$f bs=1 seek=$s conv=notrunc 2>/dev/null",
@@ -187,19 +185,19 @@ TEST(flipped_byte_in_a_table)
         scanned++;
     }
     assert_true(scanned < 3000);
-    store_kv_iter_destroy(&it); /* who does not ask for the status is told by the handle */
+    store_kv_iter_destroy(&it); /* the handle reports the error even if the iterator's status is ignored */
     assert_int_equal(store_kv_error(kv), MESH_CORRUPT);
     store_kv_close(&kv);
     mesh_buf_fini(&out);
 }
 
-TEST(quarantine_keeps_and_marks)
+TEST(quarantine_keeps_the_data_and_marks_the_store_as_lost)
 {
     const char *path = kv_steps_dir_named("aside");
     char kept[512], why[256];
     build_closed(path);
     assert_false(store_kv_is_lost(path));
-    for (int i = 0; i < STORE_QUARANTINES_MAX; i++) { /* one and the same second */
+    for (int i = 0; i < STORE_QUARANTINES_MAX; i++) { /* all with the same timestamp */
         assert_int_equal(store_kv_quarantine(path, "20260101T000000Z", kept, sizeof kept), MESH_OK);
         assert_true(store_kv_is_lost(path));
         store_kv *kv = kv_steps_open_ok(path);
@@ -210,7 +208,8 @@ TEST(quarantine_keeps_and_marks)
     store_kv *kv = kv_steps_open_ok(path);
     store_kv_close(&kv);
     snprintf(kept, sizeof kept, "%s/quarantine-20260101T000000Z", path);
-    assert_int_equal(store_kv_open(kept, &kv_steps_options, &kv, why, sizeof why), MESH_OK); /* as it was */
+    /* the quarantined data is intact */
+    assert_int_equal(store_kv_open(kept, &kv_steps_options, &kv, why, sizeof why), MESH_OK);
     kv_steps_expect(kv, "k199", "some value of a row");
     store_kv_close(&kv);
     assert_int_equal(store_kv_regained(path), MESH_OK);

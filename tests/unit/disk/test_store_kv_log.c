@@ -1,6 +1,5 @@
-/* The Raft log's files on a real disk: what is appended comes back, what is cut off goes, a torn end is cut, all other
- * damage is refused, and the log of an earlier version moves there. test_store_kv_log_faults.c has a disk that fails.
- */
+/* Tests the Raft log files on a real disk: appending, truncation, recovery from a torn tail, detection of corruption
+ * and migration from format 2. See test_store_kv_log_faults.c for I/O errors. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
@@ -11,13 +10,13 @@
 #define FILE_1 "0000000000000001.raft"
 #define FILE_2 "0000000000000002.raft"
 
-TEST(entries_come_back)
+TEST(appended_entries_survive_reopening)
 {
     const char *path = kv_steps_dir_named("entries");
     store_kv *kv = kv_log_steps_new(path);
     (void)kv_log_steps_append(kv, 1, 5, "old");
     uint64_t ticket = kv_log_steps_append(kv, 4, 6, "new"); /* replaces 4 and 5 */
-    kv_log_steps_expect_range(kv, 1, 6);                    /* queued or on disk */
+    kv_log_steps_expect_range(kv, 1, 6);                    /* whether queued or on disk */
     while (store_kv_logged(kv) < ticket) {
         assert_int_equal(store_kv_error(kv), MESH_OK);
     }
@@ -33,15 +32,16 @@ TEST(entries_come_back)
     kv_steps_expect(kv, "with", "it");
     assert_int_equal(store_kv_wait(kv, kv_log_steps_cut(kv, 1, 5, "all gone")), MESH_OK);
     kv_log_steps_expect(kv, 5, NULL);
-    assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 100, 101, "far")), MESH_OK); /* as after a copy */
+    /* as after installing a snapshot */
+    assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 100, 101, "far")), MESH_OK);
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
     kv_log_steps_expect_range(kv, 100, 101);
     store_kv_close(&kv);
 }
 
-/* Batches come while the writer takes others, and buffers of old ones are used again. */
-TEST(entries_come_fast)
+/* New batches arrive while the writer is busy, and the buffers of old batches are reused. */
+TEST(rapid_appends_are_all_stored)
 {
     enum { N = 200000 };
     const char *path = kv_steps_dir_named("fast");
@@ -61,7 +61,7 @@ TEST(entries_come_fast)
     store_kv_close(&kv);
 }
 
-TEST(files_at_the_front_go)
+TEST(trimming_deletes_the_oldest_files)
 {
     enum { SIZE = 1 << 20, N = 40 };
     const char *path = kv_steps_dir_named("front");
@@ -74,7 +74,7 @@ TEST(files_at_the_front_go)
     }
     snprintf(file, sizeof file, "%s/" FILE_1, path);
     assert_int_equal(access(file, F_OK), 0);
-    store_kv_view *view = store_kv_view_new(kv); /* a copy that is being given */
+    store_kv_view *view = store_kv_view_new(kv); /* as if a snapshot were being sent */
     assert_int_equal(store_kv_wait(kv, kv_log_steps_cut(kv, 1, 30, "snapshot")), MESH_OK);
     assert_int_equal(access(file, F_OK), -1);
     kv_log_steps_expect_range(kv, 31, N);
@@ -91,7 +91,7 @@ TEST(files_at_the_front_go)
     free(value);
 }
 
-/* ---- damage ---- */
+/* ---- corruption ---- */
 
 static off_t size_of(const char *file)
 {
@@ -116,15 +116,15 @@ static void refused(const char *path, const char *words)
     char why[512] = "";
     assert_int_equal(store_kv_open(path, &kv_steps_options, &kv, why, sizeof why), MESH_CORRUPT);
     if (strstr(why, words) == NULL) {
-        fail_msg("'%s' does not say '%s'", why, words);
+        fail_msg("'%s' does not contain '%s'", why, words);
     }
 }
 
-TEST(damage_is_refused_and_a_torn_end_cut)
+TEST(torn_tail_is_truncated_and_corruption_is_rejected)
 {
     const char *path = kv_steps_dir_named("damage");
     char whole[160], file[256];
-    off_t ends[4] = { 0 }; /* of the frames */
+    off_t ends[4] = { 0 }; /* end offsets of the frames */
     snprintf(file, sizeof file, "%s/" FILE_1, path);
     store_kv *kv = kv_log_steps_new(path);
     for (uint64_t i = 1; i <= 3; i++) {
@@ -147,7 +147,7 @@ TEST(damage_is_refused_and_a_torn_end_cut)
     for (off_t at = 0; at < ends[3]; at += at < ends[2] ? 5 : 1) {
         shell("rm -rf %s && cp -r %s %s", path, whole, path);
         flip(file, at);
-        refused(path, at < ends[2] ? FILE_1 ": a damaged frame at offset" : "nothing good follows");
+        refused(path, at < ends[2] ? FILE_1 ": corrupt frame at offset" : "no valid records follow");
     }
     shell("rm -rf %s && cp -r %s %s && rm %s", path, whole, path, file);
     refused(path, FILE_1 " is missing");
@@ -155,11 +155,11 @@ TEST(damage_is_refused_and_a_torn_end_cut)
     refused(path, FILE_2 " is missing");
 }
 
-/* After a power cut a file may have its new length, and zeros where a sector was not written. */
-TEST(a_blank_sector_is_a_torn_end)
+/* After a power failure, a file can have its new length but contain zeros in a sector that was not written. */
+TEST(zeroed_sector_in_the_last_frame_counts_as_a_torn_tail)
 {
     const char *path = kv_steps_dir_named("blank");
-    char whole[160], file[256], body[2020]; /* so long that the last sector has 16 bytes */
+    char whole[160], file[256], body[2020]; /* sized so that the last sector holds 16 bytes */
     memset(body, 'b', sizeof body - 1);
     body[sizeof body - 1] = 0;
     snprintf(file, sizeof file, "%s/" FILE_1, path);
@@ -181,16 +181,16 @@ TEST(a_blank_sector_is_a_torn_end)
     }
     shell("rm -rf %s && cp -r %s %s && dd if=/dev/zero of=%s bs=1 seek=512 count=512 conv=notrunc status=none", path,
           whole, path, file);
-    refused(path, "good records follow");
+    refused(path, "valid records follow");
 }
 
-/* ---- the format before ---- */
+/* ---- the previous format ---- */
 
-TEST(format_2_is_taken_over)
+TEST(format_2_log_is_migrated)
 {
     const char *path = kv_steps_dir_named("before");
     shell("cp -r " KV_LOG_STEPS_FORMAT_2 " %s && echo rest > %s/" FILE_1, path,
-          path); /* it was killed while it did this before */
+          path); /* left over from an interrupted migration */
     store_kv *kv = kv_steps_open_ok(path);
     assert_false(store_kv_log_begun(kv));
     kv_log_steps_expect_range(kv, 1, 41);

@@ -1,5 +1,5 @@
-/* The Raft log on a disk that fails: a sync that does not work, a disk that is full, a file that cannot be read, and a
- * conversion that is cut off anywhere. The functions below take the place of the C library's, for LevelDB, too. */
+/* Tests the Raft log on a failing disk: failed syncs, a full disk, unreadable files and an interrupted migration. The
+ * functions below override those of the C library, for LevelDB as well. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -15,16 +15,16 @@
 
 /* ---- the disk ---- */
 
-/* What is written stands in the kernel's memory, where everybody reads it. A sync brings it to disk. As on Linux, a
- * failed sync forgets that it is not there: the next one has nothing to do and succeeds. */
+/* Models the page cache: writes are readable at once and reach the disk with a sync. As on Linux, a failed sync marks
+ * the pages clean, so the next sync succeeds without writing them. */
 static struct {
-    atomic_int syncs_that_fail; /* of the log's files */
-    atomic_long room;           /* bytes for the log's files; below 0: enough */
-    atomic_bool unreadable;     /* the log's files are */
-    atomic_long steps;  /* writes of the log and syncs of all files until none works any more; below 0: all do */
-    mesh_buf in_memory; /* all that was written to FILE_1 ... */
-    size_t from, to;    /* ... and what of it since the last sync */
-    mesh_buf on_disk;   /* of FILE_1, after a power cut */
+    atomic_int syncs_that_fail; /* applies to the log files only */
+    atomic_long room;           /* free bytes for the log files; negative for no limit */
+    atomic_bool unreadable;     /* reads of the log files fail */
+    atomic_long steps;          /* log writes and syncs of any file until all fail; negative for no limit */
+    mesh_buf in_memory;         /* everything written to FILE_1 */
+    size_t from, to;            /* the range written since the last sync */
+    mesh_buf on_disk;           /* contents of FILE_1 after a power failure */
 } disk = { .room = -1, .steps = -1 };
 
 static bool is_log(int fd)
@@ -44,7 +44,7 @@ static bool is_dead(void)
     return steps == 0;
 }
 
-/* Write into a file of which a copy is kept. */
+/* Writes into the in-memory copy of a file. */
 static void put_at(mesh_buf *file, size_t at, const void *bytes, size_t n)
 {
     if (file->size < at + n) {
@@ -116,7 +116,7 @@ static void expect_end(store_kv *kv, mesh_err err)
     assert_int_equal(store_kv_error(kv), err);
 }
 
-TEST(a_failed_sync_is_never_trusted)
+TEST(data_of_a_failed_sync_is_never_treated_as_durable)
 {
     const char *path = kv_steps_dir_named("sync");
     char file[256];
@@ -126,22 +126,23 @@ TEST(a_failed_sync_is_never_trusted)
     atomic_store(&disk.syncs_that_fail, 1);
     uint64_t ticket = kv_log_steps_append(kv, 2, 2, "not on disk");
     expect_end(kv, MESH_IO);
-    (void)kv_log_steps_append(kv, 3, 3, "later"); /* this sync would work */
+    (void)kv_log_steps_append(kv, 3, 3, "later"); /* this sync would succeed */
     assert_int_equal(store_kv_wait(kv, ticket + 1), MESH_IO);
     assert_true(store_kv_logged(kv) < ticket);
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
-    kv_log_steps_expect_range(kv, 1, 2); /* in memory it is whole */
+    kv_log_steps_expect_range(kv, 1, 2); /* the page cache still has entry 2 */
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 3, 3, "acked")), MESH_OK);
     store_kv_close(&kv);
-    assert_int_equal(mesh_file_write(file, 0600, mesh_buf_slice(&disk.on_disk)), MESH_OK); /* the power is cut */
+    /* simulate a power failure */
+    assert_int_equal(mesh_file_write(file, 0600, mesh_buf_slice(&disk.on_disk)), MESH_OK);
     kv = kv_steps_open_ok(path);
     kv_log_steps_expect(kv, 2, "not on disk");
     kv_log_steps_expect(kv, 3, "acked");
     store_kv_close(&kv);
 }
 
-TEST(no_space_in_the_middle_of_an_entry)
+TEST(entry_cut_short_by_a_full_disk_is_discarded)
 {
     const char *path = kv_steps_dir_named("full");
     store_kv *kv = kv_log_steps_new(path);
@@ -169,12 +170,12 @@ static void refused(const char *path, const char *words)
     char why[512] = "";
     assert_int_equal(store_kv_open(path, &kv_steps_options, &kv, why, sizeof why), MESH_CORRUPT);
     if (strstr(why, words) == NULL) {
-        fail_msg("'%s' does not say '%s'", why, words);
+        fail_msg("'%s' does not contain '%s'", why, words);
     }
 }
 
-/* The store then puts its data aside, as after a flipped bit, or refuses it when there is no other replica. */
-TEST(a_file_that_cannot_be_read_is_damage)
+/* The store then quarantines its data, as after a flipped bit, or refuses to start if it is the only replica. */
+TEST(unreadable_log_file_is_reported_as_corruption)
 {
     const char *path = kv_steps_dir_named("unreadable");
     char why[512] = "";
@@ -196,8 +197,8 @@ TEST(a_file_that_cannot_be_read_is_damage)
     mesh_buf_fini(&out);
 }
 
-/* As after kill -9: from some write or sync on, nothing comes to disk any more. */
-TEST(a_conversion_is_cut_off_anywhere)
+/* Simulates kill -9: from a given write or sync on, nothing reaches the disk. */
+TEST(migration_survives_interruption_at_any_step)
 {
     const char *path = kv_steps_dir_named("before");
     long steps = 0;
@@ -217,7 +218,7 @@ TEST(a_conversion_is_cut_off_anywhere)
         assert_true(store_kv_log_begun(kv));
         store_kv_close(&kv);
     }
-    assert_in_range(steps, 4, 100); /* the log's frame and its sync, the rows, the new term */
+    assert_in_range(steps, 4, 100); /* at least the log frame, its sync, the rows and the new term */
 }
 
 static int free_disk(void **state)

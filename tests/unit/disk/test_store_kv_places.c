@@ -1,5 +1,5 @@
-/* Exchanging the database of a store whose directory cannot be renamed: a mount point, a symbolic link. And what is
- * left when the process is killed before any single change of the file system. */
+/* Tests replacing a store's database when its directory cannot be renamed (a mount point or symbolic link), and
+ * recovery when the process is killed before any single file system change. */
 #include <errno.h>
 #include <sched.h>
 #include <signal.h>
@@ -18,7 +18,7 @@ static char root[64];
 static const store_kv_options options = { 1u << 20, 4u << 20, 200 };
 static const char stamp[] = "20260101T000000Z";
 
-/* ---- the process dies before its change number kill_at ---- */
+/* ---- killing the process before file system change number kill_at ---- */
 
 static int kill_at; /* 0: never */
 
@@ -29,7 +29,7 @@ static void one_change(void)
     }
 }
 
-/* These stand before the C library's, for everything that is linked into this program. */
+/* These functions override those of the C library for the whole program. */
 int rename(const char *from, const char *to)
 {
     one_change();
@@ -92,7 +92,7 @@ static void put(const char *path, const char *value)
     store_kv_close(&kv);
 }
 
-/* The value of "which" in the database: 'o'ld, 'n'ew, or '-' for none. */
+/* Returns the first letter of the row "which": 'o' for old, 'n' for new, or '-' if it is missing. */
 static char holds(const char *path)
 {
     store_kv *kv = open_ok(path);
@@ -114,7 +114,7 @@ static void fill_incoming(const char *path)
     store_kv_batch_destroy(&extra);
 }
 
-/* An old database with files of several kinds, also of one that this version does not know, and a new one. */
+/* Creates an old database with several kinds of files, including an unknown one, and a new incoming database. */
 static void build(const char *path)
 {
     assert_int_equal(shell("rm -rf %s %s.lost", path), 0);
@@ -131,7 +131,7 @@ static mesh_err exchange(const char *path, bool quarantine)
     return quarantine ? store_kv_quarantine(path, stamp, why, sizeof why) : store_kv_switch(path, why, sizeof why);
 }
 
-/* Do it in a process of its own, which dies before change n. Returns whether it died. */
+/* Runs the exchange in a child that is killed before change n. Returns true if the child was killed. */
 static bool dies_at(const char *path, bool quarantine, int n)
 {
     pid_t child = fixture_fork();
@@ -146,8 +146,8 @@ static bool dies_at(const char *path, bool quarantine, int n)
     return WIFSIGNALED(status);
 }
 
-/* The version before opens a directory that has CURRENT, refuses one that has other database files, and takes
- * everything else for a new store. So CURRENT must have all its files, and without it something must be there. */
+/* The previous version opens a directory that has CURRENT, rejects one with only other database files, and treats
+ * anything else as a new store. So either CURRENT exists with all its files, or some database file must exist. */
 static void the_version_before_loses_nothing(const char *path)
 {
     assert_int_equal(shell("cd %s && if [ -e CURRENT ]; then [ -e \"$(cat CURRENT)\" ] && [ -e *.raft ]; "
@@ -156,7 +156,7 @@ static void the_version_before_loses_nothing(const char *path)
                      0);
 }
 
-TEST(killed_at_each_change_of_a_switch)
+TEST(switch_survives_a_kill_at_any_step)
 {
     const char *path = dir_named("switch");
     int news = 0, n = 1;
@@ -165,7 +165,8 @@ TEST(killed_at_each_change_of_a_switch)
         died = dies_at(path, false, n);
         the_version_before_loses_nothing(path);
         char which = holds(path);
-        assert_true(which == 'n' || (which == 'o' && news == 0 && died)); /* from some change on it is the new one */
+        /* once the new database wins, it wins at every later step */
+        assert_true(which == 'n' || (which == 'o' && news == 0 && died));
         news += which == 'n';
         assert_int_equal(shell(which == 'n' ? "grep -q new %s/*.raft" : "grep -q old %s/*.raft", path), 0);
         assert_int_equal(shell("! ls %s | grep -E 'outgoing|moving' && [ ! -e %s/incoming/FINISHED ]", path), 0);
@@ -173,7 +174,7 @@ TEST(killed_at_each_change_of_a_switch)
     assert_true(n > 20 && news > 10);
 }
 
-TEST(killed_at_each_change_of_a_quarantine)
+TEST(quarantine_survives_a_kill_at_any_step)
 {
     const char *path = dir_named("quarantine");
     int n = 1, back = 0;
@@ -181,7 +182,7 @@ TEST(killed_at_each_change_of_a_quarantine)
         build(path);
         died = dies_at(path, true, n);
         char which = holds(path);
-        if (which == 'o') { /* as it was: the same fault is found again */
+        if (which == 'o') { /* rolled back: the store would find the same error again */
             back++;
             assert_int_equal(shell("grep -q old %s/*.raft", path), 0);
             assert_int_equal(exchange(path, true), MESH_OK);
@@ -212,7 +213,7 @@ static void exchanges(const char *path)
     assert_false(store_kv_is_lost(path));
 }
 
-TEST(a_symbolic_link_stays)
+TEST(exchange_preserves_a_symbolic_link)
 {
     struct stat st;
     const char *path = dir_named("link");
@@ -222,24 +223,24 @@ TEST(a_symbolic_link_stays)
     assert_int_equal(shell("[ -e %s.disk/CURRENT ] && [ -e %s.disk/quarantine-*/CURRENT ]", path), 0);
 }
 
-/* Mount a disk in memory at path, for this process only. */
+/* Mounts a tmpfs at path, visible to this process only. */
 static bool mount_at(const char *path)
 {
     return unshare(CLONE_NEWNS) == 0 && mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
            mount("parley", path, "tmpfs", 0, "size=64m") == 0;
 }
 
-TEST(a_mount_point_stays)
+TEST(exchange_preserves_a_mount_point)
 {
     const char *path = dir_named("mount");
     assert_int_equal(mkdir(path, 0700), 0);
     if (!mount_at(path)) {
-        print_message("skipped: this machine allows no mounts: %s\n", strerror(errno));
+        print_message("skipped: mounting is not permitted: %s\n", strerror(errno));
         skip();
     }
     assert_int_equal(shell("mkdir %s/lost+found", path), 0);
     exchanges(path);
-    put(path, "old"); /* on the disk above it: what the version before could not move */
+    put(path, "old"); /* the previous version left its incoming directory on the parent file system */
     fill_incoming(path);
     assert_int_equal(shell("cp -r %s/incoming %s.incoming && rm -r %1$s/incoming", path), 0);
     assert_int_equal(holds(path), 'o');
@@ -247,12 +248,12 @@ TEST(a_mount_point_stays)
     assert_int_equal(umount(path), 0);
 }
 
-/* Only the store's own directory belongs to its user, as a mount point often does. */
-TEST(the_directory_above_may_be_of_another_user)
+/* The store's user owns only the store's directory, as is common with mount points. */
+TEST(exchange_works_if_another_user_owns_the_parent_directory)
 {
     const char *path = dir_named("above");
     if (getuid() != 0) {
-        print_message("skipped: only root can be another user\n");
+        print_message("skipped: switching users requires root\n");
         skip();
     }
     for (int quarantine = 0; quarantine < 2; quarantine++) {
@@ -274,7 +275,7 @@ TEST(the_directory_above_may_be_of_another_user)
 static int make_root(void **state)
 {
     (void)state;
-    snprintf(root, sizeof root, "/dev/shm/parley-places-XXXXXX"); /* memory: no power is cut here */
+    snprintf(root, sizeof root, "/dev/shm/parley-places-XXXXXX"); /* tmpfs: these tests do not need real syncs */
     if (mkdtemp(root) != NULL) {
         return 0;
     }

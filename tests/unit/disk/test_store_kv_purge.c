@@ -1,5 +1,5 @@
-/* What a batch that forgets has replaced or deleted leaves LevelDB's files and the log's, in a store where nothing else
- * is written; and not what was only replaced. */
+/* Tests that data replaced or deleted by a purging batch is removed from LevelDB's files and the Raft log, even if
+ * nothing else is written. An ordinary overwrite does not trigger a purge. */
 #include <dirent.h>
 #include <sys/stat.h>
 
@@ -7,11 +7,11 @@
 #include "tests/fixtures/disk/kv_log_steps.h"
 #include "tests/fixtures/files.h"
 
-#define CANARY "kzqvxwjpfbymgcuhdnr" /* no letter twice: nothing for a compressor */
-#define WAIT_MS 60000                /* the machine may have much to do */
+#define CANARY "kzqvxwjpfbymgcuhdnr" /* no repeated letters, so compression leaves it intact */
+#define WAIT_MS 60000                /* generous, for busy machines */
 #define SLOTS 4096
 
-/* A row of a chat, in this slot. */
+/* Writes a chat's row in the given slot, or deletes it if value is NULL. */
 static void put(store_kv *kv, char table, unsigned slot, const char *value, bool forgets)
 {
     uint8_t key[] = { (uint8_t)table, (uint8_t)(slot >> 8), (uint8_t)slot, 'c', 'h', 'a', 't' };
@@ -38,14 +38,14 @@ static void forget(store_kv *kv)
     }
 }
 
-TEST(the_tables_forget)
+TEST(purge_removes_deleted_text_from_table_files)
 {
     const char *path = kv_steps_dir_named("tables");
     store_kv *kv = kv_log_steps_new(path);
     put(kv, 'm', 7, CANARY " a message", false);
     put(kv, 'k', 7, CANARY " its draft", false);
     put(kv, 'i', SLOTS - 1, CANARY " in an inbox", false);
-    put(kv, 'k', 7, "no draft", false); /* before it was known that the message would be deleted */
+    put(kv, 'k', 7, "no draft", false); /* overwritten before the message is deleted */
     assert_false(store_kv_remembers(kv));
     assert_true(store_kv_purge(kv, 1)); /* nothing to do */
     assert_true(files_with(path, CANARY) > 0);
@@ -53,16 +53,16 @@ TEST(the_tables_forget)
     put(kv, 'm', 7, "deleted", true);
     put(kv, 'i', SLOTS - 1, NULL, true);
     store_kv_close(&kv);
-    kv = kv_steps_open_ok(path); /* it is on disk that something is to be forgotten */
+    kv = kv_steps_open_ok(path); /* the pending purge is persisted */
     assert_true(store_kv_remembers(kv));
     store_kv_view *view = store_kv_view_new(kv);
-    for (unsigned i = 0; i < 100; i++) { /* the view may need what is to go */
+    for (unsigned i = 0; i < 100; i++) { /* an open view may still need the data */
         assert_false(store_kv_purge(kv, 1));
     }
     store_kv_view_destroy(&view);
     assert_true(files_with(path, CANARY) > 0);
-    assert_false(store_kv_purge(kv, 1)); /* it begins */
-    view = store_kv_view_new(kv);        /* which may keep files that are merged now */
+    assert_false(store_kv_purge(kv, 1)); /* starts the purge */
+    view = store_kv_view_new(kv);        /* this view may pin the files that are being compacted */
     for (unsigned i = 0; i < 100; i++) {
         assert_false(store_kv_purge(kv, 1));
         usleep(1000);
@@ -77,8 +77,8 @@ TEST(the_tables_forget)
     store_kv_close(&kv);
 }
 
-/* Others have the disk, too, but not for so long that the promised time passes. */
-TEST(much_is_merged_faster_if_it_must_be)
+/* The purge is throttled to share the disk, but runs fast enough to meet its deadline. */
+TEST(purge_rate_rises_to_meet_the_deadline)
 {
     const uint64_t mib = 1024 * 1024, hour = 3600 * 1000;
     assert_int_equal(store_kv_purge_rate(1024 * mib, 2 * hour), 4 * mib);
@@ -86,14 +86,14 @@ TEST(much_is_merged_faster_if_it_must_be)
     assert_int_equal(store_kv_purge_rate(7200 * 50 * mib, 0), 4 * mib);
 }
 
-/* What is deleted while tables are merged is for the next time. */
-TEST(more_comes_meanwhile)
+/* Data that is deleted during a compaction is left for the next purge. */
+TEST(deletion_during_a_purge_is_left_for_the_next_one)
 {
     const char *path = kv_steps_dir_named("more");
     store_kv *kv = kv_log_steps_new(path);
     put(kv, 'm', 1, "one", false);
     put(kv, 'm', 1, "", true);
-    assert_false(store_kv_purge(kv, 1)); /* it has begun */
+    assert_false(store_kv_purge(kv, 1)); /* starts the purge */
     put(kv, 'm', 2, CANARY, false);
     put(kv, 'm', 2, "", true);
     forget(kv);
@@ -107,8 +107,8 @@ TEST(more_comes_meanwhile)
     store_kv_close(&kv);
 }
 
-/* The log goes on in a new file, and the old one is deleted when the log begins there. */
-TEST(the_log_forgets)
+/* The log continues in a new file. The old file is deleted once the log is trimmed up to the new one. */
+TEST(purge_removes_deleted_text_from_the_log)
 {
     const char *path = kv_steps_dir_named("log");
     store_kv *kv = kv_log_steps_new(path);
@@ -118,7 +118,7 @@ TEST(the_log_forgets)
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 4, 4, "nothing")), MESH_OK);
     kv_log_steps_expect_range(kv, 1, 4);
     store_kv_close(&kv);
-    kv = kv_steps_open_ok(path); /* after a crash in between, all is there */
+    kv = kv_steps_open_ok(path); /* a crash between the two steps loses nothing */
     kv_log_steps_expect_range(kv, 1, 4);
     assert_int_equal(files_with(path, CANARY), 1);
     assert_int_equal(store_kv_wait(kv, kv_log_steps_cut(kv, 1, 3, "snapshot")), MESH_OK);
@@ -132,8 +132,8 @@ TEST(the_log_forgets)
     store_kv_close(&kv);
 }
 
-/* The last entry was being written once more when the power went: it is still in the file before. */
-TEST(a_torn_new_file_loses_nothing)
+/* The power fails while the last entry is rewritten to the new file. The previous file still has that entry. */
+TEST(torn_new_log_file_loses_nothing)
 {
     const char *path = kv_steps_dir_named("torn");
     char file[256];

@@ -1,6 +1,4 @@
-/* A copy of a database takes the place of the live one, also when it is killed in between. */
-/* Reading a whole database out while it is written, filling another one beside it, and putting that in its place: on
- * real LevelDB and real directories. */
+/* Tests replacing the live database with an incoming snapshot, including recovery from an interrupted switch. */
 #include "mesh/rand.h"
 #include "store/kv/kv.h"
 #include "store/kv/kv_plan.h"
@@ -26,7 +24,7 @@ static void refused(const char *path, mesh_err want, const char *names)
     char why[512] = "";
     assert_int_equal(store_kv_open(path, &view_fixture_options, &kv, why, sizeof why), want);
     if (strstr(why, names) == NULL) {
-        fail_msg("'%s' does not say '%s'", why, names);
+        fail_msg("'%s' does not contain '%s'", why, names);
     }
 }
 
@@ -51,7 +49,7 @@ static void finish_ok(store_kv_incoming **in_p, const char *key, const char *val
     store_kv_batch_destroy(&extra);
 }
 
-/* path holds "which" = old; beside it, if asked, one with "which" = new, finished or not. */
+/* Creates a database with which=old. If `incoming` is set, adds an incoming one, which has which=new if `finished`. */
 static void build(const char *path, bool incoming, bool finished)
 {
     store_kv *kv = view_fixture_open_ok(path);
@@ -70,7 +68,7 @@ static void build(const char *path, bool incoming, bool finished)
 static void expect_settled(const char *path, const char *which, bool incoming)
 {
     bool new = strcmp(which, "new") == 0;
-    for (int i = 0; i < 2; i++) { /* and it stays so */
+    for (int i = 0; i < 2; i++) { /* a second open finds the same state */
         store_kv *kv = view_fixture_open_ok(path);
         holds(kv, "which", which);
         holds(kv, "b", new ? "v" : NULL);
@@ -91,7 +89,7 @@ static mesh_err switch_now(const char *path)
     return err;
 }
 
-TEST(switched)
+TEST(switch_replaces_the_database)
 {
     const char *path = view_fixture_dir_named("switched");
     build(path, true, true);
@@ -102,7 +100,7 @@ TEST(switched)
     assert_false(there(path, "/outgoing") || there(path, "/FINISHED"));
     expect_settled(path, "new", false);
     assert_int_equal(switch_now(path), MESH_NOT_FOUND);
-    in = view_fixture_incoming_ok(path); /* and once more, with what a failed deletion left */
+    in = view_fixture_incoming_ok(path); /* switch again, with leftovers from a failed deletion */
     finish_ok(&in, "which", "newer");
     view_fixture_shell("mkdir %s/outgoing && touch %s/outgoing/000007.ldb", path);
     assert_int_equal(switch_now(path), MESH_OK);
@@ -111,7 +109,7 @@ TEST(switched)
     holds(kv, "b", NULL);
     assert_false(there(path, "/outgoing"));
     store_kv_close(&kv);
-    in = view_fixture_incoming_ok(view_fixture_dir_named("fresh")); /* in the place of nothing */
+    in = view_fixture_incoming_ok(view_fixture_dir_named("fresh")); /* without an existing database */
     finish_ok(&in, "which", "first");
     assert_int_equal(switch_now(view_fixture_dir_named("fresh")), MESH_OK);
     kv = view_fixture_open_ok(view_fixture_dir_named("fresh"));
@@ -119,17 +117,17 @@ TEST(switched)
     store_kv_close(&kv);
 }
 
-/* The directories as each moment of a switch of the version before left them: it renamed whole directories. */
-TEST(killed_in_the_version_before)
+/* The previous version renamed whole directories. Each case is the state that one step of its switch left behind. */
+TEST(switch_interrupted_in_the_previous_version_is_recovered)
 {
     static const struct {
         const char *moment;
         bool incoming, finished;
-        const char *then; /* commands; $p is the path */
+        const char *then; /* shell commands; $p is the path */
         const char *which;
-        bool left; /* the incoming one is still there */
+        bool left; /* the incoming database remains */
     } steps[] = {
-        { "while it fills", true, false, ":", "old", true },
+        { "while receiving", true, false, ":", "old", true },
         { "finished", true, true, ":", "old", false },
         { "discarding", true, true, "rm $p.incoming/FINISHED $p.incoming/CURRENT", "old", true },
         { "moved out", true, true, "mv $p $p.old", "new", false },
@@ -137,7 +135,8 @@ TEST(killed_in_the_version_before)
         { "moved out, no incoming", false, false, "mv $p $p.old", "old", false },
         { "moved in", true, true, "mv $p $p.old && mv $p.incoming $p", "new", false },
         { "deleting", true, true, "mv $p $p.old && mv $p.incoming $p && rm $p.old/CURRENT $p.old/*.log", "new", false },
-        { "deleted but the directory", true, true, "mv $p $p.old && mv $p.incoming $p && rm $p.old/*", "new", false },
+        { "deleted except for the directory", true, true, "mv $p $p.old && mv $p.incoming $p && rm $p.old/*", "new",
+          false },
         { "an empty directory in its place", false, false, "mv $p $p.old && mkdir $p", "old", false },
     };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
@@ -151,7 +150,7 @@ TEST(killed_in_the_version_before)
         snprintf(then, sizeof then, "p=%%s; %s", steps[i].then);
         view_fixture_shell(then, path);
         expect_settled(path, steps[i].which, steps[i].left);
-        if (steps[i].left && strcmp(steps[i].moment, "discarding") != 0) { /* to go on with */
+        if (steps[i].left && strcmp(steps[i].moment, "discarding") != 0) { /* the download can resume */
             store_kv_incoming *in = view_fixture_incoming_ok(path);
             view_fixture_expect_at(in, "c", "note");
             store_kv_incoming_close(&in);
@@ -159,14 +158,14 @@ TEST(killed_in_the_version_before)
     }
 }
 
-TEST(plan)
+TEST(recovery_plan_covers_every_directory_state)
 {
     static const kv_step want[16] = {
         /* bits: 1 db, 2 old, 4 incoming, 8 finished */
         KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* no incoming */
-        KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* one under way */
-        KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* none */
-        KV_MOVE_IN, KV_DROP_INCOMING, KV_MOVE_IN,   KV_DROP_OLD, /* a finished one */
+        KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* incoming in progress */
+        KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* no incoming */
+        KV_MOVE_IN, KV_DROP_INCOMING, KV_MOVE_IN,   KV_DROP_OLD, /* finished incoming */
     };
     static const kv_step leaving[4] = { KV_MOVE_BACK, KV_STOP_MOVING, KV_MOVE_OUT, KV_STOP_MOVING };
     for (unsigned i = 0; i < 16; i++) {
@@ -179,7 +178,7 @@ TEST(plan)
     }
 }
 
-TEST(damage_is_refused)
+TEST(switch_rejects_a_corrupt_database)
 {
     const char *path = view_fixture_dir_named("damage");
     build(path, true, true);
@@ -190,9 +189,9 @@ TEST(damage_is_refused)
     view_fixture_shell("rm -r %1$s/incoming; mv %1$s.good %1$s/incoming", path);
     assert_int_equal(switch_now(path), MESH_OK);
     view_fixture_shell("f=$(ls %s/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
-    refused(path, MESH_CORRUPT, ".log: a record's checksum is wrong at offset ");
+    refused(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
 
-    path = view_fixture_dir_named("hidden"); /* damage in the place where the old one must go back to */
+    path = view_fixture_dir_named("hidden"); /* corruption in the directory that the old database would return to */
     build(path, false, false);
     view_fixture_shell("cp -r %s %s.old && rm %1$s/CURRENT", path);
     refused(path, MESH_CORRUPT, "CURRENT is missing");

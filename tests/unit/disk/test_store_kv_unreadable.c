@@ -1,5 +1,5 @@
-/* Files of a database that cannot be read: a disk that gives errors, a file that is cut short. It must end as damage
- * with the name of the file, never as a signal, and a fault of our own must still end the process. */
+/* Tests database files that cannot be read because of I/O errors or truncation. The failure must be reported as
+ * corruption with the file's name, never as a signal. A memory fault in our own code must still crash the process. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -42,7 +42,7 @@ static mesh_err write_rows(store_kv *kv, unsigned seed)
     store_kv_batch *batch = store_kv_batch_new();
     mesh_err err = MESH_OK;
     for (unsigned i = 0; i < ROWS && err == MESH_OK; i++) {
-        for (size_t b = 0; b < sizeof value; b++) { /* nothing that can be compressed */
+        for (size_t b = 0; b < sizeof value; b++) { /* incompressible data */
             seed = seed * 1664525u + 1013904223u;
             value[b] = (uint8_t)(seed >> 24);
         }
@@ -55,7 +55,7 @@ static mesh_err write_rows(store_kv *kv, unsigned seed)
     return err;
 }
 
-/* A database with several tables, closed. */
+/* Creates and closes a database with several table files. */
 static const char *build(const char *name)
 {
     static char path[128];
@@ -63,7 +63,7 @@ static const char *build(const char *name)
     store_kv *kv = open_ok(path);
     assert_int_equal(write_rows(kv, 1), MESH_OK);
     store_kv_close(&kv);
-    kv = open_ok(path); /* what the log holds goes into a table */
+    kv = open_ok(path); /* reopening moves the log's contents into a table file */
     store_kv_close(&kv);
     return path;
 }
@@ -82,7 +82,7 @@ static mesh_err read_all(store_kv *kv)
     return worst;
 }
 
-/* The process that maps all tables, cuts them short, and reads them: itself, or by a compaction. */
+/* Runs in the child: maps all tables, truncates them and reads them, directly or through a compaction. */
 static int read_cut_tables(const char *path, bool compact)
 {
     store_kv *kv = open_ok(path);
@@ -96,32 +96,33 @@ static int read_cut_tables(const char *path, bool compact)
     return 0;
 }
 
-/* That process must end with status 1, and not by a signal. Then the database is refused, and a table is named. */
+/* Asserts that the child exits with status 1, not by a signal, and that opening the database then names the table. */
 static void ends_with_words(const char *path, const char *how)
 {
     char why[512] = "", command[512];
     store_kv *kv = NULL;
-    snprintf(command, sizeof command, "/proc/%d/exe %s %s", (int)getpid(), how, path); /* fork alone loses threads */
+    /* exec, because fork alone loses the threads */
+    snprintf(command, sizeof command, "/proc/%d/exe %s %s", (int)getpid(), how, path);
     int status = system(command);
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), 1);
     assert_true(store_kv_unreadable(path, why, sizeof why));
     assert_non_null(strstr(why, ".ldb cannot be read"));
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_CORRUPT);
-    assert_non_null(strstr(why, ".ldb: only 4096 of "));
+    assert_non_null(strstr(why, ".ldb: truncated to 4096 of "));
 }
 
-TEST(a_read_error_ends_with_words)
+TEST(table_read_error_exits_with_a_message)
 {
     ends_with_words(build("read"), "read");
 }
 
-TEST(so_does_one_of_a_compaction)
+TEST(compaction_read_error_exits_with_a_message)
 {
     ends_with_words(build("compaction"), "compact");
 }
 
-TEST(the_marked_file_is_tried_again)
+TEST(file_marked_unreadable_is_retried_on_open)
 {
     const char *path = build("again");
     char why[512] = "";
@@ -133,32 +134,33 @@ TEST(the_marked_file_is_tried_again)
     store_kv_close(&kv);
     assert_false(store_kv_unreadable(path, why, sizeof why));
     assert_int_equal(shell("cd %s; f=$(ls *.ldb | head -n 1); printf $f > UNREADABLE; ln -sf /proc/self/mem $f", path),
-                     0); /* EIO at its begin */
+                     0); /* reading offset 0 fails with EIO */
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_CORRUPT);
     assert_non_null(strstr(why, ".ldb cannot be read: Input/output error"));
 }
 
-TEST(a_short_table_is_refused)
+TEST(truncated_table_is_rejected)
 {
     const char *path = build("short");
     store_kv *kv = NULL;
     char why[512] = "";
     assert_int_equal(shell("f=$(ls %s/*.ldb | head -n 1); truncate -s -1 $f", path), 0);
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_CORRUPT);
-    assert_non_null(strstr(why, ".ldb: only "));
+    assert_non_null(strstr(why, ".ldb: truncated to "));
 }
 
-TEST(a_log_that_gives_errors_is_refused)
+TEST(log_with_read_errors_is_rejected)
 {
     const char *path = build("log");
     store_kv *kv = NULL;
     char why[512] = "";
-    assert_int_equal(shell("f=$(ls %s/*.log | tail -n 1); ln -sf /proc/self/mem $f", path), 0); /* EIO at its begin */
+    /* reading offset 0 fails with EIO */
+    assert_int_equal(shell("f=$(ls %s/*.log | tail -n 1); ln -sf /proc/self/mem $f", path), 0);
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_CORRUPT);
     assert_non_null(strstr(why, ".log"));
 }
 
-/* The process that reads behind the end of a mapped file which is no table. */
+/* Runs in the child: reads past the end of a mapped file that is not a table. */
 static int read_behind_the_end(const char *path)
 {
     char name[256];
@@ -169,7 +171,7 @@ static int read_behind_the_end(const char *path)
     return kv != NULL ? page[0] : 1;
 }
 
-TEST(a_fault_of_our_own_ends_as_before)
+TEST(fault_outside_a_table_still_crashes)
 {
     const char *path = build("own");
     char why[512] = "", command[512];
@@ -179,7 +181,7 @@ TEST(a_fault_of_our_own_ends_as_before)
     assert_false(store_kv_unreadable(path, why, sizeof why));
 }
 
-/* Somebody without rights opens the database. Returns what it is told. */
+/* Opens the database as an unprivileged user. Returns the error message. */
 static const char *told_to_nobody(const char *path)
 {
     static char why[512];
@@ -203,10 +205,10 @@ static const char *told_to_nobody(const char *path)
     return why;
 }
 
-TEST(files_of_another_user_are_named)
+TEST(permission_error_names_the_file)
 {
     if (getuid() != 0) {
-        print_message("skipped: only root can be another user\n");
+        print_message("skipped: switching users requires root\n");
         skip();
     }
     const char *path = build("user");
@@ -219,7 +221,7 @@ TEST(files_of_another_user_are_named)
     assert_non_null(strstr(told_to_nobody(path), ".ldb: Permission denied"));
 }
 
-TEST(a_disk_for_reading_only_is_named)
+TEST(read_only_disk_is_reported)
 {
     const char *path = build("readonly");
     char why[512] = "";
@@ -227,7 +229,7 @@ TEST(a_disk_for_reading_only_is_named)
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
         mount(path, path, NULL, MS_BIND, NULL) != 0 ||
         mount("none", path, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY, NULL) != 0) {
-        print_message("skipped: this machine allows no mounts: %s\n", strerror(errno));
+        print_message("skipped: mounting is not permitted: %s\n", strerror(errno));
         skip();
     }
     assert_int_equal(store_kv_open(path, &options, &kv, why, sizeof why), MESH_IO);
@@ -238,7 +240,7 @@ TEST(a_disk_for_reading_only_is_named)
 static int make_root(void **state)
 {
     (void)state;
-    snprintf(root, sizeof root, "/dev/shm/parley-unreadable-XXXXXX"); /* memory: no power is cut here */
+    snprintf(root, sizeof root, "/dev/shm/parley-unreadable-XXXXXX"); /* tmpfs: these tests do not need real syncs */
     if (mkdtemp(root) != NULL) {
         return 0;
     }

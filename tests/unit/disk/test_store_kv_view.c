@@ -1,6 +1,6 @@
 
-/* Reading a whole database out while it is written, filling another one beside it, and putting that in its place: on
- * real LevelDB and real directories. */
+/* Tests both ends of a snapshot on real LevelDB: reading a view of a database during writes, and filling an incoming
+ * database. */
 #include "mesh/rand.h"
 #include "store/kv/kv.h"
 #include "store/kv/kv_plan.h"
@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Batch i puts a<i> and b<i>, deletes b<i - 1>, and says in n that it was there. */
+/* Batch i writes a<i> and b<i>, deletes b<i - 1> and sets the row n to i. */
 static void write_numbered(store_kv *kv, store_kv_batch *batch, unsigned i, mesh_rand *r)
 {
     char key[16], value[16];
@@ -49,7 +49,7 @@ static void read_some(reading *g, mesh_rand *r)
         memcpy(number, value.data, value.size);
         unsigned v = (unsigned)atoi(number);
         if (key.data[0] == 'a') {
-            assert_int_equal(v, ++g->as); /* every one of them */
+            assert_int_equal(v, ++g->as); /* none is skipped */
         } else if (key.data[0] == 'b') {
             g->bs++;
             g->b = v;
@@ -66,7 +66,7 @@ static void read_some(reading *g, mesh_rand *r)
     mesh_buf_fini(&rows);
 }
 
-TEST(view_is_one_moment)
+TEST(view_is_a_consistent_snapshot)
 {
     const char *path = view_fixture_dir_named("moment");
     store_kv *kv = view_fixture_open_ok(path);
@@ -99,7 +99,7 @@ TEST(view_is_one_moment)
             done++;
         }
     }
-    assert_true(later > 3); /* writes did go on meanwhile */
+    assert_true(later > 3); /* writes continued while the views were read */
     for (size_t i = 0; i < 3; i++) {
         store_kv_view_destroy(&views[i].view);
         mesh_buf_fini(&views[i].after);
@@ -108,7 +108,7 @@ TEST(view_is_one_moment)
     store_kv_close(&kv);
 }
 
-TEST(view_of_nothing_and_of_large_rows)
+TEST(view_handles_an_empty_database_and_large_rows)
 {
     store_kv *kv = view_fixture_open_ok(view_fixture_dir_named("large"));
     mesh_buf rows = { 0 }, value = { 0 };
@@ -123,7 +123,7 @@ TEST(view_of_nothing_and_of_large_rows)
     (void)view_fixture_put(kv, "a", "1");
     (void)view_fixture_put(kv, "c", "");
     assert_int_equal(store_kv_wait(kv, view_fixture_put(kv, "d", "2")), MESH_OK);
-    assert_int_equal(store_kv_view_get(view, text("a"), &value), MESH_NOT_FOUND); /* it is older */
+    assert_int_equal(store_kv_view_get(view, text("a"), &value), MESH_NOT_FOUND); /* the view predates the row */
     store_kv_view_destroy(&view);
     view = store_kv_view_new(kv);
     assert_int_equal(store_kv_view_get(view, text("a"), &value), MESH_OK);
@@ -135,7 +135,7 @@ TEST(view_of_nothing_and_of_large_rows)
     assert_int_equal(store_kv_view_read(view, text("a"), 1000, &rows, &end), MESH_OK);
     assert_true(!end && rows.size == STORE_KV_ROW_HEAD + 1 + 100000);
     mesh_buf_clear(&rows);
-    assert_int_equal(store_kv_view_read(view, text("b5"), 1000, &rows, &end), MESH_OK); /* a key that is not there */
+    assert_int_equal(store_kv_view_read(view, text("b5"), 1000, &rows, &end), MESH_OK); /* a key that does not exist */
     assert_true(end && rows.size == 2 * STORE_KV_ROW_HEAD + 3);
     mesh_buf_clear(&rows);
     assert_int_equal(store_kv_view_read(view, text("d"), 1000, &rows, &end), MESH_OK);
@@ -147,12 +147,12 @@ TEST(view_of_nothing_and_of_large_rows)
     free(large);
 }
 
-TEST(view_of_rotten_tables)
+TEST(view_reports_corrupt_tables)
 {
     const char *path = view_fixture_dir_named("rotten");
     store_kv *kv = view_fixture_open_ok(path);
     char value[4001];
-    for (int i = 0; i < 1500; i++) { /* several memtables: rows are in table files */
+    for (int i = 0; i < 1500; i++) { /* enough to flush several memtables to table files */
         char key[16];
         snprintf(key, sizeof key, "k%04d", i);
         for (int j = 0; j < 4000; j++) {
@@ -162,7 +162,7 @@ TEST(view_of_rotten_tables)
         (void)view_fixture_put(kv, key, value);
     }
     store_kv_close(&kv);
-    kv = view_fixture_open_ok(path); /* what is left in the log file goes to a table as well */
+    kv = view_fixture_open_ok(path); /* reopening moves the rest of the log into a table file */
     view_fixture_shell("for f in %s/*.ldb; do printf XXXX | dd of=$f bs=1 seek=2000 conv=notrunc 2>/dev/null; done",
                        path);
     store_kv_view *view = store_kv_view_new(kv);
@@ -187,7 +187,7 @@ TEST(view_of_rotten_tables)
     mesh_buf_fini(&after);
 }
 
-TEST(incoming_takes_good_rows_only)
+TEST(incoming_database_rejects_malformed_rows)
 {
     const char *path = view_fixture_dir_named("rows");
     store_kv_incoming *in = view_fixture_incoming_ok(path);
@@ -200,19 +200,19 @@ TEST(incoming_takes_good_rows_only)
     assert_int_equal(view_fixture_put_letters(in, "ee", "2"), MESH_MALFORMED);
     assert_int_equal(view_fixture_put_letters(in, "fe", "2"), MESH_MALFORMED);
     static const char *const bad[] = {
-        "\1",                           /* cut in the head */
-        "\1\0\0\0\0\0\0",               /* the same */
-        "\0\0\0\0\1\0\0\0x",            /* no key */
-        "\2\0\0\0\0\0\0\0x",            /* longer than it is */
-        "\1\0\0\0\2\0\0\0xy",           /* the same */
-        "\1\0\0\0\377\377\377\377xy",   /* far longer */
-        "\377\377\377\377\1\0\0\0xy",   /* the same */
-        "\377\377\377\377\2\0\0\0xy",   /* the sum turns over in 32 bits */
-        "\1\0\0\0\0\0\0\0x\1\0\0\0\0\0" /* something behind it */
+        "\1",                           /* truncated header */
+        "\1\0\0\0\0\0\0",               /* truncated header */
+        "\0\0\0\0\1\0\0\0x",            /* empty key */
+        "\2\0\0\0\0\0\0\0x",            /* key length too large */
+        "\1\0\0\0\2\0\0\0xy",           /* value length too large */
+        "\1\0\0\0\377\377\377\377xy",   /* huge value length */
+        "\377\377\377\377\1\0\0\0xy",   /* huge key length */
+        "\377\377\377\377\2\0\0\0xy",   /* the sum overflows 32 bits */
+        "\1\0\0\0\0\0\0\0x\1\0\0\0\0\0" /* trailing bytes */
     };
     static const size_t sizes[] = { 1, 7, 9, 9, 10, 10, 10, 10, 15 };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        /* from the heap, so that a read beyond the end is seen */
+        /* copy to the heap, so that ASan detects a read past the end */
         mesh_buf_clear(&rows);
         mesh_buf_put(&rows, bad[i], sizes[i]);
         uint8_t *copy = malloc(sizes[i]);
@@ -220,7 +220,7 @@ TEST(incoming_takes_good_rows_only)
         assert_int_equal(store_kv_incoming_put(in, (mesh_slice){ copy, sizes[i] }, text("2")), MESH_MALFORMED);
         free(copy);
     }
-    view_fixture_expect_at(in, "d", "1"); /* nothing of it left a trace */
+    view_fixture_expect_at(in, "d", "1"); /* the rejected rows changed nothing */
     assert_int_equal(store_kv_incoming_put(in, text(""), text("3")), MESH_OK);
     view_fixture_expect_at(in, "d", "3");
     store_kv_incoming_close(&in);
@@ -229,7 +229,7 @@ TEST(incoming_takes_good_rows_only)
     assert_int_equal(view_fixture_put_letters(in, "xyz", "4"), MESH_OK);
     store_kv_incoming_close(&in);
     assert_int_equal(store_kv_incoming_discard(path), MESH_OK);
-    assert_int_equal(store_kv_incoming_discard(path), MESH_OK); /* nothing there */
+    assert_int_equal(store_kv_incoming_discard(path), MESH_OK); /* nothing to discard */
     in = view_fixture_incoming_ok(path);
     view_fixture_expect_at(in, "", "");
     mesh_buf_clear(&rows);
@@ -240,14 +240,14 @@ TEST(incoming_takes_good_rows_only)
     store_kv_rows_put(&rows, (mesh_slice){ (const uint8_t *)"\0I", 2 }, text("v"));
     assert_int_equal(store_kv_incoming_put(in, mesh_buf_slice(&rows), text("6")), MESH_MALFORMED);
     store_kv_incoming_close(&in);
-    in = view_fixture_incoming_ok(path); /* the note is behind the last row here */
+    in = view_fixture_incoming_ok(path); /* here the note sorts after the last row */
     assert_int_equal(store_omap_compare(store_kv_incoming_last_key(in), (mesh_slice){ (const uint8_t *)"\0A", 2 }), 0);
     assert_int_equal(view_fixture_put_letters(in, "a", "7"), MESH_OK);
     store_kv_incoming_close(&in);
     mesh_buf_fini(&rows);
 }
 
-/* The child puts for ever, three rows at a time, and tells of each put through the pipe. */
+/* Runs in the child: writes three rows at a time forever and reports each write through the pipe. */
 static int put_for_ever(const char *path, int fd)
 {
     store_kv_incoming *in = NULL;
@@ -271,14 +271,14 @@ static int put_for_ever(const char *path, int fd)
     }
 }
 
-TEST(killed_incoming_is_gone_on_with)
+TEST(incoming_database_resumes_after_sigkill)
 {
     const char *path = view_fixture_dir_named("kill");
     for (unsigned round = 0; round < 4; round++) {
         int fds[2];
         assert_int_equal(pipe(fds), 0);
         pid_t child = fixture_fork();
-        if (child == 0) { /* LevelDB's thread does not survive a fork: this program again */
+        if (child == 0) { /* re-execute: LevelDB's thread does not survive a fork */
             char number[16];
             snprintf(number, sizeof number, "%d", fds[1]);
             execl("/proc/self/exe", "test_store_kv_view", path, number, (char *)NULL);
@@ -304,7 +304,7 @@ TEST(killed_incoming_is_gone_on_with)
         assert_memory_equal(last.data + 8, "/2", 2);
         memcpy(number, note.data, 7);
         i = (unsigned)strtoul(number, NULL, 10);
-        assert_true(i == told || i == told + 1); /* killed between put and telling */
+        assert_true(i == told || i == told + 1); /* the kill may come between the write and its report */
         store_kv_incoming_close(&in);
         if (round % 2 == 1) {
             assert_int_equal(store_kv_incoming_discard(path), MESH_OK);
@@ -312,7 +312,7 @@ TEST(killed_incoming_is_gone_on_with)
     }
 }
 
-TEST(full_disk_ends_the_incoming)
+TEST(full_disk_fails_the_incoming_database)
 {
     const char *path = view_fixture_dir_named("full");
     store_kv_incoming *in = view_fixture_incoming_ok(path);

@@ -1,6 +1,6 @@
-/* Three replicas, one of which says that it is of an older version: the leader writes no entry which that one does not
- * know. */
-/* not all of what it offers */
+/* Tests feature levels with three replicas: the leader writes no entry that a replica of an older version does not
+ * support. */
+/* not every fixture function is used */
 #pragma GCC diagnostic ignored "-Wunused-function"
 #include "tests/fixtures/replica/three_replicas.h"
 
@@ -12,7 +12,7 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 
-/* As if `from` had said t->level itself, now. */
+/* Sends the leader a Replica message in which `from` advertises t->level. */
 static void say_again(trio *t, size_t from, size_t leader)
 {
     const store_consensus *cons = t->core[from]->cons;
@@ -40,7 +40,7 @@ static void say_level(trio *t, uint32_t level)
     }
 }
 
-/* Attach bob's phone; the session that his row names then. */
+/* Attaches bob's phone. Returns the session that is then stored in its device row. */
 static uint64_t attach(trio *t, uint64_t session)
 {
     size_t leader = trio_leader(t);
@@ -68,7 +68,7 @@ static uint64_t attach(trio *t, uint64_t session)
     return named;
 }
 
-/* Bob hides what he reads. Does the follower have that afterwards? */
+/* Makes bob hide his read receipts. Returns true if the follower then has that setting. */
 static bool has_settings(trio *t, size_t follower)
 {
     size_t leader = trio_leader(t);
@@ -91,7 +91,7 @@ static bool has_settings(trio *t, size_t follower)
     return err == MESH_OK;
 }
 
-TEST(nobody_writes_what_a_voter_does_not_know)
+TEST(leader_writes_only_entries_that_all_voters_support)
 {
     char root[64] = "/tmp/parley-level.XXXXXX", command[96];
     assert_non_null(mkdtemp(root));
@@ -110,7 +110,8 @@ TEST(nobody_writes_what_a_voter_does_not_know)
     assert_false(has_settings(t, follower));
     say_level(t, STORE_GROUP_LEVEL);
     trio_settle(t);
-    assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL_CONVERSATION); /* what settings need */
+    /* the level that settings require */
+    assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL_CONVERSATION);
     assert_true(has_settings(t, follower));
     say_level(t, STORE_GROUP_LEVEL_ATTACH_ONCE - 1);
     assert_int_equal(attach(t, 12), 0);

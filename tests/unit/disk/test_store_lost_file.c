@@ -1,5 +1,5 @@
-/* A table of the database is gone while it is open: LevelDB says of its keys that there are none. That is this disk,
- * and not a row that no replica has. */
+/* Tests a table file that disappears while the database is open. LevelDB reports its keys as not found, but the store
+ * must treat this as local corruption and not as a row that is missing on all replicas. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -25,7 +25,7 @@ static store_kv *open_kv(void)
     return kv;
 }
 
-TEST(an_entry_in_a_lost_table_is_not_absent)
+TEST(entry_in_a_lost_table_is_reported_as_corruption)
 {
     char command[128];
     store_key key;
@@ -41,9 +41,9 @@ TEST(an_entry_in_a_lost_table_is_not_absent)
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
     store_kv_close(&kv);
-    kv = open_kv(); /* what was in the log becomes a table ... */
+    kv = open_kv(); /* reopening turns the log into a table file */
     store_kv_close(&kv);
-    kv = open_kv(); /* ... which nobody has opened yet */
+    kv = open_kv(); /* this handle has not opened that file yet */
 
     mesh_conf *conf = mesh_conf_new();
     mesh_arena *arena = mesh_arena_new();

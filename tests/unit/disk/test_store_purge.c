@@ -1,6 +1,6 @@
-/* A deleted text leaves the disk: the files of a store are searched byte by byte. It leaves them when much is written,
- * and within `store.forget_s` when nothing is. */
-/* not all of what it offers */
+/* Tests that deleted text is purged from disk, by searching a store's files byte by byte. The text disappears after
+ * enough new writes, or within `store.forget_s` if the store is idle. */
+/* not every fixture function is used */
 #pragma GCC diagnostic ignored "-Wunused-function"
 #include "tests/fixtures/files.h"
 #include "tests/fixtures/replica/three_replicas.h"
@@ -17,7 +17,7 @@
 #include "store/purge.h"
 
 #define LONG_TEXT 60000
-#define CANARY "kzqvxwjpfbymgcuhdnr" /* no letter twice: nothing for a compressor */
+#define CANARY "kzqvxwjpfbymgcuhdnr" /* no repeated letters, so compression leaves it intact */
 
 static void post(trio *t, Mesh__Msg *msg, char *key)
 {
@@ -34,7 +34,7 @@ static void post(trio *t, Mesh__Msg *msg, char *key)
     assert_int_equal(t->answered, msg->corr);
 }
 
-/* LevelDB keeps what was written over until it compacts a table: it does that by itself, later. */
+/* Forces a compaction. LevelDB keeps overwritten data until it compacts the table, which it would do later. */
 static void compact(const char *path)
 {
     char *error = NULL;
@@ -46,13 +46,13 @@ static void compact(const char *path)
     leveldb_options_destroy(options);
 }
 
-typedef struct talk { /* of ann and bob */
+typedef struct talk { /* between ann and bob */
     trio *t;
     char root[64];
     mesh_qid ann, bob, chat;
 } talk;
 
-/* Three replicas, and bob has an inbox with rows. */
+/* Starts three replicas and attaches bob, so that he gets inbox rows. */
 static void begin(talk *k, const char *setting, const char *value)
 {
     *k = (talk){ .root = "/tmp/parley-forgets.XXXXXX" };
@@ -101,7 +101,7 @@ static void say(talk *k, char *id, char *text, size_t size)
     post(k->t, &msg, k->chat.s);
 }
 
-/* text "": delete it for everyone. */
+/* Edits a message, or deletes it for everyone if `text` is empty. */
 static void change(talk *k, char *id, uint64_t seq, char *text)
 {
     Mesh__Change change = MESH__CHANGE__INIT;
@@ -115,7 +115,7 @@ static void change(talk *k, char *id, uint64_t seq, char *text)
     post(k->t, &msg, k->chat.s);
 }
 
-TEST(a_deleted_text_is_in_no_file)
+TEST(deleted_text_leaves_all_files_after_enough_writes)
 {
     talk k;
     char path[160], id[16];
@@ -126,7 +126,7 @@ TEST(a_deleted_text_is_in_no_file)
     change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
     char *body = mesh_alloc(LONG_TEXT);
     memset(body, 'x', LONG_TEXT);
-    for (unsigned i = 0; i < KV_LOG_FILE_BYTES / LONG_TEXT + 60; i++) { /* until the log does not go back so far */
+    for (unsigned i = 0; i < KV_LOG_FILE_BYTES / LONG_TEXT + 60; i++) { /* until the text is trimmed from the log */
         snprintf(id, sizeof id, "x%u", i);
         say(&k, id, body, LONG_TEXT);
     }
@@ -140,13 +140,13 @@ TEST(a_deleted_text_is_in_no_file)
     end(&k);
 }
 
-/* ---- nothing new is written ---- */
+/* ---- idle stores ---- */
 
 #define FORGET_S 12
 #define STEP_MS (FORGET_S * 1000 / STORE_PURGE_STEPS)
-#define DISK_S 60 /* LevelDB may take so long: the machine may have much to do */
+#define DISK_S 60 /* time allowed for LevelDB on a busy machine */
 
-/* Time passes for the stores, in steps that no follower takes for the leader's death. */
+/* Advances time in steps that are too short to trigger an election. */
 static void pass(trio *t, mesh_ms ms)
 {
     for (mesh_ms end = t->now.mono + ms; t->now.mono < end;) {
@@ -156,7 +156,7 @@ static void pass(trio *t, mesh_ms ms)
     }
 }
 
-/* LevelDB merges in its own time. */
+/* LevelDB compacts in the background, in real time. */
 static void wait_until_forgotten(trio *t, size_t i)
 {
     char path[160];
@@ -168,17 +168,17 @@ static void wait_until_forgotten(trio *t, size_t i)
     assert_int_equal(files_with(trio_path(t, i, path), CANARY), 0);
 }
 
-TEST(a_quiet_store_forgets_in_time)
+TEST(idle_store_purges_within_the_deadline)
 {
     talk k;
     char path[160];
     begin(&k, "store.forget_s", "12");
     say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
     say(&k, (char[]){ "m2" }, (char[]){ "this stays" }, 10);
-    pass(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* then the leader writes the time into the log, once an hour */
+    pass(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* after this, the leader logs the time only once an hour */
     uint64_t last = trio_stat(k.t, 0, STORE_M_LAST);
     pass(k.t, FORGET_S * 1000);
-    for (size_t i = 0; i < TRIO; i++) { /* nothing is to be forgotten: nothing happens */
+    for (size_t i = 0; i < TRIO; i++) { /* with nothing to purge, nothing is written */
         assert_int_equal(trio_stat(k.t, i, STORE_M_LAST), last);
         assert_int_equal(trio_stat(k.t, i, STORE_M_FORGETTING), 0);
         assert_true(files_with(trio_path(k.t, i, path), CANARY) > 0);
@@ -191,11 +191,11 @@ TEST(a_quiet_store_forgets_in_time)
     }
     last = trio_stat(k.t, 0, STORE_M_LAST);
     pass(k.t, FORGET_S * 1000);
-    assert_int_equal(trio_stat(k.t, 0, STORE_M_LAST), last); /* it is quiet again */
+    assert_int_equal(trio_stat(k.t, 0, STORE_M_LAST), last); /* idle again */
     end(&k);
 }
 
-TEST(a_replica_that_was_down_forgets_too)
+TEST(replica_that_was_down_also_purges)
 {
     talk k;
     begin(&k, "store.forget_s", "12");
@@ -216,13 +216,13 @@ TEST(a_replica_that_was_down_forgets_too)
     for (size_t i = 0; i < TRIO; i++) {
         given += i != down ? trio_stat(k.t, i, STORE_M_COPY_SESSIONS) : 0;
     }
-    assert_int_equal(given, 1); /* the others have not the log that it lacks */
+    assert_int_equal(given, 1); /* it needs a snapshot, because the others have trimmed their logs */
     wait_until_forgotten(k.t, down);
     end(&k);
 }
 
-/* The replicas end at each of the steps. */
-TEST(a_restart_forgets_nothing_of_it)
+/* Restarts the replicas at each step of the purge. */
+TEST(purge_continues_after_a_restart)
 {
     for (mesh_ms steps = 0; steps < 4; steps++) {
         talk k;
@@ -254,16 +254,16 @@ static bool has_renewed(const trio *t)
     return has;
 }
 
-/* One text is deleted, and another one when the followers have chosen where their logs will begin, and the leader has
- * not. Then nothing more is written, or one message. */
-TEST(what_is_deleted_meanwhile_leaves_in_time)
+/* A second text is deleted after the followers have chosen the new start of their logs, but before the leader has. It
+ * is followed by no further writes or by one message. */
+TEST(text_deleted_during_a_purge_is_purged_in_time)
 {
     for (unsigned more = 0; more < 2; more++) {
         talk k;
         begin(&k, "store.forget_s", "12");
         say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
         say(&k, (char[]){ "m2" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
-        pass(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* the next entry that comes by itself comes in an hour */
+        pass(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* the next periodic entry is an hour away */
         change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
         while (!has_renewed(k.t)) {
             pass(k.t, 1);

@@ -1,6 +1,5 @@
 
-/* Backups: what the manifest says and what is refused; restores: what is refused, and how shards that were copied at
- * different times are made to fit. Real databases, written here row by row. */
+/* Tests backups and restores on real databases: the manifest, verification, access control and rejected restores. */
 #include "mesh/msg/ring.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
@@ -22,7 +21,7 @@
 #include <string.h>
 #include <unistd.h>
 
-TEST_WITH(a_manifest_says_what_was_saved, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(manifest_describes_the_backup, restore_fixture_setup, restore_fixture_teardown)
 {
     store_backup *backup = NULL;
     assert_int_equal(store_backup_load(restore_fixture_backup_dir, &backup, restore_fixture_why, WHY), MESH_NOT_FOUND);
@@ -49,7 +48,7 @@ TEST_WITH(a_manifest_says_what_was_saved, restore_fixture_setup, restore_fixture
     assert_int_equal(restore_fixture_check(), MESH_OK);
 }
 
-TEST_WITH(a_changed_manifest_is_refused, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(modified_manifest_is_rejected, restore_fixture_setup, restore_fixture_teardown)
 {
     restore_fixture_open_shards();
     restore_fixture_close_shards();
@@ -68,7 +67,7 @@ TEST_WITH(a_changed_manifest_is_refused, restore_fixture_setup, restore_fixture_
     assert_int_not_equal(access(place, F_OK), 0);
 }
 
-TEST_WITH(a_check_finds_other_rows, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(backup_check_detects_modified_rows, restore_fixture_setup, restore_fixture_teardown)
 {
     store_key key;
     restore_fixture_open_shards();
@@ -99,7 +98,7 @@ typedef struct pull {
     unsigned faults;
 } pull;
 
-/* One side's messages to the other. */
+/* Delivers the messages of one side to the other. */
 static void carry(pull *p, mesh_out *out, bool to_store)
 {
     mesh_peer peer;
@@ -121,7 +120,8 @@ static void carry(pull *p, mesh_out *out, bool to_store)
     }
 }
 
-/* Rows of shard 1 into the place, asked for by this node. Ends when all came, or after some time. */
+/* Downloads the rows of shard 1 to `path` as the node `who`. Stops when the download is complete, or after 100
+ * steps. */
 static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, unsigned *faults)
 {
     pull p = { .conf = restore_fixture_make_conf(KEY, 2, 1), .now = { .mono = 1000 } };
@@ -142,7 +142,7 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
         (void)store_fetch_turn(p.fetch, p.now, p.asks);
         carry(&p, p.asks, true);
         (void)store_transfer_turn(p.transfer, p.now, p.answers);
-        assert_int_equal(store_transfer_oldest(p.transfer), STORE_TRANSFER_NONE); /* no backup keeps the log */
+        assert_int_equal(store_transfer_oldest(p.transfer), STORE_TRANSFER_NONE); /* a backup does not pin the log */
         carry(&p, p.answers, false);
     }
     carry(&p, p.asks, true);
@@ -163,7 +163,7 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
     return err;
 }
 
-TEST_WITH(an_operator_gets_the_rows_and_others_do_not, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(only_an_operator_may_download_a_backup, restore_fixture_setup, restore_fixture_teardown)
 {
     char path[256];
     unsigned faults;
@@ -176,7 +176,8 @@ TEST_WITH(an_operator_gets_the_rows_and_others_do_not, restore_fixture_setup, re
     assert_int_equal(faults, 1);
     assert_int_equal(pull_rows("store1", path, INDEX, &faults), MESH_AGAIN);
     assert_int_equal(faults, 1);
-    assert_int_equal(pull_rows("operator", path, INDEX + 1, &faults), MESH_AGAIN); /* it has not come so far */
+    /* the store has not reached this index */
+    assert_int_equal(pull_rows("operator", path, INDEX + 1, &faults), MESH_AGAIN);
     assert_int_equal(faults, 1);
     assert_int_equal(pull_rows("operator", path, INDEX, &faults), MESH_OK);
     assert_int_equal(store_kv_switch(path, restore_fixture_why, WHY), MESH_OK);
@@ -188,7 +189,7 @@ TEST_WITH(an_operator_gets_the_rows_and_others_do_not, restore_fixture_setup, re
     assert_memory_equal(got.digest, want.digest, sizeof got.digest);
 }
 
-TEST_WITH(a_restore_refuses_what_does_not_fit, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(restore_rejects_a_mismatched_backup, restore_fixture_setup, restore_fixture_teardown)
 {
     restore_fixture_open_shards();
     restore_fixture_close_shards();
@@ -204,7 +205,7 @@ TEST_WITH(a_restore_refuses_what_does_not_fit, restore_fixture_setup, restore_fi
     assert_int_equal(store_backup_read(restore_fixture_backup_dir, 1, &backup->shards[1], restore_fixture_why, WHY),
                      MESH_OK);
     assert_int_equal(store_backup_save(backup, restore_fixture_backup_dir, restore_fixture_why, WHY), MESH_OK);
-    restore_fixture_refused(restore_fixture_conf, MESH_CONFLICT, "not all shards");
+    restore_fixture_refused(restore_fixture_conf, MESH_CONFLICT, "does not contain all shards");
     backup->data_format++;
     assert_int_equal(store_backup_save(backup, restore_fixture_backup_dir, restore_fixture_why, WHY), MESH_OK);
     restore_fixture_refused(restore_fixture_conf, MESH_UNSUPPORTED, "format");
@@ -212,7 +213,7 @@ TEST_WITH(a_restore_refuses_what_does_not_fit, restore_fixture_setup, restore_fi
     assert_int_not_equal(access(place, F_OK), 0);
 }
 
-TEST_WITH(a_restore_refuses_stores_with_data, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(restore_rejects_stores_with_data, restore_fixture_setup, restore_fixture_teardown)
 {
     restore_fixture_open_shards();
     restore_fixture_close_shards();
@@ -222,7 +223,7 @@ TEST_WITH(a_restore_refuses_stores_with_data, restore_fixture_setup, restore_fix
     restore_fixture_refused(three, MESH_CONFLICT, "store5");
     shell("test $(ls %s | wc -l) = 1", place);
     shell("rm %s/store5/000003.log", place);
-    assert_int_equal(restore_fixture_restore(three, NULL), MESH_OK); /* an empty directory is no data */
+    assert_int_equal(restore_fixture_restore(three, NULL), MESH_OK); /* an empty directory is accepted */
     shell("test -e %s/store1/CURRENT -a -e %s/store4/CURRENT -a ! -e %s/store2", place, place, place);
     restore_fixture_refused(three, MESH_CONFLICT, "store1");
     mesh_conf_destroy(&three);

@@ -1,6 +1,5 @@
-/* What a restore mends: inboxes that are ahead of their chats or behind them, and the era. */
-/* Backups: what the manifest says and what is refused; restores: what is refused, and how shards that were copied at
- * different times are made to fit. Real databases, written here row by row. */
+/* Tests how a restore reconciles shards that were backed up at different times: inboxes that are ahead of or behind
+ * their chats, moving slots and the era. */
 #include "mesh/msg/ring.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
@@ -22,7 +21,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A chat or user of this shard: "default/<what><n>". */
+/* Returns a chat or user ID of the form "default/<what><n>" that maps to the shard. */
 static const char *id_of(const char *what, uint32_t shard)
 {
     static char ids[64][32];
@@ -36,7 +35,7 @@ static const char *id_of(const char *what, uint32_t shard)
     }
 }
 
-TEST_WITH(shards_with_different_maps_do_not_belong_together, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(restore_rejects_shards_with_different_slot_maps, restore_fixture_setup, restore_fixture_teardown)
 {
     store_key key;
     restore_fixture_open_shards();
@@ -63,8 +62,8 @@ static void put_slot(unsigned shard, mesh_slot slot, unsigned slot_state)
     restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
-/* Slot 1 is shard 0's by the map, the last one shard 1's. */
-TEST_WITH(slots_on_their_way_are_refused, restore_fixture_setup, restore_fixture_teardown)
+/* The map assigns slot 1 to shard 0 and the last slot to shard 1. */
+TEST_WITH(restore_rejects_moving_slots, restore_fixture_setup, restore_fixture_teardown)
 {
     const struct {
         unsigned shard;
@@ -120,7 +119,7 @@ static void put_position(unsigned shard, const char *user, const char *chat, uin
     restore_fixture_pack(restore_fixture_to[shard].batch, &key, &row);
 }
 
-/* The user's state with the chat: all is read up to seq, and `seq` itself is a mention. */
+/* Writes the user's state for the chat: read up to seq, with one mention. */
 static void put_state(unsigned shard, const char *user, const char *chat, uint64_t seq)
 {
     store_key key;
@@ -182,7 +181,7 @@ static const Mesh__ChatState *state_with(store_kv *kv, const char *user, const c
     return ((const Mesh__StateItem *)get(kv, &key, &mesh__state_item__descriptor, arena))->chat;
 }
 
-TEST_WITH(an_inbox_that_is_ahead_goes_back, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(inbox_ahead_of_its_chat_is_rolled_back, restore_fixture_setup, restore_fixture_teardown)
 {
     const char *chat = id_of("chat", 0), *unknown = id_of("none", 0), *own = id_of("own", 1);
     const char *left = id_of("left", 0), *ann = id_of("ann", 1);
@@ -200,7 +199,7 @@ TEST_WITH(an_inbox_that_is_ahead_goes_back, restore_fixture_setup, restore_fixtu
     put_state(1, ann, left, 4);
     put_position(1, ann, unknown, 3);
     put_position(1, ann, left, 4);
-    put_position(1, ann, own, 9); /* of this shard: it is not for the restore to say what is right */
+    put_position(1, ann, own, 9); /* a chat on the same shard, which the restore leaves alone */
     put_user(1, ann, 4);
     restore_fixture_close_shards();
     assert_int_equal(restore_fixture_save(), MESH_OK);
@@ -214,7 +213,7 @@ TEST_WITH(an_inbox_that_is_ahead_goes_back, restore_fixture_setup, restore_fixtu
     assert_int_equal(position(kv, ann, chat, arena)->own_count, 5);
     assert_int_equal(position(kv, ann, chat, arena)->n_mentions, 0);
     const Mesh__ChatState *with = state_with(kv, ann, chat, arena);
-    assert_int_equal(with->read_seq, 5); /* else the next two messages would be read before they are written */
+    assert_int_equal(with->read_seq, 5); /* otherwise the next two messages would already count as read */
     assert_int_equal(with->read_count, 5);
     assert_int_equal(with->others_delivered_seq, 5);
     assert_int_equal(with->others_read_seq, 5);
@@ -230,7 +229,7 @@ TEST_WITH(an_inbox_that_is_ahead_goes_back, restore_fixture_setup, restore_fixtu
     mesh_arena_destroy(&arena);
 }
 
-TEST_WITH(an_inbox_that_is_behind_is_owed_again, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(inbox_behind_its_chat_is_delivered_again, restore_fixture_setup, restore_fixture_teardown)
 {
     const char *chat = id_of("chat", 1), *even = id_of("even", 1);
     const char *bob = id_of("bob", 0), *new = id_of("new", 0), *gone = id_of("gone", 0), *here = id_of("here", 1);
@@ -270,7 +269,7 @@ TEST_WITH(an_inbox_that_is_behind_is_owed_again, restore_fixture_setup, restore_
     mesh_arena_destroy(&arena);
 }
 
-TEST_WITH(a_restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fixture_teardown)
+TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fixture_teardown)
 {
     store_key key;
     char path[256];
@@ -278,9 +277,10 @@ TEST_WITH(a_restored_store_leads_with_a_new_era, restore_fixture_setup, restore_
     put_slot(1, MESH_SLOTS - 1, STORE_SLOT_HELD);
     restore_fixture_close_shards();
     assert_int_equal(restore_fixture_save(), MESH_OK);
-    shell("mkdir -p %s/store1.incoming && touch %s/store1.incoming/FINISHED", place, place); /* of a try before */
+    /* left by an earlier attempt */
+    shell("mkdir -p %s/store1.incoming && touch %s/store1.incoming/FINISHED", place, place);
     assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
-    assert_int_equal(restore_fixture_check(), MESH_OK); /* the backup is as it was */
+    assert_int_equal(restore_fixture_check(), MESH_OK); /* the backup is unchanged */
     mesh_arena *arena = mesh_arena_new();
     uint64_t eras[2];
     for (unsigned i = 0; i < 2; i++) {
@@ -292,12 +292,13 @@ TEST_WITH(a_restored_store_leads_with_a_new_era, restore_fixture_setup, restore_
         assert_string_equal(shard->cluster, "there");
         store_key_slot(&key, MESH_SLOTS - 1);
         const Store__SlotRow *moved = get(kv, &key, &store__slot_row__descriptor, arena);
-        assert_true(i == 0 || (moved->state == STORE_SLOT_HELD && moved->era == 0)); /* it has the shard's */
+        /* 0: the slot uses the shard's era */
+        assert_true(i == 0 || (moved->state == STORE_SLOT_HELD && moved->era == 0));
         store_key_ring(&key);
         const Mesh__Ring *row = get(kv, &key, &mesh__ring__descriptor, arena);
-        assert_int_equal(row->epoch, FENCE); /* above every fence and every ring, once it is raised */
+        assert_int_equal(row->epoch, FENCE); /* the next epoch will exceed every fence and ring */
         assert_int_equal(row->n_routers, 0);
-        assert_int_equal(row->n_map, 1); /* what is in no range is shard 0's */
+        assert_int_equal(row->n_map, 1); /* slots outside all ranges belong to shard 0 */
         store_key_applied(&key);
         const Store__AppliedRow *applied = get(kv, &key, &store__applied_row__descriptor, arena);
         assert_int_equal(applied->index, INDEX);
@@ -308,7 +309,7 @@ TEST_WITH(a_restored_store_leads_with_a_new_era, restore_fixture_setup, restore_
     mesh_arena_destroy(&arena);
     snprintf(path, sizeof path, "%s/store1", place);
     assert_int_equal(store_salvage_replay_core(restore_fixture_conf, path, restore_fixture_why, WHY),
-                     MESH_OK); /* it leads, and applies its opening */
+                     MESH_OK); /* becomes leader and applies its first entry */
     assert_int_equal(store_salvage_replay_core(restore_fixture_conf, path, restore_fixture_why, WHY), MESH_OK);
     store_kv *kv = open_made("store1");
     arena = mesh_arena_new();

@@ -1,6 +1,6 @@
 
-/* Damaged databases: what the scanner says, what open refuses, what salvage saves. The images are what a power cut
- * leaves: a closed database whose newest log file lost, or garbled, what came after the last sync. */
+/* Tests the log scanner, open and salvage on damaged databases. The images simulate a power failure: a closed database
+ * whose newest log file is truncated or garbled after the last sync. */
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/consensus/consensus.h"
@@ -29,7 +29,7 @@ static uint64_t size_of(const char *file)
     return found.size;
 }
 
-/* Where the last record begins. */
+/* Returns the offset of the last record. */
 static uint64_t last_record(const char *file)
 {
     store_kv_files_found found;
@@ -43,30 +43,30 @@ static uint64_t last_record(const char *file)
     return found.good_end;
 }
 
-TEST(whole_image)
+TEST(intact_database_is_salvaged_completely)
 {
     const char *path = salvage_fixture_image(MESSAGES);
     store_kv_files_found found;
     assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_false(found.bad);
     assert_int_equal(found.good_end, found.size);
-    assert_int_equal(found.records, 1 + MESSAGES); /* bootstrap, and the rows of each */
+    assert_int_equal(found.records, 1 + MESSAGES); /* one for the bootstrap and one per message */
     assert_int_equal(salvage_fixture_salvage(path, "room 1\nroom 40\ndefault/room 7\n"), MESH_OK);
     salvage_fixture_expect_said(
-        "salvaged: 165 rows, 0 missing\n"); /* 41 of the log, 40 each of m, i, d, and H, F, A, u */
+        "salvaged: 165 rows, 0 missing\n"); /* 41 log entries, 40 rows each in m, i and d, and the rows H, F, A and u */
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), MESSAGES);
     assert_int_equal(store_salvage_run(path, salvage_fixture_at_root("to"), NULL, NULL, NULL, stdout), MESH_CONFLICT);
 }
 
-/* The last record torn at each of its bytes: nothing before it is lost, by open or by salvage. */
-TEST(torn_at_every_byte)
+/* Truncates the last record at each byte. Neither open nor salvage may lose an earlier record. */
+TEST(torn_last_record_loses_no_earlier_record)
 {
     const char *path = salvage_fixture_image(5);
     uint64_t from = last_record(salvage_fixture_log_file), size = size_of(salvage_fixture_log_file);
     assert_true(size - from > 100);
     char why[512];
     shell("cp -r %s %s", path, salvage_fixture_at_root("whole"));
-    salvage_fixture_check_untouched = false; /* the others look */
+    salvage_fixture_check_untouched = false; /* the other tests check this */
     for (uint64_t cut = from; cut < size; cut++) {
         shell("rm -rf %s && cp -r %s %s && truncate -s %llu %s", path, salvage_fixture_at_root("whole"), path,
               (unsigned long long)cut, salvage_fixture_log_file);
@@ -82,7 +82,8 @@ TEST(torn_at_every_byte)
             salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
         }
         store_kv *kv = NULL;
-        assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK); /* LevelDB takes a clean tear for the end */
+        /* LevelDB treats a truncated record as the end of the log */
+        assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
         store_kv_close(&kv);
         salvage_fixture_expect_messages(path, 4);
     }
@@ -90,8 +91,8 @@ TEST(torn_at_every_byte)
     shell("rm -rf %s", salvage_fixture_at_root("whole"));
 }
 
-/* The last record half written: its first bytes right, then garbage or zeroes. */
-TEST(garbage_end)
+/* The last record is partly written: its first bytes are valid, followed by garbage or zeros. */
+TEST(garbage_in_the_last_record_is_cut_off)
 {
     int refused = 0;
     for (int zero = 0; zero < 2; zero++) {
@@ -111,17 +112,18 @@ TEST(garbage_end)
             store_kv_close(&kv);
             if (err != MESH_OK) {
                 shell("cd %s && cksum * | cmp - %s", path,
-                      salvage_fixture_at_root("before")); /* not even LevelDB's own LOG */
+                      salvage_fixture_at_root("before")); /* no file changed, not even LevelDB's LOG */
                 assert_int_equal(err, MESH_CORRUPT);
                 assert_non_null(strstr(why, salvage_fixture_log_file));
-                assert_non_null(strstr(why, "nothing good follows"));
+                assert_non_null(strstr(why, "no valid records follow"));
                 assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
                 salvage_fixture_expect_said("cut: ");
                 salvage_fixture_expect_said("0 missing");
                 salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
                 refused++;
-            } else { /* zeroes right behind a record are space; a length beyond the file's end is a clean tear */
-                if (found.bad && strstr(found.reason, "cut off") == NULL) {
+                /* zeros right after a record are padding, and a length past the end of the file counts as truncation */
+            } else {
+                if (found.bad && strstr(found.reason, "truncated") == NULL) {
                     fail_msg("opened, but %s (keep %u, zero %d)", found.reason, keep, zero);
                 }
                 salvage_fixture_expect_messages(path, 4);
@@ -131,10 +133,10 @@ TEST(garbage_end)
     assert_true(refused > 5);
 }
 
-/* Damage with good records behind it: both refuse, with file and offset. */
-TEST(damage_in_the_middle)
+/* If valid records follow the corruption, both open and salvage fail and report the file and offset. */
+TEST(corruption_before_valid_records_is_rejected)
 {
-    for (int at = 20; at < 3000; at += 53) { /* somewhere in a length, a type, a checksum, a payload */
+    for (int at = 20; at < 3000; at += 53) { /* hits lengths, types, checksums and payloads */
         const char *path = salvage_fixture_image(MESSAGES);
         char why[512] = "", offset[64];
         store_kv *kv = NULL;
@@ -148,17 +150,17 @@ TEST(damage_in_the_middle)
         assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_CORRUPT);
         shell("cd %s && cksum * | cmp - %s", path, salvage_fixture_at_root("before"));
         assert_non_null(strstr(why, salvage_fixture_log_file));
-        assert_non_null(strstr(why, "good records follow"));
+        assert_non_null(strstr(why, "valid records follow"));
         assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
         snprintf(offset, sizeof offset, "at offset %llu of ", (unsigned long long)found.bad_offset);
         salvage_fixture_expect_said("refused: ");
         salvage_fixture_expect_said(offset);
-        salvage_fixture_expect_said("good records follow");
+        salvage_fixture_expect_said("valid records follow");
     }
 }
 
-/* A record of several blocks that was being written: later pieces may be on disk while earlier ones are not. */
-TEST(torn_long_record)
+/* When a record spans several blocks, a crash can leave later fragments on disk without the earlier ones. */
+TEST(torn_multi_block_record_is_cut_off)
 {
     const char *path = salvage_fixture_image(3);
     char why[512] = "";
@@ -181,13 +183,13 @@ TEST(torn_long_record)
     store_kv_files_found found;
     assert_int_equal(store_kv_files_scan(salvage_fixture_log_file, &found), MESH_OK);
     assert_true(found.bad);
-    assert_false(found.valid_after); /* middle and last pieces follow, no beginning */
+    assert_false(found.valid_after); /* only middle and last fragments follow */
     assert_int_equal(found.good_end, from);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
     salvage_fixture_expect_said("0 missing");
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 3);
 
-    /* the same hole with a whole record after it: that one was acked after the long one */
+    /* the same gap, followed by a complete record that was acknowledged after the long one */
     shell("cp %s %s.torn", salvage_fixture_log_file, salvage_fixture_log_file);
     path = salvage_fixture_image(3);
     assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
@@ -200,12 +202,12 @@ TEST(torn_long_record)
     salvage_fixture_find_log(path);
     shell("dd if=/dev/zero of=%s bs=1 count=40000 conv=notrunc 2>/dev/null", salvage_fixture_log_file);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
-    salvage_fixture_expect_said("good records follow");
+    salvage_fixture_expect_said("valid records follow");
     free(big);
 }
 
-/* An older log file has no right to a torn end: the newer one was written after it. */
-TEST(older_log_is_torn)
+/* A torn tail in an older log file is corruption, because the newer file was written after it. */
+TEST(torn_older_log_is_rejected)
 {
     const char *path = salvage_fixture_image(5);
     shell("cp %s %s/000099.log && truncate -s -3 %s", salvage_fixture_log_file, path, salvage_fixture_log_file);
@@ -217,9 +219,9 @@ TEST(older_log_is_torn)
     salvage_fixture_expect_said(strrchr(salvage_fixture_log_file, '/'));
 }
 
-/* A crash while opening leaves the torn file with an empty newer one, or one that is no longer needed: neither is
- * damage. */
-TEST(crash_while_opening)
+/* A crash during open can leave the torn file next to an empty newer one, or leave an obsolete file. Neither is
+ * corruption. */
+TEST(crash_during_open_is_not_corruption)
 {
     const char *path = salvage_fixture_image(5);
     char why[512] = "";
@@ -276,13 +278,13 @@ static void lose_rows(store_kv_batch *batch)
     outbox.items = items;
     store_key_outbox(&key, 30);
     salvage_fixture_pack(batch, &key, &outbox);
-    Store__UserChatRow elsewhere = STORE__USER_CHAT_ROW__INIT; /* a chat of another shard: cannot be judged here */
+    Store__UserChatRow elsewhere = STORE__USER_CHAT_ROW__INIT; /* a chat on another shard, which salvage cannot check */
     elsewhere.last_seq = 1000;
     store_key_user_chat(&key, BOB_SLOT, "default/bob", "default/far");
     salvage_fixture_pack(batch, &key, &elsewhere);
 }
 
-TEST(missing_things_are_named)
+TEST(salvage_lists_missing_entries)
 {
     const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, lose_rows);
@@ -298,7 +300,7 @@ TEST(missing_things_are_named)
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         salvage_fixture_expect_said(lines[i]);
     }
-    salvage_fixture_expect_said(" rows, 11 missing\n"); /* each once */
+    salvage_fixture_expect_said(" rows, 11 missing\n"); /* each is counted once */
     assert_null(strstr(salvage_fixture_said, "far"));
     assert_int_equal(salvage_fixture_salvage(path, "room\n"), MESH_MALFORMED);
     assert_int_equal(salvage_fixture_salvage(path, "room 1 x\n"), MESH_MALFORMED);
@@ -323,7 +325,7 @@ static void trim_inbox(store_kv_batch *batch)
     }
 }
 
-TEST(log_hole_and_trimmed_inbox)
+TEST(salvage_accepts_a_trimmed_inbox_but_not_a_log_gap)
 {
     const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, trim_inbox);
@@ -347,7 +349,7 @@ static void expire_chat(store_kv_batch *batch)
     }
 }
 
-TEST(what_was_too_old_is_not_missing)
+TEST(expired_messages_are_not_reported_as_missing)
 {
     const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, expire_chat);

@@ -1,4 +1,4 @@
-/* A salvaged copy in a cluster that went on: which rings and fences it begins with. */
+/* Tests the ring epoch and fences that a salvaged store starts with when the rest of the cluster has moved on. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -54,7 +54,7 @@ static void ring_of(store_kv *kv, uint64_t *epoch, size_t *routers, size_t *rang
     mesh_buf_fini(&value);
 }
 
-/* A ring of epoch 7 with a router and a map, and a fence of slot 9 that is newer than it. */
+/* Writes a ring of epoch 7 with one router and a map, and a newer fence for slot 9. */
 static void put_rows(store_kv *kv)
 {
     Mesh__RingNode router = MESH__RING_NODE__INIT;
@@ -100,7 +100,7 @@ static int teardown(void **state)
     return 0;
 }
 
-TEST_WITH(epochs_of_each_shard, setup, teardown)
+TEST_WITH(salvage_raises_the_epoch_and_fences_per_shard, setup, teardown)
 {
     char path[128];
     snprintf(path, sizeof path, "%s/rows", root);
@@ -112,13 +112,13 @@ TEST_WITH(epochs_of_each_shard, setup, teardown)
         shell("rm -rf %s", path);
         store_kv *kv = open_kv(path);
         assert_int_equal(store_salvage_raise_epoch(kv, shard, whole, &raised), MESH_OK);
-        assert_int_equal(raised, 0); /* no ring: nothing to raise */
+        assert_int_equal(raised, 0); /* without a ring there is nothing to raise */
         assert_int_equal(fence_of(kv, 9), 0);
         put_rows(kv);
         assert_int_equal(store_salvage_raise_epoch(kv, shard, whole, &raised), MESH_OK);
         assert_int_equal(raised, shard == 0 ? 8 + STORE_SALVAGE_EPOCHS : 8);
         ring_of(kv, &epoch, &routers, &ranges);
-        assert_int_equal(epoch, shard == 0 ? raised : 7); /* another shard has to take the ring that is in force */
+        assert_int_equal(epoch, shard == 0 ? raised : 7); /* other shards must still accept the current ring */
         assert_int_equal(routers, shard == 0 && !whole ? 0 : 1);
         assert_int_equal(ranges, 1);
         assert_int_equal(fence_of(kv, 0), raised);
@@ -152,8 +152,8 @@ static uint64_t epoch_after_lease(trio *t, uint64_t boot)
     return trio_stat(t, leader, STORE_M_RING_EPOCH);
 }
 
-/* The copy was taken early; what its group decided after that, the routers still have. */
-TEST_WITH(a_group_that_is_salvaged_begins_above_all_rings, setup, teardown)
+/* The salvaged data is old. The routers still hold the rings that the group decided on later. */
+TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
 {
     char from[160], to[128];
     trio *t = trio_new(root);
@@ -164,7 +164,7 @@ TEST_WITH(a_group_that_is_salvaged_begins_above_all_rings, setup, teardown)
     uint64_t copied = epoch_after_lease(t, 11);
     trio_settle(t);
     trio_stop(t, 2);
-    uint64_t lost = epoch_after_lease(t, 12); /* the same router, born again */
+    uint64_t lost = epoch_after_lease(t, 12); /* the same router after a restart */
     assert_true(copied > 0 && lost == copied + 1);
     trio_stop(t, 0);
     trio_stop(t, 1);
@@ -178,7 +178,7 @@ TEST_WITH(a_group_that_is_salvaged_begins_above_all_rings, setup, teardown)
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_leader(t) != 2; turn++) {
         trio_turn(t);
     }
-    assert_int_equal(epoch_after_lease(t, 12), copied + STORE_SALVAGE_EPOCHS + 1); /* not `lost`: that one is taken */
+    assert_int_equal(epoch_after_lease(t, 12), copied + STORE_SALVAGE_EPOCHS + 1); /* `lost` was already used */
     trio_start(t, 0);
     trio_start(t, 1);
     trio_settle(t);
@@ -190,8 +190,9 @@ TEST_WITH(a_group_that_is_salvaged_begins_above_all_rings, setup, teardown)
     trio_destroy(t);
 }
 
-/* A store that was the only voter has its whole log; who joins its copy must not be given that, but the rows. */
-TEST_WITH(who_joins_the_copy_of_a_lone_store_has_its_rows, setup, teardown)
+/* A sole voter keeps its whole log. A replica that joins the salvaged store must get a snapshot instead of replaying
+ * that log. */
+TEST_WITH(replica_joining_a_salvaged_sole_voter_gets_its_rows, setup, teardown)
 {
     char from[160], to[128];
     trio *t = trio_new(root);

@@ -1,6 +1,4 @@
-/* What a salvaged copy becomes: a store with a new era, or one of several replicas as a group of one. */
-/* Damaged databases: what the scanner says, what open refuses, what salvage saves. The images are what a power cut
- * leaves: a closed database whose newest log file lost, or garbled, what came after the last sync. */
+/* Tests the result of a salvage: a store with a new era, and a replica that becomes a single-voter group. */
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/consensus/consensus.h"
@@ -28,7 +26,7 @@ static mesh_err replay_fails(void *arg, const char *path, char *why, size_t why_
     return MESH_CORRUPT;
 }
 
-TEST(replay_is_asked)
+TEST(salvage_calls_the_replay_callback)
 {
     const char *path = salvage_fixture_image(3);
     int calls = 0;
@@ -47,7 +45,7 @@ TEST(replay_is_asked)
         MESH_IO);
 }
 
-/* 0: the database has none. */
+/* Returns the database's era, or 0 if it has none. */
 static uint64_t era_at(const char *path)
 {
     char why[512] = "";
@@ -70,7 +68,7 @@ static uint64_t era_at(const char *path)
     return era;
 }
 
-TEST(a_copy_that_takes_over_has_a_new_era)
+TEST(salvaged_database_gets_a_new_era)
 {
     const char *path = salvage_fixture_image(3);
     char why[512] = "";
@@ -94,14 +92,14 @@ TEST(a_copy_that_takes_over_has_a_new_era)
     store_kv *kv = NULL;
     assert_int_equal(salvage_fixture_open_at(salvage_fixture_at_root("empty"), &kv, why), MESH_OK);
     assert_int_not_equal(store_salvage_new_era(salvage_fixture_at_root("empty"), &eras[0], why, sizeof why),
-                         MESH_OK); /* it is open */
+                         MESH_OK); /* it is still open */
     store_kv_close(&kv);
     assert_int_equal(store_salvage_new_era(salvage_fixture_at_root("empty"), &eras[0], why, sizeof why),
                      MESH_NOT_FOUND);
-    assert_non_null(strstr(why, "no store"));
+    assert_non_null(strstr(why, "not a store's database"));
 }
 
-#define SAID 5 /* messages that were acked */
+#define SAID 5 /* number of acknowledged messages */
 
 static store_salvage_replica replica;
 
@@ -123,7 +121,7 @@ static mesh_err salvage_replica(const char *from, bool cut)
     return err;
 }
 
-/* The state machine's rows, but the era, into hex lines. */
+/* Dumps the state machine's rows as hex lines, except for the row that holds the era. */
 static char *rows_of(const char *path)
 {
     char why[512] = "", *text = NULL;
@@ -163,7 +161,7 @@ static void expect_same_rows(const char *a, const char *b)
     free(of_b);
 }
 
-/* Of the one chat there is. */
+/* Counts the entries of the only chat. */
 static unsigned messages_in(const char *path)
 {
     char why[512] = "";
@@ -190,7 +188,7 @@ static char *store_at(size_t i)
     return paths[i];
 }
 
-/* Three replicas with SAID messages, all applied on all. */
+/* Starts three replicas that have all applied SAID messages. */
 static trio *make_trio(void)
 {
     shell("rm -rf %s && mkdir %s", salvage_fixture_at_root("group"), salvage_fixture_at_root("group"));
@@ -214,7 +212,8 @@ static void stop_all(trio *t)
     }
 }
 
-/* The copy takes its store's place, the others begin empty: all three vote again and have the same rows. */
+/* Puts the salvaged data in place of one store and starts the others empty. Asserts that all three become voters with
+ * the same rows. */
 static void rejoin(trio *t, size_t place)
 {
     char *before = rows_of(salvage_fixture_at_root("to"));
@@ -224,7 +223,7 @@ static void rejoin(trio *t, size_t place)
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_leader(t) != place; turn++) {
         trio_turn(t);
     }
-    assert_int_equal(trio_leader(t), place); /* alone */
+    assert_int_equal(trio_leader(t), place); /* without the other replicas */
     assert_int_equal(trio_stat(t, place, STORE_M_VOTERS), 1);
     for (size_t i = 0; i < TRIO; i++) {
         if (i != place) {
@@ -241,7 +240,7 @@ static void rejoin(trio *t, size_t place)
     free(before);
 }
 
-TEST(a_replica_becomes_a_group_of_one)
+TEST(salvaged_replica_becomes_a_single_voter_group)
 {
     trio *t = make_trio();
     size_t follower = (trio_leader(t) + 1) % TRIO;
@@ -264,15 +263,16 @@ TEST(a_replica_becomes_a_group_of_one)
     trio_destroy(t);
 }
 
-/* A follower has entries that the leader never heard it has: whether they are committed nobody can say. */
-TEST(what_is_not_proven_is_kept_or_cut)
+/* A follower has entries whose acknowledgement never reached the leader, so it is unknown whether they are
+ * committed. */
+TEST(unproven_entries_are_applied_or_cut_as_requested)
 {
     trio *t = make_trio();
     size_t leader = trio_leader(t), follower = (leader + 1) % TRIO, other = (leader + 2) % TRIO;
     trio_stop(t, other);
     t->deaf[follower][leader] = true;
     uint64_t last = trio_stat(t, leader, STORE_M_LAST), corr = 0;
-    for (unsigned i = 0; i < 2; i++) { /* an entry each */
+    for (unsigned i = 0; i < 2; i++) { /* one log entry per message */
         corr = trio_say(t, leader);
         trio_turn(t);
         trio_turn(t);
@@ -296,9 +296,9 @@ TEST(what_is_not_proven_is_kept_or_cut)
     trio_destroy(t);
 }
 
-/* Only what consensus has: a machine went down before it wrote any row. The last configurations prove what was before.
- */
-TEST(rows_come_from_the_log)
+/* The database has only the Raft data, as if the machine crashed before writing any row. A later configuration entry
+ * proves that earlier entries are committed. */
+TEST(salvage_rebuilds_rows_from_the_log)
 {
     trio *t = make_trio();
     size_t leader = trio_leader(t);
@@ -335,14 +335,14 @@ TEST(rows_come_from_the_log)
     replica.node = "store7";
     assert_int_equal(salvage_replica(store_at(leader), false), MESH_MALFORMED);
     salvage_fixture_expect_said("the config has no store store7");
-    replica.node = leader == 2 ? "store1" : "store3"; /* another place of the same shard */
+    replica.node = leader == 2 ? "store1" : "store3"; /* another store of the same shard */
     assert_int_equal(salvage_replica(store_at(leader), false), MESH_OK);
     salvage_fixture_expect_said(leader == 2 ? "group of one voter, store1," : "group of one voter, store3,");
     trio_destroy(t);
 }
 
-/* The log's last frame is damaged: a store refuses it, salvage cuts it off, and its rows are there all the same. */
-TEST(a_damaged_end_of_the_raft_log)
+/* The last frame of the log is corrupt. A store refuses to open it, but salvage cuts it off and keeps its rows. */
+TEST(salvage_cuts_off_a_corrupt_last_raft_frame)
 {
     trio *t = make_trio();
     char why[512] = "";
@@ -353,8 +353,8 @@ TEST(a_damaged_end_of_the_raft_log)
           "status=none",
           store_at(0));
     assert_int_equal(salvage_fixture_open_at(store_at(0), &kv, why), MESH_CORRUPT);
-    assert_non_null(strstr(why, ".raft: a damaged frame at offset "));
-    assert_non_null(strstr(why, "nothing good follows"));
+    assert_non_null(strstr(why, ".raft: corrupt frame at offset "));
+    assert_non_null(strstr(why, "no valid records follow"));
     assert_int_equal(salvage_replica(store_at(0), false), MESH_OK);
     salvage_fixture_expect_said("cut: ");
     salvage_fixture_expect_said(" 0 missing\n");

@@ -1,4 +1,5 @@
-/* The simulator's key-value store: the same header, the same model, and what its fake disk keeps. */
+/* Tests the simulator's in-memory key-value store against the same model as LevelDB, and its crash and failure
+ * behaviour. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -17,7 +18,7 @@ static store_kv *open_ok(const char *path)
     return kv;
 }
 
-TEST(same_as_a_model)
+TEST(random_operations_match_the_model)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         sim_disk *disk = sim_disk_new("disk", seed);
@@ -42,8 +43,8 @@ TEST(same_as_a_model)
     }
 }
 
-/* After a crash the rows are those of some moment between the last durable batch and the last queued one. */
-TEST(crash_keeps_a_prefix)
+/* After a crash, the rows match some state between the last durable batch and the last queued one. */
+TEST(crash_keeps_a_prefix_of_the_batches)
 {
     uint64_t kept_all = 0, kept_none = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
@@ -67,7 +68,7 @@ TEST(crash_keeps_a_prefix)
         sim_disk_crash(disk, &r);
         hash = sim_disk_hash(disk);
         assert_false(sim_disk_is_open(disk));
-        (void)store_kv_write(kv, batch, true); /* a dead handle's writes go nowhere */
+        (void)store_kv_write(kv, batch, true); /* writes to a crashed handle are discarded */
         store_kv_close(&kv);
         assert_int_equal(sim_disk_hash(disk), hash);
         kv = open_ok("disk");
@@ -95,7 +96,7 @@ TEST(crash_keeps_a_prefix)
     assert_true(kept_all > 10 && kept_none > 10);
 }
 
-TEST(failed_disk_is_final)
+TEST(disk_failure_fails_the_handle_permanently)
 {
     sim_disk *disk = sim_disk_new("disk", 3);
     store_kv *kv = open_ok("disk");
@@ -108,7 +109,7 @@ TEST(failed_disk_is_final)
     assert_true(sim_disk_flush(disk));
     assert_int_equal(store_kv_error(kv), MESH_NO_SPACE);
     assert_int_equal(store_kv_wait(kv, ticket), MESH_NO_SPACE);
-    sim_disk_fail(disk, MESH_OK); /* space is back: not for this handle */
+    sim_disk_fail(disk, MESH_OK); /* the handle stays failed although space is available */
     assert_false(sim_disk_flush(disk));
     assert_int_equal(store_kv_durable(kv), ticket - 1);
     store_kv_close(&kv);

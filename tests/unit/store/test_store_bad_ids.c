@@ -25,7 +25,7 @@ static Mesh__Msg *append_mark(rig *r, Mesh__Marks *marks)
     return fixture_ask(r, &msg);
 }
 
-TEST(a_mark_with_an_overlong_chat_is_rejected)
+TEST(notice_with_an_overlong_chat_is_rejected)
 {
     rig *r = fixture_with_people("ann", NULL);
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -38,7 +38,7 @@ TEST(a_mark_with_an_overlong_chat_is_rejected)
     fixture_destroy(r);
 }
 
-TEST(a_mark_with_an_overlong_person_is_rejected)
+TEST(notice_with_an_overlong_user_is_rejected)
 {
     rig *r = fixture_with_people("ann", NULL);
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
@@ -51,7 +51,7 @@ TEST(a_mark_with_an_overlong_person_is_rejected)
     fixture_destroy(r);
 }
 
-TEST(an_operator_request_with_an_overlong_chat_is_rejected)
+TEST(operator_request_with_an_overlong_chat_is_rejected)
 {
     rig *r = fixture_with_people("ann", NULL);
     Mesh__PushAsk ask = MESH__PUSH_ASK__INIT;
@@ -63,7 +63,7 @@ TEST(an_operator_request_with_an_overlong_chat_is_rejected)
     fixture_destroy(r);
 }
 
-TEST(a_sender_of_another_tenant_is_a_stranger)
+TEST(sender_of_another_tenant_creates_a_message_request)
 {
     rig *r = fixture_with_people("ann", NULL);
     Mesh__Settings settings = MESH__SETTINGS__INIT;

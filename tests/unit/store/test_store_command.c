@@ -1,5 +1,5 @@
-/* A store is taken out of its group and stays out, whoever leads and whatever id it comes with, until it is added
- * again. And: what a later version wrote is refused. */
+/* Tests that a store removed from its Raft group stays removed, under any leader and with any Raft ID, until it is
+ * added again. Also tests that data from a later version is rejected. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,7 +42,7 @@ static store_member_role role_of(const replica *lead, uint64_t id, bool *there)
     return STORE_SPARE;
 }
 
-/* Ask until the leader takes it. */
+/* Retries the command until the leader accepts it. */
 static void wish(group *g, mesh_err (*what)(store_consensus *, const char *, mesh_time), const char *node)
 {
     mesh_err err = MESH_AGAIN;
@@ -55,7 +55,7 @@ static void wish(group *g, mesh_err (*what)(store_consensus *, const char *, mes
     run(g, 300);
 }
 
-/* The leader's group hears that `who` is there under this id, and does what it does for a while. */
+/* Announces replica `who` with this ID to the leader, then runs the leader's membership logic for two seconds. */
 static void hear_and_lead(group *g, const mesh_conf *conf, size_t who, uint64_t id, Mesh__ReplicaState state)
 {
     replica *lead = leader(g);
@@ -78,7 +78,7 @@ static void hear_and_lead(group *g, const mesh_conf *conf, size_t who, uint64_t 
     mesh_out_destroy(&out);
 }
 
-TEST(a_store_taken_out_stays_out_until_it_is_added)
+TEST(removed_store_stays_out_until_it_is_added)
 {
     mesh_conf *conf = conf_new();
     group *g = group_new(3, 5);
@@ -89,14 +89,15 @@ TEST(a_store_taken_out_stays_out_until_it_is_added)
     wish(g, store_group_remove, out->name);
     assert_true(store_group_removed(leader(g)->cons, out->name));
     assert_int_equal(store_consensus_voters(leader(g)->cons), 2);
-    assert_int_equal(store_group_remove(leader(g)->cons, out->name, g->now), MESH_OK); /* it is so already */
+    assert_int_equal(store_group_remove(leader(g)->cons, out->name, g->now), MESH_OK); /* already removed */
 
-    hear_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER); /* it does not know it */
-    hear_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_JOINING);   /* it lost its disk */
+    /* it does not know that it was removed */
+    hear_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
+    hear_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_JOINING); /* it lost its disk */
     (void)role_of(leader(g), 4711, &there);
     assert_false(there);
 
-    replica *first = leader(g); /* the next leader knows it too */
+    replica *first = leader(g); /* the next leader also knows of the removal */
     assert_int_equal(store_group_transfer(first->cons, "", g->now), MESH_OK);
     run(g, 1000);
     (void)elect(g, 3000);
@@ -117,7 +118,7 @@ TEST(a_store_taken_out_stays_out_until_it_is_added)
     mesh_conf_destroy(&conf);
 }
 
-TEST(a_leader_and_the_last_voter_are_not_taken_out)
+TEST(leader_and_last_voter_cannot_be_removed)
 {
     group *g = group_new(3, 6);
     (void)elect(g, 3000);
@@ -136,8 +137,8 @@ TEST(a_leader_and_the_last_voter_are_not_taken_out)
     group_destroy(g);
 }
 
-/* A new replica that had begun to join when its node was taken out goes too. */
-TEST(what_was_joining_goes_too)
+/* Removing a node also removes a new replica of that node that has started to join. */
+TEST(removal_includes_a_joining_replica)
 {
     mesh_conf *conf = conf_new();
     group *g = group_new(3, 7);
@@ -161,7 +162,7 @@ TEST(what_was_joining_goes_too)
     mesh_conf_destroy(&conf);
 }
 
-TEST(the_level_is_the_lowest_of_the_voters)
+TEST(feature_level_is_the_lowest_of_the_voters)
 {
     mesh_conf *conf = conf_new();
     group *g = group_new(3, 8);
@@ -172,10 +173,10 @@ TEST(the_level_is_the_lowest_of_the_voters)
     Mesh__Replica msg = MESH__REPLICA__INIT;
     msg.shard = SHARD;
     msg.state = MESH__REPLICA_STATE__REPLICA_MEMBER;
-    assert_int_equal(store_group_level(stores, lead->cons), 0); /* nobody was heard */
+    assert_int_equal(store_group_level(stores, lead->cons), 0); /* no peer has reported its level */
     for (size_t i = 0; i < 3; i++) {
         msg.raft_id = g->r[i].id;
-        msg.level = STORE_GROUP_LEVEL + (uint32_t)i; /* one of a later version does not raise it */
+        msg.level = STORE_GROUP_LEVEL + (uint32_t)i; /* a later version does not raise the level */
         if (i != lead->self) {
             store_group_up(stores, (mesh_peer)i);
             assert_int_equal(store_group_receive(stores, (mesh_peer)i, &msg), MESH_OK);
@@ -201,7 +202,7 @@ static void nobody_asked(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *
     (void)reply;
 }
 
-TEST(an_entry_of_an_unknown_kind_ends_it)
+TEST(unknown_entry_type_stops_the_state_machine)
 {
     char why[256] = "";
     mesh_conf *conf = conf_new();
@@ -213,7 +214,7 @@ TEST(an_entry_of_an_unknown_kind_ends_it)
     assert_int_equal(store_kv_open("/operate", NULL, &kv, why, sizeof why), MESH_OK);
     assert_int_equal(store_fsm_new(conf, 0, kv, stats, &fsm, why, sizeof why), MESH_OK);
     mesh_buf entry = { 0 }, frame = { 0 };
-    Mesh__Msg later = MESH__MSG__INIT; /* a body that this version does not know reads as none */
+    Mesh__Msg later = MESH__MSG__INIT; /* an unknown body decodes as no body */
     mesh_frame_put(&frame, &later);
     mesh_buf_put(&entry, "\1\0\0\0\0\0\0\0", STORE_STAMP_SIZE);
     mesh_buf_put(&entry, frame.data, frame.size);
@@ -229,7 +230,7 @@ TEST(an_entry_of_an_unknown_kind_ends_it)
     mesh_conf_destroy(&conf);
 }
 
-TEST(data_of_a_later_format_is_refused)
+TEST(data_of_a_later_format_is_rejected)
 {
     char why[256] = "";
     group *g = group_new(1, 9);

@@ -1,4 +1,4 @@
-/* The store core, asked through messages: its start, sends, and what it refuses. */
+/* Tests the store core through its messages: startup, sends and rejected requests. */
 #include "store/consensus/consensus.h"
 #include "tests/fixtures/store/store.h"
 
@@ -10,9 +10,9 @@ static Mesh__History before(uint64_t seq, uint32_t limit)
     return h;
 }
 
-/* ---- start ---- */
+/* ---- startup ---- */
 
-TEST(new_database_gets_an_era_first)
+TEST(new_database_gets_an_era_before_serving)
 {
     rig *r = fixture_new();
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "a", "hi");
@@ -32,7 +32,7 @@ TEST(new_database_gets_an_era_first)
     fixture_destroy(r);
 }
 
-TEST(data_of_another_cluster_is_refused)
+TEST(data_of_another_cluster_is_rejected)
 {
     rig *r = fixture_ready();
     fixture_close(r);
@@ -48,7 +48,7 @@ TEST(data_of_another_cluster_is_refused)
 
 /* ---- send ---- */
 
-TEST(first_message_makes_the_direct_chat)
+TEST(first_message_creates_the_direct_chat)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -61,13 +61,14 @@ TEST(first_message_makes_the_direct_chat)
     assert_false(answer->sent->dup);
     assert_int_equal(answer->sent->ts_ms, FIXTURE_WALL);
     assert_int_equal(answer->sent->id >> 22, FIXTURE_WALL);
-    Mesh__Sent *second = fixture_send(r, "bob", chat, NULL, "a", "hello")->sent; /* the same id of another sender */
+    /* another sender may use the same client_msg_id */
+    Mesh__Sent *second = fixture_send(r, "bob", chat, NULL, "a", "hello")->sent;
     assert_int_equal(second->seq, 2);
     assert_true(second->id > answer->sent->id);
     fixture_destroy(r);
 }
 
-TEST(ids_grow_when_the_clock_goes_back)
+TEST(message_ids_increase_when_the_clock_goes_back)
 {
     rig *r = fixture_ready();
     uint64_t first = fixture_say(r, "ann", "bob", "1")->id;
@@ -81,7 +82,7 @@ TEST(ids_grow_when_the_clock_goes_back)
     fixture_destroy(r);
 }
 
-TEST(a_repeated_send_is_answered_from_the_first)
+TEST(retried_send_gets_the_original_ack)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -102,7 +103,7 @@ TEST(a_repeated_send_is_answered_from_the_first)
     fixture_destroy(r);
 }
 
-TEST(the_same_send_twice_in_one_entry_is_stored_once)
+TEST(same_send_twice_in_one_entry_is_stored_once)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -137,7 +138,7 @@ TEST(nothing_is_acked_before_it_is_synced)
     fixture_destroy(r);
 }
 
-TEST(sends_gather_while_others_are_written)
+TEST(sends_are_batched_while_a_write_is_in_flight)
 {
     rig *r = fixture_ready();
     uint64_t entries = mesh_stats_get(store_core_stats(r->core), STORE_M_ENTRIES);
@@ -153,11 +154,11 @@ TEST(sends_gather_while_others_are_written)
     assert_true(store_core_quiet(r->core));
     assert_int_equal(fixture_rows(r, "m"), 100);
     assert_int_equal(mesh_stats_get(store_core_stats(r->core), STORE_M_ENTRIES) - entries,
-                     5); /* 4 with one, 1 with 96 */
+                     5); /* four entries with one send, and one with 96 */
     fixture_destroy(r);
 }
 
-TEST(who_may_not_send_finds_nothing)
+TEST(send_to_an_inaccessible_chat_is_rejected)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -171,9 +172,9 @@ TEST(who_may_not_send_finds_nothing)
     fixture_destroy(r);
 }
 
-/* ---- what is refused ---- */
+/* ---- rejected requests ---- */
 
-TEST(nonsense_is_counted_and_dropped)
+TEST(malformed_messages_are_counted_and_dropped)
 {
     rig *r = fixture_ready();
     uint64_t bad = mesh_stats_get(store_core_stats(r->core), STORE_M_BAD_MESSAGES);
@@ -186,7 +187,7 @@ TEST(nonsense_is_counted_and_dropped)
     static char empty[] = "", bare[] = "ann", other[] = "other/bob", bad_id[] = "a b";
     sends[0].user = bare;
     sends[1].user = empty;
-    sends[2].peer = other; /* another tenant's */
+    sends[2].peer = other; /* a user of another tenant */
     sends[3].client_msg_id = empty;
     sends[4].client_msg_id = bad_id;
     sends[5].chat = other;
@@ -197,7 +198,7 @@ TEST(nonsense_is_counted_and_dropped)
     }
     MESH_MSG(unkeyed, SEND, send, &good);
     ASSERT_FAULT(fixture_ask(r, &unkeyed), FAULT_MALFORMED);
-    Mesh__Genesis genesis = MESH__GENESIS__INIT; /* only the store says this, and only to itself */
+    Mesh__Genesis genesis = MESH__GENESIS__INIT; /* internal to the store */
     MESH_MSG(own, GENESIS, genesis, &genesis);
     ASSERT_FAULT(fixture_ask(r, &own), FAULT_MALFORMED);
     MESH_MSG(edge, SEND, send, &good);
@@ -216,7 +217,7 @@ TEST(nonsense_is_counted_and_dropped)
     fixture_destroy(r);
 }
 
-TEST(without_space_writes_are_refused_and_reads_go_on)
+TEST(full_disk_rejects_writes_but_serves_reads)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "hi");
@@ -239,10 +240,10 @@ static uint64_t post_for(rig *r, const char *id, uint32_t ttl_ms)
     return fixture_post(r, FIXTURE_R1, &msg);
 }
 
-TEST(what_was_given_up_before_the_log_is_not_stored)
+TEST(write_that_times_out_before_logging_is_not_stored)
 {
     rig *r = fixture_ready();
-    for (unsigned i = 0; i < STORE_PIPELINE; i++) { /* nothing else gets into the log before these are on disk */
+    for (unsigned i = 0; i < STORE_PIPELINE; i++) { /* fill the pipeline, so that later writes must wait */
         (void)post_for(r, fixture_id(r), 0);
         fixture_turn(r);
     }
@@ -257,7 +258,7 @@ TEST(what_was_given_up_before_the_log_is_not_stored)
     Mesh__Msg *again = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "b", "hi");
     ASSERT_KIND(again, SENT);
     assert_false(again->sent->dup);
-    /* an entry of which nothing is left is no entry */
+    /* no log entry is written if all its requests have timed out */
     for (unsigned i = 0; i < STORE_PIPELINE; i++) {
         (void)post_for(r, fixture_id(r), 0);
         fixture_turn(r);
@@ -271,7 +272,7 @@ TEST(what_was_given_up_before_the_log_is_not_stored)
     fixture_destroy(r);
 }
 
-TEST(too_much_at_once_is_busy)
+TEST(too_many_queued_bytes_are_rejected_as_busy)
 {
     rig *r = fixture_ready();
     char *text = fixture_body(r, 400000);
@@ -291,7 +292,7 @@ TEST(too_much_at_once_is_busy)
     fixture_destroy(r);
 }
 
-TEST(a_failed_disk_ends_it)
+TEST(disk_failure_stops_the_core)
 {
     rig *r = fixture_ready();
     sim_disk_fail(r->disk, MESH_NO_SPACE);
@@ -311,7 +312,7 @@ TEST(a_failed_disk_ends_it)
     fixture_destroy(r);
 }
 
-TEST(a_router_that_is_gone_gets_no_answer)
+TEST(response_is_not_sent_to_a_restarted_router)
 {
     rig *r = fixture_ready();
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "a", "hi");

@@ -1,9 +1,8 @@
-/* Leases of routers, and the ring that shard 0 makes of them. */
-/* Leases and the ring, the outbox, and what a crash may and may not do. */
+/* Tests router leases and the ring that shard 0 builds from them. */
 #include "tests/fixtures/mesh/ring.h"
 #include "tests/fixtures/store/store.h"
 
-TEST(the_ring_is_pushed_when_it_changes)
+TEST(ring_is_pushed_when_it_changes)
 {
     rig *r = fixture_new();
     fixture_run(r);
@@ -25,7 +24,7 @@ TEST(the_ring_is_pushed_when_it_changes)
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
     assert_null(ring_fixture_last_ring(r, FIXTURE_R1)); /* nothing changed */
-    fixture_lease(r, FIXTURE_R1, 12, false);            /* reborn */
+    fixture_lease(r, FIXTURE_R1, 12, false);            /* restarted */
     fixture_run(r);
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R1)->epoch, 3);
     fixture_lease(r, FIXTURE_R2, 22, true); /* leaves */
@@ -35,7 +34,7 @@ TEST(the_ring_is_pushed_when_it_changes)
     fixture_destroy(r);
 }
 
-TEST(a_lease_is_answered_with_the_ring)
+TEST(lease_is_answered_with_the_ring)
 {
     rig *r = fixture_ready();
     Mesh__Lease lease = MESH__LEASE__INIT;
@@ -45,11 +44,11 @@ TEST(a_lease_is_answered_with_the_ring)
     Mesh__Msg *answer = fixture_ask(r, &msg);
     ASSERT_KIND(answer, RING);
     assert_int_equal(answer->ring->epoch, 1);
-    ASSERT_FAULT(fixture_ask_from(r, FIXTURE_R2, &msg), FAULT_MALFORMED); /* in another's name */
+    ASSERT_FAULT(fixture_ask_from(r, FIXTURE_R2, &msg), FAULT_MALFORMED); /* the lease names another router */
     fixture_destroy(r);
 }
 
-TEST(a_silent_router_leaves_the_ring)
+TEST(router_leaves_the_ring_when_its_lease_expires)
 {
     rig *r = fixture_ready();
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
@@ -67,7 +66,7 @@ TEST(a_silent_router_leaves_the_ring)
     fixture_destroy(r);
 }
 
-TEST(a_restart_gives_every_router_time)
+TEST(store_restart_grants_every_router_a_full_lease)
 {
     rig *r = fixture_ready();
     r->now.mono += 60000;
@@ -87,11 +86,11 @@ TEST(a_restart_gives_every_router_time)
     fixture_destroy(r);
 }
 
-TEST(a_stopped_store_does_not_blame_the_routers)
+TEST(suspended_store_does_not_expire_leases)
 {
     rig *r = fixture_ready();
     fixture_forget(r);
-    r->now.mono += 30000; /* this process did not run */
+    r->now.mono += 30000; /* the process was suspended */
     fixture_turn(r);
     fixture_run(r);
     assert_null(ring_fixture_last_ring(r, FIXTURE_R1));

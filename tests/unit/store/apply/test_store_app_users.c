@@ -1,5 +1,5 @@
-/* Users of API keys, at a store core: they may have any number of chats, and what the store reads for one of their
- * requests does not grow with that number. */
+/* Tests the users of API keys: they can have any number of chats, and the rows read per request do not grow with that
+ * number. */
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/recent_chats.h"
 #include "store/core_state.h"
@@ -9,7 +9,7 @@
 
 enum { MANY = STORE_RECENT_LIST_MAX + 3000 };
 
-/* The edge has said that this request is of the app, or to it. */
+/* Sends a message that the edge has flagged as being from or to an app user. */
 static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
 {
     char *app = fixture_q(r, "app");
@@ -23,7 +23,7 @@ static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
     return fixture_ask(r, &msg);
 }
 
-/* The chats c0 to cN come into the app's inbox: it has made the first STORE_USER_CHATS_MAX of them. */
+/* Adds the chats c0 to cN to the app's inbox. The app itself created the first STORE_USER_CHATS_MAX. */
 static void fill(rig *r, unsigned chats)
 {
     for (unsigned i = 0; i < chats; i++) {
@@ -57,7 +57,7 @@ static store_user *app_of(rig *r)
     return user;
 }
 
-/* From the newest one on, without a hole, as far as the inbox goes back. */
+/* Asserts that the first 1,000 chats are listed newest first, without a gap. */
 static void assert_newest_first(rig *r, uint64_t head)
 {
     uint64_t before = 0;
@@ -73,13 +73,13 @@ static void assert_newest_first(rig *r, uint64_t head)
     }
 }
 
-TEST(an_app_has_any_number_of_chats)
+TEST(app_user_has_no_chat_limit)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);
-    assert_false(app_of(r)->asleep); /* to load it would take all its chats */
+    assert_false(app_of(r)->asleep); /* loading a placeholder user would read all its chats */
     ASSERT_FAULT(fixture_send(r, "app", fixture_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_KIND(send_with_app(r, "app", "bob"), SENT);
@@ -87,7 +87,7 @@ TEST(an_app_has_any_number_of_chats)
     assert_newest_first(r, MANY + 2);
     assert_in_range(rows_read(r), 1, MANY);
 
-    char *before = fixture_q(r, "c9999"); /* it is not in the list: it comes in with its next message */
+    char *before = fixture_q(r, "c9999"); /* not in the cached list until its next message */
     uint64_t rows = rows_read(r);
     Mesh__Entry entry = fixture_entry(r, before, 2, "ann", "again");
     ASSERT_KIND(fixture_append(r, &entry, 1, "app"), APPENDED);

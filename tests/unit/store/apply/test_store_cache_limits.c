@@ -1,11 +1,12 @@
-/* What the store keeps in memory of rows has a size: one more, and the oldest goes and reads back as it was saved. */
+/* Tests the size limits of the store's caches: beyond the limit, the least recently used item is evicted and later
+ * reloaded as it was saved. */
 #include "store/apply/fsm.h"
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/user.h"
 #include "tests/fixtures/store/store.h"
 
-/* An object that was changed in memory and not saved: as long as it is cached, the change is seen. */
+/* An unsaved change is visible only while the object is cached, so the tests use it to detect eviction. */
 #define CHANGED "changed in memory"
 #define SAVED "as saved"
 
@@ -49,7 +50,7 @@ static void add_chat(cache *c, unsigned n, unsigned members)
         Mesh__Role role = i == 0 ? MESH__ROLE__ROLE_OWNER : MESH__ROLE__ROLE_MEMBER;
         assert_int_equal(store_chat_join(chat, numbered(user, "u", i), role, i + 1, &member), MESH_OK);
     }
-    assert_int_equal(store_chats_get(c->chats, id, &chat), MESH_OK); /* a use: now its members are counted */
+    assert_int_equal(store_chats_get(c->chats, id, &chat), MESH_OK); /* a lookup updates the cache's member count */
 }
 
 static void save_chat(cache *c, unsigned n)
@@ -65,7 +66,7 @@ static void save_chat(cache *c, unsigned n)
     store_chat_rename(chat, CHANGED);
 }
 
-/* Only chats that were saved have rows: another one that is not in the cache is not found. */
+/* Only saved chats have rows, so an unsaved chat is found only while it is cached. */
 static bool has_chat(cache *c, unsigned n)
 {
     char id[32];
@@ -103,7 +104,7 @@ static void assert_read_back(cache *c, unsigned n, unsigned members)
     }
 }
 
-TEST(so_many_chats_are_kept)
+TEST(chat_cache_evicts_beyond_its_chat_limit)
 {
     cache c = cache_new();
     for (unsigned i = 0; i < STORE_CHATS_MAX; i++) {
@@ -116,10 +117,10 @@ TEST(so_many_chats_are_kept)
         assert_true(has_chat(&c, i));
     }
     assert_string_equal(chat_name(&c, 1), CHANGED);
-    assert_string_equal(chat_name(&c, 0), CHANGED); /* used last: 2 is the oldest now, then 3 */
+    assert_string_equal(chat_name(&c, 0), CHANGED); /* just used, so 2 and 3 are now the oldest */
     add_chat(&c, STORE_CHATS_MAX, 0);
     add_chat(&c, STORE_CHATS_MAX + 1, 0);
-    assert_true(has_chat(&c, 2)); /* nothing goes before evict; now 3 and 4 are the oldest */
+    assert_true(has_chat(&c, 2)); /* not evicted yet; now 3 and 4 are the oldest */
     store_chats_evict(c.chats);
     assert_true(has_chat(&c, 2));
     assert_false(has_chat(&c, 3));
@@ -137,11 +138,11 @@ TEST(so_many_chats_are_kept)
     cache_destroy(&c);
 }
 
-TEST(so_many_members_are_kept)
+TEST(chat_cache_evicts_beyond_its_member_limit)
 {
     enum { EACH = 1000, CHATS = STORE_CHATS_MEMBERS_MAX / EACH };
     cache c = cache_new();
-    for (unsigned i = 0; i < CHATS; i++) { /* each counts two more than it has: together the limit exactly */
+    for (unsigned i = 0; i < CHATS; i++) { /* each chat counts as its members plus 2: exactly the limit */
         add_chat(&c, i, EACH - 2);
     }
     save_chat(&c, 0);
@@ -151,14 +152,14 @@ TEST(so_many_members_are_kept)
         assert_true(has_chat(&c, i));
     }
     assert_string_equal(chat_name(&c, 0), CHANGED);
-    add_chat(&c, CHATS, 0); /* beyond: 1 is the oldest */
+    add_chat(&c, CHATS, 0); /* over the limit; 1 is the oldest */
     store_chats_evict(c.chats);
     assert_false(has_chat(&c, 1));
     for (unsigned i = 2; i < CHATS; i++) {
         assert_true(has_chat(&c, i));
     }
     assert_true(has_chat(&c, CHATS));
-    add_chat(&c, CHATS + 1, EACH - 4); /* with what 1 left, below the limit again: nobody goes */
+    add_chat(&c, CHATS + 1, EACH - 4); /* fits into the space freed by 1: no eviction */
     store_chats_evict(c.chats);
     assert_string_equal(chat_name(&c, 0), CHANGED);
     for (unsigned i = 2; i <= CHATS + 1; i++) {
@@ -202,7 +203,7 @@ static void save_user(cache *c, unsigned n)
     store_user_rename(user, CHANGED);
 }
 
-TEST(so_many_users_are_kept)
+TEST(user_cache_evicts_beyond_its_limit)
 {
     cache c = cache_new();
     save_user(&c, 0);
@@ -215,11 +216,11 @@ TEST(so_many_users_are_kept)
     }
     (void)get_user(&c, STORE_USERS_MAX);
     (void)get_user(&c, STORE_USERS_MAX + 1);
-    store_users_evict(c.users); /* 0 and 1 go */
+    store_users_evict(c.users); /* evicts 0 and 1 */
     for (unsigned i = 2; i < STORE_USERS_MAX; i++) {
         assert_string_equal(get_user(&c, i)->name, CHANGED);
     }
-    assert_string_equal(get_user(&c, 1)->name, ""); /* never saved: empty, as everybody begins */
+    assert_string_equal(get_user(&c, 1)->name, ""); /* never saved, so it is empty like a new user */
     store_user *user = get_user(&c, 0);
     assert_string_equal(user->name, SAVED);
     assert_int_equal(user->head, 41);
@@ -250,7 +251,7 @@ static void put_hot(store_rows *rows, unsigned n)
     store_rows_put(rows, &key, (mesh_slice){ (const uint8_t *)"memory", 6 }, STORE_ROW_HOT);
 }
 
-/* Another value behind the cache's back: who reads it has no row in memory. */
+/* Changes the row on disk only. Reading this value proves that the row is not cached. */
 static void change_disk(rig *r, unsigned n)
 {
     store_key key;
@@ -271,8 +272,8 @@ static bool is_hot(store_rows *rows, unsigned n, bool keep)
     return value.size == 6;
 }
 
-/* The state machine's own rows: it is the one that names the limit. */
-TEST(so_many_rows_are_hot)
+/* Uses the state machine's own row cache, because the state machine sets the limit. */
+TEST(row_cache_evicts_beyond_its_limit)
 {
     rig *r = fixture_ready();
     char why[256] = "";
@@ -292,18 +293,18 @@ TEST(so_many_rows_are_hot)
     }
     change_disk(r, STORE_ROWS_HOT - 1);
     assert_true(is_hot(fsm->rows, STORE_ROWS_HOT - 1, false));
-    assert_true(is_hot(fsm->rows, 0, false)); /* used: 1 is the oldest now */
+    assert_true(is_hot(fsm->rows, 0, false)); /* just used, so 1 is now the oldest */
     put_hot(fsm->rows, STORE_ROWS_HOT);
-    assert_true(is_hot(fsm->rows, 1, false)); /* nothing goes within an entry; now it is 2 */
+    assert_true(is_hot(fsm->rows, 1, false)); /* no eviction during an entry; now 2 is the oldest */
     assert_true(store_rows_commit(fsm->rows) > 0);
-    assert_false(is_hot(fsm->rows, 2, false)); /* read from disk, and not kept */
-    assert_false(is_hot(fsm->rows, 2, true));  /* kept: one beyond the limit until the entry ends */
+    assert_false(is_hot(fsm->rows, 2, false)); /* read from disk without caching */
+    assert_false(is_hot(fsm->rows, 2, true));  /* cached, exceeding the limit until the entry ends */
     assert_true(is_hot(fsm->rows, 0, false));
     assert_true(is_hot(fsm->rows, 1, false));
     assert_true(is_hot(fsm->rows, 3, false));
     (void)store_rows_commit(fsm->rows);
     for (unsigned i = 0; i < 4; i++) {
-        assert_int_equal(is_hot(fsm->rows, i, false), i != 2); /* it is in memory with what it read */
+        assert_int_equal(is_hot(fsm->rows, i, false), i != 2); /* 2 is cached with the value from disk */
     }
     assert_true(is_hot(fsm->rows, STORE_ROWS_HOT, false));
     store_fsm_destroy(&fsm);

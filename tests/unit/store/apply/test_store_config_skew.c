@@ -1,4 +1,4 @@
-/* Two replicas whose configs differ, as while a new one is rolled out, apply the same log: they have the same rows. */
+/* Tests that two replicas with different configs, as during a rollout, produce the same rows from the same log. */
 #include "store/apply/fsm.h"
 #include "store/apply/model/fsm_state.h"
 #include "tests/fixtures/store/store.h"
@@ -15,7 +15,7 @@ typedef struct twins {
     uint32_t shard;
     twin t[2];
     uint64_t index;
-    mesh_buf entry; /* that is being made */
+    mesh_buf entry; /* the log entry being built */
 } twins;
 
 static void add(mesh_conf *conf, const char *name, mesh_role role, uint32_t shard)
@@ -35,7 +35,7 @@ static void twin_open(twin *t, uint32_t shard)
     assert_int_equal(store_fsm_new(t->conf, shard, t->kv, t->stats, &t->fsm, why, sizeof why), MESH_OK);
 }
 
-/* The second one does not know router2 yet, and has the others in another order. */
+/* The second replica does not know router2 yet and lists the other nodes in a different order. */
 static void twins_open(twins *ts, uint32_t shard)
 {
     *ts = (twins){ .shard = shard };
@@ -78,7 +78,7 @@ static void no_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     (void)answer;
 }
 
-/* What was put into the entry is applied by both. */
+/* Applies the pending entry on both replicas. */
 static void apply(twins *ts)
 {
     static const uint8_t stamp[STORE_STAMP_SIZE] = { 0, 0, 0, 0, 1 };
@@ -119,7 +119,7 @@ static void expect_same_rows(twins *ts)
     store_kv_iter_destroy(&b);
 }
 
-/* What the first one's rows say. */
+/* Checks the first replica's ring row and both replicas' slot maps. */
 static void expect_ring(twins *ts, uint64_t epoch, size_t routers, mesh_slot slot, uint32_t shard)
 {
     mesh_buf value = { 0 };
@@ -173,7 +173,7 @@ static void put_map_set(twins *ts, uint32_t slot, uint32_t shard, uint64_t move)
     mesh_frame_put(&ts->entry, &msg);
 }
 
-TEST(the_ring_and_its_map)
+TEST(ring_and_map_changes_do_not_depend_on_the_config)
 {
     twins ts;
     twins_open(&ts, 0);
@@ -184,7 +184,7 @@ TEST(the_ring_and_its_map)
     apply(&ts);
     expect_same_rows(&ts);
     expect_ring(&ts, 2, 3, 5, 1);
-    put_ring_set(&ts, 3, false); /* and in one entry: each sees what the one before it wrote */
+    put_ring_set(&ts, 3, false); /* within one entry, each change sees the previous one */
     put_map_set(&ts, 6, 1, 1);
     put_map_set(&ts, 7, 1, 1);
     put_ring_set(&ts, 2, false);
@@ -193,7 +193,7 @@ TEST(the_ring_and_its_map)
     expect_same_rows(&ts);
     expect_ring(&ts, 7, 2, 7, 1);
     expect_ring(&ts, 7, 2, 5, 0);
-    for (size_t i = 0; i < 2; i++) { /* after a restart, too */
+    for (size_t i = 0; i < 2; i++) { /* also after a restart */
         store_fsm_destroy(&ts.t[i].fsm);
         store_kv_close(&ts.t[i].kv);
         twin_open(&ts.t[i], 0);
@@ -205,7 +205,7 @@ TEST(the_ring_and_its_map)
     twins_close(&ts);
 }
 
-TEST(a_ring_that_was_heard)
+TEST(received_ring_does_not_depend_on_the_config)
 {
     twins ts;
     twins_open(&ts, 1);
@@ -222,7 +222,7 @@ TEST(a_ring_that_was_heard)
     ring.n_routers = ring.n_map = 1;
     ring.routers = nodes;
     ring.map = map;
-    for (uint64_t epoch = 9; epoch >= 8; epoch--) { /* then an older one */
+    for (uint64_t epoch = 9; epoch >= 8; epoch--) { /* the second ring is older */
         ring.epoch = epoch;
         range.last = epoch == 9 ? 20 : 12;
         MESH_MSG(msg, RING, ring, &ring);

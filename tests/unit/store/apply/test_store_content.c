@@ -1,5 +1,5 @@
-/* What the store commits: the same texts, names and files as the edge takes. And what was committed without that check:
- * every replica serves it in the same, readable form, and nothing of it stops a store. */
+/* Tests content validation. The store accepts the same texts, names and attachments as the edge. Content that was
+ * committed without validation is sanitized identically by every replica and never stops a store. */
 #include "mesh/utf8.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/slot.h"
@@ -22,7 +22,7 @@ static char *repeated(rig *r, const char *part, size_t n)
     return text;
 }
 
-/* ---- what is refused ---- */
+/* ---- rejected content ---- */
 
 static Mesh__Msg *send_this(rig *r, Mesh__Send *send)
 {
@@ -32,7 +32,7 @@ static Mesh__Msg *send_this(rig *r, Mesh__Send *send)
     return fixture_ask(r, &msg);
 }
 
-TEST(texts_are_checked_before_they_are_committed)
+TEST(text_is_validated_before_commit)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -52,7 +52,7 @@ TEST(texts_are_checked_before_they_are_committed)
     fixture_destroy(r);
 }
 
-TEST(names_are_checked_too)
+TEST(group_name_is_validated_before_commit)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -64,22 +64,22 @@ TEST(names_are_checked_too)
     fixture_destroy(r);
 }
 
-/* An epoch that no ring can have reached would lock the user out: only a router of that epoch could serve them. */
-TEST(an_epoch_from_nowhere_is_refused)
+/* An impossibly high epoch would lock the user out, because only a router with that epoch could serve them. */
+TEST(implausible_epoch_is_rejected)
 {
     rig *r = fixture_ready();
     r->epoch = UINT64_MAX;
     ASSERT_FAULT(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_MALFORMED);
     r->epoch = 1;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
-    r->epoch = 1 + MESH_RING_LEAP; /* after salvages of shard 0 */
+    r->epoch = 1 + MESH_RING_LEAP; /* possible after salvages of shard 0 */
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_destroy(r);
 }
 
-/* ---- what is in the log already ---- */
+/* ---- invalid content that is already in the log ---- */
 
-/* A log entry with this message, as a leader commits it that checks nothing. */
+/* Commits a log entry with this message, like a leader that validates nothing. */
 static void commit_unchecked(rig *r, const Mesh__Msg *msg)
 {
     uint64_t index;
@@ -137,7 +137,7 @@ static void assert_body(const Mesh__Entry *entry, const char *text)
     assert_memory_equal(entry->body.data, text, entry->body.len);
 }
 
-/* A thousand members with the longest ids there are: the delivery is as large as one can be. */
+/* Returns a full group of the longest possible IDs, which makes a delivery as large as it can be. */
 static char *longest_names(rig *r)
 {
     char *names = mesh_arena_alloc(r->arena, (size_t)MESH_GROUP_MAX * (MESH_ID_MAX + 1) + 1);
@@ -148,13 +148,13 @@ static char *longest_names(rig *r)
     return names;
 }
 
-TEST(a_text_that_is_too_large_is_delivered_cut)
+TEST(oversized_text_is_delivered_truncated)
 {
     rig *r = fixture_ready();
     char *cut = repeated(r, "x", MESH_TEXT_MAX);
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", longest_names(r), MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", repeated(r, "x", 990 * 1024));
-    restart(r); /* a start is enough: the outbox sends what the rows owe */
+    restart(r); /* on startup, the outbox sends its pending deliveries */
     assert_body(delivered(r, 2), cut);
     commit_text(r, "ann", "g", repeated(r, SMILE, 240 * 1024));
     restart(r);
@@ -166,8 +166,8 @@ TEST(a_text_that_is_too_large_is_delivered_cut)
     fixture_destroy(r);
 }
 
-/* Another replica could never be built, or the slot never leave, if one row were too large. */
-TEST(a_text_that_is_too_large_is_copied_and_moves)
+/* A single oversized row would prevent every snapshot transfer and every move of its slot. */
+TEST(oversized_text_fits_in_snapshots_and_slot_moves)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -199,8 +199,8 @@ TEST(a_text_that_is_too_large_is_copied_and_moves)
     fixture_destroy(r);
 }
 
-/* Copies, backups and moving slots bring rows from elsewhere; keys are kept in a store_key. */
-TEST(no_row_has_a_key_longer_than_a_key)
+/* Snapshots, backups and slot moves bring in rows from elsewhere. Their keys must fit in a store_key. */
+TEST(row_with_an_oversized_key_is_rejected)
 {
     static const uint8_t key[STORE_KEY_MAX + 1] = "m";
     mesh_buf rows = { 0 };
@@ -211,7 +211,7 @@ TEST(no_row_has_a_key_longer_than_a_key)
     mesh_buf_fini(&rows);
 }
 
-TEST(bytes_that_are_no_text_are_replaced)
+TEST(invalid_utf8_is_replaced)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -225,18 +225,19 @@ TEST(bytes_that_are_no_text_are_replaced)
     fixture_destroy(r);
 }
 
-/* No leader writes such messages. A broken one may, and then all replicas have them. */
-TEST(messages_that_make_no_sense_are_passed_over)
+/* Only a faulty leader writes such messages, but then all replicas have them. */
+TEST(invalid_log_messages_are_skipped)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     Mesh__Send send =
-        fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, repeated(r, "i", 500), "hi"); /* longer than a key */
+        /* the ID is longer than a key */
+        fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, repeated(r, "i", 500), "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     commit_unchecked(r, &msg);
     send.client_msg_id = fixture_id(r);
-    send.user = repeated(r, "u", 500); /* no tenant either */
+    send.user = repeated(r, "u", 500); /* too long, and without a tenant */
     commit_unchecked(r, &msg);
     char *twice[] = { fixture_q(r, "cat"), fixture_q(r, "cat") };
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
@@ -266,9 +267,9 @@ TEST(messages_that_make_no_sense_are_passed_over)
     fixture_destroy(r);
 }
 
-/* ---- mending ---- */
+/* ---- sanitizing ---- */
 
-TEST(files_beyond_the_limits_are_left_out)
+TEST(attachments_beyond_the_limits_are_dropped)
 {
     enum { N = MESH_ATTACHMENTS_MAX + 3 };
     static char longer[MESH_ATTACHMENT_REF + 2];
@@ -282,7 +283,7 @@ TEST(files_beyond_the_limits_are_left_out)
         list[i] = &files[i];
     }
     mesh_arena *arena = mesh_arena_new();
-    for (unsigned again = 0; again < 2; again++) { /* the same list may be mended for several */
+    for (unsigned again = 0; again < 2; again++) { /* several entries may share the same list */
         Mesh__Entry entry = MESH__ENTRY__INIT;
         entry.attachments = list;
         entry.n_attachments = N;
@@ -294,7 +295,7 @@ TEST(files_beyond_the_limits_are_left_out)
     mesh_arena_destroy(&arena);
 }
 
-TEST(mended_text_is_text)
+TEST(sanitized_text_is_valid_utf8)
 {
     uint8_t bytes[300];
     uint8_t out[MESH_UTF8_MENDED(sizeof bytes)];

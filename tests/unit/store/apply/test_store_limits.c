@@ -1,4 +1,4 @@
-/* Where lists, counts and numbers end: pages, chats of a user, what former members see, cursors of another era. */
+/* Tests boundary cases: page sizes, the per-user chat limit, what former members see, and cursors from another era. */
 #include "mesh/msg/content_check.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/edits.h"
@@ -45,9 +45,9 @@ static Mesh__History after(uint64_t seq)
     return h;
 }
 
-/* ---- what the other side takes (the rig unpacks like any receiver) ---- */
+/* ---- responses that a receiver can decode (the fixture applies the same limits) ---- */
 
-/* A group whose 21 entries name 900 users each. */
+/* Creates a group with 21 entries that list 900 users each. */
 static void crowd(rig *r)
 {
     char *names = many(r, "u", 900);
@@ -58,7 +58,7 @@ static void crowd(rig *r)
     }
 }
 
-TEST(pages_of_crowds_are_cut)
+TEST(pages_are_limited_by_the_number_of_listed_users)
 {
     rig *r = fixture_ready();
     crowd(r);
@@ -87,7 +87,7 @@ TEST(pages_of_crowds_are_cut)
     fixture_destroy(r);
 }
 
-TEST(a_list_of_crowds_leaves_users_out)
+TEST(chat_list_omits_large_user_lists)
 {
     rig *r = fixture_ready();
     char *names = many(r, "u", 999);
@@ -110,8 +110,8 @@ TEST(a_list_of_crowds_leaves_users_out)
     fixture_destroy(r);
 }
 
-/* Pins and mentions alone add up to 10,000 elements, which is more than a receiver unpacks. */
-TEST(a_list_with_many_pins_and_mentions_fits_into_a_message)
+/* Pins and mentions alone add up to 10,000 elements, which is more than a receiver decodes. */
+TEST(list_with_many_pins_and_mentions_fits_into_a_message)
 {
     enum { CHATS = 100 };
     rig *r = fixture_ready();
@@ -142,7 +142,7 @@ TEST(a_list_with_many_pins_and_mentions_fits_into_a_message)
     fixture_destroy(r);
 }
 
-TEST(numbers_beyond_the_head_are_beyond)
+TEST(positions_beyond_the_head_do_not_overflow)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -173,7 +173,7 @@ TEST(numbers_beyond_the_head_are_beyond)
     fixture_destroy(r);
 }
 
-TEST(members_go_on_after_anybody)
+TEST(member_pagination_accepts_any_cursor)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob cat dan eve", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -198,9 +198,9 @@ TEST(members_go_on_after_anybody)
     fixture_destroy(r);
 }
 
-/* ---- what is whose to know ---- */
+/* ---- visibility ---- */
 
-TEST(who_was_removed_sees_the_chat_as_it_was)
+TEST(former_member_sees_the_chat_as_it_was)
 {
     rig *r = fixture_ready();
     char *chat = fixture_q(r, "g1");
@@ -221,22 +221,23 @@ TEST(who_was_removed_sees_the_chat_as_it_was)
     fixture_destroy(r);
 }
 
-TEST(nothing_is_unread_after_ones_own_message)
+TEST(own_message_clears_the_unread_count)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_say(r, "ann", "bob", "one");
     fixture_say(r, "ann", "bob", "two");
     assert_int_equal(head(r, "bob", chat)->unread, 2);
-    fixture_say(r, "bob", "ann", "three"); /* not in bob's inbox yet: his own_count is still 0 */
+    fixture_say(r, "bob", "ann", "three"); /* not in bob's inbox yet, so his own_count is still 0 */
     assert_int_equal(head(r, "bob", chat)->unread, 0);
-    assert_int_equal(head(r, "ann", chat)->unread, 3); /* what she has sent is known from her inbox, empty here */
+    /* her own messages are tracked by her inbox, which is empty here */
+    assert_int_equal(head(r, "ann", chat)->unread, 3);
     fixture_destroy(r);
 }
 
-/* ---- said again ---- */
+/* ---- retries ---- */
 
-TEST(a_direct_send_is_the_same_by_user_and_by_chat)
+TEST(direct_send_is_deduplicated_with_or_without_a_peer)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -249,7 +250,7 @@ TEST(a_direct_send_is_the_same_by_user_and_by_chat)
     fixture_destroy(r);
 }
 
-TEST(an_edit_without_effect_stays_without)
+TEST(retry_of_a_no_op_edit_has_no_effect)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -262,12 +263,12 @@ TEST(an_edit_without_effect_stays_without)
     assert_true(again->sent->dup);
     assert_int_equal(again->sent->seq, 1);
     assert_int_equal(again->sent->id, first->id);
-    ASSERT_FAULT(fixture_post_text(r, "bob", "g1", "x"), FAULT_DENIED); /* still out */
+    ASSERT_FAULT(fixture_post_text(r, "bob", "g1", "x"), FAULT_DENIED); /* still not a member */
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_CONFLICT);
     fixture_destroy(r);
 }
 
-TEST(members_come_sorted_and_once)
+TEST(member_lists_must_be_sorted_and_unique)
 {
     rig *r = fixture_ready();
     static const char *const wrong[] = { "cat bob", "bob bob", "bob dan cat" };
@@ -305,7 +306,7 @@ static void append(rig *r, const char *chat, uint64_t seq, const char *user)
     fixture_forget(r);
 }
 
-TEST(old_entries_go_even_if_nobody_acks)
+TEST(old_inbox_entries_are_trimmed_without_acks)
 {
     rig *r = fixture_ready();
     uint64_t seq = 0;
@@ -317,7 +318,7 @@ TEST(old_entries_go_even_if_nobody_acks)
     while (seq < 600 + 3 * 128) {
         append(r, "g1", ++seq, "bob");
     }
-    assert_in_range(fixture_rows(r, "i"), 3 * 128, 3 * 128 + 128); /* the old ones went, no young one did */
+    assert_in_range(fixture_rows(r, "i"), 3 * 128, 3 * 128 + 128); /* only the old entries were trimmed */
     assert_true(fixture_inbox(r, "bob", 599, 5)->trimmed);
     assert_false(fixture_inbox(r, "bob", 600, 5)->trimmed);
     assert_int_equal(fixture_inbox(r, "bob", 600, 5)->entries[0]->inbox_seq, 601);
@@ -329,17 +330,17 @@ TEST(old_entries_go_even_if_nobody_acks)
     fixture_destroy(r);
 }
 
-TEST(a_user_has_so_many_chats)
+TEST(chats_per_user_are_limited)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* "bobs" is there, and g1 will be */
+    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* "bobs" and g1 make up the rest */
         char chat[16];
         snprintf(chat, sizeof chat, "x%u", i);
         append(r, chat, 1, "bob");
     }
-    append(r, "x7", 2, "bob"); /* no new chat */
+    append(r, "x7", 2, "bob"); /* not a new chat */
     ASSERT_KIND(fixture_create(r, "bob", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     fixture_close(r);
     fixture_open(r);
@@ -352,7 +353,7 @@ TEST(a_user_has_so_many_chats)
     ASSERT_KIND(fixture_post_text(r, "bob", "bobs", "what is there goes on"), SENT);
     ASSERT_KIND(fixture_edit(r, "bob", "bobs", "e", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     ASSERT_KIND(fixture_edit(r, "ann", "old", "b", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
-    append(r, "late", 1, "bob"); /* a message is never refused */
+    append(r, "late", 1, "bob"); /* a delivery is never rejected */
 
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_q(r, "bob");
@@ -367,7 +368,7 @@ TEST(a_user_has_so_many_chats)
     fixture_destroy(r);
 }
 
-TEST(a_new_era_voids_every_cursor)
+TEST(new_era_invalidates_every_cursor)
 {
     rig *r = fixture_ready();
     for (uint64_t seq = 1; seq <= 5; seq++) {

@@ -1,5 +1,5 @@
-/* Rows that name an entry which is not there: the store goes on without it, and no replica is taken out. A row that
- * does not read back is something else: this replica's data is not to be used. */
+/* Tests rows that reference a missing entry: the store continues without it, and no replica is taken out of service. An
+ * unreadable row is different: it means that this replica's data is corrupt. */
 #include "store/apply/model/slot.h"
 #include "store/apply/slot.h"
 #include "store/core_state.h"
@@ -12,7 +12,7 @@ static mesh_slot slot_of(rig *r, const char *qid)
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
-/* The core begins anew, on rows that were changed behind its back. */
+/* Changes or deletes a row directly in the database and restarts the core. */
 static void change_row(rig *r, const store_key *key, const char *value)
 {
     store_kv_batch *batch = store_kv_batch_new();
@@ -31,7 +31,7 @@ static void change_row(rig *r, const store_key *key, const char *value)
     fixture_run(r);
 }
 
-/* All that was said has arrived. */
+/* Deletes all outbox rows, as if everything had been delivered. */
 static void empty_outbox(rig *r)
 {
     store_kv_batch *batch = store_kv_batch_new();
@@ -56,7 +56,7 @@ static uint64_t absent(rig *r)
     return mesh_stats_get(store_core_stats(r->core), STORE_M_ABSENT);
 }
 
-/* Three messages of ann to bob, the second one long. */
+/* Creates a store with three messages from ann to bob. The second is long. */
 static rig *talked(const char **chat_p)
 {
     rig *r = fixture_ready();
@@ -69,13 +69,13 @@ static rig *talked(const char **chat_p)
     return r;
 }
 
-TEST(an_inbox_row_whose_entry_is_gone_has_no_body)
+TEST(inbox_row_of_a_missing_entry_has_no_body)
 {
     const char *chat;
     rig *r = talked(&chat);
     assert_int_equal(fixture_inbox(r, "bob", 0, 10)->entries[1]->entry->body.len, strlen(long_text));
     change_entry(r, chat, 2, NULL);
-    uint64_t before = absent(r); /* the outbox owes it, too */
+    uint64_t before = absent(r); /* the outbox has already looked it up */
     Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
     assert_int_equal(page->n_entries, 3);
     const Mesh__Entry *entry = page->entries[1]->entry;
@@ -85,7 +85,7 @@ TEST(an_inbox_row_whose_entry_is_gone_has_no_body)
     fixture_destroy(r);
 }
 
-TEST(a_page_goes_round_a_hole)
+TEST(history_skips_missing_entries)
 {
     const char *chat;
     rig *r = talked(&chat);
@@ -103,7 +103,7 @@ TEST(a_page_goes_round_a_hole)
     at.around = 3;
     at.limit = 3;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", chat, at)->page), "1 4");
-    change_entry(r, chat, 1, NULL); /* and at the end of what there is */
+    change_entry(r, chat, 1, NULL); /* also at the start of the history */
     down.before = 4;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", chat, down)->page), "");
     assert_true(absent(r) >= 1);
@@ -122,13 +122,14 @@ static Mesh__Msg *mark_read(rig *r, const char *chat, uint64_t seq)
     return fixture_ask(r, &msg);
 }
 
-TEST(requests_about_it_change_nothing_else)
+TEST(requests_for_a_missing_entry_affect_nothing_else)
 {
     const char *chat;
     rig *r = talked(&chat);
     change_entry(r, chat, 2, NULL);
     uint64_t before = absent(r);
-    ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", long_text), FAULT_UNAVAILABLE); /* its answer is gone */
+    /* the ack cannot be rebuilt */
+    ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", long_text), FAULT_UNAVAILABLE);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", "other"), FAULT_CONFLICT);
     ASSERT_KIND(mark_read(r, chat, 2), DONE);
     ASSERT_KIND(mark_read(r, chat, 3), DONE);
@@ -148,7 +149,7 @@ static const fixture_seen *last_deliver(const rig *r)
     return last;
 }
 
-/* An inbox has 1 and was told to put 3 behind 2. As 2 is not there, 3 comes again, to be put behind 1. */
+/* An inbox has entry 1 and receives 3 with prev=2. Because 2 is missing, 3 is resent with prev=1. */
 static void three_follows_one(rig *r)
 {
     const fixture_seen *first = last_deliver(r);
@@ -174,8 +175,8 @@ static void three_follows_one(rig *r)
     assert_int_equal(again->users[0]->prev, 1);
 }
 
-/* What came with a slot is owed; one of it is not there. */
-TEST(the_rest_of_what_is_owed_is_sent)
+/* Two pending deliveries arrived with a slot, and the entry of one is missing. */
+TEST(pending_deliveries_skip_a_missing_entry)
 {
     const char *chat;
     rig *r = talked(&chat);
@@ -216,8 +217,8 @@ TEST(the_rest_of_what_is_owed_is_sent)
     fixture_destroy(r);
 }
 
-/* The same of an outbox row that a new leader finds. */
-TEST(an_outbox_row_is_done_without_it)
+/* The same for an outbox row that a new leader finds. */
+TEST(outbox_row_of_a_missing_entry_is_completed)
 {
     const char *chat;
     rig *r = talked(&chat);
@@ -243,7 +244,7 @@ TEST(an_outbox_row_is_done_without_it)
     fixture_destroy(r);
 }
 
-TEST(a_slot_moves_without_the_body)
+TEST(slot_moves_without_a_missing_body)
 {
     const char *chat;
     rig *r = talked(&chat);
@@ -259,8 +260,8 @@ TEST(a_slot_moves_without_the_body)
     fixture_destroy(r);
 }
 
-/* The same places, but the row is there and is none: this disk cannot be trusted. */
-TEST(a_row_that_does_not_read_back_ends_it)
+/* The same requests, but the row exists and cannot be decoded, so this disk cannot be trusted. */
+TEST(unreadable_entry_stops_the_store)
 {
     for (int i = 0; i < 4; i++) {
         const char *chat;
@@ -294,12 +295,12 @@ TEST(a_row_that_does_not_read_back_ends_it)
     }
 }
 
-/* An inbox row refers to a long entry that is here. Whether it is cannot be told: no row is written for that. */
-TEST(an_append_needs_to_know_whether_it_is_here)
+/* An append must know whether a long entry is stored on this shard. If that lookup fails, no row is written. */
+TEST(append_writes_nothing_if_the_entry_lookup_fails)
 {
     const char *chat;
     rig *r = talked(&chat);
-    fixture_close(r); /* what was read before is not at hand */
+    fixture_close(r); /* clear the caches */
     fixture_open(r);
     fixture_with_router(r);
     fixture_sleep(r, 3000);

@@ -1,4 +1,4 @@
-/* What one answer holds and what one request may hold: pages by bytes and by rows, previews, fields. */
+/* Tests the size limits of responses and requests: pages by bytes and by rows, previews and field lengths. */
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "tests/fixtures/store/store.h"
@@ -42,7 +42,8 @@ static size_t bytes_of(Mesh__Entry *const *entries, size_t n)
     return bytes;
 }
 
-/* No page is larger than its bytes, unless one entry is; and none is cut while the next would have had room. */
+/* Asserts that the page is within the byte limit, unless it has a single entry, and that the next entry would not
+ * fit. */
 static void assert_fits(const Mesh__Page *page, const size_t *sizes, uint64_t next)
 {
     size_t bytes = bytes_of(page->entries, page->n_entries);
@@ -52,7 +53,7 @@ static void assert_fits(const Mesh__Page *page, const size_t *sizes, uint64_t ne
 
 enum { ENTRIES = 40 };
 
-/* A group of ann's with entries of many sizes; sizes[seq] is the size of an entry's body. */
+/* Creates a group with entries of many sizes. sizes[seq] receives the size of each body. */
 static void story(rig *r, size_t sizes[ENTRIES + 2])
 {
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -63,12 +64,12 @@ static void story(rig *r, size_t sizes[ENTRIES + 2])
     }
 }
 
-TEST(history_is_cut_by_bytes)
+TEST(history_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
     story(r, sizes);
-    for (uint64_t at = 0; at < ENTRIES;) { /* onwards */
+    for (uint64_t at = 0; at < ENTRIES;) { /* forwards */
         Mesh__Page *page = page_of(r, asked(at, 0, 0));
         for (size_t i = 0; i < page->n_entries; i++) {
             assert_int_equal(page->entries[i]->seq, ++at);
@@ -77,7 +78,7 @@ TEST(history_is_cut_by_bytes)
         assert_int_equal(page->has_more, at < ENTRIES);
         assert_fits(page, sizes, at < ENTRIES ? at + 1 : 0);
     }
-    for (uint64_t at = ENTRIES + 1; at > 1;) { /* and back */
+    for (uint64_t at = ENTRIES + 1; at > 1;) { /* backwards */
         Mesh__Page *page = page_of(r, asked(0, at, 0));
         for (size_t i = page->n_entries; i-- > 0;) {
             assert_int_equal(page->entries[i]->seq, --at);
@@ -88,7 +89,7 @@ TEST(history_is_cut_by_bytes)
     fixture_destroy(r);
 }
 
-TEST(what_is_around_is_cut_by_bytes)
+TEST(pages_around_a_message_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
@@ -106,7 +107,7 @@ TEST(what_is_around_is_cut_by_bytes)
     fixture_destroy(r);
 }
 
-TEST(inbox_pages_are_cut_by_bytes)
+TEST(inbox_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
@@ -138,7 +139,7 @@ TEST(inbox_pages_are_cut_by_bytes)
 
 /* ---- pages by rows ---- */
 
-TEST(pages_have_so_many_rows)
+TEST(history_and_inbox_pages_are_limited_by_rows)
 {
     enum { N = 2 * STORE_PAGE_ROWS + 1 };
     rig *r = fixture_ready();
@@ -167,7 +168,7 @@ TEST(pages_have_so_many_rows)
     fixture_destroy(r);
 }
 
-TEST(lists_of_members_have_so_many_rows)
+TEST(member_pages_are_limited_by_rows)
 {
     rig *r = fixture_ready();
     char names[(2 * STORE_PAGE_ROWS + 1) * 8] = "";
@@ -196,9 +197,9 @@ TEST(lists_of_members_have_so_many_rows)
     fixture_destroy(r);
 }
 
-/* ---- lists of chats ---- */
+/* ---- chat lists ---- */
 
-enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* of store/apply/read/read.c */
+enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* as in store/apply/read/read.c */
 
 static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
 {
@@ -213,7 +214,7 @@ static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
     return answer->user_chat_page;
 }
 
-TEST(lists_of_chats_have_so_many_rows)
+TEST(chat_list_pages_are_limited_by_rows)
 {
     rig *r = fixture_ready();
     for (unsigned i = 1; i <= 2 * CHATS_LIMIT + 1; i++) {
@@ -253,8 +254,8 @@ static Mesh__Msg *heads(rig *r, char **chats, size_t n)
     return fixture_ask(r, &msg);
 }
 
-/* Whole last entries as far as a page's bytes go; of the others their beginnings, not cut within a character. */
-TEST(lists_of_chats_end_in_previews)
+/* Last messages are complete until the byte limit is reached. The rest are previews, cut at a character boundary. */
+TEST(chat_list_uses_previews_beyond_the_byte_limit)
 {
     enum { SIZE = 120000, N = 6, WHOLE = STORE_PAGE_BYTES / SIZE };
     rig *r = fixture_ready();
@@ -264,7 +265,7 @@ TEST(lists_of_chats_end_in_previews)
         snprintf(chat, sizeof chat, "g%d", i);
         chats[i] = fixture_q(r, chat);
         char *text = fixture_body(r, SIZE);
-        memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3); /* begins as the last byte of a preview */
+        memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3); /* starts at the preview's last byte */
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         ASSERT_KIND(fixture_post_text(r, "ann", chat, text), SENT);
     }
@@ -277,7 +278,7 @@ TEST(lists_of_chats_end_in_previews)
     fixture_destroy(r);
 }
 
-TEST(so_many_heads_are_asked_for)
+TEST(summaries_per_request_are_limited)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -315,8 +316,8 @@ static Mesh__Msg *send_with(rig *r, fields f)
     return fixture_ask(r, &msg);
 }
 
-/* The limits of mesh/msg/content_check.h, each with one beyond it. */
-TEST(fields_of_a_send_are_bounded)
+/* Tests each limit of mesh/msg/content_check.h at its value and one above. */
+TEST(send_fields_are_limited)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(send_with(r, (fields){ 64, 64, 1, 1024, 255, 64 }), SENT);
@@ -330,8 +331,8 @@ TEST(fields_of_a_send_are_bounded)
     fixture_destroy(r);
 }
 
-/* Members of one request, and inboxes of one append. */
-TEST(lists_of_users_are_bounded)
+/* Applies to the members of a request and the recipients of an append. */
+TEST(user_lists_are_limited)
 {
     rig *r = fixture_ready();
     char *names = mesh_arena_alloc(r->arena, (MESH_GROUP_MAX + 2) * 8);

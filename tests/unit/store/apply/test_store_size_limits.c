@@ -1,4 +1,5 @@
-/* How much the store takes in, holds and sends at once: log entries, pages, what is owed, what a chat remembers. */
+/* Tests the limits on how much the store accepts, holds and sends at once: the outbox backlog, member rows, log entries
+ * and the write queue. */
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/batch.h"
@@ -50,9 +51,9 @@ static uint64_t post_send(rig *r, const char *user, const char *peer, const char
     return fixture_post(r, FIXTURE_R1, &msg);
 }
 
-/* ---- what is owed ---- */
+/* ---- outbox backlog ---- */
 
-/* n items of the chat's first entry, in rows of log entries that are far ahead. */
+/* Writes n outbox items for the chat's first entry, under log indexes far in the future. */
 static void seed_outbox(rig *r, char *chat, size_t n)
 {
     static Store__OutboxItem items[STORE_ENTRY_OPS];
@@ -74,7 +75,7 @@ static void seed_outbox(rig *r, char *chat, size_t n)
     }
 }
 
-/* The router confirms the first delivery it has not confirmed yet. */
+/* Confirms the first unconfirmed delivery, as the router. */
 static void confirm_one(rig *r)
 {
     for (size_t i = 0; i < r->n_seen; i++) {
@@ -93,15 +94,15 @@ static void confirm_one(rig *r)
     fail_msg("nothing was sent");
 }
 
-TEST(sends_wait_while_too_much_is_owed)
+TEST(sends_are_rejected_while_the_outbox_is_full)
 {
-    rig *r = fixture_ready_apart();     /* whose inbox is here is known to have it */
-    fixture_say(r, "ann", "bob", "hi"); /* the first item owed */
+    rig *r = fixture_ready_apart();     /* local inboxes would need no confirmation */
+    fixture_say(r, "ann", "bob", "hi"); /* the first pending item */
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     assert_int_equal(owed(r), 2);
     fixture_close(r);
     fixture_open(r);
-    fixture_forget(r); /* what an earlier leader sent is not what is confirmed to this one */
+    fixture_forget(r); /* discard the previous leader's deliveries */
     seed_outbox(r, fixture_direct(r, "ann", "bob"), STORE_OUTBOX_BACKLOG_MAX - 3);
     fixture_run(r);
     assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX - 1);
@@ -111,7 +112,7 @@ TEST(sends_wait_while_too_much_is_owed)
     ASSERT_FAULT(fixture_send(r, "ann", direct, "bob", "m", "one more"), FAULT_BUSY);
     ASSERT_FAULT(fixture_create(r, "ann", "g2", "d", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_BUSY);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_BUSY);
-    /* what owes nobody anything goes on */
+    /* requests that need no delivery still work */
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     ASSERT_KIND(fixture_history(r, "bob", direct, (Mesh__History)MESH__HISTORY__INIT), PAGE);
     assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX);
@@ -125,8 +126,8 @@ TEST(sends_wait_while_too_much_is_owed)
     fixture_destroy(r);
 }
 
-/* What a router lacks is sent at once up to a page's bytes, and the next time from there. */
-TEST(a_gap_is_filled_a_page_at_a_time)
+/* A gap is filled with up to one page of bytes at a time. The next round continues from there. */
+TEST(gap_is_filled_one_page_at_a_time)
 {
     enum { SIZE = 60000, N = 12 };
     rig *r = fixture_ready();
@@ -163,7 +164,7 @@ TEST(a_gap_is_filled_a_page_at_a_time)
         for (size_t i = 0; i < r->n_seen; i++) {
             ASSERT_KIND(r->seen[i].msg, DELIVER);
             assert_int_equal(r->seen[i].msg->deliver->entry->seq, next++);
-            assert_in_range(bytes, 0, STORE_PAGE_BYTES - 1); /* before this one there was room */
+            assert_in_range(bytes, 0, STORE_PAGE_BYTES - 1); /* the page was not full before this entry */
             bytes += r->seen[i].msg->deliver->entry->body.len;
         }
         assert_true(next > N || bytes >= STORE_PAGE_BYTES - SIZE); /* the last page ends with the delivery itself */
@@ -172,9 +173,9 @@ TEST(a_gap_is_filled_a_page_at_a_time)
     fixture_destroy(r);
 }
 
-/* ---- what a chat remembers ---- */
+/* ---- member rows ---- */
 
-/* Former members of a group: there from its first entry to its first. */
+/* Writes rows for n former members of a group, each a member for the first entry only. */
 static void seed_former_members(rig *r, const char *chat, size_t n)
 {
     Store__Span span = STORE__SPAN__INIT;
@@ -193,7 +194,7 @@ static void seed_former_members(rig *r, const char *chat, size_t n)
     }
 }
 
-TEST(a_chat_remembers_so_many_members)
+TEST(member_rows_per_chat_are_limited)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -203,13 +204,13 @@ TEST(a_chat_remembers_so_many_members)
     fixture_run(r);
     ASSERT_KIND(fixture_edit(r, "ann", "g1", "1", MESH__EDIT_OP__EDIT_ADD, "cat"), SENT);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "2", MESH__EDIT_OP__EDIT_ADD, "dan eve"), FAULT_TOO_MANY_MEMBERS);
-    ASSERT_KIND(fixture_edit(r, "ann", "g1", "3", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT); /* the limit exactly */
+    ASSERT_KIND(fixture_edit(r, "ann", "g1", "3", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT); /* exactly at the limit */
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "4", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
     ASSERT_KIND(fixture_edit(r, "ann", "g1", "5", MESH__EDIT_OP__EDIT_REMOVE, "dan"), SENT);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "6", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
     ASSERT_KIND(fixture_edit(r, "ann", "g1", "7", MESH__EDIT_OP__EDIT_ADD, "dan f00007"), SENT); /* no new rows */
     ASSERT_KIND(fixture_post_text(r, "f00007", "g1", "here again"), SENT);
-    fixture_close(r); /* and it loads with that many */
+    fixture_close(r); /* a chat at the limit can be loaded */
     fixture_open(r);
     fixture_run(r);
     ASSERT_KIND(fixture_post_text(r, "dan", "g1", "here too"), SENT);
@@ -220,7 +221,7 @@ TEST(a_chat_remembers_so_many_members)
 
 /* ---- log entries ---- */
 
-/* Submit the oldest entry that gathers. Returns its size. */
+/* Submits the oldest batched entry and returns its size. */
 static size_t submit_one(store_batch *gather, size_t *n_p)
 {
     mesh_slice payload = store_batch_submit(gather, FIXTURE_WALL);
@@ -231,7 +232,7 @@ static size_t submit_one(store_batch *gather, size_t *n_p)
     return payload.size;
 }
 
-TEST(a_log_entry_is_closed_at_its_size)
+TEST(log_entry_is_closed_at_its_size_limit)
 {
     enum { SIZE = 1000, N = 2000, BIG = 300000 };
     static const uint8_t bytes[BIG];
@@ -249,7 +250,7 @@ TEST(a_log_entry_is_closed_at_its_size)
     }
     assert_int_equal(total, N);
     assert_int_equal(store_batch_bytes(gather), 0);
-    /* one that is larger stands alone */
+    /* an oversized request gets its own entry */
     store_batch_put(gather, (store_waiter){ FIXTURE_R1, 1, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
     store_batch_put(gather, (store_waiter){ FIXTURE_R1, 2, MESH_NEVER, 0 }, (mesh_slice){ bytes, BIG });
     store_batch_put(gather, (store_waiter){ FIXTURE_R1, 3, MESH_NEVER, 0 }, (mesh_slice){ bytes, SIZE });
@@ -260,7 +261,7 @@ TEST(a_log_entry_is_closed_at_its_size)
     assert_int_equal(n, 1);
     assert_true(submit_one(gather, &n) < 3 * SIZE);
     assert_int_equal(n, 2);
-    /* and so many small ones are the most in one */
+    /* the number of small requests per entry is also limited */
     for (unsigned i = 0; i < STORE_ENTRY_OPS + 1; i++) {
         store_batch_put(gather, (store_waiter){ FIXTURE_R1, i, MESH_NEVER, 0 }, (mesh_slice){ bytes, 20 });
     }
@@ -272,8 +273,8 @@ TEST(a_log_entry_is_closed_at_its_size)
     store_batch_destroy(&gather);
 }
 
-/* A replica that applied all of them at once would not be heard of meanwhile. */
-TEST(a_turn_applies_one_large_entry)
+/* A replica that applied them all in one turn would be unresponsive for too long. */
+TEST(only_one_large_entry_is_applied_per_turn)
 {
     enum { SIZE = 200000, N = 4 };
     rig *r = fixture_ready();
@@ -294,7 +295,7 @@ TEST(a_turn_applies_one_large_entry)
     fixture_destroy(r);
 }
 
-TEST(what_comes_together_becomes_several_log_entries)
+TEST(large_burst_is_split_into_several_log_entries)
 {
     enum { SIZE = 100000, N = 20 };
     rig *r = fixture_ready();
@@ -319,9 +320,9 @@ TEST(what_comes_together_becomes_several_log_entries)
     fixture_destroy(r);
 }
 
-/* ---- the disk's queue ---- */
+/* ---- write queue ---- */
 
-TEST(nothing_is_written_while_the_disk_is_behind)
+TEST(writes_are_rejected_while_the_write_queue_is_full)
 {
     rig *r = fixture_ready();
     char *direct = fixture_direct(r, "ann", "bob");
@@ -345,7 +346,7 @@ TEST(nothing_is_written_while_the_disk_is_behind)
     corr = fixture_post(r, FIXTURE_R1, &msg);
     ASSERT_FAULT(fixture_answer(r, corr), FAULT_BUSY);
     Mesh__History history = MESH__HISTORY__INIT;
-    assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", direct, history)->page), "1"); /* reads go on */
+    assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", direct, history)->page), "1"); /* reads still work */
     while (sim_disk_flush(r->disk)) {
     }
     assert_false(store_kv_full(r->kv));
@@ -353,9 +354,9 @@ TEST(nothing_is_written_while_the_disk_is_behind)
     fixture_destroy(r);
 }
 
-/* ---- what is missing ---- */
+/* ---- salvage report ---- */
 
-/* A device that has seen n entries of an inbox without rows. Returns the lines about it. */
+/* Writes a device whose cursor is at n in an empty inbox. Returns the number of lines in the salvage report. */
 static unsigned report_of(rig *r, uint64_t n, uint64_t *missing)
 {
     Store__DeviceRow device = STORE__DEVICE_ROW__INIT;
@@ -378,14 +379,14 @@ static unsigned report_of(rig *r, uint64_t n, uint64_t *missing)
     return lines;
 }
 
-TEST(a_hole_is_reported_in_so_many_lines)
+TEST(salvage_report_limits_the_lines_per_gap)
 {
     enum { LINES = 10000 }; /* MISSING_PER_GAP_MAX of store/recovery/salvage_check.c */
     uint64_t missing;
     rig *r = fixture_ready();
     assert_int_equal(report_of(r, LINES, &missing), LINES);
     assert_int_equal(missing, LINES);
-    assert_int_equal(report_of(r, LINES + 1, &missing), LINES + 1); /* the last one says how far it goes */
+    assert_int_equal(report_of(r, LINES + 1, &missing), LINES + 1); /* the last line gives the end of the gap */
     assert_int_equal(missing, LINES + 1);
     assert_int_equal(report_of(r, UINT64_C(1) << 60, &missing), LINES + 1);
     assert_int_equal(missing, UINT64_C(1) << 60);

@@ -1,4 +1,4 @@
-/* How much may be owed when a slot begins to leave: all of it is read in one step. */
+/* Tests the limit on the outbox backlog at the start of a slot move, which reads the whole backlog in one step. */
 #include <time.h>
 
 #include "store/apply/model/slot.h"
@@ -7,10 +7,10 @@
 typedef struct owing {
     rig *r;
     char *chat;
-    mesh_slot slot; /* its own */
+    mesh_slot slot; /* the chat's slot */
 } owing;
 
-/* n items of the chat's first entry, in rows of log entries that are far ahead. */
+/* Writes n outbox items for the chat's first entry, under log indexes far in the future. */
 static void seed(owing *o, size_t n, size_t row_items)
 {
     rig *r = o->r;
@@ -40,7 +40,7 @@ static void seed(owing *o, size_t n, size_t row_items)
     mesh_buf_fini(&value);
 }
 
-/* Shard 0 of two, with n items owed, one of them its own; no router is up. */
+/* Creates shard 0 of two with n pending items, one of which is from a real send. No router is connected. */
 static owing *owing_new(size_t n, size_t row_items)
 {
     owing *o = mesh_alloc(sizeof *o);
@@ -95,7 +95,7 @@ static double seconds(void)
     return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-TEST(a_slot_waits_while_too_much_is_owed)
+TEST(slot_move_is_rejected_while_the_backlog_is_large)
 {
     owing *o = owing_new(STORE_SLOT_MOVE_OWED_MAX, 100);
     ASSERT_FAULT(ask_move(o), FAULT_BUSY);
@@ -103,9 +103,9 @@ TEST(a_slot_waits_while_too_much_is_owed)
     owing_destroy(o);
 }
 
-TEST(a_slot_takes_along_what_is_owed)
+TEST(pending_deliveries_move_with_their_slot)
 {
-    static const size_t row_items[] = { 1, 100 }; /* of a quiet store and of a busy one */
+    static const size_t row_items[] = { 1, 100 }; /* as in an idle store and a busy one */
     for (size_t i = 0; i < sizeof row_items / sizeof *row_items; i++) {
         owing *o = owing_new(STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i]);
         double begun = seconds();

@@ -1,5 +1,5 @@
-/* A slot leaves shard 1 for shard 2; then shard 0, salvaged from an older copy, says with a later epoch that it is
- * shard 0's. */
+/* Tests a stale slot map. A slot starts moving from shard 1 to shard 2. Then shard 0, salvaged from older data, claims
+ * the slot in a ring with a later epoch. */
 #include "store/apply/model/slot.h"
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
@@ -66,12 +66,12 @@ static rig *fixture_of_shard_1(void)
     return r;
 }
 
-/* Every router sends it. */
-TEST(a_ring_is_logged_once)
+/* Every router sends the same ring. */
+TEST(repeated_ring_is_logged_once)
 {
     rig *r = fixture_of_shard_1();
     uint64_t before = store_consensus_last_index(r->core->cons);
-    for (int i = 0; i < 3; i++) { /* none of them is applied yet */
+    for (int i = 0; i < 3; i++) { /* none is applied yet */
         give_ring(r, 7, 1);
         fixture_turn(r);
     }
@@ -80,7 +80,7 @@ TEST(a_ring_is_logged_once)
     fixture_destroy(r);
 }
 
-TEST(rows_that_nobody_has_taken_stay)
+TEST(stale_map_does_not_delete_untransferred_rows)
 {
     rig *r = fixture_of_shard_1();
     say_ring(r, 7, 1);
@@ -93,7 +93,7 @@ TEST(rows_that_nobody_has_taken_stay)
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
     ASSERT_KIND(fixture_ask(r, &msg), DONE);
     fixture_run(r);
-    assert_int_equal(fixture_rows(r, "v"), 1); /* nobody has taken anything yet */
+    assert_int_equal(fixture_rows(r, "v"), 1); /* no shard has received the rows yet */
     say_ring(r, 7 + STORE_SALVAGE_EPOCHS, 0);
     fixture_sleep(r, 1000);
     assert_int_equal(fixture_rows(r, "v"), 1);

@@ -1,5 +1,5 @@
-/* A slot that leaves a shard, one that comes to it, and the map of shard 0: what is late, doubled or nonsense changes
- * nothing. Whole moves: tests/simulation/test_slot_move.c. */
+/* Tests outgoing and incoming slot moves and the slot map of shard 0. Late, duplicate and invalid messages change
+ * nothing. For complete moves, see tests/simulation/test_slot_move.c. */
 #include "store/apply/model/slot.h"
 #include "store/kv/kv_rows.h"
 #include "store/slot_move.h"
@@ -7,7 +7,7 @@
 
 #define ERA UINT64_C(0x1234)
 
-/* This store is shard 0; the slots of the upper half are shard 1's. */
+/* Creates shard 0. The upper half of the slots belongs to shard 1. */
 static rig *sharded(void)
 {
     rig *r = mesh_alloc(sizeof *r);
@@ -35,7 +35,7 @@ static mesh_slot slot_of(rig *r, const char *qid)
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
-/* Somebody whose slot is in the lower or the upper half. */
+/* Returns a user whose slot is in the lower or upper half. */
 static const char *somebody(rig *r, bool upper)
 {
     for (unsigned i = 0;; i++) {
@@ -47,7 +47,7 @@ static const char *somebody(rig *r, bool upper)
     }
 }
 
-/* Somebody whose chat with themselves is this shard's. */
+/* Returns a user whose chat with themselves is on this shard. */
 static const char *talks_here(rig *r)
 {
     for (unsigned i = 0;; i++) {
@@ -78,7 +78,7 @@ static Mesh__Msg *ask_map(rig *r, uint32_t slot, uint32_t shard, uint64_t move)
     return fixture_ask(r, &msg);
 }
 
-/* The last request to another shard, NULL: none since fixture_forget. */
+/* Returns the last message of this type since fixture_forget, or NULL. */
 static Mesh__Msg *asked(rig *r, Mesh__Msg__BodyCase kind)
 {
     for (size_t i = r->n_seen; i-- > 0;) {
@@ -102,7 +102,7 @@ static void answer_taken(rig *r, const Mesh__Msg *request, bool whole, mesh_slic
     fixture_run(r);
 }
 
-TEST(a_slot_that_leaves_is_not_answered_for)
+TEST(leaving_slot_rejects_requests)
 {
     rig *r = sharded();
     const char *ann = somebody(r, false);
@@ -110,9 +110,9 @@ TEST(a_slot_that_leaves_is_not_answered_for)
     ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED);
     ASSERT_FAULT(ask_move(r, slot, 0), FAULT_INVALID);
     ASSERT_FAULT(ask_move(r, slot, 2), FAULT_INVALID);
-    ASSERT_FAULT(ask_move(r, MESH_SLOTS - 1, 1), FAULT_NOT_FOUND); /* not this shard's */
+    ASSERT_FAULT(ask_move(r, MESH_SLOTS - 1, 1), FAULT_NOT_FOUND); /* belongs to another shard */
     ASSERT_KIND(ask_move(r, slot, 1), DONE);
-    ASSERT_KIND(ask_move(r, slot, 1), DONE); /* again */
+    ASSERT_KIND(ask_move(r, slot, 1), DONE); /* retry */
     ASSERT_FAULT(ask_move(r, slot + 1u, 1), FAULT_BUSY);
     Mesh__Msg *refused = fixture_hello(r, ann, "phone", 0, UINT64_MAX);
     ASSERT_FAULT(refused, FAULT_UNAVAILABLE);
@@ -124,8 +124,8 @@ TEST(a_slot_that_leaves_is_not_answered_for)
     fixture_destroy(r);
 }
 
-/* The new shard may have voters who do not know store/apply/model/placeholder_user.h. */
-TEST(who_never_came_leaves_with_all_rows)
+/* The destination shard may have voters that do not support store/apply/model/placeholder_user.h. */
+TEST(placeholder_user_gets_full_rows_before_a_move)
 {
     rig *r = sharded();
     const char *ann = somebody(r, false);
@@ -145,8 +145,9 @@ TEST(who_never_came_leaves_with_all_rows)
     fixture_destroy(r);
 }
 
-/* The rows go; the map is asked for; when it is there, the rows are deleted. Restarted at each step. */
-TEST(the_way_out_goes_on_after_a_restart)
+/* The store sends the rows, requests the map change, and deletes the rows once the map has changed. It restarts along
+ * the way. */
+TEST(outgoing_move_resumes_after_a_restart)
 {
     rig *r = sharded();
     const char *ann = somebody(r, false);
@@ -161,7 +162,7 @@ TEST(the_way_out_goes_on_after_a_restart)
         mesh_slice key, value;
         assert_true(part->last && part->era == era && part->move == 1 && part->shard == 1 && part->after.len == 0);
         assert_int_equal(store_kv_rows_next(&rows, &key, &value), MESH_OK);
-        assert_int_equal(key.data[0], 'v'); /* the device is all there is */
+        assert_int_equal(key.data[0], 'v'); /* the device is the only row */
         assert_int_equal(rows.size, 0);
         if (life == 0) {
             fixture_close(r);
@@ -179,7 +180,7 @@ TEST(the_way_out_goes_on_after_a_restart)
     assert_non_null(set);
     assert_true(set->map_set->slot == slot && set->map_set->shard == 1 && set->map_set->move == 1);
     assert_int_equal(fixture_rows(r, "v"), 1);
-    ASSERT_KIND(ask_map(r, slot, 1, 1), DONE); /* this store is shard 0 too */
+    ASSERT_KIND(ask_map(r, slot, 1, 1), DONE); /* this store also owns the map */
     fixture_run(r);
     assert_int_equal(fixture_rows(r, "v"), 0);
     assert_int_equal(fixture_rows(r, "s"), 1);
@@ -187,7 +188,7 @@ TEST(the_way_out_goes_on_after_a_restart)
     fixture_destroy(r);
 }
 
-TEST(the_map_goes_forward_only)
+TEST(map_ignores_outdated_moves)
 {
     rig *r = sharded();
     fixture_forget(r);
@@ -198,8 +199,8 @@ TEST(the_map_goes_forward_only)
     assert_int_equal(asked(r, MESH__MSG__BODY_RING)->ring->epoch, epoch + 1);
     assert_int_equal(asked(r, MESH__MSG__BODY_RING)->ring->n_map, 1);
     fixture_forget(r);
-    ASSERT_KIND(ask_map(r, 5, 1, 1), DONE); /* late */
-    ASSERT_KIND(ask_map(r, 5, 0, 2), DONE); /* again */
+    ASSERT_KIND(ask_map(r, 5, 1, 1), DONE); /* late duplicate */
+    ASSERT_KIND(ask_map(r, 5, 0, 2), DONE); /* retry */
     assert_null(asked(r, MESH__MSG__BODY_RING));
     ASSERT_FAULT(ask_map(r, 5, MESH_NODES_MAX, 3), FAULT_MALFORMED);
     ASSERT_FAULT(ask_map(r, MESH_SLOTS, 1, 3), FAULT_MALFORMED);
@@ -207,7 +208,7 @@ TEST(the_map_goes_forward_only)
     fixture_destroy(r);
 }
 
-/* ---- the way in ---- */
+/* ---- incoming slots ---- */
 
 static void put_inbox(mesh_buf *rows, rig *r, const char *user, uint64_t seq)
 {
@@ -236,7 +237,7 @@ static Mesh__Msg *give_part(rig *r, const char *user, uint64_t move, mesh_slice 
     return fixture_ask(r, &msg);
 }
 
-TEST(a_slot_that_comes_keeps_order_and_era)
+TEST(incoming_slot_keeps_its_order_and_era)
 {
     rig *r = sharded();
     const char *bob = somebody(r, true);
@@ -254,12 +255,12 @@ TEST(a_slot_that_comes_keeps_order_and_era)
     ASSERT_FAULT(fixture_hello(r, bob, "phone", 0, UINT64_MAX), FAULT_UNAVAILABLE);
     ASSERT_FAULT(give_part(r, bob, 1, none, mesh_buf_slice(&bad), false), FAULT_MALFORMED);
     ASSERT_FAULT(give_part(r, bob, 0, none, mesh_buf_slice(&first), false), FAULT_MALFORMED);
-    Mesh__SlotTaken *t = give_part(r, bob, 1, after, mesh_buf_slice(&second), true)->slot_taken; /* too early */
+    Mesh__SlotTaken *t = give_part(r, bob, 1, after, mesh_buf_slice(&second), true)->slot_taken; /* out of order */
     assert_true(!t->whole && t->after.len == 0);
     assert_int_equal(fixture_rows(r, "i"), 0);
     t = give_part(r, bob, 1, none, mesh_buf_slice(&first), false)->slot_taken;
     assert_true(!t->whole && t->after.len == after.size);
-    t = give_part(r, bob, 1, none, mesh_buf_slice(&first), false)->slot_taken; /* again */
+    t = give_part(r, bob, 1, none, mesh_buf_slice(&first), false)->slot_taken; /* retry */
     assert_true(!t->whole && t->after.len == after.size);
     fixture_close(r);
     fixture_open(r);
@@ -269,7 +270,7 @@ TEST(a_slot_that_comes_keeps_order_and_era)
     ASSERT_FAULT(fixture_hello(r, bob, "phone", 0, UINT64_MAX), FAULT_UNAVAILABLE);
     t = give_part(r, bob, 1, after, mesh_buf_slice(&second), true)->slot_taken;
     assert_true(t->whole);
-    Mesh__Attached *attached = fixture_hello(r, bob, "phone", ERA, 2)->attached; /* before the map knows */
+    Mesh__Attached *attached = fixture_hello(r, bob, "phone", ERA, 2)->attached; /* before the map is updated */
     assert_non_null(attached);
     assert_true(attached->era == ERA && attached->head == 3 && !attached->resync);
     Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), 1, "zoe", "hi");
@@ -278,18 +279,20 @@ TEST(a_slot_that_comes_keeps_order_and_era)
     assert_true(appended->appended->results[0]->era == ERA);
     const char *ann = talks_here(r);
     assert_true(fixture_say(r, ann, ann, "later than all that came")->id > UINT64_C(1) << 62);
-    t = give_part(r, bob, 1, none, mesh_buf_slice(&first), true)->slot_taken; /* late, and nonsense */
+    t = give_part(r, bob, 1, none, mesh_buf_slice(&first), true)->slot_taken; /* late and inconsistent */
     assert_true(t->whole);
     assert_int_equal(fixture_inbox(r, bob, 0, 10)->head, 4);
-    ASSERT_FAULT(give_part(r, bob, 2, none, mesh_buf_slice(&first), true), FAULT_INVALID); /* it is here */
+    /* the slot is already here */
+    ASSERT_FAULT(give_part(r, bob, 2, none, mesh_buf_slice(&first), true), FAULT_INVALID);
     mesh_buf_fini(&first);
     mesh_buf_fini(&second);
     mesh_buf_fini(&bad);
     fixture_destroy(r);
 }
 
-/* The rows of an entry are not there to be read before it is over: what comes in the same one is refused. */
-TEST(what_comes_with_the_last_part_is_too_early)
+/* An entry's rows are not readable until the entry ends, so an append in the same entry as the last part is
+ * rejected. */
+TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 {
     rig *r = sharded();
     const char *bob = somebody(r, true);
@@ -312,8 +315,8 @@ TEST(what_comes_with_the_last_part_is_too_early)
     fixture_destroy(r);
 }
 
-/* Shard 0 was told by the shard it came from, and forgot. */
-TEST(a_slot_that_came_is_put_into_the_map)
+/* The source shard updated the map, but shard 0 lost that update. */
+TEST(arrived_slot_is_announced_until_the_map_has_it)
 {
     rig *r = sharded();
     const char *bob = somebody(r, true);
@@ -321,7 +324,7 @@ TEST(a_slot_that_came_is_put_into_the_map)
     mesh_buf rows = { 0 };
     put_inbox(&rows, r, bob, 1);
     assert_true(give_part(r, bob, 3, (mesh_slice){ NULL, 0 }, mesh_buf_slice(&rows), true)->slot_taken->whole);
-    for (int i = 0; i < 3; i++) { /* until the map has it */
+    for (int i = 0; i < 3; i++) { /* repeated until the map is updated */
         fixture_forget(r);
         for (int s = 0; s < STORE_SLOT_MOVE_MAP_MS / 1000; s++) {
             fixture_lease(r, FIXTURE_R1, 11, false);
@@ -332,7 +335,7 @@ TEST(a_slot_that_came_is_put_into_the_map)
         assert_true(set->map_set->slot == slot && set->map_set->shard == 0 && set->map_set->move == 3);
     }
     fixture_forget(r);
-    fixture_lease(r, FIXTURE_R2, 22, false); /* another ring, and still not in it: said at once */
+    fixture_lease(r, FIXTURE_R2, 22, false); /* a new ring without the move triggers it at once */
     fixture_run(r);
     fixture_sleep(r, 100);
     assert_non_null(asked(r, MESH__MSG__BODY_MAP_SET));
@@ -347,8 +350,8 @@ TEST(a_slot_that_came_is_put_into_the_map)
     fixture_destroy(r);
 }
 
-/* So many that they are not all named at once. */
-TEST(many_slots_that_came_take_turns)
+/* Uses more slots than are announced in one round. */
+TEST(many_arrived_slots_are_announced_in_rounds)
 {
     rig *r = sharded();
     bool named[MESH_SLOTS] = { false };

@@ -1,4 +1,4 @@
-/* The ordered map against a sorted array, over random calls. */
+/* Compares the ordered map with a sorted array under random operations. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -22,12 +22,12 @@ static mesh_slice key_of(size_t i)
 
 static void make_names(void)
 {
-    for (size_t i = 0; i < KEYS; i++) { /* sorted, of different lengths, some a prefix of others */
+    for (size_t i = 0; i < KEYS; i++) { /* sorted keys of different lengths; some are prefixes of others */
         snprintf(names[i], sizeof names[i], i % 3 == 0 ? "k%03zu" : "k%03zu%c", i / 3 * 3, (int)('a' + i % 3));
     }
 }
 
-TEST(compares_like_memcmp)
+TEST(keys_compare_like_memcmp)
 {
     mesh_slice a = { (const uint8_t *)"a\xff", 2 }, b = { (const uint8_t *)"b", 1 }, none = { NULL, 0 };
     assert_true(store_omap_compare(a, b) < 0);
@@ -63,7 +63,7 @@ static void check_all(const store_omap *map, const bool *in)
     assert_null(n);
 }
 
-TEST(same_as_an_array)
+TEST(random_operations_match_a_sorted_array)
 {
     for (uint64_t seed = 1; seed <= 20; seed++) {
         mesh_rand r = { seed };
@@ -102,7 +102,7 @@ TEST(same_as_an_array)
     }
 }
 
-TEST(nodes_stay_where_they_are)
+TEST(node_addresses_are_stable)
 {
     store_omap *map = store_omap_new(7);
     bool added;

@@ -1,10 +1,10 @@
 
-/* Leases and the ring, the outbox, and what a crash may and may not do. */
+/* Tests the outbox: delivery to inboxes, retries with backoff, gap filling and ring changes. */
 #include "tests/fixtures/mesh/ring.h"
 #include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/store.h"
 
-TEST(an_entry_reaches_everybodys_inbox)
+TEST(entry_reaches_every_members_inbox)
 {
     rig *r = fixture_ready_apart();
     relay y = { 0 };
@@ -28,12 +28,12 @@ TEST(an_entry_reaches_everybodys_inbox)
     owed_assert_whole(r, "ann", 2);
     owed_assert_whole(r, "bob", 2);
     owed_relay_for(r, &y, 10000);
-    assert_int_equal(y.delivers, 2); /* nothing is sent again */
+    assert_int_equal(y.delivers, 2); /* nothing is resent */
     fixture_destroy(r);
 }
 
-/* To delete the row of what was delivered costs no commit of its own while others come; else one, after 200 ms. */
-TEST(a_done_row_goes_with_the_next_entry)
+/* The row of a completed delivery is deleted with the next log entry, or by its own entry after 200 ms. */
+TEST(completed_row_is_deleted_with_the_next_entry)
 {
     rig *r = fixture_ready_apart();
     relay y = { 0 };
@@ -42,7 +42,7 @@ TEST(a_done_row_goes_with_the_next_entry)
     fixture_sleep(r, 150);
     assert_int_equal(fixture_rows(r, "o"), 1);
     fixture_say(r, "ann", "bob", "two");
-    assert_int_equal(fixture_rows(r, "o"), 1); /* that of the second */
+    assert_int_equal(fixture_rows(r, "o"), 1); /* only the second message's row */
     owed_relay_all(r, &y);
     fixture_sleep(r, 150);
     assert_int_equal(fixture_rows(r, "o"), 1);
@@ -51,7 +51,7 @@ TEST(a_done_row_goes_with_the_next_entry)
     fixture_destroy(r);
 }
 
-TEST(prev_leads_over_the_time_away)
+TEST(prev_skips_entries_outside_the_membership)
 {
     rig *r = fixture_ready_apart();
     relay y = { 0 };
@@ -85,11 +85,11 @@ TEST(prev_leads_over_the_time_away)
     fixture_destroy(r);
 }
 
-TEST(a_lost_delivery_is_sent_again_and_again)
+TEST(lost_delivery_is_retried_with_backoff)
 {
     rig *r = fixture_ready_apart();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
-    (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX); /* else he gets no rows in his inbox */
+    (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX); /* only registered users get inbox rows */
     fixture_say(r, "ann", "bob", "hi");
     assert_int_equal(owed_delivers_seen(r), 1);
     owed_relay_for(r, &y, 950);
@@ -102,7 +102,7 @@ TEST(a_lost_delivery_is_sent_again_and_again)
     assert_int_equal(owed_delivers_seen(r), 3);
     owed_relay_for(r, &y, 60000);
     size_t n = owed_delivers_seen(r);
-    assert_in_range(n, 9, 12); /* 4 s, then every 8 s */
+    assert_in_range(n, 9, 12); /* after 4 s, then every 8 s */
     y.deaf[FIXTURE_R1] = false;
     owed_relay_for(r, &y, 9000);
     assert_int_equal(owed_owed(r), 0);
@@ -110,7 +110,7 @@ TEST(a_lost_delivery_is_sent_again_and_again)
     fixture_destroy(r);
 }
 
-TEST(a_lost_answer_doubles_nothing)
+TEST(lost_confirmation_causes_no_duplicates)
 {
     rig *r = fixture_ready_apart();
     relay y = { .mute = true };
@@ -132,7 +132,7 @@ static uint64_t gap_entries(rig *r)
     return mesh_stats_get(store_core_stats(r->core), STORE_M_GAP_SENT);
 }
 
-/* The router says it delivered and did not: what it never appended is missing when the next delivery comes. */
+/* Confirms deliveries without appending them, so that the next delivery finds a gap. */
 static void pretend(rig *r, relay *y)
 {
     for (; y->at < r->n_seen; y->at++) {
@@ -147,11 +147,11 @@ static void pretend(rig *r, relay *y)
     }
 }
 
-TEST(a_gap_is_filled_before_the_delivery_comes_again)
+TEST(gap_is_filled_before_the_delivery_is_retried)
 {
     rig *r = fixture_ready_apart();
     relay y = { 0 };
-    for (int i = 0; i < 300; i++) { /* more than fills gaps at once */
+    for (int i = 0; i < 300; i++) { /* more than one round of gap filling sends */
         fixture_say(r, "ann", "bob", "hi");
     }
     pretend(r, &y);
@@ -162,14 +162,14 @@ TEST(a_gap_is_filled_before_the_delivery_comes_again)
     owed_relay_for(r, &y, 300);
     owed_assert_whole(r, "bob", 301);
     owed_assert_whole(r, "ann", 301);
-    assert_int_equal(gap_entries(r), 300); /* each once, to both of them */
+    assert_int_equal(gap_entries(r), 300); /* each entry is sent once for both users */
     owed_relay_for(r, &y, 2000);
     assert_int_equal(owed_owed(r), 0);
     assert_int_equal(gap_entries(r), 300);
     fixture_destroy(r);
 }
 
-TEST(each_gets_what_is_missing)
+TEST(gap_filling_sends_each_user_only_the_missing_entries)
 {
     rig *r = fixture_ready_apart();
     relay y = { 0 };
@@ -191,7 +191,7 @@ TEST(each_gets_what_is_missing)
     fixture_destroy(r);
 }
 
-TEST(what_is_owed_anyway_fills_no_gap)
+TEST(pending_entries_are_not_resent_as_gap_fills)
 {
     rig *r = fixture_ready_apart();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
@@ -200,7 +200,7 @@ TEST(what_is_owed_anyway_fills_no_gap)
     }
     owed_relay_all(r, &y);
     y.deaf[FIXTURE_R1] = false;
-    y.at = r->n_seen; /* the first 300 are lost; the next ones come through */
+    y.at = r->n_seen; /* the first 300 are lost; later ones arrive */
     for (int i = 0; i < 20; i++) {
         fixture_say(r, "ann", "bob", "late");
     }
@@ -208,8 +208,8 @@ TEST(what_is_owed_anyway_fills_no_gap)
     assert_true(mesh_stats_get(store_core_stats(r->core), STORE_M_APPEND_GAPS) > 0);
     size_t sent = owed_delivers_seen(r);
     owed_relay_for(r, &y, 900);
-    assert_in_range(owed_delivers_seen(r) - sent, 20, 20 * 6); /* tries come later and later */
-    owed_relay_for(r, &y, 400); /* the lost ones are due, and each one that arrives wakes the next */
+    assert_in_range(owed_delivers_seen(r) - sent, 20, 20 * 6); /* retries back off */
+    owed_relay_for(r, &y, 400); /* the lost ones are retried, and each success triggers the next */
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "bob", 320);
     owed_assert_whole(r, "ann", 320);
@@ -217,7 +217,7 @@ TEST(what_is_owed_anyway_fills_no_gap)
     fixture_destroy(r);
 }
 
-TEST(a_retry_is_honoured)
+TEST(router_can_request_a_retry)
 {
     rig *r = fixture_ready_apart();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
@@ -234,19 +234,19 @@ TEST(a_retry_is_honoured)
     assert_int_equal(owed_delivers_seen(r), 2);
     again.retry = false;
     again.parcel += 7;
-    fixture_give(r, FIXTURE_R1, &msg); /* no such number */
+    fixture_give(r, FIXTURE_R1, &msg); /* unknown parcel */
     again.parcel -= 7;
     again.item += 1;
-    fixture_give(r, FIXTURE_R1, &msg); /* no such item */
+    fixture_give(r, FIXTURE_R1, &msg); /* unknown item */
     again.item -= 1;
-    fixture_give(r, FIXTURE_R2, &msg); /* not this router's */
+    fixture_give(r, FIXTURE_R2, &msg); /* from the wrong router */
     assert_int_equal(owed_owed(r), 1);
     fixture_give(r, FIXTURE_R1, &msg);
     assert_int_equal(owed_owed(r), 0);
     fixture_destroy(r);
 }
 
-TEST(retries_come_later_and_later)
+TEST(requested_retries_back_off_exponentially)
 {
     rig *r = fixture_ready_apart();
     size_t at = 0;
@@ -265,11 +265,11 @@ TEST(retries_come_later_and_later)
         fixture_lease(r, FIXTURE_R1, 11, false);
         fixture_sleep(r, 50);
     }
-    assert_in_range(owed_delivers_seen(r), 10, 20); /* 50, 100 ... 6400 ms, then every 8 s */
+    assert_in_range(owed_delivers_seen(r), 10, 20); /* after 50, 100, ..., 6400 ms, then every 8 s */
     fixture_destroy(r);
 }
 
-TEST(nobody_is_up_then_somebody_is)
+TEST(deliveries_wait_until_a_router_connects)
 {
     rig *r = fixture_ready_apart();
     relay y = { 0 };
@@ -280,7 +280,7 @@ TEST(nobody_is_up_then_somebody_is)
     assert_int_equal(owed_delivers_seen(r), 0);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     fixture_drain(r);
-    assert_int_equal(owed_delivers_seen(r), 5); /* at once, in order */
+    assert_int_equal(owed_delivers_seen(r), 5); /* immediately and in order */
     for (size_t i = 0; i < 5; i++) {
         assert_int_equal(owed_deliver_at(r, i)->entry->seq, i + 1);
     }
@@ -289,7 +289,7 @@ TEST(nobody_is_up_then_somebody_is)
     fixture_destroy(r);
 }
 
-TEST(a_ring_change_splits_anew)
+TEST(ring_change_reassigns_pending_deliveries)
 {
     rig *r = fixture_ready_apart();
     relay y = { .two = true, .deaf = { [FIXTURE_R2] = true } };
@@ -306,7 +306,7 @@ TEST(a_ring_change_splits_anew)
     assert_in_range(owed_deliver_at(r, 0)->n_users, 50, 150);
     owed_relay_all(r, &y);
     assert_int_equal(owed_owed(r), 1);
-    owed_relay_for(r, &y, 2700); /* router2 says nothing and does not renew: it is out, its users are router1's */
+    owed_relay_for(r, &y, 2700); /* router2's lease expires, so router1 takes over its users */
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R1)->n_routers, 1);
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "ann", 1);
@@ -315,7 +315,7 @@ TEST(a_ring_change_splits_anew)
     fixture_destroy(r);
 }
 
-TEST(what_stays_with_its_router_is_not_sent_again)
+TEST(ring_change_does_not_resend_unmoved_deliveries)
 {
     rig *r = fixture_ready_apart();
     relay y = { .two = true, .deaf = { [FIXTURE_R1] = true } };
@@ -324,7 +324,7 @@ TEST(what_stays_with_its_router_is_not_sent_again)
         sprintf(names + strlen(names), "u%03d ", i);
     }
     fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_say(r, "ann", "ann", "a note"); /* one user: a delivery that moves whole or not at all */
+    fixture_say(r, "ann", "ann", "a note"); /* a delivery to one user moves completely or not at all */
     fixture_say(r, "u000", "u000", "another");
     fixture_say(r, "u001", "u001", "another");
     fixture_say(r, "u002", "u002", "another");
@@ -344,11 +344,11 @@ TEST(what_stays_with_its_router_is_not_sent_again)
         group += r->seen[i].to == FIXTURE_R1 ? 1 : 0;
     }
     assert_true(moved > 0);
-    assert_int_equal(again, 0); /* those notes were on their way already */
-    assert_int_equal(group, 0); /* nor what some of its users are owed by router2 now */
+    assert_int_equal(again, 0); /* these messages were already in flight */
+    assert_int_equal(group, 0); /* nor is the group's delivery, although some of its users moved */
     y.deaf[FIXTURE_R1] = false;
     y.at = 0;
-    owed_relay_for(r, &y, 200); /* the answers to what was sent before count for what was kept */
+    owed_relay_for(r, &y, 200); /* confirmations of the earlier sends cover the users that stayed */
     assert_int_equal(owed_owed(r), 0);
     owed_assert_whole(r, "u199", 1);
     fixture_destroy(r);

@@ -1,5 +1,4 @@
-/* What a store owes after a restart, a crash or a lost link, and what it reads back from rows. */
-/* Leases and the ring, the outbox, and what a crash may and may not do. */
+/* Tests the outbox after a restart, a crash or a lost link, its in-flight limit, and reloading deliveries from rows. */
 #include "tests/fixtures/mesh/ring.h"
 #include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/store.h"
@@ -9,7 +8,7 @@ static size_t packed_size(const fixture_seen *seen)
     return seen->msg->body_case == MESH__MSG__BODY_DELIVER ? mesh_wire_size(seen->msg) : 0;
 }
 
-TEST(what_a_router_has_not_confirmed_is_bounded)
+TEST(unconfirmed_bytes_per_router_are_limited)
 {
     rig *r = fixture_ready_apart();
     enum { MANY = 4096 };
@@ -33,7 +32,7 @@ TEST(what_a_router_has_not_confirmed_is_bounded)
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     assert_in_range(mesh_out_bytes(r->out), STORE_OUTBOX_START * 8000, STORE_OUTBOX_START * 9000);
     fixture_drain(r);
-    size_t open = 0; /* bytes seen and not answered */
+    size_t open = 0; /* bytes sent but not yet confirmed */
     size_t most = 0;
     size_t counted = 0;
     uint64_t last = 0;
@@ -58,8 +57,8 @@ TEST(what_a_router_has_not_confirmed_is_bounded)
     fixture_destroy(r);
 }
 
-/* The answers get lost with the link: what was on its way does not count for the next one. */
-TEST(a_lost_link_frees_its_room)
+/* Confirmations are lost with the link, so its in-flight bytes must not count against the next link. */
+TEST(lost_link_resets_the_in_flight_limit)
 {
     rig *r = fixture_ready_apart();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
@@ -72,7 +71,7 @@ TEST(a_lost_link_frees_its_room)
     assert_in_range(sent, 80, 90);
     owed_relay_for(r, &y, 900);
     assert_int_equal(owed_delivers_seen(r), sent);
-    owed_relay_for(r, &y, 1500); /* late answers: sent again, nothing else */
+    owed_relay_for(r, &y, 1500); /* only the overdue deliveries are resent */
     assert_in_range(owed_delivers_seen(r), sent + 80, 2 * sent);
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     sent = owed_delivers_seen(r);
@@ -89,7 +88,7 @@ TEST(a_lost_link_frees_its_room)
     fixture_destroy(r);
 }
 
-TEST(a_restart_delivers_what_is_owed)
+TEST(pending_deliveries_are_sent_after_a_restart)
 {
     rig *r = fixture_ready_apart();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
@@ -111,7 +110,7 @@ TEST(a_restart_delivers_what_is_owed)
     fixture_destroy(r);
 }
 
-TEST(what_waits_is_read_from_rows)
+TEST(deferred_deliveries_are_reloaded_from_rows)
 {
     rig *r = fixture_ready_apart();
     relay y = { 0 };
@@ -146,7 +145,7 @@ TEST(what_waits_is_read_from_rows)
     fixture_destroy(r);
 }
 
-/* Hash of all rows but Raft's own and the applied index. */
+/* Hashes all rows except Raft's own rows and the applied index. */
 static uint64_t state_hash(rig *r)
 {
     store_kv_iter *it = store_kv_iter_new(r->kv, (mesh_slice){ NULL, 0 });
@@ -166,7 +165,7 @@ static uint64_t state_hash(rig *r)
 
 static const char *const people[] = { "ann", "bob", "cat", "dan", "eve" };
 
-/* One random request; many are refused. */
+/* Sends one random request. Many of them are rejected. */
 static void random_request(rig *r, mesh_rand *rand)
 {
     const char *user = people[mesh_rand_below(rand, 5)];
@@ -223,7 +222,7 @@ TEST(replaying_the_log_gives_the_same_rows)
     assert_true(fixture_rows(r, "m") > 300);
     assert_true(fixture_rows(r, "i") > 500);
 
-    /* Take away everything but the log: the applied index and every row of the state. */
+    /* Delete the applied index and all state machine rows, and keep only the log. */
     store_kv_batch *batch = store_kv_batch_new();
     store_kv_iter *it = store_kv_iter_new(r->kv, (mesh_slice){ NULL, 0 });
     for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
@@ -245,8 +244,8 @@ TEST(replaying_the_log_gives_the_same_rows)
     fixture_destroy(r);
 }
 
-/* What is acked is there after any crash, with the same seq, once; seqs have no holes. */
-TEST(a_crash_loses_nothing_that_was_acked)
+/* After any crash, each acknowledged message exists once with the same seq, and the seqs have no gaps. */
+TEST(crash_loses_no_acknowledged_message)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {
         rig *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_apart();
@@ -289,7 +288,7 @@ TEST(a_crash_loses_nothing_that_was_acked)
             fixture_drain(r);
         }
         bool used[401] = { false };
-        for (unsigned i = 0; i < n; i++) { /* ask again for all: the outcome is known now */
+        for (unsigned i = 0; i < n; i++) { /* retry every send to learn its outcome */
             char id[16];
             snprintf(id, sizeof id, "m%u", i);
             Mesh__Sent *sent = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", id, "hi")->sent;

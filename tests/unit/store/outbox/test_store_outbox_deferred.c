@@ -1,12 +1,12 @@
-/* A router or a shard that confirms nothing: what it is owed is deferred, everybody else's goes on, and when it is back
- * everything comes, in order, once and at full speed. */
+/* Tests deferred deliveries. If a router or shard confirms nothing, its deliveries are deferred while all others
+ * continue. When it recovers, they arrive in order, once each and at full speed. */
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
 #include "tests/fixtures/store/outbox.h"
 
 #define MANY 8692
 
-/* Shard 1 confirms nothing while very much is owed to it; users of shard 0 do not notice. */
+/* Shard 1 confirms nothing and builds up a large backlog. Users of shard 0 must not be affected. */
 static void hurt_only_itself(manner m)
 {
     post *p = post_new(false);
@@ -20,14 +20,15 @@ static void hurt_only_itself(manner m)
         }
         here += 40;
         post_step(p);
-        assert_int_equal(p->confirmed[0], here); /* all of them, in the very step */
+        assert_int_equal(p->confirmed[0], here); /* all are confirmed within the same step */
     }
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) >= MANY - STORE_OUTBOX_PROBES);
     assert_in_range(post_metric(p, STORE_M_OUTBOX_WINDOW), 1, STORE_OUTBOX_PROBES);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE_AGE_MS) > 8000);
     assert_int_equal(p->confirmed[1], 0);
     unsigned while_sick = p->sent[1];
-    assert_in_range(while_sick, 1200, m == SILENT ? 3000 : 8000); /* nearly all before it was found to be sick */
+    /* mostly sent before the route was marked unhealthy */
+    assert_in_range(while_sick, 1200, m == SILENT ? 3000 : 8000);
     post_pass(p, 60000);
     assert_in_range(p->sent[1] - while_sick, 20, 50); /* probes, every 8 s */
     while_sick = p->sent[1];
@@ -38,23 +39,23 @@ static void hurt_only_itself(manner m)
     post_destroy(p);
 }
 
-TEST(a_silent_shard_hurts_only_itself)
+TEST(unresponsive_shard_does_not_delay_others)
 {
     hurt_only_itself(SILENT);
 }
 
-TEST(a_refusing_shard_hurts_only_itself)
+TEST(rejecting_shard_does_not_delay_others)
 {
     hurt_only_itself(REFUSES);
 }
 
-/* So much at once that its router has no room before the shard can be known to be sick. */
-TEST(a_full_router_is_a_reason_to_look_sooner)
+/* The burst reaches the router's in-flight limit before the usual timeout would mark the shard as unhealthy. */
+TEST(full_router_shortens_the_health_timeout)
 {
     static char text[8001];
     memset(text, 'x', sizeof text - 1);
     post *p = post_new(false);
-    post_say(p, true, 0); /* a route that has confirmed all is trusted with more */
+    post_say(p, true, 0); /* a route that has confirmed everything gets a larger window */
     post_work(p);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < STORE_OUTBOX_FLIGHT_MAX / 8000 + 100; i++) {
@@ -76,7 +77,7 @@ TEST(a_full_router_is_a_reason_to_look_sooner)
     post_destroy(p);
 }
 
-TEST(open_deliveries_are_bounded)
+TEST(in_flight_deliveries_are_limited)
 {
     post *p = post_new(false);
     post_say(p, true, 0);
@@ -96,8 +97,8 @@ TEST(open_deliveries_are_bounded)
     post_destroy(p);
 }
 
-/* Each step is a round trip here. A route that stayed at its probes would need hundreds. */
-TEST(who_recovered_has_full_speed_again)
+/* Each step is one round trip. A route that kept sending only probes would need hundreds of them. */
+TEST(recovered_route_returns_to_full_speed)
 {
     const unsigned n = 3000;
     post *p = post_new(false);
@@ -120,7 +121,7 @@ TEST(who_recovered_has_full_speed_again)
     for (unsigned i = 0; i < 1000; i++) {
         post_say(p, true, i % USERS);
     }
-    post_round_trip(p); /* they are sent, and answered, in one */
+    post_round_trip(p); /* all are sent and confirmed in one round trip */
     assert_int_equal(p->sent[1] - before, 1000);
     assert_int_equal(post_metric(p, STORE_M_APPEND_DUPS), 0);
     post_work(p);
@@ -128,8 +129,8 @@ TEST(who_recovered_has_full_speed_again)
     post_destroy(p);
 }
 
-/* Its members of shard 0 are served by the delivery that is theirs; the other one is deferred alone. */
-TEST(a_group_is_served_in_part)
+/* The group's members on shard 0 get their own delivery. Only the delivery to shard 1 is deferred. */
+TEST(group_is_delivered_to_its_healthy_shard_first)
 {
     post *p = post_new(false);
     rig *r = p->r;
@@ -151,7 +152,7 @@ TEST(a_group_is_served_in_part)
     unsigned before = p->sent[0];
     post_pass(p, 9000);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), 0);
-    assert_int_equal(p->sent[0], before); /* who had it is not asked again */
+    assert_int_equal(p->sent[0], before); /* confirmed deliveries are not repeated */
     for (unsigned i = 0; i < USERS; i++) {
         post_assert_whole(p, p->here[i], 200);
         post_assert_whole(p, p->there[i], 200);
@@ -159,8 +160,8 @@ TEST(a_group_is_served_in_part)
     post_destroy(p);
 }
 
-/* It confirms, and stops again in the middle of what comes back, over and over. */
-TEST(a_shard_that_is_well_and_sick_again)
+/* The shard repeatedly recovers and fails again while its backlog is being delivered. */
+TEST(flapping_shard_eventually_gets_everything)
 {
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
@@ -185,8 +186,8 @@ TEST(a_shard_that_is_well_and_sick_again)
     post_destroy(p);
 }
 
-/* What waited for a router comes when its link does, not with the next probe. */
-TEST(a_router_that_comes_up_gets_what_waited)
+/* Deferred deliveries are sent as soon as the router's link is up, without waiting for the next probe. */
+TEST(reconnected_router_gets_its_backlog_immediately)
 {
     post *p = post_new(false);
     rig *r = p->r;
@@ -202,13 +203,13 @@ TEST(a_router_that_comes_up_gets_what_waited)
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 500);
     assert_int_equal(p->sent[1], 1500);
-    assert_int_equal(p->sent[0], USERS); /* in their inboxes it is: the last entry of each says so */
+    assert_int_equal(p->sent[0], USERS); /* local inboxes are already written, so only the last entry is sent */
     post_assert_all_there(p);
     post_destroy(p);
 }
 
-/* It has the benefit of the doubt, but does not take all the room of its router. */
-TEST(a_route_begins_slowly_after_its_link)
+/* After a reconnect, the route is assumed to be healthy, but it cannot use the router's whole window at once. */
+TEST(route_starts_slowly_after_a_reconnect)
 {
     post *p = post_new(false);
     rig *r = p->r;
@@ -226,7 +227,7 @@ TEST(a_route_begins_slowly_after_its_link)
     post_destroy(p);
 }
 
-TEST(what_is_deferred_survives_a_restart)
+TEST(deferred_deliveries_survive_a_restart)
 {
     post *p = post_new(false);
     rig *r = p->r;
@@ -246,7 +247,7 @@ TEST(what_is_deferred_survives_a_restart)
     fixture_forget(r);
     p->at = 0;
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
-    post_pass(p, 3000); /* all rows are read again: only the last entry of each inbox here is delivered again */
+    post_pass(p, 3000); /* reloads all rows; only the last entry per local inbox is resent */
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ASIDE), n - STORE_OUTBOX_PROBES);
     assert_in_range(p->confirmed[0], n, n + USERS);
     unsigned here = p->confirmed[0];
@@ -259,8 +260,8 @@ TEST(what_is_deferred_survives_a_restart)
     post_destroy(p);
 }
 
-/* A row of as many items as a log entry may owe is more than one turn reads. */
-TEST(a_long_row_comes_in_pieces)
+/* A row with the maximum number of items for one log entry is more than one turn loads. */
+TEST(large_outbox_row_is_loaded_in_batches)
 {
     static Store__OutboxItem items[STORE_ENTRY_OWED];
     static Store__OutboxItem *list[STORE_ENTRY_OWED];
@@ -303,8 +304,8 @@ TEST(a_long_row_comes_in_pieces)
     post_destroy(p);
 }
 
-/* So that a turn has an end. */
-TEST(rows_are_read_in_turns)
+/* This limits the duration of a turn. */
+TEST(outbox_items_loaded_per_turn_are_limited)
 {
     enum { LOAD_ITEMS = 1024, N = 3000 };
     post *p = post_new(false);
@@ -329,8 +330,8 @@ TEST(rows_are_read_in_turns)
     post_destroy(p);
 }
 
-/* The rows are the place where it all waits; ids of it are in memory. */
-TEST(no_rows_are_read_while_too_much_waits)
+/* The backlog is stored in rows. Only the IDs of loaded items are kept in memory. */
+TEST(no_rows_are_loaded_while_the_backlog_is_full)
 {
     post *p = post_new(false);
     rig *r = p->r;
@@ -341,7 +342,7 @@ TEST(no_rows_are_read_while_too_much_waits)
     post_work(p);
     fixture_close(r);
     fixture_open(r);
-    while (!r->core->ready) { /* it leads, and has not read a row yet */
+    while (!r->core->ready) { /* until it is leader, before it loads any row */
         r->core->outbox->n_waiting = STORE_OUTBOX_BACKLOG_MAX;
         fixture_turn(r);
         (void)sim_disk_flush(r->disk);

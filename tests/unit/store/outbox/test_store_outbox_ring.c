@@ -1,9 +1,9 @@
-/* The same as test_store_outbox_deferred.c while users change router and shard. */
+/* Tests deferred deliveries (see test_store_outbox_deferred.c) while users move between routers and shards. */
 #include "store/core_state.h"
 #include "store/outbox/outbox_state.h"
 #include "tests/fixtures/store/outbox.h"
 
-/* What the routes to a shard still have to deliver. */
+/* Returns the number of pending deliveries on all routes to a shard. */
 static size_t owed_to(const post *p, size_t shard)
 {
     const store_outbox *ob = p->r->core->outbox;
@@ -14,9 +14,9 @@ static size_t owed_to(const post *p, size_t shard)
     return n;
 }
 
-/* Router2 takes everything and says nothing, but renews its lease: users that are router1's do not notice. When its
- * lease ends, what it was owed goes by router1. */
-TEST(a_silent_router_hurts_only_its_users)
+/* Router2 ignores its deliveries but renews its lease. The users of router1 are not affected. When router2's lease
+ * expires, its backlog is delivered through router1. */
+TEST(unresponsive_router_delays_only_its_own_users)
 {
     post *p = post_new(true);
     rig *r = p->r;
@@ -30,7 +30,8 @@ TEST(a_silent_router_hurts_only_its_users)
     uint64_t aside = post_metric(p, STORE_M_OUTBOX_ASIDE);
     assert_in_range(aside, 1000, 5000);
     assert_int_equal(owed_to(p, 1), 3000 - p->confirmed[1]);
-    assert_in_range(owed_to(p, 0), 1, 3000 - p->confirmed[0]); /* here the last entry of a chat says all */
+    /* for local inboxes, a chat's last entry covers the others */
+    assert_in_range(owed_to(p, 0), 1, 3000 - p->confirmed[0]);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), owed_to(p, 0) + owed_to(p, 1));
     unsigned before[2] = { p->sent[0], p->sent[1] };
     unsigned owed = 3000 - p->confirmed[1];
@@ -40,13 +41,13 @@ TEST(a_silent_router_hurts_only_its_users)
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) >= aside);
     post_pass(p, 2000);
     assert_int_equal(p->sent[1] - before[1], owed);
-    assert_in_range(p->sent[0] - before[0], 1, USERS); /* the last entry of each inbox here */
+    assert_in_range(p->sent[0] - before[0], 1, USERS); /* the last entry of each local inbox */
     post_assert_all_there(p);
     post_destroy(p);
 }
 
-/* The same with users who move from router to router while their shard is dead. */
-TEST(the_ring_changes_while_a_shard_is_dead)
+/* Users move between routers while their shard is down. */
+TEST(backlog_survives_ring_changes_while_a_shard_is_down)
 {
     post *p = post_new(true);
     rig *r = p->r;
@@ -57,7 +58,7 @@ TEST(the_ring_changes_while_a_shard_is_dead)
         if (i % 20 == 19) {
             post_step(p);
         }
-        if (i % 1000 == 400) { /* leaves at once; and comes again */
+        if (i % 1000 == 400) { /* router2 leaves the ring and later rejoins */
             p->two = false;
             fixture_lease(r, FIXTURE_R2, 22, true);
             store_core_down(r->core, FIXTURE_R2, r->now, r->out);
@@ -93,11 +94,11 @@ static unsigned user_of_router2(post *p)
             return i;
         }
     }
-    fail_msg("router2 has nobody");
+    fail_msg("router2 has no users");
     return 0;
 }
 
-/* A user of shard 1 is stored by shard 0 from now on. */
+/* Moves the slot of a user from shard 1 to shard 0. */
 static void move(post *p, unsigned who)
 {
     Mesh__MapSet set = MESH__MAP_SET__INIT;
@@ -108,8 +109,8 @@ static void move(post *p, unsigned who)
     ASSERT_KIND(fixture_ask(p->r, &msg), DONE);
 }
 
-/* Somebody of the dead shard is stored by another one from now on, and had another router before. */
-TEST(a_slot_changes_shard_while_its_own_is_dead)
+/* A user of the failed shard first changes router and then moves to another shard. */
+TEST(backlog_follows_a_slot_away_from_a_failed_shard)
 {
     post *p = post_new(true);
     p->by_shard[1] = SILENT;
@@ -119,13 +120,13 @@ TEST(a_slot_changes_shard_while_its_own_is_dead)
     post_say_there(p, 400);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 2300);
     move(p, who);
-    assert_int_equal(post_follow(p), 1); /* all that may be his is looked at, and the turns of move() left one part */
+    assert_int_equal(post_follow(p), 1); /* the rescan of his candidates has one batch left after move() */
     post_work(p);
     assert_int_equal(p->confirmed[0], p->said[USERS + who]);
     post_assert_whole(p, p->there[who], p->said[USERS + who]);
     post_pass(p, 3000);
     assert_int_equal(owed_to(p, 0), 0);
-    assert_int_equal(owed_to(p, 1), 2400); /* his, too: the old route drops them when it reads them */
+    assert_int_equal(owed_to(p, 1), 2400); /* still includes his, which the old route drops when it loads them */
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), 2400);
     assert_in_range(post_metric(p, STORE_M_OUTBOX_WINDOW), 1, STORE_OUTBOX_PROBES);
     p->by_shard[1] = WORKS;
@@ -134,7 +135,7 @@ TEST(a_slot_changes_shard_while_its_own_is_dead)
     post_destroy(p);
 }
 
-/* To some of shard 1, n notes, 20 in each step. */
+/* Sends n messages for the given users of shard 1, 20 per time step. */
 static void say_to(post *p, const unsigned *users, size_t n_users, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
@@ -145,9 +146,9 @@ static void say_to(post *p, const unsigned *users, size_t n_users, unsigned n)
     }
 }
 
-/* What users are owed when they get another router joins what their new route has, in its place, so that no entry finds
- * a gap; and it is not touched while the route gets nothing through. */
-TEST(what_a_user_was_owed_first_comes_first)
+/* When users change router, their backlog is merged in order into that of the new route, so no entry finds a gap. The
+ * backlog is not scanned while the route is failing. */
+TEST(backlog_keeps_its_order_when_users_change_router)
 {
     unsigned users[USERS];
     size_t n = 0;
@@ -175,8 +176,8 @@ TEST(what_a_user_was_owed_first_comes_first)
     post_destroy(p);
 }
 
-/* It was deferred for the users of each router, and comes back for all of them at once. */
-TEST(an_entry_that_was_deferred_twice_comes_back_once)
+/* The entry is deferred separately for each router's users, and is then delivered to all of them together. */
+TEST(entry_deferred_for_two_routers_is_delivered_once)
 {
     const unsigned n = 300;
     post *p = post_new(true);
@@ -210,8 +211,8 @@ TEST(an_entry_that_was_deferred_twice_comes_back_once)
     post_destroy(p);
 }
 
-/* Its router left the ring for a moment, when nobody owned the users, and comes back well. */
-TEST(a_route_with_nothing_in_it_is_well)
+/* The router briefly leaves the ring, so its users have no owner, and then returns healthy. */
+TEST(emptied_route_becomes_healthy)
 {
     post *p = post_new(false);
     p->by_router[FIXTURE_R1] = SILENT;
@@ -226,8 +227,8 @@ TEST(a_route_with_nothing_in_it_is_well)
     post_destroy(p);
 }
 
-/* One of its two probes goes to another shard. */
-TEST(a_route_with_a_probe_stays_sick)
+/* One of the route's two probes moves to another shard. */
+TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
 {
     post *p = post_new(false);
     p->by_shard[1] = SILENT;

@@ -1,4 +1,4 @@
-/* Which phones a store core has rung, for what, and what the answers of push nodes do to its rows. */
+/* Tests which devices get push notifications, what the jobs contain, and how the results of push nodes are stored. */
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
 
@@ -15,7 +15,7 @@ static void quiet(rig *r, mesh_ms ms)
     assert_null(fixture_job(r, NULL));
 }
 
-TEST(a_job_says_what_nobody_has_seen)
+TEST(job_lists_the_unseen_messages)
 {
     rig *r = fixture_with_phone();
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -31,14 +31,14 @@ TEST(a_job_says_what_nobody_has_seen)
     assert_int_equal(job->chats[0]->messages, 1);
     assert_int_equal(job->chats[1]->messages, 1);
     assert_int_equal(job->badge, 2);
-    assert_int_equal(job->chats[0]->last->body.len, 0); /* no text leaves the store */
+    assert_int_equal(job->chats[0]->last->body.len, 0); /* without previews, no text leaves the store */
     assert_int_equal(job->chats[1]->last->body.len, 0);
     assert_int_equal(job->n_devices, 1);
     assert_string_equal(job->devices[0]->target->token, "bob-1");
     fixture_destroy(r);
 }
 
-TEST(what_has_rung_does_not_ring_again)
+TEST(message_is_pushed_only_once)
 {
     rig *r = fixture_with_phone();
     fixture_say(r, "ann", "bob", "one");
@@ -46,7 +46,8 @@ TEST(what_has_rung_does_not_ring_again)
     quiet(r, 2 * STORE_PUSH_ANSWER_MS);
     fixture_say(r, "ann", "bob", "two");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
-    assert_int_equal(job->push_job->chats[0]->messages, 2); /* a phone that was off shows only this one */
+    /* a phone that was off shows only the latest notification */
+    assert_int_equal(job->push_job->chats[0]->messages, 2);
     assert_int_equal(job->push_job->devices[0]->unseen, 1);
     fixture_fate(r, FIXTURE_P1, job, DROPPED, 0);
     quiet(r, SOON);
@@ -54,8 +55,9 @@ TEST(what_has_rung_does_not_ring_again)
     fixture_destroy(r);
 }
 
-/* A phone that has rung shows that still when the user has read it elsewhere. It is told so, twice an hour at most. */
-TEST(what_is_read_elsewhere_is_cleared)
+/* A phone keeps showing a notification after the user has read the message elsewhere. It gets a clearing push, at most
+ * twice an hour. */
+TEST(notification_is_cleared_when_read_on_another_device)
 {
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -74,20 +76,20 @@ TEST(what_is_read_elsewhere_is_cleared)
     assert_int_equal(job->push_job->devices[0]->unseen, 0);
     fixture_fate(r, FIXTURE_P1, job, SENT, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, 2), DONE);
-    quiet(r, STORE_PUSH_CLEAR_MS); /* the next message or the app clears it */
+    quiet(r, STORE_PUSH_CLEAR_MS); /* rate limited; the next message or the app clears it */
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_say(r, "ann", "bob", "three");
     fixture_post_text(r, "cat", "room", "four");
     fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, 3), DONE);
-    quiet(r, SOON); /* there is something to show yet */
+    quiet(r, SOON); /* another message is still unread */
     ASSERT_KIND(fixture_read(r, "bob", fixture_q(r, "room"), 2), DONE);
     assert_true(fixture_wait_job(r, SOON, NULL)->push_job->clear);
     assert_string_equal(fixture_ledger(r, "bob"), "sent sent sent");
     fixture_destroy(r);
 }
 
-TEST(seen_read_or_answered)
+TEST(seen_read_or_answered_message_is_not_pushed)
 {
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -106,7 +108,7 @@ TEST(seen_read_or_answered)
     assert_string_equal(fixture_told(r, "bob", chat, 3)->why, "answered");
     assert_string_equal(fixture_told(r, "bob", chat, 4)->why, "no_message");
     fixture_say(r, "ann", "bob", "five");
-    ASSERT_KIND(fixture_got(r, "bob", "laptop", 5), DONE); /* stored there, and nobody looks */
+    ASSERT_KIND(fixture_got(r, "bob", "laptop", 5), DONE); /* delivered to an inactive device, so not seen */
     assert_string_equal(fixture_told(r, "bob", chat, 5)->why, "owed");
     fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     assert_string_equal(fixture_told(r, "bob", chat, 5)->why, "lines");
@@ -116,8 +118,8 @@ TEST(seen_read_or_answered)
     fixture_destroy(r);
 }
 
-/* The end of a mute does not bring up what was said in the meantime. */
-TEST(muted_until_friday)
+/* Messages that arrived during a mute are not pushed when it expires. */
+TEST(muted_chat_is_not_pushed)
 {
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -130,7 +132,7 @@ TEST(muted_until_friday)
     assert_string_equal(fixture_told(r, "bob", chat, 2)->why, "muted");
     assert_int_equal(fixture_told(r, "bob", chat, 2)->until_ms, friday);
     fixture_sleep(r, 60000);
-    fixture_close(r); /* the next leader looks at everybody */
+    fixture_close(r); /* a new leader rescans all users */
     fixture_open(r);
     fixture_with_router(r);
     fixture_push_up(r, FIXTURE_P1, 22);
@@ -140,7 +142,7 @@ TEST(muted_until_friday)
     fixture_destroy(r);
 }
 
-TEST(held_until_the_morning)
+TEST(deferred_notification_is_sent_when_due)
 {
     rig *r = fixture_with_phone();
     fixture_say(r, "ann", "bob", "one");
@@ -155,8 +157,8 @@ TEST(held_until_the_morning)
     fixture_destroy(r);
 }
 
-/* Who changes the quiet hours need not wait for the end of the old ones; push nodes are told the new ones. */
-TEST(other_wishes_end_a_hold)
+/* Changing the quiet hours ends the current deferral, and push nodes receive the new preferences. */
+TEST(changed_preferences_end_a_deferral)
 {
     rig *r = fixture_with_phone();
     fixture_say(r, "ann", "bob", "one");
@@ -177,8 +179,8 @@ TEST(other_wishes_end_a_hold)
     fixture_destroy(r);
 }
 
-/* Also by a leader that has not read the group yet: its name alone is enough. */
-TEST(a_job_names_the_group)
+/* This also works on a leader that has not loaded the group, because it reads only the name. */
+TEST(job_includes_the_group_name)
 {
     rig *r = fixture_with_phone();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -208,8 +210,8 @@ static void wants_previews(rig *r, const char *user)
     assert_int_equal(mesh_conf_set(r->conf, "push.previews", "1"), MESH_OK);
 }
 
-/* Whatever the inbox has of a message: its text, or only its name because it is long or for many. */
-TEST(deleted_before_it_is_due)
+/* Covers inbox rows that contain the text, and rows that only reference a long or widely shared message. */
+TEST(message_deleted_before_the_push_is_not_pushed)
 {
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -230,7 +232,7 @@ static void assert_preview(const Mesh__PushJob *job, const char *text, size_t si
     assert_memory_equal(job->chats[0]->last->body.data, text, size);
 }
 
-TEST(previews_of_what_the_inbox_only_names)
+TEST(previews_work_for_messages_stored_by_reference)
 {
     rig *r = fixture_with_phone();
     wants_previews(r, "bob");
@@ -251,8 +253,8 @@ TEST(previews_of_what_the_inbox_only_names)
     fixture_destroy(r);
 }
 
-/* People look at their devices and away all day: that is written down only when it changes what rings. */
-TEST(a_look_at_nothing_new)
+/* Users open their devices many times a day. That is logged only if it changes which notifications are sent. */
+TEST(active_ack_is_logged_only_if_it_affects_push)
 {
     rig *r = fixture_with_phone();
     static const char *const users[] = { "bob", "cat" }; /* cat has no registration */
@@ -270,7 +272,7 @@ TEST(a_look_at_nothing_new)
     fixture_destroy(r);
 }
 
-TEST(a_registration_that_is_gone)
+TEST(registration_is_removed_at_the_providers_request)
 {
     rig *r = fixture_with_phone();
     fixture_say(r, "ann", "bob", "one");
@@ -294,8 +296,8 @@ static Mesh__Msg *revoke(rig *r, const char *user, const char *device, const cha
     return fixture_ask(r, &msg);
 }
 
-/* Whoever logs a lost phone out does not want it to ring either. */
-TEST(a_device_that_is_logged_out)
+/* A lost phone that was logged out must not receive notifications either. */
+TEST(revocation_removes_push_registrations)
 {
     rig *r = fixture_with_phone();
     fixture_hello(r, "bob", "tablet", 0, UINT64_MAX);
@@ -306,7 +308,7 @@ TEST(a_device_that_is_logged_out)
     assert_int_equal(job->push_job->n_devices, 1);
     assert_string_equal(job->push_job->devices[0]->target->token, "bob-2");
     fixture_fate(r, FIXTURE_P1, job, SENT, 0);
-    ASSERT_KIND(revoke(r, "bob", "", "one token"), DONE); /* nobody knows which device has it */
+    ASSERT_KIND(revoke(r, "bob", "", "one token"), DONE); /* the store cannot map a token to a device */
     assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_devices, 1);
     fixture_say(r, "ann", "bob", "two");
     ASSERT_KIND(revoke(r, "bob", "", ""), DONE);
@@ -320,8 +322,8 @@ TEST(a_device_that_is_logged_out)
     fixture_destroy(r);
 }
 
-/* The answer is about the token from before: the new one has not rung, and stays. */
-TEST(a_new_registration_while_the_job_is_out)
+/* The result applies to the old push token. The new one has not been notified yet and is kept. */
+TEST(result_for_an_old_token_does_not_affect_a_new_one)
 {
     rig *r = fixture_with_phone();
     static const Mesh__PushVerdict verdicts[] = { SENT, REMOVED };
@@ -339,8 +341,8 @@ TEST(a_new_registration_while_the_job_is_out)
     fixture_destroy(r);
 }
 
-/* The ring wakes the app, which registers again, before the push node has answered. */
-TEST(the_same_registration_while_the_job_is_out)
+/* The notification wakes the app, which registers again before the push node has responded. */
+TEST(registering_the_same_token_during_a_job_causes_no_duplicate)
 {
     static const Mesh__PushVerdict verdicts[] = { SENT, DROPPED, REMOVED };
     rig *r = fixture_with_phone();
@@ -358,7 +360,7 @@ TEST(the_same_registration_while_the_job_is_out)
     fixture_destroy(r);
 }
 
-TEST(a_phone_that_changes_hands)
+TEST(token_registered_by_another_user_moves_to_that_user)
 {
     rig *r = fixture_with_phone();
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
@@ -367,14 +369,15 @@ TEST(a_phone_that_changes_hands)
     assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_devices, 0);
     assert_string_equal(fixture_ledger(r, "bob"), "removed:registered_elsewhere");
     assert_int_equal(fixture_told(r, "cat", NULL, 0)->n_devices, 1);
-    ASSERT_KIND(fixture_register(r, "bob", "phone", NULL), DONE); /* he logs out at last: it is cat's all the same */
+    /* bob's late logout does not affect cat's registration */
+    ASSERT_KIND(fixture_register(r, "bob", "phone", NULL), DONE);
     assert_int_equal(fixture_told(r, "cat", NULL, 0)->n_devices, 1);
     ASSERT_KIND(fixture_register(r, "cat", "phone", NULL), DONE);
     assert_int_equal(fixture_rows(r, "a") + fixture_rows(r, "y"), 0);
     fixture_destroy(r);
 }
 
-TEST(the_ledger_is_short)
+TEST(notification_log_is_limited_by_size_and_age)
 {
     rig *r = fixture_with_phone();
     for (int i = 0; i < STORE_FATES_MAX + 5; i++) {
@@ -390,8 +393,8 @@ TEST(the_ledger_is_short)
     fixture_destroy(r);
 }
 
-/* A device that acks everything would have the inbox trimmed; rows that may still ring somebody stay, up to a limit. */
-TEST(the_inbox_keeps_what_may_ring)
+/* Acks normally let the inbox be trimmed. Rows that may still cause a notification are kept, up to a limit. */
+TEST(inbox_keeps_rows_that_may_still_be_pushed)
 {
     rig *r = fixture_with_phone();
     uint64_t head = 0;

@@ -1,11 +1,11 @@
-/* When a store core has phones rung, by which push node, and what it does when push nodes are slow or die. */
+/* Tests push scheduling: when jobs are sent, to which push node, and what happens if push nodes are slow or crash. */
 #include "tests/fixtures/store/push_store.h"
 
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT
 #define NONE MESH__PUSH_VERDICT__PUSH_VERDICT_NONE
 #define SOON (STORE_PUSH_ACTIVE_MS + 1000)
 
-TEST(without_registrations_nobody_is_asked)
+TEST(user_without_a_registration_causes_no_requests)
 {
     rig *r = fixture_with_phone();
     fixture_forget(r);
@@ -16,7 +16,7 @@ TEST(without_registrations_nobody_is_asked)
     fixture_destroy(r);
 }
 
-TEST(the_router_is_asked_once_for_all)
+TEST(activity_check_is_batched_per_router)
 {
     rig *r = fixture_with_phone();
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
@@ -35,7 +35,7 @@ TEST(the_router_is_asked_once_for_all)
     fixture_destroy(r);
 }
 
-TEST(who_sleeps_is_rung_soon_and_others_later)
+TEST(inactive_user_is_pushed_sooner_than_an_active_one)
 {
     rig *r = fixture_with_phone();
     mesh_ms at = r->now.mono;
@@ -44,13 +44,13 @@ TEST(who_sleeps_is_rung_soon_and_others_later)
     fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     assert_in_range(r->now.mono - at, STORE_PUSH_WAIT_MS, STORE_PUSH_WAIT_MS + 200);
     at = r->now.mono;
-    fixture_say(r, "ann", "bob", "two"); /* the router says nothing */
+    fixture_say(r, "ann", "bob", "two"); /* the router does not report bob as inactive */
     fixture_wait_job(r, SOON, NULL);
     assert_in_range(r->now.mono - at, STORE_PUSH_ACTIVE_MS, STORE_PUSH_ACTIVE_MS + 200);
     fixture_destroy(r);
 }
 
-TEST(without_an_answer_it_goes_out_again)
+TEST(job_without_a_response_is_retried)
 {
     rig *r = fixture_with_phone();
     fixture_say(r, "ann", "bob", "one");
@@ -59,7 +59,7 @@ TEST(without_an_answer_it_goes_out_again)
     const Mesh__Msg *again = fixture_wait_job(r, STORE_PUSH_ANSWER_MS + 1000, NULL);
     assert_in_range(r->now.mono - at, STORE_PUSH_ANSWER_MS, STORE_PUSH_ANSWER_MS + 200);
     assert_true(again->corr != job->corr);
-    fixture_fate(r, FIXTURE_P1, job, SENT, 0); /* late, but it has rung: the marks move */
+    fixture_fate(r, FIXTURE_P1, job, SENT, 0); /* a late success still advances the push position */
     fixture_fate(r, FIXTURE_P1, again, NONE, 0);
     fixture_forget(r);
     fixture_sleep(r, SOON);
@@ -67,7 +67,7 @@ TEST(without_an_answer_it_goes_out_again)
     fixture_destroy(r);
 }
 
-TEST(what_is_given_back_comes_anew)
+TEST(briefly_deferred_job_is_rebuilt)
 {
     rig *r = fixture_with_phone();
     fixture_say(r, "ann", "bob", "one");
@@ -75,12 +75,12 @@ TEST(what_is_given_back_comes_anew)
     fixture_say(r, "ann", "bob", "two");
     fixture_fate(r, FIXTURE_P1, job, MESH__PUSH_VERDICT__PUSH_HELD, (uint64_t)r->now.wall + 3000);
     assert_int_equal(fixture_wait_job(r, SOON, NULL)->push_job->chats[0]->messages, 2);
-    assert_string_equal(fixture_ledger(r, "bob"), ""); /* a few seconds are not worth a log entry */
+    assert_string_equal(fixture_ledger(r, "bob"), ""); /* a deferral of a few seconds is not logged */
     fixture_destroy(r);
 }
 
-/* Of three push nodes that died with the job, the second had nothing else to do. */
-TEST(a_job_that_kills_push_nodes)
+/* Three push nodes crash while they have the job, so it is suspected, run in isolation and then suspended. */
+TEST(job_that_crashes_push_nodes_is_suspended)
 {
     rig *r = fixture_with_phone();
     mesh_peer to;
@@ -91,11 +91,11 @@ TEST(a_job_that_kills_push_nodes)
     fixture_wait_job(r, SOON, &to);
     fixture_forget(r);
     fixture_push_down(r, to);
-    fixture_job(r, &to); /* at once, by the other one */
+    fixture_job(r, &to); /* reassigned to the other node at once */
     fixture_push_up(r, to == FIXTURE_P1 ? FIXTURE_P2 : FIXTURE_P1, 32);
 
     fixture_say(r, "ann", "cat", "hi");
-    fixture_wait_job(r, SOON, &to); /* cat's, at the idle node */
+    fixture_wait_job(r, SOON, &to); /* cat's job goes to the idle node */
     const Mesh__Msg *cats = fixture_job(r, NULL);
     assert_string_equal(cats->push_job->user, fixture_q(r, "cat"));
     mesh_peer killed = to == FIXTURE_P1 ? FIXTURE_P2 : FIXTURE_P1;
@@ -108,7 +108,7 @@ TEST(a_job_that_kills_push_nodes)
     fixture_fate(r, to, cats, SENT, 0);
     fixture_say(r, "ann", "cat", "are you there?");
     fixture_wait_job(r, SOON, &to);
-    assert_int_not_equal(to, killed); /* which has the job that must be alone */
+    assert_int_not_equal(to, killed); /* that node runs the isolated job */
     fixture_fate(r, to, fixture_job(r, NULL), SENT, 0);
 
     fixture_push_down(r, killed);
@@ -118,15 +118,15 @@ TEST(a_job_that_kills_push_nodes)
     fixture_say(r, "ann", "bob", "hello?");
     fixture_sleep(r, STORE_PUSH_ANSWER_MS);
     assert_null(fixture_job(r, NULL));
-    r->now.wall += STORE_PUSH_ASIDE_MS; /* a day later it may try again */
+    r->now.wall += STORE_PUSH_ASIDE_MS; /* the suspension ends after a day */
     r->now.mono += STORE_PUSH_ASIDE_MS;
     fixture_lease(r, FIXTURE_R1, 11, false);
     assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->user, fixture_q(r, "bob"));
     fixture_destroy(r);
 }
 
-/* The link was cut, three times: the job has killed nobody. */
-TEST(a_link_that_flaps)
+/* The link drops repeatedly, but the push node does not restart, so the job is not blamed. */
+TEST(flapping_link_does_not_suspend_a_job)
 {
     rig *r = fixture_with_phone();
     fixture_say(r, "ann", "bob", "one");
@@ -141,7 +141,7 @@ TEST(a_link_that_flaps)
     fixture_destroy(r);
 }
 
-TEST(a_new_leader_finds_all_that_is_owed)
+TEST(new_leader_finds_all_pending_notifications)
 {
     rig *r = fixture_with_phone();
     static const char *const names[] = { "dan", "eve", "fay" };
@@ -163,8 +163,8 @@ TEST(a_new_leader_finds_all_that_is_owed)
     fixture_destroy(r);
 }
 
-/* Who reads everything is never rung, and the marks would stay where they are: they are moved now and then. */
-TEST(marks_of_who_reads_all)
+/* A user who reads everything gets no notifications, so the push position is advanced periodically instead. */
+TEST(push_position_advances_for_a_user_who_reads_everything)
 {
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -180,14 +180,14 @@ TEST(marks_of_who_reads_all)
     fixture_open(r);
     fixture_with_router(r);
     fixture_sleep(r, 1000);
-    assert_int_equal(fixture_count(r, MESH__MSG__BODY_PUSH_AWAKE), 0); /* a new leader sees that nothing is owed */
+    assert_int_equal(fixture_count(r, MESH__MSG__BODY_PUSH_AWAKE), 0); /* the new leader finds nothing pending */
     fixture_say(r, "ann", "bob", "and now?");
     fixture_push_up(r, FIXTURE_P1, 22);
     assert_int_equal(fixture_wait_job(r, SOON, NULL)->push_job->chats[0]->messages, 1);
     fixture_destroy(r);
 }
 
-TEST(an_operator_sends_a_test)
+TEST(operator_can_send_a_test_notification)
 {
     rig *r = fixture_with_phone();
     Mesh__PushAsk ask = MESH__PUSH_ASK__INIT;
@@ -209,6 +209,6 @@ TEST(an_operator_sends_a_test)
     ask.user = fixture_q(r, "ann");
     msg.key = ask.user;
     assert_string_equal(fixture_ask_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "not_registered");
-    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED); /* `test` is not a router's business */
+    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED); /* routers may not set `test` */
     fixture_destroy(r);
 }

@@ -1,10 +1,11 @@
-/* Consensus of a group of one, on the simulator's disk: what is committed when, and what a crash leaves. */
+/* Tests consensus with a single voter on the fake disk: when entries commit, and what survives a crash. */
 #include "store/consensus/consensus.h"
 #include "store/consensus/consensus_log.h"
 #include "tests/fixtures/fixture.h"
 #include "tests/sim/kv_mem.h"
 
-/* The owner: for each committed entry one row with its payload and the applied index, in one unsynced batch. */
+/* The state machine. For each committed entry, it writes a row with the payload and the applied index in one unsynced
+ * batch. */
 typedef struct owner {
     store_kv *kv;
     store_consensus *cons;
@@ -12,7 +13,7 @@ typedef struct owner {
     uint64_t applied, handed, own;
     uint64_t trail;
     mesh_time now;
-    bool quiet; /* only count */
+    bool quiet; /* count entries without writing rows */
 } owner;
 
 static mesh_slice row_key_of(char out[24], uint64_t index)
@@ -91,7 +92,7 @@ static void step(owner *o)
     store_consensus_step(o->cons, o->now);
 }
 
-TEST(new_group_leads_at_once)
+TEST(new_single_voter_is_leader_immediately)
 {
     sim_disk *disk = sim_disk_new("disk", 1);
     owner o = { 0 };
@@ -107,7 +108,7 @@ TEST(new_group_leads_at_once)
     sim_disk_destroy(&disk);
 }
 
-TEST(committed_only_when_durable)
+TEST(entry_commits_only_when_durable)
 {
     sim_disk *disk = sim_disk_new("disk", 1);
     owner o = { 0 };
@@ -124,7 +125,7 @@ TEST(committed_only_when_durable)
     assert_int_equal(o.own, 2);
     assert_int_equal(o.applied, 3);
     assert_int_equal(store_consensus_uncommitted(o.cons), 0);
-    assert_false(sim_disk_flush(disk)); /* the owner's rows wait for nobody */
+    assert_false(sim_disk_flush(disk)); /* the state machine's writes request no sync */
     mesh_buf value = { 0 };
     char key[24];
     assert_int_equal(store_kv_get(o.kv, row_key_of(key, 2), &value), MESH_OK);
@@ -135,7 +136,7 @@ TEST(committed_only_when_durable)
     sim_disk_destroy(&disk);
 }
 
-TEST(restart_hands_over_what_was_not_applied)
+TEST(restart_replays_unapplied_entries)
 {
     sim_disk *disk = sim_disk_new("disk", 1);
     owner o = { 0 };
@@ -144,13 +145,13 @@ TEST(restart_hands_over_what_was_not_applied)
         submit(&o, "x");
     }
     sim_disk_flush(disk);
-    o.quiet = true; /* committed, but the owner dies before it writes */
+    o.quiet = true; /* committed, but the process crashes before writing the rows */
     step(&o);
     assert_int_equal(o.handed, 10);
     owner_close(&o);
     o.quiet = false;
     owner_open(&o);
-    assert_int_equal(o.handed, 10); /* again, and not its own now */
+    assert_int_equal(o.handed, 10); /* replayed, and no longer flagged as its own */
     assert_int_equal(o.own, 0);
     assert_int_equal(o.applied, 11);
     submit(&o, "y");
@@ -166,7 +167,7 @@ TEST(restart_hands_over_what_was_not_applied)
     sim_disk_destroy(&disk);
 }
 
-/* Every row 2..applied has the payload that was submitted under its index and committed. */
+/* Asserts that each row from 2 to the applied index has the payload that was submitted at that index. */
 static void check_rows(owner *o, const uint64_t *sent, uint64_t acked)
 {
     assert_true(o->applied >= acked);
@@ -227,7 +228,7 @@ TEST(random_crashes_lose_nothing)
     assert_true(trims > 100);
 }
 
-TEST(trim_keeps_the_trail)
+TEST(trim_keeps_the_trailing_entries)
 {
     sim_disk *disk = sim_disk_new("disk", 9);
     owner o = { .trail = 2u << 20 };
@@ -258,8 +259,8 @@ TEST(trim_keeps_the_trail)
     sim_disk_destroy(&disk);
 }
 
-/* A log that was held for long goes in portions. */
-TEST(trim_deletes_a_portion_at_a_time)
+/* A log that has grown large is trimmed in batches. */
+TEST(trim_deletes_in_batches)
 {
     enum { ENTRIES = 40000, AT_ONCE = 16384, BYTES = 119 };
     sim_disk *disk = sim_disk_new("disk", 9);
@@ -293,7 +294,7 @@ TEST(trim_deletes_a_portion_at_a_time)
     sim_disk_destroy(&disk);
 }
 
-/* Break the rows by `key` (deleted, or given value) and expect the open to be refused. */
+/* Overwrites the row `key`, or deletes it if value is NULL, and asserts that opening the log fails. */
 static void expect_refused(mesh_slice key, const char *value, mesh_err want, const char *says)
 {
     sim_disk *disk = sim_disk_new("disk", 9);
@@ -315,7 +316,7 @@ static void expect_refused(mesh_slice key, const char *value, mesh_err want, con
     assert_int_equal(owner_open_as(&o, "c1", 77, why), want);
     assert_null(o.cons);
     if (strstr(why, says) == NULL) {
-        fail_msg("'%s' does not say '%s'", why, says);
+        fail_msg("'%s' does not contain '%s'", why, says);
     }
     owner_close(&o);
     sim_disk_destroy(&disk);
@@ -326,19 +327,20 @@ static mesh_slice bytes(const char *s, size_t n)
     return (mesh_slice){ (const uint8_t *)s, n };
 }
 
-TEST(damaged_rows_are_refused)
+TEST(corrupt_raft_rows_are_rejected)
 {
-    expect_refused(bytes("\0L\0\0\0\0\0\0\0\4", 10), NULL, MESH_CORRUPT, "a hole after index 3");
-    expect_refused(bytes("\0L\0\0\0\0\0\0\0\1", 10), NULL, MESH_CORRUPT, "the first entry is missing");
-    expect_refused(bytes("\0L\0\0\0\0\0\0\0\6", 10), NULL, MESH_CORRUPT, "applied index 6 does not fit the log 1..5");
-    expect_refused(bytes("\0L\0\0\0\0\0\0\0\5", 10), "short", MESH_CORRUPT, "a row that is no entry after index 4");
-    expect_refused(bytes("\0L\0\0\0\0\0\0\0\3x", 11), "short", MESH_CORRUPT, "a key of the wrong size");
-    expect_refused(bytes("\0H", 2), NULL, MESH_CORRUPT, "log rows without");
+    expect_refused(bytes("\0L\0\0\0\0\0\0\0\4", 10), NULL, MESH_CORRUPT, "a gap after index 3");
+    expect_refused(bytes("\0L\0\0\0\0\0\0\0\1", 10), NULL, MESH_CORRUPT, "a missing first entry");
+    expect_refused(bytes("\0L\0\0\0\0\0\0\0\6", 10), NULL, MESH_CORRUPT,
+                   "applied index 6 is inconsistent with log 1..5");
+    expect_refused(bytes("\0L\0\0\0\0\0\0\0\5", 10), "short", MESH_CORRUPT, "a malformed entry after index 4");
+    expect_refused(bytes("\0L\0\0\0\0\0\0\0\3x", 11), "short", MESH_CORRUPT, "a key with an invalid size");
+    expect_refused(bytes("\0H", 2), NULL, MESH_CORRUPT, "the log exists, but the hard state is missing");
     expect_refused(bytes("\0H", 2), "\xff\xff", MESH_CORRUPT, "the hard state cannot be read");
-    expect_refused(bytes("\0S", 2), "\xff\xff", MESH_CORRUPT, "the snapshot's row cannot be read");
+    expect_refused(bytes("\0S", 2), "\xff\xff", MESH_CORRUPT, "the snapshot metadata cannot be read");
 }
 
-TEST(other_cluster_and_id)
+TEST(open_rejects_another_cluster_but_keeps_the_stored_id)
 {
     sim_disk *disk = sim_disk_new("disk", 9);
     owner o = { 0 };
@@ -349,7 +351,7 @@ TEST(other_cluster_and_id)
     assert_int_equal(owner_open_as(&o, "c2", 77, why), MESH_CONFLICT);
     assert_non_null(strstr(why, "c1"));
     owner_close(&o);
-    assert_int_equal(owner_open_as(&o, "c1", 78, why), MESH_OK); /* the id on disk counts */
+    assert_int_equal(owner_open_as(&o, "c1", 78, why), MESH_OK); /* the ID on disk takes precedence */
     assert_true(store_consensus_leader(o.cons));
     assert_int_equal(o.handed, 1);
     owner_close(&o);
@@ -381,7 +383,7 @@ TEST(nothing_commits_after_a_disk_error)
     assert_true(o.applied >= 2);
     owner_close(&o);
 
-    o = (owner){ 0 }; /* a disk that fails at the first write of all */
+    o = (owner){ 0 }; /* a disk that fails on the very first write */
     sim_disk_destroy(&disk);
     disk = sim_disk_new("disk", 10);
     char why[256] = "";

@@ -1,5 +1,4 @@
-/* A Raft group of several voters: what a seed brings, with every promise of tests/fixtures/replica/group.h looked at
- * all the time. */
+/* Randomized tests of a Raft group. The invariants of tests/fixtures/replica/group.h are checked at every step. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +8,7 @@
 
 #include "tests/fixtures/replica/group.h"
 
-TEST(three_and_five_elect_and_commit)
+TEST(groups_of_one_three_and_five_elect_and_commit)
 {
     for (size_t n = 1; n <= 5; n += 2) {
         group *g = group_new(n, 40 + n);
@@ -27,7 +26,7 @@ TEST(three_and_five_elect_and_commit)
     }
 }
 
-/* ---- whatever happens ---- */
+/* ---- random faults ---- */
 
 typedef struct totals {
     uint64_t acked, lost, installs, crashes, terms, changes;
@@ -78,7 +77,7 @@ static void fault(group *g, totals *t, bool members)
         }
         break;
     case 4:
-        g->cut[r->self][other->self] = true; /* one way */
+        g->cut[r->self][other->self] = true; /* in one direction only */
         break;
     case 5:
         memset(g->cut, 0, sizeof g->cut);
@@ -150,7 +149,7 @@ static void one_seed(uint64_t seed, totals *t)
     group_destroy(g);
 }
 
-TEST(whatever_happens)
+TEST(invariants_hold_under_random_faults)
 {
     totals t = { 0 };
     const char *only = getenv("GROUP_SEED"), *many = getenv("GROUP_SEEDS");
@@ -162,7 +161,7 @@ TEST(whatever_happens)
         }
         one_seed(seed, &t);
     }
-    print_message("%llu acked, %llu lost, %llu copies, %llu crashes, %llu terms, %llu changes\n",
+    print_message("%llu acked, %llu lost, %llu snapshots, %llu crashes, %llu terms, %llu changes\n",
                   (unsigned long long)t.acked, (unsigned long long)t.lost, (unsigned long long)t.installs,
                   (unsigned long long)t.crashes, (unsigned long long)t.terms, (unsigned long long)t.changes);
 }

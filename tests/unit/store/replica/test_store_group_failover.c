@@ -1,4 +1,4 @@
-/* A Raft group of several voters, one story at a time: leaders that fall, tails that are replaced, and laggards. */
+/* Tests Raft failover scenarios: crashed leaders, replaced log tails and lagging replicas. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,7 @@ static void cut_off(group *g, const replica *r, bool cut)
     }
 }
 
-TEST(a_dead_leader_is_replaced)
+TEST(crashed_leader_is_replaced)
 {
     mesh_ms worst = 0;
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -37,7 +37,7 @@ TEST(a_dead_leader_is_replaced)
     assert_true(worst <= 2500);
 }
 
-TEST(a_leader_without_a_majority_steps_down)
+TEST(leader_without_a_majority_steps_down)
 {
     group *g = group_new(3, 5);
     (void)elect(g, 2000);
@@ -56,8 +56,9 @@ TEST(a_leader_without_a_majority_steps_down)
     group_destroy(g);
 }
 
-/* A leader that is cut off writes what nobody else gets; others decide otherwise, and its tail goes. */
-TEST(an_uncommitted_tail_is_replaced)
+/* A partitioned leader writes entries that no other replica receives. The others elect a new leader, which overwrites
+ * them. */
+TEST(uncommitted_tail_is_replaced)
 {
     group *g = group_new(3, 7);
     (void)elect(g, 2000);
@@ -70,7 +71,7 @@ TEST(an_uncommitted_tail_is_replaced)
         lost[i] = submit(old, 50);
     }
     assert_int_equal(store_consensus_uncommitted(old->cons), 3);
-    run(g, 20); /* on its own disk */
+    run(g, 20); /* until they are on its own disk */
     uint64_t last = store_consensus_last_index(old->cons);
     while (leader(g) == NULL || leader(g) == old) {
         tick(g);
@@ -88,15 +89,16 @@ TEST(an_uncommitted_tail_is_replaced)
     group_destroy(g);
 }
 
-/* Sent, the leader lost, committed by the next one: not its own any more. */
-TEST(a_disowned_entry_is_somebody_elses)
+/* The leader sends an entry and loses leadership. The next leader commits it, so it is not flagged as the old leader's
+ * own. */
+TEST(entry_committed_by_the_next_leader_is_not_acked)
 {
     group *g = group_new(3, 8);
     (void)elect(g, 2000);
     put(g, 10);
     replica *old = leader(g);
     for (size_t i = 0; i < g->n; i++) {
-        g->cut[i][old->self] = true; /* it is heard, and hears nothing */
+        g->cut[i][old->self] = true; /* it can send but not receive */
     }
     uint64_t sub = submit(old, 50);
     run(g, 10);
@@ -107,16 +109,16 @@ TEST(a_disowned_entry_is_somebody_elses)
     uint64_t own = old->own;
     cut_off(g, old, false);
     heal(g);
-    assert_true(g->subs[sub].committed > 0); /* the others had it */
+    assert_true(g->subs[sub].committed > 0); /* the followers had received it */
     assert_false(g->subs[sub].acked);
     assert_true(old == leader(g) || old->own == own);
     group_destroy(g);
 }
 
-TEST(a_laggard_within_the_trail_reads_the_log)
+TEST(lagging_replica_catches_up_from_the_log)
 {
     group *g = group_new(3, 9);
-    g->trail = 0; /* the default: all of this fits */
+    g->trail = 0; /* the default, which retains all these entries */
     (void)elect(g, 2000);
     replica *late = not_leading(g);
     replica_crash(late);
@@ -131,7 +133,7 @@ TEST(a_laggard_within_the_trail_reads_the_log)
     group_destroy(g);
 }
 
-static size_t largest, longest; /* entries: bytes of a message that has several, and their number */
+static size_t largest, longest; /* maximum bytes of a multi-entry message, and maximum entry count */
 
 static bool measure(group *g, size_t to, Mesh__Raft *msg)
 {
@@ -146,7 +148,7 @@ static bool measure(group *g, size_t to, Mesh__Raft *msg)
     return true;
 }
 
-TEST(entries_travel_in_bounded_messages)
+TEST(append_messages_are_limited_in_size)
 {
     group *g = group_new(3, 10);
     (void)elect(g, 2000);
@@ -178,12 +180,12 @@ TEST(entries_travel_in_bounded_messages)
     group_destroy(g);
 }
 
-TEST(a_laggard_beyond_the_trail_copies_the_state)
+TEST(replica_behind_the_trimmed_log_installs_a_snapshot)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         group *g = group_new(3, seed);
         (void)elect(g, 2000);
-        g->trail = 16 * 1024; /* for those that start again */
+        g->trail = 16 * 1024; /* takes effect after a restart */
         for (size_t i = 0; i < 3; i++) {
             replica_crash(&g->r[i]);
             replica_open(&g->r[i]);
@@ -200,7 +202,7 @@ TEST(a_laggard_beyond_the_trail_copies_the_state)
         heal(g);
         assert_true(g->installs >= 1);
         assert_int_equal(late->applied, leader(g)->applied);
-        replica_close(late); /* and it is a database like any other */
+        replica_close(late); /* the installed database reopens normally */
         replica_open(late);
         for (int i = 0; i < 20; i++) {
             put(g, 2000);
@@ -210,8 +212,8 @@ TEST(a_laggard_beyond_the_trail_copies_the_state)
     }
 }
 
-/* The owner gave up: the old database forgets that a copy was wanted, and asks again. */
-TEST(a_failed_copy_is_wanted_again)
+/* The download is abandoned. After a restart on the old database, the replica requests a snapshot again. */
+TEST(failed_snapshot_is_requested_again)
 {
     group *g = group_new(3, 3);
     g->trail = 16 * 1024;
@@ -246,10 +248,10 @@ TEST(a_failed_copy_is_wanted_again)
     group_destroy(g);
 }
 
-/* A replica may come to a later term than the others and have less than they (it was elected to by word of a leader
- * that hands over, and nobody heard it). The core's answer to a pre-vote of an earlier term does not name the later
- * one, so the one that could be elected would not hear of it. */
-TEST(the_one_with_less_is_of_a_later_term)
+/* A replica can have a higher term but a shorter log than the others, if it started an election for a leadership
+ * transfer and its messages were lost. The Raft core's response to a pre-vote of an earlier term omits the higher term,
+ * so the electable replica would otherwise never learn it. */
+TEST(election_succeeds_if_the_shorter_log_has_a_higher_term)
 {
     group *g = group_new(3, 21);
     (void)elect(g, 5000);

@@ -1,5 +1,4 @@
-/* What a replica takes from the others: messages that make no sense change nothing, and nothing that is said makes a
- * process fall. */
+/* Tests the validation of Raft messages: invalid messages change nothing, and no message can crash the process. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +8,7 @@
 
 #include "tests/fixtures/replica/group.h"
 
-/* A configuration as it is encoded. */
+/* Encodes a Raft configuration with n members and returns its size. */
 static size_t put_conf(uint8_t out[256], unsigned n, uint8_t role)
 {
     size_t at = 9;
@@ -38,7 +37,7 @@ static state_of state(replica *r)
     };
 }
 
-/* r refuses it with err, and is as it was. */
+/* Asserts that r rejects the message with `want` and that its state is unchanged. */
 static void refused(replica *r, const Mesh__Raft *msg, mesh_err want, int line)
 {
     state_of before = state(r);
@@ -56,7 +55,7 @@ static void refused(replica *r, const Mesh__Raft *msg, mesh_err want, int line)
 typedef struct scene {
     group *g;
     replica *lead, *follower, *third;
-    Mesh__Raft from_lead, from_third; /* to the follower, to the leader; of the term in force; kind and rest not set */
+    Mesh__Raft from_lead, from_third; /* templates with the current term: to the follower and to the leader */
 } scene;
 
 static scene scene_new(void)
@@ -86,11 +85,11 @@ static scene scene_new(void)
     s.from_third.from = s.third->id;
     s.from_third.from_address = s.third->name;
     s.from_third.to = s.lead->id;
-    memset(s.g->cut, 1, sizeof s.g->cut); /* nothing else happens */
+    memset(s.g->cut, 1, sizeof s.g->cut); /* block all other traffic */
     return s;
 }
 
-/* The next entries after what the follower has. */
+/* Builds an append that continues the follower's log. */
 static Mesh__Raft append_of(const scene *s, Mesh__RaftEntry **entries, size_t n)
 {
     Mesh__Raft m = s->from_lead;
@@ -102,7 +101,7 @@ static Mesh__Raft append_of(const scene *s, Mesh__RaftEntry **entries, size_t n)
     return m;
 }
 
-TEST(headers_that_do_not_fit)
+TEST(invalid_headers_are_rejected)
 {
     scene s = scene_new();
     Mesh__Raft ok = append_of(&s, NULL, 0), m = ok;
@@ -121,7 +120,7 @@ TEST(headers_that_do_not_fit)
     m.from_address = (char *)"";
     BAD(s.follower, m);
     m = ok;
-    m.from_address = s.third->name; /* another member's */
+    m.from_address = s.third->name; /* another member's address */
     BAD(s.follower, m);
     m = ok;
     m.term = 0;
@@ -152,17 +151,17 @@ TEST(headers_that_do_not_fit)
     BAD(s.follower, m);
     m = ok;
     m.kind = MESH__RAFT_KIND__RAFT_VOTE;
-    m.index = m.index_term = 0; /* nobody without a log stands for election */
+    m.index = m.index_term = 0; /* a candidate must have a log */
     BAD(s.follower, m);
     m = ok;
-    m.from = 5; /* no member has an answer for us */
+    m.from = 5; /* not a member */
     m.kind = MESH__RAFT_KIND__RAFT_ELECT_NOW;
     LATE(s.follower, m);
     assert_int_equal(store_consensus_receive(s.follower->cons, &ok, s.g->now), MESH_OK);
     group_destroy(s.g);
 }
 
-TEST(entries_that_make_no_sense)
+TEST(invalid_entries_are_rejected)
 {
     scene s = scene_new();
     uint8_t conf[256];
@@ -175,7 +174,7 @@ TEST(entries_that_make_no_sense)
     BAD(s.follower, m);
     a.term = m.term + 1;
     BAD(s.follower, m);
-    a.term = m.term - 1; /* goes back */
+    a.term = m.term - 1; /* the term decreases */
     BAD(s.follower, m);
     a.term = m.term;
     a.type = 0;
@@ -188,16 +187,16 @@ TEST(entries_that_make_no_sense)
     a.payload.len = 0;
     b.type = RAFT_CHANGE;
     b.payload.len = put_conf(conf, 3, RAFT_VOTER);
-    BAD(s.follower, m); /* not the first of its message */
+    BAD(s.follower, m); /* a configuration must be the first entry of its message */
     two[0] = &b;
     two[1] = &a;
-    for (size_t size = 0; size < b.payload.len; size++) { /* cut off */
+    for (size_t size = 0; size < b.payload.len; size++) { /* truncated */
         Mesh__RaftEntry c = b, *one = &c;
         Mesh__Raft n = append_of(&s, &one, 1);
         c.payload.len = size;
         BAD(s.follower, n);
     }
-    put_conf(conf, 3, RAFT_STANDBY); /* nobody votes */
+    put_conf(conf, 3, RAFT_STANDBY); /* no voters */
     BAD(s.follower, m);
     put_conf(conf, 3, 9);
     BAD(s.follower, m);
@@ -206,16 +205,16 @@ TEST(entries_that_make_no_sense)
     b.payload.len = put_conf(conf, STORE_MEMBERS_MAX + 1, RAFT_VOTER);
     BAD(s.follower, m);
     b.payload.len = put_conf(conf, 3, RAFT_VOTER);
-    memset(conf + 1, 0xff, 8); /* so many */
+    memset(conf + 1, 0xff, 8); /* huge member count */
     BAD(s.follower, m);
     put_conf(conf, 3, RAFT_VOTER);
-    conf[9 + 11] = 1; /* an id twice */
+    conf[9 + 11] = 1; /* duplicate ID */
     BAD(s.follower, m);
     put_conf(conf, 3, RAFT_VOTER);
-    conf[9 + 11 + 8] = 'a'; /* an address twice */
+    conf[9 + 11 + 8] = 'a'; /* duplicate address */
     BAD(s.follower, m);
     put_conf(conf, 3, RAFT_VOTER);
-    conf[b.payload.len - 1] = 1; /* not padding */
+    conf[b.payload.len - 1] = 1; /* nonzero padding */
     BAD(s.follower, m);
     for (size_t i = 0; i < STORE_APPEND_ENTRIES + 1; i++) {
         two[i] = &a;
@@ -223,12 +222,12 @@ TEST(entries_that_make_no_sense)
     m = append_of(&s, two, STORE_APPEND_ENTRIES + 1);
     BAD(s.follower, m);
     m.n_entries = 1;
-    m.index = m.index_term = 0; /* entry 1 is a configuration of term 1 */
+    m.index = m.index_term = 0; /* entry 1 must be a configuration of term 1 */
     BAD(s.follower, m);
     group_destroy(s.g);
 }
 
-TEST(what_contradicts_what_is_known)
+TEST(messages_that_contradict_known_state_are_rejected)
 {
     scene s = scene_new();
     Mesh__RaftEntry e = MESH__RAFT_ENTRY__INIT, *one = &e;
@@ -236,13 +235,13 @@ TEST(what_contradicts_what_is_known)
     e.type = RAFT_COMMAND;
     Mesh__Raft m = append_of(&s, &one, 1);
     m.term++;
-    m.index--; /* another entry where one is committed */
+    m.index--; /* would overwrite a committed entry */
     BAD(s.follower, m);
     m = append_of(&s, NULL, 0);
     m.term++;
     m.index_term++;
     BAD(s.follower, m);
-    m = append_of(&s, NULL, 0); /* a second leader of the term */
+    m = append_of(&s, NULL, 0); /* a second leader in the same term */
     m.from = s.third->id;
     m.from_address = s.third->name;
     m.to = s.lead->id;
@@ -254,7 +253,7 @@ TEST(what_contradicts_what_is_known)
     m.index_term = m.term;
     m.conf.data = conf;
     m.conf.len = put_conf(conf, 3, RAFT_VOTER);
-    BAD(s.follower, m); /* no index of the configuration */
+    BAD(s.follower, m); /* the configuration index is missing */
     m.conf_index = m.index + 1;
     BAD(s.follower, m);
     m.conf_index = 1;
@@ -270,14 +269,14 @@ TEST(what_contradicts_what_is_known)
     m.index = 5;
     m.rejected = 5;
     BAD(s.lead, m);
-    m.rejected = store_consensus_match(s.lead->cons, s.third->id); /* late: confirmed since */
+    m.rejected = store_consensus_match(s.lead->cons, s.third->id); /* stale: this index was confirmed since */
     LATE(s.lead, m);
     m.index_term = 1;
     BAD(s.lead, m);
     m = s.from_third;
     m.kind = MESH__RAFT_KIND__RAFT_VOTED;
     m.granted = true;
-    LATE(s.lead, m); /* no candidate here */
+    LATE(s.lead, m); /* the receiver is not a candidate */
     m.to = s.follower->id;
     LATE(s.follower, m);
     s.follower->cons->snapshot_ticket = 99; /* a trim is being written */
@@ -292,12 +291,12 @@ TEST(what_contradicts_what_is_known)
     s.follower->cons->snapshot_ticket = 0;
     assert_int_equal(store_consensus_receive(s.follower->cons, &m, s.g->now), MESH_OK);
     assert_int_equal(store_consensus_role(s.follower->cons), STORE_WANTS_STATE);
-    LATE(s.follower, m); /* and now nothing is taken */
+    LATE(s.follower, m); /* from now on it ignores all messages */
     group_destroy(s.g);
 }
 
-/* An append that was on its way while its entries were committed and trimmed here. */
-TEST(late_appends_do_no_harm)
+/* The append was in flight while its entries were committed and trimmed on the receiver. */
+TEST(delayed_appends_change_nothing)
 {
     scene s = scene_new();
     Mesh__RaftEntry e = MESH__RAFT_ENTRY__INIT, *many[8];
@@ -307,7 +306,7 @@ TEST(late_appends_do_no_harm)
         many[i] = &e;
     }
     uint64_t last = store_consensus_last_index(s.follower->cons);
-    for (uint64_t at = 2; at <= last; at++) { /* 2: the leader's own first entry is behind 1 */
+    for (uint64_t at = 2; at <= last; at++) { /* start at 2, the leader's first entry */
         Mesh__Raft m = append_of(&s, many, at + 8 <= last ? 8 : (size_t)(last - at));
         m.index = at;
         assert_int_equal(store_consensus_receive(s.follower->cons, &m, s.g->now), MESH_OK);
@@ -316,9 +315,9 @@ TEST(late_appends_do_no_harm)
     group_destroy(s.g);
 }
 
-/* Entries are being written when the next leader replaces them by fewer: what is reported as written is what is left.
- */
-TEST(entries_replaced_while_written)
+/* A new leader replaces entries with fewer ones while they are being written. Only the remaining entries are reported
+ * as stored. */
+TEST(entries_replaced_during_a_write_are_not_reported_as_stored)
 {
     scene s = scene_new();
     Mesh__RaftEntry e = MESH__RAFT_ENTRY__INIT, *many[3] = { &e, &e, &e };
@@ -344,7 +343,7 @@ TEST(entries_replaced_while_written)
     group_destroy(s.g);
 }
 
-/* ---- at random ---- */
+/* ---- random mutations ---- */
 
 static void bend(group *g, uint64_t *number)
 {
@@ -380,7 +379,8 @@ static void bend_entry(group *g, Mesh__RaftEntry *e)
     }
 }
 
-/* One field in one of eight messages is another one. Terms grow slowly, or nobody could be elected for long. */
+/* Mutates one field in one message out of eight. Terms change only slightly, because large jumps would block
+ * elections. */
 static bool change_something(group *g, size_t to, Mesh__Raft *msg)
 {
     (void)to;
@@ -415,7 +415,7 @@ static bool change_something(group *g, size_t to, Mesh__Raft *msg)
     return true;
 }
 
-TEST(lies_make_nobody_fall)
+TEST(mutated_messages_crash_no_replica)
 {
     uint64_t taken = 0, malformed = 0;
     const char *many = getenv("GROUP_SEEDS");
@@ -444,6 +444,6 @@ TEST(lies_make_nobody_fall)
         malformed += g->malformed;
         group_destroy(g);
     }
-    print_message("%llu taken, %llu malformed\n", (unsigned long long)taken, (unsigned long long)malformed);
+    print_message("%llu accepted, %llu malformed\n", (unsigned long long)taken, (unsigned long long)malformed);
     assert_true(taken > 10000 && malformed > 1000);
 }

@@ -1,4 +1,4 @@
-/* A Raft group that changes: members, transfer of leadership. */
+/* Tests Raft membership changes and leadership transfer. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,14 +11,14 @@
 static size_t members(const replica *r, store_replica_role list[STORE_MEMBERS_MAX])
 {
     size_t n = store_consensus_configuration(r->cons, list, STORE_MEMBERS_MAX);
-    for (size_t i = 0; i < n; i++) { /* an address that stays */
+    for (size_t i = 0; i < n; i++) { /* use an address string that stays valid */
         const replica *member = by_id(r->g, list[i].raft_id);
         list[i].address = member != NULL ? member->name : list[i].address;
     }
     return n;
 }
 
-/* Submit the list at the leader and wait until it is committed. */
+/* Submits the member list to the leader and waits until it is committed. */
 static void change(group *g, const store_replica_role *list, size_t n)
 {
     mesh_err err = MESH_AGAIN;
@@ -43,7 +43,7 @@ static void catch_up(group *g, uint64_t id)
     assert_int_equal(store_consensus_catch_up_state(leader(g)->cons, id), STORE_CATCH_UP_DONE);
 }
 
-/* Add r as a stand-by, let it catch up, give it a vote. */
+/* Adds r as a standby, lets it catch up and promotes it to voter. */
 static void add_voter(group *g, replica *r)
 {
     store_replica_role list[STORE_MEMBERS_MAX];
@@ -51,12 +51,12 @@ static void add_voter(group *g, replica *r)
     list[n] = (store_replica_role){ r->id, r->name, STORE_STANDBY };
     change(g, list, n + 1);
     run(g, 1000);
-    assert_int_equal(r->applied, leader(g)->applied); /* hears what is committed, also from a leader that votes alone */
+    assert_int_equal(r->applied, leader(g)->applied); /* a standby also learns the commit index from a sole voter */
     catch_up(g, r->id);
     n = members(leader(g), list);
     list[n - 1].role = STORE_VOTER;
     change(g, list, n);
-    uint64_t commit = store_consensus_commit(leader(g)->cons); /* the change itself: there is nothing to apply of it */
+    uint64_t commit = store_consensus_commit(leader(g)->cons); /* the change itself, which is not applied */
     assert_true(leader(g)->applied < commit);
     assert_int_equal(store_consensus_done(leader(g)->cons), commit);
 }
@@ -75,7 +75,7 @@ static void remove_voter(group *g, uint64_t id)
     change(g, list, n - 1);
 }
 
-TEST(one_grows_to_three_and_shrinks)
+TEST(group_grows_from_one_to_three_and_shrinks_again)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         group *g = group_new(1, seed);
@@ -90,14 +90,14 @@ TEST(one_grows_to_three_and_shrinks)
             assert_int_equal(store_consensus_role(r->cons), STORE_FOLLOWER);
             assert_int_equal(store_consensus_last_index(r->cons), 0);
             if (seed % 2 == 0) {
-                replica_crash(r); /* a joiner is nothing yet, and still nothing */
+                replica_crash(r); /* a joiner has no state, before or after a restart */
                 replica_open(r);
             }
             add_voter(g, r);
             put(g, 500);
         }
         assert_int_equal(store_consensus_voters(leader(g)->cons), 3);
-        replica_crash(leader(g)); /* any two of the three are a group */
+        replica_crash(leader(g)); /* any two of the three form a majority */
         (void)elect(g, 3000);
         put(g, 500);
         heal(g);
@@ -119,7 +119,7 @@ TEST(one_grows_to_three_and_shrinks)
     }
 }
 
-TEST(a_lost_replica_is_replaced)
+TEST(lost_replica_is_replaced)
 {
     group *g = group_new(3, 12);
     (void)elect(g, 2000);
@@ -138,7 +138,7 @@ TEST(a_lost_replica_is_replaced)
     replica_crash(lost);
     (void)elect(g, 2500);
     put(g, 10);
-    replica *fresh = replica_new(g, true); /* under another id; its log is gone, so it copies the state */
+    replica *fresh = replica_new(g, true); /* a new ID; it needs a snapshot because the log is trimmed */
     replica_open(fresh);
     store_replica_role list[STORE_MEMBERS_MAX];
     size_t n = members(leader(g), list);
@@ -153,7 +153,7 @@ TEST(a_lost_replica_is_replaced)
     assert_int_equal(store_consensus_voters(leader(g)->cons), 3);
     assert_null(lost->cons);
     g->n_first = 0;
-    replica_open(lost); /* it comes back, and nobody listens */
+    replica_open(lost); /* the removed replica returns and is ignored */
     run(g, 3000);
     put(g, 10);
     assert_false(store_consensus_leader(lost->cons));
@@ -166,7 +166,7 @@ static mesh_err try_change(group *g, const store_replica_role *list, size_t n)
     return store_consensus_change(leader(g)->cons, list, n, g->now);
 }
 
-TEST(changes_that_are_no_step)
+TEST(invalid_membership_changes_are_rejected)
 {
     group *g = group_new(3, 4);
     (void)elect(g, 2000);
@@ -179,7 +179,7 @@ TEST(changes_that_are_no_step)
         own++;
     }
     size_t other = own == 0 ? 1 : 0;
-    assert_int_equal(try_change(g, a, n), MESH_OK); /* as it is */
+    assert_int_equal(try_change(g, a, n), MESH_OK); /* unchanged */
     assert_false(store_consensus_changing(leader(g)->cons));
     assert_int_equal(try_change(g, a, 0), MESH_CONFLICT);
     a[3] = (store_replica_role){ 5, "new", STORE_VOTER };
@@ -210,7 +210,7 @@ TEST(changes_that_are_no_step)
     assert_false(store_consensus_changing(leader(g)->cons));
     assert_int_equal(store_consensus_catch_up(leader(g)->cons, a[other].raft_id, g->now), MESH_NOT_FOUND);
     assert_int_equal(store_consensus_catch_up(leader(g)->cons, 99, g->now), MESH_NOT_FOUND);
-    assert_int_equal(store_consensus_catch_up(leader(g)->cons, 5, g->now), MESH_OK); /* nobody there */
+    assert_int_equal(store_consensus_catch_up(leader(g)->cons, 5, g->now), MESH_OK); /* this replica does not exist */
     assert_int_equal(store_consensus_catch_up(leader(g)->cons, 5, g->now), MESH_AGAIN);
     assert_int_equal(try_change(g, a, 3), MESH_AGAIN);
     assert_int_equal(store_consensus_catch_up_state(leader(g)->cons, 5), STORE_CATCH_UP_RUNNING);
@@ -220,7 +220,7 @@ TEST(changes_that_are_no_step)
     group_destroy(g);
 }
 
-TEST(leadership_is_handed_over)
+TEST(leadership_can_be_transferred)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         group *g = group_new(3, seed);
@@ -237,7 +237,7 @@ TEST(leadership_is_handed_over)
         for (int i = 0; i < 100 && (leader(g) == old || leader(g) == NULL); i++) {
             tick(g);
         }
-        assert_true(leader(g) != NULL && leader(g) != old); /* far within an election timeout */
+        assert_true(leader(g) != NULL && leader(g) != old); /* well within an election timeout */
         assert_true(seed % 2 == 0 || leader(g) == by_id(g, next->id));
         assert_true(store_consensus_leadership(old->cons) > leadership);
         put(g, 10);

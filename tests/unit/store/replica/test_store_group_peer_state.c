@@ -1,13 +1,14 @@
-/* What replicas know of each other: how long it is kept, what is not taken, and what follows from it besides votes. */
+/* Tests the state that replicas exchange: how confirmed indexes are stored and validated, and its effects on spares and
+ * empty stores. */
 #include "tests/fixtures/replica/stale.h"
 
 #include "store.pb-c.h"
 #include "store/replica/transfer.h"
 #include "tests/fixtures/capture.h"
 
-/* ---- what is known, and for how long ---- */
+/* ---- confirmed indexes ---- */
 
-TEST(what_is_known_is_kept)
+TEST(confirmed_indexes_are_persisted)
 {
     scene s = scene_new(5);
     group *g = s.f->g;
@@ -19,8 +20,8 @@ TEST(what_is_known_is_kept)
     }
     store_consensus *cons = g->r[s.other].cons;
     uint64_t known = store_consensus_confirmed(cons, g->r[s.old].id), learnt = store_consensus_learnt(cons);
-    store_consensus_learn(cons, g->r[s.old].id, known - 1); /* late */
-    store_consensus_learn(cons, 4711, 5);                   /* nobody's */
+    store_consensus_learn(cons, g->r[s.old].id, known - 1); /* outdated */
+    store_consensus_learn(cons, 4711, 5);                   /* not a member */
     assert_int_equal(store_consensus_learnt(cons), learnt);
     assert_int_equal(store_consensus_confirmed(cons, 4711), 0);
     store_consensus_learn(cons, g->r[s.old].id, known + 1);
@@ -31,7 +32,7 @@ TEST(what_is_known_is_kept)
     mesh_buf kept = { 0 };
     mesh_slice key = { (const uint8_t *)"\0C", 2 };
     assert_int_equal(store_kv_get(g->r[s.other].kv, key, &kept), MESH_OK);
-    assert_false(store_transfer_copies(key)); /* it is of this replica alone */
+    assert_false(store_transfer_copies(key)); /* this row is excluded from snapshots */
     mesh_buf_fini(&kept);
     fits_stop(s.f, s.other);
     fits_start(s.f, s.other);
@@ -39,8 +40,8 @@ TEST(what_is_known_is_kept)
     fits_destroy(s.f);
 }
 
-/* Two quicker followers commit what the leader's own disk does not have yet, and then never gets. */
-TEST(a_leader_confirms_what_is_on_its_own_disk)
+/* Two faster followers commit entries that never reach the leader's own disk. */
+TEST(leader_confirms_only_its_own_durable_index)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         fits *f = fits_new(seed);
@@ -64,8 +65,8 @@ TEST(a_leader_confirms_what_is_on_its_own_disk)
     }
 }
 
-/* The end of its log went, and the row did not. */
-TEST(a_log_that_ends_too_early_is_refused)
+/* The last log entry is deleted, but the confirmed index still covers it. */
+TEST(log_ending_before_the_confirmed_index_is_rejected)
 {
     scene s = scene_new(6);
     replica *r = &s.f->g->r[s.old];
@@ -85,8 +86,8 @@ TEST(a_log_that_ends_too_early_is_refused)
     fits_destroy(s.f);
 }
 
-/* Nobody wrote such a row: there would be no room for all who come. */
-TEST(a_row_that_names_a_replica_twice_is_refused)
+/* No valid version writes such a row, and it would leave too few places for new members. */
+TEST(confirmed_row_with_a_duplicate_or_zero_id_is_rejected)
 {
     uint64_t other = 4711, wrong[] = { other, 0 }, indexes[] = { 1, 1 };
     for (size_t i = 0; i < 2; i++) {
@@ -115,7 +116,7 @@ TEST(a_row_that_names_a_replica_twice_is_refused)
     }
 }
 
-TEST(no_more_than_members)
+TEST(invalid_confirmed_list_is_rejected)
 {
     fits *f = fits_new(1);
     Mesh__Confirmed item = MESH__CONFIRMED__INIT, *items[STORE_MEMBERS_MAX + 1];
@@ -140,8 +141,8 @@ TEST(no_more_than_members)
     fits_destroy(f);
 }
 
-/* A configuration as large as may be, many times over: who is gone makes room for who comes. */
-TEST(who_is_gone_makes_room)
+/* Fills the configuration repeatedly. The entries of removed members must be reused for new ones. */
+TEST(removed_members_free_their_confirmed_entries)
 {
     fits *f = fits_new(2);
     (void)fits_elect(f, 3000);
@@ -175,9 +176,9 @@ TEST(who_is_gone_makes_room)
     fits_destroy(f);
 }
 
-/* ---- quiet ---- */
+/* ---- spares ---- */
 
-TEST(a_spare_asks_for_no_votes)
+TEST(spare_requests_no_votes)
 {
     for (uint64_t seed = 1; seed <= 4; seed++) {
         fits *f = fits_new(seed);
@@ -187,7 +188,7 @@ TEST(a_spare_asks_for_no_votes)
         assert_int_equal(store_group_remove(leader(f->g)->cons, f->g->r[out].name, f->g->now), MESH_OK);
         fits_run(f, 500);
         memset(f->votes, 0, sizeof f->votes);
-        fits_run(f, 5000); /* it gets nothing, and would stand for election */
+        fits_run(f, 5000); /* it gets no heartbeats, so it would start an election */
         assert_int_equal(f->votes[out], 0);
         fits_stop(f, out);
         fits_start(f, out);
@@ -206,13 +207,13 @@ TEST(a_spare_asks_for_no_votes)
         vote.kind = MESH__RAFT_KIND__RAFT_VOTE;
         size_t lead = leader(f->g)->self;
         assert_true(store_group_may_send(f->fit[out], f->g->r[out].cons, (mesh_peer)lead, &vote));
-        fits_stop(f, lead); /* now it is needed */
+        fits_stop(f, lead); /* now its vote is needed */
         fits_nothing_lost(f);
         fits_destroy(f);
     }
 }
 
-/* ---- silence ---- */
+/* ---- empty stores ---- */
 
 static size_t log_of_tells(store_group *told, mesh_ms from, mesh_ms to, mesh_out *out, char *text, size_t size)
 {
@@ -229,9 +230,9 @@ static size_t log_of_tells(store_group *told, mesh_ms from, mesh_ms to, mesh_out
     return capture_stop(&c, text, size);
 }
 
-TEST(the_one_without_data_says_whom_it_waits_for)
+TEST(empty_store_logs_which_peers_it_waits_for)
 {
-    fits *f = fits_new(1); /* for its configuration */
+    fits *f = fits_new(1); /* only for its config */
     store_group *told = store_group_new(f->conf, 0, false);
     Mesh__Replica word = MESH__REPLICA__INIT;
     char text[4096];
@@ -243,8 +244,8 @@ TEST(the_one_without_data_says_whom_it_waits_for)
     (void)log_of_tells(told, 1000 + STORE_GROUP_SILENT_MS, 8000, f->out[0], text, sizeof text);
     assert_non_null(
         strstr(text, "event=nothing_to_begin_with shard=0 this=empty stores=node1:joining,node2:not_heard"));
-    assert_non_null(strstr(text, "start the stores that are not heard"));
-    assert_null(strstr(strstr(text, "nothing_to") + 1, "nothing_to")); /* once */
+    assert_non_null(strstr(text, "start the unreachable stores"));
+    assert_null(strstr(strstr(text, "nothing_to") + 1, "nothing_to")); /* logged only once */
     store_group_destroy(&told);
     told = store_group_new(f->conf, 0, false);
     store_group_up(told, 1);

@@ -1,4 +1,5 @@
-/* A replica whose disk is an old copy: it is found, whoever leads, and makes nobody leader before. */
+/* Tests stale replica detection. A replica that starts on an old copy of its disk is detected under any leader, before
+ * it can help to elect one. */
 #include "tests/fixtures/replica/stale.h"
 
 static void start_old(const scene *s)
@@ -21,11 +22,11 @@ static void is_found(const scene *s, mesh_ms within)
     }
 }
 
-TEST(an_old_copy_under_another_leader)
+TEST(stale_replica_is_detected_under_a_new_leader)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
-        fits_stop(s.f, s.old); /* whoever leads from now on has never had a confirmation of it */
+        fits_stop(s.f, s.old); /* the next leader never gets a confirmation from it */
         mesh_err err = store_consensus_transfer(s.f->g->r[s.lead].cons, s.f->g->r[s.other].id, s.f->g->now);
         assert_int_equal(err, MESH_OK);
         while (leader(s.f->g) == NULL || leader(s.f->g)->self != s.other) {
@@ -33,7 +34,7 @@ TEST(an_old_copy_under_another_leader)
         }
         assert_int_equal(store_consensus_match(s.f->g->r[s.other].cons, s.f->g->r[s.old].id), 0);
         if (seed % 3 == 1) {
-            fits_cut(s.f, s.old, s.lead, true); /* only the new one can tell */
+            fits_cut(s.f, s.old, s.lead, true); /* only the new leader can detect it */
         } else if (seed % 3 == 2) {
             fits_cut(s.f, s.old, s.other, true);
         }
@@ -44,7 +45,7 @@ TEST(an_old_copy_under_another_leader)
     }
 }
 
-TEST(an_old_copy_when_all_begin_again)
+TEST(stale_replica_is_detected_after_a_full_restart)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
@@ -52,7 +53,7 @@ TEST(an_old_copy_when_all_begin_again)
             fits_stop(s.f, i);
         }
         start_old(&s);
-        fits_run(s.f, (mesh_ms)(seed * 200)); /* it may wait in vain for a while */
+        fits_run(s.f, (mesh_ms)(seed * 200)); /* it runs alone for a while */
         fits_start(s.f, s.lead);
         fits_start(s.f, s.other);
         is_found(&s, 1000);
@@ -61,15 +62,16 @@ TEST(an_old_copy_when_all_begin_again)
     }
 }
 
-/* The one that knew it best is down; the other was told. Better no leader than one without what was acked. */
-TEST(an_old_copy_while_the_leader_is_down)
+/* The leader is down, but the other follower has learned the confirmed indexes. Having no leader is better than
+ * electing one that lacks acknowledged entries. */
+TEST(stale_replica_is_detected_while_the_leader_is_down)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         scene s = scene_new(seed);
         fits_stop(s.f, s.lead);
         fits_stop(s.f, s.old);
         if (seed % 2) {
-            fits_stop(s.f, s.other); /* and it has that on disk */
+            fits_stop(s.f, s.other); /* it must also remember the indexes after a restart */
             fits_start(s.f, s.other);
         }
         start_old(&s);
@@ -82,8 +84,8 @@ TEST(an_old_copy_while_the_leader_is_down)
     }
 }
 
-/* The old leader's own disk. */
-TEST(an_old_copy_of_a_leader)
+/* Here the stale disk is that of the former leader. */
+TEST(stale_former_leader_is_detected)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         scene s = scene_new(seed);
@@ -103,9 +105,9 @@ TEST(an_old_copy_of_a_leader)
     }
 }
 
-/* A replica that was cut off lacks what was acked, and so does the old copy: together they would be a majority. The
- * leader that has it hears both a little later than they hear each other. */
-TEST(two_that_lack_it_do_not_elect_each_other)
+/* A partitioned replica and the stale replica both lack acknowledged entries, and together they form a majority. They
+ * connect to each other shortly before the stale one connects to the leader that has the entries. */
+TEST(two_outdated_replicas_do_not_elect_each_other)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_begin(seed);
@@ -114,10 +116,10 @@ TEST(two_that_lack_it_do_not_elect_each_other)
         fits_cut(f, s.other, s.lead, true);
         fits_cut(f, s.other, s.old, true);
         sim_disk_keep(f->g->r[s.old].disk);
-        fits_put(f, 10); /* on the other two */
+        fits_put(f, 10); /* committed on the other two only */
         fits_run(f, 2000);
         fits_stop(f, s.old);
-        fits_run(f, 2000); /* nobody leads: the one alone has stepped down */
+        fits_run(f, 2000); /* the isolated leader steps down */
         assert_null(leader(f->g));
         fits_cut(f, s.other, s.old, false);
         f->late[s.old][s.lead] = f->late[s.lead][s.old] = f->g->now.mono + STORE_GROUP_VOTE_WAIT_MS - 100;
@@ -133,8 +135,8 @@ TEST(two_that_lack_it_do_not_elect_each_other)
     }
 }
 
-/* A link that comes up late carries no vote before both have said what they know. */
-TEST(no_vote_before_a_word)
+/* A new link carries no votes until both replicas have exchanged their state. */
+TEST(votes_wait_for_the_state_exchange)
 {
     fits *f = fits_new(3);
     fits_run(f, 1);
@@ -157,10 +159,10 @@ TEST(no_vote_before_a_word)
     word.raft_id = f->g->r[1].id;
     assert_int_equal(store_group_receive(told, 1, &word), MESH_OK);
     assert_true(store_group_may_receive(told, cons, 1, &vote));
-    store_group_up(told, 1); /* one that says nothing, an older version perhaps */
+    store_group_up(told, 1); /* a peer that sends no state, such as an older version */
     mesh_time later = { f->g->now.mono, 0 };
     (void)store_group_send(told, f->g->r[0].cons, later, f->out[0]);
-    later.mono += 100 * STORE_GROUP_VOTE_WAIT_MS; /* it was stopped, and has not listened */
+    later.mono += 100 * STORE_GROUP_VOTE_WAIT_MS; /* time during which this process was suspended does not count */
     (void)store_group_send(told, f->g->r[0].cons, later, f->out[0]);
     assert_false(store_group_may_receive(told, cons, 1, &vote));
     for (mesh_ms ms = STORE_GROUP_SEND_MS; ms < STORE_GROUP_VOTE_WAIT_MS; ms++) {
@@ -172,7 +174,7 @@ TEST(no_vote_before_a_word)
     fits_destroy(f);
 }
 
-TEST(all_begin_again_and_nobody_waits_long)
+TEST(elections_after_restarts_are_fast)
 {
     mesh_ms worst = 0, worst_two = 0, worst_kill = 0;
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -184,12 +186,12 @@ TEST(all_begin_again_and_nobody_waits_long)
             fits_stop(f, i);
         }
         for (size_t i = 0; i < FITS; i++) {
-            fits_run(f, 30); /* not at the same moment */
+            fits_run(f, 30); /* staggered starts */
             fits_start(f, i);
         }
         mesh_ms all = fits_elect(f, 3000);
         fits_run(f, 500);
-        fits_stop(f, leader(f->g)->self); /* the others run */
+        fits_stop(f, leader(f->g)->self); /* the others keep running */
         mesh_ms kill = fits_elect(f, 3000);
         for (size_t i = 0; i < FITS; i++) {
             if (f->fit[i] != NULL) {
@@ -210,8 +212,8 @@ TEST(all_begin_again_and_nobody_waits_long)
     assert_true(worst < 1600 && worst_kill < 1600 && worst_two < STORE_GROUP_VOTE_WAIT_MS + 1600);
 }
 
-/* Crashes that lose what was not synced, cuts, changes of leaders, copies: no reason to put anything aside. */
-TEST(nobody_is_unfit_for_nothing)
+/* Crashes that lose unsynced writes, partitions, leader changes and snapshots must never cause a quarantine. */
+TEST(ordinary_faults_never_mark_a_replica_as_stale)
 {
     uint64_t acked = 0, installs = 0;
     for (uint64_t seed = 1; seed <= 60; seed++) {

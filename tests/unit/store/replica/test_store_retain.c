@@ -1,4 +1,4 @@
-/* What replicas that are behind say about the log, and who listens. */
+/* Tests log retention for lagging replicas: how a replica requests it and how its peers handle the request. */
 #include "mesh/alloc.h"
 #include "store/apply/model/metrics.h"
 #include "store/core.h"
@@ -59,9 +59,9 @@ static void world_destroy(world *w)
     free(w);
 }
 
-/* ---- saying ---- */
+/* ---- sending ---- */
 
-/* What was put out: a bit for each peer that is told just this. */
+/* Asserts that each outgoing message holds `index`. Returns a bitmask of the recipients. */
 static unsigned told(world *w, uint64_t index)
 {
     unsigned peers = 0;
@@ -83,19 +83,19 @@ static unsigned told(world *w, uint64_t index)
     return peers;
 }
 
-TEST(said_again_and_again_until_it_follows)
+TEST(hold_is_repeated_until_the_replica_catches_up)
 {
     const unsigned all = 1u << S2 | 1u << S3;
     world *w = world_new();
     assert_int_equal(store_retain_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
-    assert_int_equal(told(w, 0), 0); /* nobody was told otherwise */
+    assert_int_equal(told(w, 0), 0); /* there is no earlier hold to release */
     assert_int_equal(store_retain_send(w->hold, 7, false, w->up, w->now, w->out), w->now.mono + STORE_RETAIN_SEND_MS);
     assert_int_equal(told(w, 7), all);
     w->now.mono += STORE_RETAIN_SEND_MS - 1;
     assert_int_equal(store_retain_send(w->hold, 8, false, w->up, w->now, w->out), w->now.mono + 1);
-    assert_int_equal(told(w, 8), 0); /* it gets on: no hurry */
+    assert_int_equal(told(w, 8), 0); /* normal progress waits for the next interval */
     (void)store_retain_send(w->hold, 100, true, w->up, w->now, w->out);
-    assert_int_equal(told(w, 100), all); /* a copy: at once */
+    assert_int_equal(told(w, 100), all); /* a snapshot is announced immediately */
     w->now.mono += STORE_RETAIN_SEND_MS;
     w->up[S2] = 0;
     (void)store_retain_send(w->hold, 100, true, w->up, w->now, w->out);
@@ -105,11 +105,11 @@ TEST(said_again_and_again_until_it_follows)
     assert_int_equal(told(w, 0), all);
     w->now.mono += 10 * STORE_RETAIN_SEND_MS;
     (void)store_retain_send(w->hold, 0, false, w->up, w->now, w->out);
-    assert_int_equal(told(w, 0), 0); /* once is enough: it ends by itself, too */
+    assert_int_equal(told(w, 0), 0); /* the release is sent once, since holds also expire */
     world_destroy(w);
 }
 
-/* ---- listening ---- */
+/* ---- receiving ---- */
 
 static mesh_err hear(world *w, mesh_peer from, uint32_t shard, uint64_t index, uint64_t first)
 {
@@ -119,7 +119,7 @@ static mesh_err hear(world *w, mesh_peer from, uint32_t shard, uint64_t index, u
     return store_retain_receive(w->hold, from, &msg, first, w->now);
 }
 
-/* The lowest of the words that count. */
+/* Returns the lowest index of all active holds. */
 static uint64_t lowest(world *w, uint64_t first)
 {
     uint64_t words[MESH_REPLICAS_MAX], least = STORE_RETAIN_NONE;
@@ -130,7 +130,7 @@ static uint64_t lowest(world *w, uint64_t first)
     return least;
 }
 
-TEST(counts_for_a_while)
+TEST(hold_expires_unless_renewed)
 {
     world *w = world_new();
     assert_int_equal(lowest(w, 0), STORE_RETAIN_NONE);
@@ -142,25 +142,25 @@ TEST(counts_for_a_while)
     assert_int_equal(lowest(w, 10), 50);
     w->now.mono++;
     assert_int_equal(lowest(w, 10), 71);
-    assert_int_equal(hear(w, S3, SHARD, 0, 10), MESH_OK); /* it follows */
+    assert_int_equal(hear(w, S3, SHARD, 0, 10), MESH_OK); /* the replica has caught up */
     assert_int_equal(lowest(w, 10), STORE_RETAIN_NONE);
     world_destroy(w);
 }
 
-TEST(what_is_gone_is_not_held)
+TEST(trimmed_index_cannot_be_held)
 {
     world *w = world_new();
     assert_int_equal(hear(w, S2, SHARD, 100, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
-    assert_int_equal(hear(w, S2, SHARD, 5, 100), MESH_OK); /* started again on its old rows: it will need 100 yet */
+    assert_int_equal(hear(w, S2, SHARD, 5, 100), MESH_OK); /* restarted on its old rows, but it will still need 100 */
     assert_int_equal(lowest(w, 100), 100);
-    assert_int_equal(lowest(w, 101), STORE_RETAIN_NONE); /* trimmed all the same */
+    assert_int_equal(lowest(w, 101), STORE_RETAIN_NONE); /* trimmed despite the hold */
     assert_int_equal(hear(w, S3, SHARD, 99, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
     world_destroy(w);
 }
 
-TEST(nonsense)
+TEST(invalid_holds_are_rejected)
 {
     world *w = world_new();
     assert_int_equal(hear(w, ELSEWHERE, 0, 50, 0), MESH_MALFORMED);
@@ -174,7 +174,7 @@ TEST(nonsense)
     world_destroy(w);
 }
 
-TEST(limits)
+TEST(holds_are_limited_by_bytes_and_entries)
 {
     assert_true(store_retain_fits(1000, STORE_RETAIN_ENTRIES, 1000));
     assert_false(store_retain_fits(1001, STORE_RETAIN_ENTRIES, 1000));
@@ -182,8 +182,8 @@ TEST(limits)
     assert_false(store_retain_fits(1, 1, 0)); /* store.log_hold_mib=0 */
 }
 
-/* The same through a core: counted, and nothing else. */
-TEST(a_core_counts_nonsense)
+/* The same through a store core, which only counts the invalid messages. */
+TEST(core_counts_invalid_holds)
 {
     char why[256];
     world *w = world_new();
@@ -218,7 +218,7 @@ TEST(a_core_counts_nonsense)
     world_destroy(w);
 }
 
-/* Counters of one core go on in the next; gauges begin anew. */
+/* Counters carry over to the next core, but gauges are reset. */
 TEST(counters_outlive_a_core)
 {
     char why[256];
@@ -233,7 +233,7 @@ TEST(counters_outlive_a_core)
         assert_int_equal(store_core_new(&conf, kv, w->now, &core, why, sizeof why), MESH_OK);
         assert_int_equal(mesh_stats_get(store_core_stats(core), STORE_M_COPIES), i);
         assert_int_equal(mesh_stats_get(store_core_stats(core), STORE_M_VOTES), 0);
-        Mesh__StateAsk ask = MESH__STATE_ASK__INIT; /* this store is empty: it is refused */
+        Mesh__StateAsk ask = MESH__STATE_ASK__INIT; /* rejected, because this store is empty */
         ask.cluster = "parley";
         ask.shard = SHARD;
         ask.wanted = 5;

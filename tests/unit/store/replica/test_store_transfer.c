@@ -1,6 +1,6 @@
 
-/* A replica's rows on their way to another one, over a network that loses, doubles, delays and damages, on fake disks.
- */
+/* Tests snapshot transfers between replicas on fake disks, over a network that drops, duplicates, delays and corrupts
+ * messages. */
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "store.pb-c.h"
@@ -13,7 +13,7 @@
 #include "tests/fixtures/replica/snapshot.h"
 #include "tests/sim/kv_mem.h"
 
-TEST(whole_copy)
+TEST(snapshot_is_transferred_completely)
 {
     net *w = copy_net_new(1, 1);
     node *server = &w->nodes[0];
@@ -23,12 +23,12 @@ TEST(whole_copy)
     assert_int_equal(store_fetch_index(w->nodes[1].fetch), 0);
     copy_run_chunks(w, 1, 3);
     assert_int_equal(store_transfer_oldest(server->transfer), WANTED);
-    for (int i = 0; i < 30; i++) { /* none of it may show */
+    for (int i = 0; i < 30; i++) { /* later writes must not appear in the snapshot */
         copy_write_entry(server);
     }
     sim_disk_flush(server->disk);
     assert_int_equal(copy_run_fetch(w, 1, 1000), MESH_OK);
-    copy_run_for(w, 20); /* the server hears that it is done, and holds the log for what comes next */
+    copy_run_for(w, 20); /* the sender learns that it is done and retains the log for a while */
     assert_int_equal(store_transfer_oldest(server->transfer), WANTED);
     assert_true(server->next <= w->now.mono + STORE_TRANSFER_GRACE_MS);
     copy_run_for(w, STORE_TRANSFER_GRACE_MS);
@@ -45,8 +45,8 @@ TEST(whole_copy)
     copy_net_destroy(w);
 }
 
-/* A view begins with what is queued. */
-TEST(queued_rows_are_given_too)
+/* A view includes the writes that are still queued. */
+TEST(snapshot_includes_queued_writes)
 {
     net *w = copy_net_new(2, 1);
     mesh_peer peers[] = { 0 };
@@ -58,7 +58,7 @@ TEST(queued_rows_are_given_too)
     copy_net_destroy(w);
 }
 
-TEST(bad_network)
+TEST(transfer_completes_on_a_faulty_network)
 {
     uint64_t begun = 0, bad = 0, again = 0;
     for (uint64_t seed = 1; seed <= 40; seed++) {
@@ -71,7 +71,7 @@ TEST(bad_network)
         w->writes = true;
         copy_fetch_begin(w, 3, peers, 3);
         if (copy_run_fetch(w, 3, 3600000) != MESH_OK) {
-            fail_msg("seed %d does not come to an end", (int)seed);
+            fail_msg("seed %d does not complete", (int)seed);
         }
         begun += store_fetch_counted(w->nodes[3].fetch).begun;
         bad += store_fetch_counted(w->nodes[3].fetch).rows_bad;
@@ -81,10 +81,10 @@ TEST(bad_network)
         copy_finish_and_check(w, 3);
         copy_net_destroy(w);
     }
-    assert_true(begun > 45 && bad > 5 && again > 20); /* it did happen */
+    assert_true(begun > 45 && bad > 5 && again > 20); /* the faults really occurred */
 }
 
-TEST(server_restarted)
+TEST(transfer_restarts_after_a_sender_restart)
 {
     net *w = copy_net_new(3, 1);
     mesh_peer peers[] = { 0 };
@@ -102,7 +102,7 @@ TEST(server_restarted)
     copy_net_destroy(w);
 }
 
-TEST(server_gone)
+TEST(transfer_fails_over_to_another_sender)
 {
     net *w = copy_net_new(4, 2);
     mesh_peer peers[] = { 0, 1 };
@@ -117,8 +117,8 @@ TEST(server_gone)
     copy_net_destroy(w);
 }
 
-/* How the receiver goes down: in order, by a crash, or after the last chunk. */
-TEST(receiver_restarted)
+/* The receiver stops in three ways: cleanly, by a crash, or after the last chunk. */
+TEST(transfer_resumes_after_a_receiver_restart)
 {
     for (int how = 0; how < 3; how++) {
         net *w = copy_net_new(5, 2);
@@ -157,7 +157,7 @@ TEST(receiver_restarted)
     }
 }
 
-TEST(session_gone_when_the_receiver_returns)
+TEST(transfer_restarts_if_its_session_has_expired)
 {
     net *w = copy_net_new(6, 1);
     node *n = &w->nodes[1];
@@ -177,7 +177,7 @@ TEST(session_gone_when_the_receiver_returns)
     copy_net_destroy(w);
 }
 
-TEST(more_receivers_than_sessions)
+TEST(receivers_beyond_the_session_limit_wait)
 {
     net *w = copy_net_new(7, 1);
     mesh_peer peers[] = { 0 };

@@ -1,6 +1,5 @@
-/* What copies of a shard's rows meet: full disks, odd questions, rows that must not come, kills in the middle. */
-/* A replica's rows on their way to another one, over a network that loses, doubles, delays and damages, on fake disks.
- */
+/* Tests snapshot transfers under rate limits and failures: full disks, invalid requests, invalid chunks and interrupted
+ * switches. */
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "store.pb-c.h"
@@ -13,7 +12,7 @@
 #include "tests/fixtures/replica/snapshot.h"
 #include "tests/sim/kv_mem.h"
 
-TEST(rate_is_kept)
+TEST(transfer_respects_the_rate_limit)
 {
     net *w = copy_net_new(8, 1);
     mesh_peer peers[] = { 0 };
@@ -34,7 +33,7 @@ TEST(rate_is_kept)
     copy_net_destroy(w);
 }
 
-TEST(lowest_rate_ends)
+TEST(transfer_completes_at_the_lowest_rate)
 {
     net *w = copy_net_new(9, 1);
     mesh_peer peers[] = { 0 };
@@ -50,7 +49,7 @@ TEST(lowest_rate_ends)
     copy_net_destroy(w);
 }
 
-TEST(peers_that_cannot)
+TEST(fetch_skips_unusable_peers)
 {
     net *w = copy_net_new(10, 4);
     mesh_peer peers[] = { 0, 1, 2, 3 };
@@ -73,7 +72,7 @@ TEST(peers_that_cannot)
     copy_net_destroy(w);
 }
 
-TEST(waits_for_a_peer_to_catch_up)
+TEST(fetch_waits_for_a_peer_to_catch_up)
 {
     net *w = copy_net_new(11, 1);
     mesh_peer peers[] = { 0 };
@@ -84,7 +83,7 @@ TEST(waits_for_a_peer_to_catch_up)
     copy_run_for(w, 5500);
     assert_int_equal(store_fetch_state(w->nodes[1].fetch), MESH_AGAIN);
     uint64_t refused = store_transfer_counted(w->nodes[0].transfer).refused;
-    assert_true(refused >= 5 && refused <= 6); /* one ask a second */
+    assert_true(refused >= 5 && refused <= 6); /* one request per second */
     copy_put_applied(&w->nodes[0], batch, WANTED);
     assert_int_equal(store_kv_wait(w->nodes[0].kv, store_kv_write(w->nodes[0].kv, batch, true)), MESH_OK);
     assert_int_equal(copy_run_fetch(w, 1, 5000), MESH_OK);
@@ -93,7 +92,7 @@ TEST(waits_for_a_peer_to_catch_up)
     copy_net_destroy(w);
 }
 
-TEST(full_disk)
+TEST(full_disk_aborts_the_fetch)
 {
     net *w = copy_net_new(12, 1);
     node *n = &w->nodes[1];
@@ -104,7 +103,7 @@ TEST(full_disk)
     assert_int_equal(copy_run_fetch(w, 1, 5000), MESH_NO_SPACE);
     assert_true(store_fetch_turn(n->fetch, w->now, n->out) == MESH_NEVER);
     copy_run_for(w, 100);
-    assert_true(store_transfer_oldest(w->nodes[0].transfer) == STORE_TRANSFER_NONE); /* it was told */
+    assert_true(store_transfer_oldest(w->nodes[0].transfer) == STORE_TRANSFER_NONE); /* the sender was notified */
     store_fetch_destroy(&n->fetch);
     copy_fetch_begin(w, 1, peers, 1); /* still full */
     assert_int_equal(store_fetch_state(n->fetch), MESH_NO_SPACE);
@@ -133,7 +132,7 @@ static void ask(net *w, mesh_peer from, uint64_t corr, const char *cluster, uint
     }
 }
 
-/* What the server answered: the code of a fault, or a negative number of chunk; 0 = nothing. */
+/* Returns the sender's response: an error code, a negated chunk number, or 0 if there is none. */
 static int answer(net *w, uint64_t *session)
 {
     mesh_peer to;
@@ -158,7 +157,7 @@ static int answer(net *w, uint64_t *session)
     return what;
 }
 
-TEST(odd_asks)
+TEST(invalid_snapshot_requests_are_rejected)
 {
     net *w = copy_net_new(13, 1);
     const char *cluster = mesh_conf_str(w->conf, "cluster.name");
@@ -178,28 +177,28 @@ TEST(odd_asks)
     assert_int_equal(store_transfer_counted(w->nodes[0].transfer).bad, 3);
     ask(w, 1, 10, cluster, 0, 1);
     assert_int_equal(answer(w, &s), -1);
-    ask(w, 1, 10, cluster, 0, 1); /* the same again: the same session */
+    ask(w, 1, 10, cluster, 0, 1); /* a retry gets the same session */
     assert_int_equal(answer(w, &other), -1);
     assert_true(s == other);
-    ask(w, 2, 11, cluster, s, 2); /* another's */
+    ask(w, 2, 11, cluster, s, 2); /* another peer's session */
     assert_int_equal(answer(w, &other), FAULT_NOT_FOUND);
     ask(w, 1, 12, cluster, s, 3);
     assert_int_equal(answer(w, &other), 0);
     assert_int_equal(store_transfer_counted(w->nodes[0].transfer).bad, 4);
     ask(w, 1, 12, cluster, s, 2);
     assert_int_equal(answer(w, &other), -2);
-    ask(w, 1, 10, cluster, 0, 1); /* late */
+    ask(w, 1, 10, cluster, 0, 1); /* late duplicate */
     assert_int_equal(answer(w, &other), 0);
-    ask(w, 1, 13, cluster, 0, 1); /* begins anew: the first one is over */
+    ask(w, 1, 13, cluster, 0, 1); /* a new request ends the first session */
     assert_int_equal(answer(w, &other), -1);
     assert_true(s != other);
     ask(w, 1, 14, cluster, s, 3);
     assert_int_equal(answer(w, &other), FAULT_NOT_FOUND);
     ask(w, 2, 15, cluster, 0, 1);
     assert_int_equal(answer(w, &other), -1);
-    ask(w, 3, 16, cluster, 0, 1); /* a third */
+    ask(w, 3, 16, cluster, 0, 1); /* a third receiver */
     assert_int_equal(answer(w, &other), FAULT_BUSY);
-    copy_node_close(&w->nodes[0]); /* after a restart it gives other ids, so no old one is taken for a new one */
+    copy_node_close(&w->nodes[0]); /* session IDs are not reused after a restart */
     copy_node_open(w, 0);
     ask(w, 1, 10, cluster, 0, 1);
     assert_int_equal(answer(w, &other), -1);
@@ -210,9 +209,9 @@ TEST(odd_asks)
 }
 
 typedef struct bad_chunk {
-    const char *what, *first, *second; /* capitals: rows of consensus */
-    bool lead;                         /* the applied row goes first */
-    bool sum, digest;                  /* is wrong */
+    const char *what, *first, *second; /* keys with a capital letter are consensus rows */
+    bool lead;                         /* the chunk starts with the applied row */
+    bool sum, digest;                  /* corrupt this field */
 } bad_chunk;
 
 static void row_named(mesh_buf *rows, const char *name, mesh_slice value)
@@ -223,7 +222,7 @@ static void row_named(mesh_buf *rows, const char *name, mesh_slice value)
     store_kv_rows_put(rows, (mesh_slice){ (const uint8_t *)key, raft + strlen(name) }, value);
 }
 
-/* The taker is given this as the only chunk. */
+/* Delivers this chunk as the whole snapshot and asserts that the receiver accepts it only if `good` is set. */
 static void give_chunk(const bad_chunk *bad, mesh_slice applied, bool good)
 {
     net *w = copy_net_new(14, 0);
@@ -256,10 +255,10 @@ static void give_chunk(const bad_chunk *bad, mesh_slice applied, bool good)
     chunk.sum = (ProtobufCBinaryData){ sizeof sum, sum };
     chunk.digest = (ProtobufCBinaryData){ sizeof digest, digest };
     MESH_MSG(msg, STATE_CHUNK, state_chunk, &chunk);
-    msg.corr = got->corr + 1; /* not what was asked */
+    msg.corr = got->corr + 1; /* wrong correlation ID */
     store_fetch_message(n->fetch, 0, &msg, w->now, n->out);
     msg.corr--;
-    store_fetch_message(n->fetch, 2, &msg, w->now, n->out); /* not who was asked */
+    store_fetch_message(n->fetch, 2, &msg, w->now, n->out); /* wrong sender */
     assert_int_equal(store_fetch_counted(n->fetch).rows_bad, 0);
     store_fetch_message(n->fetch, 0, &msg, w->now, n->out);
     if (store_fetch_state(n->fetch) != (good ? MESH_OK : MESH_AGAIN) ||
@@ -271,14 +270,14 @@ static void give_chunk(const bad_chunk *bad, mesh_slice applied, bool good)
     copy_net_destroy(w);
 }
 
-TEST(rows_that_must_not_come)
+TEST(invalid_chunks_are_rejected)
 {
     static const bad_chunk good = { .what = "good", .first = "m1", .second = "m2", .lead = true };
     static const bad_chunk bad[] = {
         { .what = "no applied row", .first = "m1", .second = "m2" },
         { .what = "another row in its place", .first = "H", .second = "m" },
-        { .what = "keys go back", .first = "m2", .second = "m1", .lead = true },
-        { .what = "a key twice", .first = "m1", .second = "m1", .lead = true },
+        { .what = "descending keys", .first = "m2", .second = "m1", .lead = true },
+        { .what = "duplicate key", .first = "m1", .second = "m1", .lead = true },
         { .what = "hard state", .first = "H", .second = "m1", .lead = true },
         { .what = "a row of the log", .first = "L00000000", .second = "m", .lead = true },
         { .what = "the note's key", .first = "I", .second = "m", .lead = true },
@@ -294,14 +293,14 @@ TEST(rows_that_must_not_come)
         give_chunk(&bad[i], mesh_buf_slice(&applied), false);
     }
     mesh_buf_clear(&applied);
-    stands.index = WANTED + 1; /* not what the chunk says */
+    stands.index = WANTED + 1; /* differs from the chunk's index */
     mesh_wire_pack(&stands, &applied);
     give_chunk(&good, mesh_buf_slice(&applied), false);
     mesh_buf_fini(&applied);
 }
 
-/* The switch is killed after each of its steps; the next open settles it, one way or the other. */
-TEST(killed_in_the_switch)
+/* The switch is interrupted after each step. The next open either completes it or rolls it back. */
+TEST(interrupted_switch_is_completed_or_rolled_back)
 {
     for (unsigned steps = 0; steps <= 3; steps++) {
         net *w = copy_net_new(15, 1);
@@ -319,7 +318,7 @@ TEST(killed_in_the_switch)
         sim_disk_kill_switch(n->disk, steps);
         assert_int_equal(store_kv_switch(n->path, why, sizeof why), steps == 3 ? MESH_OK : MESH_IO);
         copy_node_open(w, 1);
-        if (steps == 0) { /* undone */
+        if (steps == 0) { /* rolled back */
             mesh_buf got = { 0 };
             assert_int_equal(store_kv_get(n->kv, text("before"), &got), MESH_OK);
             assert_int_equal(sim_disk_rows(n->disk), 1);

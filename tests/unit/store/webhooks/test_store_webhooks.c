@@ -1,4 +1,4 @@
-/* What a store core owes to hooks: which events, in which rows, and which push node gets the job when. */
+/* Tests the store's webhook queue: which events are queued, how they are stored, and when jobs are sent and retried. */
 #include "mesh/conf/conf_priv.h"
 #include "store/apply/common/webhook_queue.h"
 #include "store/core_state.h"
@@ -6,7 +6,7 @@
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/webhooks.h"
 
-/* The seqs of the job's entries: "1 2 3" */
+/* Formats the seqs of the job's entries: "1 2 3". */
 static const char *seqs(rig *r, const Mesh__Msg *job)
 {
     char *out = mesh_arena_alloc(r->arena, 4096);
@@ -26,7 +26,7 @@ static const Mesh__HookState *ask_state(rig *r)
     return told->hook_list->hooks[0];
 }
 
-TEST(without_hooks_there_is_no_row)
+TEST(nothing_is_queued_without_webhooks)
 {
     rig *r = fixture_ready();
     fixture_push_up(r, FIXTURE_P1, 21);
@@ -37,7 +37,7 @@ TEST(without_hooks_there_is_no_row)
     fixture_destroy(r);
 }
 
-TEST(it_gets_what_it_asked_for)
+TEST(webhook_gets_only_its_subscribed_events)
 {
     rig *r = fixture_with_hook("message left");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
@@ -52,7 +52,7 @@ TEST(it_gets_what_it_asked_for)
     fixture_edit(r, "ann", "g1", "e1", MESH__EDIT_OP__EDIT_RENAME, "other"); /* 3 */
     fixture_edit(r, "bob", "g1", "e2", MESH__EDIT_OP__EDIT_LEAVE, "");       /* 4 */
     fixture_run(r);
-    assert_null(fixture_find_hook_job(r)); /* one at a time */
+    assert_null(fixture_find_hook_job(r)); /* one job per chat at a time */
     fixture_answer_hook(r, job, true, "");
     job = fixture_wait_hook_job(r, 1000);
     assert_string_equal(seqs(r, job), "4");
@@ -66,8 +66,8 @@ TEST(it_gets_what_it_asked_for)
     fixture_destroy(r);
 }
 
-/* So that the backend need not ask back. */
-TEST(it_is_told_who_is_there_and_what_a_reaction_is_about)
+/* This saves the backend a follow-up request. */
+TEST(job_includes_the_members_and_the_reacted_message)
 {
     rig *r = fixture_with_hook("changed reported");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -87,8 +87,8 @@ TEST(it_is_told_who_is_there_and_what_a_reaction_is_about)
     fixture_destroy(r);
 }
 
-/* A list of a thousand would be in every call. */
-TEST(of_large_groups_it_gets_the_number_alone)
+/* Otherwise every request could contain a list of 1,000 members. */
+TEST(job_for_a_large_group_has_only_the_member_count)
 {
     rig *r = fixture_with_hook("message");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -105,7 +105,7 @@ TEST(of_large_groups_it_gets_the_number_alone)
     fixture_destroy(r);
 }
 
-TEST(a_long_backlog_comes_in_parts)
+TEST(large_backlog_is_sent_in_batches)
 {
     rig *r = fixture_with_hook("message");
     fixture_push_down(r, FIXTURE_P1);
@@ -127,7 +127,7 @@ TEST(a_long_backlog_comes_in_parts)
     fixture_destroy(r);
 }
 
-TEST(of_a_reader_only_the_last_place_counts)
+TEST(read_events_are_coalesced_per_user)
 {
     rig *r = fixture_with_hook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -147,8 +147,8 @@ TEST(of_a_reader_only_the_last_place_counts)
     fixture_destroy(r);
 }
 
-/* The job that is under way says less than the row by then. */
-TEST(who_reads_on_meanwhile_is_told_of_again)
+/* The row advances while the job with the older position is in flight. */
+TEST(read_during_a_job_causes_another_event)
 {
     rig *r = fixture_with_hook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -165,7 +165,7 @@ TEST(who_reads_on_meanwhile_is_told_of_again)
     fixture_destroy(r);
 }
 
-TEST(of_who_hides_it_nobody_is_told)
+TEST(hidden_read_receipts_cause_no_event)
 {
     rig *r = fixture_with_hook("read");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -180,7 +180,7 @@ TEST(of_who_hides_it_nobody_is_told)
     fixture_destroy(r);
 }
 
-TEST(long_messages_come_one_by_one)
+TEST(long_messages_are_sent_in_separate_jobs)
 {
     rig *r = fixture_with_hook("message");
     fixture_push_down(r, FIXTURE_P1);
@@ -195,8 +195,8 @@ TEST(long_messages_come_one_by_one)
     fixture_destroy(r);
 }
 
-/* A push node that is up, and says nothing. */
-TEST(without_an_answer_it_goes_out_again)
+/* The push node is connected but does not respond. */
+TEST(job_without_a_response_is_retried)
 {
     rig *r = fixture_with_hook("message");
     fixture_say(r, "ann", "bob", "hi");
@@ -207,7 +207,7 @@ TEST(without_an_answer_it_goes_out_again)
     fixture_destroy(r);
 }
 
-/* The next job, however late it comes. */
+/* Waits for the next job without a time limit. */
 static const Mesh__Msg *wait_long(rig *r)
 {
     while (fixture_find_hook_job(r) == NULL) {
@@ -218,8 +218,8 @@ static const Mesh__Msg *wait_long(rig *r)
     return fixture_wait_hook_job(r, 0);
 }
 
-/* Each chat's own pause is as long as the hook's by now. It ends when the backend takes something. */
-TEST(when_it_is_back_nobody_waits_longer)
+/* By now each chat's backoff is as long as the webhook's. The first success ends all of them. */
+TEST(success_ends_the_backoff_of_all_chats)
 {
     rig *r = fixture_with_hook("message");
     const char *people[] = { "bob", "cat", "dan", "eve" };
@@ -234,7 +234,7 @@ TEST(when_it_is_back_nobody_waits_longer)
     fixture_destroy(r);
 }
 
-TEST(pauses_grow_and_other_chats_go_on)
+TEST(failing_chat_backs_off_without_blocking_others)
 {
     rig *r = fixture_with_hook("message");
     fixture_say(r, "ann", "bob", "hi");
@@ -245,7 +245,7 @@ TEST(pauses_grow_and_other_chats_go_on)
         fixture_answer_hook(r, job, false, "answered 500");
         assert_null(fixture_find_hook_job(r));
         assert_string_equal(ask_state(r)->error, "answered 500");
-        fixture_say(r, "cat", "dan", "hi"); /* one chat that is refused says nothing of the others */
+        fixture_say(r, "cat", "dan", "hi"); /* one failing chat does not delay the others */
         fixture_answer_hook(r, fixture_wait_hook_job(r, 500), true, "");
         assert_true(i == 0 || at - before >= (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << (i - 1));
         before = at;
@@ -253,8 +253,8 @@ TEST(pauses_grow_and_other_chats_go_on)
     fixture_destroy(r);
 }
 
-/* It takes all else, so the hook is well; but somebody should know of this chat. */
-TEST(it_tells_which_chat_is_refused_since_when)
+/* The webhook accepts other chats and counts as healthy, but the operator must be able to find the failing one. */
+TEST(status_reports_the_failing_chat_and_since_when)
 {
     rig *r = fixture_with_hook("message");
     fixture_say(r, "ann", "bob", "hi");
@@ -274,20 +274,20 @@ TEST(it_tells_which_chat_is_refused_since_when)
     fixture_destroy(r);
 }
 
-/* What `parley wait` says to itself. */
-TEST(of_the_probe_nobody_is_told)
+/* `parley wait` sends such probe messages to itself. */
+TEST(probe_messages_cause_no_event)
 {
     rig *r = fixture_with_hook("message");
     fixture_say(r, MESH_PROBE_USER, MESH_PROBE_USER, "hi");
     fixture_sleep(r, 1000);
     assert_null(fixture_find_hook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
-    fixture_say(r, MESH_PROBE_USER, "bob", "hi"); /* somebody else reads this */
+    fixture_say(r, MESH_PROBE_USER, "bob", "hi"); /* a message to another user does cause an event */
     (void)fixture_wait_hook_job(r, 1000);
     fixture_destroy(r);
 }
 
-TEST(a_new_leader_finds_what_is_owed)
+TEST(new_leader_finds_pending_events)
 {
     rig *r = fixture_with_hook("message");
     fixture_say(r, "ann", "bob", "hi");
@@ -303,12 +303,12 @@ TEST(a_new_leader_finds_what_is_owed)
     fixture_open(r);
     fixture_with_router(r);
     assert_true(ask_state(r)->ok_ms + STORE_WEBHOOK_QUEUE_OK_MS >
-                ok_ms); /* when it last took something, to the minute */
+                ok_ms); /* the time of the last success is kept, to the minute */
     fixture_destroy(r);
 }
 
-/* It is not in the config any more. */
-TEST(a_hook_that_is_gone_is_forgotten)
+/* The webhook is removed from the config. */
+TEST(removed_webhook_has_its_queue_purged)
 {
     rig *r = fixture_with_hook("message read");
     fixture_push_down(r, FIXTURE_P1);
@@ -326,13 +326,13 @@ TEST(a_hook_that_is_gone_is_forgotten)
     fixture_destroy(r);
 }
 
-/* Jobs go out while the backend restarts. All of them fail, and that is one outage, not many. */
-TEST(a_short_outage_costs_a_short_pause)
+/* Several jobs fail together while the backend restarts. They count as one outage. */
+TEST(short_outage_causes_a_short_backoff)
 {
     rig *r = fixture_with_hook("message");
     const Mesh__Msg *jobs[STORE_WEBHOOKS_OUT];
     size_t n = 0;
-    for (size_t i = 0; i < STORE_WEBHOOKS_OUT + 3; i++) { /* no more go out than may */
+    for (size_t i = 0; i < STORE_WEBHOOKS_OUT + 3; i++) { /* more chats than the in-flight limit */
         char name[16];
         (void)snprintf(name, sizeof name, "user%zu", i);
         fixture_say(r, "ann", name, "hi");
@@ -354,8 +354,8 @@ TEST(a_short_outage_costs_a_short_pause)
     fixture_destroy(r);
 }
 
-/* Days later, one call an hour finds out whether it is back, however many chats wait. */
-TEST(a_dead_hook_is_set_aside)
+/* After days of failures, only one request per hour probes the webhook, however many chats are waiting. */
+TEST(long_failing_webhook_is_suspended)
 {
     rig *r = fixture_with_hook("message");
     const char *people[] = { "bob", "cat", "dan", "eve", "fay" };
@@ -386,8 +386,8 @@ static mesh_slot slot_of(rig *r, const char *qid)
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
-/* A salvaged chat may have lost its last entries, of which the hook was told. The next ones have the same numbers. */
-TEST(a_row_beyond_the_chat_holds_up_nothing)
+/* A salvaged chat may have lost entries that were already sent to the webhook. New entries then reuse their seqs. */
+TEST(position_beyond_the_chats_head_does_not_block_events)
 {
     rig *r = fixture_with_hook("message");
     fixture_say(r, "ann", "bob", "hi");
@@ -412,8 +412,8 @@ TEST(a_row_beyond_the_chat_holds_up_nothing)
     fixture_destroy(r);
 }
 
-/* More than one log entry deletes. */
-TEST(nothing_stays_of_a_hook_that_is_gone)
+/* Uses more rows than one log entry deletes. */
+TEST(large_queue_of_a_removed_webhook_is_purged_completely)
 {
     rig *r = fixture_with_hook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);

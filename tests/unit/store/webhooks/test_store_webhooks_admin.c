@@ -1,4 +1,4 @@
-/* What an operator decides about a hook: whose chats it is told of, and that it shall be tried again now. */
+/* Tests the operator's controls for a webhook: the tenant filter and immediate retry. */
 #include <string.h>
 
 #include "mesh/conf/conf_priv.h"
@@ -26,7 +26,7 @@ static void say_in(rig *r, const char *tenant)
     ASSERT_KIND(fixture_ask(r, &msg), SENT);
 }
 
-TEST(a_hook_with_a_tenant_hears_of_no_other_one)
+TEST(tenant_webhook_gets_no_events_of_other_tenants)
 {
     rig *r = fixture_ready();
     mesh_hook_conf hook = {
@@ -51,8 +51,8 @@ TEST(a_hook_with_a_tenant_hears_of_no_other_one)
     fixture_destroy(r);
 }
 
-/* What is owed is of the time before. */
-TEST(a_hook_that_gets_a_tenant_hears_no_more_of_others)
+/* The pending events were queued before the tenant was set. */
+TEST(setting_a_tenant_drops_pending_events_of_other_tenants)
 {
     rig *r = fixture_with_hook("message");
     fixture_push_down(r, FIXTURE_P1);
@@ -81,8 +81,8 @@ static void retry(rig *r, const char *name)
     ASSERT_KIND(fixture_ask_from(r, FIXTURE_OPERATOR, &msg), HOOK_LIST);
 }
 
-/* The backend is mended: what waits goes out now, first one chat, and then all. */
-TEST(nobody_waits_for_a_pause_to_end)
+/* After the backend is fixed, a retry sends one chat immediately and then all the others. */
+TEST(operator_retry_ends_the_backoff)
 {
     enum { CHATS = 5 };
     rig *r = fixture_with_hook("message");
@@ -95,14 +95,14 @@ TEST(nobody_waits_for_a_pause_to_end)
     r->now.wall += STORE_WEBHOOKS_DEAD_MS;
     fixture_answer_hook(r, fixture_wait_hook_job(r, 1000), false, "answered 500");
     fixture_sleep(r, 60000);
-    assert_null(fixture_find_hook_job(r)); /* an hour to go */
+    assert_null(fixture_find_hook_job(r)); /* the next attempt is an hour away */
     retry(r, "other");
     fixture_sleep(r, 1000);
     assert_null(fixture_find_hook_job(r));
     retry(r, "app");
     const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
     fixture_sleep(r, 500);
-    assert_null(fixture_find_hook_job(r)); /* one alone, until it is known that the backend is back */
+    assert_null(fixture_find_hook_job(r)); /* only one job until the backend has accepted it */
     fixture_answer_hook(r, job, true, "");
     fixture_sleep(r, 500);
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), CHATS - 1);

@@ -1,4 +1,4 @@
-/* `undelivered` of a hook: who has not got a message for some time is told of, once. */
+/* Tests the `undelivered` webhook event, which reports once that a user has not received a message in time. */
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/retention.h"
@@ -21,8 +21,8 @@ static rig *with_undelivered(void)
     return add_undelivered(fixture_ready());
 }
 
-/* Strangers must not have e-mails sent to bob. */
-TEST(a_request_is_no_reason_to_write_to_somebody)
+/* Non-contacts must not be able to trigger emails to bob. */
+TEST(message_request_causes_no_undelivered_event)
 {
     rig *r = add_undelivered(fixture_with_people("bob", "bob"));
     fixture_say(r, "ann", "bob", "hi");
@@ -35,7 +35,7 @@ TEST(a_request_is_no_reason_to_write_to_somebody)
     fixture_destroy(r);
 }
 
-TEST(who_lacks_a_message_is_told_of)
+TEST(undelivered_message_is_reported_once)
 {
     rig *r = with_undelivered();
     fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
@@ -46,14 +46,14 @@ TEST(who_lacks_a_message_is_told_of)
     fixture_sleep(r, (MISSED_S - 1) * 1000);
     assert_null(fixture_find_hook_job(r));
     const Mesh__Msg *job = fixture_wait_hook_job(r, MISSED_S * 1000 / STORE_HOOKS_MISSED_PART + 1000);
-    assert_int_equal(job->hook_job->n_news, 2); /* ann has got her own alone, and cat nothing */
+    assert_int_equal(job->hook_job->n_news, 2); /* ann lacks bob's message, and cat lacks both */
     assert_string_equal(job->hook_job->news[0]->user, "default/ann");
     assert_int_equal(job->hook_job->news[0]->seq, 3);
     assert_string_equal(job->hook_job->news[1]->user, "default/cat");
     fixture_answer_hook(r, job, true, "");
     fixture_post_text(r, "bob", "g1", "three");
     fixture_sleep(r, 3 * MISSED_S * 1000);
-    assert_null(fixture_find_hook_job(r)); /* once, until they come back */
+    assert_null(fixture_find_hook_job(r)); /* not reported again until they return */
     ASSERT_KIND(fixture_read(r, "cat", "default/g1", 4), DONE);
     fixture_post_text(r, "ann", "g1", "four");
     job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
@@ -76,13 +76,13 @@ static Mesh__Msg *say_with_app(rig *r, const char *from, const char *to)
     return fixture_ask(r, &msg);
 }
 
-/* It has no phone, and the backend that is told is the app itself. */
-TEST(an_app_need_not_be_reached)
+/* An app user has no device, and the webhook's backend is the app itself. */
+TEST(app_user_causes_no_undelivered_event)
 {
     rig *r = with_undelivered();
     ASSERT_KIND(say_with_app(r, "ann", "shop"), SENT); /* a new chat */
     fixture_say(r, "ann", "shop", "hello?");
-    fixture_say(r, "bob", "shop", "hi"); /* one from before the store knew: the app's next message says it */
+    fixture_say(r, "bob", "shop", "hi"); /* not flagged as an app's chat until the app's next message */
     ASSERT_KIND(say_with_app(r, "shop", "bob"), SENT);
     const Mesh__Msg *job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
     assert_int_equal(job->hook_job->n_news, 1);
@@ -93,8 +93,8 @@ TEST(an_app_need_not_be_reached)
     fixture_destroy(r);
 }
 
-/* Each message has its own time: the check for the first one leaves a note for the second. */
-TEST(a_later_message_is_looked_at_later)
+/* Each message has its own deadline. The check for the first message schedules one for the second. */
+TEST(later_message_is_checked_at_its_own_deadline)
 {
     rig *r = with_undelivered();
     fixture_say(r, "ann", "bob", "one");
@@ -107,12 +107,12 @@ TEST(a_later_message_is_looked_at_later)
     assert_int_equal(job->hook_job->news[0]->seq, 2);
     fixture_answer_hook(r, job, true, "");
     fixture_sleep(r, 2000);
-    assert_int_equal(fixture_rows(r, "H"), 1); /* that he was told of */
+    assert_int_equal(fixture_rows(r, "H"), 1); /* the row recording that bob was reported */
     fixture_destroy(r);
 }
 
-/* The backend was away, and so was bob. */
-TEST(who_came_meanwhile_is_not_told_of)
+/* The event cannot be sent while the push node is down, and bob reads the message in the meantime. */
+TEST(event_is_dropped_if_the_message_arrives_before_it_is_sent)
 {
     rig *r = with_undelivered();
     fixture_say(r, "ann", "bob", "hi");
@@ -125,8 +125,7 @@ TEST(who_came_meanwhile_is_not_told_of)
     fixture_destroy(r);
 }
 
-/* What an older system had is no news. */
-TEST(of_imported_messages_nobody_is_told)
+TEST(imported_message_causes_no_undelivered_event)
 {
     rig *r = with_undelivered();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -141,8 +140,8 @@ TEST(of_imported_messages_nobody_is_told)
     fixture_destroy(r);
 }
 
-/* The hook waits for longer than messages are kept. */
-TEST(expired_messages_are_not_looked_for)
+/* The webhook's delay is longer than the retention period. */
+TEST(undelivered_check_skips_expired_messages)
 {
     enum { MESSAGES = 1500 };
     rig *r = fixture_ready();

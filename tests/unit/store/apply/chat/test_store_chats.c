@@ -1,9 +1,9 @@
-/* Groups and direct chats, asked of a store core: who may do what, history, markers and lists of chats. */
+/* Tests groups and direct chats: permissions, history pagination, read positions and chat lists. */
 #include "tests/fixtures/store/store.h"
 
 /* ---- chats ---- */
 
-TEST(a_group_is_made_once)
+TEST(group_creation_is_idempotent)
 {
     rig *r = fixture_ready();
     Mesh__Msg *answer = fixture_create(r, "ann", "g1", "c", "bob cat bob ann", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -44,11 +44,11 @@ TEST(a_group_is_made_once)
     fixture_destroy(r);
 }
 
-TEST(its_name_is_known_without_its_members)
+TEST(group_name_is_read_without_loading_members)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    store_chats *fresh = store_chats_new(r->kv, mesh_conf_hash_key(r->conf)); /* it has read nothing yet */
+    store_chats *fresh = store_chats_new(r->kv, mesh_conf_hash_key(r->conf)); /* an empty cache */
     assert_string_equal(store_chats_name(fresh, "default/g1", r->arena), "the group");
     assert_null(store_chats_name(fresh, "default/g2", r->arena));
     store_chats_destroy(&fresh);
@@ -64,7 +64,7 @@ static char *many(rig *r, const char *prefix, unsigned n)
     return names;
 }
 
-TEST(a_group_has_room_for_a_thousand)
+TEST(group_is_limited_to_1000_members)
 {
     rig *r = fixture_ready();
     ASSERT_FAULT(fixture_create(r, "ann", "g1", "c", many(r, "u", MESH_GROUP_MAX), MESH__HISTORY_RULE__HISTORY_ALL),
@@ -74,7 +74,7 @@ TEST(a_group_has_room_for_a_thousand)
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_TOO_MANY_MEMBERS);
     assert_int_equal(fixture_edit(r, "ann", "g1", "f", MESH__EDIT_OP__EDIT_REMOVE, "u0000")->sent->seq, 2);
     assert_int_equal(fixture_edit(r, "ann", "g1", "g", MESH__EDIT_OP__EDIT_ADD, "bob")->sent->seq, 3);
-    /* a long list of users does not make a thousand long inbox rows */
+    /* the inbox entry has the full user list without storing it in each row */
     Mesh__Page *page = fixture_history(r, "ann", "g1", (Mesh__History)MESH__HISTORY__INIT)->page;
     Mesh__Entry *created = page->entries[0];
     ASSERT_KIND(fixture_append(r, created, 0, "ann"), APPENDED);
@@ -97,7 +97,7 @@ static Mesh__Msg *create_direct(rig *r, const char *user, const char *other, con
     return fixture_ask(r, &msg);
 }
 
-TEST(a_direct_chat_is_the_same_from_both_sides)
+TEST(direct_chat_is_the_same_for_both_users)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -117,7 +117,7 @@ TEST(a_direct_chat_is_the_same_from_both_sides)
     fixture_destroy(r);
 }
 
-TEST(only_the_owner_edits_a_group)
+TEST(ordinary_members_cannot_edit_a_group)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -163,11 +163,11 @@ static Mesh__Role role_of(rig *r, const char *asker, const char *user)
     return MESH__ROLE__ROLE_NONE;
 }
 
-TEST(an_owner_who_leaves_passes_it_on)
+TEST(ownership_passes_to_the_oldest_member_when_the_owner_leaves)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "zoe", MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob"); /* later than zoe */
+    fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob"); /* joins after zoe */
     Mesh__Sent *left = fixture_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent;
     assert_int_equal(left->seq, 3);
     assert_int_equal(role_of(r, "bob", "zoe"), MESH__ROLE__ROLE_OWNER);
@@ -175,14 +175,15 @@ TEST(an_owner_who_leaves_passes_it_on)
     ASSERT_FAULT(fixture_post_text(r, "ann", "g1", "x"), FAULT_DENIED);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "l2", MESH__EDIT_OP__EDIT_LEAVE, ""), FAULT_DENIED);
     assert_true(
-        fixture_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent->dup); /* dedupe before membership */
+        /* deduplication precedes the membership check */
+        fixture_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent->dup);
     fixture_edit(r, "zoe", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
-    fixture_edit(r, "bob", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, ""); /* the last one: nobody is left */
+    fixture_edit(r, "bob", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, ""); /* the last member leaves */
     ASSERT_FAULT(fixture_post_text(r, "bob", "g1", "x"), FAULT_DENIED);
     fixture_destroy(r);
 }
 
-TEST(being_added_again_has_a_limit)
+TEST(rejoining_a_group_is_limited)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -224,7 +225,7 @@ static Mesh__History around(uint64_t seq, uint32_t limit)
     return h;
 }
 
-TEST(history_pages_both_ways)
+TEST(history_paginates_in_both_directions)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -264,7 +265,7 @@ TEST(history_pages_both_ways)
     fixture_destroy(r);
 }
 
-TEST(a_page_is_cut_by_bytes)
+TEST(history_page_is_limited_by_bytes)
 {
     rig *r = fixture_ready();
     char *text = mesh_alloc(100001);
@@ -277,13 +278,14 @@ TEST(a_page_is_cut_by_bytes)
     assert_true(page->has_more);
     fixture_say(r, "ann", "bob", fixture_body(r, STORE_PAGE_BYTES + 1));
     page = fixture_history(r, "ann", fixture_direct(r, "ann", "bob"), before(0, 50))->page;
-    assert_string_equal(fixture_seqs(r, page), "6"); /* one larger than a page goes alone */
+    assert_string_equal(fixture_seqs(r, page), "6"); /* an oversized entry gets its own page */
     assert_true(page->has_more);
     free(text);
     fixture_destroy(r);
 }
 
-/* seq 1 created, 2..3 texts, 4 cat added, 5 text, 6 cat removed, 7 text, 8 cat added, 9 text */
+/* Entries: 1 created, 2 and 3 texts, 4 cat added, 5 text, 6 cat removed, 7 text. Tests then append 8 (cat added) and 9
+ * (text). */
 static void story(rig *r, Mesh__HistoryRule rule)
 {
     fixture_create(r, "ann", "g1", "c", "bob", rule);
@@ -295,7 +297,7 @@ static void story(rig *r, Mesh__HistoryRule rule)
     fixture_post_text(r, "ann", "g1", "7");
 }
 
-TEST(a_removed_member_sees_up_to_the_removal)
+TEST(removed_member_sees_history_up_to_the_removal)
 {
     rig *r = fixture_ready();
     story(r, MESH__HISTORY_RULE__HISTORY_ALL);
@@ -309,7 +311,7 @@ TEST(a_removed_member_sees_up_to_the_removal)
     fixture_destroy(r);
 }
 
-TEST(from_join_hides_what_was_before_and_between)
+TEST(from_join_history_hides_entries_outside_the_membership)
 {
     rig *r = fixture_ready();
     story(r, MESH__HISTORY_RULE__HISTORY_FROM_JOIN);
@@ -328,7 +330,7 @@ TEST(from_join_hides_what_was_before_and_between)
     fixture_destroy(r);
 }
 
-/* ---- markers and heads ---- */
+/* ---- read positions and chat summaries ---- */
 
 static Mesh__Msg *mark_read(rig *r, const char *user, const char *chat, uint64_t seq)
 {
@@ -361,7 +363,7 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n, u
     return answer->chat_list;
 }
 
-TEST(unread_counts_messages_after_the_marker)
+TEST(unread_counts_messages_after_the_read_position)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -377,7 +379,7 @@ TEST(unread_counts_messages_after_the_marker)
     assert_int_equal(s->inbox_seq, 70);
     assert_int_equal(s->member_count, 2);
     ASSERT_KIND(mark_read(r, "bob", chat, 3), DONE);
-    ASSERT_KIND(mark_read(r, "bob", chat, 2), DONE); /* only forward */
+    ASSERT_KIND(mark_read(r, "bob", chat, 2), DONE); /* never moves backwards */
     s = heads(r, "bob", &chat, 1, 0)->chats[0];
     assert_int_equal(s->unread, 2);
     assert_int_equal(s->read_seq, 3);
@@ -393,7 +395,7 @@ TEST(unread_counts_messages_after_the_marker)
     fixture_destroy(r);
 }
 
-TEST(heads_show_only_ones_own_chats)
+TEST(summaries_include_only_the_users_own_chats)
 {
     rig *r = fixture_ready();
     story(r, MESH__HISTORY_RULE__HISTORY_ALL);
@@ -406,7 +408,7 @@ TEST(heads_show_only_ones_own_chats)
     assert_int_equal(s->last->seq, 6); /* the removal */
     assert_int_equal(s->last->kind, MESH__ENTRY_KIND__ENTRY_REMOVED);
     assert_int_equal(s->role, MESH__ROLE__ROLE_NONE);
-    assert_int_equal(s->unread, 1); /* what was said while there */
+    assert_int_equal(s->unread, 1); /* the message sent during the membership */
     assert_int_equal(s->inbox_seq, 72);
     assert_string_equal(s->name, "the group");
     assert_string_equal(s->peer, "");
@@ -426,7 +428,7 @@ static Mesh__UserChatPage *user_chats(rig *r, const char *user, uint64_t before_
     return answer->user_chat_page;
 }
 
-TEST(chats_come_newest_first)
+TEST(chats_are_listed_newest_first)
 {
     rig *r = fixture_ready();
     for (int i = 0; i < 7; i++) {

@@ -1,12 +1,12 @@
-/* Messages that are edited, deleted and hidden: who may, what history and inboxes then have, and where a deleted text
- * is still to be found: nowhere. */
+/* Tests editing, deleting and hiding messages: permissions, the effect on history and inboxes, and that no row keeps a
+ * deleted text. */
 #include "tests/fixtures/store/edits.h"
 
 #define CANARY "the quick brown canary"
 #define DELETE MESH__CHANGE_OP__CHANGE_DELETE
 #define HIDE MESH__CHANGE_OP__CHANGE_HIDE
 
-TEST(an_edit_is_an_entry_and_history_has_the_new_text)
+TEST(edit_adds_an_entry_and_updates_the_history)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -24,8 +24,8 @@ TEST(an_edit_is_an_entry_and_history_has_the_new_text)
     assert_int_equal(news->kind, MESH__ENTRY_KIND__ENTRY_EDITED);
     assert_int_equal(news->ref_seq, 1);
     assert_string_equal(change_text(r, news), "hello");
-    assert_int_equal(news->count, 1); /* it is not one more to read */
-    /* the same request again, and another one under its id */
+    assert_int_equal(news->count, 1); /* an edit does not count as unread */
+    /* a retry, then a different request with the same ID */
     answer = change_ask(r, &edit);
     assert_true(answer->sent->dup);
     assert_int_equal(answer->sent->seq, 2);
@@ -33,7 +33,7 @@ TEST(an_edit_is_an_entry_and_history_has_the_new_text)
     ASSERT_FAULT(change_ask(r, &edit), FAULT_CONFLICT);
 }
 
-TEST(only_the_author_edits_and_only_in_time)
+TEST(changes_require_the_author_and_respect_the_time_limit)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -48,20 +48,20 @@ TEST(only_the_author_edits_and_only_in_time)
     fixture_sleep(r, 61000);
     const Mesh__Msg *refused = change_ask(r, &late);
     ASSERT_FAULT(refused, FAULT_DENIED);
-    assert_string_equal(refused->fault->detail, FAULT_DETAIL_LATE); /* not the role */
-    late.op = HIDE;                                                 /* for oneself it is never too late */
+    assert_string_equal(refused->fault->detail, FAULT_DETAIL_LATE); /* denied for the time limit, not for the role */
+    late.op = HIDE;                                                 /* hiding has no time limit */
     late.client_msg_id = fixture_id(r);
     ASSERT_KIND(change_ask(r, &late), SENT);
     assert_string_equal(change_text(r, change_see(r, "ann", "g", 2)), "mine");
-    late = change_of(r, "ann", "g", DELETE, 2); /* an admin may always */
+    late = change_of(r, "ann", "g", DELETE, 2); /* admins have no time limit */
     late.limit_ms = 60000;
     ASSERT_KIND(change_ask(r, &late), SENT);
     assert_true(change_see(r, "ann", "g", 2)->deleted);
     ASSERT_FAULT(change_edit(r, "bob", "g", 2, "again"), FAULT_NOT_FOUND);
 }
 
-/* What was not fetched yet comes as it is now. */
-TEST(a_device_that_was_away_gets_the_new_text)
+/* Inbox entries that were not fetched yet show the current text. */
+TEST(offline_device_gets_the_edited_text)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -78,8 +78,8 @@ TEST(a_device_that_was_away_gets_the_new_text)
     assert_int_equal(page->entries[2]->entry->ref_seq, 1);
 }
 
-/* Two people, or so many that inbox rows only name the message. */
-TEST(a_deleted_text_is_in_no_row)
+/* Runs with two members, and with enough members that inbox rows only reference the message. */
+TEST(deleted_text_is_in_no_row)
 {
     static const char *const members[] = { "bob", "bob cat dan eve fay gus hal ida" };
     for (unsigned i = 0; i < 2; i++) {
@@ -96,7 +96,7 @@ TEST(a_deleted_text_is_in_no_row)
         ASSERT_KIND(change_do(r, "ann", "g", DELETE, 2), SENT);
         fixture_run(r);
         assert_int_equal(change_find(r, CANARY), 0);
-        Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10); /* removed, and still to get what came before */
+        Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10); /* bob was removed but still gets the earlier entries */
         assert_int_equal(page->n_entries, 5);
         assert_true(page->entries[1]->entry->deleted);
         assert_true(page->entries[2]->entry->quote->deleted);
@@ -106,8 +106,8 @@ TEST(a_deleted_text_is_in_no_row)
     }
 }
 
-/* All in one log entry: the message is in no inbox yet when it is deleted. */
-TEST(deleted_in_the_moment_it_was_sent)
+/* The send and the deletion share a log entry, so the message is in no inbox yet when it is deleted. */
+TEST(message_deleted_in_the_same_log_entry_leaves_no_text)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -128,8 +128,8 @@ TEST(deleted_in_the_moment_it_was_sent)
     assert_true(fixture_inbox(r, "bob", 1, 1)->entries[0]->entry->deleted);
 }
 
-/* The chat is in another shard: its deletion comes like every other entry. */
-TEST(copies_in_another_shard_follow)
+/* The chat is on another shard, so the deletion arrives as an ordinary inbox append. */
+TEST(deletion_removes_copies_on_other_shards)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -160,9 +160,9 @@ TEST(copies_in_another_shard_follow)
     }
 }
 
-/* Bob has not fetched the message when he is removed. What it says later is not for him: not in his inbox, not in
- * history, not in his list of chats, and not in a quote. */
-TEST(who_left_gets_no_later_text)
+/* Bob is removed before he fetches the message. A later edit must not reach him through his inbox, the history, his
+ * chat list or a quote. */
+TEST(former_member_does_not_see_later_edits)
 {
     static const char *const members[] = { "bob cat", "bob cat dan eve fay gus hal ida" };
     for (unsigned i = 0; i < 2; i++) {
@@ -189,7 +189,7 @@ TEST(who_left_gets_no_later_text)
     }
 }
 
-TEST(for_me_alone)
+TEST(hidden_message_is_hidden_only_for_that_user)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -197,7 +197,7 @@ TEST(for_me_alone)
     ASSERT_KIND(change_do(r, "bob", chat, HIDE, 1), SENT);
     Mesh__Msg *again = change_do(r, "bob", chat, HIDE, 1);
     ASSERT_KIND(again, SENT);
-    assert_true(again->sent->dup); /* nothing has changed, and no entry was made */
+    assert_true(again->sent->dup); /* nothing changed, so no entry was added */
     assert_int_equal(again->sent->seq, 2);
     Mesh__Entry *hidden = change_see(r, "bob", chat, 1);
     assert_true(hidden->deleted);
@@ -206,7 +206,7 @@ TEST(for_me_alone)
     assert_false(change_see(r, "ann", chat, 1)->deleted);
 }
 
-TEST(for_me_also_after_i_have_left)
+TEST(former_member_can_hide_a_message)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -214,14 +214,14 @@ TEST(for_me_also_after_i_have_left)
     ASSERT_KIND(fixture_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
     Mesh__Msg *done = change_do(r, "bob", "g", HIDE, 2);
     ASSERT_KIND(done, SENT);
-    assert_int_equal(done->sent->seq, 3); /* the members get no entry of it */
+    assert_int_equal(done->sent->seq, 3); /* no entry is added to the chat */
     assert_true(change_see(r, "bob", "g", 2)->deleted);
     assert_false(change_see(r, "cat", "g", 2)->deleted);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "+1", false), FAULT_DENIED);
     fixture_destroy(r);
 }
 
-TEST(who_may_not_post_may_not_edit)
+TEST(editing_requires_permission_to_post)
 {
     rig *r = fixture_ready();
     Mesh__Rules rules = MESH__RULES__INIT;
@@ -234,8 +234,8 @@ TEST(who_may_not_post_may_not_edit)
     fixture_destroy(r);
 }
 
-/* Whoever joined later may not see the message, and so neither its new text nor a quote of it. */
-TEST(an_edit_tells_nobody_what_was_before_their_time)
+/* A member who joined later cannot see the message, and therefore cannot see its edited text or a quote of it. */
+TEST(edit_does_not_reveal_messages_from_before_joining)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_FROM_JOIN), SENT);
@@ -244,7 +244,7 @@ TEST(an_edit_tells_nobody_what_was_before_their_time)
     assert_int_equal(change_see(r, "ann", "g", 3)->quote->body.len, 8);
     ASSERT_KIND(fixture_edit(r, "ann", "g", "add", MESH__EDIT_OP__EDIT_ADD, "eve"), SENT);
     ASSERT_KIND(change_edit(r, "ann", "g", 2, "among us two"), SENT);
-    assert_true(change_see(r, "eve", "g", 5)->off); /* the edge leaves out the text */
+    assert_true(change_see(r, "eve", "g", 5)->off); /* the edge omits the text */
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "still"), SENT);
     assert_int_equal(change_see(r, "eve", "g", 6)->quote->body.len, 0);
     assert_int_equal(change_see(r, "eve", "g", 6)->quote->seq, 2);
@@ -252,8 +252,8 @@ TEST(an_edit_tells_nobody_what_was_before_their_time)
     ASSERT_FAULT(change_reply(r, "eve", "g", 2, "what?"), FAULT_NOT_FOUND);
 }
 
-/* The list of chats shows the last message, and not that somebody has reacted to one. */
-TEST(the_list_shows_messages)
+/* The chat list shows the last message, not a later reaction or edit entry. */
+TEST(chat_summary_shows_the_last_message)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -275,7 +275,7 @@ TEST(the_list_shows_messages)
         assert_int_equal(answer->chat_list->chats[0]->last->seq, 2);
         assert_string_equal(change_text(r, answer->chat_list->chats[0]->last), "three");
         assert_int_equal(answer->chat_list->chats[0]->unread, 2);
-        fixture_close(r); /* and the same from the rows */
+        fixture_close(r); /* repeat with the chat loaded from disk */
         fixture_open(r);
         fixture_with_router(r);
     }

@@ -1,4 +1,4 @@
-/* Which message names a file of ours: a store says so to the edges that keep them. */
+/* Tests the queries by which edges check whether a message still references an uploaded file. */
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/retention.h"
 
@@ -33,7 +33,7 @@ static bool is_named(rig *r, const char *chat, uint64_t seq, const char *id)
     return answer->file_named->named;
 }
 
-/* The same of a message that the edge knows only by what its sender called it. */
+/* Like is_named, but identifies the message by its sender and client_msg_id. */
 static bool is_sent(rig *r, const char *chat, const char *sender, const char *client_msg_id, const char *id)
 {
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
@@ -48,11 +48,11 @@ static bool is_sent(rig *r, const char *chat, const char *sender, const char *cl
     return answer->file_named->named;
 }
 
-TEST(a_file_is_named_until_its_message_is_deleted)
+TEST(file_is_referenced_until_its_message_is_deleted)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    for (int i = 0; i < 2; i++) { /* also when the client repeats it */
+    for (int i = 0; i < 2; i++) { /* a retry also returns the files */
         Mesh__Msg *answer = post_file(r, "m1", "parley:" FILE_1 ".46893943c1857c268e64dbdc95e5d0ee");
         assert_int_equal(answer->sent->dup, i);
         assert_int_equal(answer->sent->n_files, 1);
@@ -73,8 +73,8 @@ TEST(a_file_is_named_until_its_message_is_deleted)
     fixture_destroy(r);
 }
 
-/* Its entry is older than messages may be, and its client_msg_id is forgotten. */
-TEST(a_picture_is_named_while_the_group_shows_it)
+/* The avatar's entry is past the retention period, and its client_msg_id has been purged. */
+TEST(avatar_is_referenced_while_the_group_uses_it)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");

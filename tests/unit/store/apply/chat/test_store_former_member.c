@@ -94,7 +94,7 @@ TEST(leaving_a_direct_chat_again_names_the_last_received_message)
 }
 
 /* In a large group, inbox rows refer to the message instead of copying it. */
-TEST(the_time_of_a_later_edit_is_withheld)
+TEST(time_of_a_later_edit_is_withheld)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);

@@ -1,4 +1,4 @@
-/* Messages of an older system: they have their own time, and are no news to anybody. */
+/* Tests imported history: messages keep their original time and cause no unread count or push notification. */
 #include "store/batch.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/push_store.h"
@@ -20,9 +20,9 @@ static Mesh__Msg *import(rig *r, const char *user, const char *peer, const char 
     return ask(r, &send);
 }
 
-TEST(old_messages_are_no_news)
+TEST(imported_messages_are_not_unread_or_pushed)
 {
-    rig *r = fixture_with_phone(); /* bob's */
+    rig *r = fixture_with_phone(); /* bob has a push token */
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_KIND(import(r, "ann", "bob", "m1", LONG_AGO), SENT);
     ASSERT_KIND(import(r, "cat", "bob", "m1", LONG_AGO), SENT);
@@ -47,7 +47,7 @@ TEST(old_messages_are_no_news)
     fixture_destroy(r);
 }
 
-TEST(they_come_before_the_new_ones)
+TEST(import_is_denied_after_the_first_live_message)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -72,7 +72,7 @@ static Mesh__Msg *ask_many(rig *r, Mesh__Send *const *sends, size_t n)
     return fixture_ask(r, &msg);
 }
 
-TEST(many_come_in_their_order)
+TEST(batch_import_keeps_the_order)
 {
     rig *r = fixture_ready();
     Mesh__Send sends[4], *list[4];
@@ -85,9 +85,9 @@ TEST(many_come_in_their_order)
         sends[i].past_ms = LONG_AGO + i;
         list[i] = &sends[i];
     }
-    ASSERT_KIND(ask(r, &sends[1]), SENT); /* alone, as before there were many */
+    ASSERT_KIND(ask(r, &sends[1]), SENT); /* imported singly beforehand */
     char *user = sends[2].user;
-    sends[2].user = fixture_q(r, "cat"); /* no member */
+    sends[2].user = fixture_q(r, "cat"); /* not a member */
     Mesh__Msg *refused = ask_many(r, list, 4);
     ASSERT_FAULT(refused, FAULT_NOT_FOUND);
     assert_int_equal(refused->fault->place, 3);
@@ -108,8 +108,8 @@ TEST(many_come_in_their_order)
     fixture_destroy(r);
 }
 
-/* A log entry has room for so many messages, and these count one by one. */
-TEST(many_fill_a_log_entry)
+/* Each message of a batch counts towards the operation limit of a log entry. */
+TEST(import_batches_count_towards_the_log_entry_limit)
 {
     store_batch *batch = store_batch_new();
     uint8_t bytes[4] = { 0 };
@@ -128,7 +128,7 @@ TEST(many_fill_a_log_entry)
     store_batch_destroy(&batch);
 }
 
-TEST(what_is_no_old_message_changes_nothing)
+TEST(invalid_import_changes_nothing)
 {
     rig *r = fixture_ready();
     char *bob = fixture_q(r, "bob");
@@ -136,7 +136,7 @@ TEST(what_is_no_old_message_changes_nothing)
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m1", "text");
     send.past_ms = LONG_AGO;
-    ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID); /* a release that does not know the field would do it */
+    ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID); /* an older release would ignore past_ms and store it */
     send.n_mentions = 1;
     send.mentions = &bob;
     ASSERT_FAULT(ask(r, &send), FAULT_INVALID);

@@ -1,8 +1,8 @@
-/* Unread mentions at a store core: what adds one, what ends it, and what a list of chats says of them. */
+/* Tests unread mention counts: how they rise and fall, and how the chat list reports them. */
 #include "store/apply/common/notice.h"
 #include "tests/fixtures/store/state.h"
 
-/* A message of ann in a group of another shard comes into bob's inbox. */
+/* Appends a message from ann, in a group on another shard, to bob's inbox. */
 static void hear(rig *r, uint64_t seq, const char *mentioned, bool all)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_q(r, "room"), seq, "ann", "hello");
@@ -18,7 +18,7 @@ static uint32_t mentions(rig *r)
     return fixture_chat_state(r, "bob", fixture_q(r, "room"))->mentions;
 }
 
-/* What the list of chats asks the chat's store with. */
+/* Returns the mention count in bob's chat list. */
 static uint32_t listed(rig *r)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
@@ -31,7 +31,7 @@ static uint32_t listed(rig *r)
     return answer->user_chat_page->chats[0]->mentions;
 }
 
-/* The chat's store says that bob has read up to seq. */
+/* Delivers a notice from the chat's store that bob has read up to seq. */
 static void read_up_to(rig *r, uint64_t seq)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -73,14 +73,14 @@ TEST(mentions_are_counted_until_they_are_read)
     read_up_to(r, 4);
     assert_int_equal(mentions(r), 1);
     assert_int_equal(listed(r), 1);
-    read_up_to(r, 3); /* late */
+    read_up_to(r, 3); /* arrives out of order */
     assert_int_equal(mentions(r), 1);
     read_up_to(r, 5);
     assert_int_equal(mentions(r), 0);
     fixture_destroy(r);
 }
 
-/* Ann edits or deletes a message; seq is that of the entry that says so. */
+/* Ann edits or deletes message `of`. `seq` is the seq of the change's own entry. */
 static void change(rig *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, const char *mentioned)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_q(r, "room"), seq, "ann", "hello");
@@ -90,7 +90,7 @@ static void change(rig *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, cons
     ASSERT_KIND(fixture_append(r, &entry, seq - 1, "bob"), APPENDED);
 }
 
-TEST(a_changed_message_mentions_whom_it_names_now)
+TEST(edits_and_deletions_update_the_mention_count)
 {
     const Mesh__EntryKind edited = MESH__ENTRY_KIND__ENTRY_EDITED, deleted = MESH__ENTRY_KIND__ENTRY_DELETED;
     rig *r = bobs();
@@ -108,13 +108,13 @@ TEST(a_changed_message_mentions_whom_it_names_now)
     assert_int_equal(mentions(r), 1);
     read_up_to(r, 2);
     assert_int_equal(mentions(r), 0);
-    change(r, 9, edited, 2, "bob"); /* he has read that message */
+    change(r, 9, edited, 2, "bob"); /* he has already read that message */
     assert_int_equal(mentions(r), 0);
     assert_int_equal(listed(r), 0);
     fixture_destroy(r);
 }
 
-TEST(what_is_read_before_it_arrives_is_no_mention)
+TEST(mention_read_before_it_arrives_is_not_counted)
 {
     rig *r = bobs();
     hear(r, 1, "", false);
@@ -127,19 +127,19 @@ TEST(what_is_read_before_it_arrives_is_no_mention)
     fixture_destroy(r);
 }
 
-TEST(whoever_answers_has_read)
+TEST(own_message_clears_mentions)
 {
     rig *r = bobs();
     hear(r, 1, "bob", false);
     assert_int_equal(mentions(r), 1);
     Mesh__Entry entry = fixture_entry(r, fixture_q(r, "room"), 2, "bob", "yes?");
-    entry.mentions = fixture_list(r, "bob", &entry.n_mentions); /* of oneself */
+    entry.mentions = fixture_list(r, "bob", &entry.n_mentions); /* mentions himself */
     ASSERT_KIND(fixture_append(r, &entry, 1, "bob"), APPENDED);
     assert_int_equal(mentions(r), 0);
     fixture_destroy(r);
 }
 
-TEST(there_is_an_end_to_mentions)
+TEST(mention_count_is_capped)
 {
     rig *r = bobs();
     for (uint64_t seq = 1; seq <= STORE_MENTIONS_MAX + 5; seq++) {
@@ -151,10 +151,10 @@ TEST(there_is_an_end_to_mentions)
     fixture_destroy(r);
 }
 
-TEST(who_never_came_finds_them_in_the_list)
+TEST(mentions_before_registration_appear_in_the_chat_list)
 {
     rig *r = fixture_ready();
-    fixture_hello(r, "cat", "phone", 0, UINT64_MAX); /* the log says now what every voter knows */
+    fixture_hello(r, "cat", "phone", 0, UINT64_MAX); /* raises the log's feature level */
     hear(r, 1, "bob", false);
     assert_int_equal(fixture_rows(r, "k"), 0);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);

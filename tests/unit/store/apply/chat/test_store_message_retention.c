@@ -1,5 +1,5 @@
-/* Messages that are older than they may be kept: no row has them, nobody takes them for missing, and all else goes on.
- */
+/* Tests message retention: expired messages are deleted from all rows, are not reported as missing, and do not affect
+ * other requests. */
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reports.h"
 #include "tests/fixtures/store/edits.h"
@@ -58,7 +58,7 @@ static void deal_with(rig *r, const char *chat, uint64_t seq)
     ASSERT_KIND(fixture_ask(r, &msg), DONE);
 }
 
-/* Everything that can belong to a message. */
+/* Creates messages with every kind of related row: a reply, a reaction, a pin, an edit and a report. */
 static void talk(rig *r, const char *chat)
 {
     (void)fixture_say(r, "ann", "bob", CANARY);
@@ -71,7 +71,7 @@ static void talk(rig *r, const char *chat)
     assert_int_equal(fixture_rows(r, "m"), 6);
 }
 
-TEST(what_is_too_old_leaves_the_rows)
+TEST(expired_messages_are_deleted_from_all_rows)
 {
     const Mesh__History newest = MESH__HISTORY__INIT;
     rig *r = fixture_ready();
@@ -84,7 +84,7 @@ TEST(what_is_too_old_leaves_the_rows)
     (void)fixture_say(r, "ann", "bob", "young");
     fixture_pass_days(r, 1);
     assert_int_equal(stat(r, STORE_M_EXPIRED), 6);
-    assert_int_equal(change_find(r, CANARY), 1); /* in the report, which the operator has not dealt with */
+    assert_int_equal(change_find(r, CANARY), 1); /* kept in the report until it is resolved */
     deal_with(r, chat, 1);
     assert_int_equal(change_find(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 1);
@@ -99,8 +99,8 @@ TEST(what_is_too_old_leaves_the_rows)
     fixture_destroy(r);
 }
 
-/* The list of chats, the state feed and the badge of a sleeping phone count the same. */
-TEST(what_is_gone_is_not_unread)
+/* The chat list, the state feed and the push notification badge must agree. */
+TEST(expired_messages_are_not_unread)
 {
     rig *r = fixture_with_phone();
     fixture_keep_days(r, "2");
@@ -126,7 +126,7 @@ TEST(what_is_gone_is_not_unread)
     fixture_destroy(r);
 }
 
-TEST(who_asks_for_it_is_told_that_it_is_not_there)
+TEST(requests_for_expired_messages_find_nothing)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
@@ -152,15 +152,15 @@ TEST(who_asks_for_it_is_told_that_it_is_not_there)
     ASSERT_FAULT(change_reply(r, "bob", chat, 1, "to what?"), FAULT_NOT_FOUND);
     ASSERT_FAULT(change_edit(r, "ann", chat, 1, "what?"), FAULT_NOT_FOUND);
     ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "something else"),
-                SENT); /* nobody remembers the first one */
+                SENT); /* the first use of this ID has expired */
     assert_int_equal(fixture_say(r, "bob", "ann", "on it goes")->seq, 10);
     assert_int_equal(stat(r, STORE_M_ABSENT), 0);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
 
-/* Its row is the chat's head, and the head of an inbox is its last row. */
-TEST(the_last_message_stays_without_its_text)
+/* The last entry's row is kept because it holds the chat's head. The same applies to the last row of an inbox. */
+TEST(last_expired_message_is_kept_without_its_text)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
@@ -176,7 +176,7 @@ TEST(the_last_message_stays_without_its_text)
     assert_int_equal(fixture_rows(r, "i"), 1);
     uint64_t log = stat(r, STORE_M_ENTRIES);
     fixture_pass_days(r, 1);
-    assert_true(stat(r, STORE_M_ENTRIES) <= log + 3); /* there is nothing left to do */
+    assert_true(stat(r, STORE_M_ENTRIES) <= log + 3); /* no expiry work remains */
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
@@ -189,7 +189,7 @@ TEST(the_last_message_stays_without_its_text)
     fixture_destroy(r);
 }
 
-TEST(more_than_one_portion)
+TEST(expiry_continues_across_batches_of_messages)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "1");
@@ -202,7 +202,7 @@ TEST(more_than_one_portion)
     fixture_destroy(r);
 }
 
-/* As if so many members had reacted to the message. */
+/* Writes reaction rows as if n members had reacted to the message. */
 static void put_reactions(rig *r, const char *chat, uint64_t seq, unsigned n)
 {
     store_kv_batch *batch = store_kv_batch_new();
@@ -217,7 +217,7 @@ static void put_reactions(rig *r, const char *chat, uint64_t seq, unsigned n)
     store_kv_batch_destroy(&batch);
 }
 
-TEST(more_reactions_than_one_portion)
+TEST(expiry_continues_across_batches_of_reactions)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "1");
@@ -234,7 +234,7 @@ TEST(more_reactions_than_one_portion)
     fixture_destroy(r);
 }
 
-TEST(a_group_has_a_rule_of_its_own)
+TEST(group_can_have_its_own_retention_period)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
     rig *r = fixture_ready();
@@ -253,7 +253,7 @@ TEST(a_group_has_a_rule_of_its_own)
     fixture_pass_days(r, 1);
     assert_int_equal(change_find(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 2);
-    assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync); /* the inbox has lost its first rows */
+    assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync); /* the oldest inbox rows were trimmed */
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.keep_days = STORE_KEEP_DAYS_MAX;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
@@ -263,8 +263,9 @@ TEST(a_group_has_a_rule_of_its_own)
     fixture_destroy(r);
 }
 
-/* Whoever puts others into a group with a strict rule shortens their inboxes only as long as they are in it. */
-TEST(the_rule_of_a_group_ends_with_its_messages)
+/* Adding users to a group with a short retention period must not shorten the retention of their inboxes after they
+ * leave. */
+TEST(group_retention_stops_affecting_an_inbox_after_its_messages_expire)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
     rig *r = fixture_ready();
@@ -295,7 +296,7 @@ static void post_with_rule(rig *r, const char *group, uint32_t days, const char 
     ASSERT_KIND(fixture_post_text(r, "eve", group, text), SENT);
 }
 
-TEST(there_may_be_more_rules_than_an_inbox_remembers)
+TEST(inbox_handles_more_retention_rules_than_it_can_track)
 {
     const char *const groups[] = { "a", "b", "c", "d", "e", "f" };
     rig *r = fixture_ready();
@@ -316,9 +317,8 @@ TEST(there_may_be_more_rules_than_an_inbox_remembers)
     fixture_destroy(r);
 }
 
-/* The same request after its first answer is too old to be there. */
-/* Their rows do not say from when on a rule counts. */
-TEST(rules_in_rows_of_earlier_builds_count)
+/* Rows written by earlier builds do not record when a retention rule takes effect. */
+TEST(retention_rules_in_old_rows_still_apply)
 {
     rig *r = fixture_ready();
     const mesh_hash_key *hash = mesh_conf_hash_key(r->conf);
@@ -335,7 +335,7 @@ TEST(rules_in_rows_of_earlier_builds_count)
     store_key_user(&key, mesh_id_slot(hash, "default/old"), "default/old");
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
     assert_true(store_rows_commit(rows) > 0);
-    fixture_pass_days(r, 1); /* the leader looks at all inboxes */
+    fixture_pass_days(r, 1); /* the leader scans all inboxes */
     assert_int_equal(store_users_get(users, "default/old", &user), MESH_OK);
     assert_int_equal(user->rule_days[0], 3);
     assert_int_equal(user->rule_from_ms[0], 0);
@@ -344,7 +344,7 @@ TEST(rules_in_rows_of_earlier_builds_count)
     fixture_destroy(r);
 }
 
-TEST(a_chat_is_not_made_twice)
+TEST(chat_creation_is_idempotent_after_its_entry_expires)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "1");
@@ -376,8 +376,8 @@ static void pass_both(pair *p, unsigned days)
     pair_settle(p);
 }
 
-/* A long text of another shard's group is a row here; an inbox has the short one. */
-TEST(copies_in_other_shards_go_too)
+/* A long text from a group on another shard is stored once in its own row. A short text is stored in each inbox. */
+TEST(copies_on_other_shards_also_expire)
 {
     pair *p = pair_new();
     char names[256] = "", text[2 * STORE_INBOX_INLINE + 32];
@@ -399,11 +399,11 @@ TEST(copies_in_other_shards_go_too)
     pair_settle(p);
     assert_true(fixture_rows(p->shards[1], "x") > 0);
     pass_both(p, 2);
-    assert_true(fixture_rows(p->shards[1], "x") > 0); /* a day later than what names it */
+    assert_true(fixture_rows(p->shards[1], "x") > 0); /* it expires a day after the rows that reference it */
     pass_both(p, 2);
     assert_int_equal(fixture_rows(p->shards[1], "x"), 0);
     uint64_t entries = mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES);
-    fixture_sleep(p->shards[1], 60000); /* the last row of the table is gone, and nothing more is logged for it */
+    fixture_sleep(p->shards[1], 60000); /* the table is now empty, so no more expiry entries are logged */
     assert_int_equal(mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES), entries);
     assert_int_equal(change_find(p->shards[0], CANARY) + change_find(p->shards[1], CANARY), 0);
     pair_destroy(p);

@@ -1,5 +1,5 @@
-/* Messages that a hook has changed or refused (edge/handler/moderation.h): a client that sends the same again gets the
- * ack of what was stored, whatever the hook says this time. */
+/* Tests messages that a moderation webhook changed or rejected (edge/handler/moderation.h). A retry gets the ack of the
+ * stored message, whatever the webhook decides the second time. */
 #include "mesh/msg/dedupe_hash.h"
 #include "tests/fixtures/store/store.h"
 
@@ -11,7 +11,7 @@ static uint64_t said(rig *r, Mesh__Msg *msg)
     return hash;
 }
 
-/* Ann writes `text` to bob, and the hook makes `body` of it; NULL: it refuses it. */
+/* Ann sends `text` to bob, and the webhook changes it to `body`, or rejects it if `body` is NULL. */
 static Mesh__Msg *judged(rig *r, const char *id, const char *text, const char *body)
 {
     char *chat = fixture_direct(r, "ann", "bob");
@@ -33,14 +33,14 @@ static const Mesh__Sent *sent(const Mesh__Msg *answer, uint64_t seq, bool dup)
     return answer->sent;
 }
 
-TEST(what_was_changed_stays_so)
+TEST(retry_of_a_rewritten_message_gets_the_first_ack)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     sent(judged(r, "m1", "damn", "d1"), 1, false);
     sent(judged(r, "m1", "damn", "d2"), 1, true);
-    sent(fixture_send(r, "ann", chat, "bob", "m1", "damn"), 1, true); /* the hook is dead by now */
-    sent(judged(r, "m1", "damn", NULL), 1, true);                     /* or refuses it */
+    sent(fixture_send(r, "ann", chat, "bob", "m1", "damn"), 1, true); /* the webhook is down now */
+    sent(judged(r, "m1", "damn", NULL), 1, true);                     /* the webhook rejects it now */
     ASSERT_FAULT(judged(r, "m1", "other", "d1"), FAULT_CONFLICT);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "m1", "d1"), FAULT_CONFLICT);
     Mesh__History all = MESH__HISTORY__INIT;
@@ -52,7 +52,7 @@ TEST(what_was_changed_stays_so)
     fixture_destroy(r);
 }
 
-TEST(what_was_let_through_is_not_refused_later)
+TEST(retry_of_an_accepted_message_is_not_rejected)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -83,7 +83,7 @@ static Mesh__Msg *judged_edit(rig *r, const char *text, const char *body)
     return fixture_ask(r, &msg);
 }
 
-TEST(edits_too)
+TEST(retry_of_a_moderated_edit_gets_the_first_ack)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "hi");
@@ -95,7 +95,7 @@ TEST(edits_too)
     fixture_destroy(r);
 }
 
-/* A hook refuses the name of a group. Its edge asks with the hash that the store has made of the request. */
+/* The webhook rejects a group name. The edge checks for an earlier attempt with the request's deduplication hash. */
 static Mesh__Msg *refused_name(rig *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
 {
     mesh_buf scratch = { 0 };
@@ -108,7 +108,7 @@ static Mesh__Msg *refused_name(rig *r, Mesh__Msg__BodyCase kind, const void *req
     return fixture_ask(r, &msg);
 }
 
-TEST(names_of_groups_too)
+TEST(retry_of_an_accepted_group_name_is_not_rejected)
 {
     rig *r = fixture_ready();
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
@@ -117,7 +117,7 @@ TEST(names_of_groups_too)
     edit.client_msg_id = (char *)"n";
     edit.op = MESH__EDIT_OP__EDIT_RENAME;
     edit.name = (char *)"new";
-    ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED); /* there is no such group */
+    ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED); /* the group does not exist */
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED);
     sent(fixture_edit(r, "ann", "g", "n", MESH__EDIT_OP__EDIT_RENAME, "new"), 2, false);
@@ -127,8 +127,8 @@ TEST(names_of_groups_too)
     fixture_destroy(r);
 }
 
-/* A replica of an earlier release would not obey these fields. */
-TEST(only_judged_messages_have_a_verdict)
+/* A replica of an earlier release would ignore these fields in a plain send. */
+TEST(plain_send_with_moderation_fields_is_invalid)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");

@@ -1,4 +1,4 @@
-/* What people add to messages: reactions, pins, replies, mentions; and who may do what in a group. */
+/* Tests reactions, pins, group avatars, replies, mentions, forwarding, and the roles and permissions of a group. */
 #include "store/apply/chat/reactions.h"
 #include "tests/fixtures/store/edits.h"
 
@@ -27,7 +27,7 @@ TEST(reactions_are_counted_and_bounded)
     assert_true(seen->reactions[0]->mine);
     assert_false(seen->reactions[1]->mine);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "c", false), SENT);
-    ASSERT_FAULT(change_react(r, "bob", "g", 2, "d", false), FAULT_INVALID); /* the fourth */
+    ASSERT_FAULT(change_react(r, "bob", "g", 2, "d", false), FAULT_INVALID); /* exceeds the limit of three per user */
     ASSERT_KIND(change_react(r, "bob", "g", 2, "c", true), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "+1", true), SENT);
     ASSERT_KIND(change_react(r, "ann", "g", 2, "+1", true), SENT);
@@ -43,7 +43,7 @@ TEST(reactions_are_counted_and_bounded)
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "+1", false), FAULT_NOT_FOUND);
 }
 
-TEST(a_message_has_so_many_different_reactions)
+TEST(distinct_reactions_per_message_are_limited)
 {
     rig *r = group("b0 b1 b2 b3 b4 b5 b6");
     for (unsigned i = 0; i <= STORE_REACTIONS_MAX; i++) {
@@ -97,7 +97,7 @@ TEST(pinned_messages_are_in_the_summary)
     assert_int_equal(summary(r, "bob")->pinned[0], 4);
 }
 
-TEST(a_group_has_the_picture_that_was_set_last)
+TEST(group_shows_its_latest_avatar)
 {
     rig *r = group("bob");
     assert_null(summary(r, "bob")->picture);
@@ -117,7 +117,7 @@ TEST(a_group_has_the_picture_that_was_set_last)
     ASSERT_KIND(change_picture(r, "ann", "g", NULL), SENT);
     assert_null(summary(r, "bob")->picture);
     assert_true(change_see(r, "bob", "g", seq + 1)->off);
-    ASSERT_KIND(change_picture(r, "ann", "g", NULL), SENT); /* it has none: no entry */
+    ASSERT_KIND(change_picture(r, "ann", "g", NULL), SENT); /* no avatar to remove, so no entry */
     assert_int_equal(summary(r, "bob")->last->seq, seq + 1);
 }
 
@@ -127,13 +127,13 @@ static const char *picture_ref(rig *r, const char *user)
     return picture != NULL ? picture->ref : "";
 }
 
-TEST(a_picture_can_be_deleted)
+TEST(group_avatar_can_be_deleted)
 {
     rig *r = group("bob");
     uint64_t old = change_picture(r, "ann", "g", "parley:old")->sent->seq;
     uint64_t now = change_picture(r, "ann", "g", "parley:now")->sent->seq;
     ASSERT_FAULT(change_do(r, "bob", "g", MESH__CHANGE_OP__CHANGE_DELETE, old), FAULT_DENIED);
-    ASSERT_FAULT(change_do(r, "ann", "g", PIN, old), FAULT_NOT_FOUND); /* it is no message */
+    ASSERT_FAULT(change_do(r, "ann", "g", PIN, old), FAULT_NOT_FOUND); /* not a message */
     ASSERT_FAULT(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 1), FAULT_NOT_FOUND);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, old), SENT);
     assert_int_equal(change_find(r, "parley:old"), 0);
@@ -144,7 +144,7 @@ TEST(a_picture_can_be_deleted)
     assert_string_equal(picture_ref(r, "bob"), "");
     const Mesh__Entry *told = change_see(r, "bob", "g", now + 2);
     assert_true(told->kind == MESH__ENTRY_KIND__ENTRY_RENAMED && told->off);
-    ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, now), SENT); /* it is deleted already */
+    ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, now), SENT); /* already deleted */
 }
 
 static const char *thread_page(rig *r, const char *user, uint64_t thread, Mesh__History ask)
@@ -155,7 +155,7 @@ static const char *thread_page(rig *r, const char *user, uint64_t thread, Mesh__
     return fixture_seqs(r, answer->page);
 }
 
-TEST(replies_make_a_thread)
+TEST(replies_form_a_thread)
 {
     rig *r = group("bob");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "one"), SENT);
@@ -183,7 +183,7 @@ TEST(replies_make_a_thread)
     ASSERT_FAULT(change_reply(r, "bob", "g", 99, "to nothing"), FAULT_NOT_FOUND);
 }
 
-TEST(a_quote_follows_its_message)
+TEST(quote_reflects_edits_and_deletion)
 {
     rig *r = group("bob");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "one"), SENT);
@@ -215,7 +215,7 @@ TEST(only_members_are_mentioned)
     assert_true(change_see(r, "cat", "g", 4)->mention_all);
 }
 
-TEST(a_forwarded_message_names_its_author)
+TEST(forwarded_message_keeps_its_author)
 {
     rig *r = group("bob");
     Mesh__Forwarded from = MESH__FORWARDED__INIT;
@@ -229,7 +229,7 @@ TEST(a_forwarded_message_names_its_author)
     assert_string_equal(seen->forwarded->sender, fixture_q(r, "eve"));
     assert_string_equal(seen->forwarded->chat, "");
     ASSERT_FAULT(change_edit(r, "bob", "g", 3, "words of eve"), FAULT_DENIED);
-    /* sent again when the message cannot be read any more */
+    /* a retry after the original has become unreadable */
     send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "f1", "");
     from.sender = fixture_send_body(r, "bob", "", NULL, "", "").peer;
     send.forwarded = &from;
@@ -240,7 +240,7 @@ TEST(a_forwarded_message_names_its_author)
     ASSERT_FAULT(change_send_more(r, &send), FAULT_NOT_FOUND);
 }
 
-TEST(the_owner_gives_roles)
+TEST(owner_assigns_roles)
 {
     rig *r = group("bob cat");
     ASSERT_FAULT(change_role(r, "bob", "g", "bob", MESH__ROLE__ROLE_ADMIN), FAULT_DENIED);
@@ -262,7 +262,7 @@ TEST(the_owner_gives_roles)
     assert_int_equal(summary(r, "cat")->role, MESH__ROLE__ROLE_MEMBER);
 }
 
-TEST(rules_say_who_may)
+TEST(group_rules_set_the_permissions)
 {
     rig *r = group("bob cat");
     Mesh__Rules rules = MESH__RULES__INIT;
@@ -271,7 +271,7 @@ TEST(rules_say_who_may)
     rules.add = MESH__ROLE__ROLE_MEMBER;
     rules.post = MESH__ROLE__ROLE_ADMIN;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(change_see(r, "bob", "g", 3)->rules->rename, MESH__ROLE__ROLE_ADMIN); /* as it was */
+    assert_int_equal(change_see(r, "bob", "g", 3)->rules->rename, MESH__ROLE__ROLE_ADMIN); /* unchanged */
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
@@ -279,7 +279,7 @@ TEST(rules_say_who_may)
     ASSERT_FAULT(fixture_edit(r, "bob", "g", "e3", MESH__EDIT_OP__EDIT_RENAME, "ours"), FAULT_DENIED);
     ASSERT_FAULT(fixture_post_text(r, "bob", "g", "may I?"), FAULT_DENIED);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "no"), SENT);
-    /* an admin does not take a right from the owner, nor one that the owner has kept */
+    /* an admin can neither make a permission owner-only nor change one that is */
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.rename = MESH__ROLE__ROLE_OWNER;

@@ -1,7 +1,7 @@
-/* Marks at a store core that has chats and users: who learns what was delivered and read. */
+/* Tests delivery and read receipts when the chat and its users are on the same shard. */
 #include "tests/fixtures/store/state.h"
 
-TEST(a_message_is_sent_then_delivered_then_read)
+TEST(receipts_go_from_sent_to_delivered_to_read)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -16,7 +16,7 @@ TEST(a_message_is_sent_then_delivered_then_read)
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_delivered_seq, 1);
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_read_seq, 0);
     uint64_t head = fixture_state(r, "ann", 0)->head;
-    ASSERT_KIND(fixture_got(r, "bob", "laptop", 1), DONE); /* the second device is no news */
+    ASSERT_KIND(fixture_got(r, "bob", "laptop", 1), DONE); /* a second device causes no update */
     assert_int_equal(fixture_state(r, "ann", 0)->head, head);
 
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
@@ -29,7 +29,7 @@ TEST(a_message_is_sent_then_delivered_then_read)
     fixture_destroy(r);
 }
 
-TEST(without_marks_nothing_is_written)
+TEST(no_receipt_rows_are_written_unless_requested)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -48,7 +48,7 @@ TEST(without_marks_nothing_is_written)
     fixture_destroy(r);
 }
 
-TEST(a_group_counts_when_the_last_one_has_it)
+TEST(group_receipt_requires_all_other_members)
 {
     rig *r = fixture_ready();
     char *room = fixture_q(r, "room");
@@ -75,7 +75,7 @@ TEST(a_group_counts_when_the_last_one_has_it)
     fixture_destroy(r);
 }
 
-TEST(who_leaves_holds_up_nobody)
+TEST(removed_member_does_not_block_receipts)
 {
     rig *r = fixture_ready();
     char *room = fixture_q(r, "room");
@@ -89,12 +89,12 @@ TEST(who_leaves_holds_up_nobody)
     ASSERT_KIND(fixture_edit(r, "ann", "room", "e2", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     fixture_post_text(r, "ann", "room", "five");
     ASSERT_KIND(fixture_read(r, "bob", room, 5), DONE);
-    assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, 2); /* dan came later, and has not read 5 */
+    assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, 2); /* dan joined later and has not read 5 */
     assert_string_equal(fixture_who(r, "ann", room, 5), "bob:read dan:-");
     fixture_destroy(r);
 }
 
-TEST(to_a_new_member_earlier_messages_are_read)
+TEST(earlier_messages_count_as_read_for_a_new_member)
 {
     rig *r = fixture_ready();
     char *room = fixture_q(r, "room");
@@ -105,13 +105,13 @@ TEST(to_a_new_member_earlier_messages_are_read)
     ASSERT_KIND(fixture_edit(r, "ann", "room", "e1", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     assert_int_equal(fixture_chat_state(r, "dan", room)->read_count, 2);
     assert_int_equal(fixture_chat_state(r, "dan", room)->read_seq, 0);
-    ASSERT_KIND(fixture_read(r, "dan", room, 2), DONE); /* he looks at the history */
+    ASSERT_KIND(fixture_read(r, "dan", room, 2), DONE); /* he reads the history */
     assert_int_equal(fixture_chat_state(r, "dan", room)->read_count, 2);
     assert_int_equal(fixture_chat_state(r, "dan", room)->read_seq, 2);
     fixture_destroy(r);
 }
 
-TEST(hidden_reads_are_seen_by_ones_own_devices_alone)
+TEST(hidden_read_receipts_reach_only_the_users_own_devices)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -125,7 +125,7 @@ TEST(hidden_reads_are_seen_by_ones_own_devices_alone)
     assert_int_equal(fixture_chat_state(r, "bob", chat)->read_seq, 1);
     assert_string_equal(fixture_who(r, "ann", chat, 1), "bob:got");
 
-    fixture_say(r, "cat", "bob", "hello"); /* a chat that began later */
+    fixture_say(r, "cat", "bob", "hello"); /* a chat created after the setting */
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "cat", "bob"), 1), DONE);
     assert_int_equal(fixture_chat_state(r, "cat", fixture_direct(r, "cat", "bob"))->others_read_seq, 0);
@@ -136,7 +136,7 @@ TEST(hidden_reads_are_seen_by_ones_own_devices_alone)
     fixture_destroy(r);
 }
 
-TEST(reading_ends_marked_as_unread)
+TEST(reading_clears_marked_as_unread)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -145,13 +145,13 @@ TEST(reading_ends_marked_as_unread)
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_UNREAD, chat, 1), DONE);
     assert_true(fixture_chat_state(r, "bob", chat)->marked_unread);
-    assert_int_equal(fixture_chat_state(r, "bob", chat)->marked_ms, 0); /* that is the store's own business */
+    assert_int_equal(fixture_chat_state(r, "bob", chat)->marked_ms, 0); /* internal field, not exposed */
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
     assert_false(fixture_chat_state(r, "bob", chat)->marked_unread);
     fixture_destroy(r);
 }
 
-TEST(read_all_reads_all)
+TEST(read_all_marks_every_chat_as_read)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -176,7 +176,7 @@ TEST(read_all_reads_all)
     fixture_destroy(r);
 }
 
-TEST(what_a_new_device_finds_in_its_list_was_delivered)
+TEST(first_attach_marks_existing_messages_as_delivered)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);

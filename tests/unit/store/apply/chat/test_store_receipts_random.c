@@ -1,6 +1,6 @@
-/* Random reads, acks, messages, joins and leaves in one group, against a model that knows who has got what: an author
- * learns that all others have a message exactly when they have it. The store starts anew now and then, so what it keeps
- * in memory of a chat must say the same as the rows. */
+/* Compares receipts with a model under random reads, acks, messages, joins and leaves in one group. An author must see
+ * a receipt exactly when all other members have the message. The store restarts at random, so its cached state must
+ * agree with its rows. */
 #include "mesh/rand.h"
 #include "tests/fixtures/store/state.h"
 
@@ -20,8 +20,8 @@ typedef struct model {
     mesh_rand rand;
     person people[PEOPLE];
     uint64_t head;
-    int author[MESSAGES + 1];                           /* -1: a change of the group */
-    bool all_got[MESSAGES + 1], all_read[MESSAGES + 1]; /* at some time */
+    int author[MESSAGES + 1];                           /* -1 for a membership change */
+    bool all_got[MESSAGES + 1], all_read[MESSAGES + 1]; /* was true at some point */
     unsigned edits;
 } model;
 
@@ -30,7 +30,7 @@ static unsigned below(model *m, unsigned limit)
     return (unsigned)mesh_rand_below(&m->rand, limit);
 }
 
-/* Have all others who count got, or read, the message? */
+/* Returns true if all other relevant members have received the message, or read it if `read` is set. */
 static bool have_all(const model *m, uint64_t seq, bool read)
 {
     unsigned n = 0;
@@ -66,10 +66,10 @@ static void check(model *m)
         m->all_got[seq] = m->all_got[seq] || all_got;
         m->all_read[seq] = m->all_read[seq] || all_read;
         if ((all_got && got[by] < seq) || (all_read && read[by] < seq)) {
-            fail_msg("%s does not know that all have message %u", names[by], (unsigned)seq);
+            fail_msg("%s has no receipt although all members have message %u", names[by], (unsigned)seq);
         }
         if ((got[by] >= seq && !m->all_got[seq]) || (read[by] >= seq && !m->all_read[seq])) {
-            fail_msg("%s believes that all have message %u", names[by], (unsigned)seq);
+            fail_msg("%s has a receipt although not all members have message %u", names[by], (unsigned)seq);
         }
     }
 }
@@ -117,7 +117,7 @@ static void step(model *m)
     }
 }
 
-/* All rows of feeds, members and positions. */
+/* Hashes all state feed, member and position rows. */
 static uint64_t rows_of_marks(rig *r)
 {
     uint64_t hash = 1469598103934665603u;
@@ -135,8 +135,8 @@ static uint64_t rows_of_marks(rig *r)
     return hash;
 }
 
-/* slow: one person reads nothing for a long time, so that marks rise by hundreds at once. forgetful: the store starts
- * anew now and then. Returns a digest of the rows. */
+/* Runs one random scenario and returns a hash of the rows. With `slow`, one member rarely reads, so that receipts
+ * advance by hundreds at once. With `forgetful`, the store restarts at random. */
 static uint64_t play(uint64_t seed, bool slow, bool forgetful)
 {
     model *m = mesh_alloc(sizeof *m);
@@ -177,14 +177,14 @@ static uint64_t play(uint64_t seed, bool slow, bool forgetful)
     return rows;
 }
 
-TEST(authors_know_what_is_true)
+TEST(receipts_match_the_model)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
-        assert_true(play(seed, false, true) == play(seed, false, false)); /* replicas agree, whatever they remember */
+        assert_true(play(seed, false, true) == play(seed, false, false)); /* the rows must not depend on the cache */
     }
 }
 
-TEST(authors_know_it_after_a_long_silence)
+TEST(receipts_match_the_model_with_a_slow_reader)
 {
     for (uint64_t seed = 1; seed <= 3; seed++) {
         (void)play(seed, true, true);

@@ -1,8 +1,8 @@
-/* Marks between two shards: users and their chat are stored apart, and stores and routers fail in between. */
+/* Tests receipts when users and their chat are on different shards, with store and router failures. */
 #include "store/apply/common/notice.h"
 #include "tests/fixtures/store/two_shards.h"
 
-/* Ann and her chat with bob are in shard 0, bob is in shard 1. */
+/* Ann and her chat with bob are on shard 0. Bob is on shard 1. */
 typedef struct cast {
     pair *p;
     const char *ann, *bob;
@@ -30,7 +30,7 @@ static cast cast_new(void)
     return c;
 }
 
-TEST(marks_travel_like_messages)
+TEST(receipts_cross_shards_through_the_outbox)
 {
     cast c = cast_new();
     fixture_say(c.chats, c.ann, c.bob, "one");
@@ -44,11 +44,11 @@ TEST(marks_travel_like_messages)
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_count, 1);
-    assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 10)->head, 1); /* none of it went into an inbox */
+    assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 10)->head, 1); /* receipts add no inbox entries */
     pair_destroy(c.p);
 }
 
-TEST(no_crash_loses_a_mark)
+TEST(receipts_survive_a_restart)
 {
     cast c = cast_new();
     fixture_say(c.chats, c.ann, c.bob, "one");
@@ -59,7 +59,7 @@ TEST(no_crash_loses_a_mark)
     pair_restart(c.p, 0);
     pair_restart(c.p, 1);
     c.p->deaf = false;
-    c.p->lost = 2; /* and two answers: the marks come twice */
+    c.p->lost = 2; /* lose two confirmations, so the receipts arrive twice */
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
@@ -67,14 +67,14 @@ TEST(no_crash_loses_a_mark)
     pair_destroy(c.p);
 }
 
-/* A mark that comes late does not end what the user has marked since. */
-TEST(an_old_mark_does_not_undo_marked_as_unread)
+/* A delayed read receipt must not clear a later "mark as unread". */
+TEST(delayed_receipt_does_not_clear_marked_as_unread)
 {
     cast c = cast_new();
     fixture_say(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
-    c.bobs->now.wall += 5000; /* the clock of this store */
+    c.bobs->now.wall += 5000; /* only this store's clock */
     ASSERT_KIND(fixture_set(c.bobs, c.bob, MESH__STATE_OP__STATE_UNREAD, c.chat, 1), DONE);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
@@ -86,8 +86,8 @@ TEST(an_old_mark_does_not_undo_marked_as_unread)
     pair_destroy(c.p);
 }
 
-/* More chats than one log entry takes, in both shards, while stores die. */
-TEST(read_all_goes_on_after_a_crash)
+/* Uses more chats than fit in one log entry, spread over both shards, and restarts a store midway. */
+TEST(read_all_resumes_after_a_restart)
 {
     cast c = cast_new();
     const unsigned n = STORE_SWEEP_CHATS * 5 / 2;
@@ -115,7 +115,7 @@ TEST(read_all_goes_on_after_a_crash)
     pair_destroy(c.p);
 }
 
-TEST(hiding_reaches_chats_elsewhere)
+TEST(hide_read_setting_reaches_chats_on_other_shards)
 {
     cast c = cast_new();
     fixture_say(c.chats, c.ann, c.bob, "one");
@@ -130,8 +130,8 @@ TEST(hiding_reaches_chats_elsewhere)
     pair_destroy(c.p);
 }
 
-/* The feed, the marks and what is owed go along when slots move, under the same numbers. */
-TEST(slots_take_the_feed_along)
+/* The state feed, the receipts and pending notices move with their slot and keep their sequence numbers. */
+TEST(state_feed_and_receipts_move_with_their_slot)
 {
     cast c = cast_new();
     fixture_say(c.chats, c.ann, c.bob, "one");
@@ -157,8 +157,9 @@ TEST(slots_take_the_feed_along)
     pair_destroy(c.p);
 }
 
-/* That the chat is a request may be told later than that the message has come. Then it must not look answered. */
-TEST(a_late_request_shows_nothing)
+/* The notice that the chat is a message request can arrive after the delivery receipt. The sender must still see no
+ * receipt. */
+TEST(message_request_shows_no_receipt_if_its_notice_is_late)
 {
     cast c = cast_new();
     Mesh__Settings settings = MESH__SETTINGS__INIT;
@@ -188,8 +189,8 @@ TEST(a_late_request_shows_nothing)
     pair_destroy(c.p);
 }
 
-/* A router that answers with gaps, or an entry that is no mark's, does no harm. */
-TEST(nonsense_changes_nothing)
+/* A router reports a gap for a notice, and a notice has the wrong recipient. Neither has any effect. */
+TEST(invalid_notices_change_nothing)
 {
     cast c = cast_new();
     fixture_say(c.chats, c.ann, c.bob, "one");

@@ -1,4 +1,4 @@
-/* Messages that are reported to the operator, asked of a store core: what is kept, for how long, and of whom. */
+/* Tests abuse reports: their contents, who may file them, and listing and resolving them. */
 #include "store/apply/chat/reports.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
@@ -42,14 +42,14 @@ static Mesh__Msg *take_off(rig *r, const char *chat, uint64_t seq)
     return fixture_ask(r, &msg);
 }
 
-TEST(a_report_keeps_the_message_and_the_words)
+TEST(report_stores_the_message_and_the_reasons)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_KIND(fixture_post_text(r, "bob", "g1", "rude words"), SENT);
     ASSERT_KIND(report(r, "ann", "g1", 2, "insults"), DONE);
     ASSERT_KIND(report(r, "cat", "g1", 2, "rude"), DONE);
-    ASSERT_KIND(report(r, "ann", "g1", 2, "insults me"), DONE); /* replaces the first words */
+    ASSERT_KIND(report(r, "ann", "g1", 2, "insults me"), DONE); /* replaces her first reason */
     const Mesh__ReportPage *page = all(r);
     assert_int_equal(page->n_items, 1);
     assert_string_equal(page->items[0]->entry->sender, "default/bob");
@@ -60,7 +60,7 @@ TEST(a_report_keeps_the_message_and_the_words)
     fixture_destroy(r);
 }
 
-TEST(who_may_not_read_it_cannot_report_it)
+TEST(reporting_requires_access_to_the_message)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -72,7 +72,7 @@ TEST(who_may_not_read_it_cannot_report_it)
     fixture_destroy(r);
 }
 
-TEST(the_list_is_paged_bounded_and_gets_shorter)
+TEST(reports_are_paginated_limited_and_removable)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -90,7 +90,7 @@ TEST(the_list_is_paged_bounded_and_gets_shorter)
     ASSERT_KIND(take_off(r, "g1", 2), DONE);
     ASSERT_FAULT(take_off(r, "g1", 2), FAULT_NOT_FOUND);
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT - 1);
-    ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE); /* there is room again */
+    ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE); /* below the limit again */
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT);
     fixture_destroy(r);
 }

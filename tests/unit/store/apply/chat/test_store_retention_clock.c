@@ -1,5 +1,5 @@
-/* Nothing is deleted too early: not by a wrong clock, and not by a rule that somebody takes back. And who may set the
- * rule of a direct chat. */
+/* Tests that messages never expire too early, whether because of a clock jump or a retention rule that is reverted.
+ * Also tests who may set the retention of a direct chat. */
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/retention_clock.h"
 #include "tests/fixtures/store/blocks.h"
@@ -21,7 +21,7 @@ static Mesh__Msg *keep(rig *r, const char *user, const char *chat, uint32_t days
     return change_rules(r, user, chat, rules);
 }
 
-/* ---- the clock ---- */
+/* ---- the retention clock ---- */
 
 static rig *with_messages(const char *days)
 {
@@ -33,14 +33,14 @@ static rig *with_messages(const char *days)
     return r;
 }
 
-TEST(a_clock_that_leaps_is_not_believed)
+TEST(forward_clock_jump_is_not_trusted)
 {
     rig *r = with_messages("7");
     r->now.wall += MONTH_MS;
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
     (void)fixture_say(r, "ann", "bob", "what year is it?");
-    fixture_keep_days(r, "7"); /* the next leader does not believe it either */
+    fixture_keep_days(r, "7"); /* the next leader does not trust it either */
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
     assert_int_equal(fixture_rows(r, "m"), 3);
@@ -48,15 +48,15 @@ TEST(a_clock_that_leaps_is_not_believed)
     fixture_pass_hours(r, 2);
     assert_int_equal(ahead(r), 0);
     assert_int_equal(fixture_rows(r, "m"), 3);
-    fixture_pass_days(r, 5); /* the days since the first message count, the leap does not */
+    fixture_pass_days(r, 5); /* elapsed days count, but the jump does not */
     assert_int_equal(change_find(r, CANARY), 0);
     fixture_destroy(r);
 }
 
-TEST(a_clock_that_stays_ahead_is_right)
+TEST(clock_jump_is_accepted_after_three_days)
 {
     rig *r = with_messages("7");
-    r->now.wall += MONTH_MS; /* the host was off */
+    r->now.wall += MONTH_MS; /* as if the host had been switched off */
     fixture_pass_hours(r, 71);
     assert_int_equal(fixture_rows(r, "m"), 2);
     fixture_pass_hours(r, 3);
@@ -65,8 +65,8 @@ TEST(a_clock_that_stays_ahead_is_right)
     fixture_destroy(r);
 }
 
-/* What is too old by the time that has really passed goes meanwhile. */
-TEST(time_goes_on_while_the_clock_is_wrong)
+/* Messages still expire according to the time that has really elapsed. */
+TEST(expiry_continues_while_the_clock_is_not_trusted)
 {
     rig *r = with_messages("2");
     r->now.wall += MONTH_MS;
@@ -78,8 +78,8 @@ TEST(time_goes_on_while_the_clock_is_wrong)
     fixture_destroy(r);
 }
 
-/* The database is of a release that had no calendar: its last message tells the time. */
-TEST(the_first_clock_is_not_believed_blindly)
+/* The database predates the retention clock, which therefore starts from the time of the last message. */
+TEST(initial_clock_is_checked_against_the_last_message)
 {
     rig *r = fixture_ready();
     (void)fixture_say(r, "ann", "bob", CANARY);
@@ -92,9 +92,9 @@ TEST(the_first_clock_is_not_believed_blindly)
     fixture_destroy(r);
 }
 
-/* ---- the rule of a chat ---- */
+/* ---- per-chat retention ---- */
 
-TEST(a_rule_can_be_taken_back)
+TEST(shorter_retention_can_be_reverted_before_it_applies)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -111,7 +111,7 @@ TEST(a_rule_can_be_taken_back)
     fixture_destroy(r);
 }
 
-TEST(until_a_shorter_rule_counts_the_one_before_does)
+TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -130,8 +130,8 @@ TEST(until_a_shorter_rule_counts_the_one_before_does)
     fixture_destroy(r);
 }
 
-/* An inbox loses its first rows, of all chats, so a device that was away must begin anew. */
-TEST(a_shorter_rule_spares_inboxes_as_long)
+/* Trimming removes the oldest inbox rows of all chats, which forces an offline device to resync. */
+TEST(shorter_retention_trims_inboxes_only_after_the_same_delay)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     const char *chat = fixture_direct(r, "ann", "bob");
@@ -149,7 +149,7 @@ TEST(a_shorter_rule_spares_inboxes_as_long)
     fixture_destroy(r);
 }
 
-TEST(the_picture_of_a_group_outlives_its_messages)
+TEST(group_avatar_outlives_expired_messages)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
@@ -161,7 +161,8 @@ TEST(the_picture_of_a_group_outlives_its_messages)
     fixture_pass_days(r, 4);
     assert_int_equal(change_find(r, CANARY), 0);
     assert_string_equal(fixture_summary(r, "bob", fixture_q(r, "g"))->picture->ref, "parley:one");
-    assert_string_equal(change_see(r, "bob", "g", 3)->attachments[0]->ref, "parley:one"); /* as a download finds it */
+    /* the lookup that a download uses */
+    assert_string_equal(change_see(r, "bob", "g", 3)->attachments[0]->ref, "parley:one");
     ASSERT_KIND(change_picture(r, "ann", "g", "parley:two"), SENT);
     fixture_pass_days(r, 4);
     assert_int_equal(change_find(r, "parley:one"), 0);
@@ -175,9 +176,9 @@ TEST(the_picture_of_a_group_outlives_its_messages)
     fixture_destroy(r);
 }
 
-/* ---- a direct chat ---- */
+/* ---- direct chats ---- */
 
-TEST(both_people_of_a_direct_chat_set_its_rule)
+TEST(both_users_can_set_the_retention_of_a_direct_chat)
 {
     Mesh__Rules more = MESH__RULES__INIT;
     rig *r = fixture_with_people("ann bob", NULL);
@@ -189,7 +190,7 @@ TEST(both_people_of_a_direct_chat_set_its_rule)
     assert_null(fixture_summary(r, "ann", chat)->rules);
     ASSERT_KIND(keep(r, "ann", chat, 4), SENT);
     ASSERT_KIND(keep(r, "bob", chat, 5), SENT);
-    ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* it is so already */
+    ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* already set */
     assert_int_equal(fixture_summary(r, "ann", chat)->rules->keep_days, 5);
     const Mesh__Entry *told = change_see(r, "ann", chat, 3);
     assert_int_equal(told->kind, MESH__ENTRY_KIND__ENTRY_RULES);
@@ -203,8 +204,8 @@ TEST(both_people_of_a_direct_chat_set_its_rule)
     fixture_destroy(r);
 }
 
-/* What eve wrote may be all that bob has to show. */
-TEST(who_is_blocked_deletes_nothing)
+/* Eve's messages may be bob's only evidence. */
+TEST(blocked_user_cannot_expire_messages)
 {
     rig *r = fixture_with_people("eve bob", NULL);
     const char *chat = fixture_direct(r, "eve", "bob");
@@ -215,7 +216,7 @@ TEST(who_is_blocked_deletes_nothing)
     fixture_run(r);
     fixture_pass_days(r, 5);
     assert_true(change_find(r, CANARY) > 0);
-    ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* eve notices nothing */
+    ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* eve must not notice the block */
     ASSERT_FAULT(keep(r, "bob", chat, 3), FAULT_DENIED);
     fixture_pass_days(r, 5);
     assert_true(change_find(r, CANARY) > 0);

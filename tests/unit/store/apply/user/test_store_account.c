@@ -1,4 +1,4 @@
-/* Accounts at a store core: who may make one, what a new password ends, and what is left when it is deleted. */
+/* Tests accounts: registration, password changes, one-time codes, profiles, deletion and daily quotas. */
 #include "store/apply/model/revoked_tokens.h"
 #include "store/apply/user/account.h"
 #include "tests/fixtures/store/blocks.h"
@@ -50,12 +50,12 @@ static void restart(rig *r)
     fixture_run(r);
 }
 
-TEST(an_id_has_one_account)
+TEST(user_id_can_be_registered_once)
 {
     rig *r = fixture_with_people("ann", NULL);
-    ASSERT_FAULT(make(r, "ann", "hash"), FAULT_CONFLICT); /* she came with a token */
+    ASSERT_FAULT(make(r, "ann", "hash"), FAULT_CONFLICT); /* she has logged in with a token */
     ASSERT_KIND(make(r, "bob", "hash"), DONE);
-    ASSERT_KIND(make(r, "bob", "hash"), DONE); /* the answer was lost */
+    ASSERT_KIND(make(r, "bob", "hash"), DONE); /* retry */
     ASSERT_FAULT(make(r, "bob", "other"), FAULT_CONFLICT);
     restart(r);
     assert_string_equal(account(r, "bob", "")->password, "hash");
@@ -64,7 +64,7 @@ TEST(an_id_has_one_account)
     fixture_destroy(r);
 }
 
-TEST(a_new_password_ends_all_tokens)
+TEST(password_change_revokes_all_tokens)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
@@ -72,7 +72,7 @@ TEST(a_new_password_ends_all_tokens)
     ASSERT_FAULT(revoke(r, "bob", change("else", "two")), FAULT_CONFLICT);
     assert_int_equal(account(r, "bob", "phone")->voided_ms, 0);
     ASSERT_KIND(revoke(r, "bob", change("one", "two")), DONE);
-    ASSERT_KIND(revoke(r, "bob", change("one", "two")), DONE); /* the answer was lost */
+    ASSERT_KIND(revoke(r, "bob", change("one", "two")), DONE); /* retry */
     restart(r);
     assert_string_equal(account(r, "bob", "")->password, "two");
     uint64_t voided = account(r, "bob", "phone")->voided_ms;
@@ -86,14 +86,14 @@ TEST(a_new_password_ends_all_tokens)
     fixture_destroy(r);
 }
 
-/* It holds: a token may have been stolen before anybody used it. */
-TEST(a_revocation_says_that_nobody_has_come)
+/* The revocation still applies, because a token can be stolen before its first use. */
+TEST(revocation_reports_an_unknown_user)
 {
     const Mesh__Revoke all = MESH__REVOKE__INIT;
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
     assert_true(revoke(r, "zeo", all)->done->never_came);
-    assert_true(revoke(r, "zeo", all)->done->never_came); /* the first answer was lost */
+    assert_true(revoke(r, "zeo", all)->done->never_came); /* retry */
     assert_true(account(r, "zeo", "")->voided_ms > 0);
     assert_false(revoke(r, "ann", all)->done->never_came);
     assert_false(revoke(r, "bob", all)->done->never_came);
@@ -110,13 +110,13 @@ static Mesh__Msg *put(rig *r, const char *user, const char *hash)
     return fixture_ask(r, &msg);
 }
 
-/* Also to who came with a token, or was deleted: the app's backend says who that is. */
-TEST(the_app_gives_a_first_password)
+/* This also works for token users and deleted accounts, because the backend is trusted to identify them. */
+TEST(backend_can_set_the_first_password)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_FAULT(make(r, "ann", "own"), FAULT_CONFLICT);
     ASSERT_KIND(put(r, "ann", "first"), DONE);
-    ASSERT_KIND(put(r, "ann", "first"), DONE); /* the answer was lost */
+    ASSERT_KIND(put(r, "ann", "first"), DONE); /* retry */
     ASSERT_FAULT(put(r, "ann", "second"), FAULT_CONFLICT);
     restart(r);
     assert_string_equal(account(r, "ann", "")->password, "first");
@@ -126,7 +126,7 @@ TEST(the_app_gives_a_first_password)
     fixture_destroy(r);
 }
 
-TEST(nobody_gets_the_id_of_a_deleted_account)
+TEST(id_of_a_deleted_account_cannot_be_registered)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
@@ -146,8 +146,8 @@ static Mesh__Msg *write_to(rig *r, const char *user, const char *peer)
     return fixture_ask(r, &msg);
 }
 
-/* An app writes with its API key, and people use HTTP: they have no device. */
-TEST(nobody_gets_the_id_of_who_acted_without_a_device)
+/* Apps with an API key and users of the HTTP API act without a device. */
+TEST(id_used_without_a_device_cannot_be_registered)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(write_to(r, "app", "ann"), SENT);
@@ -159,11 +159,11 @@ TEST(nobody_gets_the_id_of_who_acted_without_a_device)
     restart(r);
     ASSERT_FAULT(make(r, "app", "hash"), FAULT_CONFLICT);
     ASSERT_FAULT(make(r, "cyd", "hash"), FAULT_CONFLICT);
-    ASSERT_KIND(make(r, "bob", "hash"), DONE); /* others wrote to this id, and nobody used it */
+    ASSERT_KIND(make(r, "bob", "hash"), DONE); /* this ID has only received messages */
     fixture_destroy(r);
 }
 
-/* issued: ms after the start; by: the request. */
+/* Redeems a code issued `issued` ms after the start of the test. `by` identifies the request. */
 static Mesh__Msg *use(rig *r, const char *jti, uint64_t issued, const char *by)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
@@ -179,18 +179,18 @@ static Mesh__Msg *use(rig *r, const char *jti, uint64_t issued, const char *by)
     return fixture_ask(r, &msg);
 }
 
-TEST(a_code_is_good_once)
+TEST(code_can_be_used_once)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(use(r, "one", 0, "first"), DONE);
-    ASSERT_KIND(use(r, "one", 0, "first"), DONE); /* the answer was lost */
+    ASSERT_KIND(use(r, "one", 0, "first"), DONE); /* retry */
     ASSERT_FAULT(use(r, "one", 0, "second"), FAULT_CONFLICT);
     restart(r);
     ASSERT_FAULT(use(r, "one", 0, "second"), FAULT_CONFLICT);
     ASSERT_KIND(use(r, "one", 0, "first"), DONE);
     ASSERT_KIND(use(r, "two", 0, "second"), DONE);
     fixture_sleep(r, 1000);
-    ASSERT_KIND(revoke(r, "bob", (Mesh__Revoke)MESH__REVOKE__INIT), DONE); /* all that bob has */
+    ASSERT_KIND(revoke(r, "bob", (Mesh__Revoke)MESH__REVOKE__INIT), DONE); /* revokes all of bob's tokens */
     ASSERT_FAULT(use(r, "one", 0, "first"), FAULT_UNAUTHORIZED);
     ASSERT_FAULT(use(r, "three", 0, "third"), FAULT_UNAUTHORIZED);
     ASSERT_KIND(use(r, "four", 5000, "third"), DONE);
@@ -199,8 +199,8 @@ TEST(a_code_is_good_once)
     fixture_destroy(r);
 }
 
-/* Codes that have ended are forgotten, so that there is room for others. */
-TEST(codes_make_room)
+/* Expired codes are purged, so they do not count towards the limit. */
+TEST(expired_codes_do_not_count_towards_the_limit)
 {
     char jti[16];
     rig *r = fixture_with_people("ann", NULL);
@@ -211,7 +211,7 @@ TEST(codes_make_room)
     ASSERT_FAULT(use(r, "more", 0, "ann"), FAULT_RATE_LIMITED);
     Mesh__Revoke phone = MESH__REVOKE__INIT;
     phone.device = mesh_arena_strdup(r->arena, "phone");
-    ASSERT_KIND(revoke(r, "bob", phone), DONE); /* that always goes */
+    ASSERT_KIND(revoke(r, "bob", phone), DONE); /* a revocation works even at the limit */
     fixture_sleep(r, 200000);
     ASSERT_KIND(use(r, "more", 200000, "ann"), DONE);
     ASSERT_FAULT(use(r, "more", 200000, "bob"), FAULT_CONFLICT);
@@ -228,7 +228,7 @@ static Mesh__Msg *card(rig *r, const char *user, bool known)
     return fixture_ask(r, &msg);
 }
 
-TEST(a_card_stays_until_the_account_is_deleted)
+TEST(profile_is_kept_until_the_account_is_deleted)
 {
     rig *r = fixture_with_people("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
@@ -246,7 +246,7 @@ TEST(a_card_stays_until_the_account_is_deleted)
     ASSERT_KIND(bob, CARD);
     assert_string_equal(bob->card->name, "Bob");
     assert_string_equal(bob->card->avatar, "avatars/bob");
-    assert_string_equal(account(r, "bob", "")->password, "one"); /* in the same row */
+    assert_string_equal(account(r, "bob", "")->password, "one"); /* stored in the same row */
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     assert_string_equal(card(r, "bob", false)->card->avatar, "");
     ASSERT_FAULT(card(r, "bob", true), FAULT_NO_SUCH_USER);
@@ -268,7 +268,7 @@ static void set(rig *r, const char *user, const char *name, const char *avatar)
     ASSERT_KIND(fixture_ask(r, &msg), DONE);
 }
 
-TEST(a_device_of_before_brings_nobody_back)
+TEST(old_device_does_not_revive_a_deleted_account)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(make(r, "bob", "one"), DONE);
@@ -279,7 +279,7 @@ TEST(a_device_of_before_brings_nobody_back)
     fixture_destroy(r);
 }
 
-TEST(the_app_takes_a_picture_away)
+TEST(backend_can_remove_an_avatar)
 {
     rig *r = fixture_with_people("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
@@ -299,7 +299,7 @@ TEST(the_app_takes_a_picture_away)
     fixture_destroy(r);
 }
 
-TEST(the_app_says_who_somebody_is)
+TEST(backend_can_set_a_profile)
 {
     rig *r = fixture_with_people("ann", NULL);
     set(r, "bob", "Bob", "a/1");
@@ -342,7 +342,7 @@ static Mesh__Msg *spend(rig *r, Mesh__SpendKind kind, uint64_t amount)
     return spend_once(r, kind, amount, 0);
 }
 
-TEST(a_repeated_request_counts_once)
+TEST(retried_request_counts_once_towards_the_quota)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
@@ -350,14 +350,14 @@ TEST(a_repeated_request_counts_once)
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 8), FAULT_RATE_LIMITED);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 40, 9), DONE);
-    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* it was counted while there was room */
+    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* counted before the quota ran out */
     fixture_sleep(r, STORE_SPEND_MS);
-    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* another day: it counts again */
+    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* counts again on the next day */
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 41, 9), FAULT_RATE_LIMITED);
     fixture_destroy(r);
 }
 
-TEST(only_the_last_requests_are_remembered)
+TEST(quota_deduplicates_only_recent_requests)
 {
     rig *r = fixture_with_people("ann", NULL);
     for (uint64_t i = 1; i <= STORE_SPEND_REQUESTS + 1; i++) {
@@ -369,7 +369,7 @@ TEST(only_the_last_requests_are_remembered)
     fixture_destroy(r);
 }
 
-TEST(a_day_has_its_limits)
+TEST(daily_quotas_are_enforced_per_kind)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 60), DONE);
@@ -384,12 +384,13 @@ TEST(a_day_has_its_limits)
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, UINT64_MAX), FAULT_RATE_LIMITED);
     fixture_sleep(r, STORE_SPEND_MS - 3600000);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 100), DONE);
-    ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_UPLOADS, 1), FAULT_RATE_LIMITED); /* its day began later */
+    /* this quota's window started later */
+    ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_UPLOADS, 1), FAULT_RATE_LIMITED);
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_NONE, 1), FAULT_MALFORMED);
     fixture_destroy(r);
 }
 
-TEST(bad_fields_are_refused)
+TEST(invalid_account_fields_are_rejected)
 {
     static char hash[200];
     rig *r = fixture_with_people("ann", NULL);

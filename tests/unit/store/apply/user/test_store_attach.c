@@ -1,4 +1,4 @@
-/* A hello that is told to the store twice, because its answer was lost or late: one generation. */
+/* Tests that an attach is idempotent: a retry after a lost or late response keeps the same generation. */
 #include "mesh/version.h"
 #include "store/apply/fsm.h"
 #include "store/core_state.h"
@@ -28,7 +28,7 @@ static Mesh__Msg *again(rig *r, uint64_t session, uint64_t generation)
         assert_int_equal(attached_->attached->generation, (number));                                                   \
     } while (0)
 
-TEST(a_hello_that_is_repeated_keeps_its_generation)
+TEST(retried_attach_keeps_its_generation)
 {
     rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
@@ -39,16 +39,16 @@ TEST(a_hello_that_is_repeated_keeps_its_generation)
     fixture_open(r);
     fixture_with_router(r);
     fixture_sleep(r, 100);
-    ASSERT_GENERATION(hello(r, 11, 0), 1); /* the row has it */
+    ASSERT_GENERATION(hello(r, 11, 0), 1); /* the session is persisted */
     ASSERT_GENERATION(hello(r, 12, 0), 2);
     ASSERT_FAULT(again(r, 11, 1), FAULT_REPLACED);
     ASSERT_GENERATION(again(r, 12, 2), 2);
     ASSERT_GENERATION(hello(r, 12, 0), 2);
-    ASSERT_GENERATION(hello(r, 11, 0), 3); /* no attempts to tell by: whoever comes later */
+    ASSERT_GENERATION(hello(r, 11, 0), 3); /* without attempt numbers, the last attach wins */
     fixture_destroy(r);
 }
 
-TEST(two_of_one_entry)
+TEST(duplicate_attaches_in_one_log_entry_share_a_generation)
 {
     rig *r = fixture_ready();
     uint64_t corr[2];
@@ -68,7 +68,7 @@ TEST(two_of_one_entry)
     fixture_destroy(r);
 }
 
-TEST(the_later_hello_wins)
+TEST(attach_with_the_higher_attempt_wins)
 {
     rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 5), 1);
@@ -78,8 +78,8 @@ TEST(the_later_hello_wins)
     fixture_sleep(r, 61000);
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
-    ASSERT_GENERATION(hello(r, 11, 5), 3); /* nobody was heard of for a minute */
-    ASSERT_GENERATION(hello(r, 12, 6), 4); /* it does not hold the row any more */
+    ASSERT_GENERATION(hello(r, 11, 5), 3); /* the current session has been silent for a minute */
+    ASSERT_GENERATION(hello(r, 12, 6), 4); /* session 12 no longer owns the row */
     fixture_destroy(r);
 }
 
@@ -91,8 +91,8 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     *generation = answer->attached->generation;
 }
 
-/* An attach as it stands in older logs, and what it answers. Its leader did not know what is said of name and activity:
- * a later router did. */
+/* Applies an attach in the format of older logs and returns its generation. A newer router set the name and activity,
+ * which the old leader did not understand. */
 static uint64_t apply(rig *r, uint64_t session, bool once)
 {
     static const uint8_t stamp[STORE_STAMP_SIZE] = { 0, 0, 0, 0, 1 };
@@ -139,13 +139,13 @@ static uint64_t session_in_row(rig *r)
     return device_row(r)->session;
 }
 
-TEST(an_attach_of_an_older_log_means_what_it_meant)
+TEST(attach_from_an_older_log_keeps_its_old_meaning)
 {
     rig *r = fixture_ready();
     assert_int_equal(apply(r, 11, false), 1);
     assert_int_equal(session_in_row(r), 0);
     assert_int_equal(apply(r, 11, false), 2);
-    assert_int_equal(apply(r, 11, true), 3); /* the row does not say who has it */
+    assert_int_equal(apply(r, 11, true), 3); /* the row has no session to compare with */
     assert_int_equal(session_in_row(r), 11);
     assert_int_equal(apply(r, 11, true), 3);
     assert_int_equal(apply(r, 11, false), 4);
@@ -153,8 +153,8 @@ TEST(an_attach_of_an_older_log_means_what_it_meant)
     fixture_destroy(r);
 }
 
-/* The leader's own version writes nothing for them, and all replicas must have the same rows. */
-TEST(what_an_older_leader_did_not_know_changes_no_row)
+/* The old leader's version writes nothing for these fields, and all replicas must have the same rows. */
+TEST(fields_unknown_to_an_older_leader_change_no_row)
 {
     rig *r = fixture_ready();
     char *bob = fixture_q(r, "bob");
@@ -200,7 +200,7 @@ static mesh_err open_at_level(rig *r, uint32_t level, char *why, size_t why_size
     return err;
 }
 
-TEST(the_rows_say_which_version_can_read_them)
+TEST(applied_row_records_the_required_feature_level)
 {
     char why[256] = "";
     rig *r = fixture_ready();
@@ -216,8 +216,9 @@ TEST(the_rows_say_which_version_can_read_them)
     fixture_destroy(r);
 }
 
-/* A slot may bring a row with a session to a shard that has a voter of the version before, which drops the field. */
-TEST(below_the_level_a_session_is_not_kept)
+/* A slot move can bring a row with a session to a shard that has a voter of the previous version, which drops that
+ * field. */
+TEST(session_is_not_stored_below_its_feature_level)
 {
     rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
@@ -231,7 +232,7 @@ TEST(below_the_level_a_session_is_not_kept)
     fixture_destroy(r);
 }
 
-TEST(from_outside_it_is_nothing)
+TEST(attach_once_from_a_router_is_rejected)
 {
     rig *r = fixture_ready();
     Mesh__Attach attach = MESH__ATTACH__INIT;

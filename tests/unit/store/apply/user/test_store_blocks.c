@@ -1,7 +1,7 @@
-/* People at a store core: whom they block, which chats they leave, and how they are called. */
+/* Tests blocking users, leaving direct chats and display names. */
 #include "tests/fixtures/store/blocks.h"
 
-TEST(what_the_blocked_one_writes_reaches_only_them)
+TEST(blocked_users_messages_reach_only_themselves)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
@@ -27,8 +27,8 @@ TEST(what_the_blocked_one_writes_reaches_only_them)
     fixture_destroy(r);
 }
 
-/* All that bob can ask for is as it was. */
-TEST(the_blocked_one_notices_nothing)
+/* Nothing that bob can query changes when he is blocked. */
+TEST(blocked_user_cannot_detect_the_block)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
@@ -40,7 +40,7 @@ TEST(the_blocked_one_notices_nothing)
     assert_int_equal(fixture_member_list(r, "bob", chat)->read_by->count, 0);
     uint64_t head = fixture_state(r, "bob", 0)->head;
     ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
-    ASSERT_KIND(fixture_read(r, "ann", chat, 2), DONE); /* she may still read what she has */
+    ASSERT_KIND(fixture_read(r, "ann", chat, 2), DONE); /* she can still read earlier messages */
     ASSERT_KIND(fixture_got(r, "ann", "phone", 2), DONE);
     const Mesh__Summary *after = fixture_summary(r, "bob", chat);
     assert_int_equal(after->member_count, before.member_count);
@@ -58,13 +58,13 @@ TEST(the_blocked_one_notices_nothing)
     fixture_say(r, "bob", "ann", "three");
     ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
     assert_int_equal(fixture_state(r, "bob", 0)->head, head);
-    assert_int_equal(fixture_summary(r, "ann", chat)->unread, 0); /* what was missed is not unread */
+    assert_int_equal(fixture_summary(r, "ann", chat)->unread, 0); /* messages sent during the block are not unread */
     fixture_say(r, "bob", "ann", "four");
     assert_int_equal(fixture_summary(r, "ann", chat)->unread, 1);
     fixture_destroy(r);
 }
 
-TEST(a_block_is_there_before_the_chat)
+TEST(block_applies_to_a_chat_created_later)
 {
     rig *r = fixture_with_people("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
@@ -88,7 +88,7 @@ TEST(a_block_is_there_before_the_chat)
     fixture_destroy(r);
 }
 
-TEST(minds_may_change_as_often_as_they_like)
+TEST(blocking_and_unblocking_can_be_repeated_without_limit)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
@@ -99,7 +99,7 @@ TEST(minds_may_change_as_often_as_they_like)
         ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
         fixture_say(r, "bob", "ann", "not heard");
         ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
-        ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE); /* nothing came in between */
+        ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE); /* no message in between */
         ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
         assert_int_equal(fixture_inbox(r, "ann", 0, 1)->head, got);
     }
@@ -112,7 +112,7 @@ TEST(minds_may_change_as_often_as_they_like)
     fixture_destroy(r);
 }
 
-TEST(blocks_are_listed_in_pages)
+TEST(block_list_is_paginated)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(fixture_block(r, "ann", "dan", true), DONE);
@@ -128,11 +128,11 @@ TEST(blocks_are_listed_in_pages)
     assert_int_equal(page->n_items, 4);
     assert_string_equal(page->items[2]->person->user, "default/cat");
     assert_false(page->items[2]->person->blocked);
-    assert_int_equal(page->items[2]->person->block, 0); /* the number is the store's own business */
+    assert_int_equal(page->items[2]->person->block, 0); /* internal field, not exposed */
     fixture_destroy(r);
 }
 
-TEST(whoever_leaves_a_direct_chat_comes_back_by_writing)
+TEST(sending_rejoins_a_direct_chat_after_leaving)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
@@ -152,7 +152,7 @@ TEST(whoever_leaves_a_direct_chat_comes_back_by_writing)
     fixture_destroy(r);
 }
 
-TEST(names_are_current_everywhere)
+TEST(display_name_is_current_in_all_chats)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
@@ -162,8 +162,7 @@ TEST(names_are_current_everywhere)
     fixture_create(r, "ann", "room", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     assert_string_equal(fixture_summary(r, "ann", chat)->peer_name, "Bob");
     assert_string_equal(fixture_named(r, "ann", room, "bob"), "Bob");
-    assert_string_equal(fixture_named(r, "bob", chat, "ann"),
-                        "ann"); /* as her token says, which came with the message */
+    assert_string_equal(fixture_named(r, "bob", chat, "ann"), "ann"); /* from the token that her message carried */
     ASSERT_KIND(fixture_rename(r, "bob", "Robert"), DONE);
     assert_string_equal(fixture_summary(r, "ann", chat)->peer_name, "Robert");
     assert_string_equal(fixture_named(r, "ann", room, "bob"), "Robert");
@@ -184,7 +183,7 @@ TEST(names_are_current_everywhere)
     fixture_destroy(r);
 }
 
-/* Bob logs in with a token that calls him so. */
+/* Bob logs in with a token that has this name. */
 static void hello_as(rig *r, const char *name)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
@@ -198,7 +197,7 @@ static void hello_as(rig *r, const char *name)
     ASSERT_KIND(fixture_ask(r, &msg), ATTACHED);
 }
 
-TEST(a_token_names_who_has_not_said_anything)
+TEST(token_sets_the_name_unless_the_user_has_set_one)
 {
     rig *r = fixture_with_people("ann", NULL);
     char *chat = fixture_direct(r, "ann", "bob");

@@ -1,8 +1,8 @@
-/* People whose direct chat is stored in another shard than they are: blocks, names and requests travel there. */
+/* Tests that blocks, names and leaving propagate between a user and a direct chat on different shards. */
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/two_shards.h"
 
-/* Bob and the chat are in shard 0, ann is in shard 1. */
+/* Bob and the chat are on shard 0. Ann is on shard 1. */
 typedef struct cast {
     pair *p;
     const char *ann, *bob;
@@ -30,10 +30,10 @@ static cast cast_new(void)
     return c;
 }
 
-TEST(a_block_reaches_the_chat)
+TEST(block_reaches_a_chat_on_another_shard)
 {
     cast c = cast_new();
-    ASSERT_KIND(fixture_block(c.anns, c.ann, c.bob, true), DONE); /* before there is a chat */
+    ASSERT_KIND(fixture_block(c.anns, c.ann, c.bob, true), DONE); /* before the chat exists */
     pair_restart(c.p, 1);
     pair_settle(c.p);
     fixture_say(c.bobs, c.bob, c.ann, "one");
@@ -41,7 +41,7 @@ TEST(a_block_reaches_the_chat)
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 0);
     ASSERT_FAULT(fixture_send(c.bobs, c.ann, c.chat, c.bob, "m", "hi"), FAULT_DENIED);
     ASSERT_KIND(fixture_block(c.anns, c.ann, c.bob, false), DONE);
-    c.p->lost = 2; /* the news come twice */
+    c.p->lost = 2; /* the notice arrives twice */
     pair_settle(c.p);
     fixture_say(c.bobs, c.bob, c.ann, "two");
     pair_settle(c.p);
@@ -50,7 +50,7 @@ TEST(a_block_reaches_the_chat)
     pair_destroy(c.p);
 }
 
-TEST(a_name_reaches_the_chat)
+TEST(name_reaches_a_chat_on_another_shard)
 {
     cast c = cast_new();
     ASSERT_KIND(fixture_rename(c.anns, c.ann, "Ann"), DONE);
@@ -63,7 +63,7 @@ TEST(a_name_reaches_the_chat)
     pair_destroy(c.p);
 }
 
-TEST(who_leaves_is_counted_where_they_are_stored)
+TEST(leaving_a_chat_reaches_the_users_shard)
 {
     cast c = cast_new();
     fixture_say(c.bobs, c.ann, c.bob, "one");
@@ -74,7 +74,7 @@ TEST(who_leaves_is_counted_where_they_are_stored)
     assert_true(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
     ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "m", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    fixture_say(c.bobs, c.ann, c.bob, "three"); /* before the news that she has left again */
+    fixture_say(c.bobs, c.ann, c.bob, "three"); /* before the notice of her second leave arrives */
     pair_settle(c.p);
     assert_false(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "1 3");

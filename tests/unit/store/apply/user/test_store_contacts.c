@@ -1,11 +1,11 @@
-/* Contacts, status and last seen of a user, at a store core. */
+/* Tests a user's contacts, status and last seen time. */
 #include "tests/fixtures/store/presence.h"
 
 #define MINUTE 60000
 
 /* ---- contacts ---- */
 
-TEST(contacts_have_names_and_pages)
+TEST(contacts_are_named_and_paginated)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "dan", true), DONE);
@@ -19,8 +19,8 @@ TEST(contacts_have_names_and_pages)
     assert_string_equal(fixture_blocked(r, "ann", ""), "cat");
 
     uint64_t head = fixture_state(r, "ann", 0)->head;
-    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* as it was */
-    ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE);         /* never was one */
+    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* unchanged */
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE);         /* was never a contact */
     assert_int_equal(fixture_state(r, "ann", 0)->head, head);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", false), DONE);
     const Mesh__StatePage *page = fixture_state(r, "ann", head);
@@ -32,7 +32,7 @@ TEST(contacts_have_names_and_pages)
     fixture_destroy(r);
 }
 
-TEST(bad_contacts_are_refused)
+TEST(invalid_contacts_are_rejected)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_FAULT(fixture_contact(r, "ann", "ann", true), FAULT_INVALID);
@@ -48,7 +48,7 @@ static const char *person(rig *r, unsigned i)
     return mesh_arena_strdup(r->arena, name);
 }
 
-TEST(there_are_at_most_so_many_contacts)
+TEST(number_of_contacts_is_limited)
 {
     rig *r = fixture_with_people("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_MAX; i++) {
@@ -56,7 +56,8 @@ TEST(there_are_at_most_so_many_contacts)
         fixture_forget(r);
     }
     ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
-    ASSERT_KIND(fixture_contact_named(r, "ann", person(r, 7), "Seven"), DONE); /* who is one can get a name */
+    /* an existing contact can still be renamed */
+    ASSERT_KIND(fixture_contact_named(r, "ann", person(r, 7), "Seven"), DONE);
     assert_string_equal(fixture_may(r, "ann", "more"), "0");
     ASSERT_KIND(fixture_contact(r, "ann", person(r, 0), false), DONE);
     ASSERT_KIND(fixture_contact(r, "ann", "more", true), DONE);
@@ -64,7 +65,7 @@ TEST(there_are_at_most_so_many_contacts)
     fixture_destroy(r);
 }
 
-/* Devices must learn who is no contact any more, so rows stay. */
+/* Rows of removed contacts are kept, because devices must learn of the removal. */
 TEST(rows_of_former_contacts_are_bounded)
 {
     rig *r = fixture_with_people("ann", NULL);
@@ -85,7 +86,7 @@ static const Mesh__Status *status_for_eve(rig *r, const char *user)
     return fixture_permits(r, user, "eve")->status;
 }
 
-TEST(a_status_is_set_and_ends)
+TEST(status_can_be_set_and_expires)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
@@ -97,11 +98,11 @@ TEST(a_status_is_set_and_ends)
     assert_string_equal(is->text, "lunch");
     assert_int_equal(is->until_ms, since + MINUTE);
     assert_int_equal(is->since_ms, since);
-    fixture_sleep(r, 1000); /* the lease of the router that gets the news goes on */
+    fixture_sleep(r, 1000); /* short enough to keep the router's lease */
     ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_BUSY, "still", since + 2 * MINUTE), DONE);
     assert_int_equal(status_for_eve(r, "ann")->since_ms, since);
 
-    /* `until` in the past ends it at once, on all devices */
+    /* an `until` in the past clears the status on all devices */
     ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_AWAY, "gone", since), DONE);
     is = status_for_eve(r, "ann");
     assert_int_equal(is->show, MESH__STATUS_SHOW__STATUS_AUTO);
@@ -111,7 +112,7 @@ TEST(a_status_is_set_and_ends)
     fixture_destroy(r);
 }
 
-TEST(bad_statuses_are_refused)
+TEST(invalid_statuses_are_rejected)
 {
     char longest[4 * MESH_STATUS_MAX + 5] = "";
     rig *r = fixture_with_people("ann", NULL);
@@ -132,12 +133,12 @@ static uint64_t minute(const rig *r)
     return (uint64_t)r->now.wall - (uint64_t)r->now.wall % MINUTE;
 }
 
-TEST(last_seen_rides_on_rows)
+TEST(last_seen_is_updated_by_active_requests)
 {
     rig *r = fixture_with_people("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
-    assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions yet */
+    assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions so far */
     fixture_active(r, "ann", "laptop");
     uint64_t came = minute(r);
     assert_int_equal(fixture_last_seen(r, "ann"), came);
@@ -173,7 +174,7 @@ TEST(last_seen_rides_on_rows)
     fixture_destroy(r);
 }
 
-TEST(routers_say_when_somebody_left)
+TEST(last_seen_is_updated_when_a_router_reports_offline)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
@@ -182,15 +183,16 @@ TEST(routers_say_when_somebody_left)
     fixture_sleep(r, 10 * MINUTE);
     fixture_went_offline(r, "ann", came + 7 * MINUTE + 5);
     assert_int_equal(fixture_last_seen(r, "ann"), came + 7 * MINUTE);
-    fixture_went_offline(r, "ann", came + 2 * MINUTE); /* late */
+    fixture_went_offline(r, "ann", came + 2 * MINUTE); /* arrives out of order */
     assert_int_equal(fixture_last_seen(r, "ann"), came + 7 * MINUTE);
-    fixture_went_offline(r, "ann", (uint64_t)r->now.wall + 99 * MINUTE); /* by a wrong clock */
+    fixture_went_offline(r, "ann", (uint64_t)r->now.wall + 99 * MINUTE); /* from a router with a wrong clock */
     assert_int_equal(fixture_last_seen(r, "ann"), minute(r));
     fixture_destroy(r);
 }
 
-/* Others see the moment at which it began, also when it is over and the user is offline again. */
-TEST(invisible_people_were_not_seen)
+/* Others see the time at which the user became invisible, even after that status has expired and the user is
+ * offline. */
+TEST(last_seen_does_not_advance_while_invisible)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
@@ -204,7 +206,7 @@ TEST(invisible_people_were_not_seen)
     uint64_t active = (uint64_t)r->now.wall;
     ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "again", until), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), began);
-    fixture_sleep(r, 20 * MINUTE); /* it is over */
+    fixture_sleep(r, 20 * MINUTE); /* the status expires */
     fixture_went_offline(r, "ann", active);
     assert_int_equal(fixture_last_seen(r, "ann"), began);
     fixture_active(r, "ann", "phone");

@@ -1,4 +1,4 @@
-/* Inboxes of a store core and the devices that read them: appends, cursors, and which hello wins. */
+/* Tests inboxes and the devices that read them: appends, cursors, trimming, and which session wins an attach. */
 #include "tests/fixtures/store/store.h"
 
 static Mesh__History before(uint64_t seq, uint32_t limit)
@@ -20,7 +20,7 @@ static Mesh__AppendResult *append(rig *r, uint64_t seq, uint64_t prev, const cha
     return answer->appended->results[0];
 }
 
-TEST(an_inbox_takes_each_entry_once_in_order)
+TEST(inbox_accepts_each_entry_once_and_in_order)
 {
     rig *r = fixture_ready();
     Mesh__AppendResult *result = append(r, 3, 0, "bob"); /* joined at 3 */
@@ -35,7 +35,7 @@ TEST(an_inbox_takes_each_entry_once_in_order)
     result = append(r, 4, 3, "bob");
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     assert_int_equal(result->inbox_seq, 2);
-    result = append(r, 9, 4, "bob"); /* was away from 5 to 8 */
+    result = append(r, 9, 4, "bob"); /* not a member from 5 to 8 */
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     result = append(r, 7, 6, "bob");
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DUP);
@@ -57,7 +57,7 @@ TEST(an_inbox_takes_each_entry_once_in_order)
     fixture_destroy(r);
 }
 
-TEST(many_users_are_answered_in_order)
+TEST(append_results_follow_the_order_of_recipients)
 {
     rig *r = fixture_ready();
     append(r, 1, 0, "bob");
@@ -93,7 +93,7 @@ TEST(long_bodies_are_read_from_the_chat)
     fixture_destroy(r);
 }
 
-TEST(a_deposed_router_is_refused)
+TEST(router_with_an_outdated_epoch_is_rejected)
 {
     rig *r = fixture_ready();
     append(r, 1, 0, "bob");
@@ -114,7 +114,7 @@ TEST(a_deposed_router_is_refused)
     fixture_destroy(r);
 }
 
-TEST(a_cursor_that_cannot_be_served_gets_resync)
+TEST(unusable_cursor_causes_a_resync)
 {
     rig *r = fixture_ready();
     for (uint64_t seq = 1; seq <= 5; seq++) {
@@ -135,7 +135,7 @@ TEST(a_cursor_that_cannot_be_served_gets_resync)
     fixture_destroy(r);
 }
 
-TEST(the_later_hello_wins)
+TEST(new_session_replaces_the_old_one)
 {
     rig *r = fixture_ready();
     Mesh__Attached *first = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
@@ -154,7 +154,7 @@ TEST(the_later_hello_wins)
     fixture_destroy(r);
 }
 
-/* generation 0: a fresh hello */
+/* Attaches bob's phone. Generation 0 means a new session. */
 static Mesh__Msg *attach_of(rig *r, uint64_t attempt, uint64_t generation)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
@@ -172,14 +172,14 @@ static uint64_t generation_of(rig *r, uint64_t attempt, uint64_t generation)
     return answer->attached->generation;
 }
 
-TEST(an_older_attempt_does_not_raise_the_generation)
+TEST(older_attempt_does_not_raise_the_generation)
 {
     rig *r = fixture_ready();
     assert_int_equal(generation_of(r, 7, 0), 1);
-    assert_int_equal(generation_of(r, 7, 0), 1); /* asked again: its answer was lost */
+    assert_int_equal(generation_of(r, 7, 0), 1); /* retry after a lost response */
     fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
-    assert_int_equal(generation_of(r, 7, 1), 1); /* nothing has changed; heard of again */
+    assert_int_equal(generation_of(r, 7, 1), 1); /* changes nothing, but counts as activity */
     fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 8, 0), 2);
@@ -192,33 +192,35 @@ TEST(an_older_attempt_does_not_raise_the_generation)
     fixture_destroy(r);
 }
 
-TEST(a_device_that_stops_counting_gets_in)
+TEST(attach_without_an_attempt_number_is_accepted)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     assert_int_equal(generation_of(r, 0, 0), 2);
-    ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED); /* by the generation: the row has no number any more */
+    ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED); /* rejected by generation, as the row has no attempt number now */
     assert_int_equal(generation_of(r, 3, 0), 3);
     fixture_destroy(r);
 }
 
-/* Its clock was set back, and it kept nothing: it is let in when the device was not heard of for a minute. */
-TEST(a_lower_attempt_gets_in_after_a_minute)
+/* The device lost its state and its clock was set back. It is accepted after a minute without activity from the
+ * device. */
+TEST(lower_attempt_is_accepted_after_a_minute)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 1000, 0), ATTACHED);
     fixture_sleep(r, 59000);
-    ASSERT_FAULT(attach_of(r, 5, 0), FAULT_REPLACED); /* which does not count as heard of */
+    ASSERT_FAULT(attach_of(r, 5, 0), FAULT_REPLACED); /* a rejected attach does not count as activity */
     fixture_sleep(r, 1100);
     assert_int_equal(generation_of(r, 5, 0), 2);
     ASSERT_FAULT(attach_of(r, 4, 0), FAULT_REPLACED);
-    r->now.wall -= 61000; /* the store's own clock */
+    r->now.wall -= 61000; /* the store's own clock jumps back */
     assert_int_equal(generation_of(r, 3, 0), 3);
     fixture_destroy(r);
 }
 
-/* What an older hello got in that minute's absence is taken back by the session that is still there. */
-TEST(a_higher_attempt_takes_the_row_back)
+/* An older attempt attaches after a minute of silence. The newer session, which is still alive, then reclaims the
+ * device. */
+TEST(higher_attempt_reclaims_the_device)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
@@ -230,7 +232,7 @@ TEST(a_higher_attempt_takes_the_row_back)
     fixture_destroy(r);
 }
 
-TEST(the_longest_unused_device_is_dropped)
+TEST(least_recently_used_device_is_evicted)
 {
     rig *r = fixture_ready();
     for (unsigned i = 0; i <= STORE_DEVICES_MAX; i++) {
@@ -256,12 +258,12 @@ TEST(cursors_only_move_forward)
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 100), DONE);
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 50), DONE);
     assert_int_equal(fixture_rows(r, "i"), 300);
-    ASSERT_KIND(fixture_ack(r, "bob", "phone", 200), DONE); /* passes 128 */
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 200), DONE); /* crossing a multiple of 128 triggers trimming */
     assert_int_equal(fixture_rows(r, "i"), 100);
     assert_true(fixture_inbox(r, "bob", 199, 5)->trimmed);
     assert_false(fixture_inbox(r, "bob", 200, 5)->trimmed);
     assert_int_equal(fixture_inbox(r, "bob", 200, 5)->entries[0]->inbox_seq, 201);
-    ASSERT_KIND(fixture_ack(r, "bob", "phone", 300), DONE); /* the last row stays: it is the head */
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 300), DONE); /* the last row is kept as the head */
     assert_int_equal(fixture_rows(r, "i"), 1);
     assert_false(fixture_hello(r, "bob", "phone", era, 299)->attached->resync);
     assert_true(fixture_hello(r, "bob", "phone", era, 298)->attached->resync);
@@ -273,7 +275,7 @@ TEST(cursors_only_move_forward)
     fixture_destroy(r);
 }
 
-TEST(the_slowest_device_holds_its_rows_for_a_month)
+TEST(slowest_device_keeps_inbox_rows_for_a_month)
 {
     rig *r = fixture_ready();
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
@@ -283,7 +285,7 @@ TEST(the_slowest_device_holds_its_rows_for_a_month)
     }
     fixture_ack(r, "bob", "phone", 500);
     assert_int_equal(fixture_rows(r, "i"), 600);
-    Mesh__Attach again = MESH__ATTACH__INIT; /* forwarded 400, acked 130: the tablet keeps 130 */
+    Mesh__Attach again = MESH__ATTACH__INIT; /* 400 forwarded but only 130 acked, so the cursor is 130 */
     again.has_cursor = true;
     again.era = era;
     again.generation = 1;
@@ -296,17 +298,17 @@ TEST(the_slowest_device_holds_its_rows_for_a_month)
     append(r, 601, 600, "bob");
     fixture_ack(r, "bob", "phone", 601);
     fixture_ack(r, "bob", "phone", 601);
-    assert_int_equal(fixture_rows(r, "i"), 470 + 1); /* no multiple of 128 was passed */
+    assert_int_equal(fixture_rows(r, "i"), 470 + 1); /* no multiple of 128 was crossed */
     for (uint64_t seq = 602; seq <= 650; seq++) {
         append(r, seq, seq - 1, "bob");
     }
     fixture_ack(r, "bob", "phone", 650);
-    assert_int_equal(fixture_rows(r, "i"), 50); /* old ones are gone, the young ones stay for the tablet */
+    assert_int_equal(fixture_rows(r, "i"), 50); /* only the recent rows are kept for the tablet */
     assert_true(fixture_hello(r, "bob", "tablet", era, 130)->attached->resync);
     fixture_destroy(r);
 }
 
-TEST(a_name_is_kept)
+TEST(display_name_survives_a_restart)
 {
     rig *r = fixture_ready();
     Mesh__Profile profile = MESH__PROFILE__INIT;

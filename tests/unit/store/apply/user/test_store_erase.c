@@ -1,4 +1,4 @@
-/* People who are erased: their texts and names are in no row of either shard, whatever dies or moves in between. */
+/* Tests user erasure: no row on either shard keeps the user's texts or name, even after restarts and slot moves. */
 #include "store/apply/user/erase.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/presence.h"
@@ -19,11 +19,11 @@ static const Mesh__EraseTold *erase(rig *r, const char *user, bool look)
     return answer->erase_told;
 }
 
-/* Ann is in shard 0, bob in shard 1; so are the two groups in which both are. */
+/* Ann is on shard 0 and bob on shard 1. Both are members of two groups, one on each shard. */
 typedef struct cast {
     pair *p;
     const char *ann, *bob, *group[2];
-    char *chat; /* the direct one */
+    char *chat; /* their direct chat */
 } cast;
 
 static rig *home(const cast *c, const char *id)
@@ -48,7 +48,7 @@ static cast cast_new(void)
     return c;
 }
 
-/* n texts of ann's in each chat, and what others made of them. */
+/* Sends n texts from ann to each chat, and adds a reply, a reaction, a draft and a contact. */
 static void talk(cast *c, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
@@ -84,7 +84,7 @@ static void assert_erased(const cast *c)
     assert_int_equal(find(c, NAME), 0);
 }
 
-TEST(nothing_that_they_wrote_is_left)
+TEST(erasure_removes_everything_the_user_wrote)
 {
     cast c = cast_new();
     talk(&c, 3);
@@ -93,7 +93,7 @@ TEST(nothing_that_they_wrote_is_left)
     assert_true(find(&c, "parley:face") > 1);
     assert_true(find(&c, CANARY) > 10);
     assert_true(find(&c, NAME) > 0);
-    assert_int_equal(erase(c.p->shards[0], c.ann, true)->number, 0); /* to look erases nobody */
+    assert_int_equal(erase(c.p->shards[0], c.ann, true)->number, 0); /* a status query erases nothing */
     assert_false(erase(c.p->shards[0], c.ann, false)->done);
     pair_settle(c.p);
     assert_erased(&c);
@@ -104,7 +104,8 @@ TEST(nothing_that_they_wrote_is_left)
         Mesh__Entry *gone = change_see(r, c.bob, c.group[i], 2);
         assert_true(gone->deleted);
         assert_string_equal(gone->sender_name, "");
-        assert_int_equal(fixture_member_list(r, c.bob, fixture_q(r, c.group[i]))->n_members, 1); /* she has left */
+        /* ann has left the group */
+        assert_int_equal(fixture_member_list(r, c.bob, fixture_q(r, c.group[i]))->n_members, 1);
     }
     assert_string_equal(change_text(home(&c, c.group[1]), change_see(home(&c, c.group[1]), c.bob, c.group[1], 5)),
                         "what canary?");
@@ -112,8 +113,8 @@ TEST(nothing_that_they_wrote_is_left)
     pair_destroy(c.p);
 }
 
-/* More than one portion, in the last of which there is something of hers; others' texts stay. */
-TEST(it_is_done_in_portions)
+/* Needs several batches, and the last one contains a text of ann's. Other users' texts are kept. */
+TEST(erasure_runs_in_batches)
 {
     cast c = cast_new();
     talk(&c, 2 * STORE_ERASE_TEXTS + 3);
@@ -132,7 +133,7 @@ TEST(it_is_done_in_portions)
     pair_destroy(c.p);
 }
 
-TEST(it_goes_on_whatever_dies)
+TEST(erasure_continues_after_restarts)
 {
     cast c = cast_new();
     talk(&c, STORE_ERASE_TEXTS + 3);
@@ -140,7 +141,7 @@ TEST(it_goes_on_whatever_dies)
     (void)erase(c.p->shards[0], c.ann, false);
     pair_restart(c.p, 0);
     c.p->deaf = false;
-    c.p->lost = 5; /* these marks come twice */
+    c.p->lost = 5; /* these notices arrive twice */
     pair_settle(c.p);
     pair_restart(c.p, 1);
     pair_settle(c.p);
@@ -148,7 +149,7 @@ TEST(it_goes_on_whatever_dies)
     pair_destroy(c.p);
 }
 
-TEST(it_follows_slots_that_move)
+TEST(erasure_follows_moving_slots)
 {
     cast c = cast_new();
     talk(&c, STORE_ERASE_TEXTS + 3);
@@ -161,8 +162,8 @@ TEST(it_follows_slots_that_move)
     pair_destroy(c.p);
 }
 
-/* With a new token the same id is somebody new; a second erasing takes what was written since. */
-TEST(who_comes_again_can_be_erased_again)
+/* With a new token, the same ID is a new user. A second erasure removes what was written since the first. */
+TEST(returning_user_can_be_erased_again)
 {
     cast c = cast_new();
     talk(&c, 1);
@@ -178,8 +179,8 @@ TEST(who_comes_again_can_be_erased_again)
     pair_destroy(c.p);
 }
 
-/* The router says some seconds after the last session when it ended. Who was hidden then is not to be seen now. */
-TEST(nobody_sees_when_they_left)
+/* The router reports the end of the last session a few seconds later. That must not reveal a user who was hidden. */
+TEST(erasure_does_not_reveal_the_last_seen_time)
 {
     cast c = cast_new();
     rig *r = c.p->shards[0];
@@ -190,7 +191,7 @@ TEST(nobody_sees_when_they_left)
     fixture_went_offline(r, c.ann, (uint64_t)r->now.wall);
     assert_string_equal(fixture_may(r, c.ann, c.bob), "0");
     pair_settle(c.p);
-    Mesh__Attach attach = MESH__ATTACH__INIT; /* somebody new, with the audience of those who have set none */
+    Mesh__Attach attach = MESH__ATTACH__INIT; /* a new user with the default visibility */
     Mesh__Token token = MESH__TOKEN__INIT;
     token.issued_ms = (uint64_t)r->now.wall + 1000;
     attach.token = &token;
@@ -204,7 +205,7 @@ TEST(nobody_sees_when_they_left)
     pair_destroy(c.p);
 }
 
-TEST(somebody_without_chats)
+TEST(user_without_chats_can_be_erased)
 {
     cast c = cast_new();
     assert_false(erase(c.p->shards[0], pair_somebody(c.p, "zoe", 0), false)->done);

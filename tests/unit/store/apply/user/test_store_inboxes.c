@@ -1,4 +1,4 @@
-/* Inboxes that are in the chat's own shard: written by the very log entry that makes the message. */
+/* Tests inboxes on the chat's own shard, which are written by the same log entry as the message. */
 #include "tests/fixtures/store/store.h"
 
 #include "mesh/msg/ring.h"
@@ -14,7 +14,7 @@ static const Mesh__Deliver *last_deliver(const rig *r)
     return NULL;
 }
 
-/* The last one with this recipient: those of another shard have their own. */
+/* Returns the last delivery to this user. Recipients on another shard get a separate delivery. */
 static const Mesh__Deliver *deliver_to(rig *r, const char *user)
 {
     const char *qid = fixture_q(r, user);
@@ -37,7 +37,7 @@ static uint64_t inbox_seq_of(rig *r, const Mesh__Deliver *deliver, const char *u
             return deliver->users[i]->inbox_seq;
         }
     }
-    fail_msg("%s is no recipient", user);
+    fail_msg("%s is not a recipient", user);
     return 0;
 }
 
@@ -56,7 +56,7 @@ static void confirm(rig *r, const Mesh__Deliver *deliver)
     fixture_run(r);
 }
 
-TEST(a_message_is_in_both_inboxes_by_its_own_commit)
+TEST(message_reaches_local_inboxes_in_the_same_commit)
 {
     rig *r = fixture_ready();
     uint64_t entries = stat_of(r, STORE_M_ENTRIES);
@@ -71,13 +71,13 @@ TEST(a_message_is_in_both_inboxes_by_its_own_commit)
     assert_int_equal(page->head, 1);
     assert_int_equal(page->era, deliver->era);
     assert_int_equal(page->entries[0]->entry->seq, 1);
-    assert_int_equal(stat_of(r, STORE_M_OUTBOX_ITEMS), 1); /* the router has yet to tell the sessions */
+    assert_int_equal(stat_of(r, STORE_M_OUTBOX_ITEMS), 1); /* the router must still notify the sessions */
     confirm(r, deliver);
     assert_int_equal(stat_of(r, STORE_M_OUTBOX_ITEMS), 0);
     fixture_destroy(r);
 }
 
-/* A name whose slot is in the upper half. */
+/* Returns a user name whose slot is in the upper half. */
 static const char *upper_name(rig *r)
 {
     for (unsigned i = 0;; i++) {
@@ -100,7 +100,7 @@ static const char *lower_name(rig *r)
     }
 }
 
-TEST(inboxes_of_another_shard_are_left_to_the_outbox)
+TEST(inboxes_on_another_shard_use_the_outbox)
 {
     rig *r = fixture_new();
     store_core_destroy(&r->core);
@@ -120,19 +120,19 @@ TEST(inboxes_of_another_shard_are_left_to_the_outbox)
     fixture_destroy(r);
 }
 
-TEST(a_router_of_a_newer_ring_makes_every_recipient_need_an_append)
+TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
 {
     rig *r = fixture_ready();
     r->epoch = 9;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_say(r, "ann", "bob", "one");
     assert_int_equal(last_deliver(r)->era, 0);
-    fixture_close(r); /* the fence is found again */
+    fixture_close(r); /* the fence survives a restart */
     fixture_open(r);
     fixture_with_router(r);
     fixture_say(r, "ann", "bob", "two");
     assert_int_equal(last_deliver(r)->era, 0);
-    for (uint64_t boot = 12; boot < 24; boot++) { /* the ring passes it */
+    for (uint64_t boot = 12; boot < 24; boot++) { /* the ring's epoch overtakes the fence */
         fixture_lease(r, FIXTURE_R1, boot, false);
         fixture_run(r);
     }
@@ -141,7 +141,7 @@ TEST(a_router_of_a_newer_ring_makes_every_recipient_need_an_append)
     fixture_destroy(r);
 }
 
-TEST(what_is_sent_again_after_a_restart_is_found_there)
+TEST(delivery_after_a_restart_uses_the_existing_inbox_rows)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "one");
@@ -157,7 +157,7 @@ TEST(what_is_sent_again_after_a_restart_is_found_there)
     assert_int_equal(inbox_seq_of(r, first, "bob"), 1);
     fixture_say(r, "ann", "bob", "two");
     fixture_forget(r);
-    fixture_sleep(r, STORE_RESEND_MS); /* nobody answers: the later entry says that the first is there, too */
+    fixture_sleep(r, STORE_RESEND_MS); /* no confirmation: resending entry 2 also covers entry 1 */
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;
         assert_true(msg->body_case != MESH__MSG__BODY_DELIVER || msg->deliver->entry->seq == 2);
@@ -167,7 +167,7 @@ TEST(what_is_sent_again_after_a_restart_is_found_there)
     fixture_destroy(r);
 }
 
-/* The members' names, m000 m001 ... */
+/* Returns n member names: m000, m001 and so on. */
 static char *many_names(rig *r, unsigned n)
 {
     mesh_buf names = { 0 };
@@ -182,7 +182,7 @@ static char *many_names(rig *r, unsigned n)
     return copy;
 }
 
-TEST(an_entry_writes_so_many_inboxes_and_no_more)
+TEST(inbox_writes_per_log_entry_are_limited)
 {
     rig *r = fixture_ready();
     enum { FIT = STORE_ENTRY_APPENDS_MAX / MESH_GROUP_MAX, SENDS = FIT + 2 };
@@ -198,9 +198,9 @@ TEST(an_entry_writes_so_many_inboxes_and_no_more)
     fixture_forget(r);
     fixture_run(r);
     assert_int_equal(stat_of(r, STORE_M_ENTRIES), entries + 1);
-    assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT); /* the chat's first entry was one of its own */
+    assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT); /* the chat's first entry had its own log entry */
 
-    /* What comes next waits for its predecessors: the outbox brings them in order. */
+    /* Later messages wait for the earlier ones, which the outbox delivers in order. */
     fixture_post_text(r, "m000", "crowd", "later");
     assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT);
     assert_int_equal(inbox_seq_of(r, last_deliver(r), "m999"), 0);

@@ -1,4 +1,4 @@
-/* Who has come, at a store core: with `known` in a request nobody else comes into a chat. */
+/* Tests registered users: if a request has the `known` flag, unknown users cannot be added to a chat. */
 #include "tests/fixtures/store/blocks.h"
 
 static Mesh__Msg *add_user(rig *r, const char *user, const char *name)
@@ -11,7 +11,7 @@ static Mesh__Msg *add_user(rig *r, const char *user, const char *name)
     return fixture_ask(r, &msg);
 }
 
-/* ann writes to somebody for the first time; the router says that only known people may be written to. */
+/* Sends ann's first message to `peer`, with the flag that allows only registered recipients. */
 static Mesh__Msg *write_to(rig *r, const char *peer)
 {
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", peer), peer, fixture_id(r), "hi");
@@ -35,7 +35,7 @@ static bool has_come(rig *r, const char *user)
     return answer->block_list->came;
 }
 
-TEST(people_come_with_a_device_or_are_added)
+TEST(users_are_registered_by_attaching_or_by_user_add)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     ASSERT_KIND(write_to(r, "bob"), SENT);
@@ -58,20 +58,20 @@ TEST(people_come_with_a_device_or_are_added)
     fixture_destroy(r);
 }
 
-/* Without the setting somebody may have got messages before they come. */
-TEST(who_is_added_has_a_name)
+/* Without the `known` flag, a user can receive messages before registering. */
+TEST(user_add_sets_the_display_name)
 {
     rig *r = fixture_with_people("ann", NULL);
     fixture_say(r, "ann", "zoe", "early");
     ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE);
     assert_string_equal(fixture_named(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Zoe");
     ASSERT_KIND(fixture_rename(r, "zoe", "Dr. Zoe"), DONE);
-    ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE); /* her own word counts */
+    ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE); /* the name that she chose takes precedence */
     assert_string_equal(fixture_named(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Dr. Zoe");
     fixture_destroy(r);
 }
 
-TEST(bad_fields_are_refused)
+TEST(invalid_user_add_is_rejected)
 {
     static char name[2000];
     rig *r = fixture_with_people("ann", NULL);

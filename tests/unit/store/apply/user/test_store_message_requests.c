@@ -1,5 +1,4 @@
-/* Chats that others begin, at a store core: how many there may be, and what strangers learn before they are answered.
- */
+/* Tests message requests and invitations: their limits, and what the sender can see before the recipient accepts. */
 #include "tests/fixtures/store/blocks.h"
 
 static char *group(rig *r, unsigned i)
@@ -9,7 +8,7 @@ static char *group(rig *r, unsigned i)
     return mesh_arena_strdup(r->arena, name);
 }
 
-TEST(nobody_can_fill_up_somebody_elses_chats)
+TEST(invitations_cannot_exhaust_a_users_chat_limit)
 {
     rig *r = fixture_with_people("ann eve", NULL);
     for (unsigned i = 0; i < STORE_USER_INVITED_MAX; i++) {
@@ -33,7 +32,7 @@ TEST(nobody_can_fill_up_somebody_elses_chats)
     fixture_destroy(r);
 }
 
-TEST(what_one_makes_counts_until_one_leaves)
+TEST(created_chats_count_until_the_user_leaves)
 {
     rig *r = fixture_with_people("ann", NULL);
     fixture_say(r, "ann", "bob", "one");
@@ -52,7 +51,7 @@ TEST(what_one_makes_counts_until_one_leaves)
     fixture_destroy(r);
 }
 
-TEST(a_stranger_learns_nothing_before_the_answer)
+TEST(sender_sees_no_receipts_before_the_request_is_accepted)
 {
     rig *r = fixture_with_people("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
@@ -68,7 +67,7 @@ TEST(a_stranger_learns_nothing_before_the_answer)
     assert_string_equal(fixture_who(r, "eve", chat, 1), "ann:-");
     assert_string_equal(fixture_members_of(r, "eve", chat), "ann:3:0 eve:3:0");
     assert_int_equal(fixture_member_list(r, "eve", chat)->read_by->count, 0);
-    assert_true(fixture_member_list(r, "ann", chat)->silent); /* the router shows nobody that she types */
+    assert_true(fixture_member_list(r, "ann", chat)->silent); /* the router suppresses her typing indicator */
 
     ASSERT_KIND(fixture_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, chat, 0), DONE);
     assert_false(fixture_summary(r, "ann", chat)->request);
@@ -78,12 +77,12 @@ TEST(a_stranger_learns_nothing_before_the_answer)
     assert_int_equal(fixture_member_list(r, "eve", chat)->read_by->count, 1);
     assert_false(fixture_member_list(r, "ann", chat)->silent);
     ASSERT_KIND(fixture_create(r, "eve", "room", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    assert_false(fixture_summary(r, "ann", fixture_q(r, "room"))->request); /* she is no stranger any more */
+    assert_false(fixture_summary(r, "ann", fixture_q(r, "room"))->request); /* ann has already accepted eve */
     ASSERT_FAULT(fixture_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, fixture_q(r, "nowhere"), 0), FAULT_NOT_FOUND);
     fixture_destroy(r);
 }
 
-TEST(to_write_back_is_to_accept)
+TEST(replying_accepts_a_message_request)
 {
     rig *r = fixture_with_people("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
@@ -107,14 +106,14 @@ static Mesh__Msg *decline(rig *r, const char *user, char *chat)
     return fixture_ask(r, &msg);
 }
 
-TEST(to_decline_is_to_leave)
+TEST(declining_a_message_request_leaves_the_chat)
 {
     rig *r = fixture_with_people("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve"), *room = fixture_q(r, "room");
     fixture_say(r, "eve", "ann", "do you know me?");
     ASSERT_KIND(fixture_create(r, "eve", "room", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     assert_true(fixture_summary(r, "ann", room)->request);
-    for (unsigned i = 0; i < 2; i++) { /* the second one changes nothing */
+    for (unsigned i = 0; i < 2; i++) { /* the retry changes nothing */
         ASSERT_KIND(decline(r, "ann", chat), SENT);
         ASSERT_KIND(decline(r, "ann", room), SENT);
     }
@@ -132,7 +131,7 @@ TEST(to_decline_is_to_leave)
     fixture_destroy(r);
 }
 
-TEST(without_the_setting_all_is_as_it_was)
+TEST(message_requests_are_off_by_default)
 {
     rig *r = fixture_with_people("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");

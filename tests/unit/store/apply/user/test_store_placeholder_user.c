@@ -1,4 +1,4 @@
-/* Users who never came cost one small row for each chat, and find everything when they come. */
+/* Tests placeholder users: an unregistered user costs one small row per chat and finds all chats after registering. */
 #include "store/apply/model/placeholder_user.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
@@ -6,7 +6,7 @@
 #include "mesh/rand.h"
 #include "mesh/version.h"
 
-/* A store whose voters are known to know everything: somebody has attached. */
+/* Creates a store at the highest feature level, which the first attach establishes. */
 static rig *ready(void)
 {
     rig *r = fixture_ready();
@@ -24,7 +24,7 @@ static Mesh__UserChatPage *chats_of(rig *r, const char *user)
     return fixture_ask(r, &msg)->user_chat_page;
 }
 
-TEST(a_group_of_strangers_costs_little)
+TEST(group_of_unregistered_users_writes_few_rows)
 {
     enum { STRANGERS = 999, TEXTS = 20 };
     rig *r = ready();
@@ -38,13 +38,13 @@ TEST(a_group_of_strangers_costs_little)
     for (unsigned i = 0; i < TEXTS; i++) {
         ASSERT_KIND(fixture_post_text(r, "ann", "g", "is anybody there?"), SENT);
     }
-    assert_int_equal(fixture_rows(r, "i"), 1 + TEXTS); /* ann's */
+    assert_int_equal(fixture_rows(r, "i"), 1 + TEXTS); /* only ann's inbox */
     assert_int_equal(fixture_rows(r, "h"), 1);
     assert_int_equal(fixture_rows(r, "u"), 1 + STRANGERS);
     fixture_destroy(r);
 }
 
-TEST(who_comes_later_finds_everything)
+TEST(user_who_registers_later_finds_all_chats)
 {
     for (int again = 0; again < 2; again++) {
         rig *r = ready();
@@ -68,26 +68,26 @@ TEST(who_comes_later_finds_everything)
         assert_int_equal(page->chats[1]->inbox_seq, 3);
         const Mesh__Msg *history = fixture_history(r, "bob", "g", (Mesh__History)MESH__HISTORY__INIT);
         assert_string_equal(fixture_seqs(r, history->page), "1 2 3");
-        fixture_post_text(r, "ann", "g", "four"); /* the inbox goes on where it was */
+        fixture_post_text(r, "ann", "g", "four"); /* the inbox continues from its previous head */
         const Mesh__InboxPage *inbox = fixture_inbox(r, "bob", 4, 10);
         assert_int_equal(inbox->n_entries, 1);
         assert_int_equal(inbox->entries[0]->inbox_seq, 5);
         assert_int_equal(inbox->entries[0]->entry->seq, 4);
         assert_true(fixture_inbox(r, "bob", 3, 10)->trimmed);
         attached = fixture_hello(r, "bob", "tablet", era, 0)->attached;
-        assert_true(attached->resync && attached->head == 5); /* there is no silent hole */
+        assert_true(attached->resync && attached->head == 5); /* a resync instead of a silent gap */
         fixture_destroy(r);
     }
 }
 
-TEST(below_the_level_all_rows_are_written)
+TEST(placeholders_are_not_used_below_their_feature_level)
 {
     rig *r = fixture_ready();
     assert_int_equal(r->core->fsm->level, 0);
     fixture_say(r, "ann", "bob", "one");
     assert_int_equal(fixture_rows(r, "i"), 2);
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
-    fixture_say(r, "ann", "bob", "two"); /* bob has an inbox, and keeps it */
+    fixture_say(r, "ann", "bob", "two"); /* bob keeps his existing inbox */
     assert_int_equal(fixture_rows(r, "i"), 4);
     fixture_say(r, "ann", "cat", "one");
     assert_int_equal(fixture_rows(r, "i"), 5);
@@ -95,7 +95,7 @@ TEST(below_the_level_all_rows_are_written)
     fixture_destroy(r);
 }
 
-/* All rows of users, but for times. */
+/* Hashes all user rows, without timestamps. */
 static uint64_t rows_of_users(rig *r)
 {
     uint64_t hash = 1469598103934665603u;
@@ -114,7 +114,8 @@ static uint64_t rows_of_users(rig *r)
     return hash;
 }
 
-/* What people do, at random; hashes[i]: the rows after step i. forgetful: nobody is kept in memory. */
+/* Runs random requests and stores the hash of the rows after step i in hashes[i]. With `forgetful`, all users are
+ * evicted from the cache after each step. */
 static void live(bool forgetful, uint64_t *hashes, unsigned steps)
 {
     static const char *const users[] = { "ann", "bob", "cat", "dan", "eve", "fay" };
@@ -146,8 +147,8 @@ static void live(bool forgetful, uint64_t *hashes, unsigned steps)
     fixture_destroy(r);
 }
 
-/* One replica has everybody in memory, the other reads everybody from the rows each time: they write the same. */
-TEST(replicas_agree)
+/* One replica caches all users, and the other reloads them each time. Both must write the same rows. */
+TEST(rows_do_not_depend_on_the_user_cache)
 {
     enum { STEPS = 400 };
     uint64_t one[STEPS], other[STEPS];
@@ -156,8 +157,8 @@ TEST(replicas_agree)
     assert_memory_equal(one, other, sizeof one);
 }
 
-/* Of a chat in another shard. */
-TEST(a_long_entry_is_stored_once)
+/* The entry belongs to a chat on another shard. */
+TEST(long_entry_is_stored_once_for_all_inboxes)
 {
     enum { USERS = 100, SIZE = 100000 };
     rig *r = ready();
@@ -175,7 +176,7 @@ TEST(a_long_entry_is_stored_once)
     uint64_t before = store_kv_counted(r->kv).row_bytes;
     ASSERT_KIND(fixture_append(r, &entry, 0, (char *)names.data), APPENDED);
     uint64_t bytes = store_kv_counted(r->kv).row_bytes - before;
-    assert_true(bytes < 3 * SIZE); /* in the log, and once for all */
+    assert_true(bytes < 3 * SIZE); /* once in the log and once as a shared row */
     const Mesh__InboxPage *inbox = fixture_inbox(r, "u042", 0, 10);
     assert_int_equal(inbox->n_entries, 1);
     assert_int_equal(inbox->entries[0]->entry->body.len, SIZE);

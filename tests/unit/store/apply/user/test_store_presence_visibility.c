@@ -1,4 +1,4 @@
-/* Who may know whether somebody is there, at a store core. */
+/* Tests presence visibility: who can see a user's online status and last seen time. */
 #include "tests/fixtures/store/delivery.h"
 #include "tests/fixtures/store/edits.h"
 #include "tests/fixtures/store/presence.h"
@@ -8,7 +8,7 @@
 #define CONTACTS MESH__CIRCLE__CIRCLE_CONTACTS
 #define NOBODY MESH__CIRCLE__CIRCLE_NOBODY
 
-/* The store dies and comes back with what is on its disk, and its router finds it again. */
+/* Restarts the store from its disk and reconnects the router. */
 static void restart(rig *r)
 {
     fixture_close(r);
@@ -17,13 +17,13 @@ static void restart(rig *r)
     fixture_run(r);
 }
 
-TEST(contacts_and_those_written_to_may_know)
+TEST(presence_is_visible_to_contacts_and_message_recipients)
 {
     rig *r = fixture_with_people("ann bob cat dan", NULL);
     assert_string_equal(fixture_may(r, "ann", "bob cat dan ann"), "0 0 0 3");
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
     fixture_say(r, "ann", "cat", "hi");
-    fixture_say(r, "dan", "ann", "hi"); /* that shows dan, not ann */
+    fixture_say(r, "dan", "ann", "hi"); /* reveals dan to ann, but not ann to dan */
     assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "3 3 0");
     assert_string_equal(fixture_may(r, "dan", "ann"), "3");
     assert_string_equal(fixture_may(r, "bob", "ann"), "0");
@@ -33,8 +33,8 @@ TEST(contacts_and_those_written_to_may_know)
     fixture_destroy(r);
 }
 
-/* Whoever is written to by a stranger can look at it, react, and even delete it, and stays unseen. */
-TEST(only_a_message_shows_oneself)
+/* A user can read, react to and even hide a message from a non-contact without becoming visible. */
+TEST(only_sending_a_message_reveals_presence)
 {
     rig *r = fixture_with_people("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
@@ -47,11 +47,11 @@ TEST(only_a_message_shows_oneself)
     fixture_say(r, "ann", "eve", "who are you?");
     assert_string_equal(fixture_may(r, "ann", "eve"), "3");
     ASSERT_KIND(fixture_edit(r, "ann", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    assert_string_equal(fixture_may(r, "ann", "eve"), "3"); /* who left the chat is not told apart */
+    assert_string_equal(fixture_may(r, "ann", "eve"), "3"); /* leaving the chat does not change the visibility */
     fixture_destroy(r);
 }
 
-TEST(a_block_hides_both)
+TEST(block_hides_presence_in_both_directions)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
@@ -61,14 +61,15 @@ TEST(a_block_hides_both)
     ASSERT_KIND(fixture_hide(r, "ann", "bob", true), DONE);
     assert_string_equal(fixture_may(r, "ann", "bob"), "0");
     assert_string_equal(fixture_may(r, "bob", "ann"), "0");
-    assert_int_equal(fixture_state(r, "bob", 0)->head, head); /* and bob's devices notice nothing */
+    assert_int_equal(fixture_state(r, "bob", 0)->head, head); /* bob's devices get no update */
     ASSERT_KIND(fixture_hide(r, "ann", "bob", false), DONE);
     assert_string_equal(fixture_may(r, "ann", "bob"), "3");
     assert_string_equal(fixture_may(r, "bob", "ann"), "3");
     fixture_destroy(r);
 }
 
-/* How often the router was told that the answer about the user may have changed; each time before its answer. */
+/* Counts the notifications to the router that the user's visibility may have changed. Each must precede the append's
+ * response. */
 static unsigned told_of(rig *r, const char *user)
 {
     unsigned n = 0;
@@ -89,8 +90,8 @@ static unsigned told_of(rig *r, const char *user)
     return n;
 }
 
-/* The router of who is blocked has not seen the request. Until it has confirmed the block, it is told again. */
-TEST(their_router_cannot_miss_a_block)
+/* The blocked user's router does not see the block request, so it is notified until it confirms. */
+TEST(blocked_users_router_is_notified_until_it_confirms)
 {
     rig *r = fixture_with_people("ann bob", NULL);
     relay router = { .mute = true };
@@ -101,14 +102,14 @@ TEST(their_router_cannot_miss_a_block)
     assert_true(n > 1);
     fixture_forget(r);
     router = (relay){ 0 };
-    restart(r); /* and the store still owes it */
+    restart(r); /* the notice is still pending after a restart */
     owed_relay_for(r, &router, 10000);
     assert_int_equal(told_of(r, "bob"), 1);
     assert_int_equal(owed_owed(r), 0);
     fixture_destroy(r);
 }
 
-TEST(a_block_reaches_the_other_shard)
+TEST(block_hides_presence_across_shards)
 {
     pair *p = pair_new();
     rig *anns = p->shards[0], *bobs = p->shards[1];
@@ -117,7 +118,7 @@ TEST(a_block_reaches_the_other_shard)
     fixture_hello(bobs, bob, "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_contact(bobs, bob, ann, true), DONE);
     ASSERT_KIND(fixture_block(anns, ann, bob, true), DONE);
-    p->lost = 2; /* the news come twice */
+    p->lost = 2; /* the notice arrives twice */
     pair_settle(p);
     assert_string_equal(fixture_may(bobs, bob, ann), "0");
     pair_move(p, fixture_q(bobs, bob), 0);
@@ -128,7 +129,7 @@ TEST(a_block_reaches_the_other_shard)
     pair_destroy(p);
 }
 
-TEST(the_user_chooses_who)
+TEST(user_can_choose_the_audience)
 {
     rig *r = fixture_with_people("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
@@ -137,7 +138,7 @@ TEST(the_user_chooses_who)
     assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "1 0 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
     assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "2 1 0");
-    /* nobody but dan; and an exception from `known` lets no stranger in */
+    /* online status for dan only; an exception to `known` never admits an unknown user */
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
     assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "0 2 1");
     ASSERT_KIND(fixture_hide(r, "ann", "dan", true), DONE);
@@ -147,8 +148,8 @@ TEST(the_user_chooses_who)
     fixture_destroy(r);
 }
 
-/* Their own edges must know it: nobody else's last seen is shown to them. */
-TEST(who_hides_it_is_known_at_attach)
+/* The user's own edges need this flag, because such a user cannot see the last seen time of others. */
+TEST(attach_reports_that_last_seen_is_hidden)
 {
     rig *r = fixture_with_people("ann", NULL);
     assert_false(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
@@ -175,7 +176,7 @@ static const char *bytes_for(rig *r, const char *user)
     return hex;
 }
 
-TEST(all_who_are_not_shown_look_alike)
+TEST(all_denied_responses_are_identical)
 {
     rig *r = fixture_with_people("eve stranger blocked blocker hidden", NULL);
     static const char *const users[] = { "stranger", "blocked", "blocker", "hidden" };
@@ -197,8 +198,8 @@ TEST(all_who_are_not_shown_look_alike)
     fixture_destroy(r);
 }
 
-/* So the time that an answer takes says nothing of who may know. */
-TEST(they_cost_the_same_reads)
+/* This keeps the response time from revealing why presence is hidden. */
+TEST(all_denied_lookups_need_the_same_disk_reads)
 {
     rig *r = fixture_with_people("eve stranger blocker hidden", NULL);
     static const char *const users[] = { "nonexistent", "stranger", "blocker", "hidden" };
@@ -209,7 +210,7 @@ TEST(they_cost_the_same_reads)
     ASSERT_KIND(fixture_hide(r, "blocker", "eve", true), DONE);
     unsigned first = 0;
     for (size_t i = 0; i < 4; i++) {
-        assert_string_equal(fixture_may(r, users[i], "eve"), "0"); /* now all of them are in memory */
+        assert_string_equal(fixture_may(r, users[i], "eve"), "0"); /* loads the user into the cache */
         unsigned before = sim_disk_reads(r->disk);
         assert_string_equal(fixture_may(r, users[i], "eve"), "0");
         unsigned reads = sim_disk_reads(r->disk) - before;
@@ -220,7 +221,7 @@ TEST(they_cost_the_same_reads)
     fixture_destroy(r);
 }
 
-/* ---- against a plain model ---- */
+/* ---- comparison with a simple model ---- */
 
 #define PEOPLE 5
 
@@ -285,7 +286,7 @@ static void some_change(rig *r, model *m, unsigned dice)
     }
 }
 
-TEST(it_is_what_a_plain_model_says)
+TEST(visibility_matches_the_model)
 {
     rig *r = fixture_with_people("ann bob cat dan eve", NULL);
     model m = { 0 };

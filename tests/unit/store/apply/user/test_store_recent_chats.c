@@ -1,4 +1,5 @@
-/* A user's list of chats: its order holds whatever comes between two pages, and a page does not cost the whole list. */
+/* Tests a user's chat list: it stays ordered when chats change between pages, and a page does not read the whole
+ * list. */
 #include "store/apply/model/recent_chats.h"
 #include "tests/fixtures/store/store.h"
 
@@ -22,7 +23,7 @@ static uint64_t rows_read(rig *r)
     return mesh_stats_get(store_core_stats(r->core), STORE_M_LIST_ROWS);
 }
 
-/* The entry `seq` of chat n comes into zoe's inbox. */
+/* Appends entry `seq` of chat n to zoe's inbox. */
 static void append(rig *r, unsigned n, uint64_t seq, const char *sender)
 {
     char chat[16];
@@ -35,7 +36,7 @@ static void append(rig *r, unsigned n, uint64_t seq, const char *sender)
     fixture_forget(r);
 }
 
-TEST(a_page_costs_its_own_length)
+TEST(pages_after_the_first_read_no_rows)
 {
     enum { CHATS = 3000 };
     rig *r = fixture_ready();
@@ -46,7 +47,7 @@ TEST(a_page_costs_its_own_length)
     assert_int_equal(rows_read(r), CHATS);
     uint64_t before = 0;
     for (unsigned i = 0; i < 50; i++) {
-        append(r, i, 2, "ann"); /* from the end of the list to its beginning */
+        append(r, i, 2, "ann"); /* moves the chat from the end of the list to the front */
         Mesh__UserChatPage *page = page_of(r, "zoe", before, 50);
         assert_int_equal(page->n_chats, 50);
         before = page->chats[49]->inbox_seq;
@@ -57,7 +58,7 @@ TEST(a_page_costs_its_own_length)
 
 enum { MANY = 150 };
 
-/* Page by page, zoe's list is what `last` says: the inbox_seq of each chat's last entry. */
+/* Pages through zoe's chat list and compares it with `last`, the inbox_seq of each chat's last entry. */
 static void assert_list(rig *r, const uint64_t last[MANY], const uint64_t own[MANY])
 {
     uint64_t before = 0;
@@ -78,7 +79,7 @@ static void assert_list(rig *r, const uint64_t last[MANY], const uint64_t own[MA
     fixture_forget(r);
 }
 
-TEST(the_order_holds)
+TEST(list_stays_ordered_under_random_appends)
 {
     rig *r = fixture_ready();
     mesh_rand rand = { .state = 7 };
@@ -98,11 +99,11 @@ TEST(the_order_holds)
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    assert_list(r, last, own); /* the rows say the same */
+    assert_list(r, last, own); /* the same after reloading from disk */
     fixture_destroy(r);
 }
 
-TEST(lists_in_memory_are_bounded)
+TEST(cached_lists_are_limited)
 {
     enum { EACH = STORE_USER_CHATS_MAX, LISTS = STORE_RECENT_CHATS_MAX / EACH };
     store_recents *all = store_recents_new();
@@ -111,7 +112,7 @@ TEST(lists_in_memory_are_bounded)
     for (unsigned n = 0; n <= LISTS; n++) {
         if (n == LISTS) {
             assert_int_equal(store_recents_chats(all), STORE_RECENT_CHATS_MAX);
-            assert_int_equal(store_recent_page(lists[0], 0, &chat, 1), 1); /* read again: 1 is the oldest */
+            assert_int_equal(store_recent_page(lists[0], 0, &chat, 1), 1); /* just used, so 1 is now the oldest */
         }
         store_recent_new(all, &lists[n]);
         for (uint64_t i = 1; i <= EACH; i++) {
@@ -129,7 +130,7 @@ TEST(lists_in_memory_are_bounded)
     store_recent_add(lists[0], (mesh_slice){ (const uint8_t *)"c", 1 }, 1, 0);
     store_recent_begin(lists[0]);
     store_recent_keep(&lists[0]);
-    assert_null(lists[0]); /* too short to be worth it */
+    assert_null(lists[0]); /* too short to be worth caching */
     assert_int_equal(store_recents_chats(all), 0);
     store_recents_destroy(&all);
 }

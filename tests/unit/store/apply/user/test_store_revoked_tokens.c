@@ -1,4 +1,4 @@
-/* Tokens that were revoked: which attaches the store refuses, also after a restart, and how many it remembers. */
+/* Tests token revocation: which attaches are rejected, also after a restart, and how many revocations are stored. */
 #include "store/apply/model/revoked_tokens.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
@@ -40,7 +40,7 @@ static Mesh__Msg *ask_http(rig *r, uint64_t issued_ms, const char *jti)
     return fixture_ask(r, &msg);
 }
 
-TEST(all_tokens_of_a_user)
+TEST(all_tokens_of_a_user_can_be_revoked)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(hello(r, "phone", 0, ""), ATTACHED);
@@ -52,7 +52,7 @@ TEST(all_tokens_of_a_user)
         ASSERT_FAULT(ask_http(r, now, "x"), FAULT_UNAUTHORIZED);
         ASSERT_KIND(hello(r, "phone", now + 1, ""), ATTACHED);
         ASSERT_KIND(ask_http(r, now + 1, ""), BLOCK_LIST);
-        fixture_close(r); /* the row has it */
+        fixture_close(r); /* the revocation is persisted */
         fixture_open(r);
         fixture_with_router(r);
         fixture_sleep(r, 100);
@@ -60,7 +60,7 @@ TEST(all_tokens_of_a_user)
     fixture_destroy(r);
 }
 
-TEST(one_device_or_one_token)
+TEST(single_device_or_token_can_be_revoked)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(revoke(r, "phone", ""), DONE);
@@ -82,8 +82,9 @@ TEST(one_device_or_one_token)
     fixture_destroy(r);
 }
 
-/* More devices than there are rows: all of them get out, and what is younger than the oldest log-out stays. */
-TEST(every_device_gets_out)
+/* Revokes more devices than there are rows. All stay revoked, and tokens issued after the oldest revocations stay
+ * valid. */
+TEST(revocations_beyond_the_row_limit_still_apply)
 {
     enum { MORE = STORE_REVOKED_TOKENS_MAX + 8 };
     rig *r = fixture_ready();
@@ -107,12 +108,12 @@ TEST(every_device_gets_out)
         fixture_with_router(r);
         fixture_sleep(r, 100);
     }
-    ASSERT_KIND(revoke(r, "", ""), DONE); /* replaces them */
+    ASSERT_KIND(revoke(r, "", ""), DONE); /* supersedes the per-device revocations */
     ASSERT_FAULT(hello(r, "tab", r->core->fsm->stamp, ""), FAULT_UNAUTHORIZED);
     fixture_destroy(r);
 }
 
-TEST(nonsense_changes_nothing)
+TEST(invalid_revocations_are_rejected)
 {
     rig *r = fixture_ready();
     char jti[MESH_JTI_MAX + 2];

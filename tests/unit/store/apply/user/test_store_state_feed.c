@@ -1,8 +1,8 @@
-/* A user's state feed at a store core: what each device learns of mutes, drafts and settings, and of which changes. */
+/* Tests a user's state feed, through which devices sync mutes, pins, drafts and settings. */
 #include "store/apply/message_types.h"
 #include "tests/fixtures/store/state.h"
 
-TEST(a_device_that_was_away_gets_each_chat_once)
+TEST(offline_device_gets_only_the_latest_state_per_chat)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "one");
@@ -24,7 +24,7 @@ TEST(a_device_that_was_away_gets_each_chat_once)
     fixture_destroy(r);
 }
 
-TEST(what_changes_nothing_makes_no_news)
+TEST(unchanged_state_causes_no_update)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "one");
@@ -44,7 +44,7 @@ TEST(what_changes_nothing_makes_no_news)
     fixture_destroy(r);
 }
 
-TEST(only_chats_of_ones_own_list_have_a_state)
+TEST(state_can_be_set_only_for_the_users_own_chats)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "one");
@@ -81,7 +81,7 @@ TEST(drafts_are_kept_for_the_other_devices)
     fixture_destroy(r);
 }
 
-TEST(an_archived_chat_comes_back_unless_it_is_muted)
+TEST(new_message_unarchives_a_chat_unless_it_is_muted)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "one");
@@ -99,7 +99,7 @@ TEST(an_archived_chat_comes_back_unless_it_is_muted)
     fixture_destroy(r);
 }
 
-TEST(a_page_ends_and_goes_on)
+TEST(state_feed_is_paginated)
 {
     rig *r = fixture_ready();
     for (unsigned i = 0; i < STORE_PAGE_ROWS + 5; i++) {
@@ -117,19 +117,19 @@ TEST(a_page_ends_and_goes_on)
     fixture_destroy(r);
 }
 
-TEST(another_era_gets_all)
+TEST(cursor_from_another_era_gets_the_whole_feed)
 {
     rig *r = fixture_ready();
     fixture_say(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, fixture_direct(r, "ann", "bob"), 1), DONE);
     assert_int_equal(fixture_state_of_era(r, "bob", 1, 77)->n_items, 1);
-    assert_int_equal(fixture_state(r, "bob", 5)->n_items, 1); /* a cursor beyond the head is of another feed */
+    assert_int_equal(fixture_state(r, "bob", 5)->n_items, 1); /* a cursor beyond the head is also treated as foreign */
     assert_int_equal(fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->state_head, 1);
     fixture_destroy(r);
 }
 
-/* Two devices read whenever they like, one of them each change: in the end both know the same. */
-TEST(pauses_make_no_difference)
+/* One device reads after every change and the other at random. Both must end up with the same state. */
+TEST(devices_converge_however_often_they_read)
 {
     static const char *const peers[] = { "ann", "cat", "dan", "eve", "fay" };
     rig *r = fixture_ready();
