@@ -36,7 +36,7 @@ static uint64_t size_of(const trio *t, size_t i)
     return bytes;
 }
 
-static void give(trio *t, Mesh__Msg *msg, char *key)
+static void inject(trio *t, Mesh__Msg *msg, char *key)
 {
     mesh_buf packed = { 0 };
     size_t leader = trio_leader(t);
@@ -56,7 +56,7 @@ static void wait_for_last(trio *t)
 }
 
 /* Attaches bob, so that he gets inbox rows, and sends him messages from ann. */
-static void talk(trio *t, unsigned messages)
+static void send_messages(trio *t, unsigned messages)
 {
     mesh_qid ann, bob, chat;
     mesh_rand rand = { .state = 1 };
@@ -70,7 +70,7 @@ static void talk(trio *t, unsigned messages)
     attach.session = 7;
     attach.fresh = true;
     MESH_MSG(hello, ATTACH, attach, &attach);
-    give(t, &hello, bob.s);
+    inject(t, &hello, bob.s);
     trio_settle(t);
     Mesh__Send send = MESH__SEND__INIT;
     send.user = ann.s;
@@ -84,7 +84,7 @@ static void talk(trio *t, unsigned messages)
             text[c] = (char)(' ' + (char)mesh_rand_below(&rand, 95));
         }
         MESH_MSG(msg, SEND, send, &send);
-        give(t, &msg, chat.s);
+        inject(t, &msg, chat.s);
         if (i % AT_ONCE == AT_ONCE - 1 || i == messages - 1) {
             wait_for_last(t);
         }
@@ -92,7 +92,7 @@ static void talk(trio *t, unsigned messages)
 }
 
 /* Advances time in steps that are too short to trigger an election. */
-static void pass(trio *t, mesh_ms ms)
+static void advance(trio *t, mesh_ms ms)
 {
     for (mesh_ms end = t->now.mono + ms; t->now.mono < end;) {
         t->now.mono += 45;
@@ -115,14 +115,14 @@ TEST(expired_messages_free_disk_space)
         trio_start(t, i);
     }
     trio_settle(t);
-    talk(t, messages);
+    send_messages(t, messages);
     trio_settle(t);
     for (size_t i = 0; i < TRIO; i++) {
         before[i] = size_of(t, i);
     }
     for (unsigned day = 0; day < 2; day++) {
         t->now.wall += DAY_MS;
-        pass(t, STORE_EXPIRY_FIRST_MS);
+        advance(t, STORE_EXPIRY_FIRST_MS);
     }
     const uint64_t gone = messages - 1; /* the last entry is kept without its text */
     size_t leader = trio_leader(t);

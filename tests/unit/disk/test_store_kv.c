@@ -158,7 +158,7 @@ static pid_t start_child(const char *what, const char *path, int fd)
 }
 
 /* Runs in the child: writes forever and reports each durable ticket through the pipe. */
-static int write_for_ever(const char *path, int fd)
+static int write_forever(const char *path, int fd)
 {
     store_kv *kv = NULL;
     char why[256];
@@ -307,7 +307,7 @@ int main(int argc, char **argv)
 {
     if (argc == 4) {
         return strcmp(argv[1], "full") == 0 ? fill_the_disk(argv[2], atoi(argv[3]))
-                                            : write_for_ever(argv[2], atoi(argv[3]));
+                                            : write_forever(argv[2], atoi(argv[3]));
     }
     return test_run(kv_steps_make_root, kv_steps_remove_root);
 }

@@ -27,7 +27,7 @@ static void build_closed(const char *path)
     store_kv_close(&kv);
 }
 
-static void refused(const char *path, mesh_err want, const char *names)
+static void expect_open_error(const char *path, mesh_err want, const char *names)
 {
     store_kv *kv = NULL;
     char why[512] = "";
@@ -54,7 +54,7 @@ TEST(flipped_bit_is_reported_with_file_and_offset)
     snprintf(command, sizeof command, "f=$(ls %s/*.log); printf X | dd of=$f bs=1 seek=3000 conv=notrunc 2>/dev/null",
              path);
     assert_int_equal(system(command), 0);
-    refused(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
+    expect_open_error(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
 }
 
 /* Corruption of any byte is detected, including the length of the last record, where it resembles a torn write. Only
@@ -93,16 +93,16 @@ TEST(open_fails_if_files_are_missing)
     const char *path = kv_steps_dir_named("missing");
     build_closed(path);
     shell("mv %s/CURRENT %s.current", path);
-    refused(path, MESH_CORRUPT, "CURRENT is missing");
+    expect_open_error(path, MESH_CORRUPT, "CURRENT is missing");
     shell("mv %2$s.current %1$s/CURRENT", path);
     shell("mv %s/*.log %s.log", path);
-    refused(path, MESH_CORRUPT, ".log is missing");
+    expect_open_error(path, MESH_CORRUPT, ".log is missing");
     shell("mv %2$s.log %1$s/000003.log", path);
     store_kv *kv = kv_steps_open_ok(path);
     kv_steps_expect(kv, "k199", "some value of a row");
-    refused(path, MESH_IO, STORE_KV_IN_USE); /* already open */
+    expect_open_error(path, MESH_IO, STORE_KV_IN_USE); /* already open */
     store_kv_close(&kv);
-    refused(kv_steps_dir_named("no/parent"), MESH_IO, "no/parent");
+    expect_open_error(kv_steps_dir_named("no/parent"), MESH_IO, "no/parent");
 }
 
 TEST(corrupt_row_fails_the_handle)

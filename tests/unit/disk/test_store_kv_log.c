@@ -110,7 +110,7 @@ static void flip(const char *file, off_t at)
     close(fd);
 }
 
-static void refused(const char *path, const char *words)
+static void expect_open_error(const char *path, const char *words)
 {
     store_kv *kv = NULL;
     char why[512] = "";
@@ -147,12 +147,12 @@ TEST(torn_tail_is_truncated_and_corruption_is_rejected)
     for (off_t at = 0; at < ends[3]; at += at < ends[2] ? 5 : 1) {
         shell("rm -rf %s && cp -r %s %s", path, whole, path);
         flip(file, at);
-        refused(path, at < ends[2] ? FILE_1 ": corrupt frame at offset" : "no valid records follow");
+        expect_open_error(path, at < ends[2] ? FILE_1 ": corrupt frame at offset" : "no valid records follow");
     }
     shell("rm -rf %s && cp -r %s %s && rm %s", path, whole, path, file);
-    refused(path, FILE_1 " is missing");
+    expect_open_error(path, FILE_1 " is missing");
     shell("rm -rf %s && cp -r %s %s && rm %s/" FILE_2, path, whole, path, path);
-    refused(path, FILE_2 " is missing");
+    expect_open_error(path, FILE_2 " is missing");
 }
 
 /* After a power failure, a file can have its new length but contain zeros in a sector that was not written. */
@@ -181,7 +181,7 @@ TEST(zeroed_sector_in_the_last_frame_counts_as_a_torn_tail)
     }
     shell("rm -rf %s && cp -r %s %s && dd if=/dev/zero of=%s bs=1 seek=512 count=512 conv=notrunc status=none", path,
           whole, path, file);
-    refused(path, "valid records follow");
+    expect_open_error(path, ", valid records follow");
 }
 
 /* ---- the previous format ---- */

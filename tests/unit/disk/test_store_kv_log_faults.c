@@ -164,7 +164,7 @@ TEST(entry_cut_short_by_a_full_disk_is_discarded)
     store_kv_close(&kv);
 }
 
-static void refused(const char *path, const char *words)
+static void expect_open_error(const char *path, const char *words)
 {
     store_kv *kv = NULL;
     char why[512] = "";
@@ -188,8 +188,8 @@ TEST(unreadable_log_file_is_reported_as_corruption)
     assert_true(store_kv_unreadable(path, why, sizeof why));
     assert_non_null(strstr(why, FILE_1 " cannot be read"));
     store_kv_close(&kv);
-    refused(path, FILE_1 " cannot be read: Input/output error");
-    refused(path, FILE_1 " cannot be read: Input/output error");
+    expect_open_error(path, FILE_1 " cannot be read: Input/output error");
+    expect_open_error(path, FILE_1 " cannot be read: Input/output error");
     atomic_store(&disk.unreadable, false);
     kv = kv_steps_open_ok(path);
     kv_log_steps_expect_range(kv, 1, 3);

@@ -93,7 +93,7 @@ static void put(const char *path, const char *value)
 }
 
 /* Returns the first letter of the row "which": 'o' for old, 'n' for new, or '-' if it is missing. */
-static char holds(const char *path)
+static char which_database(const char *path)
 {
     store_kv *kv = open_ok(path);
     mesh_buf out = { 0 };
@@ -148,7 +148,7 @@ static bool dies_at(const char *path, bool quarantine, int n)
 
 /* The previous version opens a directory that has CURRENT, rejects one with only other database files, and treats
  * anything else as a new store. So either CURRENT exists with all its files, or some database file must exist. */
-static void the_version_before_loses_nothing(const char *path)
+static void assert_safe_for_previous_version(const char *path)
 {
     assert_int_equal(shell("cd %s && if [ -e CURRENT ]; then [ -e \"$(cat CURRENT)\" ] && [ -e *.raft ]; "
                            "else ls | grep -qE '\\.(log|ldb)$'; fi",
@@ -163,8 +163,8 @@ TEST(switch_survives_a_kill_at_any_step)
     for (bool died = true; died; n++) {
         build(path);
         died = dies_at(path, false, n);
-        the_version_before_loses_nothing(path);
-        char which = holds(path);
+        assert_safe_for_previous_version(path);
+        char which = which_database(path);
         /* once the new database wins, it wins at every later step */
         assert_true(which == 'n' || (which == 'o' && news == 0 && died));
         news += which == 'n';
@@ -181,19 +181,19 @@ TEST(quarantine_survives_a_kill_at_any_step)
     for (bool died = true; died; n++) {
         build(path);
         died = dies_at(path, true, n);
-        char which = holds(path);
+        char which = which_database(path);
         if (which == 'o') { /* rolled back: the store would find the same error again */
             back++;
             assert_int_equal(shell("grep -q old %s/*.raft", path), 0);
             assert_int_equal(exchange(path, true), MESH_OK);
-            which = holds(path);
+            which = which_database(path);
         }
         assert_true(which == '-' && store_kv_is_lost(path));
         assert_int_equal(shell("grep -q old %s/quarantine-*/*.raft", path), 0);
         assert_int_equal(shell("! ls %s | grep -E 'incoming|outgoing|moving|raft'", path), 0);
         char kept[256];
         snprintf(kept, sizeof kept, "%s/quarantine-%s", path, stamp);
-        assert_int_equal(holds(kept), 'o');
+        assert_int_equal(which_database(kept), 'o');
     }
     assert_true(n > 10 && back > 5);
 }
@@ -205,9 +205,9 @@ static void exchanges(const char *path)
     put(path, "old");
     fill_incoming(path);
     assert_int_equal(exchange(path, false), MESH_OK);
-    assert_int_equal(holds(path), 'n');
+    assert_int_equal(which_database(path), 'n');
     assert_int_equal(exchange(path, true), MESH_OK);
-    assert_int_equal(holds(path), '-');
+    assert_int_equal(which_database(path), '-');
     assert_true(store_kv_is_lost(path));
     assert_int_equal(store_kv_regained(path), MESH_OK);
     assert_false(store_kv_is_lost(path));
@@ -243,7 +243,7 @@ TEST(exchange_preserves_a_mount_point)
     put(path, "old"); /* the previous version left its incoming directory on the parent file system */
     fill_incoming(path);
     assert_int_equal(shell("cp -r %s/incoming %s.incoming && rm -r %1$s/incoming", path), 0);
-    assert_int_equal(holds(path), 'o');
+    assert_int_equal(which_database(path), 'o');
     assert_int_equal(shell("[ ! -e %s.incoming ] && [ -d %s/lost+found ]", path), 0);
     assert_int_equal(umount(path), 0);
 }
@@ -268,7 +268,7 @@ TEST(exchange_works_if_another_user_owns_the_parent_directory)
         assert_int_equal(waitpid(child, &status, 0), child);
         assert_int_equal(status, 0);
         assert_int_equal(store_kv_is_lost(path), quarantine);
-        assert_int_equal(holds(path), quarantine != 0 ? '-' : 'n');
+        assert_int_equal(which_database(path), quarantine != 0 ? '-' : 'n');
     }
 }
 

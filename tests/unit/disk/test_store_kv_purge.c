@@ -28,7 +28,7 @@ static void put(store_kv *kv, char table, unsigned slot, const char *value, bool
     store_kv_batch_destroy(&batch);
 }
 
-static void forget(store_kv *kv)
+static void run_purge(store_kv *kv)
 {
     mesh_ms end = mesh_clock_now().mono + WAIT_MS;
     while (!store_kv_purge(kv, 1)) {
@@ -68,7 +68,7 @@ TEST(purge_removes_deleted_text_from_table_files)
         usleep(1000);
     }
     store_kv_view_destroy(&view);
-    forget(kv);
+    run_purge(kv);
     assert_int_equal(files_with(path, CANARY), 0);
     assert_false(store_kv_remembers(kv));
     store_kv_close(&kv);
@@ -96,12 +96,12 @@ TEST(deletion_during_a_purge_is_left_for_the_next_one)
     assert_false(store_kv_purge(kv, 1)); /* starts the purge */
     put(kv, 'm', 2, CANARY, false);
     put(kv, 'm', 2, "", true);
-    forget(kv);
+    run_purge(kv);
     assert_true(store_kv_remembers(kv));
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
     assert_true(store_kv_remembers(kv));
-    forget(kv);
+    run_purge(kv);
     assert_false(store_kv_remembers(kv));
     assert_int_equal(files_with(path, CANARY), 0);
     store_kv_close(&kv);

@@ -11,14 +11,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-static bool there(const char *path, const char *suffix)
+static bool exists(const char *path, const char *suffix)
 {
     char name[256];
     snprintf(name, sizeof name, "%s%s", path, suffix);
     return access(name, F_OK) == 0;
 }
 
-static void refused(const char *path, mesh_err want, const char *names)
+static void expect_open_error(const char *path, mesh_err want, const char *names)
 {
     store_kv *kv = NULL;
     char why[512] = "";
@@ -28,7 +28,7 @@ static void refused(const char *path, mesh_err want, const char *names)
     }
 }
 
-static void holds(store_kv *kv, const char *key, const char *value)
+static void expect_row(store_kv *kv, const char *key, const char *value)
 {
     mesh_buf out = { 0 };
     mesh_err err = store_kv_get(kv, text(key), &out);
@@ -70,13 +70,13 @@ static void expect_settled(const char *path, const char *which, bool incoming)
     bool new = strcmp(which, "new") == 0;
     for (int i = 0; i < 2; i++) { /* a second open finds the same state */
         store_kv *kv = view_fixture_open_ok(path);
-        holds(kv, "which", which);
-        holds(kv, "b", new ? "v" : NULL);
+        expect_row(kv, "which", which);
+        expect_row(kv, "b", new ? "v" : NULL);
         mesh_buf note = { 0 };
         assert_int_equal(store_kv_get(kv, (mesh_slice){ (const uint8_t *)"\0I", 2 }, &note), MESH_NOT_FOUND);
         mesh_buf_fini(&note);
-        assert_false(there(path, "/outgoing") || there(path, ".old") || there(path, ".incoming"));
-        assert_int_equal(there(path, "/incoming"), incoming);
+        assert_false(exists(path, "/outgoing") || exists(path, ".old") || exists(path, ".incoming"));
+        assert_int_equal(exists(path, "/incoming"), incoming);
         store_kv_close(&kv);
     }
 }
@@ -97,7 +97,7 @@ TEST(switch_replaces_the_database)
     char why[512] = "";
     assert_int_equal(store_kv_incoming_open(path, &view_fixture_options, &in, why, sizeof why), MESH_CONFLICT);
     assert_int_equal(switch_now(path), MESH_OK);
-    assert_false(there(path, "/outgoing") || there(path, "/FINISHED"));
+    assert_false(exists(path, "/outgoing") || exists(path, "/FINISHED"));
     expect_settled(path, "new", false);
     assert_int_equal(switch_now(path), MESH_NOT_FOUND);
     in = view_fixture_incoming_ok(path); /* switch again, with leftovers from a failed deletion */
@@ -105,15 +105,15 @@ TEST(switch_replaces_the_database)
     view_fixture_shell("mkdir %s/outgoing && touch %s/outgoing/000007.ldb", path);
     assert_int_equal(switch_now(path), MESH_OK);
     store_kv *kv = view_fixture_open_ok(path);
-    holds(kv, "which", "newer");
-    holds(kv, "b", NULL);
-    assert_false(there(path, "/outgoing"));
+    expect_row(kv, "which", "newer");
+    expect_row(kv, "b", NULL);
+    assert_false(exists(path, "/outgoing"));
     store_kv_close(&kv);
     in = view_fixture_incoming_ok(view_fixture_dir_named("fresh")); /* without an existing database */
     finish_ok(&in, "which", "first");
     assert_int_equal(switch_now(view_fixture_dir_named("fresh")), MESH_OK);
     kv = view_fixture_open_ok(view_fixture_dir_named("fresh"));
-    holds(kv, "which", "first");
+    expect_row(kv, "which", "first");
     store_kv_close(&kv);
 }
 
@@ -185,17 +185,17 @@ TEST(switch_rejects_a_corrupt_database)
     view_fixture_shell("cp -r %s/incoming %s.good", path);
     view_fixture_shell("f=$(ls %s/incoming/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
     assert_int_equal(switch_now(path), MESH_CORRUPT); /* nothing was moved */
-    assert_true(there(path, "/CURRENT") && there(path, "/incoming") && !there(path, "/outgoing"));
+    assert_true(exists(path, "/CURRENT") && exists(path, "/incoming") && !exists(path, "/outgoing"));
     view_fixture_shell("rm -r %1$s/incoming; mv %1$s.good %1$s/incoming", path);
     assert_int_equal(switch_now(path), MESH_OK);
     view_fixture_shell("f=$(ls %s/*.log); printf X | dd of=$f bs=1 seek=9 conv=notrunc 2>/dev/null", path);
-    refused(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
+    expect_open_error(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
 
     path = view_fixture_dir_named("hidden"); /* corruption in the directory that the old database would return to */
     build(path, false, false);
     view_fixture_shell("cp -r %s %s.old && rm %1$s/CURRENT", path);
-    refused(path, MESH_CORRUPT, "CURRENT is missing");
-    assert_true(there(path, "/outgoing/CURRENT"));
+    expect_open_error(path, MESH_CORRUPT, "CURRENT is missing");
+    assert_true(exists(path, "/outgoing/CURRENT"));
 }
 
 int main(void)

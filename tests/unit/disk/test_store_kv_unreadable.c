@@ -97,7 +97,7 @@ static int read_cut_tables(const char *path, bool compact)
 }
 
 /* Asserts that the child exits with status 1, not by a signal, and that opening the database then names the table. */
-static void ends_with_words(const char *path, const char *how)
+static void expect_exit_with_message(const char *path, const char *how)
 {
     char why[512] = "", command[512];
     store_kv *kv = NULL;
@@ -114,12 +114,12 @@ static void ends_with_words(const char *path, const char *how)
 
 TEST(table_read_error_exits_with_a_message)
 {
-    ends_with_words(build("read"), "read");
+    expect_exit_with_message(build("read"), "read");
 }
 
 TEST(compaction_read_error_exits_with_a_message)
 {
-    ends_with_words(build("compaction"), "compact");
+    expect_exit_with_message(build("compaction"), "compact");
 }
 
 TEST(file_marked_unreadable_is_retried_on_open)
@@ -161,7 +161,7 @@ TEST(log_with_read_errors_is_rejected)
 }
 
 /* Runs in the child: reads past the end of a mapped file that is not a table. */
-static int read_behind_the_end(const char *path)
+static int read_past_the_end(const char *path)
 {
     char name[256];
     store_kv *kv = open_ok(path);
@@ -182,7 +182,7 @@ TEST(fault_outside_a_table_still_crashes)
 }
 
 /* Opens the database as an unprivileged user. Returns the error message. */
-static const char *told_to_nobody(const char *path)
+static const char *open_as_other_user(const char *path)
 {
     static char why[512];
     int tell[2];
@@ -213,12 +213,12 @@ TEST(permission_error_names_the_file)
     }
     const char *path = build("user");
     assert_int_equal(shell("p=%s; chmod 755 $p/..; chown -R 65534:65534 $p; chown 0:0 $p/LOCK", path), 0);
-    const char *why = told_to_nobody(path);
+    const char *why = open_as_other_user(path);
     assert_non_null(strstr(why, "/LOCK: Permission denied"));
     assert_null(strstr(why, STORE_KV_IN_USE));
     assert_int_equal(shell("p=%s; chown 65534 $p/LOCK; f=$(ls $p/*.ldb | head -n 1); chown 0:0 $f; chmod 600 $f", path),
                      0);
-    assert_non_null(strstr(told_to_nobody(path), ".ldb: Permission denied"));
+    assert_non_null(strstr(open_as_other_user(path), ".ldb: Permission denied"));
 }
 
 TEST(read_only_disk_is_reported)
@@ -257,7 +257,7 @@ static int remove_root(void **state)
 int main(int argc, char **argv)
 {
     if (argc == 3) {
-        return strcmp(argv[1], "own") == 0 ? read_behind_the_end(argv[2])
+        return strcmp(argv[1], "own") == 0 ? read_past_the_end(argv[2])
                                            : read_cut_tables(argv[2], strcmp(argv[1], "compact") == 0);
     }
     return test_run(make_root, remove_root);

@@ -248,7 +248,7 @@ TEST(incoming_database_rejects_malformed_rows)
 }
 
 /* Runs in the child: writes three rows at a time forever and reports each write through the pipe. */
-static int put_for_ever(const char *path, int fd)
+static int put_forever(const char *path, int fd)
 {
     store_kv_incoming *in = NULL;
     char why[256], key[32], note[16];
@@ -341,7 +341,7 @@ TEST(full_disk_fails_the_incoming_database)
 int main(int argc, char **argv)
 {
     if (argc == 3) {
-        return put_for_ever(argv[1], atoi(argv[2]));
+        return put_forever(argv[1], atoi(argv[2]));
     }
     return test_run(view_fixture_make_root, view_fixture_remove_root);
 }

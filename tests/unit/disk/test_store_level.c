@@ -13,7 +13,7 @@
 #include "store/kv/key.h"
 
 /* Sends the leader a Replica message in which `from` advertises t->level. */
-static void say_again(trio *t, size_t from, size_t leader)
+static void advertise_level(trio *t, size_t from, size_t leader)
 {
     const store_consensus *cons = t->core[from]->cons;
     Mesh__Replica self = MESH__REPLICA__INIT;
@@ -29,13 +29,13 @@ static void say_again(trio *t, size_t from, size_t leader)
     mesh_buf_fini(&packed);
 }
 
-static void say_level(trio *t, uint32_t level)
+static void set_level(trio *t, uint32_t level)
 {
     size_t leader = trio_leader(t);
     t->level = level;
     for (size_t i = 0; i < TRIO; i++) {
         if (i != leader) {
-            say_again(t, i, leader);
+            advertise_level(t, i, leader);
         }
     }
 }
@@ -104,18 +104,18 @@ TEST(leader_writes_only_entries_that_all_voters_support)
     size_t follower = (trio_leader(t) + 1) % TRIO;
     assert_int_equal(attach(t, 10), 10);
     assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL_ATTACH_ONCE);
-    say_level(t, STORE_GROUP_LEVEL_CONVERSATION - 1);
+    set_level(t, STORE_GROUP_LEVEL_CONVERSATION - 1);
     assert_int_equal(attach(t, 11), 11);
     assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL_SPARSE);
     assert_false(has_settings(t, follower));
-    say_level(t, STORE_GROUP_LEVEL);
+    set_level(t, STORE_GROUP_LEVEL);
     trio_settle(t);
     /* the level that settings require */
     assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL_CONVERSATION);
     assert_true(has_settings(t, follower));
-    say_level(t, STORE_GROUP_LEVEL_ATTACH_ONCE - 1);
+    set_level(t, STORE_GROUP_LEVEL_ATTACH_ONCE - 1);
     assert_int_equal(attach(t, 12), 0);
-    say_level(t, STORE_GROUP_LEVEL);
+    set_level(t, STORE_GROUP_LEVEL);
     assert_int_equal(attach(t, 13), 13);
     assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL);
     trio_destroy(t);

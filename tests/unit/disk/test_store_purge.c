@@ -46,16 +46,16 @@ static void compact(const char *path)
     leveldb_options_destroy(options);
 }
 
-typedef struct talk { /* between ann and bob */
+typedef struct conversation { /* between ann and bob */
     trio *t;
     char root[64];
     mesh_qid ann, bob, chat;
-} talk;
+} conversation;
 
 /* Starts three replicas and attaches bob, so that he gets inbox rows. */
-static void begin(talk *k, const char *setting, const char *value)
+static void begin(conversation *k, const char *setting, const char *value)
 {
-    *k = (talk){ .root = "/tmp/parley-forgets.XXXXXX" };
+    *k = (conversation){ .root = "/tmp/parley-forgets.XXXXXX" };
     assert_non_null(mkdtemp(k->root));
     k->t = trio_new(k->root);
     assert_int_equal(mesh_conf_set(k->t->conf, setting, value), MESH_OK);
@@ -81,7 +81,7 @@ static void begin(talk *k, const char *setting, const char *value)
     trio_settle(k->t);
 }
 
-static void end(talk *k)
+static void end(conversation *k)
 {
     char command[96];
     trio_destroy(k->t);
@@ -89,7 +89,7 @@ static void end(talk *k)
     assert_int_equal(system(command), 0);
 }
 
-static void say(talk *k, char *id, char *text, size_t size)
+static void send_text(conversation *k, char *id, char *text, size_t size)
 {
     Mesh__Send send = MESH__SEND__INIT;
     send.user = k->ann.s;
@@ -102,7 +102,7 @@ static void say(talk *k, char *id, char *text, size_t size)
 }
 
 /* Edits a message, or deletes it for everyone if `text` is empty. */
-static void change(talk *k, char *id, uint64_t seq, char *text)
+static void change(conversation *k, char *id, uint64_t seq, char *text)
 {
     Mesh__Change change = MESH__CHANGE__INIT;
     change.user = k->ann.s;
@@ -117,10 +117,10 @@ static void change(talk *k, char *id, uint64_t seq, char *text)
 
 TEST(deleted_text_leaves_all_files_after_enough_writes)
 {
-    talk k;
+    conversation k;
     char path[160], id[16];
     begin(&k, "store.log_trail_kib", "16");
-    say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+    send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
     change(&k, (char[]){ "m2" }, 1, (char[]){ CANARY " is what I wanted to say" });
     assert_true(files_with(trio_path(k.t, 0, path), CANARY) > 0);
     change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
@@ -128,7 +128,7 @@ TEST(deleted_text_leaves_all_files_after_enough_writes)
     memset(body, 'x', LONG_TEXT);
     for (unsigned i = 0; i < KV_LOG_FILE_BYTES / LONG_TEXT + 60; i++) { /* until the text is trimmed from the log */
         snprintf(id, sizeof id, "x%u", i);
-        say(&k, id, body, LONG_TEXT);
+        send_text(&k, id, body, LONG_TEXT);
     }
     free(body);
     trio_settle(k.t);
@@ -147,7 +147,7 @@ TEST(deleted_text_leaves_all_files_after_enough_writes)
 #define DISK_S 60 /* time allowed for LevelDB on a busy machine */
 
 /* Advances time in steps that are too short to trigger an election. */
-static void pass(trio *t, mesh_ms ms)
+static void advance(trio *t, mesh_ms ms)
 {
     for (mesh_ms end = t->now.mono + ms; t->now.mono < end;) {
         t->now.mono += 45;
@@ -157,12 +157,12 @@ static void pass(trio *t, mesh_ms ms)
 }
 
 /* LevelDB compacts in the background, in real time. */
-static void wait_until_forgotten(trio *t, size_t i)
+static void wait_until_purged(trio *t, size_t i)
 {
     char path[160];
     mesh_ms end = mesh_clock_now().mono + DISK_S * 1000;
     while (trio_stat(t, i, STORE_M_FORGETTING) != 0 && mesh_clock_now().mono < end) {
-        pass(t, 1000);
+        advance(t, 1000);
     }
     assert_int_equal(trio_stat(t, i, STORE_M_FORGETTING), 0);
     assert_int_equal(files_with(trio_path(t, i, path), CANARY), 0);
@@ -170,44 +170,44 @@ static void wait_until_forgotten(trio *t, size_t i)
 
 TEST(idle_store_purges_within_the_deadline)
 {
-    talk k;
+    conversation k;
     char path[160];
     begin(&k, "store.forget_s", "12");
-    say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
-    say(&k, (char[]){ "m2" }, (char[]){ "this stays" }, 10);
-    pass(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* after this, the leader logs the time only once an hour */
+    send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+    send_text(&k, (char[]){ "m2" }, (char[]){ "this stays" }, 10);
+    advance(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* after this, the leader logs the time only once an hour */
     uint64_t last = trio_stat(k.t, 0, STORE_M_LAST);
-    pass(k.t, FORGET_S * 1000);
+    advance(k.t, FORGET_S * 1000);
     for (size_t i = 0; i < TRIO; i++) { /* with nothing to purge, nothing is written */
         assert_int_equal(trio_stat(k.t, i, STORE_M_LAST), last);
         assert_int_equal(trio_stat(k.t, i, STORE_M_FORGETTING), 0);
         assert_true(files_with(trio_path(k.t, i, path), CANARY) > 0);
     }
     change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
-    pass(k.t, 4 * STEP_MS);
+    advance(k.t, 4 * STEP_MS);
     for (size_t i = 0; i < TRIO; i++) {
-        wait_until_forgotten(k.t, i);
+        wait_until_purged(k.t, i);
         assert_true(files_with(trio_path(k.t, i, path), "this stays") > 0);
     }
     last = trio_stat(k.t, 0, STORE_M_LAST);
-    pass(k.t, FORGET_S * 1000);
+    advance(k.t, FORGET_S * 1000);
     assert_int_equal(trio_stat(k.t, 0, STORE_M_LAST), last); /* idle again */
     end(&k);
 }
 
 TEST(replica_that_was_down_also_purges)
 {
-    talk k;
+    conversation k;
     begin(&k, "store.forget_s", "12");
-    say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+    send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
     trio_settle(k.t);
     size_t down = (trio_leader(k.t) + 1) % TRIO;
     trio_stop(k.t, down);
     change(&k, (char[]){ "m2" }, 1, (char[]){ "" });
-    pass(k.t, 6 * STEP_MS);
+    advance(k.t, 6 * STEP_MS);
     for (size_t i = 0; i < TRIO; i++) {
         if (i != down) {
-            wait_until_forgotten(k.t, i);
+            wait_until_purged(k.t, i);
         }
     }
     trio_start(k.t, down);
@@ -217,7 +217,7 @@ TEST(replica_that_was_down_also_purges)
         given += i != down ? trio_stat(k.t, i, STORE_M_COPY_SESSIONS) : 0;
     }
     assert_int_equal(given, 1); /* it needs a snapshot, because the others have trimmed their logs */
-    wait_until_forgotten(k.t, down);
+    wait_until_purged(k.t, down);
     end(&k);
 }
 
@@ -225,11 +225,11 @@ TEST(replica_that_was_down_also_purges)
 TEST(purge_continues_after_a_restart)
 {
     for (mesh_ms steps = 0; steps < 4; steps++) {
-        talk k;
+        conversation k;
         begin(&k, "store.forget_s", "12");
-        say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+        send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
         change(&k, (char[]){ "m2" }, 1, (char[]){ "" });
-        pass(k.t, steps * STEP_MS);
+        advance(k.t, steps * STEP_MS);
         for (size_t i = 0; i < TRIO; i++) {
             trio_stop(k.t, i);
         }
@@ -237,9 +237,9 @@ TEST(purge_continues_after_a_restart)
             trio_start(k.t, i);
         }
         trio_settle(k.t);
-        pass(k.t, 3 * STEP_MS);
+        advance(k.t, 3 * STEP_MS);
         for (size_t i = 0; i < TRIO; i++) {
-            wait_until_forgotten(k.t, i);
+            wait_until_purged(k.t, i);
         }
         end(&k);
     }
@@ -259,24 +259,24 @@ static bool has_renewed(const trio *t)
 TEST(text_deleted_during_a_purge_is_purged_in_time)
 {
     for (unsigned more = 0; more < 2; more++) {
-        talk k;
+        conversation k;
         begin(&k, "store.forget_s", "12");
-        say(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
-        say(&k, (char[]){ "m2" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
-        pass(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* the next periodic entry is an hour away */
+        send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+        send_text(&k, (char[]){ "m2" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
+        advance(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* the next periodic entry is an hour away */
         change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
         while (!has_renewed(k.t)) {
-            pass(k.t, 1);
+            advance(k.t, 1);
         }
         change(&k, (char[]){ "m4" }, 2, (char[]){ "" });
         if (more > 0) {
-            say(&k, (char[]){ "m5" }, (char[]){ "this stays" }, 10);
+            send_text(&k, (char[]){ "m5" }, (char[]){ "this stays" }, 10);
         }
-        pass(k.t, FORGET_S * 1000);
+        advance(k.t, FORGET_S * 1000);
         for (size_t i = 0; i < TRIO; i++) {
             const store_core *core = k.t->core[i];
             assert_true(store_consensus_first(core->cons) > core->fsm->forgot);
-            wait_until_forgotten(k.t, i);
+            wait_until_purged(k.t, i);
         }
         end(&k);
     }

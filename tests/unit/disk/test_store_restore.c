@@ -99,7 +99,7 @@ typedef struct pull {
 } pull;
 
 /* Delivers the messages of one side to the other. */
-static void carry(pull *p, mesh_out *out, bool to_store)
+static void deliver_messages(pull *p, mesh_out *out, bool to_store)
 {
     mesh_peer peer;
     mesh_buf frame;
@@ -140,12 +140,12 @@ static mesh_err pull_rows(const char *who, const char *path, uint64_t wanted, un
     p.fetch = store_fetch_new(&gets, &p.store, 1, wanted, p.now);
     for (unsigned i = 0; i < 100 && store_fetch_state(p.fetch) == MESH_AGAIN; i++, p.now.mono++) {
         (void)store_fetch_turn(p.fetch, p.now, p.asks);
-        carry(&p, p.asks, true);
+        deliver_messages(&p, p.asks, true);
         (void)store_transfer_turn(p.transfer, p.now, p.answers);
         assert_int_equal(store_transfer_oldest(p.transfer), STORE_TRANSFER_NONE); /* a backup does not pin the log */
-        carry(&p, p.answers, false);
+        deliver_messages(&p, p.answers, false);
     }
-    carry(&p, p.asks, true);
+    deliver_messages(&p, p.asks, true);
     assert_int_equal(store_transfer_oldest(p.transfer), STORE_TRANSFER_NONE);
     mesh_err err = store_fetch_state(p.fetch);
     if (err == MESH_OK) {
@@ -193,22 +193,22 @@ TEST_WITH(restore_rejects_a_mismatched_backup, restore_fixture_setup, restore_fi
 {
     restore_fixture_open_shards();
     restore_fixture_close_shards();
-    restore_fixture_refused(restore_fixture_conf, MESH_NOT_FOUND, "manifest");
+    restore_fixture_expect_error(restore_fixture_conf, MESH_NOT_FOUND, "manifest");
     assert_int_equal(restore_fixture_save(), MESH_OK);
     mesh_conf *other = restore_fixture_make_conf("ff0102030405060708090a0b0c0d0e0f", 2, 1);
-    restore_fixture_refused(other, MESH_CONFLICT, "hash_key");
+    restore_fixture_expect_error(other, MESH_CONFLICT, "hash_key");
     mesh_conf_destroy(&other);
     other = restore_fixture_make_conf(KEY, 3, 1);
-    restore_fixture_refused(other, MESH_CONFLICT, "number of shards");
+    restore_fixture_expect_error(other, MESH_CONFLICT, "number of shards");
     mesh_conf_destroy(&other);
     store_backup *backup = store_backup_new(restore_fixture_conf);
     assert_int_equal(store_backup_read(restore_fixture_backup_dir, 1, &backup->shards[1], restore_fixture_why, WHY),
                      MESH_OK);
     assert_int_equal(store_backup_save(backup, restore_fixture_backup_dir, restore_fixture_why, WHY), MESH_OK);
-    restore_fixture_refused(restore_fixture_conf, MESH_CONFLICT, "does not contain all shards");
+    restore_fixture_expect_error(restore_fixture_conf, MESH_CONFLICT, "does not contain all shards");
     backup->data_format++;
     assert_int_equal(store_backup_save(backup, restore_fixture_backup_dir, restore_fixture_why, WHY), MESH_OK);
-    restore_fixture_refused(restore_fixture_conf, MESH_UNSUPPORTED, "format");
+    restore_fixture_expect_error(restore_fixture_conf, MESH_UNSUPPORTED, "format");
     store_backup_destroy(&backup);
     assert_int_not_equal(access(place, F_OK), 0);
 }
@@ -220,11 +220,11 @@ TEST_WITH(restore_rejects_stores_with_data, restore_fixture_setup, restore_fixtu
     assert_int_equal(restore_fixture_save(), MESH_OK);
     mesh_conf *three = restore_fixture_make_conf(KEY, 2, 3);
     shell("mkdir -p %s/store5 && touch %s/store5/000003.log", place, place);
-    restore_fixture_refused(three, MESH_CONFLICT, "store5");
+    restore_fixture_expect_error(three, MESH_CONFLICT, "store5");
     shell("test $(ls %s | wc -l) = 1", place);
     shell("rm %s/store5/000003.log", place);
     assert_int_equal(restore_fixture_restore(three, NULL), MESH_OK); /* an empty directory is accepted */
     shell("test -e %s/store1/CURRENT -a -e %s/store4/CURRENT -a ! -e %s/store2", place, place, place);
-    restore_fixture_refused(three, MESH_CONFLICT, "store1");
+    restore_fixture_expect_error(three, MESH_CONFLICT, "store1");
     mesh_conf_destroy(&three);
 }

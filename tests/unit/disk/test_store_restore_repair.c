@@ -48,7 +48,7 @@ TEST_WITH(restore_rejects_shards_with_different_slot_maps, restore_fixture_setup
     assert_int_equal(store_restore_fits(restore_fixture_conf, restore_fixture_backup_dir, restore_fixture_why, WHY),
                      MESH_CONFLICT);
     assert_int_equal(restore_fixture_save(), MESH_OK);
-    restore_fixture_refused(restore_fixture_conf, MESH_CONFLICT, "moving");
+    restore_fixture_expect_error(restore_fixture_conf, MESH_CONFLICT, "moving");
     assert_int_not_equal(access(place, F_OK), 0);
 }
 

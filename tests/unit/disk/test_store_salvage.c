@@ -52,7 +52,7 @@ TEST(intact_database_is_salvaged_completely)
     assert_int_equal(found.good_end, found.size);
     assert_int_equal(found.records, 1 + MESSAGES); /* one for the bootstrap and one per message */
     assert_int_equal(salvage_fixture_salvage(path, "room 1\nroom 40\ndefault/room 7\n"), MESH_OK);
-    salvage_fixture_expect_said(
+    salvage_fixture_expect_report(
         "salvaged: 165 rows, 0 missing\n"); /* 41 log entries, 40 rows each in m, i and d, and the rows H, F, A and u */
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), MESSAGES);
     assert_int_equal(store_salvage_run(path, salvage_fixture_at_root("to"), NULL, NULL, NULL, stdout), MESH_CONFLICT);
@@ -77,8 +77,8 @@ TEST(torn_last_record_loses_no_earlier_record)
         assert_false(found.valid_after);
         if ((cut - from) % 6 < 2) {
             assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
-            salvage_fixture_expect_said("unapplied: 1 log entries");
-            salvage_fixture_expect_said("0 missing");
+            salvage_fixture_expect_report("unapplied: 1 log entries");
+            salvage_fixture_expect_report("0 missing");
             salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
         }
         store_kv *kv = NULL;
@@ -117,8 +117,8 @@ TEST(garbage_in_the_last_record_is_cut_off)
                 assert_non_null(strstr(why, salvage_fixture_log_file));
                 assert_non_null(strstr(why, "no valid records follow"));
                 assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
-                salvage_fixture_expect_said("cut: ");
-                salvage_fixture_expect_said("0 missing");
+                salvage_fixture_expect_report("cut: ");
+                salvage_fixture_expect_report("0 missing");
                 salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
                 refused++;
                 /* zeros right after a record are padding, and a length past the end of the file counts as truncation */
@@ -150,12 +150,12 @@ TEST(corruption_before_valid_records_is_rejected)
         assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_CORRUPT);
         shell("cd %s && cksum * | cmp - %s", path, salvage_fixture_at_root("before"));
         assert_non_null(strstr(why, salvage_fixture_log_file));
-        assert_non_null(strstr(why, "valid records follow"));
+        assert_non_null(strstr(why, ", valid records follow"));
         assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
         snprintf(offset, sizeof offset, "at offset %llu of ", (unsigned long long)found.bad_offset);
-        salvage_fixture_expect_said("refused: ");
-        salvage_fixture_expect_said(offset);
-        salvage_fixture_expect_said("valid records follow");
+        salvage_fixture_expect_report("refused: ");
+        salvage_fixture_expect_report(offset);
+        salvage_fixture_expect_report(", valid records follow");
     }
 }
 
@@ -186,7 +186,7 @@ TEST(torn_multi_block_record_is_cut_off)
     assert_false(found.valid_after); /* only middle and last fragments follow */
     assert_int_equal(found.good_end, from);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
-    salvage_fixture_expect_said("0 missing");
+    salvage_fixture_expect_report("0 missing");
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 3);
 
     /* the same gap, followed by a complete record that was acknowledged after the long one */
@@ -202,7 +202,7 @@ TEST(torn_multi_block_record_is_cut_off)
     salvage_fixture_find_log(path);
     shell("dd if=/dev/zero of=%s bs=1 count=40000 conv=notrunc 2>/dev/null", salvage_fixture_log_file);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
-    salvage_fixture_expect_said("valid records follow");
+    salvage_fixture_expect_report(", valid records follow");
     free(big);
 }
 
@@ -216,7 +216,7 @@ TEST(torn_older_log_is_rejected)
     assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_CORRUPT);
     assert_non_null(strstr(why, salvage_fixture_log_file));
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
-    salvage_fixture_expect_said(strrchr(salvage_fixture_log_file, '/'));
+    salvage_fixture_expect_report(strrchr(salvage_fixture_log_file, '/'));
 }
 
 /* A crash during open can leave the torn file next to an empty newer one, or leave an obsolete file. Neither is
@@ -229,7 +229,7 @@ TEST(crash_during_open_is_not_corruption)
     shell("truncate -s -3 %s && : > %s/000099.log", salvage_fixture_log_file, path);
     shell("cp %s %s", salvage_fixture_log_file, salvage_fixture_at_root("torn.log"));
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
-    salvage_fixture_expect_said("cut: ");
+    salvage_fixture_expect_report("cut: ");
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
     assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);
     store_kv_close(&kv);
@@ -298,10 +298,10 @@ TEST(salvage_lists_missing_entries)
         "missing chat=other/room seq=1\n",
     };
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
-        salvage_fixture_expect_said(lines[i]);
+        salvage_fixture_expect_report(lines[i]);
     }
-    salvage_fixture_expect_said(" rows, 11 missing\n"); /* each is counted once */
-    assert_null(strstr(salvage_fixture_said, "far"));
+    salvage_fixture_expect_report(" rows, 11 missing\n"); /* each is counted once */
+    assert_null(strstr(salvage_fixture_report, "far"));
     assert_int_equal(salvage_fixture_salvage(path, "room\n"), MESH_MALFORMED);
     assert_int_equal(salvage_fixture_salvage(path, "room 1 x\n"), MESH_MALFORMED);
     assert_int_equal(salvage_fixture_salvage(path, "no/such/id 1\n"), MESH_MALFORMED);
@@ -330,10 +330,10 @@ TEST(salvage_accepts_a_trimmed_inbox_but_not_a_log_gap)
     const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, trim_inbox);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
-    salvage_fixture_expect_said(" 0 missing\n");
+    salvage_fixture_expect_report(" 0 missing\n");
     change_rows(path, lose_log_row);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_CORRUPT);
-    salvage_fixture_expect_said("the log ends at 4");
+    salvage_fixture_expect_report("the log ends at 4");
 }
 
 static void expire_chat(store_kv_batch *batch)
@@ -354,11 +354,11 @@ TEST(expired_messages_are_not_reported_as_missing)
     const char *path = salvage_fixture_image(MESSAGES);
     change_rows(path, expire_chat);
     assert_int_equal(salvage_fixture_salvage(path, "room 5\n"), MESH_OK);
-    salvage_fixture_expect_said(" 0 missing\n");
+    salvage_fixture_expect_report(" 0 missing\n");
     change_rows(path, lose_rows);
     assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
-    salvage_fixture_expect_said("missing chat=default/room seq=7\n");
-    assert_null(strstr(salvage_fixture_said, "missing chat=default/room seq=1\n"));
+    salvage_fixture_expect_report("missing chat=default/room seq=7\n");
+    assert_null(strstr(salvage_fixture_report, "missing chat=default/room seq=1\n"));
 }
 
 int main(void)

@@ -182,7 +182,7 @@ TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
     trio_start(t, 0);
     trio_start(t, 1);
     trio_settle(t);
-    trio_say_acked(t);
+    trio_send_acked(t);
     trio_settle(t);
     for (size_t i = 0; i < TRIO; i++) {
         assert_int_equal(trio_stat(t, i, STORE_M_RING_EPOCH), copied + STORE_SALVAGE_EPOCHS + 1);
@@ -211,7 +211,7 @@ TEST_WITH(replica_joining_a_salvaged_sole_voter_gets_its_rows, setup, teardown)
     }
     uint64_t copied = epoch_after_lease(t, 11);
     assert_int_equal(trio_stat(t, lone, STORE_M_VOTERS), 1);
-    trio_say_acked(t);
+    trio_send_acked(t);
     trio_stop(t, lone);
     snprintf(to, sizeof to, "%s/to", root);
     store_salvage_replica replica = { .conf = t->conf, .from = trio_path(t, lone, from) };

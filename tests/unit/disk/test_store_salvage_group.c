@@ -99,7 +99,7 @@ TEST(salvaged_database_gets_a_new_era)
     assert_non_null(strstr(why, "not a store's database"));
 }
 
-#define SAID 5 /* number of acknowledged messages */
+#define ACKED_MESSAGES 5 /* number of acknowledged messages */
 
 static store_salvage_replica replica;
 
@@ -116,7 +116,7 @@ static mesh_err salvage_replica(const char *from, bool cut)
         store_salvage_run(from, salvage_fixture_at_root("to"), store_salvage_replay_replica, &replica, NULL, report);
     shell("cd %s && cksum * | cmp - %s", from, salvage_fixture_at_root("before"));
     fclose(report);
-    snprintf(salvage_fixture_said, sizeof salvage_fixture_said, "%s", text);
+    snprintf(salvage_fixture_report, sizeof salvage_fixture_report, "%s", text);
     free(text);
     return err;
 }
@@ -188,7 +188,7 @@ static char *store_at(size_t i)
     return paths[i];
 }
 
-/* Starts three replicas that have all applied SAID messages. */
+/* Starts three replicas that have all applied ACKED_MESSAGES messages. */
 static trio *make_trio(void)
 {
     shell("rm -rf %s && mkdir %s", salvage_fixture_at_root("group"), salvage_fixture_at_root("group"));
@@ -197,8 +197,8 @@ static trio *make_trio(void)
         trio_start(t, i);
     }
     trio_settle(t);
-    for (unsigned i = 0; i < SAID; i++) {
-        trio_say_acked(t);
+    for (unsigned i = 0; i < ACKED_MESSAGES; i++) {
+        trio_send_acked(t);
     }
     trio_settle(t);
     replica = (store_salvage_replica){ .conf = t->conf };
@@ -246,15 +246,15 @@ TEST(salvaged_replica_becomes_a_single_voter_group)
     size_t follower = (trio_leader(t) + 1) % TRIO;
     char name[32];
     stop_all(t);
-    assert_int_equal(messages_in(store_at(follower)), SAID);
+    assert_int_equal(messages_in(store_at(follower)), ACKED_MESSAGES);
     for (size_t i = 0; i < TRIO; i++) {
         assert_int_equal(salvage_replica(store_at(i), false), MESH_OK);
         snprintf(name, sizeof name, "replica: store%zu, one of 3 ", i + 1);
-        salvage_fixture_expect_said(name);
-        salvage_fixture_expect_said("unproven: 0 entries of the log that may or may not have been committed\n");
+        salvage_fixture_expect_report(name);
+        salvage_fixture_expect_report("unproven: 0 entries of the log that may or may not have been committed\n");
         snprintf(name, sizeof name, "group of one voter, store%zu,", i + 1);
-        salvage_fixture_expect_said(name);
-        salvage_fixture_expect_said(" 0 missing\n");
+        salvage_fixture_expect_report(name);
+        salvage_fixture_expect_report(" 0 missing\n");
         expect_same_rows(salvage_fixture_at_root("to"), store_at(follower));
     }
     assert_int_equal(salvage_replica(store_at(follower), true), MESH_OK);
@@ -273,7 +273,7 @@ TEST(unproven_entries_are_applied_or_cut_as_requested)
     t->deaf[follower][leader] = true;
     uint64_t last = trio_stat(t, leader, STORE_M_LAST), corr = 0;
     for (unsigned i = 0; i < 2; i++) { /* one log entry per message */
-        corr = trio_say(t, leader);
+        corr = trio_send(t, leader);
         trio_turn(t);
         trio_turn(t);
     }
@@ -284,13 +284,13 @@ TEST(unproven_entries_are_applied_or_cut_as_requested)
     expect_same_rows(store_at(follower), store_at(other));
 
     assert_int_equal(salvage_replica(store_at(follower), true), MESH_OK);
-    salvage_fixture_expect_said("unproven: 2 entries of the log that may or may not have been committed: cut\n");
-    assert_int_equal(messages_in(salvage_fixture_at_root("to")), SAID);
+    salvage_fixture_expect_report("unproven: 2 entries of the log that may or may not have been committed: cut\n");
+    assert_int_equal(messages_in(salvage_fixture_at_root("to")), ACKED_MESSAGES);
     expect_same_rows(salvage_fixture_at_root("to"), store_at(other));
     assert_int_equal(salvage_replica(store_at(follower), false), MESH_OK);
-    salvage_fixture_expect_said("unproven: 2 entries of the log that may or may not have been committed: applied\n");
-    salvage_fixture_expect_said(" 0 missing\n");
-    assert_int_equal(messages_in(salvage_fixture_at_root("to")), SAID + 2);
+    salvage_fixture_expect_report("unproven: 2 entries of the log that may or may not have been committed: applied\n");
+    salvage_fixture_expect_report(" 0 missing\n");
+    assert_int_equal(messages_in(salvage_fixture_at_root("to")), ACKED_MESSAGES + 2);
     t->deaf[follower][leader] = false;
     rejoin(t, follower);
     trio_destroy(t);
@@ -325,19 +325,19 @@ TEST(salvage_rebuilds_rows_from_the_log)
 
     assert_int_equal(salvage_replica(salvage_fixture_at_root("store9.quarantine-then"), false), MESH_OK);
     expect_same_rows(salvage_fixture_at_root("to"), store_at(leader));
-    salvage_fixture_expect_said("applied: ");
-    salvage_fixture_expect_said(": applied\n");
+    salvage_fixture_expect_report("applied: ");
+    salvage_fixture_expect_report(": applied\n");
     assert_int_equal(salvage_replica(salvage_fixture_at_root("store9.quarantine-then"), true), MESH_OK);
-    salvage_fixture_expect_said("applied: ");
-    salvage_fixture_expect_said(": cut\n");
+    salvage_fixture_expect_report("applied: ");
+    salvage_fixture_expect_report(": cut\n");
     assert_int_equal(messages_in(salvage_fixture_at_root("to")), 0);
 
     replica.node = "store7";
     assert_int_equal(salvage_replica(store_at(leader), false), MESH_MALFORMED);
-    salvage_fixture_expect_said("the config has no store store7");
+    salvage_fixture_expect_report("the config has no store store7");
     replica.node = leader == 2 ? "store1" : "store3"; /* another store of the same shard */
     assert_int_equal(salvage_replica(store_at(leader), false), MESH_OK);
-    salvage_fixture_expect_said(leader == 2 ? "group of one voter, store1," : "group of one voter, store3,");
+    salvage_fixture_expect_report(leader == 2 ? "group of one voter, store1," : "group of one voter, store3,");
     trio_destroy(t);
 }
 
@@ -356,8 +356,8 @@ TEST(salvage_cuts_off_a_corrupt_last_raft_frame)
     assert_non_null(strstr(why, ".raft: corrupt frame at offset "));
     assert_non_null(strstr(why, "no valid records follow"));
     assert_int_equal(salvage_replica(store_at(0), false), MESH_OK);
-    salvage_fixture_expect_said("cut: ");
-    salvage_fixture_expect_said(" 0 missing\n");
+    salvage_fixture_expect_report("cut: ");
+    salvage_fixture_expect_report(" 0 missing\n");
     char whole[200];
     snprintf(whole, sizeof whole, "%s.whole", store_at(0));
     expect_same_rows(salvage_fixture_at_root("to"), whole);

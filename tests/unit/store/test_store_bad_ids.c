@@ -22,15 +22,15 @@ static Mesh__Msg *append_mark(rig *r, Mesh__Marks *marks)
     append.n_users = 1;
     MESH_MSG(msg, APPEND, append, &append);
     msg.key = marks->to;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(notice_with_an_overlong_chat_is_rejected)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     Mesh__Marks marks = MESH__MARKS__INIT;
-    marks.to = fixture_q(r, "ann");
-    marks.person = fixture_q(r, "bob");
+    marks.to = fixture_qualify(r, "ann");
+    marks.person = fixture_qualify(r, "bob");
     marks.left_seq = 1;
     ASSERT_KIND(append_mark(r, &marks), APPENDED);
     marks.chat = overlong_id(r);
@@ -40,10 +40,10 @@ TEST(notice_with_an_overlong_chat_is_rejected)
 
 TEST(notice_with_an_overlong_user_is_rejected)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     Mesh__Marks marks = MESH__MARKS__INIT;
-    marks.to = fixture_q(r, "ann");
+    marks.to = fixture_qualify(r, "ann");
     marks.sweep = &sweep;
     ASSERT_KIND(append_mark(r, &marks), APPENDED);
     marks.person = overlong_id(r);
@@ -53,29 +53,29 @@ TEST(notice_with_an_overlong_user_is_rejected)
 
 TEST(operator_request_with_an_overlong_chat_is_rejected)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     Mesh__PushAsk ask = MESH__PUSH_ASK__INIT;
-    ask.user = fixture_q(r, "ann");
+    ask.user = fixture_qualify(r, "ann");
     ask.chat = overlong_id(r);
     ask.seq = 1;
     MESH_MSG(msg, PUSH_ASK, push_ask, &ask);
-    ASSERT_FAULT(fixture_ask_from(r, FIXTURE_OPERATOR, &msg), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_call_from(r, FIXTURE_OPERATOR, &msg), FAULT_MALFORMED);
     fixture_destroy(r);
 }
 
 TEST(sender_of_another_tenant_creates_a_message_request)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     settings.requests = true;
     Mesh__StateSet set = MESH__STATE_SET__INIT;
-    set.user = fixture_q(r, "ann");
+    set.user = fixture_qualify(r, "ann");
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "g"), 1, "eve", "hello");
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "g"), 1, "eve", "hello");
     entry.sender = "other/eve";
     ASSERT_KIND(fixture_append(r, &entry, 0, "ann"), APPENDED);
     assert_true(fixture_chat_state(r, "ann", entry.chat)->request);

@@ -43,7 +43,7 @@ static store_member_role role_of(const replica *lead, uint64_t id, bool *there)
 }
 
 /* Retries the command until the leader accepts it. */
-static void wish(group *g, mesh_err (*what)(store_consensus *, const char *, mesh_time), const char *node)
+static void run_command(group *g, mesh_err (*what)(store_consensus *, const char *, mesh_time), const char *node)
 {
     mesh_err err = MESH_AGAIN;
     for (int i = 0; err != MESH_OK && i < 5000; i++) {
@@ -56,7 +56,7 @@ static void wish(group *g, mesh_err (*what)(store_consensus *, const char *, mes
 }
 
 /* Announces replica `who` with this ID to the leader, then runs the leader's membership logic for two seconds. */
-static void hear_and_lead(group *g, const mesh_conf *conf, size_t who, uint64_t id, Mesh__ReplicaState state)
+static void announce_and_lead(group *g, const mesh_conf *conf, size_t who, uint64_t id, Mesh__ReplicaState state)
 {
     replica *lead = leader(g);
     store_group *stores = store_group_new(conf, (mesh_peer)lead->self, false);
@@ -86,14 +86,14 @@ TEST(removed_store_stays_out_until_it_is_added)
     (void)elect(g, 3000);
     put(g, 100);
     replica *out = not_leading(g);
-    wish(g, store_group_remove, out->name);
+    run_command(g, store_group_remove, out->name);
     assert_true(store_group_removed(leader(g)->cons, out->name));
     assert_int_equal(store_consensus_voters(leader(g)->cons), 2);
     assert_int_equal(store_group_remove(leader(g)->cons, out->name, g->now), MESH_OK); /* already removed */
 
     /* it does not know that it was removed */
-    hear_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
-    hear_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_JOINING); /* it lost its disk */
+    announce_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
+    announce_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_JOINING); /* it lost its disk */
     (void)role_of(leader(g), 4711, &there);
     assert_false(there);
 
@@ -102,15 +102,15 @@ TEST(removed_store_stays_out_until_it_is_added)
     run(g, 1000);
     (void)elect(g, 3000);
     assert_ptr_not_equal(leader(g), first);
-    hear_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
+    announce_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
     assert_true(store_group_removed(leader(g)->cons, out->name));
     for (int i = 0; i < 20; i++) {
         put(g, 100);
     }
 
-    wish(g, store_group_add, out->name);
+    run_command(g, store_group_add, out->name);
     assert_int_equal(role_of(leader(g), out->id, &there), STORE_STANDBY);
-    hear_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
+    announce_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
     assert_int_equal(role_of(leader(g), out->id, &there), STORE_VOTER);
     assert_int_equal(store_consensus_voters(leader(g)->cons), 3);
     heal(g);
@@ -127,7 +127,7 @@ TEST(leader_and_last_voter_cannot_be_removed)
     assert_int_equal(store_group_remove(leader(g)->cons, "node9", g->now), MESH_NOT_FOUND);
     for (size_t i = 0; i < 3; i++) {
         if (&g->r[i] != leader(g)) {
-            wish(g, store_group_remove, g->r[i].name);
+            run_command(g, store_group_remove, g->r[i].name);
         }
     }
     assert_int_equal(store_consensus_voters(leader(g)->cons), 1);
@@ -152,9 +152,9 @@ TEST(removal_includes_a_joining_replica)
     list[n] = (store_replica_role){ 4711, store_group_address(out->name, 4711, address), STORE_STANDBY };
     assert_int_equal(store_consensus_change(lead->cons, list, n + 1, g->now), MESH_OK);
     run(g, 300);
-    wish(g, store_group_remove, out->name);
+    run_command(g, store_group_remove, out->name);
     assert_true(store_group_removed(leader(g)->cons, out->name));
-    hear_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_MEMBER);
+    announce_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_MEMBER);
     (void)role_of(leader(g), 4711, &there);
     assert_false(there);
     assert_true(store_group_removed(leader(g)->cons, out->name));
@@ -194,7 +194,7 @@ TEST(feature_level_is_the_lowest_of_the_voters)
 
 /* ---- versions on disk ---- */
 
-static void nobody_asked(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *reply)
+static void ignore_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *reply)
 {
     (void)arg;
     (void)at;
@@ -218,9 +218,9 @@ TEST(unknown_entry_type_stops_the_state_machine)
     mesh_frame_put(&frame, &later);
     mesh_buf_put(&entry, "\1\0\0\0\0\0\0\0", STORE_STAMP_SIZE);
     mesh_buf_put(&entry, frame.data, frame.size);
-    assert_int_equal(store_fsm_apply(fsm, 1, 1, mesh_buf_slice(&entry), nobody_asked, NULL), MESH_UNSUPPORTED);
+    assert_int_equal(store_fsm_apply(fsm, 1, 1, mesh_buf_slice(&entry), ignore_response, NULL), MESH_UNSUPPORTED);
     assert_int_equal(fsm->applied, 0);
-    assert_int_equal(store_fsm_apply(fsm, 2, 1, mesh_buf_slice(&entry), nobody_asked, NULL), MESH_UNSUPPORTED);
+    assert_int_equal(store_fsm_apply(fsm, 2, 1, mesh_buf_slice(&entry), ignore_response, NULL), MESH_UNSUPPORTED);
     mesh_buf_fini(&entry);
     mesh_buf_fini(&frame);
     store_fsm_destroy(&fsm);

@@ -19,7 +19,7 @@ TEST(new_database_gets_an_era_before_serving)
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     uint64_t corr = fixture_post(r, FIXTURE_R1, &msg);
-    ASSERT_FAULT(fixture_answer(r, corr), FAULT_UNAVAILABLE);
+    ASSERT_FAULT(fixture_find_response(r, corr), FAULT_UNAVAILABLE);
     fixture_run(r);
     Mesh__Msg *answer = fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     ASSERT_KIND(answer, ATTACHED);
@@ -71,14 +71,14 @@ TEST(first_message_creates_the_direct_chat)
 TEST(message_ids_increase_when_the_clock_goes_back)
 {
     rig *r = fixture_ready();
-    uint64_t first = fixture_say(r, "ann", "bob", "1")->id;
+    uint64_t first = fixture_send_direct(r, "ann", "bob", "1")->id;
     r->now.wall -= 3600 * 1000;
-    uint64_t second = fixture_say(r, "ann", "bob", "2")->id;
+    uint64_t second = fixture_send_direct(r, "ann", "bob", "2")->id;
     assert_true(second > first);
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    assert_true(fixture_say(r, "ann", "bob", "3")->id > second);
+    assert_true(fixture_send_direct(r, "ann", "bob", "3")->id > second);
     fixture_destroy(r);
 }
 
@@ -87,7 +87,7 @@ TEST(retried_send_gets_the_original_ack)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Sent *first = fixture_send(r, "ann", chat, "bob", "a", "hi")->sent;
-    fixture_say(r, "bob", "ann", "in between");
+    fixture_send_direct(r, "bob", "ann", "in between");
     Mesh__Sent *again = fixture_send(r, "ann", chat, "bob", "a", "hi")->sent;
     assert_true(again->dup);
     assert_int_equal(again->seq, first->seq);
@@ -99,7 +99,7 @@ TEST(retried_send_gets_the_original_ack)
     renamed.user_name = mesh_arena_strdup(r->arena, "Ann B.");
     MESH_MSG(msg, SEND, send, &renamed);
     msg.key = chat;
-    assert_true(fixture_ask(r, &msg)->sent->dup);
+    assert_true(fixture_call(r, &msg)->sent->dup);
     fixture_destroy(r);
 }
 
@@ -113,10 +113,10 @@ TEST(same_send_twice_in_one_entry_is_stored_once)
     uint64_t one = fixture_post(r, FIXTURE_R1, &msg);
     uint64_t two = fixture_post(r, FIXTURE_R2, &msg);
     fixture_run(r);
-    assert_int_equal(fixture_answer(r, one)->sent->seq, 1);
-    assert_false(fixture_answer(r, one)->sent->dup);
-    assert_int_equal(fixture_answer(r, two)->sent->seq, 1);
-    assert_true(fixture_answer(r, two)->sent->dup);
+    assert_int_equal(fixture_find_response(r, one)->sent->seq, 1);
+    assert_false(fixture_find_response(r, one)->sent->dup);
+    assert_int_equal(fixture_find_response(r, two)->sent->seq, 1);
+    assert_true(fixture_find_response(r, two)->sent->dup);
     assert_int_equal(fixture_rows(r, "m"), 1);
     fixture_destroy(r);
 }
@@ -130,11 +130,11 @@ TEST(nothing_is_acked_before_it_is_synced)
     uint64_t corr = fixture_post(r, FIXTURE_R1, &msg);
     for (int i = 0; i < 5; i++) {
         fixture_turn(r);
-        assert_null(fixture_answer(r, corr));
+        assert_null(fixture_find_response(r, corr));
     }
     sim_disk_flush(r->disk);
     fixture_turn(r);
-    assert_non_null(fixture_answer(r, corr));
+    assert_non_null(fixture_find_response(r, corr));
     fixture_destroy(r);
 }
 
@@ -164,11 +164,11 @@ TEST(send_to_an_inaccessible_chat_is_rejected)
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(fixture_send(r, "ann", chat, NULL, "a", "no such chat"), FAULT_NOT_FOUND);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "eve", "a", "not of these two"), FAULT_INVALID);
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     ASSERT_FAULT(fixture_send(r, "eve", chat, "bob", "a", "stranger"), FAULT_NOT_FOUND);
-    ASSERT_FAULT(fixture_send(r, "eve", fixture_q(r, "g1"), NULL, "a", "no group"), FAULT_NOT_FOUND);
+    ASSERT_FAULT(fixture_send(r, "eve", fixture_qualify(r, "g1"), NULL, "a", "no group"), FAULT_NOT_FOUND);
     assert_int_equal(fixture_rows(r, "m"), 1);
-    assert_int_equal(fixture_say(r, "ann", "ann", "a note")->seq, 1);
+    assert_int_equal(fixture_send_direct(r, "ann", "ann", "a note")->seq, 1);
     fixture_destroy(r);
 }
 
@@ -194,22 +194,22 @@ TEST(malformed_messages_are_counted_and_dropped)
     for (int i = 0; i < 6; i++) {
         MESH_MSG(msg, SEND, send, &sends[i]);
         msg.key = key;
-        ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED);
+        ASSERT_FAULT(fixture_call(r, &msg), FAULT_MALFORMED);
     }
     MESH_MSG(unkeyed, SEND, send, &good);
-    ASSERT_FAULT(fixture_ask(r, &unkeyed), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_call(r, &unkeyed), FAULT_MALFORMED);
     Mesh__Genesis genesis = MESH__GENESIS__INIT; /* internal to the store */
     MESH_MSG(own, GENESIS, genesis, &genesis);
-    ASSERT_FAULT(fixture_ask(r, &own), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_call(r, &own), FAULT_MALFORMED);
     MESH_MSG(edge, SEND, send, &good);
     edge.key = key;
-    ASSERT_FAULT(fixture_ask_from(r, FIXTURE_EDGE, &edge), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_call_from(r, FIXTURE_EDGE, &edge), FAULT_MALFORMED);
     Mesh__Append append_bad = MESH__APPEND__INIT; /* no entry */
     MESH_MSG(hollow, APPEND, append, &append_bad);
-    ASSERT_FAULT(fixture_ask(r, &hollow), FAULT_MALFORMED);
-    fixture_forget(r);
+    ASSERT_FAULT(fixture_call(r, &hollow), FAULT_MALFORMED);
+    fixture_clear_seen(r);
     hollow.corr = 0;
-    fixture_give(r, FIXTURE_R1, &hollow);
+    fixture_inject(r, FIXTURE_R1, &hollow);
     fixture_run(r);
     assert_int_equal(r->n_seen, 0);
     assert_int_equal(mesh_stats_get(store_core_stats(r->core), STORE_M_BAD_MESSAGES) - bad, 11);
@@ -220,7 +220,7 @@ TEST(malformed_messages_are_counted_and_dropped)
 TEST(full_disk_rejects_writes_but_serves_reads)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     store_core_set_space(r->core, false);
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "x", "hi"), FAULT_DISK_FULL);
@@ -251,9 +251,9 @@ TEST(write_that_times_out_before_logging_is_not_stored)
     fixture_turn(r);
     r->now.mono += 1000;
     fixture_run(r);
-    ASSERT_KIND(fixture_answer(r, first), SENT);
-    assert_null(fixture_answer(r, given_up));
-    ASSERT_KIND(fixture_answer(r, last), SENT);
+    ASSERT_KIND(fixture_find_response(r, first), SENT);
+    assert_null(fixture_find_response(r, given_up));
+    ASSERT_KIND(fixture_find_response(r, last), SENT);
     assert_int_equal(fixture_rows(r, "m"), STORE_PIPELINE + 2);
     Mesh__Msg *again = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "b", "hi");
     ASSERT_KIND(again, SENT);
@@ -266,7 +266,7 @@ TEST(write_that_times_out_before_logging_is_not_stored)
     given_up = post_for(r, "d", 1000);
     r->now.mono += 1000;
     fixture_run(r);
-    assert_null(fixture_answer(r, given_up));
+    assert_null(fixture_find_response(r, given_up));
     assert_int_equal(fixture_rows(r, "m"), 2 * STORE_PIPELINE + 3);
     ASSERT_KIND(fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "e", "hi"), SENT);
     fixture_destroy(r);
@@ -278,13 +278,13 @@ TEST(too_many_queued_bytes_are_rejected_as_busy)
     char *text = fixture_body(r, 400000);
     uint64_t corr = 0;
     unsigned n = 0;
-    for (; n < 60 && (corr == 0 || fixture_answer(r, corr) == NULL); n++) {
+    for (; n < 60 && (corr == 0 || fixture_find_response(r, corr) == NULL); n++) {
         Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), text);
         MESH_MSG(msg, SEND, send, &send);
         msg.key = send.chat;
         corr = fixture_post(r, FIXTURE_R1, &msg);
     }
-    ASSERT_FAULT(fixture_answer(r, corr), FAULT_BUSY);
+    ASSERT_FAULT(fixture_find_response(r, corr), FAULT_BUSY);
     assert_int_equal(n, STORE_BATCH_MAX / 400000 + 2);
     fixture_run(r);
     assert_int_equal(fixture_rows(r, "m"), n - 1);
@@ -302,7 +302,7 @@ TEST(disk_failure_stops_the_core)
     uint64_t corr = fixture_post(r, FIXTURE_R1, &msg);
     fixture_run(r);
     fixture_run(r);
-    assert_null(fixture_answer(r, corr));
+    assert_null(fixture_find_response(r, corr));
     assert_int_equal(store_core_error(r->core), MESH_NO_SPACE);
     sim_disk_fail(r->disk, MESH_OK);
     fixture_close(r);
@@ -323,7 +323,7 @@ TEST(response_is_not_sent_to_a_restarted_router)
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     store_core_up(r->core, FIXTURE_R1, 12, r->now, r->out);
     fixture_run(r);
-    assert_null(fixture_answer(r, corr));
+    assert_null(fixture_find_response(r, corr));
     assert_true(fixture_send(r, "ann", send.chat, "bob", "a", "hi")->sent->dup);
     fixture_destroy(r);
 }

@@ -20,7 +20,7 @@ TEST(ring_is_pushed_when_it_changes)
     fixture_run(r);
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R2)->epoch, 2);
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R2)->n_routers, 2);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
     assert_null(ring_fixture_last_ring(r, FIXTURE_R1)); /* nothing changed */
@@ -41,10 +41,10 @@ TEST(lease_is_answered_with_the_ring)
     lease.router = mesh_arena_strdup(r->arena, "router1");
     lease.boot = 11;
     MESH_MSG(msg, LEASE, lease, &lease);
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, RING);
     assert_int_equal(answer->ring->epoch, 1);
-    ASSERT_FAULT(fixture_ask_from(r, FIXTURE_R2, &msg), FAULT_MALFORMED); /* the lease names another router */
+    ASSERT_FAULT(fixture_call_from(r, FIXTURE_R2, &msg), FAULT_MALFORMED); /* the lease names another router */
     fixture_destroy(r);
 }
 
@@ -73,7 +73,7 @@ TEST(store_restart_grants_every_router_a_full_lease)
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_sleep(r, FIXTURE_LEASE_MS - 100);
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_sleep(r, FIXTURE_LEASE_MS - 100);
@@ -89,7 +89,7 @@ TEST(store_restart_grants_every_router_a_full_lease)
 TEST(suspended_store_does_not_expire_leases)
 {
     rig *r = fixture_ready();
-    fixture_forget(r);
+    fixture_clear_seen(r);
     r->now.mono += 30000; /* the process was suspended */
     fixture_turn(r);
     fixture_run(r);

@@ -12,7 +12,7 @@ enum { MANY = STORE_RECENT_LIST_MAX + 3000 };
 /* Sends a message that the edge has flagged as being from or to an app user. */
 static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
 {
-    char *app = fixture_q(r, "app");
+    char *app = fixture_qualify(r, "app");
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.n_apps = 1;
     begin.apps = &app;
@@ -20,7 +20,7 @@ static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     msg.begin = &begin;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* Adds the chats c0 to cN to the app's inbox. The app itself created the first STORE_USER_CHATS_MAX. */
@@ -29,9 +29,10 @@ static void fill(rig *r, unsigned chats)
     for (unsigned i = 0; i < chats; i++) {
         char chat[16];
         (void)snprintf(chat, sizeof chat, "c%u", i);
-        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, i < STORE_USER_CHATS_MAX ? "app" : "ann", "text");
+        Mesh__Entry entry =
+            fixture_entry(r, fixture_qualify(r, chat), 1, i < STORE_USER_CHATS_MAX ? "app" : "ann", "text");
         ASSERT_KIND(fixture_append(r, &entry, 0, "app"), APPENDED);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
 }
 
@@ -43,11 +44,11 @@ static uint64_t rows_read(rig *r)
 static Mesh__UserChatPage *page_of(rig *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, "app");
+    ask.user = fixture_qualify(r, "app");
     ask.before = before;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    return fixture_ask(r, &msg)->user_chat_page;
+    return fixture_call(r, &msg)->user_chat_page;
 }
 
 static store_user *app_of(rig *r)
@@ -69,7 +70,7 @@ static void assert_newest_first(rig *r, uint64_t head)
             assert_int_equal(page->chats[i]->inbox_seq, head - n - i);
         }
         before = page->chats[49]->inbox_seq;
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
 }
 
@@ -87,7 +88,7 @@ TEST(app_user_has_no_chat_limit)
     assert_newest_first(r, MANY + 2);
     assert_in_range(rows_read(r), 1, MANY);
 
-    char *before = fixture_q(r, "c9999"); /* not in the cached list until its next message */
+    char *before = fixture_qualify(r, "c9999"); /* not in the cached list until its next message */
     uint64_t rows = rows_read(r);
     Mesh__Entry entry = fixture_entry(r, before, 2, "ann", "again");
     ASSERT_KIND(fixture_append(r, &entry, 1, "app"), APPENDED);

@@ -29,7 +29,7 @@ static Mesh__Msg *send_this(rig *r, Mesh__Send *send)
     MESH_MSG(msg, SEND, send, send);
     msg.key = send->chat;
     send->client_msg_id = fixture_id(r);
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(text_is_validated_before_commit)
@@ -100,7 +100,7 @@ static void commit_unchecked(rig *r, const Mesh__Msg *msg)
 
 static void commit_text(rig *r, const char *user, const char *chat, const char *text)
 {
-    Mesh__Send send = fixture_send_body(r, user, fixture_q(r, chat), NULL, fixture_id(r), text);
+    Mesh__Send send = fixture_send_body(r, user, fixture_qualify(r, chat), NULL, fixture_id(r), text);
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     commit_unchecked(r, &msg);
@@ -110,7 +110,7 @@ static void restart(rig *r)
 {
     fixture_close(r);
     fixture_open(r);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_run(r);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     fixture_sleep(r, 3000);
@@ -159,7 +159,7 @@ TEST(oversized_text_is_delivered_truncated)
     commit_text(r, "ann", "g", repeated(r, SMILE, 240 * 1024));
     restart(r);
     assert_body(delivered(r, 3), repeated(r, SMILE, MESH_TEXT_MAX));
-    const Mesh__Msg *page = fixture_history(r, "ann", fixture_q(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
+    const Mesh__Msg *page = fixture_history(r, "ann", fixture_qualify(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
     ASSERT_KIND(page, PAGE);
     assert_body(page->page->entries[page->page->n_entries - 1], repeated(r, SMILE, MESH_TEXT_MAX));
     assert_body(fixture_inbox(r, "ann", 1, 10)->entries[0]->entry, cut);
@@ -180,7 +180,7 @@ TEST(oversized_text_fits_in_snapshots_and_slot_moves)
         assert_in_range(size, 1, STORE_TRANSFER_ROWS_MAX);
     }
     store_kv_iter_destroy(&it);
-    mesh_slot slot = mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_q(r, "g"));
+    mesh_slot slot = mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_qualify(r, "g"));
     mesh_buf rows = { 0 }, after = { 0 };
     unsigned parts = 0;
     for (bool last = false; !last; parts++) {
@@ -220,7 +220,7 @@ TEST(invalid_utf8_is_replaced)
     static const char mended[] = "caf" GONE " " GONE GONE GONE "!";
     assert_body(delivered(r, 2), mended);
     assert_body(fixture_inbox(r, "bob", 1, 10)->entries[0]->entry, mended);
-    const Mesh__Msg *page = fixture_history(r, "bob", fixture_q(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
+    const Mesh__Msg *page = fixture_history(r, "bob", fixture_qualify(r, "g"), (Mesh__History)MESH__HISTORY__INIT);
     assert_body(page->page->entries[1], mended);
     fixture_destroy(r);
 }
@@ -232,17 +232,17 @@ TEST(invalid_log_messages_are_skipped)
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     Mesh__Send send =
         /* the ID is longer than a key */
-        fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, repeated(r, "i", 500), "hi");
+        fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, repeated(r, "i", 500), "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     commit_unchecked(r, &msg);
     send.client_msg_id = fixture_id(r);
     send.user = repeated(r, "u", 500); /* too long, and without a tenant */
     commit_unchecked(r, &msg);
-    char *twice[] = { fixture_q(r, "cat"), fixture_q(r, "cat") };
+    char *twice[] = { fixture_qualify(r, "cat"), fixture_qualify(r, "cat") };
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = fixture_q(r, "ann");
-    edit.chat = fixture_q(r, "g");
+    edit.user = fixture_qualify(r, "ann");
+    edit.chat = fixture_qualify(r, "g");
     edit.client_msg_id = fixture_id(r);
     edit.op = MESH__EDIT_OP__EDIT_ADD;
     edit.members = twice;

@@ -16,7 +16,7 @@ static char *many(rig *r, const char *prefix, unsigned n)
 static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     for (size_t i = 0; i < n; i++) {
         ask.chats[i] = mesh_arena_alloc(r->arena, sizeof *ask.chats[i]);
@@ -26,7 +26,7 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
     ask.n_chats = n;
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list;
 }
@@ -48,7 +48,7 @@ static Mesh__History after(uint64_t seq)
 /* ---- responses that a receiver can decode (the fixture applies the same limits) ---- */
 
 /* Creates a group with 21 entries that list 900 users each. */
-static void crowd(rig *r)
+static void create_large_group(rig *r)
 {
     char *names = many(r, "u", 900);
     ASSERT_KIND(fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -61,7 +61,7 @@ static void crowd(rig *r)
 TEST(pages_are_limited_by_the_number_of_listed_users)
 {
     rig *r = fixture_ready();
-    crowd(r);
+    create_large_group(r);
     uint64_t at = 0;
     while (at < 21) {
         Mesh__Page *page = fixture_history(r, "ann", "g1", after(at))->page;
@@ -95,9 +95,9 @@ TEST(chat_list_omits_large_user_lists)
     for (int i = 0; i < 60; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = fixture_q(r, chat);
+        chats[i] = fixture_qualify(r, chat);
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     Mesh__ChatList *list = heads(r, "ann", chats, 60);
     assert_int_equal(list->n_chats, 60);
@@ -120,12 +120,12 @@ TEST(list_with_many_pins_and_mentions_fits_into_a_message)
     for (int i = 0; i < CHATS; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = fixture_q(r, chat);
+        chats[i] = fixture_qualify(r, chat);
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         for (int pin = 0; pin < STORE_PINNED_MAX; pin++) {
             uint64_t seq = fixture_post_text(r, "ann", chat, "text")->sent->seq;
             ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_PIN, seq), SENT);
-            fixture_forget(r);
+            fixture_clear_seen(r);
         }
         Mesh__Send send = fixture_send_body(r, "ann", chats[i], NULL, fixture_id(r), "last");
         send.mentions = fixture_list(r, names, &send.n_mentions);
@@ -147,7 +147,7 @@ TEST(positions_beyond_the_head_do_not_overflow)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 5; i++) {
-        fixture_say(r, "ann", "bob", "text");
+        fixture_send_direct(r, "ann", "bob", "text");
     }
     static const uint64_t far[] = { 6, UINT64_MAX - 1, UINT64_MAX };
     for (size_t i = 0; i < 3; i++) {
@@ -186,12 +186,12 @@ TEST(member_pagination_accepts_any_cursor)
                   { "cat", "default/dan", 2 }, { "eve", NULL, 0 },          { "zoe", NULL, 0 } };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         Mesh__Members ask = MESH__MEMBERS__INIT;
-        ask.user = fixture_q(r, "ann");
-        ask.chat = fixture_q(r, "g1");
-        ask.after = fixture_q(r, cases[i].after);
+        ask.user = fixture_qualify(r, "ann");
+        ask.chat = fixture_qualify(r, "g1");
+        ask.after = fixture_qualify(r, cases[i].after);
         MESH_MSG(msg, MEMBERS, members, &ask);
         msg.key = ask.chat;
-        Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
+        Mesh__MemberList *list = fixture_call(r, &msg)->member_list;
         assert_int_equal(list->n_members, cases[i].n);
         assert_true(cases[i].n == 0 || strcmp(list->members[0]->user, cases[i].first) == 0);
     }
@@ -203,7 +203,7 @@ TEST(member_pagination_accepts_any_cursor)
 TEST(former_member_sees_the_chat_as_it_was)
 {
     rig *r = fixture_ready();
-    char *chat = fixture_q(r, "g1");
+    char *chat = fixture_qualify(r, "g1");
     fixture_create(r, "ann", "g1", "c", "bob cat dan", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
     fixture_edit(r, "dan", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
@@ -225,10 +225,10 @@ TEST(own_message_clears_the_unread_count)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "one");
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(head(r, "bob", chat)->unread, 2);
-    fixture_say(r, "bob", "ann", "three"); /* not in bob's inbox yet, so his own_count is still 0 */
+    fixture_send_direct(r, "bob", "ann", "three"); /* not in bob's inbox yet, so his own_count is still 0 */
     assert_int_equal(head(r, "bob", chat)->unread, 0);
     /* her own messages are tracked by her inbox, which is empty here */
     assert_int_equal(head(r, "ann", chat)->unread, 3);
@@ -274,13 +274,13 @@ TEST(member_lists_must_be_sorted_and_unique)
     static const char *const wrong[] = { "cat bob", "bob bob", "bob dan cat" };
     for (size_t i = 0; i < 3; i++) {
         Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
-        create.user = fixture_q(r, "ann");
-        create.chat = fixture_q(r, "g1");
+        create.user = fixture_qualify(r, "ann");
+        create.chat = fixture_qualify(r, "g1");
         create.client_msg_id = fixture_id(r);
         create.members = fixture_list(r, wrong[i], &create.n_members);
         MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
         msg.key = create.chat;
-        ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED);
+        ASSERT_FAULT(fixture_call(r, &msg), FAULT_MALFORMED);
         Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
         edit.user = create.user;
         edit.chat = create.chat;
@@ -290,7 +290,7 @@ TEST(member_lists_must_be_sorted_and_unique)
         edit.n_members = create.n_members;
         MESH_MSG(second, CHAT_EDIT, chat_edit, &edit);
         second.key = edit.chat;
-        ASSERT_FAULT(fixture_ask(r, &second), FAULT_MALFORMED);
+        ASSERT_FAULT(fixture_call(r, &second), FAULT_MALFORMED);
     }
     fixture_destroy(r);
 }
@@ -299,11 +299,11 @@ TEST(member_lists_must_be_sorted_and_unique)
 
 static void append(rig *r, const char *chat, uint64_t seq, const char *user)
 {
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), seq, "zoe", "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), seq, "zoe", "text");
     Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, user);
     ASSERT_KIND(answer, APPENDED);
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
-    fixture_forget(r);
+    fixture_clear_seen(r);
 }
 
 TEST(old_inbox_entries_are_trimmed_without_acks)
@@ -356,11 +356,11 @@ TEST(chats_per_user_are_limited)
     append(r, "late", 1, "bob"); /* a delivery is never rejected */
 
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, "bob");
+    ask.user = fixture_qualify(r, "bob");
     ask.limit = 3;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__UserChatPage *page = fixture_ask(r, &msg)->user_chat_page;
+    Mesh__UserChatPage *page = fixture_call(r, &msg)->user_chat_page;
     assert_int_equal(page->n_chats, 3);
     assert_string_equal(page->chats[0]->chat, "default/late");
     assert_string_equal(page->chats[1]->chat, "default/bobs");

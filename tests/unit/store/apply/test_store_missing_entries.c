@@ -51,20 +51,20 @@ static void change_entry(rig *r, const char *chat, uint64_t seq, const char *val
     change_row(r, &key, value);
 }
 
-static uint64_t absent(rig *r)
+static uint64_t missing_count(rig *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_ABSENT);
 }
 
 /* Creates a store with three messages from ann to bob. The second is long. */
-static rig *talked(const char **chat_p)
+static rig *with_messages(const char **chat_p)
 {
     rig *r = fixture_ready();
     memset(long_text, 'x', sizeof long_text - 1);
-    (void)fixture_say(r, "ann", "bob", "one");
+    (void)fixture_send_direct(r, "ann", "bob", "one");
     Mesh__Msg *sent = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "second", long_text);
     assert_int_equal(sent->sent->seq, 2);
-    (void)fixture_say(r, "ann", "bob", "three");
+    (void)fixture_send_direct(r, "ann", "bob", "three");
     *chat_p = fixture_direct(r, "ann", "bob");
     return r;
 }
@@ -72,15 +72,15 @@ static rig *talked(const char **chat_p)
 TEST(inbox_row_of_a_missing_entry_has_no_body)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     assert_int_equal(fixture_inbox(r, "bob", 0, 10)->entries[1]->entry->body.len, strlen(long_text));
     change_entry(r, chat, 2, NULL);
-    uint64_t before = absent(r); /* the outbox has already looked it up */
+    uint64_t before = missing_count(r); /* the outbox has already looked it up */
     Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
     assert_int_equal(page->n_entries, 3);
     const Mesh__Entry *entry = page->entries[1]->entry;
     assert_true(entry->seq == 2 && entry->body.len == 0 && !entry->body_elsewhere);
-    assert_int_equal(absent(r), before + 1);
+    assert_int_equal(missing_count(r), before + 1);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
@@ -88,8 +88,8 @@ TEST(inbox_row_of_a_missing_entry_has_no_body)
 TEST(history_skips_missing_entries)
 {
     const char *chat;
-    rig *r = talked(&chat);
-    (void)fixture_say(r, "ann", "bob", "four");
+    rig *r = with_messages(&chat);
+    (void)fixture_send_direct(r, "ann", "bob", "four");
     change_entry(r, chat, 2, NULL);
     change_entry(r, chat, 3, NULL);
     Mesh__History up = MESH__HISTORY__INIT, down = MESH__HISTORY__INIT, at = MESH__HISTORY__INIT;
@@ -106,7 +106,7 @@ TEST(history_skips_missing_entries)
     change_entry(r, chat, 1, NULL); /* also at the start of the history */
     down.before = 4;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", chat, down)->page), "");
-    assert_true(absent(r) >= 1);
+    assert_true(missing_count(r) >= 1);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
@@ -114,27 +114,27 @@ TEST(history_skips_missing_entries)
 static Mesh__Msg *mark_read(rig *r, const char *chat, uint64_t seq)
 {
     Mesh__Read read = MESH__READ__INIT;
-    read.user = fixture_q(r, "bob");
+    read.user = fixture_qualify(r, "bob");
     read.chat = (char *)(uintptr_t)chat;
     read.seq = seq;
     MESH_MSG(msg, READ, read, &read);
     msg.key = read.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(requests_for_a_missing_entry_affect_nothing_else)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     change_entry(r, chat, 2, NULL);
-    uint64_t before = absent(r);
+    uint64_t before = missing_count(r);
     /* the ack cannot be rebuilt */
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", long_text), FAULT_UNAVAILABLE);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", "other"), FAULT_CONFLICT);
     ASSERT_KIND(mark_read(r, chat, 2), DONE);
     ASSERT_KIND(mark_read(r, chat, 3), DONE);
-    assert_int_equal(absent(r), before + 2);
-    assert_int_equal(fixture_say(r, "ann", "bob", "on it goes")->seq, 4);
+    assert_int_equal(missing_count(r), before + 2);
+    assert_int_equal(fixture_send_direct(r, "ann", "bob", "on it goes")->seq, 4);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
@@ -166,8 +166,8 @@ static void three_follows_one(rig *r)
     delivered.gaps = gaps;
     MESH_MSG(msg, DELIVERED, delivered, &delivered);
     mesh_peer router = first->to;
-    fixture_forget(r);
-    fixture_give(r, router, &msg);
+    fixture_clear_seen(r);
+    fixture_inject(r, router, &msg);
     fixture_sleep(r, 200);
     const Mesh__Deliver *again = last_deliver(r)->msg->deliver;
     assert_int_equal(again->entry->seq, 3);
@@ -179,7 +179,7 @@ static void three_follows_one(rig *r)
 TEST(pending_deliveries_skip_a_missing_entry)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     Store__OutboxItem items[2];
     Store__OutboxItem *list[2] = { &items[0], &items[1] };
     Store__OutboxRow owed = STORE__OUTBOX_ROW__INIT;
@@ -197,7 +197,7 @@ TEST(pending_deliveries_skip_a_missing_entry)
     value.size--;
     empty_outbox(r);
     change_entry(r, chat, 2, NULL);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     store_key_owed(&key, slot_of(r, chat), 1);
     change_row(r, &key, (const char *)value.data);
     assert_int_equal(store_core_error(r->core), MESH_OK);
@@ -211,7 +211,7 @@ TEST(pending_deliveries_skip_a_missing_entry)
         }
     }
     assert_true(three);
-    assert_int_equal(absent(r), 1);
+    assert_int_equal(missing_count(r), 1);
     three_follows_one(r);
     mesh_buf_fini(&value);
     fixture_destroy(r);
@@ -221,7 +221,7 @@ TEST(pending_deliveries_skip_a_missing_entry)
 TEST(outbox_row_of_a_missing_entry_is_completed)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     Store__OutboxItem item = STORE__OUTBOX_ITEM__INIT;
     Store__OutboxItem *list[1] = { &item };
     Store__OutboxRow owed = STORE__OUTBOX_ROW__INIT;
@@ -237,7 +237,7 @@ TEST(outbox_row_of_a_missing_entry_is_completed)
     store_key_outbox(&key, 1);
     change_row(r, &key, (const char *)value.data);
     assert_int_equal(store_core_error(r->core), MESH_OK);
-    assert_int_equal(absent(r), 1);
+    assert_int_equal(missing_count(r), 1);
     fixture_sleep(r, 1000);
     assert_int_equal(fixture_rows(r, "o"), 0);
     mesh_buf_fini(&value);
@@ -247,15 +247,15 @@ TEST(outbox_row_of_a_missing_entry_is_completed)
 TEST(slot_moves_without_a_missing_body)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     change_entry(r, chat, 2, NULL);
     mesh_buf rows = { 0 };
     bool last;
-    uint64_t before = absent(r);
-    mesh_slot slot = slot_of(r, fixture_q(r, "bob"));
+    uint64_t before = missing_count(r);
+    mesh_slot slot = slot_of(r, fixture_qualify(r, "bob"));
     assert_int_equal(store_slot_part(r->core->fsm, r->arena, slot, (mesh_slice){ NULL, 0 }, &rows, &last), MESH_OK);
     assert_true(last && rows.size < strlen(long_text));
-    assert_int_equal(absent(r), before + 1);
+    assert_int_equal(missing_count(r), before + 1);
     mesh_buf_fini(&rows);
     fixture_destroy(r);
 }
@@ -265,23 +265,23 @@ TEST(unreadable_entry_stops_the_store)
 {
     for (int i = 0; i < 4; i++) {
         const char *chat;
-        rig *r = talked(&chat);
+        rig *r = with_messages(&chat);
         empty_outbox(r);
         change_entry(r, chat, 2, "\xff\xff\xff");
         assert_int_equal(store_core_error(r->core), MESH_OK);
         if (i == 0) {
             Mesh__InboxRead read = MESH__INBOX_READ__INIT;
-            read.user = fixture_q(r, "bob");
+            read.user = fixture_qualify(r, "bob");
             MESH_MSG(msg, INBOX_READ, inbox_read, &read);
             msg.key = read.user;
-            ASSERT_FAULT(fixture_ask(r, &msg), FAULT_UNAVAILABLE);
+            ASSERT_FAULT(fixture_call(r, &msg), FAULT_UNAVAILABLE);
         } else if (i == 1) {
             ASSERT_FAULT(fixture_history(r, "bob", chat, (Mesh__History)MESH__HISTORY__INIT), FAULT_UNAVAILABLE);
         } else {
             Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "second", long_text);
             MESH_MSG(msg, SEND, send, &send);
             Mesh__Read read = MESH__READ__INIT;
-            read.user = fixture_q(r, "bob");
+            read.user = fixture_qualify(r, "bob");
             read.chat = (char *)(uintptr_t)chat;
             read.seq = 2;
             MESH_MSG(mark, READ, read, &read);
@@ -290,7 +290,7 @@ TEST(unreadable_entry_stops_the_store)
             fixture_run(r);
         }
         assert_int_equal(store_core_error(r->core), MESH_CORRUPT);
-        assert_int_equal(absent(r), 0);
+        assert_int_equal(missing_count(r), 0);
         fixture_destroy(r);
     }
 }
@@ -299,7 +299,7 @@ TEST(unreadable_entry_stops_the_store)
 TEST(append_writes_nothing_if_the_entry_lookup_fails)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     fixture_close(r); /* clear the caches */
     fixture_open(r);
     fixture_with_router(r);
@@ -311,7 +311,7 @@ TEST(append_writes_nothing_if_the_entry_lookup_fails)
     sim_disk_flip_row(r->disk, store_key_slice(&key));
     Mesh__Entry entry = fixture_entry(r, chat, 2, "ann", long_text);
     Mesh__Recipient cat = MESH__RECIPIENT__INIT, *users[] = { &cat };
-    cat.user = fixture_q(r, "cat");
+    cat.user = fixture_qualify(r, "cat");
     Mesh__Append append = MESH__APPEND__INIT;
     append.entry = &entry;
     append.n_users = 1;

@@ -12,7 +12,7 @@ static char *filled(rig *r, size_t n)
     return text;
 }
 
-static Mesh__History asked(uint64_t after, uint64_t before, uint64_t around)
+static Mesh__History history_request(uint64_t after, uint64_t before, uint64_t around)
 {
     Mesh__History h = MESH__HISTORY__INIT;
     h.limit = STORE_PAGE_ROWS + 1;
@@ -54,7 +54,7 @@ static void assert_fits(const Mesh__Page *page, const size_t *sizes, uint64_t ne
 enum { ENTRIES = 40 };
 
 /* Creates a group with entries of many sizes. sizes[seq] receives the size of each body. */
-static void story(rig *r, size_t sizes[ENTRIES + 2])
+static void write_history(rig *r, size_t sizes[ENTRIES + 2])
 {
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     sizes[1] = 0;
@@ -68,9 +68,9 @@ TEST(history_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
-    story(r, sizes);
+    write_history(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) { /* forwards */
-        Mesh__Page *page = page_of(r, asked(at, 0, 0));
+        Mesh__Page *page = page_of(r, history_request(at, 0, 0));
         for (size_t i = 0; i < page->n_entries; i++) {
             assert_int_equal(page->entries[i]->seq, ++at);
             assert_int_equal(page->entries[i]->body.len, sizes[at]);
@@ -79,7 +79,7 @@ TEST(history_pages_are_limited_by_bytes)
         assert_fits(page, sizes, at < ENTRIES ? at + 1 : 0);
     }
     for (uint64_t at = ENTRIES + 1; at > 1;) { /* backwards */
-        Mesh__Page *page = page_of(r, asked(0, at, 0));
+        Mesh__Page *page = page_of(r, history_request(0, at, 0));
         for (size_t i = page->n_entries; i-- > 0;) {
             assert_int_equal(page->entries[i]->seq, --at);
         }
@@ -93,9 +93,9 @@ TEST(pages_around_a_message_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
-    story(r, sizes);
+    write_history(r, sizes);
     for (uint64_t seq = 1; seq <= ENTRIES; seq++) {
-        Mesh__Page *page = page_of(r, asked(0, 0, seq));
+        Mesh__Page *page = page_of(r, history_request(0, 0, seq));
         uint64_t first = page->entries[0]->seq;
         uint64_t last = first + page->n_entries - 1;
         assert_in_range(seq, first, last);
@@ -111,9 +111,9 @@ TEST(inbox_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
-    story(r, sizes);
+    write_history(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) {
-        Mesh__Page *page = page_of(r, asked(at, 0, 0));
+        Mesh__Page *page = page_of(r, history_request(at, 0, 0));
         for (size_t i = 0; i < page->n_entries; i++, at++) {
             Mesh__Msg *answer = fixture_append(r, page->entries[i], at, "zoe");
             ASSERT_KIND(answer, APPENDED);
@@ -150,7 +150,7 @@ TEST(history_and_inbox_pages_are_limited_by_rows)
     static const size_t wanted[] = { STORE_PAGE_ROWS, STORE_PAGE_ROWS, 1 };
     uint64_t at = 0;
     for (size_t p = 0; p < 3; p++) {
-        Mesh__Page *page = page_of(r, asked(at, 0, 0));
+        Mesh__Page *page = page_of(r, history_request(at, 0, 0));
         assert_int_equal(page->n_entries, wanted[p]);
         assert_int_equal(page->has_more, p < 2);
         for (size_t i = 0; i < page->n_entries; i++, at++) {
@@ -181,13 +181,13 @@ TEST(member_pages_are_limited_by_rows)
     char *last = mesh_arena_strdup(r->arena, "");
     for (size_t p = 0; p < 3; p++) {
         Mesh__Members ask = MESH__MEMBERS__INIT;
-        ask.user = fixture_q(r, "ann");
-        ask.chat = fixture_q(r, GROUP);
+        ask.user = fixture_qualify(r, "ann");
+        ask.chat = fixture_qualify(r, GROUP);
         ask.limit = p == 0 ? STORE_PAGE_ROWS + 1 : UINT32_MAX;
         ask.after = last;
         MESH_MSG(msg, MEMBERS, members, &ask);
         msg.key = ask.chat;
-        Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
+        Mesh__MemberList *list = fixture_call(r, &msg)->member_list;
         assert_int_equal(list->n_members, wanted[p]);
         assert_int_equal(list->has_more, p < 2);
         assert_true(strcmp(list->members[0]->user, last) > 0);
@@ -204,12 +204,12 @@ enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* as in store/apply/read/read.
 static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, "zoe");
+    ask.user = fixture_qualify(r, "zoe");
     ask.limit = before == 0 ? CHATS_LIMIT + 1 : UINT32_MAX;
     ask.before = before;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     return answer->user_chat_page;
 }
@@ -220,7 +220,7 @@ TEST(chat_list_pages_are_limited_by_rows)
     for (unsigned i = 1; i <= 2 * CHATS_LIMIT + 1; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "c%u", i);
-        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, "ann", "text");
+        Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), 1, "ann", "text");
         ASSERT_KIND(fixture_append(r, &entry, 0, "zoe"), APPENDED);
     }
     static const size_t wanted[] = { CHATS_LIMIT, CHATS_LIMIT, 1 };
@@ -241,7 +241,7 @@ TEST(chat_list_pages_are_limited_by_rows)
 static Mesh__Msg *heads(rig *r, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = fixture_q(r, "ann");
+    ask.user = fixture_qualify(r, "ann");
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     ask.n_chats = n;
     for (size_t i = 0; i < n; i++) {
@@ -251,7 +251,7 @@ static Mesh__Msg *heads(rig *r, char **chats, size_t n)
     }
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* Last messages are complete until the byte limit is reached. The rest are previews, cut at a character boundary. */
@@ -263,7 +263,7 @@ TEST(chat_list_uses_previews_beyond_the_byte_limit)
     for (int i = 0; i < N; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = fixture_q(r, chat);
+        chats[i] = fixture_qualify(r, chat);
         char *text = fixture_body(r, SIZE);
         memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3); /* starts at the preview's last byte */
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -284,7 +284,7 @@ TEST(summaries_per_request_are_limited)
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     char *chats[STORE_PAGE_ROWS + 1];
     for (size_t i = 0; i < STORE_PAGE_ROWS + 1; i++) {
-        chats[i] = fixture_q(r, GROUP);
+        chats[i] = fixture_qualify(r, GROUP);
     }
     assert_int_equal(heads(r, chats, STORE_PAGE_ROWS)->chat_list->n_chats, STORE_PAGE_ROWS);
     ASSERT_FAULT(heads(r, chats, STORE_PAGE_ROWS + 1), FAULT_MALFORMED);
@@ -313,7 +313,7 @@ static Mesh__Msg *send_with(rig *r, fields f)
     }
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* Tests each limit of mesh/msg/content_check.h at its value and one above. */
@@ -340,7 +340,7 @@ TEST(user_lists_are_limited)
     for (unsigned i = 0; i < MESH_GROUP_MAX + 1; i++) {
         at += (size_t)sprintf(names + at, "u%04u ", i);
     }
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, GROUP), 1, "ann", "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, GROUP), 1, "ann", "text");
     ASSERT_KIND(fixture_append(r, &entry, 0, names), APPENDED);
     ASSERT_FAULT(fixture_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_MEMBERS);
     strcpy(names + at, "zoe ");

@@ -13,7 +13,7 @@ static char *filled(rig *r, size_t n)
     return text;
 }
 
-static uint64_t owed(rig *r)
+static uint64_t outbox_items(rig *r)
 {
     fixture_turn(r);
     return mesh_stats_get(store_core_stats(r->core), STORE_M_OUTBOX_ITEMS);
@@ -86,7 +86,7 @@ static void confirm_one(rig *r)
             delivered.parcel = seen->deliver->parcel;
             seen->deliver->item = 0;
             MESH_MSG(msg, DELIVERED, delivered, &delivered);
-            fixture_give(r, r->seen[i].to, &msg);
+            fixture_inject(r, r->seen[i].to, &msg);
             fixture_run(r);
             return;
         }
@@ -96,18 +96,18 @@ static void confirm_one(rig *r)
 
 TEST(sends_are_rejected_while_the_outbox_is_full)
 {
-    rig *r = fixture_ready_apart();     /* local inboxes would need no confirmation */
-    fixture_say(r, "ann", "bob", "hi"); /* the first pending item */
+    rig *r = fixture_ready_remote();            /* local inboxes would need no confirmation */
+    fixture_send_direct(r, "ann", "bob", "hi"); /* the first pending item */
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
-    assert_int_equal(owed(r), 2);
+    assert_int_equal(outbox_items(r), 2);
     fixture_close(r);
     fixture_open(r);
-    fixture_forget(r); /* discard the previous leader's deliveries */
+    fixture_clear_seen(r); /* discard the previous leader's deliveries */
     seed_outbox(r, fixture_direct(r, "ann", "bob"), STORE_OUTBOX_BACKLOG_MAX - 3);
     fixture_run(r);
-    assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX - 1);
-    fixture_say(r, "ann", "bob", "the last one");
-    assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX);
+    assert_int_equal(outbox_items(r), STORE_OUTBOX_BACKLOG_MAX - 1);
+    fixture_send_direct(r, "ann", "bob", "the last one");
+    assert_int_equal(outbox_items(r), STORE_OUTBOX_BACKLOG_MAX);
     char *direct = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(fixture_send(r, "ann", direct, "bob", "m", "one more"), FAULT_BUSY);
     ASSERT_FAULT(fixture_create(r, "ann", "g2", "d", "bob", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_BUSY);
@@ -115,12 +115,12 @@ TEST(sends_are_rejected_while_the_outbox_is_full)
     /* requests that need no delivery still work */
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     ASSERT_KIND(fixture_history(r, "bob", direct, (Mesh__History)MESH__HISTORY__INIT), PAGE);
-    assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX);
+    assert_int_equal(outbox_items(r), STORE_OUTBOX_BACKLOG_MAX);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
     confirm_one(r);
-    assert_int_equal(owed(r), STORE_OUTBOX_BACKLOG_MAX - 1);
+    assert_int_equal(outbox_items(r), STORE_OUTBOX_BACKLOG_MAX - 1);
     ASSERT_KIND(fixture_send(r, "ann", direct, "bob", "m", "one more"), SENT);
     ASSERT_FAULT(fixture_send(r, "ann", direct, "bob", "n", "and one"), FAULT_BUSY);
     fixture_destroy(r);
@@ -132,7 +132,7 @@ TEST(gap_is_filled_one_page_at_a_time)
     enum { SIZE = 60000, N = 12 };
     rig *r = fixture_ready();
     for (unsigned i = 0; i < N; i++) {
-        fixture_say(r, "ann", "bob", fixture_body(r, SIZE));
+        fixture_send_direct(r, "ann", "bob", fixture_body(r, SIZE));
     }
     const Mesh__Deliver *last = NULL;
     for (size_t i = 0; i < r->n_seen; i++) {
@@ -142,7 +142,7 @@ TEST(gap_is_filled_one_page_at_a_time)
     }
     assert_non_null(last);
     assert_int_equal(last->entry->seq, N);
-    while (owed(r) > 1) {
+    while (outbox_items(r) > 1) {
         confirm_one(r);
     }
     uint64_t next = 1;
@@ -150,7 +150,7 @@ TEST(gap_is_filled_one_page_at_a_time)
         assert_true(round < N);
         Mesh__Gap gap = MESH__GAP__INIT;
         Mesh__Gap *gaps[] = { &gap };
-        gap.user = fixture_q(r, "bob");
+        gap.user = fixture_qualify(r, "bob");
         gap.expected = next - 1;
         Mesh__Delivered delivered = MESH__DELIVERED__INIT;
         delivered.item = last->item;
@@ -158,8 +158,8 @@ TEST(gap_is_filled_one_page_at_a_time)
         delivered.n_gaps = 1;
         delivered.gaps = gaps;
         MESH_MSG(msg, DELIVERED, delivered, &delivered);
-        fixture_forget(r);
-        fixture_give(r, FIXTURE_R1, &msg);
+        fixture_clear_seen(r);
+        fixture_inject(r, FIXTURE_R1, &msg);
         size_t bytes = 0;
         for (size_t i = 0; i < r->n_seen; i++) {
             ASSERT_KIND(r->seen[i].msg, DELIVER);
@@ -200,7 +200,7 @@ TEST(member_rows_per_chat_are_limited)
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_close(r);
     fixture_open(r);
-    seed_former_members(r, fixture_q(r, "g1"), STORE_MEMBER_ROWS_MAX - 4);
+    seed_former_members(r, fixture_qualify(r, "g1"), STORE_MEMBER_ROWS_MAX - 4);
     fixture_run(r);
     ASSERT_KIND(fixture_edit(r, "ann", "g1", "1", MESH__EDIT_OP__EDIT_ADD, "cat"), SENT);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "2", MESH__EDIT_OP__EDIT_ADD, "dan eve"), FAULT_TOO_MANY_MEMBERS);
@@ -307,16 +307,16 @@ TEST(large_burst_is_split_into_several_log_entries)
     fixture_run(r);
     assert_int_equal(applied(r), before + N / (STORE_ENTRY_SOFT_MAX / SIZE));
     for (unsigned i = 0; i < N; i++) {
-        ASSERT_KIND(fixture_answer(r, corr[i]), SENT);
-        assert_int_equal(fixture_answer(r, corr[i])->sent->seq, i + 1);
+        ASSERT_KIND(fixture_find_response(r, corr[i]), SENT);
+        assert_int_equal(fixture_find_response(r, corr[i])->sent->seq, i + 1);
     }
     before = applied(r);
     uint64_t big = post_send(r, "ann", "bob", fixture_body(r, STORE_ENTRY_SOFT_MAX + 1));
     uint64_t small = post_send(r, "ann", "bob", "small");
     fixture_run(r);
     assert_int_equal(applied(r), before + 2);
-    assert_int_equal(fixture_answer(r, big)->sent->seq, N + 1);
-    assert_int_equal(fixture_answer(r, small)->sent->seq, N + 2);
+    assert_int_equal(fixture_find_response(r, big)->sent->seq, N + 1);
+    assert_int_equal(fixture_find_response(r, small)->sent->seq, N + 2);
     fixture_destroy(r);
 }
 
@@ -326,7 +326,7 @@ TEST(writes_are_rejected_while_the_write_queue_is_full)
 {
     rig *r = fixture_ready();
     char *direct = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     mesh_slice value = { (const uint8_t *)filled(r, 1 << 20), 1 << 20 };
     store_kv_batch *batch = store_kv_batch_new();
     while (!store_kv_full(r->kv)) {
@@ -337,14 +337,14 @@ TEST(writes_are_rejected_while_the_write_queue_is_full)
     assert_true(store_kv_counted(r->kv).queued_bytes > STORE_KV_QUEUE_MAX);
     store_kv_batch_destroy(&batch);
     uint64_t corr = post_send(r, "ann", "bob", "no");
-    ASSERT_FAULT(fixture_answer(r, corr), FAULT_BUSY);
+    ASSERT_FAULT(fixture_find_response(r, corr), FAULT_BUSY);
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
-    ack.user = fixture_q(r, "bob");
+    ack.user = fixture_qualify(r, "bob");
     ack.device = mesh_arena_strdup(r->arena, "phone");
     MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
     msg.key = ack.user;
     corr = fixture_post(r, FIXTURE_R1, &msg);
-    ASSERT_FAULT(fixture_answer(r, corr), FAULT_BUSY);
+    ASSERT_FAULT(fixture_find_response(r, corr), FAULT_BUSY);
     Mesh__History history = MESH__HISTORY__INIT;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", direct, history)->page), "1"); /* reads still work */
     while (sim_disk_flush(r->disk)) {

@@ -4,14 +4,14 @@
 #include "store/apply/model/slot.h"
 #include "tests/fixtures/store/store.h"
 
-typedef struct owing {
+typedef struct backlog {
     rig *r;
     char *chat;
     mesh_slot slot; /* the chat's slot */
-} owing;
+} backlog;
 
 /* Writes n outbox items for the chat's first entry, under log indexes far in the future. */
-static void seed(owing *o, size_t n, size_t row_items)
+static void seed(backlog *o, size_t n, size_t row_items)
 {
     rig *r = o->r;
     Store__OutboxItem item = STORE__OUTBOX_ITEM__INIT;
@@ -41,9 +41,9 @@ static void seed(owing *o, size_t n, size_t row_items)
 }
 
 /* Creates shard 0 of two with n pending items, one of which is from a real send. No router is connected. */
-static owing *owing_new(size_t n, size_t row_items)
+static backlog *backlog_new(size_t n, size_t row_items)
 {
-    owing *o = mesh_alloc(sizeof *o);
+    backlog *o = mesh_alloc(sizeof *o);
     rig *r = fixture_new();
     mesh_node_conf other = { .role = MESH_STORE, .shard = 1 };
     snprintf(other.name, sizeof other.name, "store2");
@@ -62,7 +62,7 @@ static owing *owing_new(size_t n, size_t row_items)
         o->chat = fixture_direct(r, name, name);
         o->slot = mesh_id_slot(mesh_conf_hash_key(r->conf), o->chat);
         if (o->slot < MESH_SLOTS / 2) {
-            fixture_say(r, name, name, "hi");
+            fixture_send_direct(r, name, name, "hi");
         }
     }
     fixture_close(r);
@@ -73,19 +73,19 @@ static owing *owing_new(size_t n, size_t row_items)
     return o;
 }
 
-static void owing_destroy(owing *o)
+static void backlog_destroy(backlog *o)
 {
     fixture_destroy(o->r);
     free(o);
 }
 
-static Mesh__Msg *ask_move(owing *o)
+static Mesh__Msg *ask_move(backlog *o)
 {
     Mesh__SlotMove move = MESH__SLOT_MOVE__INIT;
     move.slot = o->slot;
     move.shard = 1;
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
-    return fixture_ask(o->r, &msg);
+    return fixture_call(o->r, &msg);
 }
 
 static double seconds(void)
@@ -97,22 +97,22 @@ static double seconds(void)
 
 TEST(slot_move_is_rejected_while_the_backlog_is_large)
 {
-    owing *o = owing_new(STORE_SLOT_MOVE_OWED_MAX, 100);
+    backlog *o = backlog_new(STORE_SLOT_MOVE_OWED_MAX, 100);
     ASSERT_FAULT(ask_move(o), FAULT_BUSY);
     assert_int_equal(fixture_rows(o->r, "w"), 0);
-    owing_destroy(o);
+    backlog_destroy(o);
 }
 
 TEST(pending_deliveries_move_with_their_slot)
 {
     static const size_t row_items[] = { 1, 100 }; /* as in an idle store and a busy one */
     for (size_t i = 0; i < sizeof row_items / sizeof *row_items; i++) {
-        owing *o = owing_new(STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i]);
+        backlog *o = backlog_new(STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i]);
         double begun = seconds();
         ASSERT_KIND(ask_move(o), DONE);
         print_message("%d items in rows of %zu: %.1f ms\n", STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i],
                       1000 * (seconds() - begun));
         assert_int_equal(fixture_rows(o->r, "w"), (STORE_SLOT_MOVE_OWED_MAX - 2) / STORE_SLOT_OWED + 1);
-        owing_destroy(o);
+        backlog_destroy(o);
     }
 }

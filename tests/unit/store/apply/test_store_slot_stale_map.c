@@ -34,10 +34,10 @@ static void give_ring(rig *r, uint64_t epoch, uint32_t shard)
     ring.map = map;
     MESH_MSG(msg, RING, ring, &ring);
     r->epoch = epoch;
-    fixture_give(r, FIXTURE_R1, &msg);
+    fixture_inject(r, FIXTURE_R1, &msg);
 }
 
-static void say_ring(rig *r, uint64_t epoch, uint32_t shard)
+static void apply_ring(rig *r, uint64_t epoch, uint32_t shard)
 {
     give_ring(r, epoch, shard);
     fixture_run(r);
@@ -83,18 +83,18 @@ TEST(repeated_ring_is_logged_once)
 TEST(stale_map_does_not_delete_untransferred_rows)
 {
     rig *r = fixture_of_shard_1();
-    say_ring(r, 7, 1);
+    apply_ring(r, 7, 1);
     Mesh__Msg *m = fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     ASSERT_KIND(m, ATTACHED);
     assert_int_equal(fixture_rows(r, "v"), 1);
     Mesh__SlotMove move = MESH__SLOT_MOVE__INIT;
-    move.slot = mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_q(r, "ann"));
+    move.slot = mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_qualify(r, "ann"));
     move.shard = 2;
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     fixture_run(r);
     assert_int_equal(fixture_rows(r, "v"), 1); /* no shard has received the rows yet */
-    say_ring(r, 7 + STORE_SALVAGE_EPOCHS, 0);
+    apply_ring(r, 7 + STORE_SALVAGE_EPOCHS, 0);
     fixture_sleep(r, 1000);
     assert_int_equal(fixture_rows(r, "v"), 1);
     fixture_destroy(r);

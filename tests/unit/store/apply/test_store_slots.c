@@ -36,19 +36,19 @@ static mesh_slot slot_of(rig *r, const char *qid)
 }
 
 /* Returns a user whose slot is in the lower or upper half. */
-static const char *somebody(rig *r, bool upper)
+static const char *user_in_half(rig *r, bool upper)
 {
     for (unsigned i = 0;; i++) {
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
-        if ((slot_of(r, fixture_q(r, name)) >= MESH_SLOTS / 2) == upper) {
+        if ((slot_of(r, fixture_qualify(r, name)) >= MESH_SLOTS / 2) == upper) {
             return mesh_arena_strdup(r->arena, name);
         }
     }
 }
 
 /* Returns a user whose chat with themselves is on this shard. */
-static const char *talks_here(rig *r)
+static const char *user_with_local_chat(rig *r)
 {
     for (unsigned i = 0;; i++) {
         char name[16];
@@ -65,7 +65,7 @@ static Mesh__Msg *ask_move(rig *r, uint32_t slot, uint32_t shard)
     move.slot = slot;
     move.shard = shard;
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static Mesh__Msg *ask_map(rig *r, uint32_t slot, uint32_t shard, uint64_t move)
@@ -75,11 +75,11 @@ static Mesh__Msg *ask_map(rig *r, uint32_t slot, uint32_t shard, uint64_t move)
     set.shard = shard;
     set.move = move;
     MESH_MSG(msg, MAP_SET, map_set, &set);
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-/* Returns the last message of this type since fixture_forget, or NULL. */
-static Mesh__Msg *asked(rig *r, Mesh__Msg__BodyCase kind)
+/* Returns the last message of this type since fixture_clear_seen, or NULL. */
+static Mesh__Msg *last_sent(rig *r, Mesh__Msg__BodyCase kind)
 {
     for (size_t i = r->n_seen; i-- > 0;) {
         if (r->seen[i].msg->body_case == kind) {
@@ -98,15 +98,15 @@ static void answer_taken(rig *r, const Mesh__Msg *request, bool whole, mesh_slic
     t.after = (ProtobufCBinaryData){ after.size, (uint8_t *)(uintptr_t)after.data };
     MESH_MSG(msg, SLOT_TAKEN, slot_taken, &t);
     msg.corr = request->corr;
-    fixture_give(r, FIXTURE_R1, &msg);
+    fixture_inject(r, FIXTURE_R1, &msg);
     fixture_run(r);
 }
 
 TEST(leaving_slot_rejects_requests)
 {
     rig *r = sharded();
-    const char *ann = somebody(r, false);
-    mesh_slot slot = slot_of(r, fixture_q(r, ann));
+    const char *ann = user_in_half(r, false);
+    mesh_slot slot = slot_of(r, fixture_qualify(r, ann));
     ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED);
     ASSERT_FAULT(ask_move(r, slot, 0), FAULT_INVALID);
     ASSERT_FAULT(ask_move(r, slot, 2), FAULT_INVALID);
@@ -118,7 +118,7 @@ TEST(leaving_slot_rejects_requests)
     ASSERT_FAULT(refused, FAULT_UNAVAILABLE);
     assert_int_equal(refused->fault->after_ms, STORE_SLOT_AGAIN_MS);
     ASSERT_FAULT(fixture_ack(r, ann, "phone", 0), FAULT_UNAVAILABLE);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), 1, "zoe", "hi");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "zoe", "hi");
     Mesh__Msg *appended = fixture_append(r, &entry, 0, ann);
     assert_int_equal(appended->appended->results[0]->state, MESH__APPEND_STATE__APPEND_REFUSED);
     fixture_destroy(r);
@@ -128,18 +128,18 @@ TEST(leaving_slot_rejects_requests)
 TEST(placeholder_user_gets_full_rows_before_a_move)
 {
     rig *r = sharded();
-    const char *ann = somebody(r, false);
+    const char *ann = user_in_half(r, false);
     const char *bob = "b0";
-    for (unsigned i = 1; slot_of(r, fixture_q(r, bob)) >= MESH_SLOTS / 2; i++) {
+    for (unsigned i = 1; slot_of(r, fixture_qualify(r, bob)) >= MESH_SLOTS / 2; i++) {
         char name[16];
         snprintf(name, sizeof name, "b%u", i);
         bob = mesh_arena_strdup(r->arena, name);
     }
     ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), 1, "zoe", "hi");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "zoe", "hi");
     ASSERT_KIND(fixture_append(r, &entry, 0, bob), APPENDED);
     assert_int_equal(fixture_rows(r, "i") + fixture_rows(r, "h"), 0);
-    ASSERT_KIND(ask_move(r, slot_of(r, fixture_q(r, bob)), 1), DONE);
+    ASSERT_KIND(ask_move(r, slot_of(r, fixture_qualify(r, bob)), 1), DONE);
     assert_int_equal(fixture_rows(r, "i"), 1);
     assert_int_equal(fixture_rows(r, "h"), 1);
     fixture_destroy(r);
@@ -150,12 +150,12 @@ TEST(placeholder_user_gets_full_rows_before_a_move)
 TEST(outgoing_move_resumes_after_a_restart)
 {
     rig *r = sharded();
-    const char *ann = somebody(r, false);
-    mesh_slot slot = slot_of(r, fixture_q(r, ann));
+    const char *ann = user_in_half(r, false);
+    mesh_slot slot = slot_of(r, fixture_qualify(r, ann));
     uint64_t era = fixture_hello(r, ann, "phone", 0, UINT64_MAX)->attached->era;
     ASSERT_KIND(ask_move(r, slot, 1), DONE);
     for (int life = 0; life < 2; life++) {
-        Mesh__Msg *request = asked(r, MESH__MSG__BODY_SLOT_ROWS);
+        Mesh__Msg *request = last_sent(r, MESH__MSG__BODY_SLOT_ROWS);
         assert_non_null(request);
         const Mesh__SlotRows *part = request->slot_rows;
         mesh_slice rows = { part->rows.data, part->rows.len };
@@ -167,7 +167,7 @@ TEST(outgoing_move_resumes_after_a_restart)
         if (life == 0) {
             fixture_close(r);
             fixture_open(r);
-            fixture_forget(r);
+            fixture_clear_seen(r);
             fixture_with_router(r);
             fixture_sleep(r, 3000);
             fixture_lease(r, FIXTURE_R1, 11, false);
@@ -176,7 +176,7 @@ TEST(outgoing_move_resumes_after_a_restart)
             answer_taken(r, request, true, (mesh_slice){ NULL, 0 });
         }
     }
-    const Mesh__Msg *set = asked(r, MESH__MSG__BODY_MAP_SET);
+    const Mesh__Msg *set = last_sent(r, MESH__MSG__BODY_MAP_SET);
     assert_non_null(set);
     assert_true(set->map_set->slot == slot && set->map_set->shard == 1 && set->map_set->move == 1);
     assert_int_equal(fixture_rows(r, "v"), 1);
@@ -191,17 +191,17 @@ TEST(outgoing_move_resumes_after_a_restart)
 TEST(map_ignores_outdated_moves)
 {
     rig *r = sharded();
-    fixture_forget(r);
+    fixture_clear_seen(r);
     ASSERT_KIND(ask_map(r, 5, 1, 1), DONE);
-    uint64_t epoch = asked(r, MESH__MSG__BODY_RING)->ring->epoch;
-    assert_int_equal(asked(r, MESH__MSG__BODY_RING)->ring->n_map, 2);
+    uint64_t epoch = last_sent(r, MESH__MSG__BODY_RING)->ring->epoch;
+    assert_int_equal(last_sent(r, MESH__MSG__BODY_RING)->ring->n_map, 2);
     ASSERT_KIND(ask_map(r, 5, 0, 2), DONE);
-    assert_int_equal(asked(r, MESH__MSG__BODY_RING)->ring->epoch, epoch + 1);
-    assert_int_equal(asked(r, MESH__MSG__BODY_RING)->ring->n_map, 1);
-    fixture_forget(r);
+    assert_int_equal(last_sent(r, MESH__MSG__BODY_RING)->ring->epoch, epoch + 1);
+    assert_int_equal(last_sent(r, MESH__MSG__BODY_RING)->ring->n_map, 1);
+    fixture_clear_seen(r);
     ASSERT_KIND(ask_map(r, 5, 1, 1), DONE); /* late duplicate */
     ASSERT_KIND(ask_map(r, 5, 0, 2), DONE); /* retry */
-    assert_null(asked(r, MESH__MSG__BODY_RING));
+    assert_null(last_sent(r, MESH__MSG__BODY_RING));
     ASSERT_FAULT(ask_map(r, 5, MESH_NODES_MAX, 3), FAULT_MALFORMED);
     ASSERT_FAULT(ask_map(r, MESH_SLOTS, 1, 3), FAULT_MALFORMED);
     ASSERT_FAULT(ask_map(r, 5, 1, 0), FAULT_MALFORMED);
@@ -214,9 +214,9 @@ static void put_inbox(mesh_buf *rows, rig *r, const char *user, uint64_t seq)
 {
     store_key key;
     mesh_buf value = { 0 };
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), seq, "zoe", "hi");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), seq, "zoe", "hi");
     mesh_wire_pack(&entry, &value);
-    store_key_inbox(&key, slot_of(r, fixture_q(r, user)), fixture_q(r, user), seq);
+    store_key_inbox(&key, slot_of(r, fixture_qualify(r, user)), fixture_qualify(r, user), seq);
     store_kv_rows_put(rows, store_key_slice(&key), mesh_buf_slice(&value));
     mesh_buf_fini(&value);
 }
@@ -224,7 +224,7 @@ static void put_inbox(mesh_buf *rows, rig *r, const char *user, uint64_t seq)
 static Mesh__Msg *give_part(rig *r, const char *user, uint64_t move, mesh_slice after, mesh_slice rows, bool last)
 {
     Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;
-    part.slot = slot_of(r, fixture_q(r, user));
+    part.slot = slot_of(r, fixture_qualify(r, user));
     part.from = 1;
     part.move = move;
     part.after = (ProtobufCBinaryData){ after.size, (uint8_t *)(uintptr_t)after.data };
@@ -234,21 +234,21 @@ static Mesh__Msg *give_part(rig *r, const char *user, uint64_t move, mesh_slice 
     part.fence = 1;
     part.last_id = UINT64_C(1) << 62;
     MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(incoming_slot_keeps_its_order_and_era)
 {
     rig *r = sharded();
-    const char *bob = somebody(r, true);
-    const char *qid = fixture_q(r, bob);
+    const char *bob = user_in_half(r, true);
+    const char *qid = fixture_qualify(r, bob);
     const mesh_slice none = { NULL, 0 };
     mesh_buf first = { 0 }, second = { 0 }, bad = { 0 };
     store_key key;
     put_inbox(&first, r, bob, 1);
     put_inbox(&first, r, bob, 2);
     put_inbox(&second, r, bob, 3);
-    put_inbox(&bad, r, somebody(r, false), 1);
+    put_inbox(&bad, r, user_in_half(r, false), 1);
     store_key_inbox(&key, slot_of(r, qid), qid, 2);
     mesh_slice after = store_key_slice(&key);
 
@@ -273,12 +273,12 @@ TEST(incoming_slot_keeps_its_order_and_era)
     Mesh__Attached *attached = fixture_hello(r, bob, "phone", ERA, 2)->attached; /* before the map is updated */
     assert_non_null(attached);
     assert_true(attached->era == ERA && attached->head == 3 && !attached->resync);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), 1, "zoe", "hi");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "zoe", "hi");
     Mesh__Msg *appended = fixture_append(r, &entry, 0, bob);
     assert_int_equal(appended->appended->results[0]->inbox_seq, 4);
     assert_true(appended->appended->results[0]->era == ERA);
-    const char *ann = talks_here(r);
-    assert_true(fixture_say(r, ann, ann, "later than all that came")->id > UINT64_C(1) << 62);
+    const char *ann = user_with_local_chat(r);
+    assert_true(fixture_send_direct(r, ann, ann, "later than all that came")->id > UINT64_C(1) << 62);
     t = give_part(r, bob, 1, none, mesh_buf_slice(&first), true)->slot_taken; /* late and inconsistent */
     assert_true(t->whole);
     assert_int_equal(fixture_inbox(r, bob, 0, 10)->head, 4);
@@ -295,21 +295,21 @@ TEST(incoming_slot_keeps_its_order_and_era)
 TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 {
     rig *r = sharded();
-    const char *bob = somebody(r, true);
+    const char *bob = user_in_half(r, true);
     mesh_buf rows = { 0 };
     put_inbox(&rows, r, bob, 1);
     Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;
-    part.slot = slot_of(r, fixture_q(r, bob));
+    part.slot = slot_of(r, fixture_qualify(r, bob));
     part.move = 1;
     part.rows = (ProtobufCBinaryData){ rows.size, rows.data };
     part.last = true;
     part.era = ERA;
     MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
     uint64_t corr = fixture_post(r, FIXTURE_R1, &msg);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), 9, "zoe", "hi");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 9, "zoe", "hi");
     Mesh__Msg *appended = fixture_append(r, &entry, 0, bob);
     assert_int_equal(appended->appended->results[0]->state, MESH__APPEND_STATE__APPEND_REFUSED);
-    assert_true(fixture_answer(r, corr)->slot_taken->whole);
+    assert_true(fixture_find_response(r, corr)->slot_taken->whole);
     assert_int_equal(fixture_inbox(r, bob, 0, 10)->head, 1);
     mesh_buf_fini(&rows);
     fixture_destroy(r);
@@ -319,33 +319,33 @@ TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 TEST(arrived_slot_is_announced_until_the_map_has_it)
 {
     rig *r = sharded();
-    const char *bob = somebody(r, true);
-    mesh_slot slot = slot_of(r, fixture_q(r, bob));
+    const char *bob = user_in_half(r, true);
+    mesh_slot slot = slot_of(r, fixture_qualify(r, bob));
     mesh_buf rows = { 0 };
     put_inbox(&rows, r, bob, 1);
     assert_true(give_part(r, bob, 3, (mesh_slice){ NULL, 0 }, mesh_buf_slice(&rows), true)->slot_taken->whole);
     for (int i = 0; i < 3; i++) { /* repeated until the map is updated */
-        fixture_forget(r);
+        fixture_clear_seen(r);
         for (int s = 0; s < STORE_SLOT_MOVE_MAP_MS / 1000; s++) {
             fixture_lease(r, FIXTURE_R1, 11, false);
             fixture_sleep(r, 1000);
         }
-        const Mesh__Msg *set = asked(r, MESH__MSG__BODY_MAP_SET);
+        const Mesh__Msg *set = last_sent(r, MESH__MSG__BODY_MAP_SET);
         assert_non_null(set);
         assert_true(set->map_set->slot == slot && set->map_set->shard == 0 && set->map_set->move == 3);
     }
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_lease(r, FIXTURE_R2, 22, false); /* a new ring without the move triggers it at once */
     fixture_run(r);
     fixture_sleep(r, 100);
-    assert_non_null(asked(r, MESH__MSG__BODY_MAP_SET));
+    assert_non_null(last_sent(r, MESH__MSG__BODY_MAP_SET));
     ASSERT_KIND(ask_map(r, slot, 0, 3), DONE);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     for (int s = 0; s < 3 * STORE_SLOT_MOVE_MAP_MS / 1000; s++) {
         fixture_lease(r, FIXTURE_R1, 11, false);
         fixture_sleep(r, 1000);
     }
-    assert_null(asked(r, MESH__MSG__BODY_MAP_SET));
+    assert_null(last_sent(r, MESH__MSG__BODY_MAP_SET));
     mesh_buf_fini(&rows);
     fixture_destroy(r);
 }
@@ -363,11 +363,11 @@ TEST(many_arrived_slots_are_announced_in_rounds)
         part.last = true;
         part.era = ERA;
         MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
-        ASSERT_KIND(fixture_ask(r, &msg), SLOT_TAKEN);
+        ASSERT_KIND(fixture_call(r, &msg), SLOT_TAKEN);
     }
     for (unsigned round = 1; round <= 2; round++) {
         unsigned n = 0, different = 0;
-        fixture_forget(r);
+        fixture_clear_seen(r);
         for (int s = 0; s < STORE_SLOT_MOVE_MAP_MS / 1000; s++) {
             fixture_lease(r, FIXTURE_R1, 11, false);
             fixture_sleep(r, 1000);

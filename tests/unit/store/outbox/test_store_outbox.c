@@ -6,28 +6,28 @@
 
 TEST(entry_reaches_every_members_inbox)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { 0 };
-    fixture_say(r, "ann", "bob", "hi");
-    assert_int_equal(owed_delivers_seen(r), 1);
-    const Mesh__Deliver *deliver = owed_deliver_at(r, 0);
+    fixture_send_direct(r, "ann", "bob", "hi");
+    assert_int_equal(delivery_count(r), 1);
+    const Mesh__Deliver *deliver = delivery_at(r, 0);
     assert_int_not_equal(deliver->item, 0);
     assert_int_equal(deliver->n_users, 2);
     assert_string_equal(deliver->users[0]->user, "default/ann");
     assert_int_equal(deliver->users[0]->prev, 0);
     assert_string_equal(deliver->entry->chat, fixture_direct(r, "ann", "bob"));
     assert_int_equal(fixture_rows(r, "o"), 1);
-    assert_int_equal(owed_owed(r), 1);
-    owed_relay_all(r, &y);
-    assert_int_equal(owed_owed(r), 0);
-    owed_relay_for(r, &y, 300);
+    assert_int_equal(delivery_pending(r), 1);
+    delivery_relay_all(r, &y);
+    assert_int_equal(delivery_pending(r), 0);
+    delivery_relay_for(r, &y, 300);
     assert_int_equal(fixture_rows(r, "o"), 0);
-    fixture_say(r, "bob", "ann", "ho");
-    owed_relay_for(r, &y, 300);
-    assert_int_equal(owed_deliver_at(r, 1)->users[1]->prev, 1);
+    fixture_send_direct(r, "bob", "ann", "ho");
+    delivery_relay_for(r, &y, 300);
+    assert_int_equal(delivery_at(r, 1)->users[1]->prev, 1);
     owed_assert_whole(r, "ann", 2);
     owed_assert_whole(r, "bob", 2);
-    owed_relay_for(r, &y, 10000);
+    delivery_relay_for(r, &y, 10000);
     assert_int_equal(y.delivers, 2); /* nothing is resent */
     fixture_destroy(r);
 }
@@ -35,15 +35,15 @@ TEST(entry_reaches_every_members_inbox)
 /* The row of a completed delivery is deleted with the next log entry, or by its own entry after 200 ms. */
 TEST(completed_row_is_deleted_with_the_next_entry)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { 0 };
-    fixture_say(r, "ann", "bob", "one");
-    owed_relay_all(r, &y);
+    fixture_send_direct(r, "ann", "bob", "one");
+    delivery_relay_all(r, &y);
     fixture_sleep(r, 150);
     assert_int_equal(fixture_rows(r, "o"), 1);
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(fixture_rows(r, "o"), 1); /* only the second message's row */
-    owed_relay_all(r, &y);
+    delivery_relay_all(r, &y);
     fixture_sleep(r, 150);
     assert_int_equal(fixture_rows(r, "o"), 1);
     fixture_sleep(r, 60);
@@ -53,7 +53,7 @@ TEST(completed_row_is_deleted_with_the_next_entry)
 
 TEST(prev_skips_entries_outside_the_membership)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { 0 };
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 2 */
@@ -62,13 +62,13 @@ TEST(prev_skips_entries_outside_the_membership)
     fixture_post_text(r, "ann", "g1", "5");
     fixture_edit(r, "ann", "g1", "b", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 6 */
     fixture_post_text(r, "ann", "g1", "7");
-    owed_relay_for(r, &y, 500);
+    delivery_relay_for(r, &y, 500);
     static const struct {
         uint64_t seq, prev;
     } cat[] = { { 2, 0 }, { 3, 2 }, { 4, 3 }, { 6, 4 }, { 7, 6 } };
     size_t n = 0;
-    for (size_t i = 0; i < owed_delivers_seen(r); i++) {
-        const Mesh__Deliver *deliver = owed_deliver_at(r, i);
+    for (size_t i = 0; i < delivery_count(r); i++) {
+        const Mesh__Deliver *deliver = delivery_at(r, i);
         for (size_t u = 0; u < deliver->n_users; u++) {
             if (strcmp(deliver->users[u]->user, "default/cat") == 0) {
                 assert_int_equal(deliver->entry->seq, cat[n].seq);
@@ -87,42 +87,42 @@ TEST(prev_skips_entries_outside_the_membership)
 
 TEST(lost_delivery_is_retried_with_backoff)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX); /* only registered users get inbox rows */
-    fixture_say(r, "ann", "bob", "hi");
-    assert_int_equal(owed_delivers_seen(r), 1);
-    owed_relay_for(r, &y, 950);
-    assert_int_equal(owed_delivers_seen(r), 1);
-    owed_relay_for(r, &y, 100);
-    assert_int_equal(owed_delivers_seen(r), 2);
-    owed_relay_for(r, &y, 1900);
-    assert_int_equal(owed_delivers_seen(r), 2);
-    owed_relay_for(r, &y, 200);
-    assert_int_equal(owed_delivers_seen(r), 3);
-    owed_relay_for(r, &y, 60000);
-    size_t n = owed_delivers_seen(r);
+    fixture_send_direct(r, "ann", "bob", "hi");
+    assert_int_equal(delivery_count(r), 1);
+    delivery_relay_for(r, &y, 950);
+    assert_int_equal(delivery_count(r), 1);
+    delivery_relay_for(r, &y, 100);
+    assert_int_equal(delivery_count(r), 2);
+    delivery_relay_for(r, &y, 1900);
+    assert_int_equal(delivery_count(r), 2);
+    delivery_relay_for(r, &y, 200);
+    assert_int_equal(delivery_count(r), 3);
+    delivery_relay_for(r, &y, 60000);
+    size_t n = delivery_count(r);
     assert_in_range(n, 9, 12); /* after 4 s, then every 8 s */
     y.deaf[FIXTURE_R1] = false;
-    owed_relay_for(r, &y, 9000);
-    assert_int_equal(owed_owed(r), 0);
+    delivery_relay_for(r, &y, 9000);
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "bob", 1);
     fixture_destroy(r);
 }
 
 TEST(lost_confirmation_causes_no_duplicates)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .mute = true };
     for (int i = 0; i < 10; i++) {
-        fixture_say(r, "ann", "bob", "hi");
-        owed_relay_all(r, &y);
+        fixture_send_direct(r, "ann", "bob", "hi");
+        delivery_relay_all(r, &y);
     }
-    assert_int_equal(owed_owed(r), 10);
+    assert_int_equal(delivery_pending(r), 10);
     owed_assert_whole(r, "bob", 10);
     y.mute = false;
-    owed_relay_for(r, &y, 3000);
-    assert_int_equal(owed_owed(r), 0);
+    delivery_relay_for(r, &y, 3000);
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "bob", 10);
     fixture_destroy(r);
 }
@@ -133,7 +133,7 @@ static uint64_t gap_entries(rig *r)
 }
 
 /* Confirms deliveries without appending them, so that the next delivery finds a gap. */
-static void pretend(rig *r, relay *y)
+static void confirm_without_appending(rig *r, relay *y)
 {
     for (; y->at < r->n_seen; y->at++) {
         const fixture_seen *seen = &r->seen[y->at];
@@ -142,45 +142,45 @@ static void pretend(rig *r, relay *y)
             delivered.item = seen->msg->deliver->item;
             delivered.parcel = seen->msg->deliver->parcel;
             MESH_MSG(msg, DELIVERED, delivered, &delivered);
-            fixture_give(r, seen->to, &msg);
+            fixture_inject(r, seen->to, &msg);
         }
     }
 }
 
 TEST(gap_is_filled_before_the_delivery_is_retried)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { 0 };
     for (int i = 0; i < 300; i++) { /* more than one round of gap filling sends */
-        fixture_say(r, "ann", "bob", "hi");
+        fixture_send_direct(r, "ann", "bob", "hi");
     }
-    pretend(r, &y);
-    assert_int_equal(owed_owed(r), 0);
-    fixture_say(r, "ann", "bob", "last");
-    owed_relay_all(r, &y);
+    confirm_without_appending(r, &y);
+    assert_int_equal(delivery_pending(r), 0);
+    fixture_send_direct(r, "ann", "bob", "last");
+    delivery_relay_all(r, &y);
     assert_true(mesh_stats_get(store_core_stats(r->core), STORE_M_APPEND_GAPS) > 0);
-    owed_relay_for(r, &y, 300);
+    delivery_relay_for(r, &y, 300);
     owed_assert_whole(r, "bob", 301);
     owed_assert_whole(r, "ann", 301);
     assert_int_equal(gap_entries(r), 300); /* each entry is sent once for both users */
-    owed_relay_for(r, &y, 2000);
-    assert_int_equal(owed_owed(r), 0);
+    delivery_relay_for(r, &y, 2000);
+    assert_int_equal(delivery_pending(r), 0);
     assert_int_equal(gap_entries(r), 300);
     fixture_destroy(r);
 }
 
 TEST(gap_filling_sends_each_user_only_the_missing_entries)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { 0 };
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "2");
-    owed_relay_for(r, &y, 100);
+    delivery_relay_for(r, &y, 100);
     fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 3 */
     fixture_post_text(r, "ann", "g1", "4");
-    pretend(r, &y);
+    confirm_without_appending(r, &y);
     fixture_post_text(r, "ann", "g1", "5");
-    owed_relay_for(r, &y, 300);
+    delivery_relay_for(r, &y, 300);
     owed_assert_whole(r, "ann", 5);
     owed_assert_whole(r, "bob", 5);
     Mesh__InboxPage *page = fixture_inbox(r, "cat", 0, 50);
@@ -193,24 +193,24 @@ TEST(gap_filling_sends_each_user_only_the_missing_entries)
 
 TEST(pending_entries_are_not_resent_as_gap_fills)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 300; i++) {
-        fixture_say(r, "ann", "bob", "hi");
+        fixture_send_direct(r, "ann", "bob", "hi");
     }
-    owed_relay_all(r, &y);
+    delivery_relay_all(r, &y);
     y.deaf[FIXTURE_R1] = false;
     y.at = r->n_seen; /* the first 300 are lost; later ones arrive */
     for (int i = 0; i < 20; i++) {
-        fixture_say(r, "ann", "bob", "late");
+        fixture_send_direct(r, "ann", "bob", "late");
     }
-    owed_relay_all(r, &y);
+    delivery_relay_all(r, &y);
     assert_true(mesh_stats_get(store_core_stats(r->core), STORE_M_APPEND_GAPS) > 0);
-    size_t sent = owed_delivers_seen(r);
-    owed_relay_for(r, &y, 900);
-    assert_in_range(owed_delivers_seen(r) - sent, 20, 20 * 6); /* retries back off */
-    owed_relay_for(r, &y, 400); /* the lost ones are retried, and each success triggers the next */
-    assert_int_equal(owed_owed(r), 0);
+    size_t sent = delivery_count(r);
+    delivery_relay_for(r, &y, 900);
+    assert_in_range(delivery_count(r) - sent, 20, 20 * 6); /* retries back off */
+    delivery_relay_for(r, &y, 400); /* the lost ones are retried, and each success triggers the next */
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "bob", 320);
     owed_assert_whole(r, "ann", 320);
     assert_int_equal(gap_entries(r), 0);
@@ -219,38 +219,38 @@ TEST(pending_entries_are_not_resent_as_gap_fills)
 
 TEST(router_can_request_a_retry)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
-    fixture_say(r, "ann", "bob", "hi");
-    const Mesh__Deliver *deliver = owed_deliver_at(r, 0);
+    fixture_send_direct(r, "ann", "bob", "hi");
+    const Mesh__Deliver *deliver = delivery_at(r, 0);
     Mesh__Delivered again = MESH__DELIVERED__INIT;
     again.item = deliver->item;
     again.parcel = deliver->parcel;
     again.retry = true;
     MESH_MSG(msg, DELIVERED, delivered, &again);
-    fixture_give(r, FIXTURE_R1, &msg);
-    assert_int_equal(owed_delivers_seen(r), 1);
-    owed_relay_for(r, &y, 100);
-    assert_int_equal(owed_delivers_seen(r), 2);
+    fixture_inject(r, FIXTURE_R1, &msg);
+    assert_int_equal(delivery_count(r), 1);
+    delivery_relay_for(r, &y, 100);
+    assert_int_equal(delivery_count(r), 2);
     again.retry = false;
     again.parcel += 7;
-    fixture_give(r, FIXTURE_R1, &msg); /* unknown parcel */
+    fixture_inject(r, FIXTURE_R1, &msg); /* unknown parcel */
     again.parcel -= 7;
     again.item += 1;
-    fixture_give(r, FIXTURE_R1, &msg); /* unknown item */
+    fixture_inject(r, FIXTURE_R1, &msg); /* unknown item */
     again.item -= 1;
-    fixture_give(r, FIXTURE_R2, &msg); /* from the wrong router */
-    assert_int_equal(owed_owed(r), 1);
-    fixture_give(r, FIXTURE_R1, &msg);
-    assert_int_equal(owed_owed(r), 0);
+    fixture_inject(r, FIXTURE_R2, &msg); /* from the wrong router */
+    assert_int_equal(delivery_pending(r), 1);
+    fixture_inject(r, FIXTURE_R1, &msg);
+    assert_int_equal(delivery_pending(r), 0);
     fixture_destroy(r);
 }
 
 TEST(requested_retries_back_off_exponentially)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     size_t at = 0;
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     for (int i = 0; i < 60 * 20; i++) { /* a minute */
         for (; at < r->n_seen; at++) {
             if (r->seen[at].msg->body_case == MESH__MSG__BODY_DELIVER) {
@@ -259,39 +259,39 @@ TEST(requested_retries_back_off_exponentially)
                 again.parcel = r->seen[at].msg->deliver->parcel;
                 again.retry = true;
                 MESH_MSG(msg, DELIVERED, delivered, &again);
-                fixture_give(r, FIXTURE_R1, &msg);
+                fixture_inject(r, FIXTURE_R1, &msg);
             }
         }
         fixture_lease(r, FIXTURE_R1, 11, false);
         fixture_sleep(r, 50);
     }
-    assert_in_range(owed_delivers_seen(r), 10, 20); /* after 50, 100, ..., 6400 ms, then every 8 s */
+    assert_in_range(delivery_count(r), 10, 20); /* after 50, 100, ..., 6400 ms, then every 8 s */
     fixture_destroy(r);
 }
 
 TEST(deliveries_wait_until_a_router_connects)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { 0 };
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     for (int i = 0; i < 5; i++) {
-        fixture_say(r, "ann", "bob", "hi");
+        fixture_send_direct(r, "ann", "bob", "hi");
     }
-    assert_int_equal(owed_delivers_seen(r), 0);
+    assert_int_equal(delivery_count(r), 0);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     fixture_drain(r);
-    assert_int_equal(owed_delivers_seen(r), 5); /* immediately and in order */
+    assert_int_equal(delivery_count(r), 5); /* immediately and in order */
     for (size_t i = 0; i < 5; i++) {
-        assert_int_equal(owed_deliver_at(r, i)->entry->seq, i + 1);
+        assert_int_equal(delivery_at(r, i)->entry->seq, i + 1);
     }
-    owed_relay_for(r, &y, 500);
-    assert_int_equal(owed_owed(r), 0);
+    delivery_relay_for(r, &y, 500);
+    assert_int_equal(delivery_pending(r), 0);
     fixture_destroy(r);
 }
 
 TEST(ring_change_reassigns_pending_deliveries)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .two = true, .deaf = { [FIXTURE_R2] = true } };
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
     fixture_lease(r, FIXTURE_R2, 22, false);
@@ -301,14 +301,14 @@ TEST(ring_change_reassigns_pending_deliveries)
         sprintf(names + strlen(names), "u%03d ", i);
     }
     fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
-    assert_int_equal(owed_delivers_seen(r), 2);
-    assert_int_equal(owed_deliver_at(r, 0)->n_users + owed_deliver_at(r, 1)->n_users, 201);
-    assert_in_range(owed_deliver_at(r, 0)->n_users, 50, 150);
-    owed_relay_all(r, &y);
-    assert_int_equal(owed_owed(r), 1);
-    owed_relay_for(r, &y, 2700); /* router2's lease expires, so router1 takes over its users */
+    assert_int_equal(delivery_count(r), 2);
+    assert_int_equal(delivery_at(r, 0)->n_users + delivery_at(r, 1)->n_users, 201);
+    assert_in_range(delivery_at(r, 0)->n_users, 50, 150);
+    delivery_relay_all(r, &y);
+    assert_int_equal(delivery_pending(r), 1);
+    delivery_relay_for(r, &y, 2700); /* router2's lease expires, so router1 takes over its users */
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R1)->n_routers, 1);
-    assert_int_equal(owed_owed(r), 0);
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "ann", 1);
     owed_assert_whole(r, "u000", 1);
     owed_assert_whole(r, "u199", 1);
@@ -317,18 +317,18 @@ TEST(ring_change_reassigns_pending_deliveries)
 
 TEST(ring_change_does_not_resend_unmoved_deliveries)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .two = true, .deaf = { [FIXTURE_R1] = true } };
     char names[200 * 6] = "";
     for (int i = 0; i < 200; i++) {
         sprintf(names + strlen(names), "u%03d ", i);
     }
     fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_say(r, "ann", "ann", "a note"); /* a delivery to one user moves completely or not at all */
-    fixture_say(r, "u000", "u000", "another");
-    fixture_say(r, "u001", "u001", "another");
-    fixture_say(r, "u002", "u002", "another");
-    assert_int_equal(owed_delivers_seen(r), 5);
+    fixture_send_direct(r, "ann", "ann", "a note"); /* a delivery to one user moves completely or not at all */
+    fixture_send_direct(r, "u000", "u000", "another");
+    fixture_send_direct(r, "u001", "u001", "another");
+    fixture_send_direct(r, "u002", "u002", "another");
+    assert_int_equal(delivery_count(r), 5);
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
     fixture_lease(r, FIXTURE_R2, 22, false);
     fixture_run(r);
@@ -348,8 +348,8 @@ TEST(ring_change_does_not_resend_unmoved_deliveries)
     assert_int_equal(group, 0); /* nor is the group's delivery, although some of its users moved */
     y.deaf[FIXTURE_R1] = false;
     y.at = 0;
-    owed_relay_for(r, &y, 200); /* confirmations of the earlier sends cover the users that stayed */
-    assert_int_equal(owed_owed(r), 0);
+    delivery_relay_for(r, &y, 200); /* confirmations of the earlier sends cover the users that stayed */
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "u199", 1);
     fixture_destroy(r);
 }

@@ -10,7 +10,7 @@ static size_t packed_size(const fixture_seen *seen)
 
 TEST(unconfirmed_bytes_per_router_are_limited)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     enum { MANY = 4096 };
     relay y = { 0 };
     char *text = mesh_alloc(8001);
@@ -23,12 +23,12 @@ TEST(unconfirmed_bytes_per_router_are_limited)
         fixture_post(r, FIXTURE_R2, &msg);
         if (i % 64 == 63) {
             fixture_run(r);
-            fixture_forget(r);
+            fixture_clear_seen(r);
         }
     }
     fixture_run(r);
-    fixture_forget(r);
-    assert_int_equal(owed_owed(r), MANY);
+    fixture_clear_seen(r);
+    assert_int_equal(delivery_pending(r), MANY);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     assert_in_range(mesh_out_bytes(r->out), STORE_OUTBOX_START * 8000, STORE_OUTBOX_START * 9000);
     fixture_drain(r);
@@ -51,7 +51,7 @@ TEST(unconfirmed_bytes_per_router_are_limited)
     }
     assert_in_range(most, STORE_OUTBOX_FLIGHT_MAX, STORE_OUTBOX_FLIGHT_MAX + 20000);
     assert_int_equal(last, MANY);
-    assert_int_equal(owed_owed(r), 0);
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "bob", MANY);
     free(text);
     fixture_destroy(r);
@@ -60,29 +60,29 @@ TEST(unconfirmed_bytes_per_router_are_limited)
 /* Confirmations are lost with the link, so its in-flight bytes must not count against the next link. */
 TEST(lost_link_resets_the_in_flight_limit)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     char *text = mesh_alloc(100001);
     memset(text, 'x', 100000);
     for (int i = 0; i < 200; i++) {
-        fixture_say(r, "ann", "bob", text);
+        fixture_send_direct(r, "ann", "bob", text);
     }
-    size_t sent = owed_delivers_seen(r);
+    size_t sent = delivery_count(r);
     assert_in_range(sent, 80, 90);
-    owed_relay_for(r, &y, 900);
-    assert_int_equal(owed_delivers_seen(r), sent);
-    owed_relay_for(r, &y, 1500); /* only the overdue deliveries are resent */
-    assert_in_range(owed_delivers_seen(r), sent + 80, 2 * sent);
+    delivery_relay_for(r, &y, 900);
+    assert_int_equal(delivery_count(r), sent);
+    delivery_relay_for(r, &y, 1500); /* only the overdue deliveries are resent */
+    assert_in_range(delivery_count(r), sent + 80, 2 * sent);
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
-    sent = owed_delivers_seen(r);
+    sent = delivery_count(r);
     store_core_up(r->core, FIXTURE_R1, 12, r->now, r->out);
     fixture_drain(r);
-    assert_in_range(owed_delivers_seen(r), sent + 80, sent + 90);
-    assert_int_equal(owed_deliver_at(r, sent)->entry->seq, 1);
+    assert_in_range(delivery_count(r), sent + 80, sent + 90);
+    assert_int_equal(delivery_at(r, sent)->entry->seq, 1);
     y.deaf[FIXTURE_R1] = false;
-    y.at = r->n_seen - (owed_delivers_seen(r) - sent);
-    owed_relay_for(r, &y, 1000);
-    assert_int_equal(owed_owed(r), 0);
+    y.at = r->n_seen - (delivery_count(r) - sent);
+    delivery_relay_for(r, &y, 1000);
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "bob", 200);
     free(text);
     fixture_destroy(r);
@@ -90,21 +90,21 @@ TEST(lost_link_resets_the_in_flight_limit)
 
 TEST(pending_deliveries_are_sent_after_a_restart)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 20; i++) {
-        fixture_say(r, "ann", "bob", "hi");
+        fixture_send_direct(r, "ann", "bob", "hi");
     }
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    assert_int_equal(owed_owed(r), 20);
+    assert_int_equal(delivery_pending(r), 20);
     y.at = r->n_seen;
     y.deaf[FIXTURE_R1] = false;
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     fixture_drain(r);
-    owed_relay_for(r, &y, 500);
-    assert_int_equal(owed_owed(r), 0);
+    delivery_relay_for(r, &y, 500);
+    assert_int_equal(delivery_pending(r), 0);
     assert_int_equal(fixture_rows(r, "o"), 0);
     owed_assert_whole(r, "bob", 20);
     fixture_destroy(r);
@@ -112,7 +112,7 @@ TEST(pending_deliveries_are_sent_after_a_restart)
 
 TEST(deferred_deliveries_are_reloaded_from_rows)
 {
-    rig *r = fixture_ready_apart();
+    rig *r = fixture_ready_remote();
     relay y = { 0 };
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     const unsigned n = STORE_OUTBOX_START + 4000;
@@ -123,24 +123,24 @@ TEST(deferred_deliveries_are_reloaded_from_rows)
         fixture_post(r, FIXTURE_R2, &msg);
         if (i % 100 == 99) {
             fixture_run(r);
-            fixture_forget(r);
+            fixture_clear_seen(r);
         }
     }
     fixture_run(r);
-    assert_int_equal(owed_owed(r), n);
+    assert_int_equal(delivery_pending(r), n);
     assert_true(mesh_stats_get(store_core_stats(r->core), STORE_M_OUTBOX_WINDOW) == 0);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
-    for (unsigned i = 0; i < 40 && owed_owed(r) > 0; i++) {
-        owed_relay_for(r, &y, 50);
+    for (unsigned i = 0; i < 40 && delivery_pending(r) > 0; i++) {
+        delivery_relay_for(r, &y, 50);
         if (y.at == r->n_seen) {
-            fixture_forget(r);
+            fixture_clear_seen(r);
             y.at = 0;
         }
     }
-    assert_int_equal(owed_owed(r), 0);
+    assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "bob", n);
-    owed_relay_for(r, &y, 500);
+    delivery_relay_for(r, &y, 500);
     assert_int_equal(fixture_rows(r, "o"), 0);
     fixture_destroy(r);
 }
@@ -193,7 +193,7 @@ static void random_request(rig *r, mesh_rand *rand)
         break;
     case 5:
     case 6:
-        fixture_send(r, user, fixture_q(r, group), NULL, id, other);
+        fixture_send(r, user, fixture_qualify(r, group), NULL, id, other);
         break;
     default:
         fixture_send(r, user, fixture_direct(r, user, other), other, id, "hi");
@@ -211,13 +211,13 @@ TEST(replaying_the_log_gives_the_same_rows)
         r->now.mono += (mesh_ms)mesh_rand_below(&rand, 30);
         r->now.wall += (mesh_ms)mesh_rand_below(&rand, 30);
         fixture_lease(r, FIXTURE_R1, 11, false);
-        owed_relay_all(r, &y);
+        delivery_relay_all(r, &y);
         if (r->n_seen > FIXTURE_SEEN / 2) {
-            fixture_forget(r);
+            fixture_clear_seen(r);
             y.at = 0;
         }
     }
-    owed_relay_for(r, &y, 500);
+    delivery_relay_for(r, &y, 500);
     uint64_t hash = state_hash(r);
     assert_true(fixture_rows(r, "m") > 300);
     assert_true(fixture_rows(r, "i") > 500);
@@ -248,7 +248,7 @@ TEST(replaying_the_log_gives_the_same_rows)
 TEST(crash_loses_no_acknowledged_message)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {
-        rig *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_apart();
+        rig *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_remote();
         mesh_rand rand = { seed };
         relay y = { 0 };
         uint64_t acked[400] = { 0 };
@@ -270,11 +270,11 @@ TEST(crash_loses_no_acknowledged_message)
                     sim_disk_flush(r->disk);
                 }
                 if (mesh_rand_below(&rand, 8) == 0) {
-                    owed_relay_all(r, &y);
+                    delivery_relay_all(r, &y);
                 }
             }
             for (unsigned i = 0; i < n; i++) {
-                const Mesh__Msg *answer = corrs[i] != 0 ? fixture_answer(r, corrs[i]) : NULL;
+                const Mesh__Msg *answer = corrs[i] != 0 ? fixture_find_response(r, corrs[i]) : NULL;
                 if (answer != NULL) {
                     ASSERT_KIND(answer, SENT);
                     acked[i] = answer->sent->seq;
@@ -301,8 +301,8 @@ TEST(crash_loses_no_acknowledged_message)
         while (y.at < r->n_seen && r->seen[y.at].msg->body_case != MESH__MSG__BODY_DELIVER) {
             y.at++;
         }
-        owed_relay_for(r, &y, 3000);
-        assert_int_equal(owed_owed(r), 0);
+        delivery_relay_for(r, &y, 3000);
+        assert_int_equal(delivery_pending(r), 0);
         owed_assert_whole(r, "bob", n);
         owed_assert_whole(r, "ann", n);
         fixture_destroy(r);

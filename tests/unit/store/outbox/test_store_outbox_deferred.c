@@ -7,7 +7,7 @@
 #define MANY 8692
 
 /* Shard 1 confirms nothing and builds up a large backlog. Users of shard 0 must not be affected. */
-static void hurt_only_itself(manner m)
+static void assert_failure_is_isolated(behaviour m)
 {
     post *p = post_new(false);
     const unsigned n = MANY;
@@ -15,8 +15,8 @@ static void hurt_only_itself(manner m)
     p->by_shard[1] = m;
     for (unsigned said = 0; said < n; said += 40) {
         for (unsigned i = 0; i < 40; i++) {
-            post_say(p, true, i % USERS);
-            post_say(p, false, i % USERS);
+            post_message(p, true, i % USERS);
+            post_message(p, false, i % USERS);
         }
         here += 40;
         post_step(p);
@@ -41,12 +41,12 @@ static void hurt_only_itself(manner m)
 
 TEST(unresponsive_shard_does_not_delay_others)
 {
-    hurt_only_itself(SILENT);
+    assert_failure_is_isolated(SILENT);
 }
 
 TEST(rejecting_shard_does_not_delay_others)
 {
-    hurt_only_itself(REFUSES);
+    assert_failure_is_isolated(REFUSES);
 }
 
 /* The burst reaches the router's in-flight limit before the usual timeout would mark the shard as unhealthy. */
@@ -55,16 +55,16 @@ TEST(full_router_shortens_the_health_timeout)
     static char text[8001];
     memset(text, 'x', sizeof text - 1);
     post *p = post_new(false);
-    post_say(p, true, 0); /* a route that has confirmed everything gets a larger window */
+    post_message(p, true, 0); /* a route that has confirmed everything gets a larger window */
     post_work(p);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < STORE_OUTBOX_FLIGHT_MAX / 8000 + 100; i++) {
-        post_say_text(p, true, i % USERS, text);
+        post_message_text(p, true, i % USERS, text);
         if (i % 100 == 99) {
             fixture_run(p->r);
         }
     }
-    post_say(p, false, 0);
+    post_message(p, false, 0);
     post_work(p);
     assert_int_equal(p->confirmed[0], 0);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 1);
@@ -80,14 +80,14 @@ TEST(full_router_shortens_the_health_timeout)
 TEST(in_flight_deliveries_are_limited)
 {
     post *p = post_new(false);
-    post_say(p, true, 0);
+    post_message(p, true, 0);
     post_work(p);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < STORE_OUTBOX_OPEN_MAX + 100; i++) {
-        post_say(p, true, i % USERS);
+        post_message(p, true, i % USERS);
         if (i % 100 == 99) {
             post_work(p);
-            fixture_forget(p->r);
+            fixture_clear_seen(p->r);
             p->at = 0;
         }
     }
@@ -103,7 +103,7 @@ TEST(recovered_route_returns_to_full_speed)
     const unsigned n = 3000;
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
-    post_say_there(p, n);
+    post_remote_messages(p, n);
     post_pass(p, 2 * STORE_OUTBOX_SICK_MS);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_WINDOW), STORE_OUTBOX_PROBES);
     p->by_shard[1] = WORKS;
@@ -119,7 +119,7 @@ TEST(recovered_route_returns_to_full_speed)
     assert_in_range(trips, 8, 16);
     unsigned before = p->sent[1];
     for (unsigned i = 0; i < 1000; i++) {
-        post_say(p, true, i % USERS);
+        post_message(p, true, i % USERS);
     }
     post_round_trip(p); /* all are sent and confirmed in one round trip */
     assert_int_equal(p->sent[1] - before, 1000);
@@ -166,7 +166,7 @@ TEST(flapping_shard_eventually_gets_everything)
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < 3000; i++) {
-        post_say(p, true, i % USERS);
+        post_message(p, true, i % USERS);
         if (i % 30 == 0) {
             post_step(p);
         }
@@ -174,8 +174,8 @@ TEST(flapping_shard_eventually_gets_everything)
     for (unsigned round = 0; round < 20; round++) {
         p->by_shard[1] = round % 2 == 0 ? WORKS : round % 4 == 1 ? REFUSES : SILENT;
         for (unsigned i = 0; i < 40; i++) {
-            post_say(p, true, i % USERS);
-            post_say(p, false, i % USERS);
+            post_message(p, true, i % USERS);
+            post_message(p, false, i % USERS);
             post_step(p);
         }
         assert_int_equal(p->confirmed[0], 40 * (round + 1));
@@ -193,7 +193,7 @@ TEST(reconnected_router_gets_its_backlog_immediately)
     rig *r = p->r;
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     for (unsigned i = 0; i < 3000; i++) {
-        post_say(p, i % 2 != 0, i / 2 % USERS);
+        post_message(p, i % 2 != 0, i / 2 % USERS);
         if (i % 50 == 49) {
             post_step(p);
         }
@@ -214,7 +214,7 @@ TEST(route_starts_slowly_after_a_reconnect)
     post *p = post_new(false);
     rig *r = p->r;
     p->by_shard[1] = SILENT;
-    post_say_there(p, 2000);
+    post_remote_messages(p, 2000);
     post_pass(p, 2 * STORE_OUTBOX_SICK_MS);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 1900);
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
@@ -234,8 +234,8 @@ TEST(deferred_deliveries_survive_a_restart)
     p->by_shard[1] = SILENT;
     const unsigned n = 5000;
     for (unsigned i = 0; i < n; i++) {
-        post_say(p, true, i % USERS);
-        post_say(p, false, i % USERS);
+        post_message(p, true, i % USERS);
+        post_message(p, false, i % USERS);
         if (i % 50 == 49) {
             post_step(p);
         }
@@ -244,14 +244,14 @@ TEST(deferred_deliveries_survive_a_restart)
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     p->at = 0;
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 3000); /* reloads all rows; only the last entry per local inbox is resent */
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ASIDE), n - STORE_OUTBOX_PROBES);
     assert_in_range(p->confirmed[0], n, n + USERS);
     unsigned here = p->confirmed[0];
-    post_say(p, false, 0);
+    post_message(p, false, 0);
     post_step(p);
     assert_int_equal(p->confirmed[0], here + 1);
     p->by_shard[1] = WORKS;
@@ -267,7 +267,7 @@ TEST(large_outbox_row_is_loaded_in_batches)
     static Store__OutboxItem *list[STORE_ENTRY_OWED];
     post *p = post_new(false);
     rig *r = p->r;
-    post_say(p, true, 0);
+    post_message(p, true, 0);
     post_work(p);
     post_pass(p, 500);
     fixture_close(r);
@@ -291,7 +291,7 @@ TEST(large_outbox_row_is_loaded_in_batches)
     store_kv_batch_destroy(&batch);
     mesh_buf_fini(&value);
     fixture_run(r);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     p->at = 0;
     p->by_shard[1] = SILENT;
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
@@ -312,7 +312,7 @@ TEST(outbox_items_loaded_per_turn_are_limited)
     rig *r = p->r;
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < N; i++) {
-        post_say(p, true, i % USERS);
+        post_message(p, true, i % USERS);
     }
     post_work(p);
     fixture_close(r);
@@ -337,7 +337,7 @@ TEST(no_rows_are_loaded_while_the_backlog_is_full)
     rig *r = p->r;
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < 100; i++) {
-        post_say(p, true, i % USERS);
+        post_message(p, true, i % USERS);
     }
     post_work(p);
     fixture_close(r);

@@ -4,7 +4,7 @@
 #include "tests/fixtures/store/outbox.h"
 
 /* Returns the number of pending deliveries on all routes to a shard. */
-static size_t owed_to(const post *p, size_t shard)
+static size_t backlog_to(const post *p, size_t shard)
 {
     const store_outbox *ob = p->r->core->outbox;
     size_t n = 0;
@@ -22,17 +22,17 @@ TEST(unresponsive_router_delays_only_its_own_users)
     rig *r = p->r;
     p->by_router[FIXTURE_R2] = SILENT;
     for (unsigned i = 0; i < 6000; i++) {
-        post_say(p, i % 2 != 0, i / 2 % USERS);
+        post_message(p, i % 2 != 0, i / 2 % USERS);
         if (i % 40 == 39) {
             post_step(p);
         }
     }
     uint64_t aside = post_metric(p, STORE_M_OUTBOX_ASIDE);
     assert_in_range(aside, 1000, 5000);
-    assert_int_equal(owed_to(p, 1), 3000 - p->confirmed[1]);
+    assert_int_equal(backlog_to(p, 1), 3000 - p->confirmed[1]);
     /* for local inboxes, a chat's last entry covers the others */
-    assert_in_range(owed_to(p, 0), 1, 3000 - p->confirmed[0]);
-    assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), owed_to(p, 0) + owed_to(p, 1));
+    assert_in_range(backlog_to(p, 0), 1, 3000 - p->confirmed[0]);
+    assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), backlog_to(p, 0) + backlog_to(p, 1));
     unsigned before[2] = { p->sent[0], p->sent[1] };
     unsigned owed = 3000 - p->confirmed[1];
     p->two = false;
@@ -53,8 +53,8 @@ TEST(backlog_survives_ring_changes_while_a_shard_is_down)
     rig *r = p->r;
     p->by_shard[1] = REFUSES;
     for (unsigned i = 0; i < 4000; i++) {
-        post_say(p, true, i % USERS);
-        post_say(p, false, i % USERS);
+        post_message(p, true, i % USERS);
+        post_message(p, false, i % USERS);
         if (i % 20 == 19) {
             post_step(p);
         }
@@ -106,7 +106,7 @@ static void move(post *p, unsigned who)
     set.slot = p->moved;
     set.move = 1;
     MESH_MSG(msg, MAP_SET, map_set, &set);
-    ASSERT_KIND(fixture_ask(p->r, &msg), DONE);
+    ASSERT_KIND(fixture_call(p->r, &msg), DONE);
 }
 
 /* A user of the failed shard first changes router and then moves to another shard. */
@@ -114,19 +114,19 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
 {
     post *p = post_new(true);
     p->by_shard[1] = SILENT;
-    post_say_there(p, 2000);
+    post_remote_messages(p, 2000);
     unsigned who = user_of_router2(p);
     router2_leaves(p);
-    post_say_there(p, 400);
+    post_remote_messages(p, 400);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 2300);
     move(p, who);
-    assert_int_equal(post_follow(p), 1); /* the rescan of his candidates has one batch left after move() */
+    assert_int_equal(post_run_due_turns(p), 1); /* the rescan of his candidates has one batch left after move() */
     post_work(p);
     assert_int_equal(p->confirmed[0], p->said[USERS + who]);
     post_assert_whole(p, p->there[who], p->said[USERS + who]);
     post_pass(p, 3000);
-    assert_int_equal(owed_to(p, 0), 0);
-    assert_int_equal(owed_to(p, 1), 2400); /* still includes his, which the old route drops when it loads them */
+    assert_int_equal(backlog_to(p, 0), 0);
+    assert_int_equal(backlog_to(p, 1), 2400); /* still includes his, which the old route drops when it loads them */
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), 2400);
     assert_in_range(post_metric(p, STORE_M_OUTBOX_WINDOW), 1, STORE_OUTBOX_PROBES);
     p->by_shard[1] = WORKS;
@@ -136,10 +136,10 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
 }
 
 /* Sends n messages for the given users of shard 1, 20 per time step. */
-static void say_to(post *p, const unsigned *users, size_t n_users, unsigned n)
+static void send_to(post *p, const unsigned *users, size_t n_users, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
-        post_say(p, true, users[i % n_users]);
+        post_message(p, true, users[i % n_users]);
         if (i % 20 == 19) {
             post_step(p);
         }
@@ -155,17 +155,17 @@ TEST(backlog_keeps_its_order_when_users_change_router)
     post *p = post_new(true);
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < USERS; i++) {
-        post_say(p, true, i);
+        post_message(p, true, i);
         post_work(p);
         if (p->by_two == post_slot_of(p->r, p->there[i])) {
             users[n++] = i;
         }
     }
     assert_in_range(n, 1, USERS - 1);
-    say_to(p, users, n, 3000);
+    send_to(p, users, n, 3000);
     router2_leaves(p);
-    assert_int_equal(post_follow(p), 0);
-    say_to(p, users, n, 2000);
+    assert_int_equal(post_run_due_turns(p), 0);
+    send_to(p, users, n, 2000);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 4900);
     unsigned before = p->sent[1];
     p->by_shard[1] = WORKS;
@@ -216,7 +216,7 @@ TEST(emptied_route_becomes_healthy)
 {
     post *p = post_new(false);
     p->by_router[FIXTURE_R1] = SILENT;
-    post_say_there(p, 200);
+    post_remote_messages(p, 200);
     post_pass(p, 2000);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 190);
     fixture_lease(p->r, FIXTURE_R1, 11, true);
@@ -232,15 +232,15 @@ TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
 {
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
-    post_say(p, true, 0);
-    post_say(p, true, 1);
+    post_message(p, true, 0);
+    post_message(p, true, 1);
     post_pass(p, 2000);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_WINDOW), 2);
     move(p, 0);
     post_work(p);
     assert_int_equal(p->confirmed[0], 1);
     for (unsigned i = 0; i < 100; i++) {
-        post_say(p, true, 1 + i % (USERS - 1));
+        post_message(p, true, 1 + i % (USERS - 1));
     }
     post_work(p);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_WINDOW), STORE_OUTBOX_PROBES);

@@ -8,9 +8,9 @@
 #define REMOVED MESH__PUSH_VERDICT__PUSH_REMOVED
 #define SOON (STORE_PUSH_ACTIVE_MS + 1000)
 
-static void quiet(rig *r, mesh_ms ms)
+static void assert_no_job(rig *r, mesh_ms ms)
 {
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_sleep(r, ms);
     assert_null(fixture_job(r, NULL));
 }
@@ -19,15 +19,15 @@ TEST(job_lists_the_unseen_messages)
 {
     rig *r = fixture_with_phone();
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     fixture_post_text(r, "ann", "room", "two");
     fixture_post_text(r, "cat", "room", "three");
     fixture_post_text(r, "bob", "room", "he has seen all of this");
     fixture_post_text(r, "cat", "room", "four");
     const Mesh__PushJob *job = fixture_wait_job(r, SOON, NULL)->push_job;
-    assert_string_equal(job->user, fixture_q(r, "bob"));
+    assert_string_equal(job->user, fixture_qualify(r, "bob"));
     assert_int_equal(job->n_chats, 2);
-    assert_string_equal(job->chats[0]->chat, fixture_q(r, "room"));
+    assert_string_equal(job->chats[0]->chat, fixture_qualify(r, "room"));
     assert_int_equal(job->chats[0]->messages, 1);
     assert_int_equal(job->chats[1]->messages, 1);
     assert_int_equal(job->badge, 2);
@@ -41,17 +41,17 @@ TEST(job_lists_the_unseen_messages)
 TEST(message_is_pushed_only_once)
 {
     rig *r = fixture_with_phone();
-    fixture_say(r, "ann", "bob", "one");
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
-    quiet(r, 2 * STORE_PUSH_ANSWER_MS);
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
+    assert_no_job(r, 2 * STORE_PUSH_ANSWER_MS);
+    fixture_send_direct(r, "ann", "bob", "two");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     /* a phone that was off shows only the latest notification */
     assert_int_equal(job->push_job->chats[0]->messages, 2);
     assert_int_equal(job->push_job->devices[0]->unseen, 1);
-    fixture_fate(r, FIXTURE_P1, job, DROPPED, 0);
-    quiet(r, SOON);
-    assert_string_equal(fixture_ledger(r, "bob"), "dropped:why sent");
+    fixture_push_result(r, FIXTURE_P1, job, DROPPED, 0);
+    assert_no_job(r, SOON);
+    assert_string_equal(fixture_push_log(r, "bob"), "dropped:why sent");
     fixture_destroy(r);
 }
 
@@ -61,31 +61,31 @@ TEST(notification_is_cleared_when_read_on_another_device)
 {
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "one");
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     assert_true(job->push_job->clear);
     assert_int_equal(job->push_job->n_devices, 1);
     assert_int_equal(job->push_job->n_chats + job->push_job->badge, 0);
-    fixture_fate(r, FIXTURE_P1, job, SENT, 0);
-    quiet(r, SOON);
-    fixture_say(r, "ann", "bob", "two");
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
+    assert_no_job(r, SOON);
+    fixture_send_direct(r, "ann", "bob", "two");
     job = fixture_wait_job(r, SOON, NULL);
     assert_false(job->push_job->clear);
     assert_int_equal(job->push_job->devices[0]->unseen, 0);
-    fixture_fate(r, FIXTURE_P1, job, SENT, 0);
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, 2), DONE);
-    quiet(r, STORE_PUSH_CLEAR_MS); /* rate limited; the next message or the app clears it */
+    assert_no_job(r, STORE_PUSH_CLEAR_MS); /* rate limited; the next message or the app clears it */
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_say(r, "ann", "bob", "three");
+    fixture_send_direct(r, "ann", "bob", "three");
     fixture_post_text(r, "cat", "room", "four");
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, 3), DONE);
-    quiet(r, SOON); /* another message is still unread */
-    ASSERT_KIND(fixture_read(r, "bob", fixture_q(r, "room"), 2), DONE);
+    assert_no_job(r, SOON); /* another message is still unread */
+    ASSERT_KIND(fixture_read(r, "bob", fixture_qualify(r, "room"), 2), DONE);
     assert_true(fixture_wait_job(r, SOON, NULL)->push_job->clear);
-    assert_string_equal(fixture_ledger(r, "bob"), "sent sent sent");
+    assert_string_equal(fixture_push_log(r, "bob"), "sent sent sent");
     fixture_destroy(r);
 }
 
@@ -94,27 +94,27 @@ TEST(seen_read_or_answered_message_is_not_pushed)
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "laptop", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "one");
-    ASSERT_KIND(fixture_look(r, "bob", "laptop", 1), DONE);
-    quiet(r, SOON);
-    assert_string_equal(fixture_told(r, "bob", chat, 1)->why, "seen");
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "one");
+    ASSERT_KIND(fixture_ack_active(r, "bob", "laptop", 1), DONE);
+    assert_no_job(r, SOON);
+    assert_string_equal(fixture_push_status(r, "bob", chat, 1)->why, "seen");
+    fixture_send_direct(r, "ann", "bob", "two");
     ASSERT_KIND(fixture_read(r, "bob", chat, 2), DONE);
-    quiet(r, SOON);
-    assert_string_equal(fixture_told(r, "bob", chat, 2)->why, "read");
-    fixture_say(r, "ann", "bob", "three");
-    fixture_say(r, "bob", "ann", "four");
-    quiet(r, SOON);
-    assert_string_equal(fixture_told(r, "bob", chat, 3)->why, "answered");
-    assert_string_equal(fixture_told(r, "bob", chat, 4)->why, "no_message");
-    fixture_say(r, "ann", "bob", "five");
-    ASSERT_KIND(fixture_got(r, "bob", "laptop", 5), DONE); /* delivered to an inactive device, so not seen */
-    assert_string_equal(fixture_told(r, "bob", chat, 5)->why, "owed");
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
-    assert_string_equal(fixture_told(r, "bob", chat, 5)->why, "lines");
-    assert_int_equal(fixture_told(r, "bob", chat, 5)->n_lines, 1);
-    assert_string_equal(fixture_told(r, "ann", chat, 4)->why, "not_registered");
-    assert_string_equal(fixture_told(r, "bob", chat, 9)->why, "not_in_inbox");
+    assert_no_job(r, SOON);
+    assert_string_equal(fixture_push_status(r, "bob", chat, 2)->why, "read");
+    fixture_send_direct(r, "ann", "bob", "three");
+    fixture_send_direct(r, "bob", "ann", "four");
+    assert_no_job(r, SOON);
+    assert_string_equal(fixture_push_status(r, "bob", chat, 3)->why, "answered");
+    assert_string_equal(fixture_push_status(r, "bob", chat, 4)->why, "no_message");
+    fixture_send_direct(r, "ann", "bob", "five");
+    ASSERT_KIND(fixture_ack_delivered(r, "bob", "laptop", 5), DONE); /* delivered to an inactive device, so not seen */
+    assert_string_equal(fixture_push_status(r, "bob", chat, 5)->why, "owed");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
+    assert_string_equal(fixture_push_status(r, "bob", chat, 5)->why, "lines");
+    assert_int_equal(fixture_push_status(r, "bob", chat, 5)->n_lines, 1);
+    assert_string_equal(fixture_push_status(r, "ann", chat, 4)->why, "not_registered");
+    assert_string_equal(fixture_push_status(r, "bob", chat, 9)->why, "not_in_inbox");
     fixture_destroy(r);
 }
 
@@ -123,21 +123,21 @@ TEST(muted_chat_is_not_pushed)
 {
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
     uint64_t friday = (uint64_t)r->now.wall + 60000;
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_MUTE, chat, friday), DONE);
-    fixture_say(r, "ann", "bob", "two");
-    quiet(r, SOON);
-    assert_string_equal(fixture_told(r, "bob", chat, 2)->why, "muted");
-    assert_int_equal(fixture_told(r, "bob", chat, 2)->until_ms, friday);
+    fixture_send_direct(r, "ann", "bob", "two");
+    assert_no_job(r, SOON);
+    assert_string_equal(fixture_push_status(r, "bob", chat, 2)->why, "muted");
+    assert_int_equal(fixture_push_status(r, "bob", chat, 2)->until_ms, friday);
     fixture_sleep(r, 60000);
     fixture_close(r); /* a new leader rescans all users */
     fixture_open(r);
     fixture_with_router(r);
     fixture_push_up(r, FIXTURE_P1, 22);
-    quiet(r, SOON);
-    fixture_say(r, "ann", "bob", "three");
+    assert_no_job(r, SOON);
+    fixture_send_direct(r, "ann", "bob", "three");
     assert_int_equal(fixture_wait_job(r, SOON, NULL)->push_job->chats[0]->messages, 2);
     fixture_destroy(r);
 }
@@ -145,12 +145,12 @@ TEST(muted_chat_is_not_pushed)
 TEST(deferred_notification_is_sent_when_due)
 {
     rig *r = fixture_with_phone();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     uint64_t morning = (uint64_t)r->now.wall + 3600000;
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, morning);
-    fixture_say(r, "ann", "bob", "two");
-    quiet(r, SOON);
-    assert_string_equal(fixture_told(r, "bob", fixture_direct(r, "ann", "bob"), 2)->why, "held");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, morning);
+    fixture_send_direct(r, "ann", "bob", "two");
+    assert_no_job(r, SOON);
+    assert_string_equal(fixture_push_status(r, "bob", fixture_direct(r, "ann", "bob"), 2)->why, "held");
     fixture_sleep(r, (mesh_ms)morning - r->now.wall - 10000);
     assert_null(fixture_job(r, NULL));
     assert_int_equal(fixture_wait_job(r, 11000, NULL)->push_job->chats[0]->messages, 2);
@@ -161,9 +161,9 @@ TEST(deferred_notification_is_sent_when_due)
 TEST(changed_preferences_end_a_deferral)
 {
     rig *r = fixture_with_phone();
-    fixture_say(r, "ann", "bob", "one");
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, (uint64_t)r->now.wall + 3600000);
-    quiet(r, SOON);
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, (uint64_t)r->now.wall + 3600000);
+    assert_no_job(r, SOON);
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
@@ -171,10 +171,10 @@ TEST(changed_preferences_end_a_deferral)
     settings.wishes = &wishes;
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
-    set.user = fixture_q(r, "bob");
+    set.user = fixture_qualify(r, "bob");
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->wishes->zone, "Asia/Tokyo");
     fixture_destroy(r);
 }
@@ -203,10 +203,10 @@ static void wants_previews(rig *r, const char *user)
     settings.wishes = &wishes;
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
-    set.user = fixture_q(r, user);
+    set.user = fixture_qualify(r, user);
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     assert_int_equal(mesh_conf_set(r->conf, "push.previews", "1"), MESH_OK);
 }
 
@@ -217,10 +217,10 @@ TEST(message_deleted_before_the_push_is_not_pushed)
     char *chat = fixture_direct(r, "ann", "bob");
     const char *texts[] = { "short", fixture_body(r, 2 * STORE_INBOX_INLINE) };
     for (uint64_t i = 0; i < 2; i++) {
-        fixture_say(r, "ann", "bob", texts[i]);
+        fixture_send_direct(r, "ann", "bob", texts[i]);
         ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_DELETE, 2 * i + 1), SENT);
-        quiet(r, SOON);
-        assert_string_equal(fixture_told(r, "bob", chat, 2 * i + 1)->why, "deleted");
+        assert_no_job(r, SOON);
+        assert_string_equal(fixture_push_status(r, "bob", chat, 2 * i + 1)->why, "deleted");
     }
     fixture_destroy(r);
 }
@@ -237,10 +237,10 @@ TEST(previews_work_for_messages_stored_by_reference)
     rig *r = fixture_with_phone();
     wants_previews(r, "bob");
     const char *long_text = fixture_body(r, 2 * STORE_INBOX_INLINE);
-    fixture_say(r, "ann", "bob", long_text);
+    fixture_send_direct(r, "ann", "bob", long_text);
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     assert_preview(job->push_job, long_text, STORE_PUSH_PREVIEW);
-    fixture_fate(r, FIXTURE_P1, job, SENT, 0);
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "ann", "bob"), 1), DONE);
     fixture_create(r, "ann", "many", "c1", "bob cat dan eve fay gus hal", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "many", "old");
@@ -260,40 +260,40 @@ TEST(active_ack_is_logged_only_if_it_affects_push)
     static const char *const users[] = { "bob", "cat" }; /* cat has no registration */
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     for (size_t i = 0; i < 2; i++) {
-        fixture_say(r, "ann", users[i], "hi");
-        ASSERT_KIND(fixture_got(r, users[i], "phone", 1), DONE);
+        fixture_send_direct(r, "ann", users[i], "hi");
+        ASSERT_KIND(fixture_ack_delivered(r, users[i], "phone", 1), DONE);
         uint64_t before = mesh_stats_get(store_core_stats(r->core), STORE_M_ENTRIES);
         for (int j = 0; j < 10; j++) {
-            ASSERT_KIND(fixture_look(r, users[i], "phone", 1), DONE);
+            ASSERT_KIND(fixture_ack_active(r, users[i], "phone", 1), DONE);
         }
         assert_int_equal(mesh_stats_get(store_core_stats(r->core), STORE_M_ENTRIES) - before, i == 0 ? 1 : 0);
     }
-    quiet(r, SOON);
+    assert_no_job(r, SOON);
     fixture_destroy(r);
 }
 
 TEST(registration_is_removed_at_the_providers_request)
 {
     rig *r = fixture_with_phone();
-    fixture_say(r, "ann", "bob", "one");
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), REMOVED, 0);
-    assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_devices, 0);
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), REMOVED, 0);
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 0);
     assert_int_equal(fixture_rows(r, "a") + fixture_rows(r, "y"), 0);
-    assert_string_equal(fixture_ledger(r, "bob"), "removed:why");
-    fixture_say(r, "ann", "bob", "two");
-    quiet(r, SOON);
+    assert_string_equal(fixture_push_log(r, "bob"), "removed:why");
+    fixture_send_direct(r, "ann", "bob", "two");
+    assert_no_job(r, SOON);
     fixture_destroy(r);
 }
 
 static Mesh__Msg *revoke(rig *r, const char *user, const char *device, const char *jti)
 {
     Mesh__Revoke body = MESH__REVOKE__INIT;
-    body.user = fixture_q(r, user);
+    body.user = fixture_qualify(r, user);
     body.device = (char *)(uintptr_t)device;
     body.jti = (char *)(uintptr_t)jti;
     MESH_MSG(msg, REVOKE, revoke, &body);
     msg.key = body.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* A lost phone that was logged out must not receive notifications either. */
@@ -302,23 +302,23 @@ TEST(revocation_removes_push_registrations)
     rig *r = fixture_with_phone();
     fixture_hello(r, "bob", "tablet", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "bob", "tablet", "bob-2"), DONE);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(revoke(r, "bob", "phone", ""), DONE);
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     assert_int_equal(job->push_job->n_devices, 1);
     assert_string_equal(job->push_job->devices[0]->target->token, "bob-2");
-    fixture_fate(r, FIXTURE_P1, job, SENT, 0);
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
     ASSERT_KIND(revoke(r, "bob", "", "one token"), DONE); /* the store cannot map a token to a device */
-    assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_devices, 1);
-    fixture_say(r, "ann", "bob", "two");
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 1);
+    fixture_send_direct(r, "ann", "bob", "two");
     ASSERT_KIND(revoke(r, "bob", "", ""), DONE);
-    quiet(r, SOON);
-    assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_devices, 0);
+    assert_no_job(r, SOON);
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 0);
     assert_int_equal(fixture_rows(r, "a") + fixture_rows(r, "y"), 0);
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
-    assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_devices, 0);
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 0);
     fixture_destroy(r);
 }
 
@@ -328,15 +328,15 @@ TEST(result_for_an_old_token_does_not_affect_a_new_one)
     rig *r = fixture_with_phone();
     static const Mesh__PushVerdict verdicts[] = { SENT, REMOVED };
     for (size_t i = 0; i < 2; i++) {
-        fixture_say(r, "ann", "bob", "one");
+        fixture_send_direct(r, "ann", "bob", "one");
         const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
         ASSERT_KIND(fixture_register(r, "bob", "phone", i == 0 ? "bob-2" : "bob-3"), DONE);
-        fixture_fate(r, FIXTURE_P1, job, verdicts[i], 0);
+        fixture_push_result(r, FIXTURE_P1, job, verdicts[i], 0);
         const Mesh__Msg *again = fixture_wait_job(r, SOON, NULL);
         assert_string_equal(again->push_job->devices[0]->target->token, i == 0 ? "bob-2" : "bob-3");
         assert_true(again->push_job->devices[0]->number > job->push_job->devices[0]->number);
-        fixture_fate(r, FIXTURE_P1, again, SENT, 0);
-        quiet(r, SOON);
+        fixture_push_result(r, FIXTURE_P1, again, SENT, 0);
+        assert_no_job(r, SOON);
     }
     fixture_destroy(r);
 }
@@ -347,12 +347,12 @@ TEST(registering_the_same_token_during_a_job_causes_no_duplicate)
     static const Mesh__PushVerdict verdicts[] = { SENT, DROPPED, REMOVED };
     rig *r = fixture_with_phone();
     for (size_t i = 0; i < 3; i++) {
-        fixture_say(r, "ann", "bob", "one");
+        fixture_send_direct(r, "ann", "bob", "one");
         const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
         ASSERT_KIND(fixture_register(r, "bob", "phone", "bob-1"), DONE);
-        fixture_fate(r, FIXTURE_P1, job, verdicts[i], 0);
+        fixture_push_result(r, FIXTURE_P1, job, verdicts[i], 0);
         if (verdicts[i] != REMOVED) {
-            quiet(r, SOON);
+            assert_no_job(r, SOON);
         } else {
             assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->devices[0]->target->token, "bob-1");
         }
@@ -366,12 +366,12 @@ TEST(token_registered_by_another_user_moves_to_that_user)
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "cat", "phone", "bob-1"), DONE);
     fixture_run(r);
-    assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_devices, 0);
-    assert_string_equal(fixture_ledger(r, "bob"), "removed:registered_elsewhere");
-    assert_int_equal(fixture_told(r, "cat", NULL, 0)->n_devices, 1);
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 0);
+    assert_string_equal(fixture_push_log(r, "bob"), "removed:registered_elsewhere");
+    assert_int_equal(fixture_push_status(r, "cat", NULL, 0)->n_devices, 1);
     /* bob's late logout does not affect cat's registration */
     ASSERT_KIND(fixture_register(r, "bob", "phone", NULL), DONE);
-    assert_int_equal(fixture_told(r, "cat", NULL, 0)->n_devices, 1);
+    assert_int_equal(fixture_push_status(r, "cat", NULL, 0)->n_devices, 1);
     ASSERT_KIND(fixture_register(r, "cat", "phone", NULL), DONE);
     assert_int_equal(fixture_rows(r, "a") + fixture_rows(r, "y"), 0);
     fixture_destroy(r);
@@ -381,15 +381,15 @@ TEST(notification_log_is_limited_by_size_and_age)
 {
     rig *r = fixture_with_phone();
     for (int i = 0; i < STORE_FATES_MAX + 5; i++) {
-        fixture_say(r, "ann", "bob", "one more");
-        fixture_asleep(r, "bob");
-        fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
+        fixture_send_direct(r, "ann", "bob", "one more");
+        fixture_report_inactive(r, "bob");
+        fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     }
     assert_int_equal(fixture_rows(r, "j"), STORE_FATES_MAX);
-    assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_lines, STORE_FATES_MAX);
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_lines, STORE_FATES_MAX);
     fixture_sleep(r, 1000);
     r->now.wall += STORE_FATES_MS;
-    assert_int_equal(fixture_told(r, "bob", NULL, 0)->n_lines, 0);
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_lines, 0);
     fixture_destroy(r);
 }
 
@@ -399,9 +399,9 @@ TEST(inbox_keeps_rows_that_may_still_be_pushed)
     rig *r = fixture_with_phone();
     uint64_t head = 0;
     for (; head < 2 * STORE_PUSH_ENTRIES; head++) {
-        fixture_say(r, "ann", "bob", "again");
+        fixture_send_direct(r, "ann", "bob", "again");
         if (head % 100 == 99) {
-            ASSERT_KIND(fixture_got(r, "bob", "phone", head + 1), DONE);
+            ASSERT_KIND(fixture_ack_delivered(r, "bob", "phone", head + 1), DONE);
         }
         if (head == 300) {
             assert_int_equal(fixture_rows(r, "i"), 2 * 301);

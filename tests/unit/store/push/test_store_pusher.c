@@ -8,8 +8,8 @@
 TEST(user_without_a_registration_causes_no_requests)
 {
     rig *r = fixture_with_phone();
-    fixture_forget(r);
-    fixture_say(r, "bob", "ann", "ann has no registration");
+    fixture_clear_seen(r);
+    fixture_send_direct(r, "bob", "ann", "ann has no registration");
     fixture_sleep(r, SOON);
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_PUSH_AWAKE), 0);
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_PUSH_JOB), 0);
@@ -22,7 +22,7 @@ TEST(activity_check_is_batched_per_router)
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "cat", "phone", "cat-1"), DONE);
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_post_text(r, "ann", "room", "hi");
     fixture_post_text(r, "ann", "room", "are you there?");
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_PUSH_AWAKE), 1);
@@ -39,12 +39,12 @@ TEST(inactive_user_is_pushed_sooner_than_an_active_one)
 {
     rig *r = fixture_with_phone();
     mesh_ms at = r->now.mono;
-    fixture_say(r, "ann", "bob", "one");
-    fixture_asleep(r, "bob");
-    fixture_fate(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_report_inactive(r, "bob");
+    fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     assert_in_range(r->now.mono - at, STORE_PUSH_WAIT_MS, STORE_PUSH_WAIT_MS + 200);
     at = r->now.mono;
-    fixture_say(r, "ann", "bob", "two"); /* the router does not report bob as inactive */
+    fixture_send_direct(r, "ann", "bob", "two"); /* the router does not report bob as inactive */
     fixture_wait_job(r, SOON, NULL);
     assert_in_range(r->now.mono - at, STORE_PUSH_ACTIVE_MS, STORE_PUSH_ACTIVE_MS + 200);
     fixture_destroy(r);
@@ -53,15 +53,15 @@ TEST(inactive_user_is_pushed_sooner_than_an_active_one)
 TEST(job_without_a_response_is_retried)
 {
     rig *r = fixture_with_phone();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     mesh_ms at = r->now.mono;
     const Mesh__Msg *again = fixture_wait_job(r, STORE_PUSH_ANSWER_MS + 1000, NULL);
     assert_in_range(r->now.mono - at, STORE_PUSH_ANSWER_MS, STORE_PUSH_ANSWER_MS + 200);
     assert_true(again->corr != job->corr);
-    fixture_fate(r, FIXTURE_P1, job, SENT, 0); /* a late success still advances the push position */
-    fixture_fate(r, FIXTURE_P1, again, NONE, 0);
-    fixture_forget(r);
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0); /* a late success still advances the push position */
+    fixture_push_result(r, FIXTURE_P1, again, NONE, 0);
+    fixture_clear_seen(r);
     fixture_sleep(r, SOON);
     assert_null(fixture_job(r, NULL));
     fixture_destroy(r);
@@ -70,12 +70,12 @@ TEST(job_without_a_response_is_retried)
 TEST(briefly_deferred_job_is_rebuilt)
 {
     rig *r = fixture_with_phone();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
-    fixture_say(r, "ann", "bob", "two");
-    fixture_fate(r, FIXTURE_P1, job, MESH__PUSH_VERDICT__PUSH_HELD, (uint64_t)r->now.wall + 3000);
+    fixture_send_direct(r, "ann", "bob", "two");
+    fixture_push_result(r, FIXTURE_P1, job, MESH__PUSH_VERDICT__PUSH_HELD, (uint64_t)r->now.wall + 3000);
     assert_int_equal(fixture_wait_job(r, SOON, NULL)->push_job->chats[0]->messages, 2);
-    assert_string_equal(fixture_ledger(r, "bob"), ""); /* a deferral of a few seconds is not logged */
+    assert_string_equal(fixture_push_log(r, "bob"), ""); /* a deferral of a few seconds is not logged */
     fixture_destroy(r);
 }
 
@@ -87,41 +87,41 @@ TEST(job_that_crashes_push_nodes_is_suspended)
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "cat", "phone", "cat-1"), DONE);
     fixture_push_up(r, FIXTURE_P2, 31);
-    fixture_say(r, "ann", "bob", "poison");
+    fixture_send_direct(r, "ann", "bob", "poison");
     fixture_wait_job(r, SOON, &to);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_push_down(r, to);
     fixture_job(r, &to); /* reassigned to the other node at once */
     fixture_push_up(r, to == FIXTURE_P1 ? FIXTURE_P2 : FIXTURE_P1, 32);
 
-    fixture_say(r, "ann", "cat", "hi");
+    fixture_send_direct(r, "ann", "cat", "hi");
     fixture_wait_job(r, SOON, &to); /* cat's job goes to the idle node */
     const Mesh__Msg *cats = fixture_job(r, NULL);
-    assert_string_equal(cats->push_job->user, fixture_q(r, "cat"));
+    assert_string_equal(cats->push_job->user, fixture_qualify(r, "cat"));
     mesh_peer killed = to == FIXTURE_P1 ? FIXTURE_P2 : FIXTURE_P1;
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_push_down(r, killed);
     fixture_push_up(r, killed, 33);
     mesh_peer alone;
     assert_non_null(fixture_job(r, &alone));
     assert_int_equal(alone, killed);
-    fixture_fate(r, to, cats, SENT, 0);
-    fixture_say(r, "ann", "cat", "are you there?");
+    fixture_push_result(r, to, cats, SENT, 0);
+    fixture_send_direct(r, "ann", "cat", "are you there?");
     fixture_wait_job(r, SOON, &to);
     assert_int_not_equal(to, killed); /* that node runs the isolated job */
-    fixture_fate(r, to, fixture_job(r, NULL), SENT, 0);
+    fixture_push_result(r, to, fixture_job(r, NULL), SENT, 0);
 
     fixture_push_down(r, killed);
     fixture_push_up(r, killed, 34);
-    assert_string_equal(fixture_ledger(r, "bob"), "held:push_nodes_died");
-    fixture_forget(r);
-    fixture_say(r, "ann", "bob", "hello?");
+    assert_string_equal(fixture_push_log(r, "bob"), "held:push_nodes_died");
+    fixture_clear_seen(r);
+    fixture_send_direct(r, "ann", "bob", "hello?");
     fixture_sleep(r, STORE_PUSH_ANSWER_MS);
     assert_null(fixture_job(r, NULL));
     r->now.wall += STORE_PUSH_ASIDE_MS; /* the suspension ends after a day */
     r->now.mono += STORE_PUSH_ASIDE_MS;
     fixture_lease(r, FIXTURE_R1, 11, false);
-    assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->user, fixture_q(r, "bob"));
+    assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->user, fixture_qualify(r, "bob"));
     fixture_destroy(r);
 }
 
@@ -129,15 +129,15 @@ TEST(job_that_crashes_push_nodes_is_suspended)
 TEST(flapping_link_does_not_suspend_a_job)
 {
     rig *r = fixture_with_phone();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     fixture_wait_job(r, SOON, NULL);
     for (int i = 0; i < 5; i++) {
         fixture_push_down(r, FIXTURE_P1);
-        fixture_forget(r);
+        fixture_clear_seen(r);
         fixture_push_up(r, FIXTURE_P1, 21);
         assert_non_null(fixture_job(r, NULL));
     }
-    assert_string_equal(fixture_ledger(r, "bob"), "");
+    assert_string_equal(fixture_push_log(r, "bob"), "");
     fixture_destroy(r);
 }
 
@@ -151,7 +151,7 @@ TEST(new_leader_finds_all_pending_notifications)
         snprintf(token, sizeof token, "%s-1", names[i]);
         fixture_hello(r, names[i], "phone", 0, UINT64_MAX);
         ASSERT_KIND(fixture_register(r, names[i], "phone", token), DONE);
-        fixture_say(r, "ann", names[i], "hi");
+        fixture_send_direct(r, "ann", names[i], "hi");
     }
     fixture_sleep(r, SOON);
     fixture_close(r);
@@ -169,19 +169,19 @@ TEST(push_position_advances_for_a_user_who_reads_everything)
     rig *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
     for (uint64_t i = 1; i <= STORE_PUSH_BEHIND + 1; i++) {
-        fixture_say(r, "ann", "bob", "again");
+        fixture_send_direct(r, "ann", "bob", "again");
         ASSERT_KIND(fixture_read(r, "bob", chat, i), DONE);
     }
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_sleep(r, SOON);
     assert_null(fixture_job(r, NULL));
-    assert_string_equal(fixture_ledger(r, "bob"), "");
+    assert_string_equal(fixture_push_log(r, "bob"), "");
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
     fixture_sleep(r, 1000);
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_PUSH_AWAKE), 0); /* the new leader finds nothing pending */
-    fixture_say(r, "ann", "bob", "and now?");
+    fixture_send_direct(r, "ann", "bob", "and now?");
     fixture_push_up(r, FIXTURE_P1, 22);
     assert_int_equal(fixture_wait_job(r, SOON, NULL)->push_job->chats[0]->messages, 1);
     fixture_destroy(r);
@@ -191,24 +191,24 @@ TEST(operator_can_send_a_test_notification)
 {
     rig *r = fixture_with_phone();
     Mesh__PushAsk ask = MESH__PUSH_ASK__INIT;
-    ask.user = fixture_q(r, "bob");
+    ask.user = fixture_qualify(r, "bob");
     ask.test = true;
     MESH_MSG(msg, PUSH_ASK, push_ask, &ask);
     msg.key = ask.user;
-    fixture_forget(r);
-    assert_string_equal(fixture_ask_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "test");
+    fixture_clear_seen(r);
+    assert_string_equal(fixture_call_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "test");
     fixture_run(r);
     const Mesh__Msg *job = fixture_job(r, NULL);
     assert_non_null(job);
     assert_true(job->push_job->test);
     assert_int_equal(job->push_job->n_chats, 0);
-    assert_string_equal(fixture_ask_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "under_way");
-    fixture_fate(r, FIXTURE_P1, job, SENT, 0);
+    assert_string_equal(fixture_call_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "under_way");
+    fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
     fixture_push_down(r, FIXTURE_P1);
-    assert_string_equal(fixture_ask_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "no_push_node");
-    ask.user = fixture_q(r, "ann");
+    assert_string_equal(fixture_call_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "no_push_node");
+    ask.user = fixture_qualify(r, "ann");
     msg.key = ask.user;
-    assert_string_equal(fixture_ask_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "not_registered");
-    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED); /* routers may not set `test` */
+    assert_string_equal(fixture_call_from(r, FIXTURE_OPERATOR, &msg)->push_told->why, "not_registered");
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_MALFORMED); /* routers may not set `test` */
     fixture_destroy(r);
 }

@@ -38,7 +38,7 @@ static state_of state(replica *r)
 }
 
 /* Asserts that r rejects the message with `want` and that its state is unchanged. */
-static void refused(replica *r, const Mesh__Raft *msg, mesh_err want, int line)
+static void expect_rejected(replica *r, const Mesh__Raft *msg, mesh_err want, int line)
 {
     state_of before = state(r);
     mesh_err err = store_consensus_receive(r->cons, msg, r->g->now);
@@ -49,8 +49,8 @@ static void refused(replica *r, const Mesh__Raft *msg, mesh_err want, int line)
     }
 }
 
-#define BAD(r, m) refused(r, &(m), MESH_MALFORMED, __LINE__)
-#define LATE(r, m) refused(r, &(m), MESH_STALE, __LINE__)
+#define BAD(r, m) expect_rejected(r, &(m), MESH_MALFORMED, __LINE__)
+#define LATE(r, m) expect_rejected(r, &(m), MESH_STALE, __LINE__)
 
 typedef struct scene {
     group *g;
@@ -345,7 +345,7 @@ TEST(entries_replaced_during_a_write_are_not_reported_as_stored)
 
 /* ---- random mutations ---- */
 
-static void bend(group *g, uint64_t *number)
+static void mutate(group *g, uint64_t *number)
 {
     uint64_t odd[] = { 0, 1, 2, UINT64_MAX, 1ull << 47, 1ull << 55 };
     switch (below(g, 4)) {
@@ -364,11 +364,11 @@ static void bend(group *g, uint64_t *number)
     }
 }
 
-static void bend_entry(group *g, Mesh__RaftEntry *e)
+static void mutate_entry(group *g, Mesh__RaftEntry *e)
 {
     switch (below(g, 3)) {
     case 0:
-        bend(g, &e->term);
+        mutate(g, &e->term);
         break;
     case 1:
         e->type = (uint32_t)below(g, 5);
@@ -381,7 +381,7 @@ static void bend_entry(group *g, Mesh__RaftEntry *e)
 
 /* Mutates one field in one message out of eight. Terms change only slightly, because large jumps would block
  * elections. */
-static bool change_something(group *g, size_t to, Mesh__Raft *msg)
+static bool mutate_message(group *g, size_t to, Mesh__Raft *msg)
 {
     (void)to;
     if (below(g, 8) != 0) {
@@ -405,11 +405,11 @@ static bool change_something(group *g, size_t to, Mesh__Raft *msg)
             msg->n_entries -= below(g, 2);
         }
         if (msg->n_entries > 0) {
-            bend_entry(g, msg->entries[below(g, msg->n_entries)]);
+            mutate_entry(g, msg->entries[below(g, msg->n_entries)]);
         }
         break;
     default:
-        bend(g, numbers[below(g, 6)]);
+        mutate(g, numbers[below(g, 6)]);
         break;
     }
     return true;
@@ -422,9 +422,9 @@ TEST(mutated_messages_crash_no_replica)
     uint64_t last = many != NULL ? strtoull(many, NULL, 10) : 150;
     for (uint64_t seed = 1; seed <= last; seed++) {
         group *g = group_new(seed % 2 == 0 ? 3 : 5, seed);
-        g->lies = true;
+        g->forged = true;
         g->trail = 16 * 1024;
-        g->change = change_something;
+        g->change = mutate_message;
         g->twice = 100;
         g->delay = 20;
         replica_open(replica_new(g, true));

@@ -12,8 +12,8 @@ TEST(confirmed_indexes_are_persisted)
 {
     scene s = scene_new(5);
     group *g = s.f->g;
-    for (size_t i = 0; i < FITS; i++) {
-        for (size_t j = 0; j < FITS; j++) {
+    for (size_t i = 0; i < STALE_REPLICAS; i++) {
+        for (size_t j = 0; j < STALE_REPLICAS; j++) {
             uint64_t known = store_consensus_confirmed(g->r[i].cons, g->r[j].id);
             assert_true(known > 10 && known <= store_consensus_last_index(g->r[j].cons));
         }
@@ -28,40 +28,40 @@ TEST(confirmed_indexes_are_persisted)
     assert_int_equal(store_consensus_learnt(cons), learnt + 1);
     mesh_ms due = store_consensus_deadline(cons);
     assert_true(due <= g->now.mono + STORE_CONFIRMED_SAVE_MS);
-    fits_run(s.f, STORE_CONFIRMED_SAVE_MS + 20);
+    stale_run(s.f, STORE_CONFIRMED_SAVE_MS + 20);
     mesh_buf kept = { 0 };
     mesh_slice key = { (const uint8_t *)"\0C", 2 };
     assert_int_equal(store_kv_get(g->r[s.other].kv, key, &kept), MESH_OK);
     assert_false(store_transfer_copies(key)); /* this row is excluded from snapshots */
     mesh_buf_fini(&kept);
-    fits_stop(s.f, s.other);
-    fits_start(s.f, s.other);
+    stale_stop(s.f, s.other);
+    stale_start(s.f, s.other);
     assert_int_equal(store_consensus_confirmed(g->r[s.other].cons, g->r[s.old].id), known + 1);
-    fits_destroy(s.f);
+    stale_destroy(s.f);
 }
 
 /* Two faster followers commit entries that never reach the leader's own disk. */
 TEST(leader_confirms_only_its_own_durable_index)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
-        fits *f = fits_new(seed);
-        (void)fits_elect(f, 3000);
-        fits_put(f, 5);
-        fits_run(f, 500);
+        stale_group *f = stale_new(seed);
+        (void)stale_elect(f, 3000);
+        stale_put(f, 5);
+        stale_run(f, 500);
         replica *lead = leader(f->g);
         uint64_t last = store_consensus_last_index(lead->cons);
         lead->flush_at = f->g->now.mono + 5000;
-        fits_put(f, 5);
-        fits_run(f, 2 * STORE_GROUP_SEND_MS);
-        for (size_t i = 0; i < FITS; i++) {
+        stale_put(f, 5);
+        stale_run(f, 2 * STORE_GROUP_SEND_MS);
+        for (size_t i = 0; i < STALE_REPLICAS; i++) {
             assert_int_equal(store_consensus_confirmed(f->g->r[i].cons, lead->id), last);
         }
-        fits_stop(f, lead->self);
-        fits_start(f, lead->self);
-        fits_run(f, 2000);
+        stale_stop(f, lead->self);
+        stale_start(f, lead->self);
+        stale_run(f, 2000);
         assert_false(f->unfit[lead->self]);
-        fits_nothing_lost(f);
-        fits_destroy(f);
+        stale_assert_nothing_lost(f);
+        stale_destroy(f);
     }
 }
 
@@ -78,12 +78,12 @@ TEST(log_ending_before_the_confirmed_index_is_rejected)
     (void)store_kv_write(r->kv, batch, true);
     store_kv_batch_destroy(&batch);
     (void)sim_disk_flush_all(r->disk);
-    fits_stop(s.f, s.old);
+    stale_stop(s.f, s.old);
     assert_int_equal(replica_try_open(r, why), MESH_CORRUPT);
     assert_non_null(strstr(why, "confirmed"));
     store_kv_batch_destroy(&r->batch);
     store_kv_close(&r->kv);
-    fits_destroy(s.f);
+    stale_destroy(s.f);
 }
 
 /* No valid version writes such a row, and it would leave too few places for new members. */
@@ -107,18 +107,18 @@ TEST(confirmed_row_with_a_duplicate_or_zero_id_is_rejected)
         store_kv_batch_destroy(&batch);
         mesh_buf_fini(&value);
         (void)sim_disk_flush_all(r->disk);
-        fits_stop(s.f, s.old);
+        stale_stop(s.f, s.old);
         assert_int_equal(replica_try_open(r, why), MESH_CORRUPT);
         assert_non_null(strstr(why, "confirmed"));
         store_kv_batch_destroy(&r->batch);
         store_kv_close(&r->kv);
-        fits_destroy(s.f);
+        stale_destroy(s.f);
     }
 }
 
 TEST(invalid_confirmed_list_is_rejected)
 {
-    fits *f = fits_new(1);
+    stale_group *f = stale_new(1);
     Mesh__Confirmed item = MESH__CONFIRMED__INIT, *items[STORE_MEMBERS_MAX + 1];
     Mesh__Replica word = MESH__REPLICA__INIT;
     word.state = MESH__REPLICA_STATE__REPLICA_MEMBER;
@@ -138,25 +138,25 @@ TEST(invalid_confirmed_list_is_rejected)
     assert_int_equal(store_group_receive(f->fit[0], 1, &word), MESH_MALFORMED);
     item = (Mesh__Confirmed)MESH__CONFIRMED__INIT;
     assert_int_equal(store_group_receive(f->fit[0], 1, &word), MESH_MALFORMED);
-    fits_destroy(f);
+    stale_destroy(f);
 }
 
 /* Fills the configuration repeatedly. The entries of removed members must be reused for new ones. */
 TEST(removed_members_free_their_confirmed_entries)
 {
-    fits *f = fits_new(2);
-    (void)fits_elect(f, 3000);
-    fits_put(f, 2);
+    stale_group *f = stale_new(2);
+    (void)stale_elect(f, 3000);
+    stale_put(f, 2);
     char names[4][16];
     for (uint64_t round = 0; round < 8; round++) {
         store_replica_role list[STORE_MEMBERS_MAX];
         size_t n = store_consensus_configuration(leader(f->g)->cons, list, STORE_MEMBERS_MAX);
-        while (n > FITS) {
+        while (n > STALE_REPLICAS) {
             n--;
             while (store_consensus_change(leader(f->g)->cons, list, n, f->g->now) != MESH_OK) {
-                fits_tick(f);
+                stale_tick(f);
             }
-            fits_run(f, 20);
+            stale_run(f, 20);
             n = store_consensus_configuration(leader(f->g)->cons, list, STORE_MEMBERS_MAX);
         }
         for (uint64_t k = 0; k < 4; k++) {
@@ -164,16 +164,16 @@ TEST(removed_members_free_their_confirmed_entries)
             snprintf(names[k], sizeof names[k], "gone%u", (unsigned)k);
             list[n] = (store_replica_role){ 5000 + 4 * round + k, names[k], STORE_SPARE };
             while (store_consensus_change(leader(f->g)->cons, list, n + 1, f->g->now) != MESH_OK) {
-                fits_tick(f);
+                stale_tick(f);
             }
-            fits_run(f, 20);
+            stale_run(f, 20);
             store_consensus_learn(leader(f->g)->cons, 5000 + 4 * round + k, 3);
             assert_int_equal(store_consensus_confirmed(leader(f->g)->cons, 5000 + 4 * round + k), 3);
         }
         assert_int_equal(store_consensus_confirmed_all(leader(f->g)->cons, (store_confirmed[STORE_MEMBERS_MAX]){ 0 }),
-                         FITS + 4);
+                         STALE_REPLICAS + 4);
     }
-    fits_destroy(f);
+    stale_destroy(f);
 }
 
 /* ---- spares ---- */
@@ -181,41 +181,41 @@ TEST(removed_members_free_their_confirmed_entries)
 TEST(spare_requests_no_votes)
 {
     for (uint64_t seed = 1; seed <= 4; seed++) {
-        fits *f = fits_new(seed);
-        (void)fits_elect(f, 3000);
-        fits_put(f, 3);
-        size_t out = (leader(f->g)->self + 1) % FITS;
+        stale_group *f = stale_new(seed);
+        (void)stale_elect(f, 3000);
+        stale_put(f, 3);
+        size_t out = (leader(f->g)->self + 1) % STALE_REPLICAS;
         assert_int_equal(store_group_remove(leader(f->g)->cons, f->g->r[out].name, f->g->now), MESH_OK);
-        fits_run(f, 500);
+        stale_run(f, 500);
         memset(f->votes, 0, sizeof f->votes);
-        fits_run(f, 5000); /* it gets no heartbeats, so it would start an election */
+        stale_run(f, 5000); /* it gets no heartbeats, so it would start an election */
         assert_int_equal(f->votes[out], 0);
-        fits_stop(f, out);
-        fits_start(f, out);
-        fits_run(f, 5000);
+        stale_stop(f, out);
+        stale_start(f, out);
+        stale_run(f, 5000);
         assert_int_equal(f->votes[out], 0);
         assert_int_equal(store_group_add(leader(f->g)->cons, f->g->r[out].name, f->g->now), MESH_OK);
-        fits_run(f, 500);
+        stale_run(f, 500);
         store_replica_role list[STORE_MEMBERS_MAX];
         size_t n = store_consensus_configuration(leader(f->g)->cons, list, STORE_MEMBERS_MAX);
         for (size_t i = 0; i < n; i++) {
             list[i].role = STORE_VOTER;
         }
         assert_int_equal(store_consensus_change(leader(f->g)->cons, list, n, f->g->now), MESH_OK);
-        fits_run(f, 500);
+        stale_run(f, 500);
         Mesh__Raft vote = MESH__RAFT__INIT;
         vote.kind = MESH__RAFT_KIND__RAFT_VOTE;
         size_t lead = leader(f->g)->self;
         assert_true(store_group_may_send(f->fit[out], f->g->r[out].cons, (mesh_peer)lead, &vote));
-        fits_stop(f, lead); /* now its vote is needed */
-        fits_nothing_lost(f);
-        fits_destroy(f);
+        stale_stop(f, lead); /* now its vote is needed */
+        stale_assert_nothing_lost(f);
+        stale_destroy(f);
     }
 }
 
 /* ---- empty stores ---- */
 
-static size_t log_of_tells(store_group *told, mesh_ms from, mesh_ms to, mesh_out *out, char *text, size_t size)
+static size_t capture_send_log(store_group *told, mesh_ms from, mesh_ms to, mesh_out *out, char *text, size_t size)
 {
     capture c;
     capture_start(&c);
@@ -232,7 +232,7 @@ static size_t log_of_tells(store_group *told, mesh_ms from, mesh_ms to, mesh_out
 
 TEST(empty_store_logs_which_peers_it_waits_for)
 {
-    fits *f = fits_new(1); /* only for its config */
+    stale_group *f = stale_new(1); /* only for its config */
     store_group *told = store_group_new(f->conf, 0, false);
     Mesh__Replica word = MESH__REPLICA__INIT;
     char text[4096];
@@ -240,8 +240,8 @@ TEST(empty_store_logs_which_peers_it_waits_for)
     word.raft_id = 7;
     store_group_up(told, 1);
     assert_int_equal(store_group_receive(told, 1, &word), MESH_OK);
-    assert_int_equal(log_of_tells(told, 1000, 1000 + STORE_GROUP_SILENT_MS, f->out[0], text, sizeof text), 0);
-    (void)log_of_tells(told, 1000 + STORE_GROUP_SILENT_MS, 8000, f->out[0], text, sizeof text);
+    assert_int_equal(capture_send_log(told, 1000, 1000 + STORE_GROUP_SILENT_MS, f->out[0], text, sizeof text), 0);
+    (void)capture_send_log(told, 1000 + STORE_GROUP_SILENT_MS, 8000, f->out[0], text, sizeof text);
     assert_non_null(
         strstr(text, "event=nothing_to_begin_with shard=0 this=empty stores=node1:joining,node2:not_heard"));
     assert_non_null(strstr(text, "start the unreachable stores"));
@@ -253,9 +253,9 @@ TEST(empty_store_logs_which_peers_it_waits_for)
     assert_int_equal(store_group_receive(told, 1, &word), MESH_OK);
     assert_int_equal(store_group_receive(told, 2, &word), MESH_OK);
     assert_int_equal(store_group_decide(told), STORE_GROUP_WAIT);
-    (void)log_of_tells(told, 1000, 8000, f->out[0], text, sizeof text);
+    (void)capture_send_log(told, 1000, 8000, f->out[0], text, sizeof text);
     assert_non_null(strstr(text, "stores=node1:joining,node2:joining"));
     assert_non_null(strstr(text, "no store has data"));
     store_group_destroy(&told);
-    fits_destroy(f);
+    stale_destroy(f);
 }

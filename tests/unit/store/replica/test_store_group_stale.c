@@ -5,19 +5,19 @@
 static void start_old(const scene *s)
 {
     if (s->f->fit[s->old] != NULL) {
-        fits_stop(s->f, s->old);
+        stale_stop(s->f, s->old);
     }
     assert_true(sim_disk_put_back(s->f->g->r[s->old].disk));
-    fits_start(s->f, s->old);
+    stale_start(s->f, s->old);
 }
 
-static void is_found(const scene *s, mesh_ms within)
+static void assert_detected(const scene *s, mesh_ms within)
 {
     for (mesh_ms ms = 0; ms < within && !s->f->unfit[s->old]; ms++) {
-        fits_tick(s->f);
+        stale_tick(s->f);
     }
     assert_true(s->f->unfit[s->old]);
-    for (size_t i = 0; i < FITS; i++) {
+    for (size_t i = 0; i < STALE_REPLICAS; i++) {
         assert_int_equal(s->f->unfit[i], i == s->old);
     }
 }
@@ -26,22 +26,22 @@ TEST(stale_replica_is_detected_under_a_new_leader)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
-        fits_stop(s.f, s.old); /* the next leader never gets a confirmation from it */
+        stale_stop(s.f, s.old); /* the next leader never gets a confirmation from it */
         mesh_err err = store_consensus_transfer(s.f->g->r[s.lead].cons, s.f->g->r[s.other].id, s.f->g->now);
         assert_int_equal(err, MESH_OK);
         while (leader(s.f->g) == NULL || leader(s.f->g)->self != s.other) {
-            fits_tick(s.f);
+            stale_tick(s.f);
         }
         assert_int_equal(store_consensus_match(s.f->g->r[s.other].cons, s.f->g->r[s.old].id), 0);
         if (seed % 3 == 1) {
-            fits_cut(s.f, s.old, s.lead, true); /* only the new leader can detect it */
+            stale_cut(s.f, s.old, s.lead, true); /* only the new leader can detect it */
         } else if (seed % 3 == 2) {
-            fits_cut(s.f, s.old, s.other, true);
+            stale_cut(s.f, s.old, s.other, true);
         }
         start_old(&s);
-        is_found(&s, 500);
-        fits_nothing_lost(s.f);
-        fits_destroy(s.f);
+        assert_detected(&s, 500);
+        stale_assert_nothing_lost(s.f);
+        stale_destroy(s.f);
     }
 }
 
@@ -49,16 +49,16 @@ TEST(stale_replica_is_detected_after_a_full_restart)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
-        for (size_t i = 0; i < FITS; i++) {
-            fits_stop(s.f, i);
+        for (size_t i = 0; i < STALE_REPLICAS; i++) {
+            stale_stop(s.f, i);
         }
         start_old(&s);
-        fits_run(s.f, (mesh_ms)(seed * 200)); /* it runs alone for a while */
-        fits_start(s.f, s.lead);
-        fits_start(s.f, s.other);
-        is_found(&s, 1000);
-        fits_nothing_lost(s.f);
-        fits_destroy(s.f);
+        stale_run(s.f, (mesh_ms)(seed * 200)); /* it runs alone for a while */
+        stale_start(s.f, s.lead);
+        stale_start(s.f, s.other);
+        assert_detected(&s, 1000);
+        stale_assert_nothing_lost(s.f);
+        stale_destroy(s.f);
     }
 }
 
@@ -68,19 +68,19 @@ TEST(stale_replica_is_detected_while_the_leader_is_down)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         scene s = scene_new(seed);
-        fits_stop(s.f, s.lead);
-        fits_stop(s.f, s.old);
+        stale_stop(s.f, s.lead);
+        stale_stop(s.f, s.old);
         if (seed % 2) {
-            fits_stop(s.f, s.other); /* it must also remember the indexes after a restart */
-            fits_start(s.f, s.other);
+            stale_stop(s.f, s.other); /* it must also remember the indexes after a restart */
+            stale_start(s.f, s.other);
         }
         start_old(&s);
-        is_found(&s, 500);
-        fits_run(s.f, 5000);
+        assert_detected(&s, 500);
+        stale_run(s.f, 5000);
         assert_null(leader(s.f->g));
-        fits_start(s.f, s.lead);
-        fits_nothing_lost(s.f);
-        fits_destroy(s.f);
+        stale_start(s.f, s.lead);
+        stale_assert_nothing_lost(s.f);
+        stale_destroy(s.f);
     }
 }
 
@@ -90,18 +90,18 @@ TEST(stale_former_leader_is_detected)
     for (uint64_t seed = 1; seed <= 6; seed++) {
         scene s = scene_new(seed);
         sim_disk_keep(s.f->g->r[s.lead].disk);
-        fits_put(s.f, 10);
-        fits_run(s.f, 2 * STORE_GROUP_SEND_MS);
+        stale_put(s.f, 10);
+        stale_run(s.f, 2 * STORE_GROUP_SEND_MS);
         size_t old = s.lead;
-        fits_stop(s.f, old);
-        (void)fits_elect(s.f, 3000);
+        stale_stop(s.f, old);
+        (void)stale_elect(s.f, 3000);
         s.lead = leader(s.f->g)->self;
-        s.other = FITS - old - s.lead;
+        s.other = STALE_REPLICAS - old - s.lead;
         s.old = old;
         start_old(&s);
-        is_found(&s, 500);
-        fits_nothing_lost(s.f);
-        fits_destroy(s.f);
+        assert_detected(&s, 500);
+        stale_assert_nothing_lost(s.f);
+        stale_destroy(s.f);
     }
 }
 
@@ -111,40 +111,40 @@ TEST(two_outdated_replicas_do_not_elect_each_other)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_begin(seed);
-        fits *f = s.f;
-        fits_run(f, 500);
-        fits_cut(f, s.other, s.lead, true);
-        fits_cut(f, s.other, s.old, true);
+        stale_group *f = s.f;
+        stale_run(f, 500);
+        stale_cut(f, s.other, s.lead, true);
+        stale_cut(f, s.other, s.old, true);
         sim_disk_keep(f->g->r[s.old].disk);
-        fits_put(f, 10); /* committed on the other two only */
-        fits_run(f, 2000);
-        fits_stop(f, s.old);
-        fits_run(f, 2000); /* the isolated leader steps down */
+        stale_put(f, 10); /* committed on the other two only */
+        stale_run(f, 2000);
+        stale_stop(f, s.old);
+        stale_run(f, 2000); /* the isolated leader steps down */
         assert_null(leader(f->g));
-        fits_cut(f, s.other, s.old, false);
+        stale_cut(f, s.other, s.old, false);
         f->late[s.old][s.lead] = f->late[s.lead][s.old] = f->g->now.mono + STORE_GROUP_VOTE_WAIT_MS - 100;
         memset(f->led, 0, sizeof f->led);
         start_old(&s);
-        is_found(&s, STORE_GROUP_VOTE_WAIT_MS);
-        fits_run(f, 3000);
+        assert_detected(&s, STORE_GROUP_VOTE_WAIT_MS);
+        stale_run(f, 3000);
         assert_false(f->led[s.other] || f->led[s.old]);
-        fits_cut(f, s.other, s.lead, false);
-        fits_nothing_lost(f);
+        stale_cut(f, s.other, s.lead, false);
+        stale_assert_nothing_lost(f);
         assert_int_equal(leader(f->g)->self, s.lead);
-        fits_destroy(f);
+        stale_destroy(f);
     }
 }
 
 /* A new link carries no votes until both replicas have exchanged their state. */
 TEST(votes_wait_for_the_state_exchange)
 {
-    fits *f = fits_new(3);
-    fits_run(f, 1);
+    stale_group *f = stale_new(3);
+    stale_run(f, 1);
     Mesh__Raft vote = MESH__RAFT__INIT, beat = MESH__RAFT__INIT;
     Mesh__Replica word = MESH__REPLICA__INIT;
     vote.kind = MESH__RAFT_KIND__RAFT_VOTE;
     beat.kind = MESH__RAFT_KIND__RAFT_APPEND;
-    (void)fits_elect(f, 3000);
+    (void)stale_elect(f, 3000);
     const store_consensus *cons = f->g->r[0].cons;
     store_group *told = f->fit[0];
     assert_false(store_group_waits(told, cons));
@@ -171,41 +171,41 @@ TEST(votes_wait_for_the_state_exchange)
         (void)store_group_send(told, f->g->r[0].cons, later, f->out[0]);
     }
     assert_true(store_group_may_receive(told, cons, 1, &vote));
-    fits_destroy(f);
+    stale_destroy(f);
 }
 
 TEST(elections_after_restarts_are_fast)
 {
     mesh_ms worst = 0, worst_two = 0, worst_kill = 0;
     for (uint64_t seed = 1; seed <= 40; seed++) {
-        fits *f = fits_new(seed);
-        mesh_ms first = fits_elect(f, 3000);
-        fits_put(f, 5);
-        fits_run(f, 500);
-        for (size_t i = 0; i < FITS; i++) {
-            fits_stop(f, i);
+        stale_group *f = stale_new(seed);
+        mesh_ms first = stale_elect(f, 3000);
+        stale_put(f, 5);
+        stale_run(f, 500);
+        for (size_t i = 0; i < STALE_REPLICAS; i++) {
+            stale_stop(f, i);
         }
-        for (size_t i = 0; i < FITS; i++) {
-            fits_run(f, 30); /* staggered starts */
-            fits_start(f, i);
+        for (size_t i = 0; i < STALE_REPLICAS; i++) {
+            stale_run(f, 30); /* staggered starts */
+            stale_start(f, i);
         }
-        mesh_ms all = fits_elect(f, 3000);
-        fits_run(f, 500);
-        fits_stop(f, leader(f->g)->self); /* the others keep running */
-        mesh_ms kill = fits_elect(f, 3000);
-        for (size_t i = 0; i < FITS; i++) {
+        mesh_ms all = stale_elect(f, 3000);
+        stale_run(f, 500);
+        stale_stop(f, leader(f->g)->self); /* the others keep running */
+        mesh_ms kill = stale_elect(f, 3000);
+        for (size_t i = 0; i < STALE_REPLICAS; i++) {
             if (f->fit[i] != NULL) {
-                fits_stop(f, i);
-                fits_start(f, i);
+                stale_stop(f, i);
+                stale_start(f, i);
             }
         }
-        mesh_ms two = fits_elect(f, 5000);
+        mesh_ms two = stale_elect(f, 5000);
         worst = all > worst ? all : worst;
         worst = first > worst ? first : worst;
         worst_kill = kill > worst_kill ? kill : worst_kill;
         worst_two = two > worst_two ? two : worst_two;
-        fits_nothing_lost(f);
-        fits_destroy(f);
+        stale_assert_nothing_lost(f);
+        stale_destroy(f);
     }
     print_message("all: %lld ms, a leader killed: %lld ms, two of three: %lld ms\n", (long long)worst,
                   (long long)worst_kill, (long long)worst_two);
@@ -217,11 +217,11 @@ TEST(ordinary_faults_never_mark_a_replica_as_stale)
 {
     uint64_t acked = 0, installs = 0;
     for (uint64_t seed = 1; seed <= 60; seed++) {
-        fits *f = fits_new(seed);
+        stale_group *f = stale_new(seed);
         f->g->trail = seed % 2 ? 4 * 1024 : 0;
         mesh_ms end = f->g->now.mono + 6000;
         while (f->g->now.mono < end) {
-            size_t i = below(f->g, FITS);
+            size_t i = below(f->g, STALE_REPLICAS);
             replica *lead = leader(f->g);
             if (lead != NULL && store_consensus_uncommitted(lead->cons) < 20 && below(f->g, 4) == 0) {
                 (void)submit(lead, below(f->g, 2000));
@@ -232,17 +232,17 @@ TEST(ordinary_faults_never_mark_a_replica_as_stale)
             switch (below(f->g, 400)) {
             case 0:
                 if (f->fit[i] != NULL) {
-                    fits_stop(f, i);
+                    stale_stop(f, i);
                 }
                 break;
             case 1:
             case 2:
                 if (f->fit[i] == NULL) {
-                    fits_start(f, i);
+                    stale_start(f, i);
                 }
                 break;
             case 3:
-                fits_cut(f, i, (i + 1) % FITS, true);
+                stale_cut(f, i, (i + 1) % STALE_REPLICAS, true);
                 break;
             case 4:
                 memset(f->g->cut, 0, sizeof f->g->cut);
@@ -250,23 +250,23 @@ TEST(ordinary_faults_never_mark_a_replica_as_stale)
             default:
                 break;
             }
-            fits_tick(f);
+            stale_tick(f);
             assert_false(f->unfit[0] || f->unfit[1] || f->unfit[2]);
         }
         memset(f->g->cut, 0, sizeof f->g->cut);
-        for (size_t i = 0; i < FITS; i++) {
+        for (size_t i = 0; i < STALE_REPLICAS; i++) {
             if (f->fit[i] == NULL) {
-                fits_start(f, i);
+                stale_start(f, i);
             }
         }
-        fits_run(f, 3000);
+        stale_run(f, 3000);
         assert_false(f->unfit[0] || f->unfit[1] || f->unfit[2]);
-        fits_nothing_lost(f);
+        stale_assert_nothing_lost(f);
         for (uint64_t s = 1; s <= f->g->n_subs; s++) {
             acked += f->g->subs[s].acked;
         }
         installs += f->g->installs;
-        fits_destroy(f);
+        stale_destroy(f);
     }
     assert_true(acked > 1000 && installs > 0);
 }

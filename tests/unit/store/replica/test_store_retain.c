@@ -62,7 +62,7 @@ static void world_destroy(world *w)
 /* ---- sending ---- */
 
 /* Asserts that each outgoing message holds `index`. Returns a bitmask of the recipients. */
-static unsigned told(world *w, uint64_t index)
+static unsigned hold_recipients(world *w, uint64_t index)
 {
     unsigned peers = 0;
     mesh_peer to;
@@ -88,30 +88,30 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
     const unsigned all = 1u << S2 | 1u << S3;
     world *w = world_new();
     assert_int_equal(store_retain_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
-    assert_int_equal(told(w, 0), 0); /* there is no earlier hold to release */
+    assert_int_equal(hold_recipients(w, 0), 0); /* there is no earlier hold to release */
     assert_int_equal(store_retain_send(w->hold, 7, false, w->up, w->now, w->out), w->now.mono + STORE_RETAIN_SEND_MS);
-    assert_int_equal(told(w, 7), all);
+    assert_int_equal(hold_recipients(w, 7), all);
     w->now.mono += STORE_RETAIN_SEND_MS - 1;
     assert_int_equal(store_retain_send(w->hold, 8, false, w->up, w->now, w->out), w->now.mono + 1);
-    assert_int_equal(told(w, 8), 0); /* normal progress waits for the next interval */
+    assert_int_equal(hold_recipients(w, 8), 0); /* normal progress waits for the next interval */
     (void)store_retain_send(w->hold, 100, true, w->up, w->now, w->out);
-    assert_int_equal(told(w, 100), all); /* a snapshot is announced immediately */
+    assert_int_equal(hold_recipients(w, 100), all); /* a snapshot is announced immediately */
     w->now.mono += STORE_RETAIN_SEND_MS;
     w->up[S2] = 0;
     (void)store_retain_send(w->hold, 100, true, w->up, w->now, w->out);
-    assert_int_equal(told(w, 100), 1u << S3);
+    assert_int_equal(hold_recipients(w, 100), 1u << S3);
     w->up[S2] = 2;
     assert_int_equal(store_retain_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
-    assert_int_equal(told(w, 0), all);
+    assert_int_equal(hold_recipients(w, 0), all);
     w->now.mono += 10 * STORE_RETAIN_SEND_MS;
     (void)store_retain_send(w->hold, 0, false, w->up, w->now, w->out);
-    assert_int_equal(told(w, 0), 0); /* the release is sent once, since holds also expire */
+    assert_int_equal(hold_recipients(w, 0), 0); /* the release is sent once, since holds also expire */
     world_destroy(w);
 }
 
 /* ---- receiving ---- */
 
-static mesh_err hear(world *w, mesh_peer from, uint32_t shard, uint64_t index, uint64_t first)
+static mesh_err receive_hold(world *w, mesh_peer from, uint32_t shard, uint64_t index, uint64_t first)
 {
     Mesh__StateHold msg = MESH__STATE_HOLD__INIT;
     msg.shard = shard;
@@ -134,15 +134,15 @@ TEST(hold_expires_unless_renewed)
 {
     world *w = world_new();
     assert_int_equal(lowest(w, 0), STORE_RETAIN_NONE);
-    assert_int_equal(hear(w, S2, SHARD, 50, 10), MESH_OK);
-    assert_int_equal(hear(w, S3, SHARD, 70, 10), MESH_OK);
+    assert_int_equal(receive_hold(w, S2, SHARD, 50, 10), MESH_OK);
+    assert_int_equal(receive_hold(w, S3, SHARD, 70, 10), MESH_OK);
     assert_int_equal(lowest(w, 10), 50);
     w->now.mono += STORE_TRANSFER_GRACE_MS - 1;
-    assert_int_equal(hear(w, S3, SHARD, 71, 10), MESH_OK); /* renewed */
+    assert_int_equal(receive_hold(w, S3, SHARD, 71, 10), MESH_OK); /* renewed */
     assert_int_equal(lowest(w, 10), 50);
     w->now.mono++;
     assert_int_equal(lowest(w, 10), 71);
-    assert_int_equal(hear(w, S3, SHARD, 0, 10), MESH_OK); /* the replica has caught up */
+    assert_int_equal(receive_hold(w, S3, SHARD, 0, 10), MESH_OK); /* the replica has caught up */
     assert_int_equal(lowest(w, 10), STORE_RETAIN_NONE);
     world_destroy(w);
 }
@@ -150,12 +150,13 @@ TEST(hold_expires_unless_renewed)
 TEST(trimmed_index_cannot_be_held)
 {
     world *w = world_new();
-    assert_int_equal(hear(w, S2, SHARD, 100, 100), MESH_OK);
+    assert_int_equal(receive_hold(w, S2, SHARD, 100, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
-    assert_int_equal(hear(w, S2, SHARD, 5, 100), MESH_OK); /* restarted on its old rows, but it will still need 100 */
+    assert_int_equal(receive_hold(w, S2, SHARD, 5, 100),
+                     MESH_OK); /* restarted on its old rows, but it will still need 100 */
     assert_int_equal(lowest(w, 100), 100);
     assert_int_equal(lowest(w, 101), STORE_RETAIN_NONE); /* trimmed despite the hold */
-    assert_int_equal(hear(w, S3, SHARD, 99, 100), MESH_OK);
+    assert_int_equal(receive_hold(w, S3, SHARD, 99, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
     world_destroy(w);
 }
@@ -163,13 +164,13 @@ TEST(trimmed_index_cannot_be_held)
 TEST(invalid_holds_are_rejected)
 {
     world *w = world_new();
-    assert_int_equal(hear(w, ELSEWHERE, 0, 50, 0), MESH_MALFORMED);
-    assert_int_equal(hear(w, ELSEWHERE, SHARD, 50, 0), MESH_MALFORMED);
-    assert_int_equal(hear(w, ROUTER, SHARD, 50, 0), MESH_MALFORMED);
-    assert_int_equal(hear(w, OPERATOR, SHARD, 50, 0), MESH_MALFORMED);
-    assert_int_equal(hear(w, S1, SHARD, 50, 0), MESH_MALFORMED);
-    assert_int_equal(hear(w, S2, 0, 50, 0), MESH_MALFORMED);
-    assert_int_equal(hear(w, S2, SHARD, STORE_RETAIN_NONE, 0), MESH_MALFORMED);
+    assert_int_equal(receive_hold(w, ELSEWHERE, 0, 50, 0), MESH_MALFORMED);
+    assert_int_equal(receive_hold(w, ELSEWHERE, SHARD, 50, 0), MESH_MALFORMED);
+    assert_int_equal(receive_hold(w, ROUTER, SHARD, 50, 0), MESH_MALFORMED);
+    assert_int_equal(receive_hold(w, OPERATOR, SHARD, 50, 0), MESH_MALFORMED);
+    assert_int_equal(receive_hold(w, S1, SHARD, 50, 0), MESH_MALFORMED);
+    assert_int_equal(receive_hold(w, S2, 0, 50, 0), MESH_MALFORMED);
+    assert_int_equal(receive_hold(w, S2, SHARD, STORE_RETAIN_NONE, 0), MESH_MALFORMED);
     assert_int_equal(lowest(w, 0), STORE_RETAIN_NONE);
     world_destroy(w);
 }

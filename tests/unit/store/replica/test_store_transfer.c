@@ -15,23 +15,23 @@
 
 TEST(snapshot_is_transferred_completely)
 {
-    net *w = copy_net_new(1, 1);
+    net *w = snapshot_net_new(1, 1);
     node *server = &w->nodes[0];
     mesh_peer peers[] = { 0 };
     assert_true(store_transfer_oldest(server->transfer) == STORE_TRANSFER_NONE);
-    copy_fetch_begin(w, 1, peers, 1);
+    snapshot_fetch_begin(w, 1, peers, 1);
     assert_int_equal(store_fetch_index(w->nodes[1].fetch), 0);
-    copy_run_chunks(w, 1, 3);
+    snapshot_run_chunks(w, 1, 3);
     assert_int_equal(store_transfer_oldest(server->transfer), WANTED);
     for (int i = 0; i < 30; i++) { /* later writes must not appear in the snapshot */
-        copy_write_entry(server);
+        snapshot_write_entry(server);
     }
     sim_disk_flush(server->disk);
-    assert_int_equal(copy_run_fetch(w, 1, 1000), MESH_OK);
-    copy_run_for(w, 20); /* the sender learns that it is done and retains the log for a while */
+    assert_int_equal(snapshot_run_fetch(w, 1, 1000), MESH_OK);
+    snapshot_run_for(w, 20); /* the sender learns that it is done and retains the log for a while */
     assert_int_equal(store_transfer_oldest(server->transfer), WANTED);
     assert_true(server->next <= w->now.mono + STORE_TRANSFER_GRACE_MS);
-    copy_run_for(w, STORE_TRANSFER_GRACE_MS);
+    snapshot_run_for(w, STORE_TRANSFER_GRACE_MS);
     assert_true(store_transfer_oldest(server->transfer) == STORE_TRANSFER_NONE);
     store_transfer_counts given = store_transfer_counted(server->transfer);
     store_fetch_counts got = store_fetch_counted(w->nodes[1].fetch);
@@ -41,36 +41,36 @@ TEST(snapshot_is_transferred_completely)
     assert_true(got.chunks >= 13);
     assert_int_equal(w->most_per_turn, 1);
     assert_int_equal(store_fetch_index(w->nodes[1].fetch), WANTED);
-    copy_finish_and_check(w, 1);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 1);
+    snapshot_net_destroy(w);
 }
 
 /* A view includes the writes that are still queued. */
 TEST(snapshot_includes_queued_writes)
 {
-    net *w = copy_net_new(2, 1);
+    net *w = snapshot_net_new(2, 1);
     mesh_peer peers[] = { 0 };
-    copy_write_entry(&w->nodes[0]); /* not on disk yet */
-    copy_fetch_begin(w, 1, peers, 1);
-    assert_int_equal(copy_run_fetch(w, 1, 1000), MESH_OK);
+    snapshot_write_entry(&w->nodes[0]); /* not on disk yet */
+    snapshot_fetch_begin(w, 1, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 1, 1000), MESH_OK);
     assert_int_equal(store_fetch_index(w->nodes[1].fetch), WANTED + 1);
-    copy_finish_and_check(w, 1);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 1);
+    snapshot_net_destroy(w);
 }
 
 TEST(transfer_completes_on_a_faulty_network)
 {
     uint64_t begun = 0, bad = 0, again = 0;
     for (uint64_t seed = 1; seed <= 40; seed++) {
-        net *w = copy_net_new(seed, 3);
+        net *w = snapshot_net_new(seed, 3);
         mesh_peer peers[] = { 2, 0, 1 };
         w->lose = 60;
         w->twice = 100;
         w->spoil = 15;
         w->delay = 300;
         w->writes = true;
-        copy_fetch_begin(w, 3, peers, 3);
-        if (copy_run_fetch(w, 3, 3600000) != MESH_OK) {
+        snapshot_fetch_begin(w, 3, peers, 3);
+        if (snapshot_run_fetch(w, 3, 3600000) != MESH_OK) {
             fail_msg("seed %d does not complete", (int)seed);
         }
         begun += store_fetch_counted(w->nodes[3].fetch).begun;
@@ -78,57 +78,57 @@ TEST(transfer_completes_on_a_faulty_network)
         for (int i = 0; i < 3; i++) {
             again += store_transfer_counted(w->nodes[i].transfer).again;
         }
-        copy_finish_and_check(w, 3);
-        copy_net_destroy(w);
+        snapshot_finish_and_check(w, 3);
+        snapshot_net_destroy(w);
     }
     assert_true(begun > 45 && bad > 5 && again > 20); /* the faults really occurred */
 }
 
 TEST(transfer_restarts_after_a_sender_restart)
 {
-    net *w = copy_net_new(3, 1);
+    net *w = snapshot_net_new(3, 1);
     mesh_peer peers[] = { 0 };
-    copy_fetch_begin(w, 1, peers, 1);
-    copy_run_chunks(w, 1, 5);
-    copy_node_close(&w->nodes[0]);
-    copy_node_open(w, 0);
-    copy_write_entry(&w->nodes[0]);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    snapshot_run_chunks(w, 1, 5);
+    snapshot_node_close(&w->nodes[0]);
+    snapshot_node_open(w, 0);
+    snapshot_write_entry(&w->nodes[0]);
     sim_disk_flush(w->nodes[0].disk);
-    assert_int_equal(copy_run_fetch(w, 1, 10000), MESH_OK);
+    assert_int_equal(snapshot_run_fetch(w, 1, 10000), MESH_OK);
     assert_int_equal(store_fetch_counted(w->nodes[1].fetch).begun, 2);
     assert_int_equal(store_fetch_index(w->nodes[1].fetch), WANTED + 1);
     assert_int_equal(store_fetch_counted(w->nodes[1].fetch).rows_bad, 0);
-    copy_finish_and_check(w, 1);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 1);
+    snapshot_net_destroy(w);
 }
 
 TEST(transfer_fails_over_to_another_sender)
 {
-    net *w = copy_net_new(4, 2);
+    net *w = snapshot_net_new(4, 2);
     mesh_peer peers[] = { 0, 1 };
-    copy_fetch_begin(w, 2, peers, 2);
-    copy_run_chunks(w, 2, 5);
+    snapshot_fetch_begin(w, 2, peers, 2);
+    snapshot_run_chunks(w, 2, 5);
     w->nodes[0].down = true;
     mesh_ms before = w->now.mono;
-    assert_int_equal(copy_run_fetch(w, 2, 60000), MESH_OK);
+    assert_int_equal(snapshot_run_fetch(w, 2, 60000), MESH_OK);
     assert_true(w->now.mono - before < STORE_FETCH_ASK_MS * STORE_FETCH_TRIES + 1000);
     assert_int_equal(store_transfer_counted(w->nodes[1].transfer).sessions, 1);
-    copy_finish_and_check(w, 2);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 2);
+    snapshot_net_destroy(w);
 }
 
 /* The receiver stops in three ways: cleanly, by a crash, or after the last chunk. */
 TEST(transfer_resumes_after_a_receiver_restart)
 {
     for (int how = 0; how < 3; how++) {
-        net *w = copy_net_new(5, 2);
+        net *w = snapshot_net_new(5, 2);
         node *n = &w->nodes[2];
         mesh_peer peers[] = { 0, 1 }, turned[] = { 1, 0 };
-        copy_fetch_begin(w, 2, peers, 2);
+        snapshot_fetch_begin(w, 2, peers, 2);
         if (how < 2) {
-            copy_run_chunks(w, 2, 6);
+            snapshot_run_chunks(w, 2, 6);
         } else {
-            assert_int_equal(copy_run_fetch(w, 2, 1000), MESH_OK);
+            assert_int_equal(snapshot_run_fetch(w, 2, 1000), MESH_OK);
         }
         uint64_t had = store_fetch_counted(n->fetch).chunks;
         if (how == 1) {
@@ -136,14 +136,14 @@ TEST(transfer_resumes_after_a_receiver_restart)
             sim_disk_crash(n->disk, &w->rand);
         }
         store_fetch_destroy(&n->fetch);
-        copy_node_close(n);
-        copy_run_for(w, 1000);
-        copy_node_open(w, 2);
-        copy_fetch_begin(w, 2, turned, 2);
+        snapshot_node_close(n);
+        snapshot_run_for(w, 1000);
+        snapshot_node_open(w, 2);
+        snapshot_fetch_begin(w, 2, turned, 2);
         if (how == 2) {
             assert_int_equal(store_fetch_state(n->fetch), MESH_OK);
         }
-        assert_int_equal(copy_run_fetch(w, 2, 5000), MESH_OK);
+        assert_int_equal(snapshot_run_fetch(w, 2, 5000), MESH_OK);
         store_fetch_counts got = store_fetch_counted(n->fetch);
         assert_int_equal(got.resumed, 1);
         assert_int_equal(got.begun, 0);
@@ -152,46 +152,46 @@ TEST(transfer_resumes_after_a_receiver_restart)
         assert_true(how == 2 ? got.chunks == 0
                              : got.chunks + had == store_transfer_counted(w->nodes[0].transfer).chunks -
                                                        store_transfer_counted(w->nodes[0].transfer).again);
-        copy_finish_and_check(w, 2);
-        copy_net_destroy(w);
+        snapshot_finish_and_check(w, 2);
+        snapshot_net_destroy(w);
     }
 }
 
 TEST(transfer_restarts_if_its_session_has_expired)
 {
-    net *w = copy_net_new(6, 1);
+    net *w = snapshot_net_new(6, 1);
     node *n = &w->nodes[1];
     mesh_peer peers[] = { 0 };
-    copy_fetch_begin(w, 1, peers, 1);
-    copy_run_chunks(w, 1, 6);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    snapshot_run_chunks(w, 1, 6);
     store_fetch_destroy(&n->fetch);
-    copy_run_for(w, STORE_TRANSFER_IDLE_MS - 100);
+    snapshot_run_for(w, STORE_TRANSFER_IDLE_MS - 100);
     assert_int_equal(store_transfer_oldest(w->nodes[0].transfer), WANTED);
-    copy_run_for(w, 200);
+    snapshot_run_for(w, 200);
     assert_true(store_transfer_oldest(w->nodes[0].transfer) == STORE_TRANSFER_NONE);
-    copy_fetch_begin(w, 1, peers, 1);
-    assert_int_equal(copy_run_fetch(w, 1, 5000), MESH_OK);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 1, 5000), MESH_OK);
     assert_int_equal(store_fetch_counted(n->fetch).resumed, 1);
     assert_int_equal(store_fetch_counted(n->fetch).begun, 1);
-    copy_finish_and_check(w, 1);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 1);
+    snapshot_net_destroy(w);
 }
 
 TEST(receivers_beyond_the_session_limit_wait)
 {
-    net *w = copy_net_new(7, 1);
+    net *w = snapshot_net_new(7, 1);
     mesh_peer peers[] = { 0 };
     for (size_t i = 1; i <= 3; i++) {
-        copy_fetch_begin(w, i, peers, 1);
+        snapshot_fetch_begin(w, i, peers, 1);
     }
     for (size_t i = 1; i <= 3; i++) {
-        assert_int_equal(copy_run_fetch(w, i, 10000), MESH_OK);
+        assert_int_equal(snapshot_run_fetch(w, i, 10000), MESH_OK);
     }
     assert_true(store_transfer_counted(w->nodes[0].transfer).refused > 0); /* one had to wait */
     assert_int_equal(store_transfer_counted(w->nodes[0].transfer).sessions, 3);
     assert_int_equal(w->most_per_turn, 1);
     for (size_t i = 1; i <= 3; i++) {
-        copy_finish_and_check(w, i);
+        snapshot_finish_and_check(w, i);
     }
-    copy_net_destroy(w);
+    snapshot_net_destroy(w);
 }

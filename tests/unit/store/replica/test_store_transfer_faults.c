@@ -14,53 +14,53 @@
 
 TEST(transfer_respects_the_rate_limit)
 {
-    net *w = copy_net_new(8, 1);
+    net *w = snapshot_net_new(8, 1);
     mesh_peer peers[] = { 0 };
     w->rate = 1000000;
-    copy_node_close(&w->nodes[0]);
-    copy_node_open(w, 0);
+    snapshot_node_close(&w->nodes[0]);
+    snapshot_node_open(w, 0);
     mesh_ms begin = w->now.mono;
-    copy_fetch_begin(w, 1, peers, 1);
-    copy_fetch_begin(w, 2, peers, 1);
-    assert_int_equal(copy_run_fetch(w, 1, 60000), MESH_OK);
-    assert_int_equal(copy_run_fetch(w, 2, 60000), MESH_OK);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    snapshot_fetch_begin(w, 2, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 1, 60000), MESH_OK);
+    assert_int_equal(snapshot_run_fetch(w, 2, 60000), MESH_OK);
     uint64_t bytes = store_transfer_counted(w->nodes[0].transfer).bytes;
     mesh_ms took = w->now.mono - begin;
     assert_true(bytes > 7000000 && took > (mesh_ms)(bytes - 700000) / 1000 && took < (mesh_ms)bytes / 1000 + 1000);
     assert_int_equal(store_fetch_counted(w->nodes[1].fetch).begun, 1);
-    copy_finish_and_check(w, 1);
-    copy_finish_and_check(w, 2);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 1);
+    snapshot_finish_and_check(w, 2);
+    snapshot_net_destroy(w);
 }
 
 TEST(transfer_completes_at_the_lowest_rate)
 {
-    net *w = copy_net_new(9, 1);
+    net *w = snapshot_net_new(9, 1);
     mesh_peer peers[] = { 0 };
     w->rate = 1;
-    copy_node_close(&w->nodes[0]);
-    copy_node_open(w, 0);
-    copy_fetch_begin(w, 1, peers, 1);
-    copy_fetch_begin(w, 2, peers, 1);
-    assert_int_equal(copy_run_fetch(w, 1, 60000), MESH_OK);
-    assert_int_equal(copy_run_fetch(w, 2, 60000), MESH_OK);
+    snapshot_node_close(&w->nodes[0]);
+    snapshot_node_open(w, 0);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    snapshot_fetch_begin(w, 2, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 1, 60000), MESH_OK);
+    assert_int_equal(snapshot_run_fetch(w, 2, 60000), MESH_OK);
     assert_int_equal(store_fetch_counted(w->nodes[1].fetch).begun, 1);
     assert_int_equal(store_fetch_counted(w->nodes[2].fetch).begun, 1);
-    copy_net_destroy(w);
+    snapshot_net_destroy(w);
 }
 
 TEST(fetch_skips_unusable_peers)
 {
-    net *w = copy_net_new(10, 4);
+    net *w = snapshot_net_new(10, 4);
     mesh_peer peers[] = { 0, 1, 2, 3 };
     store_kv_batch *batch = store_kv_batch_new();
-    copy_put_applied(&w->nodes[0], batch, WANTED - 1); /* behind */
+    snapshot_put_applied(&w->nodes[0], batch, WANTED - 1); /* behind */
     assert_int_equal(store_kv_wait(w->nodes[0].kv, store_kv_write(w->nodes[0].kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
     sim_disk_fail(w->nodes[1].disk, MESH_CORRUPT); /* cannot be read */
     w->spoiler = 2;
-    copy_fetch_begin(w, 4, peers, 4);
-    assert_int_equal(copy_run_fetch(w, 4, 5000), MESH_OK);
+    snapshot_fetch_begin(w, 4, peers, 4);
+    assert_int_equal(snapshot_run_fetch(w, 4, 5000), MESH_OK);
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(store_transfer_counted(w->nodes[i].transfer).refused, 1);
         assert_int_equal(store_transfer_counted(w->nodes[i].transfer).chunks, 0);
@@ -68,53 +68,53 @@ TEST(fetch_skips_unusable_peers)
     }
     assert_int_equal(store_fetch_counted(w->nodes[4].fetch).rows_bad, 1);
     sim_disk_fail(w->nodes[1].disk, MESH_OK);
-    copy_finish_and_check(w, 4);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 4);
+    snapshot_net_destroy(w);
 }
 
 TEST(fetch_waits_for_a_peer_to_catch_up)
 {
-    net *w = copy_net_new(11, 1);
+    net *w = snapshot_net_new(11, 1);
     mesh_peer peers[] = { 0 };
     store_kv_batch *batch = store_kv_batch_new();
-    copy_put_applied(&w->nodes[0], batch, WANTED - 1);
+    snapshot_put_applied(&w->nodes[0], batch, WANTED - 1);
     assert_int_equal(store_kv_wait(w->nodes[0].kv, store_kv_write(w->nodes[0].kv, batch, true)), MESH_OK);
-    copy_fetch_begin(w, 1, peers, 1);
-    copy_run_for(w, 5500);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    snapshot_run_for(w, 5500);
     assert_int_equal(store_fetch_state(w->nodes[1].fetch), MESH_AGAIN);
     uint64_t refused = store_transfer_counted(w->nodes[0].transfer).refused;
     assert_true(refused >= 5 && refused <= 6); /* one request per second */
-    copy_put_applied(&w->nodes[0], batch, WANTED);
+    snapshot_put_applied(&w->nodes[0], batch, WANTED);
     assert_int_equal(store_kv_wait(w->nodes[0].kv, store_kv_write(w->nodes[0].kv, batch, true)), MESH_OK);
-    assert_int_equal(copy_run_fetch(w, 1, 5000), MESH_OK);
+    assert_int_equal(snapshot_run_fetch(w, 1, 5000), MESH_OK);
     store_kv_batch_destroy(&batch);
-    copy_finish_and_check(w, 1);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 1);
+    snapshot_net_destroy(w);
 }
 
 TEST(full_disk_aborts_the_fetch)
 {
-    net *w = copy_net_new(12, 1);
+    net *w = snapshot_net_new(12, 1);
     node *n = &w->nodes[1];
     mesh_peer peers[] = { 0 };
-    copy_fetch_begin(w, 1, peers, 1);
-    copy_run_chunks(w, 1, 4);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    snapshot_run_chunks(w, 1, 4);
     sim_disk_fail(n->disk, MESH_NO_SPACE);
-    assert_int_equal(copy_run_fetch(w, 1, 5000), MESH_NO_SPACE);
+    assert_int_equal(snapshot_run_fetch(w, 1, 5000), MESH_NO_SPACE);
     assert_true(store_fetch_turn(n->fetch, w->now, n->out) == MESH_NEVER);
-    copy_run_for(w, 100);
+    snapshot_run_for(w, 100);
     assert_true(store_transfer_oldest(w->nodes[0].transfer) == STORE_TRANSFER_NONE); /* the sender was notified */
     store_fetch_destroy(&n->fetch);
-    copy_fetch_begin(w, 1, peers, 1); /* still full */
+    snapshot_fetch_begin(w, 1, peers, 1); /* still full */
     assert_int_equal(store_fetch_state(n->fetch), MESH_NO_SPACE);
     store_fetch_destroy(&n->fetch);
     sim_disk_fail(n->disk, MESH_OK);
     assert_int_equal(store_kv_incoming_discard(n->path), MESH_OK);
-    copy_fetch_begin(w, 1, peers, 1);
-    assert_int_equal(copy_run_fetch(w, 1, 5000), MESH_OK);
+    snapshot_fetch_begin(w, 1, peers, 1);
+    assert_int_equal(snapshot_run_fetch(w, 1, 5000), MESH_OK);
     assert_int_equal(store_fetch_counted(n->fetch).resumed, 0);
-    copy_finish_and_check(w, 1);
-    copy_net_destroy(w);
+    snapshot_finish_and_check(w, 1);
+    snapshot_net_destroy(w);
 }
 
 static void ask(net *w, mesh_peer from, uint64_t corr, const char *cluster, uint64_t session, uint64_t chunk)
@@ -159,7 +159,7 @@ static int answer(net *w, uint64_t *session)
 
 TEST(invalid_snapshot_requests_are_rejected)
 {
-    net *w = copy_net_new(13, 1);
+    net *w = snapshot_net_new(13, 1);
     const char *cluster = mesh_conf_str(w->conf, "cluster.name");
     uint64_t s = 0, other = 0;
     ask(w, 5, 1, cluster, 0, 1); /* a router */
@@ -198,14 +198,14 @@ TEST(invalid_snapshot_requests_are_rejected)
     assert_int_equal(answer(w, &other), -1);
     ask(w, 3, 16, cluster, 0, 1); /* a third receiver */
     assert_int_equal(answer(w, &other), FAULT_BUSY);
-    copy_node_close(&w->nodes[0]); /* session IDs are not reused after a restart */
-    copy_node_open(w, 0);
+    snapshot_node_close(&w->nodes[0]); /* session IDs are not reused after a restart */
+    snapshot_node_open(w, 0);
     ask(w, 1, 10, cluster, 0, 1);
     assert_int_equal(answer(w, &other), -1);
     assert_true(s != other);
     ask(w, 1, 17, cluster, s, 2);
     assert_int_equal(answer(w, &other), FAULT_NOT_FOUND);
-    copy_net_destroy(w);
+    snapshot_net_destroy(w);
 }
 
 typedef struct bad_chunk {
@@ -225,13 +225,13 @@ static void row_named(mesh_buf *rows, const char *name, mesh_slice value)
 /* Delivers this chunk as the whole snapshot and asserts that the receiver accepts it only if `good` is set. */
 static void give_chunk(const bad_chunk *bad, mesh_slice applied, bool good)
 {
-    net *w = copy_net_new(14, 0);
+    net *w = snapshot_net_new(14, 0);
     node *n = &w->nodes[1];
     mesh_peer peers[] = { 0 }, to;
     mesh_buf rows = { 0 }, frame;
     Mesh__Msg *got = NULL;
     mesh_frame_reader r;
-    copy_fetch_begin(w, 1, peers, 1);
+    snapshot_fetch_begin(w, 1, peers, 1);
     (void)store_fetch_turn(n->fetch, w->now, n->out);
     assert_true(mesh_out_take(n->out, &to, &frame));
     assert_int_equal(mesh_frame_open(&r, mesh_buf_slice(&frame)), MESH_OK);
@@ -267,7 +267,7 @@ static void give_chunk(const bad_chunk *bad, mesh_slice applied, bool good)
     }
     mesh_buf_fini(&rows);
     mesh_buf_fini(&frame);
-    copy_net_destroy(w);
+    snapshot_net_destroy(w);
 }
 
 TEST(invalid_chunks_are_rejected)
@@ -303,7 +303,7 @@ TEST(invalid_chunks_are_rejected)
 TEST(interrupted_switch_is_completed_or_rolled_back)
 {
     for (unsigned steps = 0; steps <= 3; steps++) {
-        net *w = copy_net_new(15, 1);
+        net *w = snapshot_net_new(15, 1);
         node *n = &w->nodes[1];
         mesh_peer peers[] = { 0 };
         char why[128] = "";
@@ -311,24 +311,24 @@ TEST(interrupted_switch_is_completed_or_rolled_back)
         store_kv_batch_put(batch, text("before"), text("1"));
         assert_int_equal(store_kv_wait(n->kv, store_kv_write(n->kv, batch, true)), MESH_OK);
         store_kv_batch_destroy(&batch);
-        copy_fetch_begin(w, 1, peers, 1);
-        assert_int_equal(copy_run_fetch(w, 1, 5000), MESH_OK);
-        copy_finish(n);
-        copy_node_close(n);
+        snapshot_fetch_begin(w, 1, peers, 1);
+        assert_int_equal(snapshot_run_fetch(w, 1, 5000), MESH_OK);
+        snapshot_finish(n);
+        snapshot_node_close(n);
         sim_disk_kill_switch(n->disk, steps);
         assert_int_equal(store_kv_switch(n->path, why, sizeof why), steps == 3 ? MESH_OK : MESH_IO);
-        copy_node_open(w, 1);
+        snapshot_node_open(w, 1);
         if (steps == 0) { /* rolled back */
             mesh_buf got = { 0 };
             assert_int_equal(store_kv_get(n->kv, text("before"), &got), MESH_OK);
             assert_int_equal(sim_disk_rows(n->disk), 1);
             mesh_buf_fini(&got);
         } else {
-            copy_expect_copy(n->kv, WANTED);
+            snapshot_expect_rows(n->kv, WANTED);
         }
-        copy_node_close(n);
+        snapshot_node_close(n);
         assert_int_equal(store_kv_switch(n->path, why, sizeof why), MESH_NOT_FOUND); /* nothing is left over */
-        copy_node_open(w, 1);
-        copy_net_destroy(w);
+        snapshot_node_open(w, 1);
+        snapshot_net_destroy(w);
     }
 }

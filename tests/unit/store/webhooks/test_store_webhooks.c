@@ -20,7 +20,7 @@ static const Mesh__HookState *ask_state(rig *r)
 {
     Mesh__HooksRead read = MESH__HOOKS_READ__INIT;
     MESH_MSG(msg, HOOKS_READ, hooks_read, &read);
-    Mesh__Msg *told = fixture_ask_from(r, FIXTURE_OPERATOR, &msg);
+    Mesh__Msg *told = fixture_call_from(r, FIXTURE_OPERATOR, &msg);
     ASSERT_KIND(told, HOOK_LIST);
     assert_int_equal(told->hook_list->n_hooks, 1);
     return told->hook_list->hooks[0];
@@ -30,21 +30,21 @@ TEST(nothing_is_queued_without_webhooks)
 {
     rig *r = fixture_ready();
     fixture_push_up(r, FIXTURE_P1, 21);
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     fixture_sleep(r, 5000);
     assert_int_equal(fixture_rows(r, "H") + fixture_rows(r, "G"), 0);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
 TEST(webhook_gets_only_its_subscribed_events)
 {
-    rig *r = fixture_with_hook("message left");
+    rig *r = fixture_with_webhook("message left");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
     fixture_run(r);
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_post_text(r, "ann", "g1", "hi"); /* 2 */
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_string_equal(job->hook_job->hook, "app");
     assert_string_equal(job->hook_job->chat, "default/g1");
     assert_string_equal(seqs(r, job), "2");
@@ -52,13 +52,13 @@ TEST(webhook_gets_only_its_subscribed_events)
     fixture_edit(r, "ann", "g1", "e1", MESH__EDIT_OP__EDIT_RENAME, "other"); /* 3 */
     fixture_edit(r, "bob", "g1", "e2", MESH__EDIT_OP__EDIT_LEAVE, "");       /* 4 */
     fixture_run(r);
-    assert_null(fixture_find_hook_job(r)); /* one job per chat at a time */
-    fixture_answer_hook(r, job, true, "");
-    job = fixture_wait_hook_job(r, 1000);
+    assert_null(fixture_find_webhook_job(r)); /* one job per chat at a time */
+    fixture_respond_webhook(r, job, true, "");
+    job = fixture_wait_webhook_job(r, 1000);
     assert_string_equal(seqs(r, job), "4");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
     assert_int_equal(ask_state(r)->chats, 0);
     assert_int_equal(ask_state(r)->failing_ms, 0);
@@ -69,11 +69,11 @@ TEST(webhook_gets_only_its_subscribed_events)
 /* This saves the backend a follow-up request. */
 TEST(job_includes_the_members_and_the_reacted_message)
 {
-    rig *r = fixture_with_hook("changed reported");
+    rig *r = fixture_with_webhook("changed reported");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "at 8?");
     ASSERT_KIND(change_react(r, "bob", "default/g1", 2, "+1", false), SENT);
-    const Mesh__HookJob *job = fixture_wait_hook_job(r, 1000)->hook_job;
+    const Mesh__HookJob *job = fixture_wait_webhook_job(r, 1000)->hook_job;
     assert_int_equal(job->member_count, 2);
     assert_int_equal(job->n_members, 2);
     assert_string_equal(job->members[0]->user, "default/ann");
@@ -90,7 +90,7 @@ TEST(job_includes_the_members_and_the_reacted_message)
 /* Otherwise every request could contain a list of 1,000 members. */
 TEST(job_for_a_large_group_has_only_the_member_count)
 {
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_MEMBERS - 1; i++) {
         char id[16], user[16];
@@ -99,7 +99,7 @@ TEST(job_for_a_large_group_has_only_the_member_count)
         ASSERT_KIND(fixture_edit(r, "ann", "g1", id, MESH__EDIT_OP__EDIT_ADD, user), SENT);
     }
     fixture_post_text(r, "ann", "g1", "hi");
-    const Mesh__HookJob *job = fixture_wait_hook_job(r, 1000)->hook_job;
+    const Mesh__HookJob *job = fixture_wait_webhook_job(r, 1000)->hook_job;
     assert_int_equal(job->member_count, STORE_WEBHOOK_QUEUE_MEMBERS + 1);
     assert_int_equal(job->n_members, 0);
     fixture_destroy(r);
@@ -107,29 +107,29 @@ TEST(job_for_a_large_group_has_only_the_member_count)
 
 TEST(large_backlog_is_sent_in_batches)
 {
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     fixture_push_down(r, FIXTURE_P1);
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_EVENTS + 5; i++) {
         fixture_post_text(r, "ann", "g1", "hi");
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     assert_int_equal(fixture_rows(r, "H"), 1);
     fixture_push_up(r, FIXTURE_P1, 22);
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_int_equal(job->hook_job->n_entries, STORE_WEBHOOK_QUEUE_EVENTS);
     assert_int_equal(job->hook_job->entries[0]->seq, 2);
-    fixture_answer_hook(r, job, true, "");
-    job = fixture_wait_hook_job(r, 1000);
+    fixture_respond_webhook(r, job, true, "");
+    job = fixture_wait_webhook_job(r, 1000);
     assert_string_equal(seqs(r, job), "102 103 104 105 106");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
 
 TEST(read_events_are_coalesced_per_user)
 {
-    rig *r = fixture_with_hook("read");
+    rig *r = fixture_with_webhook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "one");
     fixture_post_text(r, "ann", "g1", "two");
@@ -137,12 +137,12 @@ TEST(read_events_are_coalesced_per_user)
     ASSERT_KIND(fixture_read(r, "bob", "default/g1", 2), DONE);
     ASSERT_KIND(fixture_read(r, "bob", "default/g1", 3), DONE);
     fixture_push_up(r, FIXTURE_P1, 22);
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_int_equal(job->hook_job->n_entries, 0);
     assert_int_equal(job->hook_job->n_news, 1);
     assert_int_equal(job->hook_job->news[0]->seq, 3);
     assert_string_equal(job->hook_job->news[0]->user, "default/bob");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
@@ -150,24 +150,24 @@ TEST(read_events_are_coalesced_per_user)
 /* The row advances while the job with the older position is in flight. */
 TEST(read_during_a_job_causes_another_event)
 {
-    rig *r = fixture_with_hook("read");
+    rig *r = fixture_with_webhook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "one");
     fixture_post_text(r, "ann", "g1", "two");
     ASSERT_KIND(fixture_read(r, "bob", "default/g1", 2), DONE);
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     ASSERT_KIND(fixture_read(r, "bob", "default/g1", 3), DONE);
-    fixture_answer_hook(r, job, true, "");
-    job = fixture_wait_hook_job(r, 1000);
+    fixture_respond_webhook(r, job, true, "");
+    job = fixture_wait_webhook_job(r, 1000);
     assert_int_equal(job->hook_job->news[0]->seq, 3);
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
 
 TEST(hidden_read_receipts_cause_no_event)
 {
-    rig *r = fixture_with_hook("read");
+    rig *r = fixture_with_webhook("read");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_settings(r, "bob", true), DONE);
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -175,78 +175,78 @@ TEST(hidden_read_receipts_cause_no_event)
     fixture_sleep(r, 1000);
     ASSERT_KIND(fixture_read(r, "bob", "default/g1", 2), DONE);
     fixture_sleep(r, 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
 
 TEST(long_messages_are_sent_in_separate_jobs)
 {
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     fixture_push_down(r, FIXTURE_P1);
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", fixture_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
     fixture_post_text(r, "ann", "g1", fixture_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
     fixture_push_up(r, FIXTURE_P1, 22);
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_string_equal(seqs(r, job), "2");
-    fixture_answer_hook(r, job, true, "");
-    assert_string_equal(seqs(r, fixture_wait_hook_job(r, 1000)), "3");
+    fixture_respond_webhook(r, job, true, "");
+    assert_string_equal(seqs(r, fixture_wait_webhook_job(r, 1000)), "3");
     fixture_destroy(r);
 }
 
 /* The push node is connected but does not respond. */
 TEST(job_without_a_response_is_retried)
 {
-    rig *r = fixture_with_hook("message");
-    fixture_say(r, "ann", "bob", "hi");
-    (void)fixture_wait_hook_job(r, 1000);
+    rig *r = fixture_with_webhook("message");
+    fixture_send_direct(r, "ann", "bob", "hi");
+    (void)fixture_wait_webhook_job(r, 1000);
     fixture_sleep(r, STORE_WEBHOOKS_ANSWER_MS - 1000);
-    assert_null(fixture_find_hook_job(r));
-    fixture_answer_hook(r, fixture_wait_hook_job(r, 5000), true, "");
+    assert_null(fixture_find_webhook_job(r));
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 5000), true, "");
     fixture_destroy(r);
 }
 
 /* Waits for the next job without a time limit. */
 static const Mesh__Msg *wait_long(rig *r)
 {
-    while (fixture_find_hook_job(r) == NULL) {
+    while (fixture_find_webhook_job(r) == NULL) {
         r->now.mono += 1000;
         r->now.wall += 1000;
         fixture_run(r);
     }
-    return fixture_wait_hook_job(r, 0);
+    return fixture_wait_webhook_job(r, 0);
 }
 
 /* By now each chat's backoff is as long as the webhook's. The first success ends all of them. */
 TEST(success_ends_the_backoff_of_all_chats)
 {
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     const char *people[] = { "bob", "cat", "dan", "eve" };
     for (unsigned i = 0; i < 4; i++) {
-        fixture_say(r, "ann", people[i], "hi");
+        fixture_send_direct(r, "ann", people[i], "hi");
     }
     for (unsigned i = 0; i < 60; i++) {
-        fixture_answer_hook(r, wait_long(r), false, "answered 500");
+        fixture_respond_webhook(r, wait_long(r), false, "answered 500");
     }
-    fixture_answer_hook(r, wait_long(r), true, "");
+    fixture_respond_webhook(r, wait_long(r), true, "");
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), 3);
     fixture_destroy(r);
 }
 
 TEST(failing_chat_backs_off_without_blocking_others)
 {
-    rig *r = fixture_with_hook("message");
-    fixture_say(r, "ann", "bob", "hi");
+    rig *r = fixture_with_webhook("message");
+    fixture_send_direct(r, "ann", "bob", "hi");
     mesh_ms before = 0;
     for (unsigned i = 0; i < 5; i++) {
-        const Mesh__Msg *job = fixture_wait_hook_job(r, STORE_WEBHOOKS_PAUSE_MAX_MS);
+        const Mesh__Msg *job = fixture_wait_webhook_job(r, STORE_WEBHOOKS_PAUSE_MAX_MS);
         mesh_ms at = r->now.mono;
-        fixture_answer_hook(r, job, false, "answered 500");
-        assert_null(fixture_find_hook_job(r));
+        fixture_respond_webhook(r, job, false, "answered 500");
+        assert_null(fixture_find_webhook_job(r));
         assert_string_equal(ask_state(r)->error, "answered 500");
-        fixture_say(r, "cat", "dan", "hi"); /* one failing chat does not delay the others */
-        fixture_answer_hook(r, fixture_wait_hook_job(r, 500), true, "");
+        fixture_send_direct(r, "cat", "dan", "hi"); /* one failing chat does not delay the others */
+        fixture_respond_webhook(r, fixture_wait_webhook_job(r, 500), true, "");
         assert_true(i == 0 || at - before >= (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << (i - 1));
         before = at;
     }
@@ -256,20 +256,20 @@ TEST(failing_chat_backs_off_without_blocking_others)
 /* The webhook accepts other chats and counts as healthy, but the operator must be able to find the failing one. */
 TEST(status_reports_the_failing_chat_and_since_when)
 {
-    rig *r = fixture_with_hook("message");
-    fixture_say(r, "ann", "bob", "hi");
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    rig *r = fixture_with_webhook("message");
+    fixture_send_direct(r, "ann", "bob", "hi");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     uint64_t since = (uint64_t)r->now.wall;
-    fixture_answer_hook(r, job, false, "answered 500");
-    fixture_answer_hook(r, fixture_wait_hook_job(r, 5000), false, "answered 500");
-    fixture_say(r, "cat", "dan", "hi");
-    fixture_answer_hook(r, fixture_wait_hook_job(r, 500), true, "");
+    fixture_respond_webhook(r, job, false, "answered 500");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 5000), false, "answered 500");
+    fixture_send_direct(r, "cat", "dan", "hi");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 500), true, "");
     const Mesh__HookState *now = ask_state(r);
     assert_int_equal(now->failing_ms, 0);
     assert_int_equal(now->refused, 1);
     assert_int_equal(now->refused_ms, since);
     assert_string_equal(now->refused_chat, fixture_direct(r, "ann", "bob"));
-    fixture_answer_hook(r, fixture_wait_hook_job(r, 10000), true, "");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 10000), true, "");
     assert_int_equal(ask_state(r)->refused, 0);
     fixture_destroy(r);
 }
@@ -277,26 +277,26 @@ TEST(status_reports_the_failing_chat_and_since_when)
 /* `parley wait` sends such probe messages to itself. */
 TEST(probe_messages_cause_no_event)
 {
-    rig *r = fixture_with_hook("message");
-    fixture_say(r, MESH_PROBE_USER, MESH_PROBE_USER, "hi");
+    rig *r = fixture_with_webhook("message");
+    fixture_send_direct(r, MESH_PROBE_USER, MESH_PROBE_USER, "hi");
     fixture_sleep(r, 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
-    fixture_say(r, MESH_PROBE_USER, "bob", "hi"); /* a message to another user does cause an event */
-    (void)fixture_wait_hook_job(r, 1000);
+    fixture_send_direct(r, MESH_PROBE_USER, "bob", "hi"); /* a message to another user does cause an event */
+    (void)fixture_wait_webhook_job(r, 1000);
     fixture_destroy(r);
 }
 
 TEST(new_leader_finds_pending_events)
 {
-    rig *r = fixture_with_hook("message");
-    fixture_say(r, "ann", "bob", "hi");
-    fixture_wait_hook_job(r, 1000);
+    rig *r = fixture_with_webhook("message");
+    fixture_send_direct(r, "ann", "bob", "hi");
+    fixture_wait_webhook_job(r, 1000);
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
     fixture_push_up(r, FIXTURE_P1, 21);
-    fixture_answer_hook(r, fixture_wait_hook_job(r, 5000), true, "");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 5000), true, "");
     assert_int_equal(fixture_rows(r, "H"), 0);
     uint64_t ok_ms = ask_state(r)->ok_ms;
     fixture_close(r);
@@ -310,10 +310,10 @@ TEST(new_leader_finds_pending_events)
 /* The webhook is removed from the config. */
 TEST(removed_webhook_has_its_queue_purged)
 {
-    rig *r = fixture_with_hook("message read");
+    rig *r = fixture_with_webhook("message read");
     fixture_push_down(r, FIXTURE_P1);
-    fixture_say(r, "ann", "bob", "hi");
-    fixture_say(r, "ann", "cat", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "cat", "hi");
     assert_int_equal(fixture_rows(r, "H"), 2);
     fixture_close(r);
     r->conf->n_hooks = 0;
@@ -321,7 +321,7 @@ TEST(removed_webhook_has_its_queue_purged)
     fixture_with_router(r);
     fixture_sleep(r, 2000);
     assert_int_equal(fixture_rows(r, "H"), 0);
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
@@ -329,13 +329,13 @@ TEST(removed_webhook_has_its_queue_purged)
 /* Several jobs fail together while the backend restarts. They count as one outage. */
 TEST(short_outage_causes_a_short_backoff)
 {
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     const Mesh__Msg *jobs[STORE_WEBHOOKS_OUT];
     size_t n = 0;
     for (size_t i = 0; i < STORE_WEBHOOKS_OUT + 3; i++) { /* more chats than the in-flight limit */
         char name[16];
         (void)snprintf(name, sizeof name, "user%zu", i);
-        fixture_say(r, "ann", name, "hi");
+        fixture_send_direct(r, "ann", name, "hi");
         fixture_run(r);
     }
     fixture_sleep(r, 500);
@@ -346,22 +346,22 @@ TEST(short_outage_causes_a_short_backoff)
     }
     assert_int_equal(n, STORE_WEBHOOKS_OUT);
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), STORE_WEBHOOKS_OUT);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     for (size_t i = 0; i < n; i++) {
-        fixture_answer_hook(r, jobs[i], false, "answered 503");
+        fixture_respond_webhook(r, jobs[i], false, "answered 503");
     }
-    (void)fixture_wait_hook_job(r, 3000);
+    (void)fixture_wait_webhook_job(r, 3000);
     fixture_destroy(r);
 }
 
 /* After days of failures, only one request per hour probes the webhook, however many chats are waiting. */
 TEST(long_failing_webhook_is_suspended)
 {
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     const char *people[] = { "bob", "cat", "dan", "eve", "fay" };
     for (size_t i = 0; i < 5; i++) {
-        fixture_say(r, "ann", people[i], "hi");
-        fixture_answer_hook(r, fixture_wait_hook_job(r, 10000), false, "answered 500");
+        fixture_send_direct(r, "ann", people[i], "hi");
+        fixture_respond_webhook(r, fixture_wait_webhook_job(r, 10000), false, "answered 500");
     }
     r->now.mono += STORE_WEBHOOKS_DEAD_MS;
     r->now.wall += STORE_WEBHOOKS_DEAD_MS;
@@ -370,11 +370,11 @@ TEST(long_failing_webhook_is_suspended)
         r->now.mono += 10000;
         r->now.wall += 10000;
         fixture_run(r);
-        const Mesh__Msg *job = fixture_find_hook_job(r);
-        fixture_forget(r);
+        const Mesh__Msg *job = fixture_find_webhook_job(r);
+        fixture_clear_seen(r);
         if (job != NULL) {
             calls++;
-            fixture_answer_hook(r, job, false, "answered 500");
+            fixture_respond_webhook(r, job, false, "answered 500");
         }
     }
     assert_in_range(calls, 4, 7);
@@ -389,9 +389,9 @@ static mesh_slot slot_of(rig *r, const char *qid)
 /* A salvaged chat may have lost entries that were already sent to the webhook. New entries then reuse their seqs. */
 TEST(position_beyond_the_chats_head_does_not_block_events)
 {
-    rig *r = fixture_with_hook("message");
-    fixture_say(r, "ann", "bob", "hi");
-    fixture_answer_hook(r, fixture_wait_hook_job(r, 1000), true, "");
+    rig *r = fixture_with_webhook("message");
+    fixture_send_direct(r, "ann", "bob", "hi");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 1000), true, "");
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     mesh_buf value = { 0 };
@@ -404,10 +404,10 @@ TEST(position_beyond_the_chats_head_does_not_block_events)
     assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
     mesh_buf_fini(&value);
-    fixture_say(r, "ann", "bob", "again");
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    fixture_send_direct(r, "ann", "bob", "again");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_string_equal(seqs(r, job), "2");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
@@ -415,7 +415,7 @@ TEST(position_beyond_the_chats_head_does_not_block_events)
 /* Uses more rows than one log entry deletes. */
 TEST(large_queue_of_a_removed_webhook_is_purged_completely)
 {
-    rig *r = fixture_with_hook("read");
+    rig *r = fixture_with_webhook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     store_kv_batch *batch = store_kv_batch_new();
     fixture_push_down(r, FIXTURE_P1);

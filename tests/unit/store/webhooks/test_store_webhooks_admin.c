@@ -13,7 +13,7 @@ static char *of_tenant(rig *r, const char *tenant, const char *name)
     return mesh_arena_strdup(r->arena, qid.s);
 }
 
-static void say_in(rig *r, const char *tenant)
+static void send_in_tenant(rig *r, const char *tenant)
 {
     mesh_qid chat;
     Mesh__Send send = fixture_send_body(r, "ann", "none", "bob", fixture_id(r), "hi");
@@ -23,7 +23,7 @@ static void say_in(rig *r, const char *tenant)
     send.chat = chat.s;
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    ASSERT_KIND(fixture_ask(r, &msg), SENT);
+    ASSERT_KIND(fixture_call(r, &msg), SENT);
 }
 
 TEST(tenant_webhook_gets_no_events_of_other_tenants)
@@ -36,17 +36,17 @@ TEST(tenant_webhook_gets_no_events_of_other_tenants)
     assert_int_equal(mesh_conf_add_hook(r->conf, &hook), MESH_OK);
     fixture_push_up(r, FIXTURE_P1, 21);
     fixture_run(r);
-    say_in(r, "default");
-    say_in(r, "acme2");
+    send_in_tenant(r, "default");
+    send_in_tenant(r, "acme2");
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "ann", "bob"), 1), DONE);
     fixture_sleep(r, 30000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
-    say_in(r, "acme");
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    send_in_tenant(r, "acme");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_memory_equal(job->hook_job->chat, "acme/", 5);
-    fixture_answer_hook(r, job, true, "");
-    job = fixture_wait_hook_job(r, 30000);
+    fixture_respond_webhook(r, job, true, "");
+    job = fixture_wait_webhook_job(r, 30000);
     assert_string_equal(job->hook_job->news[0]->user, "acme/bob");
     fixture_destroy(r);
 }
@@ -54,21 +54,21 @@ TEST(tenant_webhook_gets_no_events_of_other_tenants)
 /* The pending events were queued before the tenant was set. */
 TEST(setting_a_tenant_drops_pending_events_of_other_tenants)
 {
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     fixture_push_down(r, FIXTURE_P1);
-    say_in(r, "default");
-    say_in(r, "acme");
+    send_in_tenant(r, "default");
+    send_in_tenant(r, "acme");
     assert_int_equal(fixture_rows(r, "H"), 2);
     fixture_close(r);
     (void)strcpy(r->conf->hooks[0].tenant, "acme");
     fixture_open(r);
     fixture_with_router(r);
     fixture_push_up(r, FIXTURE_P1, 22);
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     assert_memory_equal(job->hook_job->chat, "acme/", 5);
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 60000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
@@ -78,32 +78,32 @@ static void retry(rig *r, const char *name)
     Mesh__HooksRead read = MESH__HOOKS_READ__INIT;
     read.retry = (char *)(uintptr_t)name;
     MESH_MSG(msg, HOOKS_READ, hooks_read, &read);
-    ASSERT_KIND(fixture_ask_from(r, FIXTURE_OPERATOR, &msg), HOOK_LIST);
+    ASSERT_KIND(fixture_call_from(r, FIXTURE_OPERATOR, &msg), HOOK_LIST);
 }
 
 /* After the backend is fixed, a retry sends one chat immediately and then all the others. */
 TEST(operator_retry_ends_the_backoff)
 {
     enum { CHATS = 5 };
-    rig *r = fixture_with_hook("message");
+    rig *r = fixture_with_webhook("message");
     const char *people[CHATS] = { "bob", "cat", "dan", "eve", "fay" };
     for (size_t i = 0; i < CHATS; i++) {
-        fixture_say(r, "ann", people[i], "hi");
-        fixture_answer_hook(r, fixture_wait_hook_job(r, 10000), false, "answered 500");
+        fixture_send_direct(r, "ann", people[i], "hi");
+        fixture_respond_webhook(r, fixture_wait_webhook_job(r, 10000), false, "answered 500");
     }
     r->now.mono += STORE_WEBHOOKS_DEAD_MS;
     r->now.wall += STORE_WEBHOOKS_DEAD_MS;
-    fixture_answer_hook(r, fixture_wait_hook_job(r, 1000), false, "answered 500");
+    fixture_respond_webhook(r, fixture_wait_webhook_job(r, 1000), false, "answered 500");
     fixture_sleep(r, 60000);
-    assert_null(fixture_find_hook_job(r)); /* the next attempt is an hour away */
+    assert_null(fixture_find_webhook_job(r)); /* the next attempt is an hour away */
     retry(r, "other");
     fixture_sleep(r, 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     retry(r, "app");
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     fixture_sleep(r, 500);
-    assert_null(fixture_find_hook_job(r)); /* only one job until the backend has accepted it */
-    fixture_answer_hook(r, job, true, "");
+    assert_null(fixture_find_webhook_job(r)); /* only one job until the backend has accepted it */
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 500);
     assert_int_equal(fixture_count(r, MESH__MSG__BODY_HOOK_JOB), CHATS - 1);
     fixture_destroy(r);

@@ -24,14 +24,14 @@ static rig *with_undelivered(void)
 /* Non-contacts must not be able to trigger emails to bob. */
 TEST(message_request_causes_no_undelivered_event)
 {
-    rig *r = add_undelivered(fixture_with_people("bob", "bob"));
-    fixture_say(r, "ann", "bob", "hi");
-    fixture_say(r, "ann", "cat", "hi");
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
+    rig *r = add_undelivered(fixture_with_users("bob", "bob"));
+    fixture_send_direct(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "cat", "hi");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
     assert_string_equal(job->hook_job->news[0]->user, "default/cat");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 10000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
@@ -44,28 +44,28 @@ TEST(undelivered_message_is_reported_once)
     ASSERT_KIND(fixture_read(r, "bob", "default/g1", 3), DONE);
     ASSERT_KIND(fixture_read(r, "ann", "default/g1", 2), DONE);
     fixture_sleep(r, (MISSED_S - 1) * 1000);
-    assert_null(fixture_find_hook_job(r));
-    const Mesh__Msg *job = fixture_wait_hook_job(r, MISSED_S * 1000 / STORE_HOOKS_MISSED_PART + 1000);
+    assert_null(fixture_find_webhook_job(r));
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, MISSED_S * 1000 / STORE_HOOKS_MISSED_PART + 1000);
     assert_int_equal(job->hook_job->n_news, 2); /* ann lacks bob's message, and cat lacks both */
     assert_string_equal(job->hook_job->news[0]->user, "default/ann");
     assert_int_equal(job->hook_job->news[0]->seq, 3);
     assert_string_equal(job->hook_job->news[1]->user, "default/cat");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_post_text(r, "bob", "g1", "three");
     fixture_sleep(r, 3 * MISSED_S * 1000);
-    assert_null(fixture_find_hook_job(r)); /* not reported again until they return */
+    assert_null(fixture_find_webhook_job(r)); /* not reported again until they return */
     ASSERT_KIND(fixture_read(r, "cat", "default/g1", 4), DONE);
     fixture_post_text(r, "ann", "g1", "four");
-    job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
+    job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
     assert_string_equal(job->hook_job->news[0]->user, "default/bob");
     assert_string_equal(job->hook_job->news[1]->user, "default/cat");
     assert_int_equal(job->hook_job->n_news, 2);
     fixture_destroy(r);
 }
 
-static Mesh__Msg *say_with_app(rig *r, const char *from, const char *to)
+static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
 {
-    char *app = fixture_q(r, "shop");
+    char *app = fixture_qualify(r, "shop");
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.n_apps = 1;
     begin.apps = &app;
@@ -73,23 +73,23 @@ static Mesh__Msg *say_with_app(rig *r, const char *from, const char *to)
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     msg.begin = &begin;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* An app user has no device, and the webhook's backend is the app itself. */
 TEST(app_user_causes_no_undelivered_event)
 {
     rig *r = with_undelivered();
-    ASSERT_KIND(say_with_app(r, "ann", "shop"), SENT); /* a new chat */
-    fixture_say(r, "ann", "shop", "hello?");
-    fixture_say(r, "bob", "shop", "hi"); /* not flagged as an app's chat until the app's next message */
-    ASSERT_KIND(say_with_app(r, "shop", "bob"), SENT);
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
+    ASSERT_KIND(send_with_app(r, "ann", "shop"), SENT); /* a new chat */
+    fixture_send_direct(r, "ann", "shop", "hello?");
+    fixture_send_direct(r, "bob", "shop", "hi"); /* not flagged as an app's chat until the app's next message */
+    ASSERT_KIND(send_with_app(r, "shop", "bob"), SENT);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
     assert_int_equal(job->hook_job->n_news, 1);
     assert_string_equal(job->hook_job->news[0]->user, "default/bob");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 2 * MISSED_S * 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
@@ -97,15 +97,15 @@ TEST(app_user_causes_no_undelivered_event)
 TEST(later_message_is_checked_at_its_own_deadline)
 {
     rig *r = with_undelivered();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     fixture_sleep(r, MISSED_S * 1000 / 2);
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "two");
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "ann", "bob"), 1), DONE);
     fixture_sleep(r, MISSED_S * 1000 / 2 + 10000);
-    assert_null(fixture_find_hook_job(r));
-    const Mesh__Msg *job = fixture_wait_hook_job(r, MISSED_S * 1000 / 2);
+    assert_null(fixture_find_webhook_job(r));
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, MISSED_S * 1000 / 2);
     assert_int_equal(job->hook_job->news[0]->seq, 2);
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 2000);
     assert_int_equal(fixture_rows(r, "H"), 1); /* the row recording that bob was reported */
     fixture_destroy(r);
@@ -115,13 +115,13 @@ TEST(later_message_is_checked_at_its_own_deadline)
 TEST(event_is_dropped_if_the_message_arrives_before_it_is_sent)
 {
     rig *r = with_undelivered();
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     fixture_push_down(r, FIXTURE_P1);
     fixture_sleep(r, 2 * MISSED_S * 1000);
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "ann", "bob"), 1), DONE);
     fixture_push_up(r, FIXTURE_P1, 22);
     fixture_sleep(r, 2000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
@@ -133,9 +133,9 @@ TEST(imported_message_causes_no_undelivered_event)
     send.past_ms = 1000;
     MESH_MSG(msg, SEND_PAST, send_past, &send);
     msg.key = chat;
-    ASSERT_KIND(fixture_ask(r, &msg), SENT);
+    ASSERT_KIND(fixture_call(r, &msg), SENT);
     fixture_sleep(r, 2 * MISSED_S * 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
@@ -151,7 +151,7 @@ TEST(undelivered_check_skips_expired_messages)
     assert_int_equal(mesh_conf_add_hook(r->conf, &hook), MESH_OK);
     fixture_keep_days(r, "1");
     for (unsigned i = 0; i < MESSAGES; i++) {
-        fixture_say(r, "ann", "bob", "hi");
+        fixture_send_direct(r, "ann", "bob", "hi");
     }
     fixture_pass_days(r, 2);
     assert_int_equal(fixture_rows(r, "m"), 1);

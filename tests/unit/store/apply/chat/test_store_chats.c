@@ -25,22 +25,22 @@ TEST(group_creation_is_idempotent)
     assert_string_equal(created->users[2], "default/cat");
 
     Mesh__Members ask = MESH__MEMBERS__INIT;
-    ask.user = fixture_q(r, "bob");
-    ask.chat = fixture_q(r, "g1");
+    ask.user = fixture_qualify(r, "bob");
+    ask.chat = fixture_qualify(r, "g1");
     ask.limit = 2;
     MESH_MSG(msg, MEMBERS, members, &ask);
     msg.key = ask.chat;
-    Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
+    Mesh__MemberList *list = fixture_call(r, &msg)->member_list;
     assert_int_equal(list->n_members, 2);
     assert_true(list->has_more);
     assert_int_equal(list->members[0]->role, MESH__ROLE__ROLE_OWNER);
     ask.after = list->members[1]->user;
-    list = fixture_ask(r, &msg)->member_list;
+    list = fixture_call(r, &msg)->member_list;
     assert_int_equal(list->n_members, 1);
     assert_false(list->has_more);
     assert_string_equal(list->members[0]->user, "default/cat");
-    ask.user = fixture_q(r, "eve");
-    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_NOT_FOUND);
+    ask.user = fixture_qualify(r, "eve");
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_NOT_FOUND);
     fixture_destroy(r);
 }
 
@@ -87,14 +87,14 @@ TEST(group_is_limited_to_1000_members)
 static Mesh__Msg *create_direct(rig *r, const char *user, const char *other, const char *chat, const char *id)
 {
     Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
-    create.user = fixture_q(r, user);
+    create.user = fixture_qualify(r, user);
     create.chat = (char *)(uintptr_t)chat;
     create.kind = MESH__CHAT_KIND__CHAT_DIRECT;
     create.client_msg_id = (char *)(uintptr_t)id;
     create.members = fixture_list(r, other, &create.n_members);
     MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
     msg.key = create.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(direct_chat_is_the_same_for_both_users)
@@ -110,7 +110,7 @@ TEST(direct_chat_is_the_same_for_both_users)
     assert_true(other->dup);
     assert_int_equal(other->seq, 1);
     assert_int_equal(other->id, first->id);
-    assert_int_equal(fixture_say(r, "bob", "ann", "hi")->seq, 2);
+    assert_int_equal(fixture_send_direct(r, "bob", "ann", "hi")->seq, 2);
     for (int op = MESH__EDIT_OP__EDIT_RENAME; op <= MESH__EDIT_OP__EDIT_LEAVE; op++) {
         ASSERT_FAULT(fixture_edit(r, "ann", chat, fixture_id(r), (Mesh__EditOp)op, "cat"), FAULT_DENIED);
     }
@@ -150,13 +150,13 @@ TEST(ordinary_members_cannot_edit_a_group)
 static Mesh__Role role_of(rig *r, const char *asker, const char *user)
 {
     Mesh__Members ask = MESH__MEMBERS__INIT;
-    ask.user = fixture_q(r, asker);
-    ask.chat = fixture_q(r, "g1");
+    ask.user = fixture_qualify(r, asker);
+    ask.chat = fixture_qualify(r, "g1");
     MESH_MSG(msg, MEMBERS, members, &ask);
     msg.key = ask.chat;
-    Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
+    Mesh__MemberList *list = fixture_call(r, &msg)->member_list;
     for (size_t i = 0; i < list->n_members; i++) {
-        if (strcmp(list->members[i]->user, fixture_q(r, user)) == 0) {
+        if (strcmp(list->members[i]->user, fixture_qualify(r, user)) == 0) {
             return list->members[i]->role;
         }
     }
@@ -230,7 +230,7 @@ TEST(history_paginates_in_both_directions)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 20; i++) {
-        fixture_say(r, "ann", "bob", "text");
+        fixture_send_direct(r, "ann", "bob", "text");
     }
     struct {
         Mesh__History ask;
@@ -271,12 +271,12 @@ TEST(history_page_is_limited_by_bytes)
     char *text = mesh_alloc(100001);
     memset(text, 'x', 100000);
     for (int i = 0; i < 5; i++) {
-        fixture_say(r, "ann", "bob", text);
+        fixture_send_direct(r, "ann", "bob", text);
     }
     Mesh__Page *page = fixture_history(r, "ann", fixture_direct(r, "ann", "bob"), before(0, 50))->page;
     assert_string_equal(fixture_seqs(r, page), "4 5");
     assert_true(page->has_more);
-    fixture_say(r, "ann", "bob", fixture_body(r, STORE_PAGE_BYTES + 1));
+    fixture_send_direct(r, "ann", "bob", fixture_body(r, STORE_PAGE_BYTES + 1));
     page = fixture_history(r, "ann", fixture_direct(r, "ann", "bob"), before(0, 50))->page;
     assert_string_equal(fixture_seqs(r, page), "6"); /* an oversized entry gets its own page */
     assert_true(page->has_more);
@@ -286,7 +286,7 @@ TEST(history_page_is_limited_by_bytes)
 
 /* Entries: 1 created, 2 and 3 texts, 4 cat added, 5 text, 6 cat removed, 7 text. Tests then append 8 (cat added) and 9
  * (text). */
-static void story(rig *r, Mesh__HistoryRule rule)
+static void write_history(rig *r, Mesh__HistoryRule rule)
 {
     fixture_create(r, "ann", "g1", "c", "bob", rule);
     fixture_post_text(r, "ann", "g1", "2");
@@ -300,7 +300,7 @@ static void story(rig *r, Mesh__HistoryRule rule)
 TEST(removed_member_sees_history_up_to_the_removal)
 {
     rig *r = fixture_ready();
-    story(r, MESH__HISTORY_RULE__HISTORY_ALL);
+    write_history(r, MESH__HISTORY_RULE__HISTORY_ALL);
     Mesh__Page *page = fixture_history(r, "cat", "g1", before(0, 50))->page;
     assert_string_equal(fixture_seqs(r, page), "1 2 3 4 5 6");
     assert_int_equal(page->last_seq, 6);
@@ -314,7 +314,7 @@ TEST(removed_member_sees_history_up_to_the_removal)
 TEST(from_join_history_hides_entries_outside_the_membership)
 {
     rig *r = fixture_ready();
-    story(r, MESH__HISTORY_RULE__HISTORY_FROM_JOIN);
+    write_history(r, MESH__HISTORY_RULE__HISTORY_FROM_JOIN);
     Mesh__Page *page = fixture_history(r, "cat", "g1", before(0, 50))->page;
     assert_string_equal(fixture_seqs(r, page), "4 5 6");
     assert_int_equal(page->oldest_available, 4);
@@ -335,18 +335,18 @@ TEST(from_join_history_hides_entries_outside_the_membership)
 static Mesh__Msg *mark_read(rig *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Read read = MESH__READ__INIT;
-    read.user = fixture_q(r, user);
-    read.chat = strchr(chat, '/') != NULL ? (char *)(uintptr_t)chat : fixture_q(r, chat);
+    read.user = fixture_qualify(r, user);
+    read.chat = strchr(chat, '/') != NULL ? (char *)(uintptr_t)chat : fixture_qualify(r, chat);
     read.seq = seq;
     MESH_MSG(msg, READ, read, &read);
     msg.key = read.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n, uint64_t own_count)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     for (size_t i = 0; i < n; i++) {
         ask.chats[i] = mesh_arena_alloc(r->arena, sizeof *ask.chats[i]);
@@ -358,7 +358,7 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n, u
     ask.n_chats = n;
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list;
 }
@@ -368,7 +368,7 @@ TEST(unread_counts_messages_after_the_read_position)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 5; i++) {
-        fixture_say(r, "ann", "bob", "text");
+        fixture_send_direct(r, "ann", "bob", "text");
     }
     Mesh__Summary *s = heads(r, "bob", &chat, 1, 0)->chats[0];
     assert_int_equal(s->unread, 5);
@@ -398,9 +398,9 @@ TEST(unread_counts_messages_after_the_read_position)
 TEST(summaries_include_only_the_users_own_chats)
 {
     rig *r = fixture_ready();
-    story(r, MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_say(r, "ann", "bob", "secret");
-    char *chats[3] = { fixture_direct(r, "ann", "bob"), fixture_q(r, "g9"), fixture_q(r, "g1") };
+    write_history(r, MESH__HISTORY_RULE__HISTORY_ALL);
+    fixture_send_direct(r, "ann", "bob", "secret");
+    char *chats[3] = { fixture_direct(r, "ann", "bob"), fixture_qualify(r, "g9"), fixture_qualify(r, "g1") };
     Mesh__ChatList *list = heads(r, "cat", chats, 3, 0);
     assert_int_equal(list->n_chats, 1);
     Mesh__Summary *s = list->chats[0];
@@ -418,12 +418,12 @@ TEST(summaries_include_only_the_users_own_chats)
 static Mesh__UserChatPage *user_chats(rig *r, const char *user, uint64_t before_seq, uint32_t limit)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.before = before_seq;
     ask.limit = limit;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     return answer->user_chat_page;
 }
@@ -434,7 +434,7 @@ TEST(chats_are_listed_newest_first)
     for (int i = 0; i < 7; i++) {
         char chat[8];
         snprintf(chat, sizeof chat, "g%d", (i * 3) % 7);
-        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, i == 6 ? "bob" : "ann", "text");
+        Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), 1, i == 6 ? "bob" : "ann", "text");
         fixture_append(r, &entry, 0, "bob");
     }
     Mesh__UserChatPage *page = user_chats(r, "bob", 0, 3);

@@ -10,27 +10,27 @@ TEST(edit_adds_an_entry_and_updates_the_history)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "helo");
+    fixture_send_direct(r, "ann", "bob", "helo");
     Mesh__Change edit = change_of(r, "ann", chat, MESH__CHANGE_OP__CHANGE_EDIT, 1);
     edit.body = (ProtobufCBinaryData){ 5, (uint8_t *)(uintptr_t) "hello" };
-    Mesh__Msg *answer = change_ask(r, &edit);
+    Mesh__Msg *answer = change_request(r, &edit);
     ASSERT_KIND(answer, SENT);
     assert_int_equal(answer->sent->seq, 2);
     assert_false(answer->sent->dup);
-    Mesh__Entry *now = change_see(r, "bob", chat, 1);
+    Mesh__Entry *now = change_fetch(r, "bob", chat, 1);
     assert_string_equal(change_text(r, now), "hello");
     assert_int_equal(now->edited_ms, r->now.wall);
-    Mesh__Entry *news = change_see(r, "bob", chat, 2);
+    Mesh__Entry *news = change_fetch(r, "bob", chat, 2);
     assert_int_equal(news->kind, MESH__ENTRY_KIND__ENTRY_EDITED);
     assert_int_equal(news->ref_seq, 1);
     assert_string_equal(change_text(r, news), "hello");
     assert_int_equal(news->count, 1); /* an edit does not count as unread */
     /* a retry, then a different request with the same ID */
-    answer = change_ask(r, &edit);
+    answer = change_request(r, &edit);
     assert_true(answer->sent->dup);
     assert_int_equal(answer->sent->seq, 2);
     edit.body.len = 4;
-    ASSERT_FAULT(change_ask(r, &edit), FAULT_CONFLICT);
+    ASSERT_FAULT(change_request(r, &edit), FAULT_CONFLICT);
 }
 
 TEST(changes_require_the_author_and_respect_the_time_limit)
@@ -46,17 +46,17 @@ TEST(changes_require_the_author_and_respect_the_time_limit)
     Mesh__Change late = change_of(r, "bob", "g", DELETE, 2);
     late.limit_ms = 60000;
     fixture_sleep(r, 61000);
-    const Mesh__Msg *refused = change_ask(r, &late);
+    const Mesh__Msg *refused = change_request(r, &late);
     ASSERT_FAULT(refused, FAULT_DENIED);
     assert_string_equal(refused->fault->detail, FAULT_DETAIL_LATE); /* denied for the time limit, not for the role */
     late.op = HIDE;                                                 /* hiding has no time limit */
     late.client_msg_id = fixture_id(r);
-    ASSERT_KIND(change_ask(r, &late), SENT);
-    assert_string_equal(change_text(r, change_see(r, "ann", "g", 2)), "mine");
+    ASSERT_KIND(change_request(r, &late), SENT);
+    assert_string_equal(change_text(r, change_fetch(r, "ann", "g", 2)), "mine");
     late = change_of(r, "ann", "g", DELETE, 2); /* admins have no time limit */
     late.limit_ms = 60000;
-    ASSERT_KIND(change_ask(r, &late), SENT);
-    assert_true(change_see(r, "ann", "g", 2)->deleted);
+    ASSERT_KIND(change_request(r, &late), SENT);
+    assert_true(change_fetch(r, "ann", "g", 2)->deleted);
     ASSERT_FAULT(change_edit(r, "bob", "g", 2, "again"), FAULT_NOT_FOUND);
 }
 
@@ -66,8 +66,8 @@ TEST(offline_device_gets_the_edited_text)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "first");
-    fixture_say(r, "ann", "bob", "second");
+    fixture_send_direct(r, "ann", "bob", "first");
+    fixture_send_direct(r, "ann", "bob", "second");
     ASSERT_KIND(change_edit(r, "ann", chat, 1, "FIRST"), SENT);
     Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
     assert_int_equal(page->n_entries, 3);
@@ -89,13 +89,13 @@ TEST(deleted_text_is_in_no_row)
         ASSERT_KIND(fixture_create(r, "ann", "g", "c", members[i], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
         ASSERT_KIND(change_reply(r, "bob", "g", 2, "what canary?"), SENT);
-        assert_string_equal(change_text(r, change_see(r, "bob", "g", 2)), CANARY);
+        assert_string_equal(change_text(r, change_fetch(r, "bob", "g", 2)), CANARY);
         ASSERT_KIND(change_edit(r, "ann", "g", 2, CANARY ", edited"), SENT);
-        assert_true(change_find(r, CANARY) > 0);
+        assert_true(change_count_rows_with(r, CANARY) > 0);
         ASSERT_KIND(fixture_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
         ASSERT_KIND(change_do(r, "ann", "g", DELETE, 2), SENT);
         fixture_run(r);
-        assert_int_equal(change_find(r, CANARY), 0);
+        assert_int_equal(change_count_rows_with(r, CANARY), 0);
         Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10); /* bob was removed but still gets the earlier entries */
         assert_int_equal(page->n_entries, 5);
         assert_true(page->entries[1]->entry->deleted);
@@ -112,7 +112,7 @@ TEST(message_deleted_in_the_same_log_entry_leaves_no_text)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "before");
+    fixture_send_direct(r, "ann", "bob", "before");
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "canary", CANARY);
     MESH_MSG(say, SEND, send, &send);
     say.key = chat;
@@ -123,8 +123,8 @@ TEST(message_deleted_in_the_same_log_entry_leaves_no_text)
     fixture_post(r, FIXTURE_R1, &say);
     uint64_t corr = fixture_post(r, FIXTURE_R1, &gone);
     fixture_run(r);
-    ASSERT_KIND(fixture_answer(r, corr), SENT);
-    assert_int_equal(change_find(r, CANARY), 0);
+    ASSERT_KIND(fixture_find_response(r, corr), SENT);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_true(fixture_inbox(r, "bob", 1, 1)->entries[0]->entry->deleted);
 }
 
@@ -133,8 +133,8 @@ TEST(deletion_removes_copies_on_other_shards)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    char *chat = fixture_q(r, "far");
-    fixture_set_apart(r, 0);
+    char *chat = fixture_qualify(r, "far");
+    fixture_assign_remote_slots(r, 0);
     for (unsigned of = 1; of <= 2; of++) {
         const char *users = of == 1 ? "bob" : "b1 b2 b3 b4 b5 b6 b7 b8 b9";
         char *text = of == 1 ? mesh_arena_strdup(r->arena, CANARY) : fixture_body(r, 3000);
@@ -146,13 +146,13 @@ TEST(deletion_removes_copies_on_other_shards)
         ASSERT_KIND(fixture_append(r, &entry, 0, users), APPENDED);
         Mesh__Entry other = fixture_entry(r, chat, 2, "ann", "another one");
         ASSERT_KIND(fixture_append(r, &other, 1, users), APPENDED);
-        assert_true(change_find(r, text) > 0);
+        assert_true(change_count_rows_with(r, text) > 0);
         Mesh__Entry gone = fixture_entry(r, chat, 3, "ann", "");
         gone.kind = MESH__ENTRY_KIND__ENTRY_DELETED;
         gone.ref_seq = 1;
         ASSERT_KIND(fixture_append(r, &gone, 2, users), APPENDED);
         fixture_run(r);
-        assert_int_equal(change_find(r, text), 0);
+        assert_int_equal(change_count_rows_with(r, text), 0);
         Mesh__InboxPage *page = fixture_inbox(r, of == 1 ? "bob" : "b7", 0, 10);
         assert_int_equal(page->n_entries, 3);
         assert_true(page->entries[0]->entry->deleted);
@@ -174,10 +174,10 @@ TEST(former_member_does_not_see_later_edits)
         ASSERT_KIND(fixture_edit(r, "ann", "g", "out", MESH__EDIT_OP__EDIT_REMOVE, "bob"), SENT);
         ASSERT_KIND(change_edit(r, "ann", "g", 2, CANARY), SENT);
         ASSERT_KIND(change_react(r, "cat", "g", 2, "+1", false), SENT);
-        assert_string_equal(change_text(r, change_see(r, "cat", "g", 2)), CANARY);
-        assert_string_equal(change_text(r, change_see(r, "bob", "g", 2)), "");
-        assert_int_equal(change_see(r, "bob", "g", 2)->n_reactions, 0);
-        assert_int_equal(change_see(r, "bob", "g", 3)->quote->body.len, 0);
+        assert_string_equal(change_text(r, change_fetch(r, "cat", "g", 2)), CANARY);
+        assert_string_equal(change_text(r, change_fetch(r, "bob", "g", 2)), "");
+        assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 0);
+        assert_int_equal(change_fetch(r, "bob", "g", 3)->quote->body.len, 0);
         Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
         assert_int_equal(page->n_entries, 4);
         for (size_t e = 0; e < page->n_entries; e++) {
@@ -193,17 +193,17 @@ TEST(hidden_message_is_hidden_only_for_that_user)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "not for bob");
+    fixture_send_direct(r, "ann", "bob", "not for bob");
     ASSERT_KIND(change_do(r, "bob", chat, HIDE, 1), SENT);
     Mesh__Msg *again = change_do(r, "bob", chat, HIDE, 1);
     ASSERT_KIND(again, SENT);
     assert_true(again->sent->dup); /* nothing changed, so no entry was added */
     assert_int_equal(again->sent->seq, 2);
-    Mesh__Entry *hidden = change_see(r, "bob", chat, 1);
+    Mesh__Entry *hidden = change_fetch(r, "bob", chat, 1);
     assert_true(hidden->deleted);
     assert_int_equal(hidden->body.len, 0);
-    assert_string_equal(change_text(r, change_see(r, "ann", chat, 1)), "not for bob");
-    assert_false(change_see(r, "ann", chat, 1)->deleted);
+    assert_string_equal(change_text(r, change_fetch(r, "ann", chat, 1)), "not for bob");
+    assert_false(change_fetch(r, "ann", chat, 1)->deleted);
 }
 
 TEST(former_member_can_hide_a_message)
@@ -215,8 +215,8 @@ TEST(former_member_can_hide_a_message)
     Mesh__Msg *done = change_do(r, "bob", "g", HIDE, 2);
     ASSERT_KIND(done, SENT);
     assert_int_equal(done->sent->seq, 3); /* no entry is added to the chat */
-    assert_true(change_see(r, "bob", "g", 2)->deleted);
-    assert_false(change_see(r, "cat", "g", 2)->deleted);
+    assert_true(change_fetch(r, "bob", "g", 2)->deleted);
+    assert_false(change_fetch(r, "cat", "g", 2)->deleted);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "+1", false), FAULT_DENIED);
     fixture_destroy(r);
 }
@@ -241,13 +241,13 @@ TEST(edit_does_not_reveal_messages_from_before_joining)
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_FROM_JOIN), SENT);
     fixture_post_text(r, "ann", "g", "among us");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "yes"), SENT);
-    assert_int_equal(change_see(r, "ann", "g", 3)->quote->body.len, 8);
+    assert_int_equal(change_fetch(r, "ann", "g", 3)->quote->body.len, 8);
     ASSERT_KIND(fixture_edit(r, "ann", "g", "add", MESH__EDIT_OP__EDIT_ADD, "eve"), SENT);
     ASSERT_KIND(change_edit(r, "ann", "g", 2, "among us two"), SENT);
-    assert_true(change_see(r, "eve", "g", 5)->off); /* the edge omits the text */
+    assert_true(change_fetch(r, "eve", "g", 5)->off); /* the edge omits the text */
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "still"), SENT);
-    assert_int_equal(change_see(r, "eve", "g", 6)->quote->body.len, 0);
-    assert_int_equal(change_see(r, "eve", "g", 6)->quote->seq, 2);
+    assert_int_equal(change_fetch(r, "eve", "g", 6)->quote->body.len, 0);
+    assert_int_equal(change_fetch(r, "eve", "g", 6)->quote->seq, 2);
     ASSERT_FAULT(change_react(r, "eve", "g", 2, "x", false), FAULT_NOT_FOUND);
     ASSERT_FAULT(change_reply(r, "eve", "g", 2, "what?"), FAULT_NOT_FOUND);
 }
@@ -257,8 +257,8 @@ TEST(chat_summary_shows_the_last_message)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "one");
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "two");
     ASSERT_KIND(change_react(r, "bob", chat, 1, "+", false), SENT);
     ASSERT_KIND(change_edit(r, "ann", chat, 2, "three"), SENT);
     for (unsigned i = 0; i < 2; i++) {
@@ -266,11 +266,11 @@ TEST(chat_summary_shows_the_last_message)
         Mesh__HeadAsk *asks[1] = { &ask };
         Mesh__Heads heads = MESH__HEADS__INIT;
         ask.chat = chat;
-        heads.user = fixture_q(r, "bob");
+        heads.user = fixture_qualify(r, "bob");
         heads.n_chats = 1;
         heads.chats = asks;
         MESH_MSG(msg, HEADS, heads, &heads);
-        Mesh__Msg *answer = fixture_ask(r, &msg);
+        Mesh__Msg *answer = fixture_call(r, &msg);
         ASSERT_KIND(answer, CHAT_LIST);
         assert_int_equal(answer->chat_list->chats[0]->last->seq, 2);
         assert_string_equal(change_text(r, answer->chat_list->chats[0]->last), "three");

@@ -8,42 +8,43 @@ static Mesh__Msg *post_file(rig *r, const char *id, const char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT;
     Mesh__Attachment *files[] = { &file, &file };
-    Mesh__Send send = fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, id, "look");
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, id, "look");
     file.ref = (char *)(uintptr_t)ref;
     file.name = file.content_type = (char *)"x";
     send.attachments = files;
     send.n_attachments = 1;
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-static bool is_named(rig *r, const char *chat, uint64_t seq, const char *id)
+static bool is_referenced(rig *r, const char *chat, uint64_t seq, const char *id)
 {
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
-    ask.chat = fixture_q(r, chat);
+    ask.chat = fixture_qualify(r, chat);
     ask.seq = seq;
     ask.file = (char *)(uintptr_t)id;
     MESH_MSG(msg, FILE_ASK, file_ask, &ask);
     msg.key = ask.chat;
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, FILE_NAMED);
     assert_string_equal(answer->file_named->file, id);
     assert_int_equal(answer->file_named->seq, seq);
     return answer->file_named->named;
 }
 
-/* Like is_named, but identifies the message by its sender and client_msg_id. */
-static bool is_sent(rig *r, const char *chat, const char *sender, const char *client_msg_id, const char *id)
+/* Like is_referenced(), but identifies the message by its sender and client_msg_id. */
+static bool is_referenced_by_client_id(rig *r, const char *chat, const char *sender, const char *client_msg_id,
+                                       const char *id)
 {
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
-    ask.chat = fixture_q(r, chat);
-    ask.sender = fixture_q(r, sender);
+    ask.chat = fixture_qualify(r, chat);
+    ask.sender = fixture_qualify(r, sender);
     ask.client_msg_id = (char *)(uintptr_t)client_msg_id;
     ask.file = (char *)(uintptr_t)id;
     MESH_MSG(msg, FILE_ASK_SENT, file_ask, &ask);
     msg.key = ask.chat;
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, FILE_NAMED);
     return answer->file_named->named;
 }
@@ -58,18 +59,18 @@ TEST(file_is_referenced_until_its_message_is_deleted)
         assert_int_equal(answer->sent->n_files, 1);
     }
     assert_int_equal(post_file(r, "m2", "https://files.example/1")->sent->n_files, 0);
-    assert_true(is_named(r, "g", 2, FILE_1));
-    assert_false(is_named(r, "g", 3, FILE_1));
-    assert_false(is_named(r, "g", 9, FILE_1));
-    assert_false(is_named(r, "nobodys", 1, FILE_1));
-    assert_true(is_sent(r, "g", "ann", "m1", FILE_1));
-    assert_false(is_sent(r, "g", "ann", "m2", FILE_1));
-    assert_false(is_sent(r, "g", "ann", "m3", FILE_1)); /* never stored */
-    assert_false(is_sent(r, "g", "bob", "m1", FILE_1));
-    assert_false(is_sent(r, "nobodys", "ann", "m1", FILE_1));
+    assert_true(is_referenced(r, "g", 2, FILE_1));
+    assert_false(is_referenced(r, "g", 3, FILE_1));
+    assert_false(is_referenced(r, "g", 9, FILE_1));
+    assert_false(is_referenced(r, "nobodys", 1, FILE_1));
+    assert_true(is_referenced_by_client_id(r, "g", "ann", "m1", FILE_1));
+    assert_false(is_referenced_by_client_id(r, "g", "ann", "m2", FILE_1));
+    assert_false(is_referenced_by_client_id(r, "g", "ann", "m3", FILE_1)); /* never stored */
+    assert_false(is_referenced_by_client_id(r, "g", "bob", "m1", FILE_1));
+    assert_false(is_referenced_by_client_id(r, "nobodys", "ann", "m1", FILE_1));
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
-    assert_false(is_named(r, "g", 2, FILE_1));
-    assert_false(is_sent(r, "g", "ann", "m1", FILE_1));
+    assert_false(is_referenced(r, "g", 2, FILE_1));
+    assert_false(is_referenced_by_client_id(r, "g", "ann", "m1", FILE_1));
     fixture_destroy(r);
 }
 
@@ -79,11 +80,11 @@ TEST(avatar_is_referenced_while_the_group_uses_it)
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_KIND(change_picture(r, "ann", "g", "parley:one"), SENT);
+    ASSERT_KIND(change_avatar(r, "ann", "g", "parley:one"), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "hello"), SENT);
     fixture_pass_days(r, 4);
-    assert_true(is_sent(r, "g", "ann", "old", "one"));
-    ASSERT_KIND(change_picture(r, "ann", "g", "parley:two"), SENT);
-    assert_false(is_sent(r, "g", "ann", "old", "one"));
+    assert_true(is_referenced_by_client_id(r, "g", "ann", "old", "one"));
+    ASSERT_KIND(change_avatar(r, "ann", "g", "parley:two"), SENT);
+    assert_false(is_referenced_by_client_id(r, "g", "ann", "old", "one"));
     fixture_destroy(r);
 }

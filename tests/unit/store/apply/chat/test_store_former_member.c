@@ -39,11 +39,11 @@ TEST(delete_for_me_and_its_retry_name_the_removal)
     position removal = remove_bob(r, "bob cat");
     Mesh__Change hide = change_of(r, "bob", "g", HIDE, 2);
     hide.client_msg_id = fixture_id(r);
-    assert_ack(change_ask(r, &hide), removal);
-    assert_ack(change_ask(r, &hide), removal);
-    assert_true(change_see(r, "bob", "g", 2)->deleted);
+    assert_ack(change_request(r, &hide), removal);
+    assert_ack(change_request(r, &hide), removal);
+    assert_true(change_fetch(r, "bob", "g", 2)->deleted);
     ASSERT_KIND(fixture_edit(r, "ann", "g", "in", MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
-    assert_ack(change_ask(r, &hide), removal);
+    assert_ack(change_request(r, &hide), removal);
 }
 
 TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
@@ -53,43 +53,43 @@ TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
     for (uint64_t seq = 4; seq <= 5; seq++) { /* 4 exists, 5 does not */
         Mesh__Change hide = change_of(r, "bob", "g", HIDE, seq);
         hide.client_msg_id = fixture_id(r);
-        ASSERT_FAULT(change_ask(r, &hide), FAULT_NOT_FOUND);
+        ASSERT_FAULT(change_request(r, &hide), FAULT_NOT_FOUND);
         hide.op = MESH__CHANGE_OP__CHANGE_PIN; /* a dedupe row would make this a conflict */
-        ASSERT_FAULT(change_ask(r, &hide), FAULT_DENIED);
+        ASSERT_FAULT(change_request(r, &hide), FAULT_DENIED);
     }
 }
 
 TEST(declining_a_group_names_the_removal)
 {
-    rig *r = fixture_with_people("ann bob cat", NULL);
+    rig *r = fixture_with_users("ann bob cat", NULL);
     position removal = remove_bob(r, "bob cat");
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = fixture_q(r, "bob");
-    edit.chat = fixture_q(r, "g");
+    edit.user = fixture_qualify(r, "bob");
+    edit.chat = fixture_qualify(r, "g");
     edit.client_msg_id = fixture_id(r);
     edit.op = MESH__EDIT_OP__EDIT_DECLINE;
     MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
     msg.key = edit.chat;
-    assert_ack(fixture_ask(r, &msg), removal);
+    assert_ack(fixture_call(r, &msg), removal);
 }
 
 TEST(leaving_a_direct_chat_again_names_the_last_received_message)
 {
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = fixture_q(r, "bob");
+    edit.user = fixture_qualify(r, "bob");
     edit.chat = fixture_direct(r, "ann", "bob");
     edit.op = MESH__EDIT_OP__EDIT_LEAVE;
     MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
     msg.key = edit.chat;
-    fixture_say(r, "ann", "bob", "before");
-    const Mesh__Entry *seen = change_see(r, "bob", edit.chat, 1);
+    fixture_send_direct(r, "ann", "bob", "before");
+    const Mesh__Entry *seen = change_fetch(r, "bob", edit.chat, 1);
     position last = { 1, seen->id, seen->ts_ms };
     for (unsigned i = 0; i < 2; i++) {
         edit.client_msg_id = fixture_id(r);
-        assert_ack(fixture_ask(r, &msg), last);
-        assert_ack(fixture_ask(r, &msg), last);
-        fixture_say(r, "ann", "bob", "after");
+        assert_ack(fixture_call(r, &msg), last);
+        assert_ack(fixture_call(r, &msg), last);
+        fixture_send_direct(r, "ann", "bob", "after");
     }
 }
 
@@ -100,8 +100,8 @@ TEST(time_of_a_later_edit_is_withheld)
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     remove_bob(r, "bob cat dan eve fay gus hal ida");
     ASSERT_KIND(change_edit(r, "ann", "g", 2, "edited"), SENT);
-    assert_int_equal(change_see(r, "cat", "g", 2)->edited_ms, r->now.wall);
-    const Mesh__Entry *message = change_see(r, "bob", "g", 2);
+    assert_int_equal(change_fetch(r, "cat", "g", 2)->edited_ms, r->now.wall);
+    const Mesh__Entry *message = change_fetch(r, "bob", "g", 2);
     assert_int_equal(message->edited_ms, message->ts_ms);
     message = fixture_inbox(r, "bob", 0, 10)->entries[1]->entry;
     assert_int_equal(message->edited_ms, message->ts_ms);

@@ -10,7 +10,7 @@ static Mesh__Msg *ask(rig *r, Mesh__Send *send)
 {
     MESH_MSG(msg, SEND_PAST, send_past, send);
     msg.key = send->chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static Mesh__Msg *import(rig *r, const char *user, const char *peer, const char *id, uint64_t ms)
@@ -32,10 +32,10 @@ TEST(imported_messages_are_not_unread_or_pushed)
     answer = import(r, "ann", "bob", "m2", LONG_AGO + 1000);
     assert_true(answer->sent->dup);
     ASSERT_FAULT(import(r, "ann", "bob", "m2", LONG_AGO), FAULT_CONFLICT);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_sleep(r, SOON);
     assert_null(fixture_job(r, NULL));
-    fixture_say(r, "ann", "bob", "now");
+    fixture_send_direct(r, "ann", "bob", "now");
     const Mesh__PushJob *job = fixture_wait_job(r, SOON, NULL)->push_job;
     assert_int_equal(job->badge, 1);
     assert_int_equal(job->chats[0]->messages, 1);
@@ -51,7 +51,7 @@ TEST(import_is_denied_after_the_first_live_message)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    Mesh__Send send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "m1", "long ago");
+    Mesh__Send send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "m1", "long ago");
     send.past_ms = LONG_AGO;
     ASSERT_KIND(ask(r, &send), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "now"), SENT);
@@ -69,7 +69,7 @@ static Mesh__Msg *ask_many(rig *r, Mesh__Send *const *sends, size_t n)
     many.n_sends = n;
     MESH_MSG(msg, SEND_MANY, send_many, &many);
     msg.key = sends[0]->chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(batch_import_keeps_the_order)
@@ -80,14 +80,14 @@ TEST(batch_import_keeps_the_order)
     for (unsigned i = 0; i < 4; i++) {
         char id[8];
         snprintf(id, sizeof id, "m%u", i);
-        sends[i] = fixture_send_body(r, i % 2 == 0 ? "ann" : "bob", fixture_q(r, "g"), NULL,
+        sends[i] = fixture_send_body(r, i % 2 == 0 ? "ann" : "bob", fixture_qualify(r, "g"), NULL,
                                      mesh_arena_strdup(r->arena, id), "long ago");
         sends[i].past_ms = LONG_AGO + i;
         list[i] = &sends[i];
     }
     ASSERT_KIND(ask(r, &sends[1]), SENT); /* imported singly beforehand */
     char *user = sends[2].user;
-    sends[2].user = fixture_q(r, "cat"); /* not a member */
+    sends[2].user = fixture_qualify(r, "cat"); /* not a member */
     Mesh__Msg *refused = ask_many(r, list, 4);
     ASSERT_FAULT(refused, FAULT_NOT_FOUND);
     assert_int_equal(refused->fault->place, 3);
@@ -100,9 +100,9 @@ TEST(batch_import_keeps_the_order)
         assert_int_equal(answer->sent_many->sent[i]->seq, seqs[i]);
         assert_int_equal(answer->sent_many->sent[i]->dup, i < 2);
     }
-    sends[3].peer = fixture_q(r, "bob");
+    sends[3].peer = fixture_qualify(r, "bob");
     ASSERT_FAULT(ask_many(r, list, 4), FAULT_MALFORMED);
-    sends[3] = fixture_send_body(r, "ann", fixture_q(r, "h"), NULL, "m", "long ago"); /* another chat */
+    sends[3] = fixture_send_body(r, "ann", fixture_qualify(r, "h"), NULL, "m", "long ago"); /* another chat */
     sends[3].past_ms = LONG_AGO;
     ASSERT_FAULT(ask_many(r, list, 4), FAULT_MALFORMED);
     fixture_destroy(r);
@@ -131,7 +131,7 @@ TEST(import_batches_count_towards_the_log_entry_limit)
 TEST(invalid_import_changes_nothing)
 {
     rig *r = fixture_ready();
-    char *bob = fixture_q(r, "bob");
+    char *bob = fixture_qualify(r, "bob");
     ASSERT_FAULT(import(r, "ann", "bob", "m1", (uint64_t)r->now.wall + 3600000), FAULT_INVALID);
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m1", "text");

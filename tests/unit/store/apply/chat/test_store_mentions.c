@@ -3,9 +3,9 @@
 #include "tests/fixtures/store/state.h"
 
 /* Appends a message from ann, in a group on another shard, to bob's inbox. */
-static void hear(rig *r, uint64_t seq, const char *mentioned, bool all)
+static void append_message(rig *r, uint64_t seq, const char *mentioned, bool all)
 {
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "room"), seq, "ann", "hello");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), seq, "ann", "hello");
     entry.mentions = fixture_list(r, mentioned, &entry.n_mentions);
     entry.mention_all = all;
     Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, "bob");
@@ -15,17 +15,17 @@ static void hear(rig *r, uint64_t seq, const char *mentioned, bool all)
 
 static uint32_t mentions(rig *r)
 {
-    return fixture_chat_state(r, "bob", fixture_q(r, "room"))->mentions;
+    return fixture_chat_state(r, "bob", fixture_qualify(r, "room"))->mentions;
 }
 
 /* Returns the mention count in bob's chat list. */
 static uint32_t listed(rig *r)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, "bob");
+    ask.user = fixture_qualify(r, "bob");
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    const Mesh__Msg *answer = fixture_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     assert_int_equal(answer->user_chat_page->n_chats, 1);
     return answer->user_chat_page->chats[0]->mentions;
@@ -37,8 +37,8 @@ static void read_up_to(rig *r, uint64_t seq)
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__Marks *list[1] = { &marks };
     Mesh__Entry entry = MESH__ENTRY__INIT;
-    marks.to = fixture_q(r, "bob");
-    marks.chat = fixture_q(r, "room");
+    marks.to = fixture_qualify(r, "bob");
+    marks.chat = fixture_qualify(r, "room");
     marks.read_seq = marks.read_count = seq;
     marks.read_ms = (uint64_t)r->now.wall;
     entry.chat = marks.to;
@@ -49,7 +49,7 @@ static void read_up_to(rig *r, uint64_t seq)
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DUP);
 }
 
-static rig *bobs(void)
+static rig *with_bob(void)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -58,13 +58,13 @@ static rig *bobs(void)
 
 TEST(mentions_are_counted_until_they_are_read)
 {
-    rig *r = bobs();
-    hear(r, 1, "", false);
-    hear(r, 2, "cat", false);
+    rig *r = with_bob();
+    append_message(r, 1, "", false);
+    append_message(r, 2, "cat", false);
     assert_int_equal(mentions(r), 0);
-    hear(r, 3, "bob cat", false);
-    hear(r, 4, "", true);
-    hear(r, 5, "bob", false);
+    append_message(r, 3, "bob cat", false);
+    append_message(r, 4, "", true);
+    append_message(r, 5, "bob", false);
     assert_int_equal(mentions(r), 3);
     fixture_close(r);
     fixture_open(r);
@@ -83,7 +83,7 @@ TEST(mentions_are_counted_until_they_are_read)
 /* Ann edits or deletes message `of`. `seq` is the seq of the change's own entry. */
 static void change(rig *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, const char *mentioned)
 {
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "room"), seq, "ann", "hello");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), seq, "ann", "hello");
     entry.kind = kind;
     entry.ref_seq = of;
     entry.mentions = fixture_list(r, mentioned, &entry.n_mentions);
@@ -93,10 +93,10 @@ static void change(rig *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, cons
 TEST(edits_and_deletions_update_the_mention_count)
 {
     const Mesh__EntryKind edited = MESH__ENTRY_KIND__ENTRY_EDITED, deleted = MESH__ENTRY_KIND__ENTRY_DELETED;
-    rig *r = bobs();
-    hear(r, 1, "bob", false);
-    hear(r, 2, "", false);
-    hear(r, 3, "bob", false);
+    rig *r = with_bob();
+    append_message(r, 1, "bob", false);
+    append_message(r, 2, "", false);
+    append_message(r, 3, "bob", false);
     change(r, 4, edited, 1, "bob");
     change(r, 5, edited, 1, "bob");
     assert_int_equal(mentions(r), 2);
@@ -116,23 +116,23 @@ TEST(edits_and_deletions_update_the_mention_count)
 
 TEST(mention_read_before_it_arrives_is_not_counted)
 {
-    rig *r = bobs();
-    hear(r, 1, "", false);
+    rig *r = with_bob();
+    append_message(r, 1, "", false);
     read_up_to(r, 3);
-    hear(r, 2, "bob", false);
-    hear(r, 3, "bob", false);
+    append_message(r, 2, "bob", false);
+    append_message(r, 3, "bob", false);
     assert_int_equal(mentions(r), 0);
-    hear(r, 4, "bob", false);
+    append_message(r, 4, "bob", false);
     assert_int_equal(mentions(r), 1);
     fixture_destroy(r);
 }
 
 TEST(own_message_clears_mentions)
 {
-    rig *r = bobs();
-    hear(r, 1, "bob", false);
+    rig *r = with_bob();
+    append_message(r, 1, "bob", false);
     assert_int_equal(mentions(r), 1);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "room"), 2, "bob", "yes?");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), 2, "bob", "yes?");
     entry.mentions = fixture_list(r, "bob", &entry.n_mentions); /* mentions himself */
     ASSERT_KIND(fixture_append(r, &entry, 1, "bob"), APPENDED);
     assert_int_equal(mentions(r), 0);
@@ -141,9 +141,9 @@ TEST(own_message_clears_mentions)
 
 TEST(mention_count_is_capped)
 {
-    rig *r = bobs();
+    rig *r = with_bob();
     for (uint64_t seq = 1; seq <= STORE_MENTIONS_MAX + 5; seq++) {
-        hear(r, seq, "bob", false);
+        append_message(r, seq, "bob", false);
     }
     assert_int_equal(mentions(r), STORE_MENTIONS_MAX);
     read_up_to(r, STORE_MENTIONS_MAX + 5);
@@ -155,7 +155,7 @@ TEST(mentions_before_registration_appear_in_the_chat_list)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX); /* raises the log's feature level */
-    hear(r, 1, "bob", false);
+    append_message(r, 1, "bob", false);
     assert_int_equal(fixture_rows(r, "k"), 0);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     assert_int_equal(listed(r), 1);

@@ -27,12 +27,12 @@ static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, 
     Mesh__HeadAsk ask = MESH__HEAD_ASK__INIT, *list[] = { &ask };
     ask.chat = (char *)(uintptr_t)chat;
     ask.own_count = own_count;
-    heads.user = fixture_q(r, user);
+    heads.user = fixture_qualify(r, user);
     heads.n_chats = 1;
     heads.chats = list;
     MESH_MSG(msg, HEADS, heads, &heads);
     msg.key = ask.chat;
-    const Mesh__Msg *answer = fixture_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list->n_chats == 1 ? answer->chat_list->chats[0] : NULL;
 }
@@ -40,29 +40,29 @@ static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, 
 static void report(rig *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.chat = (char *)(uintptr_t)chat;
     ask.seq = seq;
     MESH_MSG(msg, REPORT, report, &ask);
     msg.key = ask.chat;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
 }
 
-static void deal_with(rig *r, const char *chat, uint64_t seq)
+static void resolve_report(rig *r, const char *chat, uint64_t seq)
 {
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
     done.chat = (char *)(uintptr_t)chat;
     done.seq = seq;
     MESH_MSG(msg, REPORT_DONE, report_done, &done);
     msg.key = done.chat;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
 }
 
 /* Creates messages with every kind of related row: a reply, a reaction, a pin, an edit and a report. */
-static void talk(rig *r, const char *chat)
+static void write_messages(rig *r, const char *chat)
 {
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "bob", "ann", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "bob", "ann", CANARY);
     ASSERT_KIND(change_reply(r, "bob", chat, 1, CANARY), SENT);
     ASSERT_KIND(change_react(r, "ann", chat, 2, "+1", false), SENT);
     ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_PIN, 2), SENT);
@@ -78,15 +78,15 @@ TEST(expired_messages_are_deleted_from_all_rows)
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    talk(r, chat);
+    write_messages(r, chat);
     fixture_pass_days(r, 1);
     assert_int_equal(fixture_rows(r, "m"), 6);
-    (void)fixture_say(r, "ann", "bob", "young");
+    (void)fixture_send_direct(r, "ann", "bob", "young");
     fixture_pass_days(r, 1);
     assert_int_equal(stat(r, STORE_M_EXPIRED), 6);
-    assert_int_equal(change_find(r, CANARY), 1); /* kept in the report until it is resolved */
-    deal_with(r, chat, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 1); /* kept in the report until it is resolved */
+    resolve_report(r, chat, 1);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 1);
     assert_int_equal(fixture_rows(r, "d"), 1);
     assert_int_equal(fixture_rows(r, "n") + fixture_rows(r, "r") + fixture_rows(r, "t"), 0);
@@ -105,19 +105,19 @@ TEST(expired_messages_are_not_unread)
     rig *r = fixture_with_phone();
     fixture_keep_days(r, "2");
     fixture_push_up(r, FIXTURE_P1, 22);
-    Mesh__Send send = fixture_send_body(r, "ann", fixture_q(r, "room"), NULL, "m", CANARY);
-    char *mentions[] = { fixture_q(r, "bob") };
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "room"), NULL, "m", CANARY);
+    char *mentions[] = { fixture_qualify(r, "bob") };
     send.mentions = mentions;
     send.n_mentions = 1;
     ASSERT_KIND(fixture_create(r, "ann", "room", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(change_send_more(r, &send), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "room", CANARY), SENT);
-    assert_int_equal(fixture_chat_state(r, "bob", fixture_q(r, "room"))->mentions, 1);
+    assert_int_equal(fixture_chat_state(r, "bob", fixture_qualify(r, "room"))->mentions, 1);
     fixture_pass_days(r, 1);
     ASSERT_KIND(fixture_post_text(r, "ann", "room", "young"), SENT);
     fixture_pass_days(r, 1);
-    const Mesh__Summary *sum = summary(r, "bob", fixture_q(r, "room"), 0);
-    const Mesh__ChatState *is = fixture_chat_state(r, "bob", fixture_q(r, "room"));
+    const Mesh__Summary *sum = summary(r, "bob", fixture_qualify(r, "room"), 0);
+    const Mesh__ChatState *is = fixture_chat_state(r, "bob", fixture_qualify(r, "room"));
     assert_int_equal(sum->unread, 1);
     assert_int_equal(sum->last->count - is->read_count, 1);
     assert_int_equal(is->mentions, 0);
@@ -131,10 +131,10 @@ TEST(requests_for_expired_messages_find_nothing)
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
-    talk(r, chat);
+    write_messages(r, chat);
     ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "once"), SENT);
     fixture_pass_days(r, 3);
-    (void)fixture_say(r, "ann", "bob", "young");
+    (void)fixture_send_direct(r, "ann", "bob", "young");
     fixture_pass_days(r, 1);
     Mesh__History ask = MESH__HISTORY__INIT;
     ask.before = 4;
@@ -153,7 +153,7 @@ TEST(requests_for_expired_messages_find_nothing)
     ASSERT_FAULT(change_edit(r, "ann", chat, 1, "what?"), FAULT_NOT_FOUND);
     ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "something else"),
                 SENT); /* the first use of this ID has expired */
-    assert_int_equal(fixture_say(r, "bob", "ann", "on it goes")->seq, 10);
+    assert_int_equal(fixture_send_direct(r, "bob", "ann", "on it goes")->seq, 10);
     assert_int_equal(stat(r, STORE_M_ABSENT), 0);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
@@ -166,11 +166,11 @@ TEST(last_expired_message_is_kept_without_its_text)
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    talk(r, chat);
-    deal_with(r, chat, 1);
+    write_messages(r, chat);
+    resolve_report(r, chat, 1);
     ASSERT_KIND(change_reply(r, "bob", chat, 1, CANARY), SENT);
     fixture_pass_days(r, 3);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 1);
     assert_int_equal(fixture_rows(r, "t"), 0);
     assert_int_equal(fixture_rows(r, "i"), 1);
@@ -184,7 +184,7 @@ TEST(last_expired_message_is_kept_without_its_text)
     const Mesh__Summary *sum = summary(r, "bob", chat, 0);
     assert_true(sum->last->deleted && sum->last->kind == MESH__ENTRY_KIND__ENTRY_TEXT && sum->last->seq == 7);
     assert_int_equal(sum->unread, 0);
-    assert_int_equal(fixture_say(r, "ann", "bob", "young")->seq, 8);
+    assert_int_equal(fixture_send_direct(r, "ann", "bob", "young")->seq, 8);
     assert_int_equal(summary(r, "bob", chat, 0)->unread, 1);
     fixture_destroy(r);
 }
@@ -194,11 +194,11 @@ TEST(expiry_continues_across_batches_of_messages)
     rig *r = fixture_ready();
     fixture_keep_days(r, "1");
     for (unsigned i = 0; i < 2 * STORE_MESSAGE_RETENTION_ROWS + 10; i++) {
-        (void)fixture_say(r, "ann", "bob", CANARY);
+        (void)fixture_send_direct(r, "ann", "bob", CANARY);
     }
     fixture_pass_days(r, 2);
     assert_int_equal(fixture_rows(r, "m"), 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
@@ -223,7 +223,7 @@ TEST(expiry_continues_across_batches_of_reactions)
     fixture_keep_days(r, "1");
     const char *chat = fixture_direct(r, "ann", "bob");
     for (unsigned i = 0; i < 4; i++) {
-        (void)fixture_say(r, "ann", "bob", CANARY);
+        (void)fixture_send_direct(r, "ann", "bob", CANARY);
     }
     put_reactions(r, chat, 1, STORE_MESSAGE_RETENTION_NOTES + 10);
     put_reactions(r, chat, 2, 10);
@@ -244,20 +244,20 @@ TEST(group_can_have_its_own_retention_period)
     rules.keep_days = 4;
     ASSERT_FAULT(change_rules(r, "bob", "g", rules), FAULT_DENIED);
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(summary(r, "cyd", fixture_q(r, "g"), 0)->rules->keep_days, 4);
-    (void)fixture_say(r, "ann", "bob", "of a chat without a rule");
+    assert_int_equal(summary(r, "cyd", fixture_qualify(r, "g"), 0)->rules->keep_days, 4);
+    (void)fixture_send_direct(r, "ann", "bob", "of a chat without a rule");
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
     fixture_pass_days(r, 3);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "young"), SENT);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 2);
     assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync); /* the oldest inbox rows were trimmed */
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.keep_days = STORE_KEEP_DAYS_MAX;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(summary(r, "cyd", fixture_q(r, "g"), 0)->rules->keep_days, 0);
+    assert_int_equal(summary(r, "cyd", fixture_qualify(r, "g"), 0)->rules->keep_days, 0);
     fixture_pass_days(r, 9);
     assert_int_equal(fixture_rows(r, "m"), 3);
     fixture_destroy(r);
@@ -274,13 +274,13 @@ TEST(group_retention_stops_affecting_an_inbox_after_its_messages_expire)
     rules.keep_days = 1;
     ASSERT_KIND(change_rules(r, "eve", "g", rules), SENT);
     ASSERT_KIND(fixture_post_text(r, "eve", "g", CANARY), SENT);
-    (void)fixture_say(r, "ann", "bob", "meanwhile");
+    (void)fixture_send_direct(r, "ann", "bob", "meanwhile");
     ASSERT_KIND(fixture_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
     fixture_pass_days(r, 2);
-    (void)fixture_say(r, "ann", "bob", "one");
+    (void)fixture_send_direct(r, "ann", "bob", "one");
     fixture_pass_days(r, 2);
-    assert_int_equal(change_find(r, CANARY), 0);
-    (void)fixture_say(r, "ann", "bob", "two");
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
+    (void)fixture_send_direct(r, "ann", "bob", "two");
     uint64_t head = fixture_hello(r, "bob", "phone", era, 0)->attached->head;
     fixture_pass_days(r, 20);
     assert_false(fixture_hello(r, "bob", "phone", era, head - 2)->attached->resync);
@@ -304,11 +304,11 @@ TEST(inbox_handles_more_retention_rules_than_it_can_track)
     for (uint32_t i = 0; i < 6; i++) {
         post_with_rule(r, groups[i], 7 - i, CANARY);
     }
-    (void)fixture_say(r, "ann", "bob", "meanwhile");
+    (void)fixture_send_direct(r, "ann", "bob", "meanwhile");
     fixture_pass_days(r, 8);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     post_with_rule(r, "g", 20, "one");
-    (void)fixture_say(r, "ann", "bob", "two");
+    (void)fixture_send_direct(r, "ann", "bob", "two");
     uint64_t head = fixture_hello(r, "bob", "phone", era, 0)->attached->head;
     fixture_pass_days(r, 15);
     assert_false(fixture_hello(r, "bob", "phone", era, head - 2)->attached->resync);
@@ -385,11 +385,11 @@ TEST(copies_on_other_shards_also_expire)
     for (unsigned i = 0; i < STORE_COPY_USERS; i++) {
         char like[8];
         snprintf(like, sizeof like, "u%c", 'a' + (char)i);
-        const char *user = pair_somebody(p, like, 1);
+        const char *user = pair_name_on_shard(p, like, 1);
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? " " : "", user);
         (void)fixture_hello(p->shards[1], user, "phone", 0, UINT64_MAX);
     }
-    const char *ann = pair_somebody(p, "ann", 0), *group = pair_somebody(p, "g", 0);
+    const char *ann = pair_name_on_shard(p, "ann", 0), *group = pair_name_on_shard(p, "g", 0);
     ASSERT_KIND(fixture_create(p->shards[0], ann, group, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     memset(text, '.', sizeof text);
     memcpy(text, CANARY, strlen(CANARY));
@@ -405,6 +405,6 @@ TEST(copies_on_other_shards_also_expire)
     uint64_t entries = mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES);
     fixture_sleep(p->shards[1], 60000); /* the table is now empty, so no more expiry entries are logged */
     assert_int_equal(mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES), entries);
-    assert_int_equal(change_find(p->shards[0], CANARY) + change_find(p->shards[1], CANARY), 0);
+    assert_int_equal(change_count_rows_with(p->shards[0], CANARY) + change_count_rows_with(p->shards[1], CANARY), 0);
     pair_destroy(p);
 }

@@ -3,7 +3,7 @@
 #include "mesh/msg/dedupe_hash.h"
 #include "tests/fixtures/store/store.h"
 
-static uint64_t said(rig *r, Mesh__Msg *msg)
+static uint64_t request_hash(rig *r, Mesh__Msg *msg)
 {
     mesh_buf scratch = { 0 };
     uint64_t hash = mesh_dedupe_hash(mesh_conf_hash_key(r->conf), msg, &scratch);
@@ -12,17 +12,17 @@ static uint64_t said(rig *r, Mesh__Msg *msg)
 }
 
 /* Ann sends `text` to bob, and the webhook changes it to `body`, or rejects it if `body` is NULL. */
-static Mesh__Msg *judged(rig *r, const char *id, const char *text, const char *body)
+static Mesh__Msg *moderated_send(rig *r, const char *id, const char *text, const char *body)
 {
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Send plain = fixture_send_body(r, "ann", chat, "bob", id, text);
     MESH_MSG(original, SEND, send, &plain);
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", id, body != NULL ? body : "");
-    send.said = said(r, &original);
+    send.said = request_hash(r, &original);
     send.refused = body == NULL;
     MESH_MSG(msg, SEND_JUDGED, send_judged, &send);
     msg.key = chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static const Mesh__Sent *sent(const Mesh__Msg *answer, uint64_t seq, bool dup)
@@ -37,11 +37,11 @@ TEST(retry_of_a_rewritten_message_gets_the_first_ack)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
-    sent(judged(r, "m1", "damn", "d1"), 1, false);
-    sent(judged(r, "m1", "damn", "d2"), 1, true);
+    sent(moderated_send(r, "m1", "damn", "d1"), 1, false);
+    sent(moderated_send(r, "m1", "damn", "d2"), 1, true);
     sent(fixture_send(r, "ann", chat, "bob", "m1", "damn"), 1, true); /* the webhook is down now */
-    sent(judged(r, "m1", "damn", NULL), 1, true);                     /* the webhook rejects it now */
-    ASSERT_FAULT(judged(r, "m1", "other", "d1"), FAULT_CONFLICT);
+    sent(moderated_send(r, "m1", "damn", NULL), 1, true);             /* the webhook rejects it now */
+    ASSERT_FAULT(moderated_send(r, "m1", "other", "d1"), FAULT_CONFLICT);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "m1", "d1"), FAULT_CONFLICT);
     Mesh__History all = MESH__HISTORY__INIT;
     all.from_start = true;
@@ -56,74 +56,74 @@ TEST(retry_of_an_accepted_message_is_not_rejected)
 {
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
-    ASSERT_FAULT(judged(r, "m1", "spam", NULL), FAULT_REFUSED);
+    ASSERT_FAULT(moderated_send(r, "m1", "spam", NULL), FAULT_REFUSED);
     assert_int_equal(fixture_rows(r, "m"), 0);
     sent(fixture_send(r, "ann", chat, "bob", "m1", "spam"), 1, false);
-    sent(judged(r, "m1", "spam", NULL), 1, true);
+    sent(moderated_send(r, "m1", "spam", NULL), 1, true);
     fixture_destroy(r);
 }
 
-static Mesh__Msg *judged_edit(rig *r, const char *text, const char *body)
+static Mesh__Msg *moderated_edit(rig *r, const char *text, const char *body)
 {
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Change change = MESH__CHANGE__INIT;
-    change.user = fixture_q(r, "ann");
+    change.user = fixture_qualify(r, "ann");
     change.chat = chat;
     change.client_msg_id = (char *)"e1";
     change.op = MESH__CHANGE_OP__CHANGE_EDIT;
     change.seq = 1;
     change.body = (ProtobufCBinaryData){ strlen(text), (uint8_t *)(uintptr_t)text };
     MESH_MSG(plain, CHANGE, change, &change);
-    uint64_t hash = said(r, &plain);
+    uint64_t hash = request_hash(r, &plain);
     change.said = hash;
     change.refused = body == NULL;
     change.body = (ProtobufCBinaryData){ body != NULL ? strlen(body) : 0, (uint8_t *)(uintptr_t)body };
     MESH_MSG(msg, CHANGE_JUDGED, change_judged, &change);
     msg.key = chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(retry_of_a_moderated_edit_gets_the_first_ack)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "hi");
-    ASSERT_FAULT(judged_edit(r, "damn", NULL), FAULT_REFUSED);
-    sent(judged_edit(r, "damn", "d1"), 2, false);
-    sent(judged_edit(r, "damn", "d2"), 2, true);
-    sent(judged_edit(r, "damn", NULL), 2, true);
-    ASSERT_FAULT(judged_edit(r, "other", "d1"), FAULT_CONFLICT);
+    fixture_send_direct(r, "ann", "bob", "hi");
+    ASSERT_FAULT(moderated_edit(r, "damn", NULL), FAULT_REFUSED);
+    sent(moderated_edit(r, "damn", "d1"), 2, false);
+    sent(moderated_edit(r, "damn", "d2"), 2, true);
+    sent(moderated_edit(r, "damn", NULL), 2, true);
+    ASSERT_FAULT(moderated_edit(r, "other", "d1"), FAULT_CONFLICT);
     fixture_destroy(r);
 }
 
 /* The webhook rejects a group name. The edge checks for an earlier attempt with the request's deduplication hash. */
-static Mesh__Msg *refused_name(rig *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
+static Mesh__Msg *rejected_name(rig *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
 {
     mesh_buf scratch = { 0 };
-    Mesh__Send send = fixture_send_body(r, "ann", fixture_q(r, "g"), NULL, id, "");
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, id, "");
     send.said = mesh_dedupe_hash_all(mesh_conf_hash_key(r->conf), kind, request, &scratch);
     send.refused = true;
     mesh_buf_fini(&scratch);
     MESH_MSG(msg, SEND_JUDGED, send_judged, &send);
     msg.key = send.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(retry_of_an_accepted_group_name_is_not_rejected)
 {
     rig *r = fixture_ready();
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = fixture_q(r, "ann");
-    edit.chat = fixture_q(r, "g");
+    edit.user = fixture_qualify(r, "ann");
+    edit.chat = fixture_qualify(r, "g");
     edit.client_msg_id = (char *)"n";
     edit.op = MESH__EDIT_OP__EDIT_RENAME;
     edit.name = (char *)"new";
-    ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED); /* the group does not exist */
+    ASSERT_FAULT(rejected_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED); /* the group does not exist */
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED);
+    ASSERT_FAULT(rejected_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_REFUSED);
     sent(fixture_edit(r, "ann", "g", "n", MESH__EDIT_OP__EDIT_RENAME, "new"), 2, false);
-    sent(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), 2, true);
+    sent(rejected_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), 2, true);
     edit.name = (char *)"other";
-    ASSERT_FAULT(refused_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_CONFLICT);
+    ASSERT_FAULT(rejected_name(r, MESH__MSG__BODY_CHAT_EDIT, &edit, "n"), FAULT_CONFLICT);
     fixture_destroy(r);
 }
 
@@ -136,6 +136,6 @@ TEST(plain_send_with_moderation_fields_is_invalid)
     send.said = 1;
     MESH_MSG(msg, SEND, send, &send);
     msg.key = chat;
-    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_INVALID);
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_INVALID);
     fixture_destroy(r);
 }

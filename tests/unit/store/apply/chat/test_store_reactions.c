@@ -20,7 +20,7 @@ TEST(reactions_are_counted_and_bounded)
     ASSERT_KIND(change_react(r, "bob", "g", 2, "\xf0\x9f\x98\x80", false), SENT);
     Mesh__Msg *again = change_react(r, "bob", "g", 2, "+1", false);
     assert_true(again->sent->dup);
-    Mesh__Entry *seen = change_see(r, "ann", "g", 2);
+    Mesh__Entry *seen = change_fetch(r, "ann", "g", 2);
     assert_int_equal(seen->n_reactions, 2);
     assert_string_equal(seen->reactions[0]->reaction, "+1");
     assert_int_equal(seen->reactions[0]->count, 2);
@@ -31,14 +31,14 @@ TEST(reactions_are_counted_and_bounded)
     ASSERT_KIND(change_react(r, "bob", "g", 2, "c", true), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "+1", true), SENT);
     ASSERT_KIND(change_react(r, "ann", "g", 2, "+1", true), SENT);
-    seen = change_see(r, "bob", "g", 2);
+    seen = change_fetch(r, "bob", "g", 2);
     assert_int_equal(seen->n_reactions, 1);
     assert_true(seen->reactions[0]->mine);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "", false), FAULT_INVALID);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "a\tb", false), FAULT_INVALID);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "0123456789012345678901234567890123", false), FAULT_MALFORMED);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
-    assert_int_equal(change_see(r, "bob", "g", 2)->n_reactions, 0);
+    assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 0);
     assert_int_equal(fixture_rows(r, "r"), 0);
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "+1", false), FAULT_NOT_FOUND);
 }
@@ -56,7 +56,7 @@ TEST(distinct_reactions_per_message_are_limited)
             ASSERT_FAULT(answer, FAULT_INVALID);
         }
     }
-    assert_int_equal(change_see(r, "ann", "g", 2)->n_reactions, STORE_REACTIONS_MAX);
+    assert_int_equal(change_fetch(r, "ann", "g", 2)->n_reactions, STORE_REACTIONS_MAX);
 }
 
 static Mesh__Summary *summary(rig *r, const char *user)
@@ -64,12 +64,12 @@ static Mesh__Summary *summary(rig *r, const char *user)
     Mesh__HeadAsk *ask = mesh_arena_alloc(r->arena, sizeof *ask);
     Mesh__Heads heads = MESH__HEADS__INIT;
     mesh__head_ask__init(ask);
-    ask->chat = fixture_q(r, "g");
-    heads.user = fixture_q(r, user);
+    ask->chat = fixture_qualify(r, "g");
+    heads.user = fixture_qualify(r, user);
     heads.n_chats = 1;
     heads.chats = &ask;
     MESH_MSG(msg, HEADS, heads, &heads);
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list->chats[0];
 }
@@ -91,7 +91,7 @@ TEST(pinned_messages_are_in_the_summary)
     assert_int_equal(summary(r, "bob")->n_pinned, STORE_PINNED_MAX);
     Mesh__Change off = change_of(r, "ann", "g", PIN, 2);
     off.off = true;
-    ASSERT_KIND(change_ask(r, &off), SENT);
+    ASSERT_KIND(change_request(r, &off), SENT);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 3), SENT);
     assert_int_equal(summary(r, "bob")->n_pinned, STORE_PINNED_MAX - 2);
     assert_int_equal(summary(r, "bob")->pinned[0], 4);
@@ -101,23 +101,23 @@ TEST(group_shows_its_latest_avatar)
 {
     rig *r = group("bob");
     assert_null(summary(r, "bob")->picture);
-    ASSERT_FAULT(change_picture(r, "bob", "g", "parley:1"), FAULT_DENIED);
-    ASSERT_FAULT(change_picture(r, "ann", "g", ""), FAULT_INVALID);
-    ASSERT_KIND(change_picture(r, "ann", "g", "parley:1"), SENT);
-    Mesh__Msg *answer = change_picture(r, "ann", "g", "parley:2");
+    ASSERT_FAULT(change_avatar(r, "bob", "g", "parley:1"), FAULT_DENIED);
+    ASSERT_FAULT(change_avatar(r, "ann", "g", ""), FAULT_INVALID);
+    ASSERT_KIND(change_avatar(r, "ann", "g", "parley:1"), SENT);
+    Mesh__Msg *answer = change_avatar(r, "ann", "g", "parley:2");
     ASSERT_KIND(answer, SENT);
     assert_string_equal(answer->sent->files[0], "parley:2");
     uint64_t seq = answer->sent->seq;
-    assert_string_equal(change_see(r, "bob", "g", seq)->attachments[0]->ref, "parley:2");
+    assert_string_equal(change_fetch(r, "bob", "g", seq)->attachments[0]->ref, "parley:2");
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
     assert_int_equal(summary(r, "bob")->picture->seq, seq);
     assert_string_equal(summary(r, "bob")->picture->ref, "parley:2");
-    ASSERT_KIND(change_picture(r, "ann", "g", NULL), SENT);
+    ASSERT_KIND(change_avatar(r, "ann", "g", NULL), SENT);
     assert_null(summary(r, "bob")->picture);
-    assert_true(change_see(r, "bob", "g", seq + 1)->off);
-    ASSERT_KIND(change_picture(r, "ann", "g", NULL), SENT); /* no avatar to remove, so no entry */
+    assert_true(change_fetch(r, "bob", "g", seq + 1)->off);
+    ASSERT_KIND(change_avatar(r, "ann", "g", NULL), SENT); /* no avatar to remove, so no entry */
     assert_int_equal(summary(r, "bob")->last->seq, seq + 1);
 }
 
@@ -130,19 +130,19 @@ static const char *picture_ref(rig *r, const char *user)
 TEST(group_avatar_can_be_deleted)
 {
     rig *r = group("bob");
-    uint64_t old = change_picture(r, "ann", "g", "parley:old")->sent->seq;
-    uint64_t now = change_picture(r, "ann", "g", "parley:now")->sent->seq;
+    uint64_t old = change_avatar(r, "ann", "g", "parley:old")->sent->seq;
+    uint64_t now = change_avatar(r, "ann", "g", "parley:now")->sent->seq;
     ASSERT_FAULT(change_do(r, "bob", "g", MESH__CHANGE_OP__CHANGE_DELETE, old), FAULT_DENIED);
     ASSERT_FAULT(change_do(r, "ann", "g", PIN, old), FAULT_NOT_FOUND); /* not a message */
     ASSERT_FAULT(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 1), FAULT_NOT_FOUND);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, old), SENT);
-    assert_int_equal(change_find(r, "parley:old"), 0);
-    assert_true(change_see(r, "bob", "g", old)->deleted);
+    assert_int_equal(change_count_rows_with(r, "parley:old"), 0);
+    assert_true(change_fetch(r, "bob", "g", old)->deleted);
     assert_string_equal(picture_ref(r, "bob"), "parley:now");
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, now), SENT);
-    assert_int_equal(change_find(r, "parley:now"), 0);
+    assert_int_equal(change_count_rows_with(r, "parley:now"), 0);
     assert_string_equal(picture_ref(r, "bob"), "");
-    const Mesh__Entry *told = change_see(r, "bob", "g", now + 2);
+    const Mesh__Entry *told = change_fetch(r, "bob", "g", now + 2);
     assert_true(told->kind == MESH__ENTRY_KIND__ENTRY_RENAMED && told->off);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, now), SENT); /* already deleted */
 }
@@ -163,9 +163,9 @@ TEST(replies_form_a_thread)
     ASSERT_KIND(change_reply(r, "ann", "g", 3, "two"), SENT); /* a reply to a reply is in the same thread */
     ASSERT_KIND(change_reply(r, "ann", "g", 4, "another thread"), SENT);
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "three"), SENT);
-    assert_int_equal(change_see(r, "bob", "g", 2)->replies, 3);
-    assert_int_equal(change_see(r, "bob", "g", 5)->thread, 2);
-    assert_int_equal(change_see(r, "bob", "g", 5)->quote->seq, 3);
+    assert_int_equal(change_fetch(r, "bob", "g", 2)->replies, 3);
+    assert_int_equal(change_fetch(r, "bob", "g", 5)->thread, 2);
+    assert_int_equal(change_fetch(r, "bob", "g", 5)->quote->seq, 3);
     assert_string_equal(thread_page(r, "bob", 2, (Mesh__History)MESH__HISTORY__INIT), "2 3 5 7");
     Mesh__History ask = MESH__HISTORY__INIT;
     ask.limit = 2;
@@ -187,13 +187,13 @@ TEST(quote_reflects_edits_and_deletion)
 {
     rig *r = group("bob");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "one"), SENT);
-    const Mesh__Quote *quote = change_see(r, "bob", "g", 3)->quote;
-    assert_string_equal(quote->sender, fixture_q(r, "ann"));
+    const Mesh__Quote *quote = change_fetch(r, "bob", "g", 3)->quote;
+    assert_string_equal(quote->sender, fixture_qualify(r, "ann"));
     assert_int_equal(quote->body.len, 5);
     ASSERT_KIND(change_edit(r, "ann", "g", 2, fixture_body(r, 1000)), SENT);
-    assert_int_equal(change_see(r, "bob", "g", 3)->quote->body.len, 200);
+    assert_int_equal(change_fetch(r, "bob", "g", 3)->quote->body.len, 200);
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
-    quote = change_see(r, "bob", "g", 3)->quote;
+    quote = change_fetch(r, "bob", "g", 3)->quote;
     assert_int_equal(quote->body.len, 0);
     assert_true(quote->deleted);
 }
@@ -201,36 +201,36 @@ TEST(quote_reflects_edits_and_deletion)
 TEST(only_members_are_mentioned)
 {
     rig *r = group("bob cat");
-    Mesh__Send send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "m1", "you two and eve");
+    Mesh__Send send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "m1", "you two and eve");
     send.mentions = fixture_list(r, "ann cat eve", &send.n_mentions);
     ASSERT_KIND(change_send_more(r, &send), SENT);
-    const Mesh__Entry *seen = change_see(r, "cat", "g", 3);
+    const Mesh__Entry *seen = change_fetch(r, "cat", "g", 3);
     assert_int_equal(seen->n_mentions, 2);
-    assert_string_equal(seen->mentions[1], fixture_q(r, "cat"));
+    assert_string_equal(seen->mentions[1], fixture_qualify(r, "cat"));
     send.client_msg_id = fixture_id(r);
     send.mention_all = true;
     ASSERT_FAULT(change_send_more(r, &send), FAULT_DENIED);
-    send.user = fixture_q(r, "ann");
+    send.user = fixture_qualify(r, "ann");
     ASSERT_KIND(change_send_more(r, &send), SENT);
-    assert_true(change_see(r, "cat", "g", 4)->mention_all);
+    assert_true(change_fetch(r, "cat", "g", 4)->mention_all);
 }
 
 TEST(forwarded_message_keeps_its_author)
 {
     rig *r = group("bob");
     Mesh__Forwarded from = MESH__FORWARDED__INIT;
-    Mesh__Send send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "f1", "not mine");
-    from.chat = fixture_q(r, "secret");
+    Mesh__Send send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "f1", "not mine");
+    from.chat = fixture_qualify(r, "secret");
     from.seq = 7;
-    from.sender = fixture_q(r, "eve");
+    from.sender = fixture_qualify(r, "eve");
     send.forwarded = &from;
     ASSERT_KIND(change_send_more(r, &send), SENT);
-    const Mesh__Entry *seen = change_see(r, "ann", "g", 3);
-    assert_string_equal(seen->forwarded->sender, fixture_q(r, "eve"));
+    const Mesh__Entry *seen = change_fetch(r, "ann", "g", 3);
+    assert_string_equal(seen->forwarded->sender, fixture_qualify(r, "eve"));
     assert_string_equal(seen->forwarded->chat, "");
     ASSERT_FAULT(change_edit(r, "bob", "g", 3, "words of eve"), FAULT_DENIED);
     /* a retry after the original has become unreadable */
-    send = fixture_send_body(r, "bob", fixture_q(r, "g"), NULL, "f1", "");
+    send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "f1", "");
     from.sender = fixture_send_body(r, "bob", "", NULL, "", "").peer;
     send.forwarded = &from;
     Mesh__Msg *again = change_send_more(r, &send);
@@ -246,7 +246,7 @@ TEST(owner_assigns_roles)
     ASSERT_FAULT(change_role(r, "bob", "g", "bob", MESH__ROLE__ROLE_ADMIN), FAULT_DENIED);
     ASSERT_FAULT(change_role(r, "ann", "g", "eve", MESH__ROLE__ROLE_ADMIN), FAULT_NOT_FOUND);
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
-    assert_int_equal(change_see(r, "cat", "g", 3)->role, MESH__ROLE__ROLE_ADMIN);
+    assert_int_equal(change_fetch(r, "cat", "g", 3)->role, MESH__ROLE__ROLE_ADMIN);
     ASSERT_KIND(fixture_edit(r, "bob", "g", "e1", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     ASSERT_FAULT(change_role(r, "bob", "g", "cat", MESH__ROLE__ROLE_ADMIN), FAULT_DENIED);
     ASSERT_KIND(change_role(r, "ann", "g", "cat", MESH__ROLE__ROLE_ADMIN), SENT);
@@ -271,7 +271,7 @@ TEST(group_rules_set_the_permissions)
     rules.add = MESH__ROLE__ROLE_MEMBER;
     rules.post = MESH__ROLE__ROLE_ADMIN;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(change_see(r, "bob", "g", 3)->rules->rename, MESH__ROLE__ROLE_ADMIN); /* unchanged */
+    assert_int_equal(change_fetch(r, "bob", "g", 3)->rules->rename, MESH__ROLE__ROLE_ADMIN); /* unchanged */
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);

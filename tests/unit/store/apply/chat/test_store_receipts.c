@@ -8,15 +8,15 @@ TEST(receipts_go_from_sent_to_delivered_to_read)
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_hello(r, "bob", "laptop", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     size_t owed = fixture_rows(r, "o"); /* the message itself */
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_delivered_seq, 0);
 
-    ASSERT_KIND(fixture_got(r, "bob", "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(r, "bob", "phone", 1), DONE);
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_delivered_seq, 1);
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_read_seq, 0);
     uint64_t head = fixture_state(r, "ann", 0)->head;
-    ASSERT_KIND(fixture_got(r, "bob", "laptop", 1), DONE); /* a second device causes no update */
+    ASSERT_KIND(fixture_ack_delivered(r, "bob", "laptop", 1), DONE); /* a second device causes no update */
     assert_int_equal(fixture_state(r, "ann", 0)->head, head);
 
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
@@ -34,15 +34,15 @@ TEST(no_receipt_rows_are_written_unless_requested)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 1), DONE);
     Mesh__Read read = MESH__READ__INIT;
-    read.user = fixture_q(r, "bob");
+    read.user = fixture_qualify(r, "bob");
     read.chat = chat;
     read.seq = 1;
     MESH_MSG(msg, READ, read, &read);
     msg.key = chat;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     assert_int_equal(fixture_rows(r, "k"), 0);
     assert_int_equal(fixture_rows(r, "l"), 0);
     fixture_destroy(r);
@@ -51,7 +51,7 @@ TEST(no_receipt_rows_are_written_unless_requested)
 TEST(group_receipt_requires_all_other_members)
 {
     rig *r = fixture_ready();
-    char *room = fixture_q(r, "room");
+    char *room = fixture_qualify(r, "room");
     static const char *const users[] = { "ann", "bob", "cat" };
     for (size_t i = 0; i < 3; i++) {
         fixture_hello(r, users[i], "phone", 0, UINT64_MAX);
@@ -61,9 +61,9 @@ TEST(group_receipt_requires_all_other_members)
     fixture_post_text(r, "bob", "room", "three");
     ASSERT_KIND(fixture_read(r, "bob", room, 3), DONE);
     assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, 0);
-    assert_string_equal(fixture_who(r, "ann", room, 2), "bob:read cat:-");
-    ASSERT_KIND(fixture_got(r, "cat", "phone", 3), DONE);
-    assert_string_equal(fixture_who(r, "ann", room, 2), "bob:read cat:got");
+    assert_string_equal(fixture_receipts(r, "ann", room, 2), "bob:read cat:-");
+    ASSERT_KIND(fixture_ack_delivered(r, "cat", "phone", 3), DONE);
+    assert_string_equal(fixture_receipts(r, "ann", room, 2), "bob:read cat:got");
     assert_int_equal(fixture_chat_state(r, "ann", room)->others_delivered_seq, 3);
     ASSERT_KIND(fixture_read(r, "cat", room, 2), DONE);
     assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, 2);
@@ -78,7 +78,7 @@ TEST(group_receipt_requires_all_other_members)
 TEST(removed_member_does_not_block_receipts)
 {
     rig *r = fixture_ready();
-    char *room = fixture_q(r, "room");
+    char *room = fixture_qualify(r, "room");
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "room", "two");
@@ -90,14 +90,14 @@ TEST(removed_member_does_not_block_receipts)
     fixture_post_text(r, "ann", "room", "five");
     ASSERT_KIND(fixture_read(r, "bob", room, 5), DONE);
     assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, 2); /* dan joined later and has not read 5 */
-    assert_string_equal(fixture_who(r, "ann", room, 5), "bob:read dan:-");
+    assert_string_equal(fixture_receipts(r, "ann", room, 5), "bob:read dan:-");
     fixture_destroy(r);
 }
 
 TEST(earlier_messages_count_as_read_for_a_new_member)
 {
     rig *r = fixture_ready();
-    char *room = fixture_q(r, "room");
+    char *room = fixture_qualify(r, "room");
     fixture_hello(r, "dan", "phone", 0, UINT64_MAX);
     fixture_create(r, "ann", "room", "c1", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "room", "two");
@@ -117,21 +117,21 @@ TEST(hidden_read_receipts_reach_only_the_users_own_devices)
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_settings(r, "bob", true), DONE);
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_read_seq, 0);
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_delivered_seq, 1);
     assert_int_equal(fixture_chat_state(r, "bob", chat)->read_seq, 1);
-    assert_string_equal(fixture_who(r, "ann", chat, 1), "bob:got");
+    assert_string_equal(fixture_receipts(r, "ann", chat, 1), "bob:got");
 
-    fixture_say(r, "cat", "bob", "hello"); /* a chat created after the setting */
+    fixture_send_direct(r, "cat", "bob", "hello"); /* a chat created after the setting */
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "cat", "bob"), 1), DONE);
     assert_int_equal(fixture_chat_state(r, "cat", fixture_direct(r, "cat", "bob"))->others_read_seq, 0);
 
     ASSERT_KIND(fixture_settings(r, "bob", false), DONE);
-    assert_string_equal(fixture_who(r, "ann", chat, 1), "bob:read");
+    assert_string_equal(fixture_receipts(r, "ann", chat, 1), "bob:read");
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_read_seq, 1);
     fixture_destroy(r);
 }
@@ -141,7 +141,7 @@ TEST(reading_clears_marked_as_unread)
     rig *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_UNREAD, chat, 1), DONE);
     assert_true(fixture_chat_state(r, "bob", chat)->marked_unread);
@@ -159,8 +159,8 @@ TEST(read_all_marks_every_chat_as_read)
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
         fixture_hello(r, name, "phone", 0, UINT64_MAX);
-        fixture_say(r, name, "bob", "hello");
-        fixture_say(r, name, "bob", "are you there?");
+        fixture_send_direct(r, name, "bob", "hello");
+        fixture_send_direct(r, name, "bob", "are you there?");
     }
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_UNREAD, fixture_direct(r, "u3", "bob"), 1), DONE);
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_READ_ALL, "", 0), DONE);
@@ -180,8 +180,8 @@ TEST(first_attach_marks_existing_messages_as_delivered)
 {
     rig *r = fixture_ready();
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
-    fixture_say(r, "ann", "bob", "one");
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "two");
     Mesh__Attach attach = MESH__ATTACH__INIT;
     attach.session = 5;
     attach.fresh = true;

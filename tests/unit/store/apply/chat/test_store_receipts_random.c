@@ -79,7 +79,7 @@ static void add_entry(model *m, int by)
     m->author[++m->head] = by;
 }
 
-static void come_or_go(model *m, unsigned i)
+static void toggle_membership(model *m, unsigned i)
 {
     char id[16];
     person *p = &m->people[i];
@@ -96,7 +96,7 @@ static void step(model *m)
     unsigned i = below(m, PEOPLE), what = below(m, 100);
     person *p = &m->people[i];
     if (i > 0 && what < 2 && m->head > 1) {
-        come_or_go(m, i);
+        toggle_membership(m, i);
     } else if (!p->present) {
         return;
     } else if (what < 4) {
@@ -110,7 +110,7 @@ static void step(model *m)
         ASSERT_KIND(fixture_read(m->r, names[i], m->room, seq), DONE);
         p->read = seq > p->read ? seq : p->read;
     } else {
-        ASSERT_KIND(fixture_got(m->r, names[i], "phone", fixture_inbox(m->r, names[i], 0, 1)->head), DONE);
+        ASSERT_KIND(fixture_ack_delivered(m->r, names[i], "phone", fixture_inbox(m->r, names[i], 0, 1)->head), DONE);
         for (uint64_t seq = p->from; seq <= m->head; seq++) {
             p->delivered = m->author[seq] >= 0 && m->author[seq] != (int)i ? seq : p->delivered;
         }
@@ -118,7 +118,7 @@ static void step(model *m)
 }
 
 /* Hashes all state feed, member and position rows. */
-static uint64_t rows_of_marks(rig *r)
+static uint64_t hash_receipt_rows(rig *r)
 {
     uint64_t hash = 1469598103934665603u;
     for (const char *table = "klpu"; *table != '\0'; table++) {
@@ -136,12 +136,12 @@ static uint64_t rows_of_marks(rig *r)
 }
 
 /* Runs one random scenario and returns a hash of the rows. With `slow`, one member rarely reads, so that receipts
- * advance by hundreds at once. With `forgetful`, the store restarts at random. */
-static uint64_t play(uint64_t seed, bool slow, bool forgetful)
+ * advance by hundreds at once. With `restarts`, the store restarts at random. */
+static uint64_t run_scenario(uint64_t seed, bool slow, bool restarts)
 {
     model *m = mesh_alloc(sizeof *m);
     m->r = fixture_ready();
-    m->room = fixture_q(m->r, "room");
+    m->room = fixture_qualify(m->r, "room");
     m->rand.state = seed;
     for (int i = 0; i < PEOPLE; i++) {
         fixture_hello(m->r, names[i], "phone", 0, UINT64_MAX);
@@ -163,15 +163,15 @@ static uint64_t play(uint64_t seed, bool slow, bool forgetful)
         if (!slow || memcmp(&before, &m->people[5], sizeof before) != 0 || below(m, 50) == 0) {
             check(m);
         }
-        if (below(m, 60) == 0 && forgetful) {
+        if (below(m, 60) == 0 && restarts) {
             fixture_close(m->r);
             fixture_open(m->r);
             fixture_run(m->r);
         }
-        fixture_forget(m->r);
+        fixture_clear_seen(m->r);
     }
     check(m);
-    uint64_t rows = rows_of_marks(m->r);
+    uint64_t rows = hash_receipt_rows(m->r);
     fixture_destroy(m->r);
     free(m);
     return rows;
@@ -180,13 +180,14 @@ static uint64_t play(uint64_t seed, bool slow, bool forgetful)
 TEST(receipts_match_the_model)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
-        assert_true(play(seed, false, true) == play(seed, false, false)); /* the rows must not depend on the cache */
+        assert_true(run_scenario(seed, false, true) ==
+                    run_scenario(seed, false, false)); /* the rows must not depend on the cache */
     }
 }
 
 TEST(receipts_match_the_model_with_a_slow_reader)
 {
     for (uint64_t seed = 1; seed <= 3; seed++) {
-        (void)play(seed, true, true);
+        (void)run_scenario(seed, true, true);
     }
 }

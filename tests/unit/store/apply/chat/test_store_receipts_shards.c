@@ -13,11 +13,11 @@ typedef struct cast {
 static cast cast_new(void)
 {
     cast c = { .p = pair_new() };
-    c.ann = pair_somebody(c.p, "ann", 0);
+    c.ann = pair_name_on_shard(c.p, "ann", 0);
     for (unsigned i = 0;; i++) {
         char like[16];
         snprintf(like, sizeof like, "bob%u-", i);
-        c.bob = pair_somebody(c.p, like, 1);
+        c.bob = pair_name_on_shard(c.p, like, 1);
         c.chat = fixture_direct(c.p->shards[0], c.ann, c.bob);
         if (pair_of(c.p, c.chat) == c.p->shards[0]) {
             break;
@@ -33,9 +33,9 @@ static cast cast_new(void)
 TEST(receipts_cross_shards_through_the_outbox)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 0);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
@@ -51,10 +51,10 @@ TEST(receipts_cross_shards_through_the_outbox)
 TEST(receipts_survive_a_restart)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     c.p->deaf = true;
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_restart(c.p, 0);
     pair_restart(c.p, 1);
@@ -71,7 +71,7 @@ TEST(receipts_survive_a_restart)
 TEST(delayed_receipt_does_not_clear_marked_as_unread)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     c.bobs->now.wall += 5000; /* only this store's clock */
@@ -95,7 +95,7 @@ TEST(read_all_resumes_after_a_restart)
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
         char *chat = fixture_direct(c.anns, name, c.bob);
-        fixture_say(pair_of(c.p, chat), name, c.bob, "hello");
+        fixture_send_direct(pair_of(c.p, chat), name, c.bob, "hello");
     }
     pair_settle(c.p);
     ASSERT_KIND(fixture_set(c.bobs, c.bob, MESH__STATE_OP__STATE_READ_ALL, "", 0), DONE);
@@ -118,7 +118,7 @@ TEST(read_all_resumes_after_a_restart)
 TEST(hide_read_setting_reaches_chats_on_other_shards)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     ASSERT_KIND(fixture_settings(c.bobs, c.bob, true), DONE);
     pair_settle(c.p);
@@ -126,7 +126,7 @@ TEST(hide_read_setting_reaches_chats_on_other_shards)
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 0);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
-    assert_string_equal(strchr(fixture_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
+    assert_string_equal(strchr(fixture_receipts(c.chats, c.ann, c.chat, 1), ':'), ":got");
     pair_destroy(c.p);
 }
 
@@ -134,14 +134,14 @@ TEST(hide_read_setting_reaches_chats_on_other_shards)
 TEST(state_feed_and_receipts_move_with_their_slot)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     ASSERT_KIND(fixture_draft(c.bobs, c.bob, c.chat, "well", 0), DONE);
     pair_settle(c.p);
     uint64_t head = fixture_state(c.bobs, c.bob, 0)->head;
-    pair_move(c.p, fixture_q(c.bobs, c.bob), 0);
-    c.bobs = pair_of(c.p, fixture_q(c.bobs, c.bob));
+    pair_move(c.p, fixture_qualify(c.bobs, c.bob), 0);
+    c.bobs = pair_of(c.p, fixture_qualify(c.bobs, c.bob));
     assert_ptr_equal(c.bobs, c.p->shards[0]);
     assert_int_equal(fixture_state(c.bobs, c.bob, 0)->head, head);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->draft.len, 4);
@@ -149,7 +149,7 @@ TEST(state_feed_and_receipts_move_with_their_slot)
     pair_move(c.p, c.chat, 1);
     c.chats = pair_of(c.p, c.chat);
     assert_ptr_equal(c.chats, c.p->shards[1]);
-    assert_string_equal(strchr(fixture_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
+    assert_string_equal(strchr(fixture_receipts(c.chats, c.ann, c.chat, 1), ':'), ":got");
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
@@ -165,17 +165,17 @@ TEST(message_request_shows_no_receipt_if_its_notice_is_late)
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     settings.requests = true;
-    set.user = fixture_q(c.bobs, c.bob);
+    set.user = fixture_qualify(c.bobs, c.bob);
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(fixture_ask(c.bobs, &msg), DONE);
-    fixture_say(c.chats, c.ann, c.bob, "do you know me?");
+    ASSERT_KIND(fixture_call(c.bobs, &msg), DONE);
+    fixture_send_direct(c.chats, c.ann, c.bob, "do you know me?");
     pair_settle(c.p);
-    fixture_forget(c.bobs);
+    fixture_clear_seen(c.bobs);
     c.p->seen[1] = 0;
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     const Mesh__Marks *marks = NULL;
     for (size_t i = 0; i < c.bobs->n_seen; i++) {
         const Mesh__Msg *seen = c.bobs->seen[i].msg;
@@ -193,11 +193,11 @@ TEST(message_request_shows_no_receipt_if_its_notice_is_late)
 TEST(invalid_notices_change_nothing)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    fixture_forget(c.bobs);
+    fixture_clear_seen(c.bobs);
     c.p->seen[1] = 0;
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     const Mesh__Deliver *deliver = NULL;
     for (size_t i = 0; i < c.bobs->n_seen; i++) {
         deliver = c.bobs->seen[i].msg->body_case == MESH__MSG__BODY_DELIVER ? c.bobs->seen[i].msg->deliver : deliver;
@@ -214,17 +214,17 @@ TEST(invalid_notices_change_nothing)
     delivered.n_gaps = 1;
     delivered.gaps = gaps;
     MESH_MSG(msg, DELIVERED, delivered, &delivered);
-    fixture_give(c.bobs, FIXTURE_R1, &msg);
+    fixture_inject(c.bobs, FIXTURE_R1, &msg);
     assert_int_equal(store_core_error(c.bobs->core), MESH_OK);
 
     Mesh__Append append = MESH__APPEND__INIT;
     append.entry = deliver->entry;
     append.n_users = deliver->n_users;
     append.users = deliver->users;
-    deliver->entry->marks[0]->to = fixture_q(c.bobs, "somebody-else");
+    deliver->entry->marks[0]->to = fixture_qualify(c.bobs, "somebody-else");
     MESH_MSG(wrong, APPEND, append, &append);
     wrong.key = c.chat;
-    ASSERT_FAULT(fixture_ask(c.chats, &wrong), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_call(c.chats, &wrong), FAULT_MALFORMED);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
     pair_destroy(c.p);

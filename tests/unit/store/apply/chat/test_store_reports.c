@@ -6,13 +6,13 @@
 static Mesh__Msg *report(rig *r, const char *user, const char *chat, uint64_t seq, const char *reason)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
-    ask.user = fixture_q(r, user);
-    ask.chat = fixture_q(r, chat);
+    ask.user = fixture_qualify(r, user);
+    ask.chat = fixture_qualify(r, chat);
     ask.seq = seq;
     ask.reason = (char *)(uintptr_t)reason;
     MESH_MSG(msg, REPORT, report, &ask);
     msg.key = ask.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static const Mesh__ReportPage *list(rig *r, uint32_t limit, ProtobufCBinaryData after)
@@ -32,14 +32,14 @@ static const Mesh__ReportPage *all(rig *r)
     return list(r, 0, (ProtobufCBinaryData){ 0 });
 }
 
-static Mesh__Msg *take_off(rig *r, const char *chat, uint64_t seq)
+static Mesh__Msg *resolve_report(rig *r, const char *chat, uint64_t seq)
 {
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
-    done.chat = fixture_q(r, chat);
+    done.chat = fixture_qualify(r, chat);
     done.seq = seq;
     MESH_MSG(msg, REPORT_DONE, report_done, &done);
     msg.key = done.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(report_stores_the_message_and_the_reasons)
@@ -87,8 +87,8 @@ TEST(reports_are_paginated_limited_and_removable)
     assert_int_equal(rest->n_items, STORE_REPORTS_CHAT - 60);
     assert_false(rest->has_more);
     assert_int_equal(rest->items[0]->entry->seq, 62);
-    ASSERT_KIND(take_off(r, "g1", 2), DONE);
-    ASSERT_FAULT(take_off(r, "g1", 2), FAULT_NOT_FOUND);
+    ASSERT_KIND(resolve_report(r, "g1", 2), DONE);
+    ASSERT_FAULT(resolve_report(r, "g1", 2), FAULT_NOT_FOUND);
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT - 1);
     ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE); /* below the limit again */
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT);

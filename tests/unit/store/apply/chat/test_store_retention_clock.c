@@ -27,8 +27,8 @@ static rig *with_messages(const char *days)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, days);
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "ann", "bob", "and so on");
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", "and so on");
     fixture_pass_days(r, 1);
     return r;
 }
@@ -39,7 +39,7 @@ TEST(forward_clock_jump_is_not_trusted)
     r->now.wall += MONTH_MS;
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
-    (void)fixture_say(r, "ann", "bob", "what year is it?");
+    (void)fixture_send_direct(r, "ann", "bob", "what year is it?");
     fixture_keep_days(r, "7"); /* the next leader does not trust it either */
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
@@ -49,7 +49,7 @@ TEST(forward_clock_jump_is_not_trusted)
     assert_int_equal(ahead(r), 0);
     assert_int_equal(fixture_rows(r, "m"), 3);
     fixture_pass_days(r, 5); /* elapsed days count, but the jump does not */
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
@@ -61,7 +61,7 @@ TEST(clock_jump_is_accepted_after_three_days)
     assert_int_equal(fixture_rows(r, "m"), 2);
     fixture_pass_hours(r, 3);
     assert_int_equal(ahead(r), 0);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
@@ -74,7 +74,7 @@ TEST(expiry_continues_while_the_clock_is_not_trusted)
     assert_int_equal(fixture_rows(r, "m"), 2);
     fixture_pass_hours(r, 6);
     assert_true(ahead(r) > 0);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
@@ -82,8 +82,8 @@ TEST(expiry_continues_while_the_clock_is_not_trusted)
 TEST(initial_clock_is_checked_against_the_last_message)
 {
     rig *r = fixture_ready();
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "ann", "bob", "and so on");
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", "and so on");
     r->now.wall += MONTH_MS;
     fixture_keep_days(r, "7");
     fixture_pass_hours(r, 24);
@@ -121,9 +121,9 @@ TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "young"), SENT);
     ASSERT_KIND(keep(r, "ann", "g", 1), SENT);
     fixture_pass_days(r, 1);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 2);
     fixture_pass_days(r, 2);
     assert_int_equal(fixture_rows(r, "m"), 1);
@@ -133,18 +133,18 @@ TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
 /* Trimming removes the oldest inbox rows of all chats, which forces an offline device to resync. */
 TEST(shorter_retention_trims_inboxes_only_after_the_same_delay)
 {
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     const char *chat = fixture_direct(r, "ann", "bob");
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "ann", "bob", "and so on");
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", "and so on");
     fixture_pass_days(r, 5);
     ASSERT_KIND(keep(r, "ann", chat, 1), SENT);
     fixture_pass_days(r, 2);
-    (void)fixture_say(r, "ann", "bob", "before it counts");
+    (void)fixture_send_direct(r, "ann", "bob", "before it counts");
     assert_false(fixture_hello(r, "bob", "phone", era, 1)->attached->resync);
     fixture_pass_days(r, 2);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync);
     fixture_destroy(r);
 }
@@ -155,24 +155,24 @@ TEST(group_avatar_outlives_expired_messages)
     fixture_keep_days(r, "2");
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
-    ASSERT_KIND(change_picture(r, "ann", "g", "parley:one"), SENT);
+    ASSERT_KIND(change_avatar(r, "ann", "g", "parley:one"), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "the last one"), SENT);
     fixture_pass_days(r, 4);
-    assert_int_equal(change_find(r, CANARY), 0);
-    assert_string_equal(fixture_summary(r, "bob", fixture_q(r, "g"))->picture->ref, "parley:one");
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
+    assert_string_equal(fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture->ref, "parley:one");
     /* the lookup that a download uses */
-    assert_string_equal(change_see(r, "bob", "g", 3)->attachments[0]->ref, "parley:one");
-    ASSERT_KIND(change_picture(r, "ann", "g", "parley:two"), SENT);
+    assert_string_equal(change_fetch(r, "bob", "g", 3)->attachments[0]->ref, "parley:one");
+    ASSERT_KIND(change_avatar(r, "ann", "g", "parley:two"), SENT);
     fixture_pass_days(r, 4);
-    assert_int_equal(change_find(r, "parley:one"), 0);
+    assert_int_equal(change_count_rows_with(r, "parley:one"), 0);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "and on"), SENT);
     fixture_pass_days(r, 4);
-    assert_string_equal(fixture_summary(r, "bob", fixture_q(r, "g"))->picture->ref, "parley:two");
-    uint64_t seq = fixture_summary(r, "bob", fixture_q(r, "g"))->picture->seq;
+    assert_string_equal(fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture->ref, "parley:two");
+    uint64_t seq = fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture->seq;
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, seq), SENT);
-    assert_int_equal(change_find(r, "parley:two"), 0);
-    assert_null(fixture_summary(r, "bob", fixture_q(r, "g"))->picture);
+    assert_int_equal(change_count_rows_with(r, "parley:two"), 0);
+    assert_null(fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture);
     fixture_destroy(r);
 }
 
@@ -181,9 +181,9 @@ TEST(group_avatar_outlives_expired_messages)
 TEST(both_users_can_set_the_retention_of_a_direct_chat)
 {
     Mesh__Rules more = MESH__RULES__INIT;
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     const char *chat = fixture_direct(r, "ann", "bob");
-    (void)fixture_say(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
     ASSERT_FAULT(keep(r, "cyd", chat, 4), FAULT_NOT_FOUND);
     more.pin = MESH__ROLE__ROLE_ADMIN;
     ASSERT_FAULT(change_rules(r, "ann", chat, more), FAULT_DENIED);
@@ -192,14 +192,14 @@ TEST(both_users_can_set_the_retention_of_a_direct_chat)
     ASSERT_KIND(keep(r, "bob", chat, 5), SENT);
     ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* already set */
     assert_int_equal(fixture_summary(r, "ann", chat)->rules->keep_days, 5);
-    const Mesh__Entry *told = change_see(r, "ann", chat, 3);
+    const Mesh__Entry *told = change_fetch(r, "ann", chat, 3);
     assert_int_equal(told->kind, MESH__ENTRY_KIND__ENTRY_RULES);
-    assert_string_equal(told->sender, fixture_q(r, "bob"));
+    assert_string_equal(told->sender, fixture_qualify(r, "bob"));
     assert_true(told->rules->keep_days == 5 && told->rules->post == MESH__ROLE__ROLE_NONE);
     fixture_pass_days(r, 4);
     assert_int_equal(fixture_rows(r, "m"), 3);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 1);
     fixture_destroy(r);
 }
@@ -207,24 +207,24 @@ TEST(both_users_can_set_the_retention_of_a_direct_chat)
 /* Eve's messages may be bob's only evidence. */
 TEST(blocked_user_cannot_expire_messages)
 {
-    rig *r = fixture_with_people("eve bob", NULL);
+    rig *r = fixture_with_users("eve bob", NULL);
     const char *chat = fixture_direct(r, "eve", "bob");
-    (void)fixture_say(r, "eve", "bob", CANARY);
-    (void)fixture_say(r, "eve", "bob", "and more of it");
+    (void)fixture_send_direct(r, "eve", "bob", CANARY);
+    (void)fixture_send_direct(r, "eve", "bob", "and more of it");
     ASSERT_KIND(keep(r, "eve", chat, 1), SENT);
     ASSERT_KIND(fixture_block(r, "bob", "eve", true), DONE);
     fixture_run(r);
     fixture_pass_days(r, 5);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* eve must not notice the block */
     ASSERT_FAULT(keep(r, "bob", chat, 3), FAULT_DENIED);
     fixture_pass_days(r, 5);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     ASSERT_KIND(fixture_block(r, "bob", "eve", false), DONE);
     fixture_run(r);
     fixture_pass_days(r, 3);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }

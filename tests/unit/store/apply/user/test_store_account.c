@@ -3,35 +3,35 @@
 #include "store/apply/user/account.h"
 #include "tests/fixtures/store/blocks.h"
 
-static Mesh__Msg *make(rig *r, const char *user, const char *hash)
+static Mesh__Msg *register_user(rig *r, const char *user, const char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = fixture_q(r, user);
+    add.user = fixture_qualify(r, user);
     add.password = (char *)(uintptr_t)hash;
     MESH_MSG(msg, USER_ADD, user_add, &add);
     msg.key = add.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static const Mesh__Account *account(rig *r, const char *user, const char *device)
 {
     Mesh__AccountAsk ask = MESH__ACCOUNT_ASK__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.device = (char *)(uintptr_t)device;
     MESH_MSG(msg, ACCOUNT_ASK, account_ask, &ask);
     msg.key = ask.user;
-    const Mesh__Msg *answer = fixture_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, ACCOUNT);
     return answer->account;
 }
 
 static Mesh__Msg *revoke(rig *r, const char *user, Mesh__Revoke with)
 {
-    with.user = fixture_q(r, user);
+    with.user = fixture_qualify(r, user);
     MESH_MSG(msg, REVOKE, revoke, &with);
     msg.key = with.user;
     msg.epoch = 9;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static Mesh__Revoke change(const char *was, const char *password)
@@ -52,11 +52,11 @@ static void restart(rig *r)
 
 TEST(user_id_can_be_registered_once)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    ASSERT_FAULT(make(r, "ann", "hash"), FAULT_CONFLICT); /* she has logged in with a token */
-    ASSERT_KIND(make(r, "bob", "hash"), DONE);
-    ASSERT_KIND(make(r, "bob", "hash"), DONE); /* retry */
-    ASSERT_FAULT(make(r, "bob", "other"), FAULT_CONFLICT);
+    rig *r = fixture_with_users("ann", NULL);
+    ASSERT_FAULT(register_user(r, "ann", "hash"), FAULT_CONFLICT); /* she has logged in with a token */
+    ASSERT_KIND(register_user(r, "bob", "hash"), DONE);
+    ASSERT_KIND(register_user(r, "bob", "hash"), DONE); /* retry */
+    ASSERT_FAULT(register_user(r, "bob", "other"), FAULT_CONFLICT);
     restart(r);
     assert_string_equal(account(r, "bob", "")->password, "hash");
     assert_string_equal(account(r, "ann", "")->password, "");
@@ -66,8 +66,8 @@ TEST(user_id_can_be_registered_once)
 
 TEST(password_change_revokes_all_tokens)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    ASSERT_KIND(make(r, "bob", "one"), DONE);
+    rig *r = fixture_with_users("ann", NULL);
+    ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     ASSERT_FAULT(revoke(r, "ann", change("", "two")), FAULT_NOT_FOUND);
     ASSERT_FAULT(revoke(r, "bob", change("else", "two")), FAULT_CONFLICT);
     assert_int_equal(account(r, "bob", "phone")->voided_ms, 0);
@@ -90,8 +90,8 @@ TEST(password_change_revokes_all_tokens)
 TEST(revocation_reports_an_unknown_user)
 {
     const Mesh__Revoke all = MESH__REVOKE__INIT;
-    rig *r = fixture_with_people("ann", NULL);
-    ASSERT_KIND(make(r, "bob", "one"), DONE);
+    rig *r = fixture_with_users("ann", NULL);
+    ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     assert_true(revoke(r, "zeo", all)->done->never_came);
     assert_true(revoke(r, "zeo", all)->done->never_came); /* retry */
     assert_true(account(r, "zeo", "")->voided_ms > 0);
@@ -103,18 +103,18 @@ TEST(revocation_reports_an_unknown_user)
 static Mesh__Msg *put(rig *r, const char *user, const char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = fixture_q(r, user);
+    add.user = fixture_qualify(r, user);
     add.password = (char *)(uintptr_t)hash;
     MESH_MSG(msg, USER_PUT, user_put, &add);
     msg.key = add.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* This also works for token users and deleted accounts, because the backend is trusted to identify them. */
 TEST(backend_can_set_the_first_password)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    ASSERT_FAULT(make(r, "ann", "own"), FAULT_CONFLICT);
+    rig *r = fixture_with_users("ann", NULL);
+    ASSERT_FAULT(register_user(r, "ann", "own"), FAULT_CONFLICT);
     ASSERT_KIND(put(r, "ann", "first"), DONE);
     ASSERT_KIND(put(r, "ann", "first"), DONE); /* retry */
     ASSERT_FAULT(put(r, "ann", "second"), FAULT_CONFLICT);
@@ -128,13 +128,13 @@ TEST(backend_can_set_the_first_password)
 
 TEST(id_of_a_deleted_account_cannot_be_registered)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    ASSERT_KIND(make(r, "bob", "one"), DONE);
+    rig *r = fixture_with_users("ann", NULL);
+    ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     restart(r);
     assert_string_equal(account(r, "bob", "")->password, "");
-    ASSERT_FAULT(make(r, "bob", "two"), FAULT_CONFLICT);
+    ASSERT_FAULT(register_user(r, "bob", "two"), FAULT_CONFLICT);
     fixture_destroy(r);
 }
 
@@ -143,13 +143,13 @@ static Mesh__Msg *write_to(rig *r, const char *user, const char *peer)
     Mesh__Send send = fixture_send_body(r, user, fixture_direct(r, user, peer), peer, fixture_id(r), "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* Apps with an API key and users of the HTTP API act without a device. */
 TEST(id_used_without_a_device_cannot_be_registered)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(write_to(r, "app", "ann"), SENT);
     ASSERT_KIND(write_to(r, "ann", "bob"), SENT);
     Mesh__Revoke phone = MESH__REVOKE__INIT;
@@ -157,45 +157,45 @@ TEST(id_used_without_a_device_cannot_be_registered)
     ASSERT_KIND(revoke(r, "cyd", phone), DONE);
     fixture_run(r);
     restart(r);
-    ASSERT_FAULT(make(r, "app", "hash"), FAULT_CONFLICT);
-    ASSERT_FAULT(make(r, "cyd", "hash"), FAULT_CONFLICT);
-    ASSERT_KIND(make(r, "bob", "hash"), DONE); /* this ID has only received messages */
+    ASSERT_FAULT(register_user(r, "app", "hash"), FAULT_CONFLICT);
+    ASSERT_FAULT(register_user(r, "cyd", "hash"), FAULT_CONFLICT);
+    ASSERT_KIND(register_user(r, "bob", "hash"), DONE); /* this ID has only received messages */
     fixture_destroy(r);
 }
 
 /* Redeems a code issued `issued` ms after the start of the test. `by` identifies the request. */
-static Mesh__Msg *use(rig *r, const char *jti, uint64_t issued, const char *by)
+static Mesh__Msg *use_code(rig *r, const char *jti, uint64_t issued, const char *by)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
     token.issued_ms = FIXTURE_WALL + issued;
     token.jti = (char *)(uintptr_t)jti;
     Mesh__CodeUse code = MESH__CODE_USE__INIT;
-    code.user = fixture_q(r, "bob");
+    code.user = fixture_qualify(r, "bob");
     code.token = &token;
     code.by = (char *)(uintptr_t)by;
     code.until_ms = token.issued_ms + 100000;
     MESH_MSG(msg, CODE_USE, code_use, &code);
     msg.key = code.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(code_can_be_used_once)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    ASSERT_KIND(use(r, "one", 0, "first"), DONE);
-    ASSERT_KIND(use(r, "one", 0, "first"), DONE); /* retry */
-    ASSERT_FAULT(use(r, "one", 0, "second"), FAULT_CONFLICT);
+    rig *r = fixture_with_users("ann", NULL);
+    ASSERT_KIND(use_code(r, "one", 0, "first"), DONE);
+    ASSERT_KIND(use_code(r, "one", 0, "first"), DONE); /* retry */
+    ASSERT_FAULT(use_code(r, "one", 0, "second"), FAULT_CONFLICT);
     restart(r);
-    ASSERT_FAULT(use(r, "one", 0, "second"), FAULT_CONFLICT);
-    ASSERT_KIND(use(r, "one", 0, "first"), DONE);
-    ASSERT_KIND(use(r, "two", 0, "second"), DONE);
+    ASSERT_FAULT(use_code(r, "one", 0, "second"), FAULT_CONFLICT);
+    ASSERT_KIND(use_code(r, "one", 0, "first"), DONE);
+    ASSERT_KIND(use_code(r, "two", 0, "second"), DONE);
     fixture_sleep(r, 1000);
     ASSERT_KIND(revoke(r, "bob", (Mesh__Revoke)MESH__REVOKE__INIT), DONE); /* revokes all of bob's tokens */
-    ASSERT_FAULT(use(r, "one", 0, "first"), FAULT_UNAUTHORIZED);
-    ASSERT_FAULT(use(r, "three", 0, "third"), FAULT_UNAUTHORIZED);
-    ASSERT_KIND(use(r, "four", 5000, "third"), DONE);
-    ASSERT_FAULT(use(r, "", 5000, "third"), FAULT_MALFORMED);
-    ASSERT_FAULT(use(r, "five", 5000, ""), FAULT_MALFORMED);
+    ASSERT_FAULT(use_code(r, "one", 0, "first"), FAULT_UNAUTHORIZED);
+    ASSERT_FAULT(use_code(r, "three", 0, "third"), FAULT_UNAUTHORIZED);
+    ASSERT_KIND(use_code(r, "four", 5000, "third"), DONE);
+    ASSERT_FAULT(use_code(r, "", 5000, "third"), FAULT_MALFORMED);
+    ASSERT_FAULT(use_code(r, "five", 5000, ""), FAULT_MALFORMED);
     fixture_destroy(r);
 }
 
@@ -203,43 +203,43 @@ TEST(code_can_be_used_once)
 TEST(expired_codes_do_not_count_towards_the_limit)
 {
     char jti[16];
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_REVOKED_TOKENS_MAX; i++) {
         (void)snprintf(jti, sizeof jti, "code%u", i);
-        ASSERT_KIND(use(r, jti, 0, "ann"), DONE);
+        ASSERT_KIND(use_code(r, jti, 0, "ann"), DONE);
     }
-    ASSERT_FAULT(use(r, "more", 0, "ann"), FAULT_RATE_LIMITED);
+    ASSERT_FAULT(use_code(r, "more", 0, "ann"), FAULT_RATE_LIMITED);
     Mesh__Revoke phone = MESH__REVOKE__INIT;
     phone.device = mesh_arena_strdup(r->arena, "phone");
     ASSERT_KIND(revoke(r, "bob", phone), DONE); /* a revocation works even at the limit */
     fixture_sleep(r, 200000);
-    ASSERT_KIND(use(r, "more", 200000, "ann"), DONE);
-    ASSERT_FAULT(use(r, "more", 200000, "bob"), FAULT_CONFLICT);
+    ASSERT_KIND(use_code(r, "more", 200000, "ann"), DONE);
+    ASSERT_FAULT(use_code(r, "more", 200000, "bob"), FAULT_CONFLICT);
     fixture_destroy(r);
 }
 
 static Mesh__Msg *card(rig *r, const char *user, bool known)
 {
     Mesh__CardAsk ask = MESH__CARD_ASK__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.known = known;
     MESH_MSG(msg, CARD_ASK, card_ask, &ask);
     msg.key = ask.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(profile_is_kept_until_the_account_is_deleted)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
     fields.avatar = mesh_arena_strdup(r->arena, "avatars/bob");
     Mesh__CardSet set = MESH__CARD_SET__INIT;
-    set.user = fixture_q(r, "bob");
+    set.user = fixture_qualify(r, "bob");
     set.card = &fields;
     MESH_MSG(msg, CARD_SET, card_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(make(r, "bob", "one"), DONE);
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(register_user(r, "bob", "one"), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     ASSERT_KIND(fixture_rename(r, "bob", "Bob"), DONE);
     restart(r);
     const Mesh__Msg *bob = card(r, "bob", true);
@@ -260,18 +260,18 @@ static void set(rig *r, const char *user, const char *name, const char *avatar)
     Mesh__Card fields = MESH__CARD__INIT;
     fields.avatar = (char *)(uintptr_t)avatar;
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = fixture_q(r, user);
+    add.user = fixture_qualify(r, user);
     add.name = (char *)(uintptr_t)name;
     add.card = &fields;
     MESH_MSG(msg, USER_ADD, user_add, &add);
     msg.key = add.user;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
 }
 
 TEST(old_device_does_not_revive_a_deleted_account)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    ASSERT_KIND(make(r, "bob", "one"), DONE);
+    rig *r = fixture_with_users("ann", NULL);
+    ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_sleep(r, 1000);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
@@ -281,17 +281,17 @@ TEST(old_device_does_not_revive_a_deleted_account)
 
 TEST(backend_can_remove_an_avatar)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
     fields.locale = mesh_arena_strdup(r->arena, "de");
     Mesh__UserAdd to = MESH__USER_ADD__INIT;
-    to.user = fixture_q(r, "bob");
+    to.user = fixture_qualify(r, "bob");
     to.card = &fields;
     to.no_avatar = true;
     MESH_MSG(msg, USER_PUT, user_put, &to);
     msg.key = to.user;
     set(r, "bob", "Bob", "a/1");
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     restart(r);
     assert_string_equal(card(r, "bob", true)->card->avatar, "");
     assert_string_equal(card(r, "bob", true)->card->locale, "de");
@@ -301,7 +301,7 @@ TEST(backend_can_remove_an_avatar)
 
 TEST(backend_can_set_a_profile)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     set(r, "bob", "Bob", "a/1");
     set(r, "bob", "", "a/2");
     restart(r);
@@ -311,12 +311,12 @@ TEST(backend_can_set_a_profile)
     assert_string_equal(card(r, "bob", true)->card->name, "Robert");
     assert_string_equal(card(r, "bob", true)->card->avatar, "a/2");
     Mesh__Cards ask = MESH__CARDS__INIT;
-    char *users[] = { fixture_q(r, "zeo"), fixture_q(r, "bob"), fixture_q(r, "ann") };
+    char *users[] = { fixture_qualify(r, "zeo"), fixture_qualify(r, "bob"), fixture_qualify(r, "ann") };
     ask.users = users;
     ask.n_users = 3;
     MESH_MSG(msg, CARDS, cards, &ask);
     msg.key = users[0];
-    const Mesh__Msg *answer = fixture_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, CARDS);
     assert_int_equal(answer->cards->n_found, 2);
     assert_int_equal(answer->cards->n_rest, 0);
@@ -327,14 +327,14 @@ TEST(backend_can_set_a_profile)
 static Mesh__Msg *spend_once(rig *r, Mesh__SpendKind kind, uint64_t amount, uint64_t request)
 {
     Mesh__Spend spend = MESH__SPEND__INIT;
-    spend.user = fixture_q(r, "ann");
+    spend.user = fixture_qualify(r, "ann");
     spend.kind = kind;
     spend.amount = amount;
     spend.limit = 100;
     spend.request = request;
     MESH_MSG(msg, SPEND, spend, &spend);
     msg.key = spend.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static Mesh__Msg *spend(rig *r, Mesh__SpendKind kind, uint64_t amount)
@@ -344,7 +344,7 @@ static Mesh__Msg *spend(rig *r, Mesh__SpendKind kind, uint64_t amount)
 
 TEST(retried_request_counts_once_towards_the_quota)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     restart(r);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
@@ -359,7 +359,7 @@ TEST(retried_request_counts_once_towards_the_quota)
 
 TEST(quota_deduplicates_only_recent_requests)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (uint64_t i = 1; i <= STORE_SPEND_REQUESTS + 1; i++) {
         ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 0, i), DONE);
     }
@@ -371,7 +371,7 @@ TEST(quota_deduplicates_only_recent_requests)
 
 TEST(daily_quotas_are_enforced_per_kind)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 60), DONE);
     fixture_sleep(r, 3600000);
     restart(r);
@@ -393,9 +393,9 @@ TEST(daily_quotas_are_enforced_per_kind)
 TEST(invalid_account_fields_are_rejected)
 {
     static char hash[200];
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     memset(hash, 'h', sizeof hash - 1);
-    ASSERT_FAULT(make(r, "bob", hash), FAULT_MALFORMED);
+    ASSERT_FAULT(register_user(r, "bob", hash), FAULT_MALFORMED);
     Mesh__Revoke one_device = change("a", "b");
     one_device.device = mesh_arena_strdup(r->arena, "phone");
     ASSERT_FAULT(revoke(r, "bob", one_device), FAULT_MALFORMED);

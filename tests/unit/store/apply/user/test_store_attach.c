@@ -33,7 +33,7 @@ TEST(retried_attach_keeps_its_generation)
     rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
     ASSERT_GENERATION(hello(r, 11, 0), 1);
-    (void)fixture_say(r, "ann", "bob", "hi");
+    (void)fixture_send_direct(r, "ann", "bob", "hi");
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 1), DONE);
     fixture_close(r);
     fixture_open(r);
@@ -54,7 +54,7 @@ TEST(duplicate_attaches_in_one_log_entry_share_a_generation)
     uint64_t corr[2];
     for (int i = 0; i < 2; i++) {
         Mesh__Attach attach = MESH__ATTACH__INIT;
-        attach.user = fixture_q(r, "bob");
+        attach.user = fixture_qualify(r, "bob");
         attach.device = (char[]){ "phone" };
         attach.session = 11;
         attach.fresh = true;
@@ -63,8 +63,8 @@ TEST(duplicate_attaches_in_one_log_entry_share_a_generation)
         corr[i] = fixture_post(r, FIXTURE_R1, &msg);
     }
     fixture_run(r);
-    ASSERT_GENERATION(fixture_answer(r, corr[0]), 1);
-    ASSERT_GENERATION(fixture_answer(r, corr[1]), 1);
+    ASSERT_GENERATION(fixture_find_response(r, corr[0]), 1);
+    ASSERT_GENERATION(fixture_find_response(r, corr[1]), 1);
     fixture_destroy(r);
 }
 
@@ -100,7 +100,7 @@ static uint64_t apply(rig *r, uint64_t session, bool once)
     mesh_buf payload = { 0 }, frame = { 0 };
     uint64_t generation = 0;
     Mesh__Attach attach = MESH__ATTACH__INIT;
-    attach.user = fixture_q(r, "bob");
+    attach.user = fixture_qualify(r, "bob");
     attach.device = (char[]){ "phone" };
     attach.session = session;
     attach.fresh = true;
@@ -125,7 +125,7 @@ static const Store__DeviceRow *device_row(rig *r)
     store_key key;
     mesh_buf value = { 0 };
     ProtobufCMessage *stored;
-    const char *bob = fixture_q(r, "bob");
+    const char *bob = fixture_qualify(r, "bob");
     store_key_device(&key, mesh_id_slot(mesh_conf_hash_key(r->conf), bob), bob, "phone");
     assert_int_equal(store_kv_get(r->kv, store_key_slice(&key), &value), MESH_OK);
     assert_int_equal(mesh_wire_unpack(&store__device_row__descriptor, mesh_buf_slice(&value), r->arena, &stored),
@@ -157,7 +157,7 @@ TEST(attach_from_an_older_log_keeps_its_old_meaning)
 TEST(fields_unknown_to_an_older_leader_change_no_row)
 {
     rig *r = fixture_ready();
-    char *bob = fixture_q(r, "bob");
+    char *bob = fixture_qualify(r, "bob");
     store_user *user;
     for (int once = 0; once < 2; once++) {
         assert_int_equal(apply(r, 11, once == 1), 1 + once);
@@ -222,8 +222,8 @@ TEST(session_is_not_stored_below_its_feature_level)
 {
     rig *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
-    (void)fixture_say(r, "ann", "bob", "hi");
-    (void)fixture_say(r, "ann", "bob", "and");
+    (void)fixture_send_direct(r, "ann", "bob", "hi");
+    (void)fixture_send_direct(r, "ann", "bob", "and");
     ASSERT_KIND(fixture_ack(r, "bob", "phone", 1), DONE);
     assert_int_equal(session_in_row(r), 11);
     r->core->fsm->level = 0;
@@ -237,9 +237,9 @@ TEST(attach_once_from_a_router_is_rejected)
     rig *r = fixture_ready();
     Mesh__Attach attach = MESH__ATTACH__INIT;
     MESH_MSG(msg, ATTACH_ONCE, attach_once, &attach);
-    attach.user = fixture_q(r, "bob");
+    attach.user = fixture_qualify(r, "bob");
     attach.device = (char[]){ "phone" };
     msg.key = attach.user;
-    ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_call(r, &msg), FAULT_MALFORMED);
     fixture_destroy(r);
 }

@@ -13,11 +13,11 @@ typedef struct cast {
 static cast cast_new(void)
 {
     cast c = { .p = pair_new() };
-    c.bob = pair_somebody(c.p, "bob", 0);
+    c.bob = pair_name_on_shard(c.p, "bob", 0);
     for (unsigned i = 0;; i++) {
         char like[16];
         snprintf(like, sizeof like, "ann%u-", i);
-        c.ann = pair_somebody(c.p, like, 1);
+        c.ann = pair_name_on_shard(c.p, like, 1);
         c.chat = fixture_direct(c.p->shards[0], c.ann, c.bob);
         if (pair_of(c.p, c.chat) == c.p->shards[0]) {
             break;
@@ -36,14 +36,14 @@ TEST(block_reaches_a_chat_on_another_shard)
     ASSERT_KIND(fixture_block(c.anns, c.ann, c.bob, true), DONE); /* before the chat exists */
     pair_restart(c.p, 1);
     pair_settle(c.p);
-    fixture_say(c.bobs, c.bob, c.ann, "one");
+    fixture_send_direct(c.bobs, c.bob, c.ann, "one");
     pair_settle(c.p);
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 0);
     ASSERT_FAULT(fixture_send(c.bobs, c.ann, c.chat, c.bob, "m", "hi"), FAULT_DENIED);
     ASSERT_KIND(fixture_block(c.anns, c.ann, c.bob, false), DONE);
     c.p->lost = 2; /* the notice arrives twice */
     pair_settle(c.p);
-    fixture_say(c.bobs, c.bob, c.ann, "two");
+    fixture_send_direct(c.bobs, c.bob, c.ann, "two");
     pair_settle(c.p);
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
     assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "2");
@@ -54,27 +54,27 @@ TEST(name_reaches_a_chat_on_another_shard)
 {
     cast c = cast_new();
     ASSERT_KIND(fixture_rename(c.anns, c.ann, "Ann"), DONE);
-    fixture_say(c.bobs, c.bob, c.ann, "one");
+    fixture_send_direct(c.bobs, c.bob, c.ann, "one");
     pair_settle(c.p);
-    assert_string_equal(fixture_named(c.bobs, c.bob, c.chat, c.ann), "Ann");
+    assert_string_equal(fixture_member_name(c.bobs, c.bob, c.chat, c.ann), "Ann");
     ASSERT_KIND(fixture_rename(c.anns, c.ann, "Anna"), DONE);
     pair_settle(c.p);
-    assert_string_equal(fixture_named(c.bobs, c.bob, c.chat, c.ann), "Anna");
+    assert_string_equal(fixture_member_name(c.bobs, c.bob, c.chat, c.ann), "Anna");
     pair_destroy(c.p);
 }
 
 TEST(leaving_a_chat_reaches_the_users_shard)
 {
     cast c = cast_new();
-    fixture_say(c.bobs, c.ann, c.bob, "one");
+    fixture_send_direct(c.bobs, c.ann, c.bob, "one");
     pair_settle(c.p);
     ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    fixture_say(c.bobs, c.bob, c.ann, "two");
+    fixture_send_direct(c.bobs, c.bob, c.ann, "two");
     pair_settle(c.p);
     assert_true(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
     ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "m", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    fixture_say(c.bobs, c.ann, c.bob, "three"); /* before the notice of her second leave arrives */
+    fixture_send_direct(c.bobs, c.ann, c.bob, "three"); /* before the notice of her second leave arrives */
     pair_settle(c.p);
     assert_false(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "1 3");

@@ -7,7 +7,7 @@
 
 TEST(contacts_are_named_and_paginated)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "dan", true), DONE);
     ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE);
     ASSERT_KIND(fixture_contact(r, "ann", "nobody-has-this-id", true), DONE);
@@ -34,7 +34,7 @@ TEST(contacts_are_named_and_paginated)
 
 TEST(invalid_contacts_are_rejected)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_FAULT(fixture_contact(r, "ann", "ann", true), FAULT_INVALID);
     ASSERT_FAULT(fixture_contact_named(r, "ann", "bob", "a\nb"), FAULT_INVALID);
     assert_string_equal(fixture_contacts(r, "ann", "", 0), "");
@@ -50,15 +50,15 @@ static const char *person(rig *r, unsigned i)
 
 TEST(number_of_contacts_is_limited)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_MAX; i++) {
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
     /* an existing contact can still be renamed */
     ASSERT_KIND(fixture_contact_named(r, "ann", person(r, 7), "Seven"), DONE);
-    assert_string_equal(fixture_may(r, "ann", "more"), "0");
+    assert_string_equal(fixture_visibility(r, "ann", "more"), "0");
     ASSERT_KIND(fixture_contact(r, "ann", person(r, 0), false), DONE);
     ASSERT_KIND(fixture_contact(r, "ann", "more", true), DONE);
     ASSERT_FAULT(fixture_contact(r, "ann", person(r, 0), true), FAULT_INVALID);
@@ -68,11 +68,11 @@ TEST(number_of_contacts_is_limited)
 /* Rows of removed contacts are kept, because devices must learn of the removal. */
 TEST(rows_of_former_contacts_are_bounded)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_EVER; i++) {
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), false), DONE);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
     ASSERT_KIND(fixture_contact(r, "ann", person(r, 3), true), DONE);
@@ -88,7 +88,7 @@ static const Mesh__Status *status_for_eve(rig *r, const char *user)
 
 TEST(status_can_be_set_and_expires)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     assert_null(status_for_eve(r, "ann"));
     uint64_t since = (uint64_t)r->now.wall;
@@ -107,7 +107,7 @@ TEST(status_can_be_set_and_expires)
     is = status_for_eve(r, "ann");
     assert_int_equal(is->show, MESH__STATUS_SHOW__STATUS_AUTO);
     assert_string_equal(is->text, "");
-    const Mesh__StateNews *news = fixture_news(r, "ann");
+    const Mesh__StateNews *news = fixture_last_state_update(r, "ann");
     assert_int_equal(news->items[0]->status->show, MESH__STATUS_SHOW__STATUS_AUTO);
     fixture_destroy(r);
 }
@@ -115,7 +115,7 @@ TEST(status_can_be_set_and_expires)
 TEST(invalid_statuses_are_rejected)
 {
     char longest[4 * MESH_STATUS_MAX + 5] = "";
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < MESH_STATUS_MAX; i++) {
         strcat(longest, "\xf0\x9f\x98\x80");
     }
@@ -135,7 +135,7 @@ static uint64_t minute(const rig *r)
 
 TEST(last_seen_is_updated_by_active_requests)
 {
-    rig *r = fixture_with_people("ann eve", NULL);
+    rig *r = fixture_with_users("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions so far */
@@ -143,18 +143,18 @@ TEST(last_seen_is_updated_by_active_requests)
     uint64_t came = minute(r);
     assert_int_equal(fixture_last_seen(r, "ann"), came);
     fixture_sleep(r, 3 * MINUTE);
-    fixture_say(r, "eve", "ann", "one");
-    ASSERT_KIND(fixture_got(r, "ann", "phone", 1), DONE); /* by an inactive session */
+    fixture_send_direct(r, "eve", "ann", "one");
+    ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE); /* by an inactive session */
     assert_int_equal(fixture_last_seen(r, "ann"), came);
 
     Mesh__Read read = MESH__READ__INIT;
-    read.user = fixture_q(r, "ann");
+    read.user = fixture_qualify(r, "ann");
     read.chat = chat;
     read.seq = 1;
     read.receipts = read.active = true;
     MESH_MSG(msg, READ, read, &read);
     msg.key = read.chat;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), came + 3 * MINUTE);
 
     fixture_sleep(r, 2 * MINUTE);
@@ -165,7 +165,7 @@ TEST(last_seen_is_updated_by_active_requests)
     ack.online = true;
     MESH_MSG(more, INBOX_ACK, inbox_ack, &ack);
     more.key = ack.user;
-    ASSERT_KIND(fixture_ask(r, &more), DONE);
+    ASSERT_KIND(fixture_call(r, &more), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), came + 5 * MINUTE);
     fixture_close(r);
     fixture_open(r);
@@ -176,7 +176,7 @@ TEST(last_seen_is_updated_by_active_requests)
 
 TEST(last_seen_is_updated_when_a_router_reports_offline)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     fixture_active(r, "ann", "phone");
     uint64_t came = minute(r);
@@ -194,7 +194,7 @@ TEST(last_seen_is_updated_when_a_router_reports_offline)
  * offline. */
 TEST(last_seen_does_not_advance_while_invisible)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     fixture_active(r, "ann", "phone");
     fixture_sleep(r, 5 * MINUTE);

@@ -13,7 +13,7 @@ static Mesh__History before(uint64_t seq, uint32_t limit)
 
 static Mesh__AppendResult *append(rig *r, uint64_t seq, uint64_t prev, const char *user)
 {
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "g1"), seq, "ann", "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "g1"), seq, "ann", "text");
     Mesh__Msg *answer = fixture_append(r, &entry, prev, user);
     ASSERT_KIND(answer, APPENDED);
     assert_int_not_equal(answer->appended->era, 0);
@@ -61,7 +61,7 @@ TEST(append_results_follow_the_order_of_recipients)
 {
     rig *r = fixture_ready();
     append(r, 1, 0, "bob");
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "g1"), 2, "ann", "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "g1"), 2, "ann", "text");
     Mesh__Appended *appended = fixture_append(r, &entry, 1, "ann bob ann")->appended;
     assert_int_equal(appended->n_results, 3);
     assert_int_equal(appended->results[0]->state, MESH__APPEND_STATE__APPEND_GAP);
@@ -76,7 +76,7 @@ TEST(long_bodies_are_read_from_the_chat)
     char text[2000];
     memset(text, 'x', sizeof text - 1);
     text[sizeof text - 1] = '\0';
-    fixture_say(r, "ann", "bob", text);
+    fixture_send_direct(r, "ann", "bob", text);
     Mesh__Entry *stored = fixture_history(r, "bob", fixture_direct(r, "ann", "bob"), before(0, 5))->page->entries[0];
     fixture_append(r, stored, 0, "bob ann");
     store_key key;
@@ -312,11 +312,11 @@ TEST(display_name_survives_a_restart)
 {
     rig *r = fixture_ready();
     Mesh__Profile profile = MESH__PROFILE__INIT;
-    profile.user = fixture_q(r, "bob");
+    profile.user = fixture_qualify(r, "bob");
     profile.name = mesh_arena_strdup(r->arena, "Bob");
     MESH_MSG(msg, PROFILE, profile, &profile);
     msg.key = profile.user;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);

@@ -10,11 +10,11 @@
 static const Mesh__EraseTold *erase(rig *r, const char *user, bool look)
 {
     Mesh__Erase ask = MESH__ERASE__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.look = look;
     MESH_MSG(msg, ERASE, erase, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, ERASE_TOLD);
     return answer->erase_told;
 }
@@ -28,20 +28,20 @@ typedef struct cast {
 
 static rig *home(const cast *c, const char *id)
 {
-    return pair_of(c->p, fixture_q(c->p->shards[0], id));
+    return pair_of(c->p, fixture_qualify(c->p->shards[0], id));
 }
 
 static cast cast_new(void)
 {
     cast c = { .p = pair_new() };
-    c.ann = pair_somebody(c.p, "ann", 0);
-    c.bob = pair_somebody(c.p, "bob", 1);
+    c.ann = pair_name_on_shard(c.p, "ann", 0);
+    c.bob = pair_name_on_shard(c.p, "bob", 1);
     c.chat = fixture_direct(c.p->shards[0], c.ann, c.bob);
     fixture_hello(c.p->shards[0], c.ann, "phone", 0, UINT64_MAX);
     fixture_hello(c.p->shards[1], c.bob, "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_rename(c.p->shards[0], c.ann, NAME), DONE);
     for (unsigned i = 0; i < 2; i++) {
-        c.group[i] = pair_somebody(c.p, "g", i);
+        c.group[i] = pair_name_on_shard(c.p, "g", i);
         ASSERT_KIND(fixture_create(c.p->shards[i], c.ann, c.group[i], "c", c.bob, MESH__HISTORY_RULE__HISTORY_ALL),
                     SENT);
     }
@@ -49,12 +49,12 @@ static cast cast_new(void)
 }
 
 /* Sends n texts from ann to each chat, and adds a reply, a reaction, a draft and a contact. */
-static void talk(cast *c, unsigned n)
+static void write_messages(cast *c, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
         ASSERT_KIND(fixture_post_text(home(c, c->group[0]), c->ann, c->group[0], CANARY), SENT);
         ASSERT_KIND(fixture_post_text(home(c, c->group[1]), c->ann, c->group[1], CANARY), SENT);
-        fixture_say(pair_of(c->p, c->chat), c->ann, c->bob, CANARY);
+        fixture_send_direct(pair_of(c->p, c->chat), c->ann, c->bob, CANARY);
     }
     ASSERT_KIND(change_reply(home(c, c->group[1]), c->bob, c->group[1], 2, "what canary?"), SENT);
     ASSERT_KIND(change_react(home(c, c->group[0]), c->ann, c->group[0], 2, "+1", false), SENT);
@@ -62,18 +62,18 @@ static void talk(cast *c, unsigned n)
     ASSERT_KIND(fixture_draft(c->p->shards[0], c->ann, c->chat, CANARY " again", 0), DONE);
     Mesh__StateSet contact = MESH__STATE_SET__INIT;
     contact.op = MESH__STATE_OP__STATE_CONTACT;
-    contact.user = fixture_q(c->p->shards[0], c->ann);
-    contact.person = fixture_q(c->p->shards[0], c->bob);
+    contact.user = fixture_qualify(c->p->shards[0], c->ann);
+    contact.person = fixture_qualify(c->p->shards[0], c->bob);
     contact.name = (char *)(uintptr_t)CANARY;
     contact.number = 1;
     MESH_MSG(msg, STATE_SET, state_set, &contact);
     msg.key = contact.user;
-    ASSERT_KIND(fixture_ask(c->p->shards[0], &msg), DONE);
+    ASSERT_KIND(fixture_call(c->p->shards[0], &msg), DONE);
 }
 
 static size_t find(const cast *c, const char *text)
 {
-    return change_find(c->p->shards[0], text) + change_find(c->p->shards[1], text);
+    return change_count_rows_with(c->p->shards[0], text) + change_count_rows_with(c->p->shards[1], text);
 }
 
 static void assert_erased(const cast *c)
@@ -87,8 +87,8 @@ static void assert_erased(const cast *c)
 TEST(erasure_removes_everything_the_user_wrote)
 {
     cast c = cast_new();
-    talk(&c, 3);
-    ASSERT_KIND(change_picture(home(&c, c.group[1]), c.ann, c.group[1], "parley:face"), SENT);
+    write_messages(&c, 3);
+    ASSERT_KIND(change_avatar(home(&c, c.group[1]), c.ann, c.group[1], "parley:face"), SENT);
     pair_settle(c.p);
     assert_true(find(&c, "parley:face") > 1);
     assert_true(find(&c, CANARY) > 10);
@@ -101,13 +101,13 @@ TEST(erasure_removes_everything_the_user_wrote)
     assert_int_equal(find(&c, "parley:face"), 0);
     for (unsigned i = 0; i < 2; i++) {
         rig *r = home(&c, c.group[i]);
-        Mesh__Entry *gone = change_see(r, c.bob, c.group[i], 2);
+        Mesh__Entry *gone = change_fetch(r, c.bob, c.group[i], 2);
         assert_true(gone->deleted);
         assert_string_equal(gone->sender_name, "");
         /* ann has left the group */
-        assert_int_equal(fixture_member_list(r, c.bob, fixture_q(r, c.group[i]))->n_members, 1);
+        assert_int_equal(fixture_member_list(r, c.bob, fixture_qualify(r, c.group[i]))->n_members, 1);
     }
-    assert_string_equal(change_text(home(&c, c.group[1]), change_see(home(&c, c.group[1]), c.bob, c.group[1], 5)),
+    assert_string_equal(change_text(home(&c, c.group[1]), change_fetch(home(&c, c.group[1]), c.bob, c.group[1], 5)),
                         "what canary?");
     ASSERT_FAULT(fixture_hello(c.p->shards[0], c.ann, "phone", 0, UINT64_MAX), FAULT_UNAUTHORIZED);
     pair_destroy(c.p);
@@ -117,26 +117,26 @@ TEST(erasure_removes_everything_the_user_wrote)
 TEST(erasure_runs_in_batches)
 {
     cast c = cast_new();
-    talk(&c, 2 * STORE_ERASE_TEXTS + 3);
+    write_messages(&c, 2 * STORE_ERASE_TEXTS + 3);
     rig *r = home(&c, c.group[0]);
     for (unsigned i = 0; i < STORE_ERASE_ROWS + 10; i++) {
         ASSERT_KIND(fixture_post_text(r, c.bob, c.group[0], i % 100 == 0 ? "of bob's" : "x"), SENT);
     }
     ASSERT_KIND(fixture_post_text(r, c.ann, c.group[0], CANARY), SENT);
     pair_settle(c.p);
-    assert_int_equal(change_find(r, "of bob's"), 22); /* in the chat, and in ann's inbox */
+    assert_int_equal(change_count_rows_with(r, "of bob's"), 22); /* in the chat, and in ann's inbox */
     (void)erase(c.p->shards[0], c.ann, false);
     assert_true(find(&c, CANARY) > 0);
     pair_settle(c.p);
     assert_erased(&c);
-    assert_int_equal(change_find(r, "of bob's"), 11);
+    assert_int_equal(change_count_rows_with(r, "of bob's"), 11);
     pair_destroy(c.p);
 }
 
 TEST(erasure_continues_after_restarts)
 {
     cast c = cast_new();
-    talk(&c, STORE_ERASE_TEXTS + 3);
+    write_messages(&c, STORE_ERASE_TEXTS + 3);
     c.p->deaf = true;
     (void)erase(c.p->shards[0], c.ann, false);
     pair_restart(c.p, 0);
@@ -152,11 +152,11 @@ TEST(erasure_continues_after_restarts)
 TEST(erasure_follows_moving_slots)
 {
     cast c = cast_new();
-    talk(&c, STORE_ERASE_TEXTS + 3);
+    write_messages(&c, STORE_ERASE_TEXTS + 3);
     c.p->deaf = true;
     (void)erase(c.p->shards[0], c.ann, false);
     c.p->deaf = false;
-    pair_move(c.p, fixture_q(c.p->shards[0], c.group[0]), 1);
+    pair_move(c.p, fixture_qualify(c.p->shards[0], c.group[0]), 1);
     pair_settle(c.p);
     assert_erased(&c);
     pair_destroy(c.p);
@@ -166,11 +166,11 @@ TEST(erasure_follows_moving_slots)
 TEST(returning_user_can_be_erased_again)
 {
     cast c = cast_new();
-    talk(&c, 1);
+    write_messages(&c, 1);
     (void)erase(c.p->shards[0], c.ann, false);
     pair_settle(c.p);
     uint64_t first = erase(c.p->shards[0], c.ann, true)->number;
-    fixture_say(pair_of(c.p, c.chat), c.ann, c.bob, CANARY);
+    fixture_send_direct(pair_of(c.p, c.chat), c.ann, c.bob, CANARY);
     pair_settle(c.p);
     assert_true(find(&c, CANARY) > 0);
     assert_true(erase(c.p->shards[0], c.ann, false)->number > first);
@@ -184,12 +184,12 @@ TEST(erasure_does_not_reveal_the_last_seen_time)
 {
     cast c = cast_new();
     rig *r = c.p->shards[0];
-    talk(&c, 1);
+    write_messages(&c, 1);
     ASSERT_KIND(fixture_audience(r, c.ann, MESH__CIRCLE__CIRCLE_NOBODY, "", MESH__CIRCLE__CIRCLE_NOBODY, ""), DONE);
-    assert_string_equal(fixture_may(r, c.ann, c.bob), "0");
+    assert_string_equal(fixture_visibility(r, c.ann, c.bob), "0");
     (void)erase(r, c.ann, false);
     fixture_went_offline(r, c.ann, (uint64_t)r->now.wall);
-    assert_string_equal(fixture_may(r, c.ann, c.bob), "0");
+    assert_string_equal(fixture_visibility(r, c.ann, c.bob), "0");
     pair_settle(c.p);
     Mesh__Attach attach = MESH__ATTACH__INIT; /* a new user with the default visibility */
     Mesh__Token token = MESH__TOKEN__INIT;
@@ -198,9 +198,9 @@ TEST(erasure_does_not_reveal_the_last_seen_time)
     attach.fresh = true;
     attach.activity = MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     ASSERT_KIND(fixture_attach(r, &attach, c.ann, "phone"), ATTACHED);
-    fixture_say(pair_of(c.p, c.chat), c.ann, c.bob, "here I am");
+    fixture_send_direct(pair_of(c.p, c.chat), c.ann, c.bob, "here I am");
     pair_settle(c.p);
-    assert_string_equal(fixture_may(r, c.ann, c.bob), "3");
+    assert_string_equal(fixture_visibility(r, c.ann, c.bob), "3");
     assert_true(fixture_permits(r, c.ann, c.bob)->last_seen_ms > 0);
     pair_destroy(c.p);
 }
@@ -208,8 +208,8 @@ TEST(erasure_does_not_reveal_the_last_seen_time)
 TEST(user_without_chats_can_be_erased)
 {
     cast c = cast_new();
-    assert_false(erase(c.p->shards[0], pair_somebody(c.p, "zoe", 0), false)->done);
+    assert_false(erase(c.p->shards[0], pair_name_on_shard(c.p, "zoe", 0), false)->done);
     pair_settle(c.p);
-    assert_true(erase(c.p->shards[0], pair_somebody(c.p, "zoe", 0), true)->done);
+    assert_true(erase(c.p->shards[0], pair_name_on_shard(c.p, "zoe", 0), true)->done);
     pair_destroy(c.p);
 }

@@ -17,7 +17,7 @@ static const Mesh__Deliver *last_deliver(const rig *r)
 /* Returns the last delivery to this user. Recipients on another shard get a separate delivery. */
 static const Mesh__Deliver *deliver_to(rig *r, const char *user)
 {
-    const char *qid = fixture_q(r, user);
+    const char *qid = fixture_qualify(r, user);
     for (size_t i = r->n_seen; i-- > 0;) {
         const Mesh__Msg *msg = r->seen[i].msg;
         for (size_t k = 0; msg->body_case == MESH__MSG__BODY_DELIVER && k < msg->deliver->n_users; k++) {
@@ -31,7 +31,7 @@ static const Mesh__Deliver *deliver_to(rig *r, const char *user)
 
 static uint64_t inbox_seq_of(rig *r, const Mesh__Deliver *deliver, const char *user)
 {
-    const char *qid = fixture_q(r, user);
+    const char *qid = fixture_qualify(r, user);
     for (size_t i = 0; i < deliver->n_users; i++) {
         if (strcmp(deliver->users[i]->user, qid) == 0) {
             return deliver->users[i]->inbox_seq;
@@ -52,7 +52,7 @@ static void confirm(rig *r, const Mesh__Deliver *deliver)
     delivered.item = deliver->item;
     delivered.parcel = deliver->parcel;
     MESH_MSG(msg, DELIVERED, delivered, &delivered);
-    fixture_give(r, FIXTURE_R1, &msg);
+    fixture_inject(r, FIXTURE_R1, &msg);
     fixture_run(r);
 }
 
@@ -60,7 +60,7 @@ TEST(message_reaches_local_inboxes_in_the_same_commit)
 {
     rig *r = fixture_ready();
     uint64_t entries = stat_of(r, STORE_M_ENTRIES);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     assert_int_equal(stat_of(r, STORE_M_ENTRIES), entries + 1);
     const Mesh__Deliver *deliver = last_deliver(r);
     assert_non_null(deliver);
@@ -83,7 +83,7 @@ static const char *upper_name(rig *r)
     for (unsigned i = 0;; i++) {
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
-        if (mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_q(r, name)) >= MESH_SLOTS / 2) {
+        if (mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_qualify(r, name)) >= MESH_SLOTS / 2) {
             return mesh_arena_strdup(r->arena, name);
         }
     }
@@ -94,7 +94,7 @@ static const char *lower_name(rig *r)
     for (unsigned i = 0;; i++) {
         char name[16];
         snprintf(name, sizeof name, "l%u", i);
-        if (mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_q(r, name)) < MESH_SLOTS / 2) {
+        if (mesh_id_slot(mesh_conf_hash_key(r->conf), fixture_qualify(r, name)) < MESH_SLOTS / 2) {
             return mesh_arena_strdup(r->arena, name);
         }
     }
@@ -104,13 +104,13 @@ TEST(inboxes_on_another_shard_use_the_outbox)
 {
     rig *r = fixture_new();
     store_core_destroy(&r->core);
-    fixture_set_apart(r, MESH_SLOTS / 2);
+    fixture_assign_remote_slots(r, MESH_SLOTS / 2);
     fixture_open_core(r);
     r->epoch = 2;
     fixture_with_router(r);
     const char *here = lower_name(r);
     const char *there = upper_name(r);
-    fixture_say(r, here, there, "one");
+    fixture_send_direct(r, here, there, "one");
     assert_int_equal(inbox_seq_of(r, deliver_to(r, here), here), 1);
     const Mesh__Deliver *deliver = deliver_to(r, there);
     assert_int_equal(inbox_seq_of(r, deliver, there), 0);
@@ -125,18 +125,18 @@ TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
     rig *r = fixture_ready();
     r->epoch = 9;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     assert_int_equal(last_deliver(r)->era, 0);
     fixture_close(r); /* the fence survives a restart */
     fixture_open(r);
     fixture_with_router(r);
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(last_deliver(r)->era, 0);
     for (uint64_t boot = 12; boot < 24; boot++) { /* the ring's epoch overtakes the fence */
         fixture_lease(r, FIXTURE_R1, boot, false);
         fixture_run(r);
     }
-    fixture_say(r, "ann", "bob", "three");
+    fixture_send_direct(r, "ann", "bob", "three");
     assert_int_not_equal(last_deliver(r)->era, 0);
     fixture_destroy(r);
 }
@@ -144,19 +144,19 @@ TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
 TEST(delivery_after_a_restart_uses_the_existing_inbox_rows)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     fixture_run(r);
     const Mesh__Deliver *first = last_deliver(r);
     assert_non_null(first);
     assert_int_equal(first->entry->seq, 1);
     assert_int_equal(inbox_seq_of(r, first, "bob"), 1);
-    fixture_say(r, "ann", "bob", "two");
-    fixture_forget(r);
+    fixture_send_direct(r, "ann", "bob", "two");
+    fixture_clear_seen(r);
     fixture_sleep(r, STORE_RESEND_MS); /* no confirmation: resending entry 2 also covers entry 1 */
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;
@@ -188,14 +188,14 @@ TEST(inbox_writes_per_log_entry_are_limited)
     enum { FIT = STORE_ENTRY_APPENDS_MAX / MESH_GROUP_MAX, SENDS = FIT + 2 };
     fixture_create(r, "m000", "crowd", "c1", many_names(r, MESH_GROUP_MAX), MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < SENDS; i++) { /* all in one turn: one log entry */
-        Mesh__Send send = fixture_send_body(r, "m000", fixture_q(r, "crowd"), NULL, fixture_id(r), "hi");
+        Mesh__Send send = fixture_send_body(r, "m000", fixture_qualify(r, "crowd"), NULL, fixture_id(r), "hi");
         MESH_MSG(msg, SEND, send, &send);
         msg.key = send.chat;
         msg.corr = ++r->corr;
-        fixture_give(r, FIXTURE_R1, &msg);
+        fixture_inject(r, FIXTURE_R1, &msg);
     }
     uint64_t entries = stat_of(r, STORE_M_ENTRIES);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     fixture_run(r);
     assert_int_equal(stat_of(r, STORE_M_ENTRIES), entries + 1);
     assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT); /* the chat's first entry had its own log entry */
@@ -204,7 +204,7 @@ TEST(inbox_writes_per_log_entry_are_limited)
     fixture_post_text(r, "m000", "crowd", "later");
     assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT);
     assert_int_equal(inbox_seq_of(r, last_deliver(r), "m999"), 0);
-    Mesh__Entry next = fixture_entry(r, fixture_q(r, "crowd"), 1 + FIT + 1, "m000", "hi");
+    Mesh__Entry next = fixture_entry(r, fixture_qualify(r, "crowd"), 1 + FIT + 1, "m000", "hi");
     ASSERT_KIND(fixture_append(r, &next, 1 + FIT, "m999"), APPENDED);
     assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT + 1);
     fixture_destroy(r);

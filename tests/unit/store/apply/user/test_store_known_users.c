@@ -4,11 +4,11 @@
 static Mesh__Msg *add_user(rig *r, const char *user, const char *name)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = strchr(user, '/') != NULL ? (char *)(uintptr_t)user : fixture_q(r, user);
+    add.user = strchr(user, '/') != NULL ? (char *)(uintptr_t)user : fixture_qualify(r, user);
     add.name = (char *)(uintptr_t)name;
     MESH_MSG(msg, USER_ADD, user_add, &add);
     msg.key = add.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 /* Sends ann's first message to `peer`, with the flag that allows only registered recipients. */
@@ -18,42 +18,42 @@ static Mesh__Msg *write_to(rig *r, const char *peer)
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     msg.known = true;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-static bool has_come(rig *r, const char *user)
+static bool is_registered(rig *r, const char *user)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
     Mesh__Blocks ask = MESH__BLOCKS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.token = &token;
     ask.came = true;
     MESH_MSG(msg, BLOCKS, blocks, &ask);
     msg.key = ask.user;
-    const Mesh__Msg *answer = fixture_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, BLOCK_LIST);
     return answer->block_list->came;
 }
 
 TEST(users_are_registered_by_attaching_or_by_user_add)
 {
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     ASSERT_KIND(write_to(r, "bob"), SENT);
     const Mesh__Msg *nobody = write_to(r, "zeo");
     ASSERT_FAULT(nobody, FAULT_NO_SUCH_USER);
     assert_int_equal(nobody->fault->n_users, 1);
     assert_string_equal(nobody->fault->users[0], "default/zeo");
-    assert_false(has_come(r, "zoe"));
+    assert_false(is_registered(r, "zoe"));
     ASSERT_KIND(add_user(r, "zoe", ""), DONE);
     ASSERT_KIND(add_user(r, "zoe", ""), DONE);
-    assert_true(has_come(r, "zoe"));
-    assert_true(has_come(r, "bob"));
+    assert_true(is_registered(r, "zoe"));
+    assert_true(is_registered(r, "bob"));
     ASSERT_KIND(write_to(r, "zoe"), SENT);
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    assert_true(has_come(r, "zoe"));
-    assert_false(has_come(r, "zeo"));
+    assert_true(is_registered(r, "zoe"));
+    assert_false(is_registered(r, "zeo"));
     ASSERT_FAULT(write_to(r, "zeo"), FAULT_NO_SUCH_USER);
     fixture_destroy(r);
 }
@@ -61,20 +61,20 @@ TEST(users_are_registered_by_attaching_or_by_user_add)
 /* Without the `known` flag, a user can receive messages before registering. */
 TEST(user_add_sets_the_display_name)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    fixture_say(r, "ann", "zoe", "early");
+    rig *r = fixture_with_users("ann", NULL);
+    fixture_send_direct(r, "ann", "zoe", "early");
     ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE);
-    assert_string_equal(fixture_named(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Zoe");
+    assert_string_equal(fixture_member_name(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Zoe");
     ASSERT_KIND(fixture_rename(r, "zoe", "Dr. Zoe"), DONE);
     ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE); /* the name that she chose takes precedence */
-    assert_string_equal(fixture_named(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Dr. Zoe");
+    assert_string_equal(fixture_member_name(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Dr. Zoe");
     fixture_destroy(r);
 }
 
 TEST(invalid_user_add_is_rejected)
 {
     static char name[2000];
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     memset(name, 'n', sizeof name - 1);
     ASSERT_FAULT(add_user(r, "zoe", name), FAULT_MALFORMED);
     ASSERT_FAULT(add_user(r, "default/no id", ""), FAULT_MALFORMED);

@@ -10,13 +10,13 @@ static char *group(rig *r, unsigned i)
 
 TEST(invitations_cannot_exhaust_a_users_chat_limit)
 {
-    rig *r = fixture_with_people("ann eve", NULL);
+    rig *r = fixture_with_users("ann eve", NULL);
     for (unsigned i = 0; i < STORE_USER_INVITED_MAX; i++) {
         ASSERT_KIND(fixture_create(r, "eve", group(r, i), "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     }
     ASSERT_FAULT(fixture_create(r, "eve", "more", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_CHATS);
-    fixture_say(r, "cat", "ann", "I can still write to you");
-    fixture_say(r, "ann", "cat", "yes");
+    fixture_send_direct(r, "cat", "ann", "I can still write to you");
+    fixture_send_direct(r, "ann", "cat", "yes");
     ASSERT_KIND(fixture_create(r, "ann", "anns", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     fixture_close(r);
     fixture_open(r);
@@ -34,11 +34,11 @@ TEST(invitations_cannot_exhaust_a_users_chat_limit)
 
 TEST(created_chats_count_until_the_user_leaves)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    fixture_say(r, "ann", "bob", "one");
+    rig *r = fixture_with_users("ann", NULL);
+    fixture_send_direct(r, "ann", "bob", "one");
     for (unsigned i = 1; i < STORE_USER_CHATS_MAX; i++) {
         ASSERT_KIND(fixture_create(r, "ann", group(r, i), "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     ASSERT_FAULT(fixture_create(r, "ann", "more", "c", "", MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_CHATS);
     ASSERT_FAULT(fixture_send(r, "ann", fixture_direct(r, "ann", "cat"), "cat", "m", "hi"), FAULT_TOO_MANY_CHATS);
@@ -53,18 +53,18 @@ TEST(created_chats_count_until_the_user_leaves)
 
 TEST(sender_sees_no_receipts_before_the_request_is_accepted)
 {
-    rig *r = fixture_with_people("ann eve", "ann");
+    rig *r = fixture_with_users("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
-    fixture_say(r, "eve", "ann", "do you know me?");
+    fixture_send_direct(r, "eve", "ann", "do you know me?");
     assert_true(fixture_summary(r, "ann", chat)->request);
     assert_true(fixture_chat_state(r, "ann", chat)->request);
     assert_false(fixture_summary(r, "eve", chat)->request);
-    ASSERT_KIND(fixture_got(r, "ann", "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE);
     ASSERT_KIND(fixture_read(r, "ann", chat, 1), DONE);
     assert_int_equal(fixture_summary(r, "ann", chat)->unread, 0);
     assert_int_equal(fixture_chat_state(r, "eve", chat)->others_delivered_seq, 0);
     assert_int_equal(fixture_chat_state(r, "eve", chat)->others_read_seq, 0);
-    assert_string_equal(fixture_who(r, "eve", chat, 1), "ann:-");
+    assert_string_equal(fixture_receipts(r, "eve", chat, 1), "ann:-");
     assert_string_equal(fixture_members_of(r, "eve", chat), "ann:3:0 eve:3:0");
     assert_int_equal(fixture_member_list(r, "eve", chat)->read_by->count, 0);
     assert_true(fixture_member_list(r, "ann", chat)->silent); /* the router suppresses her typing indicator */
@@ -73,22 +73,23 @@ TEST(sender_sees_no_receipts_before_the_request_is_accepted)
     assert_false(fixture_summary(r, "ann", chat)->request);
     assert_false(fixture_chat_state(r, "ann", chat)->request);
     assert_int_equal(fixture_chat_state(r, "eve", chat)->others_read_seq, 1);
-    assert_string_equal(fixture_who(r, "eve", chat, 1), "ann:read");
+    assert_string_equal(fixture_receipts(r, "eve", chat, 1), "ann:read");
     assert_int_equal(fixture_member_list(r, "eve", chat)->read_by->count, 1);
     assert_false(fixture_member_list(r, "ann", chat)->silent);
     ASSERT_KIND(fixture_create(r, "eve", "room", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-    assert_false(fixture_summary(r, "ann", fixture_q(r, "room"))->request); /* ann has already accepted eve */
-    ASSERT_FAULT(fixture_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, fixture_q(r, "nowhere"), 0), FAULT_NOT_FOUND);
+    assert_false(fixture_summary(r, "ann", fixture_qualify(r, "room"))->request); /* ann has already accepted eve */
+    ASSERT_FAULT(fixture_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, fixture_qualify(r, "nowhere"), 0),
+                 FAULT_NOT_FOUND);
     fixture_destroy(r);
 }
 
 TEST(replying_accepts_a_message_request)
 {
-    rig *r = fixture_with_people("ann eve", "ann");
+    rig *r = fixture_with_users("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
-    fixture_say(r, "eve", "ann", "do you know me?");
-    ASSERT_KIND(fixture_got(r, "ann", "phone", 1), DONE);
-    fixture_say(r, "ann", "eve", "no, who are you?");
+    fixture_send_direct(r, "eve", "ann", "do you know me?");
+    ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE);
+    fixture_send_direct(r, "ann", "eve", "no, who are you?");
     assert_false(fixture_summary(r, "ann", chat)->request);
     assert_int_equal(fixture_chat_state(r, "eve", chat)->others_delivered_seq, 1);
     fixture_destroy(r);
@@ -97,20 +98,20 @@ TEST(replying_accepts_a_message_request)
 static Mesh__Msg *decline(rig *r, const char *user, char *chat)
 {
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
-    edit.user = fixture_q(r, user);
+    edit.user = fixture_qualify(r, user);
     edit.chat = chat;
     edit.client_msg_id = mesh_arena_strdup(r->arena, "declined");
     edit.op = MESH__EDIT_OP__EDIT_DECLINE;
     MESH_MSG(msg, CHAT_EDIT_MORE, chat_edit_more, &edit);
     msg.key = chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(declining_a_message_request_leaves_the_chat)
 {
-    rig *r = fixture_with_people("ann eve", "ann");
-    char *chat = fixture_direct(r, "ann", "eve"), *room = fixture_q(r, "room");
-    fixture_say(r, "eve", "ann", "do you know me?");
+    rig *r = fixture_with_users("ann eve", "ann");
+    char *chat = fixture_direct(r, "ann", "eve"), *room = fixture_qualify(r, "room");
+    fixture_send_direct(r, "eve", "ann", "do you know me?");
     ASSERT_KIND(fixture_create(r, "eve", "room", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     assert_true(fixture_summary(r, "ann", room)->request);
     for (unsigned i = 0; i < 2; i++) { /* the retry changes nothing */
@@ -120,7 +121,7 @@ TEST(declining_a_message_request_leaves_the_chat)
     assert_false(fixture_summary(r, "ann", chat)->request);
     assert_false(fixture_summary(r, "ann", room)->request);
     uint64_t head = fixture_inbox(r, "ann", 0, 1)->head;
-    fixture_say(r, "eve", "ann", "hello?");
+    fixture_send_direct(r, "eve", "ann", "hello?");
     ASSERT_KIND(fixture_post_text(r, "eve", "room", "hello?"), SENT);
     assert_int_equal(fixture_inbox(r, "ann", 0, 1)->head, head);
 
@@ -133,11 +134,11 @@ TEST(declining_a_message_request_leaves_the_chat)
 
 TEST(message_requests_are_off_by_default)
 {
-    rig *r = fixture_with_people("ann eve", NULL);
+    rig *r = fixture_with_users("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
-    fixture_say(r, "eve", "ann", "do you know me?");
+    fixture_send_direct(r, "eve", "ann", "do you know me?");
     assert_false(fixture_summary(r, "ann", chat)->request);
-    ASSERT_KIND(fixture_got(r, "ann", "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE);
     assert_int_equal(fixture_chat_state(r, "eve", chat)->others_delivered_seq, 1);
     fixture_destroy(r);
 }

@@ -18,10 +18,10 @@ static rig *ready(void)
 static Mesh__UserChatPage *chats_of(rig *r, const char *user)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    return fixture_ask(r, &msg)->user_chat_page;
+    return fixture_call(r, &msg)->user_chat_page;
 }
 
 TEST(group_of_unregistered_users_writes_few_rows)
@@ -50,7 +50,7 @@ TEST(user_who_registers_later_finds_all_chats)
         rig *r = ready();
         fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
         fixture_post_text(r, "ann", "g", "one");
-        fixture_say(r, "ann", "bob", "two");
+        fixture_send_direct(r, "ann", "bob", "two");
         fixture_post_text(r, "ann", "g", "three");
         if (again) {
             fixture_close(r);
@@ -84,19 +84,19 @@ TEST(placeholders_are_not_used_below_their_feature_level)
 {
     rig *r = fixture_ready();
     assert_int_equal(r->core->fsm->level, 0);
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     assert_int_equal(fixture_rows(r, "i"), 2);
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
-    fixture_say(r, "ann", "bob", "two"); /* bob keeps his existing inbox */
+    fixture_send_direct(r, "ann", "bob", "two"); /* bob keeps his existing inbox */
     assert_int_equal(fixture_rows(r, "i"), 4);
-    fixture_say(r, "ann", "cat", "one");
+    fixture_send_direct(r, "ann", "cat", "one");
     assert_int_equal(fixture_rows(r, "i"), 5);
     assert_int_equal(fixture_inbox(r, "bob", 0, 10)->n_entries, 2);
     fixture_destroy(r);
 }
 
 /* Hashes all user rows, without timestamps. */
-static uint64_t rows_of_users(rig *r)
+static uint64_t hash_user_rows(rig *r)
 {
     uint64_t hash = 1469598103934665603u;
     for (const char *table = "uhi"; *table != '\0'; table++) {
@@ -116,7 +116,7 @@ static uint64_t rows_of_users(rig *r)
 
 /* Runs random requests and stores the hash of the rows after step i in hashes[i]. With `forgetful`, all users are
  * evicted from the cache after each step. */
-static void live(bool forgetful, uint64_t *hashes, unsigned steps)
+static void run_scenario(bool forgetful, uint64_t *hashes, unsigned steps)
 {
     static const char *const users[] = { "ann", "bob", "cat", "dan", "eve", "fay" };
     rig *r = ready();
@@ -134,15 +134,15 @@ static void live(bool forgetful, uint64_t *hashes, unsigned steps)
         } else if (what < 20) {
             fixture_post_text(r, user, group, "hi");
         } else if (what < 38) {
-            fixture_say(r, user, other, "hi");
+            fixture_send_direct(r, user, other, "hi");
         } else {
             fixture_edit(r, user, group, fixture_id(r), MESH__EDIT_OP__EDIT_ADD, other);
         }
-        fixture_forget(r);
+        fixture_clear_seen(r);
         for (size_t u = 0; forgetful && u < sizeof users / sizeof *users; u++) {
-            store_users_forget(r->core->fsm->users, mesh_id_slot(r->core->fsm->hash_key, fixture_q(r, users[u])));
+            store_users_forget(r->core->fsm->users, mesh_id_slot(r->core->fsm->hash_key, fixture_qualify(r, users[u])));
         }
-        hashes[i] = rows_of_users(r);
+        hashes[i] = hash_user_rows(r);
     }
     fixture_destroy(r);
 }
@@ -152,8 +152,8 @@ TEST(rows_do_not_depend_on_the_user_cache)
 {
     enum { STEPS = 400 };
     uint64_t one[STEPS], other[STEPS];
-    live(false, one, STEPS);
-    live(true, other, STEPS);
+    run_scenario(false, one, STEPS);
+    run_scenario(true, other, STEPS);
     assert_memory_equal(one, other, sizeof one);
 }
 
@@ -172,7 +172,7 @@ TEST(long_entry_is_stored_once_for_all_inboxes)
     mesh_buf_put(&names, "", 1);
     char *text = mesh_alloc(SIZE + 1);
     memset(text, 'x', SIZE);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, "far"), 1, "ann", text);
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "ann", text);
     uint64_t before = store_kv_counted(r->kv).row_bytes;
     ASSERT_KIND(fixture_append(r, &entry, 0, (char *)names.data), APPENDED);
     uint64_t bytes = store_kv_counted(r->kv).row_bytes - before;

@@ -19,58 +19,58 @@ static void restart(rig *r)
 
 TEST(presence_is_visible_to_contacts_and_message_recipients)
 {
-    rig *r = fixture_with_people("ann bob cat dan", NULL);
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan ann"), "0 0 0 3");
+    rig *r = fixture_with_users("ann bob cat dan", NULL);
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan ann"), "0 0 0 3");
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
-    fixture_say(r, "ann", "cat", "hi");
-    fixture_say(r, "dan", "ann", "hi"); /* reveals dan to ann, but not ann to dan */
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "3 3 0");
-    assert_string_equal(fixture_may(r, "dan", "ann"), "3");
-    assert_string_equal(fixture_may(r, "bob", "ann"), "0");
+    fixture_send_direct(r, "ann", "cat", "hi");
+    fixture_send_direct(r, "dan", "ann", "hi"); /* reveals dan to ann, but not ann to dan */
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "3 3 0");
+    assert_string_equal(fixture_visibility(r, "dan", "ann"), "3");
+    assert_string_equal(fixture_visibility(r, "bob", "ann"), "0");
     ASSERT_KIND(fixture_contact(r, "ann", "bob", false), DONE);
     restart(r);
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "0 3 0");
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 3 0");
     fixture_destroy(r);
 }
 
 /* A user can read, react to and even hide a message from a non-contact without becoming visible. */
 TEST(only_sending_a_message_reveals_presence)
 {
-    rig *r = fixture_with_people("ann eve", "ann");
+    rig *r = fixture_with_users("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
-    fixture_say(r, "eve", "ann", "hello");
+    fixture_send_direct(r, "eve", "ann", "hello");
     ASSERT_KIND(fixture_read(r, "ann", chat, 1), DONE);
     ASSERT_KIND(change_react(r, "ann", chat, 1, "+1", false), SENT);
     ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_HIDE, 1), SENT);
     ASSERT_KIND(fixture_set(r, "ann", MESH__STATE_OP__STATE_ANSWER, chat, 0), DONE);
-    assert_string_equal(fixture_may(r, "ann", "eve"), "0");
-    fixture_say(r, "ann", "eve", "who are you?");
-    assert_string_equal(fixture_may(r, "ann", "eve"), "3");
+    assert_string_equal(fixture_visibility(r, "ann", "eve"), "0");
+    fixture_send_direct(r, "ann", "eve", "who are you?");
+    assert_string_equal(fixture_visibility(r, "ann", "eve"), "3");
     ASSERT_KIND(fixture_edit(r, "ann", chat, "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    assert_string_equal(fixture_may(r, "ann", "eve"), "3"); /* leaving the chat does not change the visibility */
+    assert_string_equal(fixture_visibility(r, "ann", "eve"), "3"); /* leaving the chat does not change the visibility */
     fixture_destroy(r);
 }
 
 TEST(block_hides_presence_in_both_directions)
 {
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
     ASSERT_KIND(fixture_contact(r, "bob", "ann", true), DONE);
     uint64_t head = fixture_state(r, "bob", 0)->head;
-    fixture_forget(r);
-    ASSERT_KIND(fixture_hide(r, "ann", "bob", true), DONE);
-    assert_string_equal(fixture_may(r, "ann", "bob"), "0");
-    assert_string_equal(fixture_may(r, "bob", "ann"), "0");
+    fixture_clear_seen(r);
+    ASSERT_KIND(fixture_block_and_deliver(r, "ann", "bob", true), DONE);
+    assert_string_equal(fixture_visibility(r, "ann", "bob"), "0");
+    assert_string_equal(fixture_visibility(r, "bob", "ann"), "0");
     assert_int_equal(fixture_state(r, "bob", 0)->head, head); /* bob's devices get no update */
-    ASSERT_KIND(fixture_hide(r, "ann", "bob", false), DONE);
-    assert_string_equal(fixture_may(r, "ann", "bob"), "3");
-    assert_string_equal(fixture_may(r, "bob", "ann"), "3");
+    ASSERT_KIND(fixture_block_and_deliver(r, "ann", "bob", false), DONE);
+    assert_string_equal(fixture_visibility(r, "ann", "bob"), "3");
+    assert_string_equal(fixture_visibility(r, "bob", "ann"), "3");
     fixture_destroy(r);
 }
 
 /* Counts the notifications to the router that the user's visibility may have changed. Each must precede the append's
  * response. */
-static unsigned told_of(rig *r, const char *user)
+static unsigned count_notifications(rig *r, const char *user)
 {
     unsigned n = 0;
     bool last = false;
@@ -78,7 +78,7 @@ static unsigned told_of(rig *r, const char *user)
         const Mesh__Msg *msg = r->seen[i].msg;
         if (msg->body_case == MESH__MSG__BODY_PERMIT) {
             assert_int_equal(r->seen[i].to, FIXTURE_R1);
-            assert_string_equal(msg->permit->user, fixture_q(r, user));
+            assert_string_equal(msg->permit->user, fixture_qualify(r, user));
             last = true;
             n++;
         } else if (msg->body_case == MESH__MSG__BODY_APPENDED) {
@@ -93,19 +93,19 @@ static unsigned told_of(rig *r, const char *user)
 /* The blocked user's router does not see the block request, so it is notified until it confirms. */
 TEST(blocked_users_router_is_notified_until_it_confirms)
 {
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     relay router = { .mute = true };
-    fixture_forget(r);
+    fixture_clear_seen(r);
     ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
-    owed_relay_for(r, &router, 3000);
-    unsigned n = told_of(r, "bob");
+    delivery_relay_for(r, &router, 3000);
+    unsigned n = count_notifications(r, "bob");
     assert_true(n > 1);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     router = (relay){ 0 };
     restart(r); /* the notice is still pending after a restart */
-    owed_relay_for(r, &router, 10000);
-    assert_int_equal(told_of(r, "bob"), 1);
-    assert_int_equal(owed_owed(r), 0);
+    delivery_relay_for(r, &router, 10000);
+    assert_int_equal(count_notifications(r, "bob"), 1);
+    assert_int_equal(delivery_pending(r), 0);
     fixture_destroy(r);
 }
 
@@ -113,49 +113,49 @@ TEST(block_hides_presence_across_shards)
 {
     pair *p = pair_new();
     rig *anns = p->shards[0], *bobs = p->shards[1];
-    const char *ann = pair_somebody(p, "ann", 0), *bob = pair_somebody(p, "bob", 1);
+    const char *ann = pair_name_on_shard(p, "ann", 0), *bob = pair_name_on_shard(p, "bob", 1);
     fixture_hello(anns, ann, "phone", 0, UINT64_MAX);
     fixture_hello(bobs, bob, "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_contact(bobs, bob, ann, true), DONE);
     ASSERT_KIND(fixture_block(anns, ann, bob, true), DONE);
     p->lost = 2; /* the notice arrives twice */
     pair_settle(p);
-    assert_string_equal(fixture_may(bobs, bob, ann), "0");
-    pair_move(p, fixture_q(bobs, bob), 0);
-    assert_string_equal(fixture_may(anns, bob, ann), "0");
+    assert_string_equal(fixture_visibility(bobs, bob, ann), "0");
+    pair_move(p, fixture_qualify(bobs, bob), 0);
+    assert_string_equal(fixture_visibility(anns, bob, ann), "0");
     ASSERT_KIND(fixture_block(anns, ann, bob, false), DONE);
     pair_settle(p);
-    assert_string_equal(fixture_may(anns, bob, ann), "3");
+    assert_string_equal(fixture_visibility(anns, bob, ann), "3");
     pair_destroy(p);
 }
 
 TEST(user_can_choose_the_audience)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
-    fixture_say(r, "ann", "cat", "hi");
+    fixture_send_direct(r, "ann", "cat", "hi");
     ASSERT_KIND(fixture_audience(r, "ann", CONTACTS, "", NOBODY, ""), DONE);
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "1 0 0");
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "1 0 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "2 1 0");
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "2 1 0");
     /* online status for dan only; an exception to `known` never admits an unknown user */
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "0 2 1");
-    ASSERT_KIND(fixture_hide(r, "ann", "dan", true), DONE);
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "0 2 0");
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 2 1");
+    ASSERT_KIND(fixture_block_and_deliver(r, "ann", "dan", true), DONE);
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 2 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "", KNOWN, ""), DONE);
-    assert_string_equal(fixture_may(r, "ann", "bob cat dan"), "3 3 0");
+    assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "3 3 0");
     fixture_destroy(r);
 }
 
 /* The user's own edges need this flag, because such a user cannot see the last seen time of others. */
 TEST(attach_reports_that_last_seen_is_hidden)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     assert_false(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "", NOBODY, ""), DONE);
     assert_true(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
-    assert_int_equal(fixture_news(r, "ann")->items[0]->audience->last_seen->to, NOBODY);
+    assert_int_equal(fixture_last_state_update(r, "ann")->items[0]->audience->last_seen->to, NOBODY);
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "", CONTACTS, ""), DONE);
     assert_false(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
     fixture_destroy(r);
@@ -178,7 +178,7 @@ static const char *bytes_for(rig *r, const char *user)
 
 TEST(all_denied_responses_are_identical)
 {
-    rig *r = fixture_with_people("eve stranger blocked blocker hidden", NULL);
+    rig *r = fixture_with_users("eve stranger blocked blocker hidden", NULL);
     static const char *const users[] = { "stranger", "blocked", "blocker", "hidden" };
     const char *none = bytes_for(r, "nonexistent");
     for (size_t i = 0; i < 4; i++) {
@@ -189,8 +189,8 @@ TEST(all_denied_responses_are_identical)
             assert_string_not_equal(bytes_for(r, users[i]), none);
         }
     }
-    ASSERT_KIND(fixture_hide(r, "eve", "blocked", true), DONE);
-    ASSERT_KIND(fixture_hide(r, "blocker", "eve", true), DONE);
+    ASSERT_KIND(fixture_block_and_deliver(r, "eve", "blocked", true), DONE);
+    ASSERT_KIND(fixture_block_and_deliver(r, "blocker", "eve", true), DONE);
     ASSERT_KIND(fixture_audience(r, "hidden", NOBODY, "", NOBODY, ""), DONE);
     for (size_t i = 0; i < 4; i++) {
         assert_string_equal(bytes_for(r, users[i]), none);
@@ -201,18 +201,18 @@ TEST(all_denied_responses_are_identical)
 /* This keeps the response time from revealing why presence is hidden. */
 TEST(all_denied_lookups_need_the_same_disk_reads)
 {
-    rig *r = fixture_with_people("eve stranger blocker hidden", NULL);
+    rig *r = fixture_with_users("eve stranger blocker hidden", NULL);
     static const char *const users[] = { "nonexistent", "stranger", "blocker", "hidden" };
     fixture_active(r, "stranger", "phone");
     ASSERT_KIND(fixture_status(r, "stranger", MESH__STATUS_SHOW__STATUS_BUSY, "in a meeting", 0), DONE);
     ASSERT_KIND(fixture_contact(r, "hidden", "eve", true), DONE);
     ASSERT_KIND(fixture_audience(r, "hidden", NOBODY, "", NOBODY, ""), DONE);
-    ASSERT_KIND(fixture_hide(r, "blocker", "eve", true), DONE);
+    ASSERT_KIND(fixture_block_and_deliver(r, "blocker", "eve", true), DONE);
     unsigned first = 0;
     for (size_t i = 0; i < 4; i++) {
-        assert_string_equal(fixture_may(r, users[i], "eve"), "0"); /* loads the user into the cache */
+        assert_string_equal(fixture_visibility(r, users[i], "eve"), "0"); /* loads the user into the cache */
         unsigned before = sim_disk_reads(r->disk);
-        assert_string_equal(fixture_may(r, users[i], "eve"), "0");
+        assert_string_equal(fixture_visibility(r, users[i], "eve"), "0");
         unsigned reads = sim_disk_reads(r->disk) - before;
         first = i == 0 ? reads : first;
         assert_int_equal(reads, first);
@@ -266,12 +266,12 @@ static void some_change(rig *r, model *m, unsigned dice)
         m->contact[by][to] = on;
         break;
     case 1:
-        ASSERT_KIND(fixture_hide(r, names[by], names[to], on), DONE);
+        ASSERT_KIND(fixture_block_and_deliver(r, names[by], names[to], on), DONE);
         m->blocks[by][to] = on;
         break;
     case 2:
         if (!m->blocks[by][to]) {
-            fixture_say(r, names[by], names[to], "hi");
+            fixture_send_direct(r, names[by], names[to], "hi");
             m->wrote[by][to] = true;
         }
         break;
@@ -288,7 +288,7 @@ static void some_change(rig *r, model *m, unsigned dice)
 
 TEST(visibility_matches_the_model)
 {
-    rig *r = fixture_with_people("ann bob cat dan eve", NULL);
+    rig *r = fixture_with_users("ann bob cat dan eve", NULL);
     model m = { 0 };
     uint32_t dice = 12345;
     memset(m.except, -1, sizeof m.except);
@@ -303,7 +303,7 @@ TEST(visibility_matches_the_model)
         if (step % 50 == 49) {
             restart(r);
         }
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     fixture_destroy(r);
 }

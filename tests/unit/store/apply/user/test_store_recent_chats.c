@@ -8,12 +8,12 @@
 static Mesh__UserChatPage *page_of(rig *r, const char *user, uint64_t before, uint32_t limit)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.before = before;
     ask.limit = limit;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     return answer->user_chat_page;
 }
@@ -28,12 +28,12 @@ static void append(rig *r, unsigned n, uint64_t seq, const char *sender)
 {
     char chat[16];
     snprintf(chat, sizeof chat, "c%u", n);
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), seq, sender, "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), seq, sender, "text");
     entry.count = seq;
     Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, "zoe");
     ASSERT_KIND(answer, APPENDED);
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
-    fixture_forget(r);
+    fixture_clear_seen(r);
 }
 
 TEST(pages_after_the_first_read_no_rows)
@@ -76,7 +76,7 @@ static void assert_list(rig *r, const uint64_t last[MANY], const uint64_t own[MA
         more = page->has_more;
     }
     assert_int_equal(n, MANY);
-    fixture_forget(r);
+    fixture_clear_seen(r);
 }
 
 TEST(list_stays_ordered_under_random_appends)

@@ -18,12 +18,12 @@ static Mesh__Msg *hello(rig *r, const char *device, uint64_t issued_ms, const ch
 static Mesh__Msg *revoke(rig *r, const char *device, const char *jti)
 {
     Mesh__Revoke body = MESH__REVOKE__INIT;
-    body.user = fixture_q(r, "bob");
+    body.user = fixture_qualify(r, "bob");
     body.device = (char *)(uintptr_t)device;
     body.jti = (char *)(uintptr_t)jti;
     MESH_MSG(msg, REVOKE, revoke, &body);
     msg.key = body.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static Mesh__Msg *ask_http(rig *r, uint64_t issued_ms, const char *jti)
@@ -32,12 +32,12 @@ static Mesh__Msg *ask_http(rig *r, uint64_t issued_ms, const char *jti)
     token.issued_ms = issued_ms;
     token.jti = (char *)(uintptr_t)jti;
     Mesh__Blocks body = MESH__BLOCKS__INIT;
-    body.user = fixture_q(r, "bob");
+    body.user = fixture_qualify(r, "bob");
     body.limit = 1;
     body.token = &token;
     MESH_MSG(msg, BLOCKS, blocks, &body);
     msg.key = body.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 TEST(all_tokens_of_a_user_can_be_revoked)

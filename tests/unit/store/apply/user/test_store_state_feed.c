@@ -5,7 +5,7 @@
 TEST(offline_device_gets_only_the_latest_state_per_chat)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     char *chat = fixture_direct(r, "ann", "bob");
     for (uint64_t until = 1; until <= 10; until++) {
         ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_MUTE, chat, until), DONE);
@@ -27,15 +27,15 @@ TEST(offline_device_gets_only_the_latest_state_per_chat)
 TEST(unchanged_state_causes_no_update)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, chat, 1), DONE);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, chat, 1), DONE);
-    assert_null(fixture_news(r, "bob"));
+    assert_null(fixture_last_state_update(r, "bob"));
     assert_int_equal(fixture_state(r, "bob", 0)->head, 1);
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, chat, 0), DONE);
-    const Mesh__StateNews *news = fixture_news(r, "bob");
+    const Mesh__StateNews *news = fixture_last_state_update(r, "bob");
     assert_non_null(news);
     assert_int_equal(news->before, 1);
     assert_int_equal(news->head, 2);
@@ -47,9 +47,9 @@ TEST(unchanged_state_causes_no_update)
 TEST(state_can_be_set_only_for_the_users_own_chats)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_FAULT(fixture_set(r, "eve", MESH__STATE_OP__STATE_PIN, fixture_direct(r, "ann", "bob"), 1), FAULT_NOT_FOUND);
-    ASSERT_FAULT(fixture_set(r, "eve", MESH__STATE_OP__STATE_PIN, fixture_q(r, "nothing"), 1), FAULT_NOT_FOUND);
+    ASSERT_FAULT(fixture_set(r, "eve", MESH__STATE_OP__STATE_PIN, fixture_qualify(r, "nothing"), 1), FAULT_NOT_FOUND);
     assert_int_equal(fixture_rows(r, "k"), 0);
     fixture_destroy(r);
 }
@@ -57,7 +57,7 @@ TEST(state_can_be_set_only_for_the_users_own_chats)
 TEST(drafts_are_kept_for_the_other_devices)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_KIND(fixture_draft(r, "bob", chat, "I was about to say", 1), DONE);
     fixture_close(r);
@@ -84,17 +84,17 @@ TEST(drafts_are_kept_for_the_other_devices)
 TEST(new_message_unarchives_a_chat_unless_it_is_muted)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_ARCHIVE, chat, 1), DONE);
-    fixture_say(r, "bob", "ann", "my own words");
+    fixture_send_direct(r, "bob", "ann", "my own words");
     assert_true(fixture_chat_state(r, "bob", chat)->archived);
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_MUTE, chat, (uint64_t)r->now.wall + 60000), DONE);
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "two");
     assert_true(fixture_chat_state(r, "bob", chat)->archived);
     fixture_sleep(r, 60000);
-    fixture_say(r, "ann", "bob", "three");
+    fixture_send_direct(r, "ann", "bob", "three");
     assert_false(fixture_chat_state(r, "bob", chat)->archived);
     fixture_destroy(r);
 }
@@ -105,7 +105,7 @@ TEST(state_feed_is_paginated)
     for (unsigned i = 0; i < STORE_PAGE_ROWS + 5; i++) {
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
-        fixture_say(r, name, "bob", "hello");
+        fixture_send_direct(r, name, "bob", "hello");
         ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, fixture_direct(r, name, "bob"), 1), DONE);
     }
     Mesh__StatePage *page = fixture_state(r, "bob", 0);
@@ -120,7 +120,7 @@ TEST(state_feed_is_paginated)
 TEST(cursor_from_another_era_gets_the_whole_feed)
 {
     rig *r = fixture_ready();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, fixture_direct(r, "ann", "bob"), 1), DONE);
     assert_int_equal(fixture_state_of_era(r, "bob", 1, 77)->n_items, 1);
     assert_int_equal(fixture_state(r, "bob", 5)->n_items, 1); /* a cursor beyond the head is also treated as foreign */
@@ -135,7 +135,7 @@ TEST(devices_converge_however_often_they_read)
     rig *r = fixture_ready();
     mesh_rand rand = { .state = 7 };
     for (size_t i = 0; i < 5; i++) {
-        fixture_say(r, peers[i], "bob", "hello");
+        fixture_send_direct(r, peers[i], "bob", "hello");
     }
     fixture_map eager = { 0 }, lazy = { 0 };
     for (unsigned step = 0; step < 400; step++) {
