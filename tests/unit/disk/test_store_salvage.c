@@ -77,7 +77,7 @@ TEST(torn_last_record_loses_no_earlier_record)
         assert_false(found.valid_after);
         if ((cut - from) % 6 < 2) {
             assert_int_equal(salvage_fixture_salvage(path, NULL), MESH_OK);
-            salvage_fixture_expect_report("unapplied: 1 log entries");
+            salvage_fixture_expect_report("unapplied: 1 entries at the end of the log");
             salvage_fixture_expect_report("0 missing");
             salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
         }
