@@ -1,5 +1,5 @@
-/* Rows that name an entry which is not there: the store goes on without it, and no replica is taken out. A row that
- * does not read back is something else: this replica's data is not to be used. */
+/* Tests rows that reference a missing entry: the store continues without it, and no replica is taken out of service. An
+ * unreadable row is different: it means that this replica's data is corrupt. */
 #include "store/apply/model/slot.h"
 #include "store/apply/slot.h"
 #include "store/core_state.h"
@@ -12,7 +12,7 @@ static mesh_slot slot_of(rig *r, const char *qid)
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
-/* The core begins anew, on rows that were changed behind its back. */
+/* Changes or deletes a row directly in the database and restarts the core. */
 static void change_row(rig *r, const store_key *key, const char *value)
 {
     store_kv_batch *batch = store_kv_batch_new();
@@ -31,7 +31,7 @@ static void change_row(rig *r, const store_key *key, const char *value)
     fixture_run(r);
 }
 
-/* All that was said has arrived. */
+/* Deletes all outbox rows, as if everything had been delivered. */
 static void empty_outbox(rig *r)
 {
     store_kv_batch *batch = store_kv_batch_new();
@@ -51,45 +51,45 @@ static void change_entry(rig *r, const char *chat, uint64_t seq, const char *val
     change_row(r, &key, value);
 }
 
-static uint64_t absent(rig *r)
+static uint64_t missing_count(rig *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_ABSENT);
 }
 
-/* Three messages of ann to bob, the second one long. */
-static rig *talked(const char **chat_p)
+/* Creates a store with three messages from ann to bob. The second is long. */
+static rig *with_messages(const char **chat_p)
 {
     rig *r = fixture_ready();
     memset(long_text, 'x', sizeof long_text - 1);
-    (void)fixture_say(r, "ann", "bob", "one");
+    (void)fixture_send_direct(r, "ann", "bob", "one");
     Mesh__Msg *sent = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "second", long_text);
     assert_int_equal(sent->sent->seq, 2);
-    (void)fixture_say(r, "ann", "bob", "three");
+    (void)fixture_send_direct(r, "ann", "bob", "three");
     *chat_p = fixture_direct(r, "ann", "bob");
     return r;
 }
 
-TEST(an_inbox_row_whose_entry_is_gone_has_no_body)
+TEST(inbox_row_of_a_missing_entry_has_no_body)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     assert_int_equal(fixture_inbox(r, "bob", 0, 10)->entries[1]->entry->body.len, strlen(long_text));
     change_entry(r, chat, 2, NULL);
-    uint64_t before = absent(r); /* the outbox owes it, too */
+    uint64_t before = missing_count(r); /* the outbox has already looked it up */
     Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
     assert_int_equal(page->n_entries, 3);
     const Mesh__Entry *entry = page->entries[1]->entry;
     assert_true(entry->seq == 2 && entry->body.len == 0 && !entry->body_elsewhere);
-    assert_int_equal(absent(r), before + 1);
+    assert_int_equal(missing_count(r), before + 1);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
 
-TEST(a_page_goes_round_a_hole)
+TEST(history_skips_missing_entries)
 {
     const char *chat;
-    rig *r = talked(&chat);
-    (void)fixture_say(r, "ann", "bob", "four");
+    rig *r = with_messages(&chat);
+    (void)fixture_send_direct(r, "ann", "bob", "four");
     change_entry(r, chat, 2, NULL);
     change_entry(r, chat, 3, NULL);
     Mesh__History up = MESH__HISTORY__INIT, down = MESH__HISTORY__INIT, at = MESH__HISTORY__INIT;
@@ -103,10 +103,10 @@ TEST(a_page_goes_round_a_hole)
     at.around = 3;
     at.limit = 3;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", chat, at)->page), "1 4");
-    change_entry(r, chat, 1, NULL); /* and at the end of what there is */
+    change_entry(r, chat, 1, NULL); /* also at the start of the history */
     down.before = 4;
     assert_string_equal(fixture_seqs(r, fixture_history(r, "bob", chat, down)->page), "");
-    assert_true(absent(r) >= 1);
+    assert_true(missing_count(r) >= 1);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
@@ -114,26 +114,27 @@ TEST(a_page_goes_round_a_hole)
 static Mesh__Msg *mark_read(rig *r, const char *chat, uint64_t seq)
 {
     Mesh__Read read = MESH__READ__INIT;
-    read.user = fixture_q(r, "bob");
+    read.user = fixture_qualify(r, "bob");
     read.chat = (char *)(uintptr_t)chat;
     read.seq = seq;
     MESH_MSG(msg, READ, read, &read);
     msg.key = read.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-TEST(requests_about_it_change_nothing_else)
+TEST(requests_for_a_missing_entry_affect_nothing_else)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     change_entry(r, chat, 2, NULL);
-    uint64_t before = absent(r);
-    ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", long_text), FAULT_UNAVAILABLE); /* its answer is gone */
+    uint64_t before = missing_count(r);
+    /* the ack cannot be rebuilt */
+    ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", long_text), FAULT_UNAVAILABLE);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", "other"), FAULT_CONFLICT);
     ASSERT_KIND(mark_read(r, chat, 2), DONE);
     ASSERT_KIND(mark_read(r, chat, 3), DONE);
-    assert_int_equal(absent(r), before + 2);
-    assert_int_equal(fixture_say(r, "ann", "bob", "on it goes")->seq, 4);
+    assert_int_equal(missing_count(r), before + 2);
+    assert_int_equal(fixture_send_direct(r, "ann", "bob", "on it goes")->seq, 4);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
@@ -148,7 +149,7 @@ static const fixture_seen *last_deliver(const rig *r)
     return last;
 }
 
-/* An inbox has 1 and was told to put 3 behind 2. As 2 is not there, 3 comes again, to be put behind 1. */
+/* An inbox has entry 1 and receives 3 with prev=2. Because 2 is missing, 3 is resent with prev=1. */
 static void three_follows_one(rig *r)
 {
     const fixture_seen *first = last_deliver(r);
@@ -165,8 +166,8 @@ static void three_follows_one(rig *r)
     delivered.gaps = gaps;
     MESH_MSG(msg, DELIVERED, delivered, &delivered);
     mesh_peer router = first->to;
-    fixture_forget(r);
-    fixture_give(r, router, &msg);
+    fixture_clear_seen(r);
+    fixture_inject(r, router, &msg);
     fixture_sleep(r, 200);
     const Mesh__Deliver *again = last_deliver(r)->msg->deliver;
     assert_int_equal(again->entry->seq, 3);
@@ -174,11 +175,11 @@ static void three_follows_one(rig *r)
     assert_int_equal(again->users[0]->prev, 1);
 }
 
-/* What came with a slot is owed; one of it is not there. */
-TEST(the_rest_of_what_is_owed_is_sent)
+/* Two pending deliveries arrived with a slot, and the entry of one is missing. */
+TEST(pending_deliveries_skip_a_missing_entry)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     Store__OutboxItem items[2];
     Store__OutboxItem *list[2] = { &items[0], &items[1] };
     Store__OutboxRow owed = STORE__OUTBOX_ROW__INIT;
@@ -196,7 +197,7 @@ TEST(the_rest_of_what_is_owed_is_sent)
     value.size--;
     empty_outbox(r);
     change_entry(r, chat, 2, NULL);
-    fixture_forget(r);
+    fixture_clear_seen(r);
     store_key_owed(&key, slot_of(r, chat), 1);
     change_row(r, &key, (const char *)value.data);
     assert_int_equal(store_core_error(r->core), MESH_OK);
@@ -210,17 +211,17 @@ TEST(the_rest_of_what_is_owed_is_sent)
         }
     }
     assert_true(three);
-    assert_int_equal(absent(r), 1);
+    assert_int_equal(missing_count(r), 1);
     three_follows_one(r);
     mesh_buf_fini(&value);
     fixture_destroy(r);
 }
 
-/* The same of an outbox row that a new leader finds. */
-TEST(an_outbox_row_is_done_without_it)
+/* The same for an outbox row that a new leader finds. */
+TEST(outbox_row_of_a_missing_entry_is_completed)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     Store__OutboxItem item = STORE__OUTBOX_ITEM__INIT;
     Store__OutboxItem *list[1] = { &item };
     Store__OutboxRow owed = STORE__OUTBOX_ROW__INIT;
@@ -236,51 +237,51 @@ TEST(an_outbox_row_is_done_without_it)
     store_key_outbox(&key, 1);
     change_row(r, &key, (const char *)value.data);
     assert_int_equal(store_core_error(r->core), MESH_OK);
-    assert_int_equal(absent(r), 1);
+    assert_int_equal(missing_count(r), 1);
     fixture_sleep(r, 1000);
     assert_int_equal(fixture_rows(r, "o"), 0);
     mesh_buf_fini(&value);
     fixture_destroy(r);
 }
 
-TEST(a_slot_moves_without_the_body)
+TEST(slot_moves_without_a_missing_body)
 {
     const char *chat;
-    rig *r = talked(&chat);
+    rig *r = with_messages(&chat);
     change_entry(r, chat, 2, NULL);
     mesh_buf rows = { 0 };
     bool last;
-    uint64_t before = absent(r);
-    mesh_slot slot = slot_of(r, fixture_q(r, "bob"));
+    uint64_t before = missing_count(r);
+    mesh_slot slot = slot_of(r, fixture_qualify(r, "bob"));
     assert_int_equal(store_slot_part(r->core->fsm, r->arena, slot, (mesh_slice){ NULL, 0 }, &rows, &last), MESH_OK);
     assert_true(last && rows.size < strlen(long_text));
-    assert_int_equal(absent(r), before + 1);
+    assert_int_equal(missing_count(r), before + 1);
     mesh_buf_fini(&rows);
     fixture_destroy(r);
 }
 
-/* The same places, but the row is there and is none: this disk cannot be trusted. */
-TEST(a_row_that_does_not_read_back_ends_it)
+/* The same requests, but the row exists and cannot be decoded, so this disk cannot be trusted. */
+TEST(unreadable_entry_stops_the_store)
 {
     for (int i = 0; i < 4; i++) {
         const char *chat;
-        rig *r = talked(&chat);
+        rig *r = with_messages(&chat);
         empty_outbox(r);
         change_entry(r, chat, 2, "\xff\xff\xff");
         assert_int_equal(store_core_error(r->core), MESH_OK);
         if (i == 0) {
             Mesh__InboxRead read = MESH__INBOX_READ__INIT;
-            read.user = fixture_q(r, "bob");
+            read.user = fixture_qualify(r, "bob");
             MESH_MSG(msg, INBOX_READ, inbox_read, &read);
             msg.key = read.user;
-            ASSERT_FAULT(fixture_ask(r, &msg), FAULT_UNAVAILABLE);
+            ASSERT_FAULT(fixture_call(r, &msg), FAULT_UNAVAILABLE);
         } else if (i == 1) {
             ASSERT_FAULT(fixture_history(r, "bob", chat, (Mesh__History)MESH__HISTORY__INIT), FAULT_UNAVAILABLE);
         } else {
             Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "second", long_text);
             MESH_MSG(msg, SEND, send, &send);
             Mesh__Read read = MESH__READ__INIT;
-            read.user = fixture_q(r, "bob");
+            read.user = fixture_qualify(r, "bob");
             read.chat = (char *)(uintptr_t)chat;
             read.seq = 2;
             MESH_MSG(mark, READ, read, &read);
@@ -289,17 +290,17 @@ TEST(a_row_that_does_not_read_back_ends_it)
             fixture_run(r);
         }
         assert_int_equal(store_core_error(r->core), MESH_CORRUPT);
-        assert_int_equal(absent(r), 0);
+        assert_int_equal(missing_count(r), 0);
         fixture_destroy(r);
     }
 }
 
-/* An inbox row refers to a long entry that is here. Whether it is cannot be told: no row is written for that. */
-TEST(an_append_needs_to_know_whether_it_is_here)
+/* An append must know whether a long entry is stored on this shard. If that lookup fails, no row is written. */
+TEST(append_writes_nothing_if_the_entry_lookup_fails)
 {
     const char *chat;
-    rig *r = talked(&chat);
-    fixture_close(r); /* what was read before is not at hand */
+    rig *r = with_messages(&chat);
+    fixture_close(r); /* clear the caches */
     fixture_open(r);
     fixture_with_router(r);
     fixture_sleep(r, 3000);
@@ -310,7 +311,7 @@ TEST(an_append_needs_to_know_whether_it_is_here)
     sim_disk_flip_row(r->disk, store_key_slice(&key));
     Mesh__Entry entry = fixture_entry(r, chat, 2, "ann", long_text);
     Mesh__Recipient cat = MESH__RECIPIENT__INIT, *users[] = { &cat };
-    cat.user = fixture_q(r, "cat");
+    cat.user = fixture_qualify(r, "cat");
     Mesh__Append append = MESH__APPEND__INIT;
     append.entry = &entry;
     append.n_users = 1;

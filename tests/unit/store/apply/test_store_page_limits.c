@@ -1,4 +1,4 @@
-/* What one answer holds and what one request may hold: pages by bytes and by rows, previews, fields. */
+/* Tests the size limits of responses and requests: pages by bytes and by rows, previews and field lengths. */
 #include "store/apply/model/chat.h"
 #include "store/apply/model/fsm_state.h"
 #include "tests/fixtures/store/store.h"
@@ -12,7 +12,7 @@ static char *filled(rig *r, size_t n)
     return text;
 }
 
-static Mesh__History asked(uint64_t after, uint64_t before, uint64_t around)
+static Mesh__History history_request(uint64_t after, uint64_t before, uint64_t around)
 {
     Mesh__History h = MESH__HISTORY__INIT;
     h.limit = STORE_PAGE_ROWS + 1;
@@ -42,7 +42,8 @@ static size_t bytes_of(Mesh__Entry *const *entries, size_t n)
     return bytes;
 }
 
-/* No page is larger than its bytes, unless one entry is; and none is cut while the next would have had room. */
+/* Asserts that the page is within the byte limit, unless it has a single entry, and that the next entry would not
+ * fit. */
 static void assert_fits(const Mesh__Page *page, const size_t *sizes, uint64_t next)
 {
     size_t bytes = bytes_of(page->entries, page->n_entries);
@@ -52,8 +53,8 @@ static void assert_fits(const Mesh__Page *page, const size_t *sizes, uint64_t ne
 
 enum { ENTRIES = 40 };
 
-/* A group of ann's with entries of many sizes; sizes[seq] is the size of an entry's body. */
-static void story(rig *r, size_t sizes[ENTRIES + 2])
+/* Creates a group with entries of many sizes. sizes[seq] receives the size of each body. */
+static void write_history(rig *r, size_t sizes[ENTRIES + 2])
 {
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     sizes[1] = 0;
@@ -63,13 +64,13 @@ static void story(rig *r, size_t sizes[ENTRIES + 2])
     }
 }
 
-TEST(history_is_cut_by_bytes)
+TEST(history_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
-    story(r, sizes);
-    for (uint64_t at = 0; at < ENTRIES;) { /* onwards */
-        Mesh__Page *page = page_of(r, asked(at, 0, 0));
+    write_history(r, sizes);
+    for (uint64_t at = 0; at < ENTRIES;) { /* forwards */
+        Mesh__Page *page = page_of(r, history_request(at, 0, 0));
         for (size_t i = 0; i < page->n_entries; i++) {
             assert_int_equal(page->entries[i]->seq, ++at);
             assert_int_equal(page->entries[i]->body.len, sizes[at]);
@@ -77,8 +78,8 @@ TEST(history_is_cut_by_bytes)
         assert_int_equal(page->has_more, at < ENTRIES);
         assert_fits(page, sizes, at < ENTRIES ? at + 1 : 0);
     }
-    for (uint64_t at = ENTRIES + 1; at > 1;) { /* and back */
-        Mesh__Page *page = page_of(r, asked(0, at, 0));
+    for (uint64_t at = ENTRIES + 1; at > 1;) { /* backwards */
+        Mesh__Page *page = page_of(r, history_request(0, at, 0));
         for (size_t i = page->n_entries; i-- > 0;) {
             assert_int_equal(page->entries[i]->seq, --at);
         }
@@ -88,13 +89,13 @@ TEST(history_is_cut_by_bytes)
     fixture_destroy(r);
 }
 
-TEST(what_is_around_is_cut_by_bytes)
+TEST(pages_around_a_message_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
-    story(r, sizes);
+    write_history(r, sizes);
     for (uint64_t seq = 1; seq <= ENTRIES; seq++) {
-        Mesh__Page *page = page_of(r, asked(0, 0, seq));
+        Mesh__Page *page = page_of(r, history_request(0, 0, seq));
         uint64_t first = page->entries[0]->seq;
         uint64_t last = first + page->n_entries - 1;
         assert_in_range(seq, first, last);
@@ -106,13 +107,13 @@ TEST(what_is_around_is_cut_by_bytes)
     fixture_destroy(r);
 }
 
-TEST(inbox_pages_are_cut_by_bytes)
+TEST(inbox_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
     rig *r = fixture_ready();
-    story(r, sizes);
+    write_history(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) {
-        Mesh__Page *page = page_of(r, asked(at, 0, 0));
+        Mesh__Page *page = page_of(r, history_request(at, 0, 0));
         for (size_t i = 0; i < page->n_entries; i++, at++) {
             Mesh__Msg *answer = fixture_append(r, page->entries[i], at, "zoe");
             ASSERT_KIND(answer, APPENDED);
@@ -138,7 +139,7 @@ TEST(inbox_pages_are_cut_by_bytes)
 
 /* ---- pages by rows ---- */
 
-TEST(pages_have_so_many_rows)
+TEST(history_and_inbox_pages_are_limited_by_rows)
 {
     enum { N = 2 * STORE_PAGE_ROWS + 1 };
     rig *r = fixture_ready();
@@ -149,7 +150,7 @@ TEST(pages_have_so_many_rows)
     static const size_t wanted[] = { STORE_PAGE_ROWS, STORE_PAGE_ROWS, 1 };
     uint64_t at = 0;
     for (size_t p = 0; p < 3; p++) {
-        Mesh__Page *page = page_of(r, asked(at, 0, 0));
+        Mesh__Page *page = page_of(r, history_request(at, 0, 0));
         assert_int_equal(page->n_entries, wanted[p]);
         assert_int_equal(page->has_more, p < 2);
         for (size_t i = 0; i < page->n_entries; i++, at++) {
@@ -167,7 +168,7 @@ TEST(pages_have_so_many_rows)
     fixture_destroy(r);
 }
 
-TEST(lists_of_members_have_so_many_rows)
+TEST(member_pages_are_limited_by_rows)
 {
     rig *r = fixture_ready();
     char names[(2 * STORE_PAGE_ROWS + 1) * 8] = "";
@@ -180,13 +181,13 @@ TEST(lists_of_members_have_so_many_rows)
     char *last = mesh_arena_strdup(r->arena, "");
     for (size_t p = 0; p < 3; p++) {
         Mesh__Members ask = MESH__MEMBERS__INIT;
-        ask.user = fixture_q(r, "ann");
-        ask.chat = fixture_q(r, GROUP);
+        ask.user = fixture_qualify(r, "ann");
+        ask.chat = fixture_qualify(r, GROUP);
         ask.limit = p == 0 ? STORE_PAGE_ROWS + 1 : UINT32_MAX;
         ask.after = last;
         MESH_MSG(msg, MEMBERS, members, &ask);
         msg.key = ask.chat;
-        Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
+        Mesh__MemberList *list = fixture_call(r, &msg)->member_list;
         assert_int_equal(list->n_members, wanted[p]);
         assert_int_equal(list->has_more, p < 2);
         assert_true(strcmp(list->members[0]->user, last) > 0);
@@ -196,30 +197,30 @@ TEST(lists_of_members_have_so_many_rows)
     fixture_destroy(r);
 }
 
-/* ---- lists of chats ---- */
+/* ---- chat lists ---- */
 
-enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* of store/apply/read/read.c */
+enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* as in store/apply/read/read.c */
 
 static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, "zoe");
+    ask.user = fixture_qualify(r, "zoe");
     ask.limit = before == 0 ? CHATS_LIMIT + 1 : UINT32_MAX;
     ask.before = before;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, USER_CHAT_PAGE);
     return answer->user_chat_page;
 }
 
-TEST(lists_of_chats_have_so_many_rows)
+TEST(chat_list_pages_are_limited_by_rows)
 {
     rig *r = fixture_ready();
     for (unsigned i = 1; i <= 2 * CHATS_LIMIT + 1; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "c%u", i);
-        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, "ann", "text");
+        Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), 1, "ann", "text");
         ASSERT_KIND(fixture_append(r, &entry, 0, "zoe"), APPENDED);
     }
     static const size_t wanted[] = { CHATS_LIMIT, CHATS_LIMIT, 1 };
@@ -240,7 +241,7 @@ TEST(lists_of_chats_have_so_many_rows)
 static Mesh__Msg *heads(rig *r, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = fixture_q(r, "ann");
+    ask.user = fixture_qualify(r, "ann");
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     ask.n_chats = n;
     for (size_t i = 0; i < n; i++) {
@@ -250,11 +251,11 @@ static Mesh__Msg *heads(rig *r, char **chats, size_t n)
     }
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-/* Whole last entries as far as a page's bytes go; of the others their beginnings, not cut within a character. */
-TEST(lists_of_chats_end_in_previews)
+/* Last messages are complete until the byte limit is reached. The rest are previews, cut at a character boundary. */
+TEST(chat_list_uses_previews_beyond_the_byte_limit)
 {
     enum { SIZE = 120000, N = 6, WHOLE = STORE_PAGE_BYTES / SIZE };
     rig *r = fixture_ready();
@@ -262,9 +263,9 @@ TEST(lists_of_chats_end_in_previews)
     for (int i = 0; i < N; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = fixture_q(r, chat);
+        chats[i] = fixture_qualify(r, chat);
         char *text = fixture_body(r, SIZE);
-        memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3); /* begins as the last byte of a preview */
+        memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3); /* starts at the preview's last byte */
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         ASSERT_KIND(fixture_post_text(r, "ann", chat, text), SENT);
     }
@@ -277,13 +278,13 @@ TEST(lists_of_chats_end_in_previews)
     fixture_destroy(r);
 }
 
-TEST(so_many_heads_are_asked_for)
+TEST(summaries_per_request_are_limited)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     char *chats[STORE_PAGE_ROWS + 1];
     for (size_t i = 0; i < STORE_PAGE_ROWS + 1; i++) {
-        chats[i] = fixture_q(r, GROUP);
+        chats[i] = fixture_qualify(r, GROUP);
     }
     assert_int_equal(heads(r, chats, STORE_PAGE_ROWS)->chat_list->n_chats, STORE_PAGE_ROWS);
     ASSERT_FAULT(heads(r, chats, STORE_PAGE_ROWS + 1), FAULT_MALFORMED);
@@ -312,11 +313,11 @@ static Mesh__Msg *send_with(rig *r, fields f)
     }
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-/* The limits of mesh/msg/content_check.h, each with one beyond it. */
-TEST(fields_of_a_send_are_bounded)
+/* Tests each limit of mesh/msg/content_check.h at its value and one above. */
+TEST(send_fields_are_limited)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(send_with(r, (fields){ 64, 64, 1, 1024, 255, 64 }), SENT);
@@ -330,8 +331,8 @@ TEST(fields_of_a_send_are_bounded)
     fixture_destroy(r);
 }
 
-/* Members of one request, and inboxes of one append. */
-TEST(lists_of_users_are_bounded)
+/* Applies to the members of a request and the recipients of an append. */
+TEST(user_lists_are_limited)
 {
     rig *r = fixture_ready();
     char *names = mesh_arena_alloc(r->arena, (MESH_GROUP_MAX + 2) * 8);
@@ -339,7 +340,7 @@ TEST(lists_of_users_are_bounded)
     for (unsigned i = 0; i < MESH_GROUP_MAX + 1; i++) {
         at += (size_t)sprintf(names + at, "u%04u ", i);
     }
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, GROUP), 1, "ann", "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, GROUP), 1, "ann", "text");
     ASSERT_KIND(fixture_append(r, &entry, 0, names), APPENDED);
     ASSERT_FAULT(fixture_create(r, "ann", GROUP, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), FAULT_TOO_MANY_MEMBERS);
     strcpy(names + at, "zoe ");

@@ -1,4 +1,4 @@
-/* `undelivered` of a hook: who has not got a message for some time is told of, once. */
+/* Tests the `undelivered` webhook event, which reports once that a user has not received a message in time. */
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/retention.h"
@@ -21,21 +21,21 @@ static rig *with_undelivered(void)
     return add_undelivered(fixture_ready());
 }
 
-/* Strangers must not have e-mails sent to bob. */
-TEST(a_request_is_no_reason_to_write_to_somebody)
+/* Non-contacts must not be able to trigger emails to bob. */
+TEST(message_request_causes_no_undelivered_event)
 {
-    rig *r = add_undelivered(fixture_with_people("bob", "bob"));
-    fixture_say(r, "ann", "bob", "hi");
-    fixture_say(r, "ann", "cat", "hi");
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
+    rig *r = add_undelivered(fixture_with_users("bob", "bob"));
+    fixture_send_direct(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "cat", "hi");
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
     assert_string_equal(job->hook_job->news[0]->user, "default/cat");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 10000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
-TEST(who_lacks_a_message_is_told_of)
+TEST(undelivered_message_is_reported_once)
 {
     rig *r = with_undelivered();
     fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
@@ -44,28 +44,28 @@ TEST(who_lacks_a_message_is_told_of)
     ASSERT_KIND(fixture_read(r, "bob", "default/g1", 3), DONE);
     ASSERT_KIND(fixture_read(r, "ann", "default/g1", 2), DONE);
     fixture_sleep(r, (MISSED_S - 1) * 1000);
-    assert_null(fixture_find_hook_job(r));
-    const Mesh__Msg *job = fixture_wait_hook_job(r, MISSED_S * 1000 / STORE_HOOKS_MISSED_PART + 1000);
-    assert_int_equal(job->hook_job->n_news, 2); /* ann has got her own alone, and cat nothing */
+    assert_null(fixture_find_webhook_job(r));
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, MISSED_S * 1000 / STORE_HOOKS_MISSED_PART + 1000);
+    assert_int_equal(job->hook_job->n_news, 2); /* ann lacks bob's message, and cat lacks both */
     assert_string_equal(job->hook_job->news[0]->user, "default/ann");
     assert_int_equal(job->hook_job->news[0]->seq, 3);
     assert_string_equal(job->hook_job->news[1]->user, "default/cat");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_post_text(r, "bob", "g1", "three");
     fixture_sleep(r, 3 * MISSED_S * 1000);
-    assert_null(fixture_find_hook_job(r)); /* once, until they come back */
+    assert_null(fixture_find_webhook_job(r)); /* not reported again until they return */
     ASSERT_KIND(fixture_read(r, "cat", "default/g1", 4), DONE);
     fixture_post_text(r, "ann", "g1", "four");
-    job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
+    job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
     assert_string_equal(job->hook_job->news[0]->user, "default/bob");
     assert_string_equal(job->hook_job->news[1]->user, "default/cat");
     assert_int_equal(job->hook_job->n_news, 2);
     fixture_destroy(r);
 }
 
-static Mesh__Msg *say_with_app(rig *r, const char *from, const char *to)
+static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
 {
-    char *app = fixture_q(r, "shop");
+    char *app = fixture_qualify(r, "shop");
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.n_apps = 1;
     begin.apps = &app;
@@ -73,60 +73,59 @@ static Mesh__Msg *say_with_app(rig *r, const char *from, const char *to)
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     msg.begin = &begin;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-/* It has no phone, and the backend that is told is the app itself. */
-TEST(an_app_need_not_be_reached)
+/* An app user has no device, and the webhook's backend is the app itself. */
+TEST(app_user_causes_no_undelivered_event)
 {
     rig *r = with_undelivered();
-    ASSERT_KIND(say_with_app(r, "ann", "shop"), SENT); /* a new chat */
-    fixture_say(r, "ann", "shop", "hello?");
-    fixture_say(r, "bob", "shop", "hi"); /* one from before the store knew: the app's next message says it */
-    ASSERT_KIND(say_with_app(r, "shop", "bob"), SENT);
-    const Mesh__Msg *job = fixture_wait_hook_job(r, 2 * MISSED_S * 1000);
+    ASSERT_KIND(send_with_app(r, "ann", "shop"), SENT); /* a new chat */
+    fixture_send_direct(r, "ann", "shop", "hello?");
+    fixture_send_direct(r, "bob", "shop", "hi"); /* not flagged as an app's chat until the app's next message */
+    ASSERT_KIND(send_with_app(r, "shop", "bob"), SENT);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
     assert_int_equal(job->hook_job->n_news, 1);
     assert_string_equal(job->hook_job->news[0]->user, "default/bob");
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 2 * MISSED_S * 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
-/* Each message has its own time: the check for the first one leaves a note for the second. */
-TEST(a_later_message_is_looked_at_later)
+/* Each message has its own deadline. The check for the first message schedules one for the second. */
+TEST(later_message_is_checked_at_its_own_deadline)
 {
     rig *r = with_undelivered();
-    fixture_say(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "one");
     fixture_sleep(r, MISSED_S * 1000 / 2);
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "two");
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "ann", "bob"), 1), DONE);
     fixture_sleep(r, MISSED_S * 1000 / 2 + 10000);
-    assert_null(fixture_find_hook_job(r));
-    const Mesh__Msg *job = fixture_wait_hook_job(r, MISSED_S * 1000 / 2);
+    assert_null(fixture_find_webhook_job(r));
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, MISSED_S * 1000 / 2);
     assert_int_equal(job->hook_job->news[0]->seq, 2);
-    fixture_answer_hook(r, job, true, "");
+    fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 2000);
-    assert_int_equal(fixture_rows(r, "H"), 1); /* that he was told of */
+    assert_int_equal(fixture_rows(r, "H"), 1); /* the row recording that bob was reported */
     fixture_destroy(r);
 }
 
-/* The backend was away, and so was bob. */
-TEST(who_came_meanwhile_is_not_told_of)
+/* The event cannot be sent while the push node is down, and bob reads the message in the meantime. */
+TEST(event_is_dropped_if_the_message_arrives_before_it_is_sent)
 {
     rig *r = with_undelivered();
-    fixture_say(r, "ann", "bob", "hi");
+    fixture_send_direct(r, "ann", "bob", "hi");
     fixture_push_down(r, FIXTURE_P1);
     fixture_sleep(r, 2 * MISSED_S * 1000);
     ASSERT_KIND(fixture_read(r, "bob", fixture_direct(r, "ann", "bob"), 1), DONE);
     fixture_push_up(r, FIXTURE_P1, 22);
     fixture_sleep(r, 2000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     fixture_destroy(r);
 }
 
-/* What an older system had is no news. */
-TEST(of_imported_messages_nobody_is_told)
+TEST(imported_message_causes_no_undelivered_event)
 {
     rig *r = with_undelivered();
     char *chat = fixture_direct(r, "ann", "bob");
@@ -134,15 +133,15 @@ TEST(of_imported_messages_nobody_is_told)
     send.past_ms = 1000;
     MESH_MSG(msg, SEND_PAST, send_past, &send);
     msg.key = chat;
-    ASSERT_KIND(fixture_ask(r, &msg), SENT);
+    ASSERT_KIND(fixture_call(r, &msg), SENT);
     fixture_sleep(r, 2 * MISSED_S * 1000);
-    assert_null(fixture_find_hook_job(r));
+    assert_null(fixture_find_webhook_job(r));
     assert_int_equal(fixture_rows(r, "H"), 0);
     fixture_destroy(r);
 }
 
-/* The hook waits for longer than messages are kept. */
-TEST(expired_messages_are_not_looked_for)
+/* The webhook's delay is longer than the retention period. */
+TEST(undelivered_check_skips_expired_messages)
 {
     enum { MESSAGES = 1500 };
     rig *r = fixture_ready();
@@ -152,7 +151,7 @@ TEST(expired_messages_are_not_looked_for)
     assert_int_equal(mesh_conf_add_hook(r->conf, &hook), MESH_OK);
     fixture_keep_days(r, "1");
     for (unsigned i = 0; i < MESSAGES; i++) {
-        fixture_say(r, "ann", "bob", "hi");
+        fixture_send_direct(r, "ann", "bob", "hi");
     }
     fixture_pass_days(r, 2);
     assert_int_equal(fixture_rows(r, "m"), 1);

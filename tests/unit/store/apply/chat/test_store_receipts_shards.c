@@ -1,8 +1,8 @@
-/* Marks between two shards: users and their chat are stored apart, and stores and routers fail in between. */
+/* Tests receipts when users and their chat are on different shards, with store and router failures. */
 #include "store/apply/common/notice.h"
 #include "tests/fixtures/store/two_shards.h"
 
-/* Ann and her chat with bob are in shard 0, bob is in shard 1. */
+/* Ann and her chat with bob are on shard 0. Bob is on shard 1. */
 typedef struct cast {
     pair *p;
     const char *ann, *bob;
@@ -13,11 +13,11 @@ typedef struct cast {
 static cast cast_new(void)
 {
     cast c = { .p = pair_new() };
-    c.ann = pair_somebody(c.p, "ann", 0);
+    c.ann = pair_name_on_shard(c.p, "ann", 0);
     for (unsigned i = 0;; i++) {
         char like[16];
         snprintf(like, sizeof like, "bob%u-", i);
-        c.bob = pair_somebody(c.p, like, 1);
+        c.bob = pair_name_on_shard(c.p, like, 1);
         c.chat = fixture_direct(c.p->shards[0], c.ann, c.bob);
         if (pair_of(c.p, c.chat) == c.p->shards[0]) {
             break;
@@ -30,12 +30,12 @@ static cast cast_new(void)
     return c;
 }
 
-TEST(marks_travel_like_messages)
+TEST(receipts_cross_shards_through_the_outbox)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 0);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
@@ -44,22 +44,22 @@ TEST(marks_travel_like_messages)
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_count, 1);
-    assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 10)->head, 1); /* none of it went into an inbox */
+    assert_int_equal(fixture_inbox(c.bobs, c.bob, 0, 10)->head, 1); /* receipts add no inbox entries */
     pair_destroy(c.p);
 }
 
-TEST(no_crash_loses_a_mark)
+TEST(receipts_survive_a_restart)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     c.p->deaf = true;
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_restart(c.p, 0);
     pair_restart(c.p, 1);
     c.p->deaf = false;
-    c.p->lost = 2; /* and two answers: the marks come twice */
+    c.p->lost = 2; /* lose two confirmations, so the receipts arrive twice */
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 1);
@@ -67,14 +67,14 @@ TEST(no_crash_loses_a_mark)
     pair_destroy(c.p);
 }
 
-/* A mark that comes late does not end what the user has marked since. */
-TEST(an_old_mark_does_not_undo_marked_as_unread)
+/* A delayed read receipt must not clear a later "mark as unread". */
+TEST(delayed_receipt_does_not_clear_marked_as_unread)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
-    c.bobs->now.wall += 5000; /* the clock of this store */
+    c.bobs->now.wall += 5000; /* only this store's clock */
     ASSERT_KIND(fixture_set(c.bobs, c.bob, MESH__STATE_OP__STATE_UNREAD, c.chat, 1), DONE);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
@@ -86,8 +86,8 @@ TEST(an_old_mark_does_not_undo_marked_as_unread)
     pair_destroy(c.p);
 }
 
-/* More chats than one log entry takes, in both shards, while stores die. */
-TEST(read_all_goes_on_after_a_crash)
+/* Uses more chats than fit in one log entry, spread over both shards, and restarts a store midway. */
+TEST(read_all_resumes_after_a_restart)
 {
     cast c = cast_new();
     const unsigned n = STORE_SWEEP_CHATS * 5 / 2;
@@ -95,7 +95,7 @@ TEST(read_all_goes_on_after_a_crash)
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
         char *chat = fixture_direct(c.anns, name, c.bob);
-        fixture_say(pair_of(c.p, chat), name, c.bob, "hello");
+        fixture_send_direct(pair_of(c.p, chat), name, c.bob, "hello");
     }
     pair_settle(c.p);
     ASSERT_KIND(fixture_set(c.bobs, c.bob, MESH__STATE_OP__STATE_READ_ALL, "", 0), DONE);
@@ -115,10 +115,10 @@ TEST(read_all_goes_on_after_a_crash)
     pair_destroy(c.p);
 }
 
-TEST(hiding_reaches_chats_elsewhere)
+TEST(hide_read_setting_reaches_chats_on_other_shards)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     ASSERT_KIND(fixture_settings(c.bobs, c.bob, true), DONE);
     pair_settle(c.p);
@@ -126,22 +126,22 @@ TEST(hiding_reaches_chats_elsewhere)
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_read_seq, 0);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
-    assert_string_equal(strchr(fixture_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
+    assert_string_equal(strchr(fixture_receipts(c.chats, c.ann, c.chat, 1), ':'), ":got");
     pair_destroy(c.p);
 }
 
-/* The feed, the marks and what is owed go along when slots move, under the same numbers. */
-TEST(slots_take_the_feed_along)
+/* The state feed, the receipts and pending notices move with their slot and keep their sequence numbers. */
+TEST(state_feed_and_receipts_move_with_their_slot)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     ASSERT_KIND(fixture_draft(c.bobs, c.bob, c.chat, "well", 0), DONE);
     pair_settle(c.p);
     uint64_t head = fixture_state(c.bobs, c.bob, 0)->head;
-    pair_move(c.p, fixture_q(c.bobs, c.bob), 0);
-    c.bobs = pair_of(c.p, fixture_q(c.bobs, c.bob));
+    pair_move(c.p, fixture_qualify(c.bobs, c.bob), 0);
+    c.bobs = pair_of(c.p, fixture_qualify(c.bobs, c.bob));
     assert_ptr_equal(c.bobs, c.p->shards[0]);
     assert_int_equal(fixture_state(c.bobs, c.bob, 0)->head, head);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->draft.len, 4);
@@ -149,7 +149,7 @@ TEST(slots_take_the_feed_along)
     pair_move(c.p, c.chat, 1);
     c.chats = pair_of(c.p, c.chat);
     assert_ptr_equal(c.chats, c.p->shards[1]);
-    assert_string_equal(strchr(fixture_who(c.chats, c.ann, c.chat, 1), ':'), ":got");
+    assert_string_equal(strchr(fixture_receipts(c.chats, c.ann, c.chat, 1), ':'), ":got");
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
@@ -157,24 +157,25 @@ TEST(slots_take_the_feed_along)
     pair_destroy(c.p);
 }
 
-/* That the chat is a request may be told later than that the message has come. Then it must not look answered. */
-TEST(a_late_request_shows_nothing)
+/* The notice that the chat is a message request can arrive after the delivery receipt. The sender must still see no
+ * receipt. */
+TEST(message_request_shows_no_receipt_if_its_notice_is_late)
 {
     cast c = cast_new();
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     settings.requests = true;
-    set.user = fixture_q(c.bobs, c.bob);
+    set.user = fixture_qualify(c.bobs, c.bob);
     set.op = MESH__STATE_OP__STATE_SETTINGS;
     set.settings = &settings;
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
-    ASSERT_KIND(fixture_ask(c.bobs, &msg), DONE);
-    fixture_say(c.chats, c.ann, c.bob, "do you know me?");
+    ASSERT_KIND(fixture_call(c.bobs, &msg), DONE);
+    fixture_send_direct(c.chats, c.ann, c.bob, "do you know me?");
     pair_settle(c.p);
-    fixture_forget(c.bobs);
+    fixture_clear_seen(c.bobs);
     c.p->seen[1] = 0;
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     const Mesh__Marks *marks = NULL;
     for (size_t i = 0; i < c.bobs->n_seen; i++) {
         const Mesh__Msg *seen = c.bobs->seen[i].msg;
@@ -188,15 +189,15 @@ TEST(a_late_request_shows_nothing)
     pair_destroy(c.p);
 }
 
-/* A router that answers with gaps, or an entry that is no mark's, does no harm. */
-TEST(nonsense_changes_nothing)
+/* A router reports a gap for a notice, and a notice has the wrong recipient. Neither has any effect. */
+TEST(invalid_notices_change_nothing)
 {
     cast c = cast_new();
-    fixture_say(c.chats, c.ann, c.bob, "one");
+    fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
-    fixture_forget(c.bobs);
+    fixture_clear_seen(c.bobs);
     c.p->seen[1] = 0;
-    ASSERT_KIND(fixture_got(c.bobs, c.bob, "phone", 1), DONE);
+    ASSERT_KIND(fixture_ack_delivered(c.bobs, c.bob, "phone", 1), DONE);
     const Mesh__Deliver *deliver = NULL;
     for (size_t i = 0; i < c.bobs->n_seen; i++) {
         deliver = c.bobs->seen[i].msg->body_case == MESH__MSG__BODY_DELIVER ? c.bobs->seen[i].msg->deliver : deliver;
@@ -213,17 +214,17 @@ TEST(nonsense_changes_nothing)
     delivered.n_gaps = 1;
     delivered.gaps = gaps;
     MESH_MSG(msg, DELIVERED, delivered, &delivered);
-    fixture_give(c.bobs, FIXTURE_R1, &msg);
+    fixture_inject(c.bobs, FIXTURE_R1, &msg);
     assert_int_equal(store_core_error(c.bobs->core), MESH_OK);
 
     Mesh__Append append = MESH__APPEND__INIT;
     append.entry = deliver->entry;
     append.n_users = deliver->n_users;
     append.users = deliver->users;
-    deliver->entry->marks[0]->to = fixture_q(c.bobs, "somebody-else");
+    deliver->entry->marks[0]->to = fixture_qualify(c.bobs, "somebody-else");
     MESH_MSG(wrong, APPEND, append, &append);
     wrong.key = c.chat;
-    ASSERT_FAULT(fixture_ask(c.chats, &wrong), FAULT_MALFORMED);
+    ASSERT_FAULT(fixture_call(c.chats, &wrong), FAULT_MALFORMED);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.anns, c.ann, c.chat)->others_delivered_seq, 1);
     pair_destroy(c.p);

@@ -1,4 +1,4 @@
-/* Messages that are reported to the operator, asked of a store core: what is kept, for how long, and of whom. */
+/* Tests abuse reports: their contents, who may file them, and listing and resolving them. */
 #include "store/apply/chat/reports.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
@@ -6,13 +6,13 @@
 static Mesh__Msg *report(rig *r, const char *user, const char *chat, uint64_t seq, const char *reason)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
-    ask.user = fixture_q(r, user);
-    ask.chat = fixture_q(r, chat);
+    ask.user = fixture_qualify(r, user);
+    ask.chat = fixture_qualify(r, chat);
     ask.seq = seq;
     ask.reason = (char *)(uintptr_t)reason;
     MESH_MSG(msg, REPORT, report, &ask);
     msg.key = ask.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
 static const Mesh__ReportPage *list(rig *r, uint32_t limit, ProtobufCBinaryData after)
@@ -32,24 +32,24 @@ static const Mesh__ReportPage *all(rig *r)
     return list(r, 0, (ProtobufCBinaryData){ 0 });
 }
 
-static Mesh__Msg *take_off(rig *r, const char *chat, uint64_t seq)
+static Mesh__Msg *resolve_report(rig *r, const char *chat, uint64_t seq)
 {
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
-    done.chat = fixture_q(r, chat);
+    done.chat = fixture_qualify(r, chat);
     done.seq = seq;
     MESH_MSG(msg, REPORT_DONE, report_done, &done);
     msg.key = done.chat;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-TEST(a_report_keeps_the_message_and_the_words)
+TEST(report_stores_the_message_and_the_reasons)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_KIND(fixture_post_text(r, "bob", "g1", "rude words"), SENT);
     ASSERT_KIND(report(r, "ann", "g1", 2, "insults"), DONE);
     ASSERT_KIND(report(r, "cat", "g1", 2, "rude"), DONE);
-    ASSERT_KIND(report(r, "ann", "g1", 2, "insults me"), DONE); /* replaces the first words */
+    ASSERT_KIND(report(r, "ann", "g1", 2, "insults me"), DONE); /* replaces her first reason */
     const Mesh__ReportPage *page = all(r);
     assert_int_equal(page->n_items, 1);
     assert_string_equal(page->items[0]->entry->sender, "default/bob");
@@ -60,7 +60,7 @@ TEST(a_report_keeps_the_message_and_the_words)
     fixture_destroy(r);
 }
 
-TEST(who_may_not_read_it_cannot_report_it)
+TEST(reporting_requires_access_to_the_message)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -72,7 +72,7 @@ TEST(who_may_not_read_it_cannot_report_it)
     fixture_destroy(r);
 }
 
-TEST(the_list_is_paged_bounded_and_gets_shorter)
+TEST(reports_are_paginated_limited_and_removable)
 {
     rig *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -87,10 +87,10 @@ TEST(the_list_is_paged_bounded_and_gets_shorter)
     assert_int_equal(rest->n_items, STORE_REPORTS_CHAT - 60);
     assert_false(rest->has_more);
     assert_int_equal(rest->items[0]->entry->seq, 62);
-    ASSERT_KIND(take_off(r, "g1", 2), DONE);
-    ASSERT_FAULT(take_off(r, "g1", 2), FAULT_NOT_FOUND);
+    ASSERT_KIND(resolve_report(r, "g1", 2), DONE);
+    ASSERT_FAULT(resolve_report(r, "g1", 2), FAULT_NOT_FOUND);
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT - 1);
-    ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE); /* there is room again */
+    ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE); /* below the limit again */
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT);
     fixture_destroy(r);
 }
