@@ -1,0 +1,154 @@
+// Creates a data set with an old version of parley: format-N.tar.gz and format-N.json in this folder. See README.md.
+//
+//   PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { hostname, userInfo } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { sleep, tempDir } from '../../lib/cluster.mjs';
+import { ACCOUNT, post, readUser, Session, USERS } from '../../lib/old_data.mjs';
+import { startServer } from '../../lib/server.mjs';
+
+const format = Number(process.argv[2]);
+assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT');
+const extended = format >= 3; // has edits, reactions, per-user state, accounts and revocation
+const output = fileURLToPath(new URL(`format-${format}`, import.meta.url));
+const settings = extended ? { CLUSTER_ACCOUNTS: 'on' } : {};
+
+// A relative data path keeps the temporary directory's name out of the files.
+const cwd = tempDir('old-data');
+const server = await startServer({
+  cwd,
+  data: 'data',
+  settings,
+  ready: ({ output }) => output.includes('parley is up'),
+});
+
+const sessions = {};
+let writes = 0;
+const write = (user, type, fields) => sessions[user].request(type, { client_msg_id: `m-${++writes}`, ...fields });
+const send = (user, target, body) => write(user, 'send', { ...target, body });
+
+async function connectAll() {
+  for (const user of USERS) sessions[user] = await Session.open(server, user, 'laptop');
+}
+
+function closeAll() {
+  for (const session of Object.values(sessions)) session.close();
+}
+
+// Writes the first messages. Bob's phone acks them and goes offline.
+async function writeFirstHalf() {
+  const phone = await Session.open(server, 'bob', 'phone');
+  const request = { to: 'bob', client_msg_id: 'first', body: 'Hello, Bob' };
+  const ack = await sessions.ann.request('send', request);
+  const direct = ack.chat;
+  await send('bob', { to: 'ann' }, 'Grüße, 你好, 👋');
+  const { chat: group } = await write('ann', 'chat.create', {
+    name: 'Lunch',
+    members: ['bob', 'cat', 'dan'],
+    history: 'from_join',
+  });
+  const { seq } = await send('cat', { chat: group }, 'Pizza?');
+  const { era, inbox_seq } = await phone.frame('the last entry', (frame) => frame.chat === group && frame.seq === seq);
+  phone.connection.send(JSON.stringify({ type: 'ack', inbox_seq }));
+  await phone.request('read', { chat: direct, seq: 2 });
+  phone.close();
+  return { direct, group, cursor: { era, inbox_seq }, sent: { request, ack } };
+}
+
+async function writeSecondHalf({ direct, group }) {
+  const chat = group;
+  await write('ann', 'chat.add', { chat, members: ['eve'] });
+  const { seq } = await send('eve', { chat }, 'I cannot see the earlier messages');
+  await write('ann', 'chat.remove', { chat, members: ['cat'] });
+  await write('ann', 'chat.update', { chat, name: 'Dinner' });
+  await send('dan', { chat }, 'Cat cannot see this');
+  await write('dan', 'chat.leave', { chat });
+  await sessions.ann.request('profile', { name: 'Ann Example' });
+  // An inbox row only references a text of more than 512 bytes.
+  await send('ann', { chat: direct }, Array.from({ length: 300 }, (_, i) => `Line ${i} of a long text.`).join('\n'));
+  await send('ann', { chat }, 'Eight o’clock');
+  await send('cat', { to: 'dan' }, 'Unread');
+  await sessions.bob.request('read', { chat, seq });
+  await sessions.ann.request('read', { chat: direct, seq: 2 });
+}
+
+async function writeChangesAndState({ direct, group }) {
+  const chat = group;
+  const { seq } = await send('ann', { chat }, 'A tpyo');
+  await write('ann', 'message.edit', { chat, seq, body: 'A typo' });
+  await write('bob', 'message.react', { chat, seq, reaction: '👍' });
+  await write('ann', 'message.pin', { chat, seq });
+  await write('eve', 'send', { chat, body: 'A reply', reply_to: seq, mentions: ['bob'] });
+  const mistake = await send('ann', { chat: direct }, 'Wrong chat');
+  await write('ann', 'message.delete', { chat: direct, seq: mistake.seq });
+  await write('ann', 'chat.role', { chat, user: 'bob', role: 'admin' });
+  await sessions.ann.request('chat.pin', { chat });
+  await sessions.ann.request('contact.add', { user: 'bob', name: 'Bobby' });
+  await sessions.bob.request('draft', { chat, body: 'Not sent yet' });
+  await sessions.cat.request('chat.archive', { chat });
+  await sessions.dan.request('block', { user: 'eve' });
+  await sessions.eve.request('settings', { hide_read: true });
+}
+
+// Creates an account and revokes the tokens of its device `lost`.
+async function writeAccount() {
+  const { token } = await post(server, 'account.create', { ...ACCOUNT, device: 'lost' });
+  assert.equal((await post(server, 'account.logout', { device: 'lost' }, token)).type, 'done');
+}
+
+// Archives a copy of the data directory that contains nothing about this host.
+function archive() {
+  const copy = tempDir('archive');
+  cpSync(server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
+  for (const log of ['LOG', 'LOG.old']) rmSync(join(copy, 'store1', log), { force: true }); // LevelDB's diagnostics
+  const config = readFileSync(join(copy, 'cluster.conf'), 'utf8')
+    .replace(/^ *web_dir = .*\n/m, '')
+    .replace(/(token_key_file = ").*\//, '$1');
+  writeFileSync(join(copy, 'cluster.conf'), config);
+  for (const name of readdirSync(copy, { recursive: true })) {
+    if (!statSync(join(copy, name)).isFile()) continue;
+    const content = readFileSync(join(copy, name));
+    for (const text of [cwd, process.cwd(), hostname(), userInfo().username])
+      assert.ok(!content.includes(text), `${name} contains "${text}"`);
+  }
+  const anonymous = ['--owner=0', '--group=0', '--numeric-owner', '--mtime=@0', '--sort=name'];
+  execFileSync('tar', [...anonymous, '-czf', `${output}.tar.gz`, '-C', copy, '.']);
+}
+
+await connectAll();
+const { cursor, sent, ...chats } = await writeFirstHalf();
+closeAll();
+await server.restart(); // makes LevelDB move the rows so far into a table file
+await connectAll();
+await writeSecondHalf(chats);
+if (extended) {
+  await writeChangesAndState(chats);
+  await writeAccount();
+}
+const last = await send('ann', { chat: chats.group }, 'The last message');
+for (const user of ['ann', 'bob', 'eve'])
+  await sessions[user].frame(
+    'the last entry',
+    (frame) => frame.inbox_seq && frame.chat === last.chat && frame.seq === last.seq,
+  );
+closeAll();
+// A first read advances delivery receipts. Let that happen now, so that later reads do not change the responses.
+for (const user of USERS) await readUser(server, user, extended);
+await sleep(3000);
+assert.equal((await server.kill('SIGTERM')).code, 0);
+archive();
+
+// Record after archiving, so that the old version responds from the same files as the current one will.
+await server.start();
+const users = {};
+for (const user of USERS) users[user] = await readUser(server, user, extended);
+const phone = await Session.open(server, 'bob', 'phone', { cursor });
+assert.deepEqual(phone.ofType('resync'), []);
+const offline = { user: 'bob', device: 'phone', cursor, entries: phone.ofType('message') };
+phone.close();
+await server.stop();
+writeFileSync(`${output}.json`, `${JSON.stringify({ extended, settings, chats, sent, offline, users }, null, 1)}\n`);

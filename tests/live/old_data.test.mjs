@@ -1,0 +1,113 @@
+// Starts the current server on data directories that earlier versions wrote. tests/data/formats/README.md describes the
+// data sets and explains why these tests do not depend on the date.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { tempDir } from '../lib/cluster.mjs';
+import { ACCOUNT, post, readUser, Session, USERS } from '../lib/old_data.mjs';
+import { startServer } from '../lib/server.mjs';
+
+const FORMATS = [2, 3];
+
+const path = (name) => fileURLToPath(new URL(`../data/formats/${name}`, import.meta.url));
+
+// An absent field equals its default, and versions differ in which defaults they send. 'none' and 'group' are the defaults
+// of `role` and `kind`.
+const DEFAULTS = ['0', '""', 'false', '[]', '"none"', '"group"'];
+
+// Copies a JSON value without default values, and without the fields for which keep('parent.field') returns false.
+function filterFields(value, keep, parent = '') {
+  if (Array.isArray(value)) return value.map((item) => filterFields(item, keep, parent));
+  if (typeof value !== 'object') return value;
+  const fields = Object.entries(value)
+    .filter(([key, field]) => !DEFAULTS.includes(JSON.stringify(field)) && keep(`${parent}.${key}`))
+    .map(([key, field]) => [key, filterFields(field, keep, key)]);
+  return Object.fromEntries(fields);
+}
+
+// Compares with a recorded value. Ignores fields that the recording never has, because later versions add fields.
+function assertRecorded(actual, recorded) {
+  const known = new Set();
+  const expected = filterFields(recorded, (field) => known.add(field));
+  assert.deepEqual(
+    filterFields(actual, (field) => known.has(field)),
+    expected,
+  );
+}
+
+for (const format of FORMATS) {
+  test(`the server opens data of format ${format}`, async (t) => {
+    const { extended, settings, chats, sent, offline, users } = JSON.parse(
+      readFileSync(path(`format-${format}.json`), 'utf8'),
+    );
+    const data = tempDir('old-data');
+    execFileSync('tar', ['--no-same-owner', '-xmzf', path(`format-${format}.tar.gz`), '-C', data]);
+    const server = await startServer({ data, settings, ready: ({ output }) => output.includes('parley is up') });
+    t.after(() => server.stop());
+
+    const resume = () => Session.open(server, offline.user, offline.device, { cursor: offline.cursor });
+    const assertUsersRecorded = async () => {
+      const actual = {};
+      for (const user of USERS) actual[user] = await readUser(server, user, extended);
+      assertRecorded(actual, users);
+    };
+
+    await t.test('chat lists, histories, members and state are as recorded', assertUsersRecorded);
+
+    await t.test('they are the same after a restart', async () => {
+      await server.restart();
+      await assertUsersRecorded();
+    });
+
+    await t.test('an offline device resumes from its cursor without a resync', async () => {
+      const phone = await resume();
+      phone.close();
+      assert.deepEqual(phone.ofType('resync'), []);
+      assertRecorded(phone.ofType('message'), offline.entries);
+    });
+
+    await t.test('a retry of an old send is recognised as a duplicate', async () => {
+      const ann = await Session.open(server, 'ann', 'laptop');
+      const ack = await ann.request('send', sent.request);
+      ann.close();
+      assertRecorded(ack, { ...sent.ack, dup: true });
+    });
+
+    await t.test('new messages continue the sequences of the chats and the inbox', async () => {
+      const [ann, phone] = [await Session.open(server, 'ann', 'laptop'), await resume()];
+      let { inbox_seq: head } = offline.entries.at(-1);
+      for (const chat of Object.values(chats)) {
+        const { last_seq, messages } = users.ann.history[chat];
+        const ack = await ann.request('send', { chat, client_msg_id: 'new', body: 'After the upgrade' });
+        assert.equal(ack.seq, last_seq + 1);
+        assert.ok(BigInt(ack.message_id) > BigInt(messages.at(-1).message_id));
+        const entry = await phone.frame('the new entry', ({ message_id }) => message_id === ack.message_id);
+        assert.deepEqual([entry.era, entry.inbox_seq, entry.body], [offline.cursor.era, ++head, 'After the upgrade']);
+      }
+      ann.close();
+      phone.close();
+    });
+
+    if (extended) {
+      await t.test('an account accepts only its password', async () => {
+        assert.equal((await post(server, 'account.login', ACCOUNT)).type, 'account');
+        const wrong = await post(server, 'account.login', { ...ACCOUNT, password: 'another password' });
+        assert.equal(wrong.name, 'unauthorized');
+      });
+
+      // The test's tokens have no `iat`, so they count as older than any revocation.
+      await t.test('a revoked device stays revoked', async () => {
+        const lost = await Session.open(server, ACCOUNT.user, 'lost');
+        const other = await Session.open(server, ACCOUNT.user, 'other');
+        lost.close();
+        other.close();
+        assert.equal(lost.ofType('error')[0]?.name, 'unauthorized');
+        assert.equal(other.ofType('live').length, 1);
+      });
+    }
+
+    assert.deepEqual(await server.stop(), { code: 0, signal: null }, server.log);
+  });
+}
