@@ -1,28 +1,28 @@
-/* When polls take the place of WebSockets, and when not. */
+/* Tests when the client falls back from WebSocket to long polling. */
 #include "client/fallback.h"
 #include "tests/fixtures/fixture.h"
 
-TEST(two_that_brought_nothing_are_enough)
+TEST(falls_back_to_polling_after_two_failed_websockets)
 {
     client_fallback f = { 0 };
     client_fallback_over(&f, false, 10);
-    client_fallback_over(&f, true, 10); /* it begins anew */
+    client_fallback_over(&f, true, 10); /* a success resets the count */
     client_fallback_over(&f, false, 10);
     assert_false(client_fallback_polls(&f));
     client_fallback_over(&f, false, 10);
     assert_true(client_fallback_polls(&f));
-    client_fallback_over(&f, true, 10); /* a poll did bring something */
+    client_fallback_over(&f, true, 10); /* a successful poll */
     assert_true(client_fallback_polls(&f));
 }
 
-TEST(one_that_hangs_is_enough)
+TEST(falls_back_to_polling_after_one_hung_websocket)
 {
     client_fallback f = { 0 };
     client_fallback_over(&f, false, CLIENT_FALLBACK_SLOW_MS);
     assert_true(client_fallback_polls(&f));
 }
 
-TEST(both_take_turns_when_nothing_gets_through)
+TEST(transports_alternate_while_both_fail)
 {
     client_fallback f = { 0 };
     client_fallback_over(&f, false, 10);
@@ -34,14 +34,14 @@ TEST(both_take_turns_when_nothing_gets_through)
     }
 }
 
-TEST(tries_become_rare)
+TEST(websocket_retries_back_off_exponentially)
 {
     client_fallback f = { 0 };
     mesh_ms now = 1000, pause = CLIENT_FALLBACK_AGAIN_MS;
     client_fallback_begin(&f, now);
     for (int i = 0; i < 20; i++) {
         assert_int_equal(f.try_at, now + pause);
-        client_fallback_begin(&f, now + 1); /* polls that break and begin again change nothing */
+        client_fallback_begin(&f, now + 1); /* restarting the polls does not change the schedule */
         assert_int_equal(f.try_at, now + pause);
         now = f.try_at;
         client_fallback_failed(&f, now);

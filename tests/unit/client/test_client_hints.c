@@ -1,4 +1,4 @@
-/* What an owner shows, and whether somebody looks at it: said once, and again after each reconnect. */
+/* Tests that focus, watch list and activity state are sent once, and again after each reconnect. */
 #include "tests/fixtures/client/client.h"
 #include "tests/fixtures/client/client_steps.h"
 
@@ -9,10 +9,10 @@ static void reconnect(fixture *f)
     dial(f);
 }
 
-TEST_WITH(open_chats_are_said_again, client_steps_setup, client_teardown)
+TEST_WITH(focus_is_resent_after_a_reconnect, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    client_session_focus(f->s, "a", false); /* before there is a connection */
+    client_session_focus(f->s, "a", false); /* before connecting */
     client_session_typing(f->s, "a", false);
     dial(f);
     welcome(f);
@@ -21,7 +21,7 @@ TEST_WITH(open_chats_are_said_again, client_steps_setup, client_teardown)
     assert_string_equal(f->requests[0]->focus->chat, "a");
     client_session_focus(f->s, "b", false);
     client_session_typing(f->s, "b", false);
-    client_session_typing(f->s, "c", false); /* not open */
+    client_session_typing(f->s, "c", false); /* not focused */
     client_session_focus(f->s, "a", true);
     take(f);
     assert_int_equal(f->n_requests, 3);
@@ -35,7 +35,7 @@ TEST_WITH(open_chats_are_said_again, client_steps_setup, client_teardown)
     assert_string_equal(f->requests[0]->focus->chat, "b");
 }
 
-TEST_WITH(the_oldest_of_nine_goes, client_steps_setup, client_teardown)
+TEST_WITH(ninth_focus_evicts_the_oldest, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     for (int i = 0; i <= CLIENT_FOCUS_MAX; i++) {
@@ -72,7 +72,7 @@ static void people(fixture *f, uint64_t id, const char *user)
     input(f, &e);
 }
 
-TEST_WITH(watched_people_are_said_again, client_steps_setup, client_teardown)
+TEST_WITH(watch_list_is_resent_after_a_reconnect, client_steps_setup, client_teardown)
 {
     static const client_handler handler = { .presence = on_presence };
     static const char *const first[] = { "ann" }, *const second[] = { "bob", "cat" };
@@ -80,7 +80,7 @@ TEST_WITH(watched_people_are_said_again, client_steps_setup, client_teardown)
     client_session_destroy(&f->s);
     client_session_conf conf = { .token = "t", .device = "d", .seed = 5 };
     f->s = client_session_new(&conf, &handler, f, f->now);
-    client_session_watch(f->s, first, 1); /* before there is a connection */
+    client_session_watch(f->s, first, 1); /* before connecting */
     dial(f);
     welcome(f);
     take(f);
@@ -90,11 +90,11 @@ TEST_WITH(watched_people_are_said_again, client_steps_setup, client_teardown)
     people(f, 0, "ann");
     told(f, "ann:2 ann:2 ");
     client_session_watch(f->s, first, 1);
-    client_session_watch(f->s, second, 2); /* takes the place of the list that has not left yet */
+    client_session_watch(f->s, second, 2); /* replaces the unsent list */
     take(f);
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->watch->n_users, 2);
-    reconnect(f); /* without an answer */
+    reconnect(f); /* before the response */
     welcome(f);
     take(f);
     assert_int_equal(f->n_requests, 1);
@@ -102,13 +102,13 @@ TEST_WITH(watched_people_are_said_again, client_steps_setup, client_teardown)
     people(f, f->requests[0]->id, "cat");
     told(f, "cat:2 ");
     assert_int_equal(client_session_waiting(f->s), 0);
-    reconnect(f); /* answered */
+    reconnect(f); /* after the response */
     welcome(f);
     take(f);
     assert_int_equal(f->n_requests, 1);
 }
 
-TEST_WITH(at_most_200_are_watched, client_steps_setup, client_teardown)
+TEST_WITH(at_most_200_users_are_watched, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     const char *users[CLIENT_WATCH_MAX + 1];
@@ -122,7 +122,7 @@ TEST_WITH(at_most_200_are_watched, client_steps_setup, client_teardown)
     assert_int_equal(f->requests[0]->watch->n_users, CLIENT_WATCH_MAX);
 }
 
-TEST_WITH(how_it_is_used_stands_in_hello, client_steps_setup, client_teardown)
+TEST_WITH(activity_state_is_sent_in_hello_and_separately, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_AWAY);
@@ -130,7 +130,7 @@ TEST_WITH(how_it_is_used_stands_in_hello, client_steps_setup, client_teardown)
     assert_int_equal(f->requests[0]->hello->state, CLIENT__ACTIVITY__ACTIVITY_AWAY);
     welcome(f);
     take(f);
-    assert_int_equal(f->n_requests, 1); /* in a frame of its own, too: only that keeps phones silent */
+    assert_int_equal(f->n_requests, 1); /* only the separate request suppresses push notifications */
     assert_int_equal(f->requests[0]->state->state, CLIENT__ACTIVITY__ACTIVITY_AWAY);
     client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
     client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);

@@ -1,10 +1,10 @@
-/* Answers to polls as they come: whole, in pieces, from edges and from others. */
+/* Tests parsing of HTTP responses to long polls: whole or fragmented, from edges or from other servers. */
 #include "client/http_response.h"
 #include "tests/fixtures/fixture.h"
 
 #define FRAMES "HTTP/1.1 200 OK\r\ncontent-type: application/x-protobuf\r\n"
 
-/* Take it in pieces of this size. */
+/* Feeds the response in pieces of `step` bytes. */
 static mesh_err take_pieces(client_http_response *a, const char *bytes, size_t step)
 {
     mesh_err err = MESH_AGAIN;
@@ -16,7 +16,7 @@ static mesh_err take_pieces(client_http_response *a, const char *bytes, size_t s
     return err;
 }
 
-TEST(bodies_are_complete_however_they_come)
+TEST(body_is_reassembled_from_any_fragmentation)
 {
     static const char *const answers[] = {
         FRAMES "Content-Length: 5\r\n\r\nhello",
@@ -37,7 +37,7 @@ TEST(bodies_are_complete_however_they_come)
     }
 }
 
-TEST(the_end_of_the_connection_may_end_it)
+TEST(connection_close_ends_a_body_without_a_length)
 {
     client_http_response a;
     assert_int_equal(take_pieces(&a, "HTTP/1.0 502 Bad\r\n\r\n<p>no", 7), MESH_AGAIN);
@@ -51,7 +51,7 @@ TEST(the_end_of_the_connection_may_end_it)
     client_http_response_close(&a);
 }
 
-TEST(who_closes_gets_no_other_request)
+TEST(connection_close_header_disables_keep_alive)
 {
     client_http_response a;
     assert_int_equal(take_pieces(&a, FRAMES "Connection: close\r\nContent-Length: 0\r\n\r\n", 1000), MESH_OK);
@@ -59,7 +59,7 @@ TEST(who_closes_gets_no_other_request)
     client_http_response_close(&a);
 }
 
-TEST(nonsense_is_refused)
+TEST(malformed_response_is_rejected)
 {
     client_http_response a;
     assert_int_equal(take_pieces(&a, "SSH-2.0-OpenSSH\r\n", 1000), MESH_MALFORMED);
@@ -68,7 +68,7 @@ TEST(nonsense_is_refused)
     client_http_response_close(&a);
 }
 
-TEST(an_endless_body_is_refused)
+TEST(oversized_body_is_rejected)
 {
     client_http_response a;
     static uint8_t piece[65536];

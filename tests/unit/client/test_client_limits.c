@@ -1,4 +1,4 @@
-/* How much the client takes: an event, a log of IRC and its nicks, what it shows of a reason. */
+/* Tests the client's size limits for events, IRC logs and nicks. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,7 +16,7 @@
 
 /* ---- frames ---- */
 
-/* A frame with an event of exactly size bytes: an error nobody waits for, with a long text. */
+/* Appends a frame with an event of exactly `size` bytes: an error with a long message, for an unknown request. */
 static void put_frame(mesh_buf *out, size_t size)
 {
     char *body = mesh_alloc(size + 1);
@@ -42,7 +42,7 @@ static void put_frame(mesh_buf *out, size_t size)
     free(body);
 }
 
-TEST(an_event_is_bounded)
+TEST(event_size_is_limited)
 {
     mesh_arena *arena = mesh_arena_new();
     mesh_buf bytes = { 0 };
@@ -56,7 +56,7 @@ TEST(an_event_is_bounded)
     put_frame(&bytes, CLIENT_FRAME_MAX + 1);
     rest = mesh_buf_slice(&bytes);
     assert_int_equal(client_frame_next(&rest, arena, &event), MESH_MALFORMED);
-    assert_int_equal(rest.size, bytes.size); /* nothing was taken */
+    assert_int_equal(rest.size, bytes.size); /* nothing was consumed */
     mesh_buf_fini(&bytes);
     mesh_arena_destroy(&arena);
 }
@@ -84,7 +84,7 @@ static void welcome(client_session *s, mesh_arena *arena, mesh_ms now)
     mesh_buf_fini(&bytes);
 }
 
-TEST(a_longer_event_ends_the_connection)
+TEST(oversized_event_closes_the_connection)
 {
     static const client_handler nobody = { 0 };
     client_session_conf conf = { .token = "t", .device = "d", .seed = 5 };
@@ -105,7 +105,7 @@ TEST(a_longer_event_ends_the_connection)
     client_session_input(s, mesh_buf_slice(&bytes), arena, now);
     assert_int_equal(client_session_counts(s)->malformed, 1);
     assert_int_equal(client_session_want(s, now), CLIENT_WANT_CLOSE);
-    client_session_closed(s, 0, now); /* and it comes again */
+    client_session_closed(s, 0, now); /* the session then reconnects */
     now += CLIENT_BACKOFF_CAP_MS;
     client_session_turn(s, now);
     assert_int_equal(client_session_want(s, now), CLIENT_WANT_CONNECT);
@@ -129,7 +129,7 @@ static mesh_err read_log(const char *format, const char *nick, char *why, size_t
     return err;
 }
 
-TEST(nicks_are_bounded)
+TEST(nick_length_is_limited)
 {
     static const char *const forms[] = { "[09:00] <%s> hi\n", "[09:00]  * %s waves\n", "=== ann is now known as %s\n" };
     char nick[TALK_IRC_NICK_MAX + 2];
@@ -141,14 +141,14 @@ TEST(nicks_are_bounded)
         assert_string_equal(why, "line 1 has a nick that is too long for an id");
         assert_int_equal(read_log(forms[i], nick + 1, why, sizeof why), MESH_OK);
     }
-    /* the id is longer than the nick when it has other signs: then the id's length decides, where one is made */
+    /* Escaping makes the ID longer than the nick. The ID's length counts only on lines that create a user. */
     nick[1] = '|';
     assert_int_equal(read_log(forms[0], nick + 1, why, sizeof why), MESH_MALFORMED);
     assert_string_equal(why, "line 1 has a nick that is too long for an id");
     assert_int_equal(read_log(forms[2], nick + 1, why, sizeof why), MESH_OK);
 }
 
-/* A log of size bytes: long lines of somebody's. */
+/* Writes a log of `size` bytes that consists of long messages. */
 static void write_log(FILE *file, size_t size)
 {
     static const char head[] = "[09:00] <ann> ";
@@ -167,7 +167,7 @@ static void write_log(FILE *file, size_t size)
     free(line);
 }
 
-TEST(a_log_is_bounded)
+TEST(irc_log_size_is_limited)
 {
     char path[] = "/dev/shm/parley-irc-XXXXXX";
     char elsewhere[] = "/tmp/parley-irc-XXXXXX";

@@ -1,10 +1,10 @@
-/* Which requests wait for each other: client/lane.h. */
+/* Tests request ordering (client/lane.h): which requests wait for each other. */
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/fixtures/client/client_steps.h"
 
-static uint64_t ids[8]; /* of the requests, in the order in which they were made */
+static uint64_t ids[8]; /* request IDs in order of creation */
 static int n_ids;
 
 static void send_to(fixture *f, const char *chat, const char *user)
@@ -21,7 +21,7 @@ static void make_group(fixture *f)
     assert_int_equal(client_session_request(f->s, &request, &ids[n_ids++]), MESH_OK);
 }
 
-/* Which requests have left since the last look, by their places in ids. */
+/* Asserts which requests were sent since the last call. `want` lists their indexes in `ids`. */
 static void left(fixture *f, const char *want)
 {
     char got[32] = "";
@@ -46,7 +46,7 @@ static void answer(fixture *f, int k)
     input(f, &event);
 }
 
-/* The server cannot do it now; its time comes again. */
+/* Rejects request k with a retryable error. */
 static void put_off(fixture *f, int k, uint32_t code)
 {
     client_steps_error(f, ids[k], code, CLIENT__RETRY__RETRY_SAME, 1000);
@@ -76,8 +76,8 @@ TEST_WITH(chats_do_not_wait_for_each_other, setup, client_teardown)
     left(f, "4");
 }
 
-/* A new chat may be what the next request is about. */
-TEST_WITH(what_concerns_no_chat_waits_for_all, setup, client_teardown)
+/* The next request may refer to the new chat. */
+TEST_WITH(request_without_a_chat_is_a_barrier, setup, client_teardown)
 {
     fixture *f = *state;
     send_to(f, "a", NULL);
@@ -90,8 +90,8 @@ TEST_WITH(what_concerns_no_chat_waits_for_all, setup, client_teardown)
     left(f, "2");
 }
 
-/* d:x may be the chat with bob, or with cat. */
-TEST_WITH(a_direct_chat_and_its_user_keep_their_order, setup, client_teardown)
+/* d:x may be the direct chat with bob or with cat. */
+TEST_WITH(sends_by_user_and_by_direct_chat_id_stay_in_order, setup, client_teardown)
 {
     fixture *f = *state;
     send_to(f, NULL, "bob");
@@ -115,8 +115,8 @@ static void later(fixture *f)
     client_session_turn(f->s, f->now);
 }
 
-/* A shard without a leader: whoever writes to its chats goes on with the others. */
-TEST_WITH(a_stuck_request_holds_up_its_chat_alone, setup, client_teardown)
+/* When a shard has no leader, the client can still write to chats on other shards. */
+TEST_WITH(unavailable_request_blocks_only_its_own_chat, setup, client_teardown)
 {
     fixture *f = *state;
     send_to(f, "a", NULL);
@@ -136,8 +136,8 @@ TEST_WITH(a_stuck_request_holds_up_its_chat_alone, setup, client_teardown)
     left(f, "3");
 }
 
-/* Who blocks somebody and then does not must not end with the block. */
-TEST_WITH(what_concerns_no_chat_keeps_its_order_when_stuck, setup, client_teardown)
+/* For example, a block followed by an unblock must not be reordered. */
+TEST_WITH(requests_without_a_chat_stay_in_order_on_retry, setup, client_teardown)
 {
     fixture *f = *state;
     make_group(f);
@@ -149,8 +149,8 @@ TEST_WITH(what_concerns_no_chat_keeps_its_order_when_stuck, setup, client_teardo
     left(f, "0");
 }
 
-/* Each one that is sent too early is refused, and after a thousand the server hangs up. */
-TEST_WITH(who_is_too_fast_sends_one_after_the_other, setup, client_teardown)
+/* The server rejects each request that comes too early, and closes the connection after a thousand rejections. */
+TEST_WITH(rate_limited_requests_are_retried_one_at_a_time, setup, client_teardown)
 {
     fixture *f = *state;
     const char *const chats[] = { "a", "b", "c" };

@@ -1,9 +1,9 @@
-/* A WebSocket message from the server as its pieces come: what is passed on, and how much is taken. */
+/* Tests reassembly and the size limit of fragmented WebSocket messages from the server. */
 #include "client/partial.h"
 #include "mesh/alloc.h"
 #include "tests/fixtures/fixture.h"
 
-TEST(one_piece_is_not_copied)
+TEST(unfragmented_message_is_not_copied)
 {
     mesh_buf in = { 0 };
     mesh_slice whole, piece = text("all of it");
@@ -14,7 +14,7 @@ TEST(one_piece_is_not_copied)
     client_partial_clear(&in);
 }
 
-TEST(pieces_become_one)
+TEST(fragments_are_joined)
 {
     mesh_buf in = { 0 };
     mesh_slice whole;
@@ -29,10 +29,10 @@ TEST(pieces_become_one)
     mesh_buf_fini(&in);
 }
 
-/* An event of the largest size, its length before it, in pieces of any size and in one; a byte more is too much. */
+/* The largest event and its length prefix fit, whatever the fragment size. One byte over the limit is rejected. */
 TEST(the_largest_event_fits)
 {
-    enum { EVENT = CLIENT_FRAME_MAX, HEAD = 4 }; /* bytes of that length */
+    enum { EVENT = CLIENT_FRAME_MAX, HEAD = 4 }; /* HEAD is the size of the length prefix */
     uint8_t *bytes = mesh_alloc(CLIENT_MESSAGE_MAX + 1);
     static const size_t steps[] = { 1024, 65536, EVENT, EVENT + HEAD };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
@@ -48,7 +48,7 @@ TEST(the_largest_event_fits)
         assert_int_equal(err, MESH_OK);
         assert_int_equal(whole.size, EVENT + HEAD);
         client_partial_clear(&in);
-        assert_true(in.cap <= CLIENT_PARTIAL_KEEP); /* nor is so much kept */
+        assert_true(in.cap <= CLIENT_PARTIAL_KEEP); /* the large buffer is released */
         mesh_buf_fini(&in);
     }
     mesh_buf in = { 0 };

@@ -1,10 +1,10 @@
-/* A session's frames as polls: what is in them, when they leave, and what becomes of those that are lost. */
+/* Tests long polling in the client: the content and timing of polls, and recovery from lost ones. */
 #include "client/poll.h"
 #include "tests/fixtures/client/client_steps.h"
 
 static client_poll *poll;
 
-/* Give the polls what the session says. */
+/* Passes the session's output to the poller. */
 static void say(fixture *f)
 {
     mesh_buf_clear(&f->taken);
@@ -13,7 +13,7 @@ static void say(fixture *f)
     client_poll_say(poll, mesh_buf_slice(&f->taken), f->arena);
 }
 
-/* The frames of the next poll, in f->requests. */
+/* Builds the next poll and stores its frames in f->requests. */
 static void next(fixture *f)
 {
     mesh_buf body = { 0 };
@@ -35,7 +35,7 @@ static void put(mesh_buf *bytes, const Client__Event *event)
     mesh_wire_pack(event, bytes);
 }
 
-/* An answer with a pong and its number, or only that. */
+/* Feeds a poll response with this session and number, optionally with a pong. Returns false for a duplicate. */
 static bool answer_with(fixture *f, bool pong, const char *session, uint64_t number)
 {
     Client__Polled polled = CLIENT__POLLED__INIT;
@@ -63,7 +63,7 @@ static bool answer(fixture *f, const char *session, uint64_t number)
     return answer_with(f, false, session, number);
 }
 
-/* Hello was polled and answered. */
+/* Completes the first poll, which carries the hello. */
 static void begin(fixture *f)
 {
     client_session_connecting(f->s, f->now);
@@ -86,7 +86,7 @@ static int teardown(void **state)
     return client_teardown(state);
 }
 
-TEST_WITH(each_says_hello_with_the_cursor_and_the_last_answer, setup, teardown)
+TEST_WITH(each_poll_has_a_hello_with_the_cursor_and_last_response, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -96,7 +96,7 @@ TEST_WITH(each_says_hello_with_the_cursor_and_the_last_answer, setup, teardown)
     client_steps_resync(f, ERA, 3);
     client_steps_message(f, 4, "a", 1);
     f->now += CLIENT_ACK_MS;
-    client_session_turn(f->s, f->now); /* the session's ack is not needed */
+    client_session_turn(f->s, f->now); /* the cursor replaces the session's ack */
     say(f);
     next(f);
     assert_int_equal(f->n_requests, 1);
@@ -107,7 +107,7 @@ TEST_WITH(each_says_hello_with_the_cursor_and_the_last_answer, setup, teardown)
     assert_int_equal(hello->last->answer, 1);
 }
 
-TEST_WITH(who_has_asked_waits_for_the_answer, setup, teardown)
+TEST_WITH(poll_with_requests_is_not_interrupted, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -124,7 +124,7 @@ TEST_WITH(who_has_asked_waits_for_the_answer, setup, teardown)
     assert_string_equal(f->requests[1]->send->body, "two");
 }
 
-TEST_WITH(who_waits_for_news_is_overtaken, setup, teardown)
+TEST_WITH(idle_poll_is_interrupted_by_a_request, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -138,7 +138,7 @@ TEST_WITH(who_waits_for_news_is_overtaken, setup, teardown)
     assert_string_equal(f->requests[1]->send->body, "one");
 }
 
-TEST_WITH(a_ping_overtakes_nothing, setup, teardown)
+TEST_WITH(ping_does_not_interrupt_a_poll, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -152,10 +152,10 @@ TEST_WITH(a_ping_overtakes_nothing, setup, teardown)
     f->now += CLIENT_STEP_MS;
     client_session_turn(f->s, f->now);
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
-    assert_true(client_poll_limit(poll) <= f->now); /* but this poll is dead */
+    assert_true(client_poll_limit(poll) <= f->now); /* but this poll has timed out */
 }
 
-TEST_WITH(what_was_lost_is_said_again_once, setup, teardown)
+TEST_WITH(lost_poll_is_retried_once, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -174,7 +174,7 @@ TEST_WITH(what_was_lost_is_said_again_once, setup, teardown)
     assert_false(client_poll_lost(poll, f->now));
 }
 
-TEST_WITH(an_answer_counts_once, setup, teardown)
+TEST_WITH(duplicate_response_is_ignored, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -184,8 +184,8 @@ TEST_WITH(an_answer_counts_once, setup, teardown)
     assert_true(answer(f, "s", 2));
 }
 
-/* An answer from another edge waits for news, if the poll says that this may be. */
-TEST_WITH(polls_that_each_go_elsewhere_hear_of_news_soon, setup, teardown)
+/* If a poll is marked as patient, an edge that starts a new session for it waits for events before responding. */
+TEST_WITH(polls_across_edges_stay_frequent_while_events_arrive, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -193,7 +193,7 @@ TEST_WITH(polls_that_each_go_elsewhere_hear_of_news_soon, setup, teardown)
     for (uint64_t i = 2; i < 5; i++) {
         f->now = client_poll_due(poll);
         next(f);
-        assert_int_equal(f->requests[0]->hello->patient, i == 2); /* the first answer of all began a session */
+        assert_int_equal(f->requests[0]->hello->patient, i == 2); /* the very first response started a session */
         assert_true(answer_with(f, true, session, i));
     }
     for (int i = 0; i < 20; i++) {
@@ -206,7 +206,7 @@ TEST_WITH(polls_that_each_go_elsewhere_hear_of_news_soon, setup, teardown)
     assert_int_equal(client_poll_due(poll), f->now + CLIENT_POLL_ELSEWHERE_MS);
 }
 
-TEST_WITH(without_one_edge_polls_become_rare, setup, teardown)
+TEST_WITH(idle_polls_across_edges_back_off, setup, teardown)
 {
     fixture *f = *state;
     begin(f);
@@ -218,6 +218,6 @@ TEST_WITH(without_one_edge_polls_become_rare, setup, teardown)
     }
     assert_int_equal(client_poll_due(poll), f->now + CLIENT_POLL_PAUSE_MAX_MS);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "one", NULL), MESH_OK);
-    say(f); /* but nobody waits to say something */
+    say(f); /* a request is not delayed by the backoff */
     assert_in_range(client_poll_due(poll), f->now, f->now + CLIENT_POLL_ARRIVED_MS);
 }

@@ -1,5 +1,4 @@
-/* When the C client connects again, how long it waits, and when it stops. */
-/* The client's pure half against a server made of hand-written events. */
+/* Tests when the C client reconnects, how long it backs off, and when it stops. */
 #include "tests/fixtures/client/client.h"
 #include "tests/fixtures/client/client_steps.h"
 
@@ -31,7 +30,7 @@ TEST_WITH(backoff_is_jittered_and_capped, client_steps_setup, client_teardown)
     assert_in_range(most, CLIENT_BACKOFF_CAP_MS * 9 / 10, CLIENT_BACKOFF_CAP_MS);
 }
 
-TEST_WITH(one_learns_whether_there_was_a_server, client_steps_setup, client_teardown)
+TEST_WITH(failure_reason_distinguishes_no_server_from_a_lost_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     client_session_connecting(f->s, f->now);
@@ -43,7 +42,7 @@ TEST_WITH(one_learns_whether_there_was_a_server, client_steps_setup, client_tear
     assert_string_equal(client_session_why(f->s), "the connection broke");
 }
 
-TEST_WITH(reconnect_is_spread_as_told, client_steps_setup, client_teardown)
+TEST_WITH(reconnect_event_sets_delay_and_jitter, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -62,7 +61,7 @@ TEST_WITH(reconnect_is_spread_as_told, client_steps_setup, client_teardown)
     assert_int_equal(client_session_want(f->s, f->now), CLIENT_WANT_CONNECT);
 }
 
-TEST_WITH(a_lost_last_entry_shows_in_pong, client_steps_setup, client_teardown)
+TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -72,7 +71,7 @@ TEST_WITH(a_lost_last_entry_shows_in_pong, client_steps_setup, client_teardown)
     take(f);
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_PING);
     pong(f, f->requests[0]->id, 4);
-    assert_int_equal(client_session_state(f->s), CLIENT_READY); /* it may be on its way */
+    assert_int_equal(client_session_state(f->s), CLIENT_READY); /* the entry may be in flight */
     f->now += CLIENT_SUSPECT_MS;
     client_session_turn(f->s, f->now);
     take(f);
@@ -82,7 +81,7 @@ TEST_WITH(a_lost_last_entry_shows_in_pong, client_steps_setup, client_teardown)
     assert_int_equal(client_session_counts(f->s)->gaps, 1);
 }
 
-TEST_WITH(progress_clears_the_suspicion, client_steps_setup, client_teardown)
+TEST_WITH(progress_clears_a_suspected_gap, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -99,7 +98,7 @@ TEST_WITH(progress_clears_the_suspicion, client_steps_setup, client_teardown)
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
 }
 
-TEST_WITH(silence_ends_the_connection, client_steps_setup, client_teardown)
+TEST_WITH(response_timeout_closes_the_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -110,7 +109,7 @@ TEST_WITH(silence_ends_the_connection, client_steps_setup, client_teardown)
     assert_in_range(f->now, begin + CLIENT_STEP_MS, begin + CLIENT_STEP_MS + 1);
 }
 
-TEST_WITH(no_welcome_is_given_up, client_steps_setup, client_teardown)
+TEST_WITH(welcome_timeout_closes_the_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     dial(f);
@@ -119,7 +118,7 @@ TEST_WITH(no_welcome_is_given_up, client_steps_setup, client_teardown)
     assert_in_range(f->now, begin + CLIENT_STEP_MS, begin + CLIENT_STEP_MS + 1);
 }
 
-TEST_WITH(verdicts_of_close_codes, client_steps_setup, client_teardown)
+TEST_WITH(close_code_decides_between_retry_and_stop, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -140,7 +139,7 @@ TEST_WITH(verdicts_of_close_codes, client_steps_setup, client_teardown)
     assert_int_equal(client_session_turn(f->s, f->now), MESH_NEVER);
 }
 
-TEST_WITH(a_refused_token_stops, client_steps_setup, client_teardown)
+TEST_WITH(rejected_token_stops_the_session, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     dial(f);
@@ -164,7 +163,7 @@ TEST_WITH(a_new_token_keeps_the_connection, client_steps_setup, client_teardown)
     take(f);
     assert_int_equal(f->n_requests, 0);
 
-    client_session_set_token(f->s, "newer"); /* the end of the last one is on its way already */
+    client_session_set_token(f->s, "newer"); /* the expiry error for the previous token is already in flight */
     client_steps_error(f, 0, FAULT_TOKEN_EXPIRED, CLIENT__RETRY__RETRY_REAUTH, 0);
     client_steps_hang_up(f);
     dial(f);
@@ -179,7 +178,7 @@ TEST_WITH(a_stopped_session_stays_closed, client_steps_setup, client_teardown)
     client_steps_message(f, 4, "a", 1);
     take(f);
     client_session_stop(f->s, f->now);
-    take(f); /* what it has stored is acked before it goes */
+    take(f); /* stored entries are acknowledged before closing */
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_ACK);
     assert_int_equal(f->requests[0]->ack->inbox_seq, 4);
@@ -190,7 +189,7 @@ TEST_WITH(a_stopped_session_stays_closed, client_steps_setup, client_teardown)
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", NULL), MESH_CLOSED);
 }
 
-TEST_WITH(resync_error_forgets_the_cursor, client_steps_setup, client_teardown)
+TEST_WITH(resync_error_clears_the_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -201,7 +200,7 @@ TEST_WITH(resync_error_forgets_the_cursor, client_steps_setup, client_teardown)
     assert_null(f->requests[0]->hello->cursor);
 }
 
-TEST_WITH(nonsense_ends_the_connection, client_steps_setup, client_teardown)
+TEST_WITH(malformed_frame_closes_the_connection, client_steps_setup, client_teardown)
 {
     static const uint8_t bad[][6] = { { 0xff, 0xff, 0xff, 0xff, 0xff, 0x01 },
                                       { 5, 1, 2, 0, 0, 0 },
@@ -217,8 +216,9 @@ TEST_WITH(nonsense_ends_the_connection, client_steps_setup, client_teardown)
     }
 }
 
-/* The transport has something better: the session says hello there, and its owner is told nothing. */
-TEST_WITH(another_connection_takes_over, client_steps_setup, client_teardown)
+/* When the transport switches to a better connection, the session sends hello on it without notifying the
+ * application. */
+TEST_WITH(session_continues_on_a_replacement_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
@@ -231,13 +231,13 @@ TEST_WITH(another_connection_takes_over, client_steps_setup, client_teardown)
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->hello->cursor->inbox_seq, 3);
     welcome(f);
-    take(f); /* what had no answer is said again */
+    take(f); /* unanswered requests are resent */
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->id, id);
 }
 
-/* Polls that reach another edge. */
-TEST_WITH(another_session_at_the_server_is_asked_again, client_steps_setup, client_teardown)
+/* This happens when a poll reaches another edge. */
+TEST_WITH(second_welcome_resends_pending_requests, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;

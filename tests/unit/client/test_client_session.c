@@ -1,5 +1,5 @@
 
-/* The client's pure half against a server made of hand-written events. */
+/* Tests the client's session state machine, with server events that come from the test. */
 #include "tests/fixtures/client/client.h"
 #include "tests/fixtures/client/client_steps.h"
 
@@ -32,7 +32,7 @@ TEST_WITH(hello_carries_the_cursor, client_steps_setup, client_teardown)
     assert_int_equal(f->requests[0]->hello->cursor->inbox_seq, 11);
 }
 
-TEST_WITH(changes_are_asked_for_like_all_else, client_steps_setup, client_teardown)
+TEST_WITH(message_changes_are_sent_as_ordinary_requests, client_steps_setup, client_teardown)
 {
     static const char *const features[] = { "edits", NULL };
     fixture *f = *state;
@@ -72,8 +72,8 @@ static void receive_state(fixture *f, uint64_t era, uint64_t state_seq)
     input(f, &e);
 }
 
-/* It is told once, the next hello says so, and after a resync all of it comes again. */
-TEST_WITH(the_cursor_counts_state, client_steps_setup, client_teardown)
+/* Each state update is reported once. The next hello includes its sequence number, and a resync resets it. */
+TEST_WITH(cursor_tracks_the_state_sequence, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -101,10 +101,10 @@ static uint64_t hello_number(fixture *f)
     return attempt;
 }
 
-TEST_WITH(hellos_are_numbered_by_the_clock_and_always_higher, client_steps_setup, client_teardown)
+TEST_WITH(attempt_numbers_follow_the_clock_and_always_increase, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    assert_int_equal(hello_number(f), 0); /* nobody asked for numbers */
+    assert_int_equal(hello_number(f), 0); /* attempt numbers are not configured */
     client_session_destroy(&f->s);
     client_session_conf conf = { .token = "t", .device = "d", .seed = 5, .attempt = 5000 };
     f->s = client_session_new(&conf, &client_steps_handler, f, f->now);
@@ -121,7 +121,7 @@ TEST_WITH(hellos_are_numbered_by_the_clock_and_always_higher, client_steps_setup
     assert_int_equal(hello_number(f), 65000);
 }
 
-TEST_WITH(entries_are_told_once, client_steps_setup, client_teardown)
+TEST_WITH(duplicate_entries_are_reported_once, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -130,7 +130,7 @@ TEST_WITH(entries_are_told_once, client_steps_setup, client_teardown)
     client_steps_message(f, 1, "a", 1);
     client_steps_message(f, 2, "b", 1);
     client_steps_message(f, 1, "a", 1);
-    client_steps_message(f, 3, "a", 1); /* the same chat entry under another number */
+    client_steps_message(f, 3, "a", 1); /* the same chat entry with another inbox_seq */
     client_steps_message(f, 4, "a", 2);
     told(f, "resync@0 a/1 b/1 a/2 ");
     assert_int_equal(client_session_counts(f->s)->duplicates, 3);
@@ -138,7 +138,7 @@ TEST_WITH(entries_are_told_once, client_steps_setup, client_teardown)
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
 }
 
-TEST_WITH(a_hole_reconnects_with_the_cursor, client_steps_setup, client_teardown)
+TEST_WITH(gap_causes_a_reconnect_with_the_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -154,7 +154,7 @@ TEST_WITH(a_hole_reconnects_with_the_cursor, client_steps_setup, client_teardown
     told(f, "a/2 a/3 ");
 }
 
-TEST_WITH(nothing_is_taken_before_a_cursor, client_steps_setup, client_teardown)
+TEST_WITH(entries_before_the_first_resync_are_rejected, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -164,7 +164,7 @@ TEST_WITH(nothing_is_taken_before_a_cursor, client_steps_setup, client_teardown)
     assert_false(client_session_cursor(f->s).known);
 }
 
-TEST_WITH(another_era_is_a_hole, client_steps_setup, client_teardown)
+TEST_WITH(entry_of_another_era_is_a_gap, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -174,11 +174,11 @@ TEST_WITH(another_era_is_a_hole, client_steps_setup, client_teardown)
     client_steps_hang_up(f);
     come_live(f);
     client_steps_resync(f, ERA, 5);
-    client_steps_message(f, 6, "a", 1); /* seqs start again in another era */
+    client_steps_message(f, 6, "a", 1); /* sequence numbers restart in a new era */
     told(f, "resync@5 a/1 ");
 }
 
-TEST_WITH(acks_are_cumulative_and_few, client_steps_setup, client_teardown)
+TEST_WITH(acks_are_cumulative_and_batched, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -202,7 +202,7 @@ TEST_WITH(acks_are_cumulative_and_few, client_steps_setup, client_teardown)
     assert_int_equal(f->n_requests, 0);
 }
 
-TEST_WITH(an_unanswered_send_is_repeated_unchanged, client_steps_setup, client_teardown)
+TEST_WITH(unanswered_send_is_retried_unchanged, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
@@ -221,14 +221,14 @@ TEST_WITH(an_unanswered_send_is_repeated_unchanged, client_steps_setup, client_t
     assert_string_equal(f->requests[0]->send->client_msg_id, msg_id);
     assert_string_equal(f->requests[0]->send->body, "hello");
     sent(f, id);
-    sent(f, id); /* both tries were answered */
+    sent(f, id); /* both attempts get a response */
     assert_int_equal(client_session_waiting(f->s), 0);
     char want[32];
     snprintf(want, sizeof want, "answer%llu ", (unsigned long long)id);
     told(f, want);
 }
 
-TEST_WITH(a_retryable_error_is_repeated_after_its_time, client_steps_setup, client_teardown)
+TEST_WITH(retryable_error_is_retried_after_its_delay, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
@@ -266,7 +266,7 @@ TEST_WITH(in_order_sends_wait_for_each_other, client_steps_setup_in_order, clien
     request.history = &history;
     assert_int_equal(client_session_request(f->s, &request, &third), MESH_OK);
     take(f);
-    assert_int_equal(f->n_requests, 2); /* the first send, and the reading that may pass */
+    assert_int_equal(f->n_requests, 2); /* the first send, and the read, which may overtake */
     assert_int_equal(f->requests[0]->id, first);
     assert_int_equal(f->requests[1]->id, third);
     client_steps_error(f, first, FAULT_BUSY, CLIENT__RETRY__RETRY_SAME, 100);
@@ -283,8 +283,9 @@ TEST_WITH(in_order_sends_wait_for_each_other, client_steps_setup_in_order, clien
     assert_int_equal(f->requests[0]->id, second);
 }
 
-/* The user's day has no more new chats: the owner learns it at once, and the chats that exist go on. */
-TEST_WITH(a_wait_of_hours_holds_up_nobody, client_steps_setup_in_order, client_teardown)
+/* When the daily quota for new chats is exhausted, the application gets the error immediately and existing chats
+ * continue. */
+TEST_WITH(long_retry_delay_fails_the_request_and_unblocks_others, client_steps_setup_in_order, client_teardown)
 {
     fixture *f = *state;
     uint64_t stranger, old;
@@ -294,7 +295,7 @@ TEST_WITH(a_wait_of_hours_holds_up_nobody, client_steps_setup_in_order, client_t
     take(f);
     client_steps_error(f, stranger, FAULT_RATE_LIMITED, CLIENT__RETRY__RETRY_SAME, CLIENT_WAIT_MAX_MS);
     take(f);
-    assert_int_equal(f->n_requests, 0); /* a minute is waited for, and the order stays */
+    assert_int_equal(f->n_requests, 0); /* a delay of one minute is waited out, in order */
     f->now += 2 * CLIENT_WAIT_MAX_MS;
     client_session_turn(f->s, f->now);
     take(f);
@@ -306,7 +307,7 @@ TEST_WITH(a_wait_of_hours_holds_up_nobody, client_steps_setup_in_order, client_t
     assert_int_equal(f->requests[0]->id, old);
 }
 
-TEST_WITH(the_window_is_bounded, client_steps_setup, client_teardown)
+TEST_WITH(requests_in_flight_and_queued_are_limited, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     come_live(f);
@@ -324,7 +325,7 @@ TEST_WITH(the_window_is_bounded, client_steps_setup, client_teardown)
     assert_int_equal(f->requests[0]->id, first + CLIENT_WINDOW);
 }
 
-TEST_WITH(messages_are_cut_for_the_edge, client_steps_setup, client_teardown)
+TEST_WITH(output_is_split_at_the_edge_message_limit, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     mesh_buf out = { 0 };
@@ -340,7 +341,7 @@ TEST_WITH(messages_are_cut_for_the_edge, client_steps_setup, client_teardown)
         mesh_buf_clear(&out);
         messages++;
     }
-    assert_int_equal(messages, 3); /* two in one */
+    assert_int_equal(messages, 3); /* two sends fit in one message */
     free(body);
     mesh_buf_fini(&out);
 }

@@ -1,4 +1,4 @@
-/* The client's driver in a process that goes on without it. */
+/* Tests the client's socket driver in a process that keeps running after the driver is destroyed. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -8,9 +8,9 @@
 #include "client/socket.h"
 #include "tests/fixtures/test.h"
 
-/* parley serve sends itself a message, and its edge serves on: libwebsockets would write a line for each mistake of a
- * stranger into the log. */
-TEST(nothing_is_logged_after_it)
+/* `parley serve` uses the client to send itself a message, and its edge then keeps running. If libwebsockets logging
+ * stayed on, every invalid request from an unauthenticated client would write a log line. */
+TEST(libwebsockets_logging_is_off_after_destroy)
 {
     uv_loop_t loop;
     client_socket *cs = NULL;

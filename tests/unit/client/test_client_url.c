@@ -1,9 +1,9 @@
-/* Where edges are, and the heads of the requests that go there. */
+/* Tests parsing of edge URLs and the headers of HTTP requests to an edge. */
 #include "client/ask.h"
 #include "client/url.h"
 #include "tests/fixtures/fixture.h"
 
-TEST(addresses_are_read)
+TEST(urls_are_parsed_or_rejected)
 {
     static const struct {
         const char *text, *host, *path;
@@ -31,7 +31,7 @@ TEST(addresses_are_read)
     }
 }
 
-TEST(a_token_stays_in_its_line)
+TEST(token_cannot_inject_headers)
 {
     client_url url = { .host = "h", .port = 80, .path = "/v1/poll" };
     char long_one[CLIENT_ASK_TOKEN_MAX + 2];

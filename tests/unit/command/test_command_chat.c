@@ -1,5 +1,4 @@
-/* The terminal client's list of chats, when the server cannot tell something of all of them, and how chats are opened.
- */
+/* Tests the terminal client's chat list, including unavailable chats, and how it opens chats. */
 #include "command/talk/chat/chat.h"
 #include "command/talk/chat/chat_priv.h"
 #include "tests/fixtures/client/client.h"
@@ -27,7 +26,7 @@ static int sit_down(void **state)
     talk_chat_set_session(d->chat, d->f.s);
     dial(&d->f);
     welcome(&d->f);
-    take(&d->f); /* how it is used */
+    take(&d->f); /* discard the activity state request */
     d->f.told[0] = '\0';
     *state = d;
     return 0;
@@ -37,10 +36,11 @@ static int stand_up(void **state)
 {
     desk *d = *state;
     talk_chat_destroy(&d->chat);
-    return client_teardown(state); /* the fixture stands first */
+    return client_teardown(state); /* the fixture is the first member of the struct */
 }
 
-/* "names ?" of inbox_seqs 90, 89, ...: each chat is called by its letter, and known unless it is behind a "?". */
+/* Builds one summary per letter in `chats`, with inbox_seq 90 for a, 89 for b and so on. A '?' before a letter marks
+ * that chat as unavailable. */
 static size_t summaries(const char *chats, Client__Summary *all, Client__Summary **list, char (*ids)[4])
 {
     size_t n = 0;
@@ -92,7 +92,7 @@ static void answer(desk *d, const char *chats, bool has_more)
     input(&d->f, &e);
 }
 
-/* It asks for the list from there on when so much time is over, and not before. */
+/* Asserts that the client requests the list from `before` after exactly `ms`. */
 static void asks_after(desk *d, mesh_ms ms, uint64_t before)
 {
     fixture *f = &d->f;
@@ -108,10 +108,11 @@ static void asks_after(desk *d, mesh_ms ms, uint64_t before)
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_CHATS);
     assert_int_equal(f->requests[0]->chats->before, before);
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
-    assert_false(talk_chat_busy(d->chat, (mesh_slice){ (const uint8_t *)"/", 1 })); /* who types does not wait for it */
+    /* the request does not block input */
+    assert_false(talk_chat_busy(d->chat, (mesh_slice){ (const uint8_t *)"/", 1 }));
 }
 
-TEST_WITH(what_is_not_known_is_asked_for_again, sit_down, stand_up)
+TEST_WITH(unavailable_chats_are_requested_again, sit_down, stand_up)
 {
     desk *d = *state;
     fixture *f = &d->f;
@@ -119,20 +120,20 @@ TEST_WITH(what_is_not_known_is_asked_for_again, sit_down, stand_up)
     told(f, "chats:\n  1  a (3 new)\n  2  g:b  (not available now)\n  3  c (3 new)\n");
     asks_after(d, TALK_CHAT_AGAIN_MS, 0);
     answer(d, "a?b", true);
-    asks_after(d, 0, 89); /* the next page, at once */
+    asks_after(d, 0, 89); /* the next page is requested immediately */
     answer(d, "c", false);
     told(f, "");
     asks_after(d, 2 * TALK_CHAT_AGAIN_MS, 0);
     answer(d, "abc", false);
     told(f, "(available again: b (3 new))\n");
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
-    resync(d, "?ab"); /* it keeps the name, and the pauses begin anew */
+    resync(d, "?ab"); /* the name is kept and the backoff restarts */
     told(f, "chats:\n  1  a  (not available now)\n  2  b (3 new)\n");
     asks_after(d, TALK_CHAT_AGAIN_MS, 0);
 }
 
-/* Those beyond have no number. */
-TEST_WITH(the_numbers_are_bounded, sit_down, stand_up)
+/* Chats beyond the limit are listed without a number. */
+TEST_WITH(numbered_chats_are_limited, sit_down, stand_up)
 {
     enum { N = TALK_CHAT_LISTED + 3 };
     desk *d = *state;
@@ -156,7 +157,7 @@ TEST_WITH(the_numbers_are_bounded, sit_down, stand_up)
     assert_int_equal(d->chat->n_listed, 1);
 }
 
-TEST_WITH(the_pauses_are_bounded, sit_down, stand_up)
+TEST_WITH(list_retry_backoff_is_capped, sit_down, stand_up)
 {
     desk *d = *state;
     mesh_ms pause = TALK_CHAT_AGAIN_MS;
@@ -167,7 +168,7 @@ TEST_WITH(the_pauses_are_bounded, sit_down, stand_up)
         pause *= 2;
     }
     asks_after(d, TALK_CHAT_AGAIN_MAX_MS, 0);
-    answer(d, "b", false); /* it is not ours any more */
+    answer(d, "b", false); /* the user is no longer in chat a */
     assert_int_equal(talk_chat_turn(d->chat, d->f.now), MESH_NEVER);
 }
 
@@ -182,7 +183,7 @@ static void place_is(const desk *d, const char *want)
     mesh_buf_fini(&place);
 }
 
-/* Type /open what; the chat whose history is asked for. */
+/* Enters /open with this argument and returns the resulting history request. */
 static const Client__Request *opens(desk *d, const char *what)
 {
     char line[40];
@@ -194,7 +195,7 @@ static const Client__Request *opens(desk *d, const char *what)
     return r;
 }
 
-TEST_WITH(a_chat_is_open_when_it_is_there, sit_down, stand_up)
+TEST_WITH(chat_opens_only_if_it_exists, sit_down, stand_up)
 {
     desk *d = *state;
     resync(d, "a");
@@ -218,7 +219,7 @@ TEST_WITH(a_chat_is_open_when_it_is_there, sit_down, stand_up)
     told(&d->f, "! There is no such thing. (not_found): lunch\n-- lunch --\n");
 }
 
-TEST_WITH(people_and_groups_are_found_by_name, sit_down, stand_up)
+TEST_WITH(users_and_groups_are_found_by_name, sit_down, stand_up)
 {
     desk *d = *state;
     talk_room *room = talk_chat_room(d->chat, "d:1");
@@ -228,7 +229,7 @@ TEST_WITH(people_and_groups_are_found_by_name, sit_down, stand_up)
     assert_string_equal(opens(d, "Bob")->history->chat, "d:1");
     assert_string_equal(opens(d, "trip  ")->history->chat, "g:2");
     place_is(d, "Trip");
-    assert_true(talk_chat_line(d->chat, "/open @Bob")); /* an id is somebody else with other letters */
+    assert_true(talk_chat_line(d->chat, "/open @Bob")); /* user IDs are case-sensitive */
     place_is(d, "@Bob");
 }
 
@@ -241,7 +242,7 @@ static int sit_at_a_terminal(void **state)
     return 0;
 }
 
-TEST_WITH(others_see_that_one_types, sit_at_a_terminal, stand_up)
+TEST_WITH(typing_indicator_is_sent_and_throttled, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "Trip");
@@ -269,7 +270,7 @@ TEST_WITH(others_see_that_one_types, sit_at_a_terminal, stand_up)
 
 #define DAY_MS 86400000ull
 
-/* Answer with one message, that of `seq`, written on that day of 1970. */
+/* Responds with a page of one message, sent on the given day of January 1970. */
 static void turn_page(desk *d, uint64_t id, uint64_t seq, unsigned day, bool has_more)
 {
     Client__Message m = CLIENT__MESSAGE__INIT, *messages[] = { &m };
@@ -291,7 +292,7 @@ static void turn_page(desk *d, uint64_t id, uint64_t seq, unsigned day, bool has
     input(&d->f, &event);
 }
 
-TEST_WITH(one_reads_back_page_by_page_and_sees_the_days, sit_at_a_terminal, stand_up)
+TEST_WITH(history_is_paginated_with_date_separators, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "Trip");
@@ -306,7 +307,7 @@ TEST_WITH(one_reads_back_page_by_page_and_sees_the_days, sit_at_a_terminal, stan
                 "---- Thursday, 1 January 1970 ----\n| 00:00 #3 bob: hm\n| (the beginning)\n| (the beginning)\n");
 }
 
-TEST_WITH(the_list_tells_time_or_day, sit_at_a_terminal, stand_up)
+TEST_WITH(chat_list_shows_time_or_date, sit_at_a_terminal, stand_up)
 {
     char when[7];
     talk_term_when(2 * DAY_MS + 60000, 2 * DAY_MS, when);
@@ -331,8 +332,8 @@ TEST_WITH(help_fits_on_a_terminal, sit_at_a_terminal, stand_up)
     told(&d->f, "  /mute [30m|2h|3d|off]  mute the open chat on all your devices\n! there is no /you (/help)\n");
 }
 
-/* What is newest stays on the screen. */
-TEST_WITH(a_person_is_shown_the_newest_chats, sit_at_a_terminal, stand_up)
+/* The newest chats must not scroll off the screen. */
+TEST_WITH(terminal_lists_only_the_newest_chats, sit_at_a_terminal, stand_up)
 {
     enum { N = 20 };
     desk *d = *state;
@@ -361,8 +362,8 @@ static bool goes_on(const desk *d, const char *line)
     return !talk_chat_busy(d->chat, (mesh_slice){ (const uint8_t *)line, strlen(line) });
 }
 
-/* A chat whose shard is down holds up what depends on it, and no person who wants to leave it. */
-TEST_WITH(a_person_leaves_a_chat_that_does_not_answer, sit_at_a_terminal, stand_up)
+/* A chat whose shard is down blocks the commands that depend on it, but the user can still switch chats or quit. */
+TEST_WITH(user_can_switch_away_from_an_unresponsive_chat, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:1"), "one");
@@ -381,13 +382,13 @@ TEST_WITH(a_person_leaves_a_chat_that_does_not_answer, sit_at_a_terminal, stand_
     event.body_case = CLIENT__EVENT__BODY_PAGE;
     event.page = &late;
     input(&d->f, &event);
-    assert_string_equal(d->chat->open, "g:2"); /* what is typed next goes there */
+    assert_string_equal(d->chat->open, "g:2"); /* the late page does not change the open chat */
     assert_true(talk_chat_line(d->chat, "/new three @bob"));
     assert_false(goes_on(d, "hello all\n") || goes_on(d, "/open one\n"));
     assert_true(goes_on(d, "/quit\n"));
 }
 
-TEST_WITH(tab_completes_what_is_clear, sit_at_a_terminal, stand_up)
+TEST_WITH(tab_completes_unambiguous_prefixes, sit_at_a_terminal, stand_up)
 {
     desk *d = *state;
     snprintf(talk_chat_room(d->chat, "d:1")->peer, MESH_ID_MAX, "bob");

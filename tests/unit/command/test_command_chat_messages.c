@@ -1,8 +1,8 @@
-/* Replies, edits, reactions and receipts in the terminal client: what is typed, asked for and printed. */
+/* Tests replies, edits, reactions and read receipts in the terminal client: input, requests and output. */
 #include "mesh/rand.h"
 #include "tests/fixtures/client/terminal.h"
 
-TEST_WITH(commands_take_the_last_message_or_a_number, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(commands_apply_to_the_last_or_a_numbered_message, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -14,7 +14,7 @@ TEST_WITH(commands_take_the_last_message_or_a_number, desk_at_a_terminal, desk_s
     told(&d->f, "00:00 #2 \xe2\x9c\x93\n");
     r = desk_type(d, "/edit very fine");
     assert_int_equal(r->body_case, CLIENT__REQUEST__BODY_MESSAGE_EDIT);
-    assert_int_equal(r->message_edit->seq, 2); /* one's own, not bob's */
+    assert_int_equal(r->message_edit->seq, 2); /* the user's own last message, not bob's */
     desk_answer(d, r->id, 3);
     r = desk_type(d, "/react -+1");
     assert_int_equal(r->message_react->seq, 1);
@@ -26,7 +26,7 @@ TEST_WITH(commands_take_the_last_message_or_a_number, desk_at_a_terminal, desk_s
     assert_true(r->message_delete->for_me);
     desk_answer(d, r->id, 5);
     r = desk_type(d, "/pin");
-    assert_int_equal(r->message_pin->seq, 2); /* the last one */
+    assert_int_equal(r->message_pin->seq, 2); /* the last message */
     desk_answer(d, r->id, 6);
     r = desk_type(d, "/forward #1 @cat");
     assert_int_equal(r->send->forward->seq, 1);
@@ -50,16 +50,16 @@ TEST_WITH(commands_take_the_last_message_or_a_number, desk_at_a_terminal, desk_s
     desk_done(d, r->id);
     r = desk_type(d, "/rules write admin");
     assert_int_equal(r->chat_rules->post, CLIENT__ROLE__ROLE_ADMIN);
-    assert_int_equal(r->chat_rules->add, CLIENT__ROLE__ROLE_NONE); /* as it was */
+    assert_int_equal(r->chat_rules->add, CLIENT__ROLE__ROLE_NONE); /* unchanged */
 }
 
-TEST_WITH(what_is_wrong_is_said, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(invalid_commands_print_an_error, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     assert_null(desk_type(d, "/reply hello"));
     told(&d->f, "! no chat is open (/list, /open CHAT or /open @user)\n");
     desk_open_with_a_message(d);
-    assert_null(desk_type(d, "/edit mine")); /* nothing of one's own is there */
+    assert_null(desk_type(d, "/edit mine")); /* the user has no message in this chat */
     told(&d->f, "! which message? its number is missing: #N\n");
     assert_null(desk_type(d, "/delete #1 you"));
     told(&d->f, "! /delete [#N] [me]\n");
@@ -67,7 +67,7 @@ TEST_WITH(what_is_wrong_is_said, desk_at_a_terminal, desk_stand_up)
     told(&d->f, "! /rules write|add|rename|pin owner|admin|member\n");
 }
 
-TEST_WITH(changes_are_lines, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(edits_reactions_and_deletions_are_printed, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -78,15 +78,16 @@ TEST_WITH(changes_are_lines, desk_at_a_terminal, desk_stand_up)
     m.ref_seq = 1;
     m.reaction = "+1";
     desk_comes(d, m);
-    desk_comes(d, desk_message(4, CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN, "")); /* somebody's own matter */
+    /* an entry that is private to another user */
+    desk_comes(d, desk_message(4, CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN, ""));
     m = desk_message(5, CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED, "");
     m.ref_seq = 1;
     desk_comes(d, m);
     told(&d->f, "00:00 -- bob edited #1: at nine?\n00:00 -- bob: +1 to #1\n00:00 -- bob deleted #1\n");
 }
 
-/* Programs read what they always read. */
-TEST_WITH(a_pipe_gets_no_numbers, desk_at_a_pipe, desk_stand_up)
+/* Scripts depend on this output format. */
+TEST_WITH(pipe_output_has_no_message_numbers, desk_at_a_pipe, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -98,7 +99,7 @@ TEST_WITH(a_pipe_gets_no_numbers, desk_at_a_pipe, desk_stand_up)
     told(&d->f, "00:00 bob: fine\n");
 }
 
-TEST_WITH(who_has_seen_it_is_listed, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(seen_command_lists_read_receipts, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -121,11 +122,11 @@ TEST_WITH(who_has_seen_it_is_listed, desk_at_a_terminal, desk_stand_up)
     told(&d->f, "  @cat  read\n  @dan  delivered\n");
 }
 
-TEST_WITH(the_list_tells_what_became_of_the_last_message, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(chat_list_shows_the_receipt_of_the_last_message, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__Message last = desk_message(4, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "bye");
-    last.sender = ""; /* the user of this rig */
+    last.sender = ""; /* the fixture's own user */
     Client__Summary summary = CLIENT__SUMMARY__INIT, *list[] = { &summary };
     summary.chat = summary.name = CHAT;
     summary.last = &last;
@@ -143,7 +144,7 @@ TEST_WITH(the_list_tells_what_became_of_the_last_message, desk_at_a_terminal, de
     }
 }
 
-TEST_WITH(signs_of_a_chat_are_listed, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(chat_list_shows_chat_flags, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__Summary summary = CLIENT__SUMMARY__INIT, *list[] = { &summary };
@@ -153,7 +154,7 @@ TEST_WITH(signs_of_a_chat_are_listed, desk_at_a_terminal, desk_stand_up)
     Client__ChatState own = CLIENT__CHAT_STATE__INIT;
     own.chat = CHAT;
     own.pinned = own.archived = own.marked_unread = true;
-    own.muted_until_ms = 1; /* it is over */
+    own.muted_until_ms = 1; /* the mute has expired */
     desk_state_comes(d, &own, 1);
     Client__Message now = desk_message(1, CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN, "");
     now.ts_ms = 2;
@@ -162,7 +163,7 @@ TEST_WITH(signs_of_a_chat_are_listed, desk_at_a_terminal, desk_stand_up)
     told(&d->f, "chats:\n  1  " CHAT " (2 new, you are mentioned) (pinned) (archived) (marked as unread)\n");
 }
 
-TEST_WITH(a_stranger_is_accepted_or_declined, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(message_request_is_accepted_or_declined, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -170,7 +171,7 @@ TEST_WITH(a_stranger_is_accepted_or_declined, desk_at_a_terminal, desk_stand_up)
     own.chat = CHAT;
     own.request = true;
     desk_state_comes(d, &own, 1);
-    desk_state_comes(d, &own, 2); /* said once */
+    desk_state_comes(d, &own, 2); /* announced only once */
     told(&d->f, "(" CHAT " is from a stranger: /open " CHAT ", then /accept, /decline or /block)\n");
     const Client__Request *r = desk_type(d, "/accept");
     assert_int_equal(r->chat_answer->verdict, CLIENT__CHAT_VERDICT__CHAT_VERDICT_ACCEPT);
@@ -178,11 +179,11 @@ TEST_WITH(a_stranger_is_accepted_or_declined, desk_at_a_terminal, desk_stand_up)
     r = desk_type(d, "/decline");
     assert_int_equal(r->chat_answer->verdict, CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE);
     desk_done(d, r->id);
-    assert_null(desk_type(d, "hello")); /* nothing is written there by mistake: that would be to accept */
+    assert_null(desk_type(d, "hello")); /* the chat is closed, because an accidental message would accept the request */
     told(&d->f, "(accepted)\n(declined)\n! no chat is open (/list, /open CHAT or /open @user)\n");
 }
 
-TEST_WITH(people_are_blocked, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(users_are_blocked_and_unblocked, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     const Client__Request *r = desk_type(d, "/block @zed");
@@ -208,12 +209,12 @@ TEST_WITH(people_are_blocked, desk_at_a_terminal, desk_stand_up)
     assert_true(r->block->off);
     desk_done(d, r->id);
     assert_int_equal(desk_type(d, "/leave")->body_case, CLIENT__REQUEST__BODY_CHAT_LEAVE);
-    assert_null(desk_type(d, "hello?")); /* nothing is written there any more */
+    assert_null(desk_type(d, "hello?")); /* the chat is closed */
     told(&d->f, "(blocked)\nblocked:\n  @zed\n(not blocked any more)\n-- " CHAT
                 " --\n(not blocked any more)\n! no chat is open (/list, /open CHAT or /open @user)\n");
 }
 
-TEST_WITH(who_stands_behind_an_at_sign_is_mentioned, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(at_sign_mentions_a_user, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -232,7 +233,7 @@ static void typing_is(const desk *d, const char *want)
     mesh_buf_fini(&text);
 }
 
-TEST_WITH(one_sees_who_types_until_they_write, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(typing_indicator_is_shown_until_the_message_arrives, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -255,7 +256,7 @@ TEST_WITH(one_sees_who_types_until_they_write, desk_at_a_terminal, desk_stand_up
     typing_is(d, "");
 }
 
-TEST_WITH(context_and_rules_are_shown, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(quotes_forwards_roles_and_rules_are_shown, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -287,7 +288,7 @@ TEST_WITH(context_and_rules_are_shown, desk_at_a_terminal, desk_stand_up)
     rules.keep_days = 30;
     m.seq++;
     desk_comes(d, m);
-    rules = (Client__ChatRules)CLIENT__CHAT_RULES__INIT; /* of a direct chat */
+    rules = (Client__ChatRules)CLIENT__CHAT_RULES__INIT; /* the rules of a direct chat */
     m.seq++;
     desk_comes(d, m);
     rules.keep_days = 1;
@@ -303,8 +304,8 @@ TEST_WITH(context_and_rules_are_shown, desk_at_a_terminal, desk_stand_up)
                 "00:00 -- bob changed the rules: messages are kept for 1 day\n");
 }
 
-/* "·" stands for what would turn "gpj.exe" around. */
-TEST_WITH(the_name_of_a_file_is_made_harmless, desk_at_a_terminal, desk_stand_up)
+/* "·" replaces the right-to-left override that would reverse "gpj.exe". */
+TEST_WITH(attachment_name_is_sanitized, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -318,15 +319,15 @@ TEST_WITH(the_name_of_a_file_is_made_harmless, desk_at_a_terminal, desk_stand_up
     told(&d->f, "00:00 #2 bob: look\n      attached: \xc2\xb7gpj.exe f:1\n");
 }
 
-/* ---- once ---- */
+/* ---- each message is shown once ---- */
 
-#define WRITTEN 15 /* messages of bob; a page has room for all */
+#define WRITTEN 15 /* number of messages from bob; all fit in one page */
 
 typedef struct reader {
     desk *d;
     mesh_rand rand;
     unsigned written, came, shown[WRITTEN + 1];
-    uint64_t asked; /* a page; 0: none */
+    uint64_t asked; /* ID of the pending history request, or 0 */
 } reader;
 
 static void count_shown(reader *r)
@@ -393,7 +394,7 @@ static void something_happens(reader *r)
     count_shown(r);
 }
 
-/* However what comes by itself, what /open asks for and other chats take turns. */
+/* Interleaves live messages, history pages and switches to another chat at random. */
 static void each_is_shown_once(int (*sit)(void **state))
 {
     void *state = NULL;
@@ -425,12 +426,12 @@ static void each_is_shown_once(int (*sit)(void **state))
     }
 }
 
-TEST(a_pipe_gets_each_once)
+TEST(pipe_prints_each_message_once)
 {
     each_is_shown_once(desk_at_a_pipe);
 }
 
-TEST(a_person_sees_each_once)
+TEST(terminal_prints_each_message_once)
 {
     each_is_shown_once(desk_at_a_terminal);
 }

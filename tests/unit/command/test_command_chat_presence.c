@@ -1,5 +1,4 @@
-/* The terminal client shows how people are and what is unread elsewhere, says truly whether somebody sits there, and
- * sets what others see. */
+/* Tests presence in the terminal client: the status bar, unread counts, idle detection and visibility settings. */
 #include "tests/fixtures/client/terminal.h"
 
 static void bar_is(const desk *d, const char *want)
@@ -33,13 +32,13 @@ static void person_is(desk *d, const char *user, Client__PresenceState state, ui
     event(d, 0, CLIENT__EVENT__BODY_PRESENCE, &presence);
 }
 
-TEST_WITH(one_sees_how_the_other_is, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(status_bar_shows_the_presence_of_the_peer, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     (void)desk_type(d, "/open @bob");
     assert_int_equal(d->f.requests[0]->watch->n_users, 1);
     assert_string_equal(d->f.requests[0]->watch->users[0], "bob");
-    bar_is(d, ""); /* nothing is known: nothing is shown */
+    bar_is(d, ""); /* unknown presence is not shown */
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE, 0, "");
     bar_is(d, "@bob: online");
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_BUSY, 0, "at \x1b[2Jlunch");
@@ -47,18 +46,18 @@ TEST_WITH(one_sees_how_the_other_is, desk_at_a_terminal, desk_stand_up)
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE, 60000, "");
     bar_is(d, "@bob: last seen 00:01");
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE, 0, "");
-    bar_is(d, ""); /* that is also said of those of whom one may know nothing */
+    bar_is(d, ""); /* hidden presence looks the same as offline */
     desk_comes(d, desk_message(1, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "hi"));
     bar_is(d, "unread: g:lunch 1");
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE, 60000, "");
     client_session_closed(d->f.s, 0, d->f.now);
-    bar_is(d, "@bob: last seen 00:01  |  unread: g:lunch 1"); /* it goes on showing what it showed */
+    bar_is(d, "@bob: last seen 00:01  |  unread: g:lunch 1"); /* the bar keeps its content while disconnected */
     (void)desk_type(d, "/open @cat");
     (void)desk_type(d, "/open @bob");
-    bar_is(d, "unread: g:lunch 1"); /* nobody looked meanwhile, so it may be old */
+    bar_is(d, "unread: g:lunch 1"); /* bob was not watched in between, so his presence may be stale */
 }
 
-TEST_WITH(who_touches_no_key_is_away, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(idle_user_becomes_away, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     fixture *f = &d->f;
@@ -73,7 +72,7 @@ TEST_WITH(who_touches_no_key_is_away, desk_at_a_terminal, desk_stand_up)
     f->n_requests = 0;
     talk_chat_flush(d->chat);
     take(f);
-    assert_int_equal(f->n_requests, 0); /* nobody has read it */
+    assert_int_equal(f->n_requests, 0); /* no read receipt while away */
     talk_chat_touched(d->chat, f->now);
     talk_chat_flush(d->chat);
     take(f);
@@ -83,8 +82,8 @@ TEST_WITH(who_touches_no_key_is_away, desk_at_a_terminal, desk_stand_up)
     assert_int_equal(talk_chat_turn(d->chat, f->now), f->now + TALK_CHAT_AWAY_MS);
 }
 
-/* What goes into a pipe rings on the phone all the same, and shows nobody online. */
-TEST_WITH(nobody_sits_at_a_pipe, desk_at_a_pipe, desk_stand_up)
+/* A client on a pipe neither suppresses push notifications nor shows the user as online. */
+TEST_WITH(client_on_a_pipe_is_inactive, desk_at_a_pipe, desk_stand_up)
 {
     desk *d = *state;
     client_session_closed(d->f.s, 0, d->f.now);
@@ -92,7 +91,7 @@ TEST_WITH(nobody_sits_at_a_pipe, desk_at_a_pipe, desk_stand_up)
     dial(&d->f);
     assert_int_equal(d->f.requests[0]->hello->state, CLIENT__ACTIVITY__ACTIVITY_INACTIVE);
     (void)desk_type(d, "/open @bob");
-    assert_int_equal(d->f.n_requests, 0); /* and it watches nobody */
+    assert_int_equal(d->f.n_requests, 0); /* it does not watch presence either */
 }
 
 static Client__Message elsewhere(const char *chat, uint64_t seq, const char *body)
@@ -116,7 +115,7 @@ static void page_of_trip(desk *d, uint64_t id, uint64_t first, uint64_t last)
     event(d, id, CLIENT__EVENT__BODY_PAGE, &page);
 }
 
-TEST_WITH(other_chats_are_a_list_of_unread, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(other_chats_appear_as_unread_counts, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     desk_comes(d, elsewhere("g:trip", 1, "before"));
@@ -125,7 +124,7 @@ TEST_WITH(other_chats_are_a_list_of_unread, desk_at_a_terminal, desk_stand_up)
     desk_comes(d, elsewhere("g:trip", 2, "one"));
     desk_comes(d, elsewhere("g:trip", 3, "two"));
     desk_comes(d, elsewhere("g:work", 9, "three"));
-    told(&d->f, ""); /* nothing stands between the lines of the open chat */
+    told(&d->f, ""); /* other chats do not interrupt the open one */
     bar_is(d, "unread: g:work 1, g:trip 3");
     static const char *const more[] = { "g:a", "g:b", "g:c", "g:d", "g:e" };
     for (size_t i = 0; i < sizeof more / sizeof *more; i++) {
@@ -137,16 +136,16 @@ TEST_WITH(other_chats_are_a_list_of_unread, desk_at_a_terminal, desk_stand_up)
     }
     Client__ChatState own = CLIENT__CHAT_STATE__INIT;
     own.chat = "g:work";
-    own.read_seq = 9; /* on another device */
+    own.read_seq = 9; /* read on another device */
     desk_state_comes(d, &own, 1);
     bar_is(d, "unread: g:trip 3");
     own.chat = "g:trip";
     own.read_seq = 1;
     desk_state_comes(d, &own, 2);
-    const Client__Request *r = desk_type(d, "/open"); /* the newest unread one */
+    const Client__Request *r = desk_type(d, "/open"); /* opens the newest unread chat */
     assert_string_equal(r->history->chat, "g:trip");
     page_of_trip(d, r->id, 1, 4);
-    desk_comes(d, elsewhere("g:trip", 4, "hm")); /* it was on the page already */
+    desk_comes(d, elsewhere("g:trip", 4, "hm")); /* already shown with the page */
     desk_comes(d, elsewhere("g:trip", 5, "next"));
     told(&d->f, "-- g:trip --\n---- new ----\n00:00 #2 bob: hm\n00:00 #3 bob: hm\n00:00 #4 bob: hm\n"
                 "00:00 #5 bob: next\n");
@@ -155,8 +154,8 @@ TEST_WITH(other_chats_are_a_list_of_unread, desk_at_a_terminal, desk_stand_up)
     told(&d->f, "(nothing is unread)\n");
 }
 
-/* Programs get every message, as always. */
-TEST_WITH(a_pipe_gets_all_chats, desk_at_a_pipe, desk_stand_up)
+/* Scripts receive the messages of every chat. */
+TEST_WITH(pipe_prints_messages_of_all_chats, desk_at_a_pipe, desk_stand_up)
 {
     desk *d = *state;
     desk_open_with_a_message(d);
@@ -164,7 +163,7 @@ TEST_WITH(a_pipe_gets_all_chats, desk_at_a_pipe, desk_stand_up)
     told(&d->f, "00:00 [g:trip] bob: one\n");
 }
 
-TEST_WITH(a_list_of_people_waits_for_how_they_are, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(contact_list_waits_for_presence, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__Contact ann = CLIENT__CONTACT__INIT, bob = CLIENT__CONTACT__INIT, *list[] = { &ann, &bob };
@@ -183,11 +182,11 @@ TEST_WITH(a_list_of_people_waits_for_how_they_are, desk_at_a_terminal, desk_stan
     told(&d->f, "  @ann\n  @bob  Bobby  (away)\n");
     event(d, desk_type(d, "/contacts")->id, CLIENT__EVENT__BODY_CONTACTS, &contacts);
     person_is(d, "ann", CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE, 0, "");
-    assert_int_equal(talk_people_turn(d->chat, 9000), MESH_NEVER); /* all are known */
+    assert_int_equal(talk_people_turn(d->chat, 9000), MESH_NEVER); /* presence is known for all contacts */
     told(&d->f, "  @ann  (online)\n  @bob  Bobby  (away)\n");
 }
 
-TEST_WITH(contacts_come_and_go, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(contacts_are_added_and_removed, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     const Client__Request *r = desk_type(d, "/contact @bob Bobby Brown");
@@ -201,10 +200,10 @@ TEST_WITH(contacts_come_and_go, desk_at_a_terminal, desk_stand_up)
     told(&d->f, "(a contact now)\n(no contact any more)\n! /contact @user [NAME], or /contact @user off\n");
 }
 
-TEST_WITH(one_says_what_others_see, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(status_command_sets_the_status, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
-    desk_comes(d, elsewhere("g:trip", 1, "x")); /* its time is 0: the server's clock begins there */
+    desk_comes(d, elsewhere("g:trip", 1, "x")); /* its timestamp sets the server clock to 0 */
     d->f.told[0] = '\0';
     assert_int_equal(talk_chat_turn(d->chat, 1000), 1000 + TALK_CHAT_AWAY_MS);
     const Client__Request *r = desk_type(d, "/status busy 2h at lunch");
@@ -219,14 +218,14 @@ TEST_WITH(one_says_what_others_see, desk_at_a_terminal, desk_stand_up)
     event(d, 0, CLIENT__EVENT__BODY_STATE, &changes);
     desk_done(d, r->id);
     bar_is(d, "you: busy, at lunch until 02:00  |  unread: g:trip 1");
-    r = desk_type(d, "/status auto 2 seats left"); /* no time */
+    r = desk_type(d, "/status auto 2 seats left"); /* 2 is not a duration */
     assert_int_equal(r->status->until_ms, 0);
     assert_string_equal(r->status->text, "2 seats left");
     assert_null(desk_type(d, "/status asleep"));
     told(&d->f, "(your status is set)\n! /status auto|away|busy|invisible [30m|2h|3d] [TEXT]\n");
 }
 
-TEST_WITH(one_says_who_may_know, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(visible_command_sets_presence_visibility, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     const Client__Request *r = desk_type(d, "/visible contacts @bob @cat");
@@ -250,7 +249,7 @@ TEST_WITH(one_says_who_may_know, desk_at_a_terminal, desk_stand_up)
          "! /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]\n");
 }
 
-TEST_WITH(notifications_are_told, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(push_command_lists_notifications_and_devices, desk_at_a_terminal, desk_stand_up)
 {
     desk *d = *state;
     Client__RungDevice phone = CLIENT__RUNG_DEVICE__INIT, *devices[] = { &phone };

@@ -1,4 +1,4 @@
-/* What `parley cluster` makes of metrics and configs: text in, text out. */
+/* Tests how `parley cluster` interprets metrics and edits configuration files. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -56,12 +56,12 @@ static void put_node(world *w, size_t i)
         line(w, i, "parley_store_open{node=\"%s\"} 1\nparley_store_term{node=\"%s\"} 3\n", node->name, node->name);
         line(w, i, "parley_store_last_index{node=\"%s\"} 100\n", node->name);
         line(w, i, "parley_store_commit_index{node=\"x\"} 98\nparley_store_applied_index{node=\"x\"} 95\n");
-        line(w, i, "parley_store_done_index{node=\"x\"} 98\n"); /* the last three change no rows */
+        line(w, i, "parley_store_done_index{node=\"x\"} 98\n"); /* the last three entries change no rows */
     }
     w->seen[i] = w->texts[i];
 }
 
-/* What the leader says of the others; a role of "" leaves one out. */
+/* Adds the leader's metrics about the shard members. An empty role omits that member. */
 static void put_leader(world *w, size_t i, const char *const roles[3], const unsigned at[3])
 {
     line(w, i, "parley_store_leader{node=\"x\"} 1\nparley_store_slots{node=\"x\",shard=\"0\"} 4096\n");
@@ -117,7 +117,7 @@ static const char *text_of(world *w, void (*print)(const cmd_view *, mesh_buf *)
     return (const char *)w->out.data;
 }
 
-TEST(metrics_are_read)
+TEST(metrics_are_parsed)
 {
     static const char text[] =
         "# TYPE a_b gauge\na_b{node=\"x\",way=\"in\"} 3\na_bc{node=\"x\"} 9\na_b{node=\"x\",way=\"out\"} "
@@ -137,7 +137,7 @@ TEST(metrics_are_read)
     assert_false(cmd_metrics_next(&at, "a_b", &sample));
 }
 
-TEST(a_whole_cluster_is_green)
+TEST(healthy_cluster_is_green)
 {
     world *w = world_new();
     put_leader(w, STORE2, voters, all_there);
@@ -159,8 +159,8 @@ TEST(a_whole_cluster_is_green)
     world_destroy(w);
 }
 
-/* Nobody leads shard 0: what some store heard of the ring is still the ring in force. */
-TEST(the_ring_is_known_without_its_maker)
+/* If shard 0 has no leader, the current ring is taken from any store that knows it. */
+TEST(ring_is_known_without_a_leader_of_shard_0)
 {
     world *w = world_new();
     line(w, STORE3, "parley_store_ring_epoch{node=\"store3\"} 1\nparley_store_slots{node=\"x\",shard=\"0\"} 4096\n");
@@ -168,7 +168,7 @@ TEST(the_ring_is_known_without_its_maker)
     look(w);
     assert_int_equal(cmd_view_shard(w->view, 0)->leader, MESH_NO_PEER);
     assert_int_equal(cmd_view_shard(w->view, 0)->slots, 4096);
-    assert_non_null(strstr(text_of(w, cmd_view_text), "ring: epoch 8\n")); /* 7 of before and 1 */
+    assert_non_null(strstr(text_of(w, cmd_view_text), "ring: epoch 8\n")); /* the sum of both samples, 7 and 1 */
     world_destroy(w);
 }
 
@@ -183,7 +183,7 @@ static void expect(world *w, const char *problem, size_t n)
     assert_non_null(strstr(text_of(w, cmd_view_json), "{\"green\":false,"));
 }
 
-TEST(what_is_wrong_is_said)
+TEST(cluster_problems_are_reported)
 {
     world *w = world_new();
     expect(w, "shard 0 has no leader", 1);
@@ -213,8 +213,8 @@ TEST(what_is_wrong_is_said)
     world_destroy(w);
 }
 
-/* While its new replica takes the place of the old one a store is there twice. */
-TEST(the_better_of_two_members_counts)
+/* A store is listed twice while its new replica replaces the old one. */
+TEST(store_listed_twice_is_reported_once)
 {
     world *w = world_new();
     line(w, STORE1, "parley_store_member_index{node=\"x\",member=\"store3\",role=\"spare\"} 0\n");
@@ -223,17 +223,17 @@ TEST(the_better_of_two_members_counts)
     assert_int_equal(cmd_view_problems(w->view), 0);
     world_destroy(w);
 
-    w = world_new(); /* taken out, and a new replica of it has not been told yet */
+    w = world_new(); /* the store was removed, and its new replica does not know yet */
     line(w, STORE1, "parley_store_member_index{node=\"x\",member=\"store3\",role=\"standby\"} 100\n");
     put_leader(w, STORE1, (const char *const[]){ "voter", "voter", "spare" }, all_there);
     expect(w, "store3 was taken out of shard 0 (add-store store3 brings it back)", 1);
     world_destroy(w);
 }
 
-TEST(of_two_leaders_the_later_counts)
+TEST(leader_with_the_higher_term_wins)
 {
     world *w = world_new();
-    line(w, STORE1, "parley_store_term{node=\"store1\"} 1\n"); /* 4 in sum */
+    line(w, STORE1, "parley_store_term{node=\"store1\"} 1\n"); /* the samples add up to 4 */
     put_leader(w, STORE2, voters, all_there);
     put_leader(w, STORE1, voters, all_there);
     look(w);
@@ -242,8 +242,9 @@ TEST(of_two_leaders_the_later_counts)
     world_destroy(w);
 }
 
-/* A node that only the operator's config has is no reason not to roll; one that is down is. */
-TEST(a_new_node_is_nothing_serious)
+/* A node that exists only in the operator's configuration does not block a rolling restart. A node that is down
+ * does. */
+TEST(new_node_is_not_a_serious_problem)
 {
     world *w = world_new();
     put_leader(w, STORE1, voters, all_there);
@@ -253,11 +254,12 @@ TEST(a_new_node_is_nothing_serious)
     const char *seen[NODES + 3] = { 0 };
     memcpy(seen, w->seen, sizeof w->seen);
     w->view = cmd_view_new(w->conf, seen);
-    assert_true(cmd_view_problems(w->view) >= 6 + 4); /* all run with another config, the new ones are down */
+    /* 6 nodes have another configuration, and the new ones are down */
+    assert_true(cmd_view_problems(w->view) >= 6 + 4);
     assert_int_equal(cmd_view_serious(w->view), 0);
     assert_true(cmd_view_node(w->view, NODES)->fresh && cmd_view_node(w->view, NODES + 2)->fresh);
     assert_false(cmd_view_node(w->view, STORE3)->fresh);
-    char lone[512]; /* a shard of one store leads itself, and knows no ring */
+    char lone[512]; /* a single-store shard elects itself but has no ring yet */
     snprintf(lone, sizeof lone,
              "parley_build_info{config=\"%08x\"} 1\nparley_store_open{x=\"\"} 1\nparley_store_leader{x=\"\"} 1\n"
              "parley_store_member_index{member=\"store4\",role=\"voter\"} 2\n",
@@ -275,7 +277,7 @@ TEST(a_new_node_is_nothing_serious)
     world_destroy(w);
 }
 
-TEST(a_node_is_put_at_the_end_of_the_list)
+TEST(new_node_is_appended_to_the_node_section)
 {
     mesh_node_conf store = { .name = "store4", .role = MESH_STORE, .endpoint = "tcp://10.0.0.4:7101", .shard = 1 };
     mesh_node_conf router = { .name = "r2", .role = MESH_ROUTER, .endpoint = "tcp://10.0.0.5:7101" };
@@ -301,7 +303,7 @@ TEST(a_node_is_put_at_the_end_of_the_list)
     mesh_buf_fini(&out);
 }
 
-TEST(slots_are_picked)
+TEST(next_slot_to_move_is_selected)
 {
     world *w = world_new();
     add(w, "store4", MESH_STORE, 1);
@@ -316,14 +318,15 @@ TEST(slots_are_picked)
     assert_int_equal(cmd_view_shard_of(w->view, 1999), 0);
     assert_int_equal(cmd_view_shard_of(w->view, 2000), 1);
     assert_int_equal(cmd_view_shard_of(w->view, 4095), 2);
-    assert_int_equal(cmd_cluster_next_slot(w->view, 2, (cmd_slots){ .count = 1 }), 4094); /* 1 has most */
+    /* shard 1 has the most slots */
+    assert_int_equal(cmd_cluster_next_slot(w->view, 2, (cmd_slots){ .count = 1 }), 4094);
     assert_int_equal(cmd_cluster_next_slot(w->view, 1, (cmd_slots){ .count = 1 }), 1999);
     assert_int_equal(cmd_cluster_next_slot(w->view, 0, (cmd_slots){ 1990, 2010, 0 }), 2000);
     assert_int_equal(cmd_cluster_next_slot(w->view, 1, (cmd_slots){ 2000, 4094, 0 }), MESH_SLOTS);
     world_destroy(w);
 }
 
-TEST(a_command_is_filled)
+TEST(node_placeholder_is_substituted_in_a_command)
 {
     char *text = cmd_cluster_fill("start {node} && wait {node}; {no}", "store1");
     assert_string_equal(text, "start store1 && wait store1; {no}");

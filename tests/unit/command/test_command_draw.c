@@ -1,4 +1,4 @@
-/* How the typed line gets onto a terminal: what is written for it, and how much is wiped off again. */
+/* Tests the terminal output that draws and erases the input line. */
 #include <locale.h>
 
 #include "command/talk/term/draw.h"
@@ -8,7 +8,7 @@
 
 static talk_draw drawn;
 
-/* Wipe what was drawn before, and draw this. */
+/* Erases the previous drawing, draws this text, and asserts the output. */
 static void draws(const char *above, const char *text, size_t cursor, int width, const char *want)
 {
     mesh_buf out = { 0 };
@@ -20,28 +20,28 @@ static void draws(const char *above, const char *text, size_t cursor, int width,
     mesh_buf_fini(&out);
 }
 
-TEST(lines_wrap_and_go_again)
+TEST(wrapped_lines_are_drawn_and_erased)
 {
     drawn = (talk_draw){ 0 };
     draws("", "abcd", 4, 10, "\r\x1b[J> abcd");
     draws("", "abcdefghijklmn", 14, 10, "\r\x1b[J> abcdefghijklmn");                       /* two rows */
-    draws("", "abcdefgh", 8, 10, "\x1b[1A\r\x1b[J> abcdefgh \r");                          /* just full */
-    draws("news", "ab", 2, 10, "\x1b[1A\r\x1b[J\x1b[2mnews\x1b[0m\r\n> ab");               /* one above */
-    draws("news of today", "ab", 2, 10, "\x1b[1A\r\x1b[J\x1b[2mnews of t\x1b[0m\r\n> ab"); /* cut */
-    draws("", "a\x01\v\x7f", 4, 10, "\x1b[1A\r\x1b[J> a^A\xe2\x86\xb5^?");                 /* controls */
+    draws("", "abcdefgh", 8, 10, "\x1b[1A\r\x1b[J> abcdefgh \r");                          /* exactly one row */
+    draws("news", "ab", 2, 10, "\x1b[1A\r\x1b[J\x1b[2mnews\x1b[0m\r\n> ab");               /* with a line above */
+    draws("news of today", "ab", 2, 10, "\x1b[1A\r\x1b[J\x1b[2mnews of t\x1b[0m\r\n> ab"); /* truncated */
+    draws("", "a\x01\v\x7f", 4, 10, "\x1b[1A\r\x1b[J> a^A\xe2\x86\xb5^?");                 /* control characters */
 }
 
-TEST(the_cursor_finds_its_place)
+TEST(cursor_is_positioned_correctly)
 {
     drawn = (talk_draw){ 0 };
     draws("", "abcd", 1, 10, "\r\x1b[J> abcd\x1b[3D");
     draws("", "abcdefghijkl", 1, 10, "\r\x1b[J> abcdefghijkl\x1b[1A\r> a"); /* in the row above */
     assert_int_equal(drawn.row, 0);
-    draws("", FAMILY "!", 4, 10, "\r\x1b[J> " FAMILY "!\r> "); /* not into an emoji */
+    draws("", FAMILY "!", 4, 10, "\r\x1b[J> " FAMILY "!\r> "); /* never inside an emoji */
     draws("", FAMILY "!", strlen(FAMILY), 10, "\r\x1b[J> " FAMILY "!\x1b[1D");
 }
 
-TEST(another_width_lets_rows_flow)
+TEST(resize_reflows_the_rows)
 {
     talk_view view = { .above = "news of today", .prompt = "> ", .text = "abcdefgh", .size = 8, .cursor = 8 };
     mesh_buf out = { 0 };
@@ -53,7 +53,7 @@ TEST(another_width_lets_rows_flow)
     mesh_buf_fini(&out);
 }
 
-TEST(what_belongs_together_begins_once)
+TEST(grapheme_cluster_boundaries_are_found)
 {
     static const char text[] = "e\xcc\x81" FAMILY "x";
     static const bool begin[] = { true,  false, false, true,  false, false, false, false,

@@ -1,4 +1,4 @@
-/* Config files that a command changes, and words that a shell must read as they are. */
+/* Tests editing of configuration files and shell quoting. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -18,7 +18,7 @@ static void assert_edit(const char *before, const char *after)
     mesh_buf_fini(&out);
 }
 
-TEST(one_setting_is_changed_and_nothing_else)
+TEST(edit_changes_only_one_setting)
 {
     assert_edit("# a\ncluster\n    name = x\n    hash_key = \"old\"  # b\n    tenants = y\nedge\n    hash_key = z\n",
                 "# a\ncluster\n    name = x\n    hash_key = \"new\"\n    tenants = y\nedge\n    hash_key = z\n");

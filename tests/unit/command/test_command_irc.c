@@ -1,4 +1,4 @@
-/* IRC logs: line forms, ids, who is who. And text made fit for a terminal. */
+/* Tests IRC log parsing (line formats, user IDs and nick changes) and the sanitizing of terminal output. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -27,7 +27,7 @@ static void parsed(const char *text, talk_irc_kind kind, const char *nick, const
     }
 }
 
-TEST(line_forms)
+TEST(line_formats_are_parsed)
 {
     parsed("[09:14] <ann> hi there ", TALK_IRC_TEXT, "ann", "hi there ");
     parsed("[09:14] <ann>  two blanks", TALK_IRC_TEXT, "ann", " two blanks");
@@ -97,7 +97,7 @@ static void read_ok(const char *text, talk_irc_log *log)
     assert_int_equal(talk_irc_read(slice(text), log, why, sizeof why), MESH_OK);
 }
 
-TEST(one_person_keeps_one_id)
+TEST(user_keeps_their_id_after_a_nick_change)
 {
     talk_irc_log log;
     read_ok("[09:00] <ann> 1\n=== ann is now known as ann_away\n[09:01] <ann_away> 2\n=== x has joined\n"
@@ -118,18 +118,17 @@ TEST(one_person_keeps_one_id)
     talk_irc_fini(&log);
 }
 
-TEST(nicks_move_with_people)
+TEST(nick_can_pass_to_another_user)
 {
     talk_irc_log log;
-    /* bob takes over the nick ann has; who speaks as ann afterwards is bob, and bob again is the person first called so
-     */
+    /* bob takes over the nick ann. Later lines from ann belong to bob, and so do lines under his original nick. */
     read_ok("[09:00] <ann> 1\n[09:00] <bob> 2\n=== bob is now known as ann\n[09:01] <ann> 3\n[09:02] <bob> 4\n", &log);
     assert_int_equal(log.n_users, 2);
     assert_int_equal(log.entries[3].user, 1);
     assert_string_equal(log.entries[3].nick, "ann");
     assert_int_equal(log.entries[4].user, 1);
     talk_irc_fini(&log);
-    /* a rename of somebody never heard of makes that person */
+    /* A nick change of an unknown user creates that user. */
     read_ok("=== new is now known as newer\n[09:01] <newer> 1\n", &log);
     assert_int_equal(log.n_users, 1);
     assert_string_equal(log.users[0].id, "new");
@@ -137,7 +136,7 @@ TEST(nicks_move_with_people)
     talk_irc_fini(&log);
 }
 
-TEST(bad_logs_are_refused)
+TEST(invalid_logs_are_rejected)
 {
     char why[200];
     talk_irc_log log;
@@ -160,7 +159,7 @@ static void cleaned(const char *text, const char *indent, const char *want)
     mesh_buf_fini(&out);
 }
 
-TEST(terminal_text_is_harmless)
+TEST(terminal_text_is_sanitized)
 {
     cleaned("plain \xc3\xa9 \xf0\x9f\x98\x80", NULL, "plain \xc3\xa9 \xf0\x9f\x98\x80");
     cleaned("\x1b[2Jx\x07\r\x7f", NULL, "\xc2\xb7[2Jx\xc2\xb7\xc2\xb7\xc2\xb7");
@@ -180,6 +179,7 @@ TEST(terminal_text_is_harmless)
             "\xc2\xb7"
             "abc"); /* right-to-left override */
     cleaned("👨‍👩‍👧 می‌خواهم", NULL, "👨‍👩‍👧 می‌خواهم");
-    cleaned("a\u200db\u200c\u200cé\u200d", NULL, "a·b··é·"); /* invisible: two names would look the same */
-    cleaned("\xff\xc0\xaf\xe2\x80", NULL, "\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7"); /* broken and overlong */
+    /* invisible characters could make two names look the same */
+    cleaned("a\u200db\u200c\u200cé\u200d", NULL, "a·b··é·");
+    cleaned("\xff\xc0\xaf\xe2\x80", NULL, "\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7\xc2\xb7"); /* invalid and overlong UTF-8 */
 }

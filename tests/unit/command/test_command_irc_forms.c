@@ -1,4 +1,4 @@
-/* IRC logs as people have them: the forms of several programs, and files that were saved again by others. */
+/* Tests IRC logs from several programs, with various encodings and line endings. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -8,7 +8,7 @@
 #include "command/talk/replay/irc.h"
 #include "tests/fixtures/test.h"
 
-/* What every log below says: who (by the first nick), under which nick, what. */
+/* The expected content of every log below. Each line has the user's first nick, the current nick and the text. */
 #define TOLD "ann ann: hello\nbob bob: hi there\nann ann * waves\nann ann_away =\nann ann_away: back soon\n"
 
 static void assert_told(const char *log, size_t size, const char *want)
@@ -59,14 +59,14 @@ static const char *const forms[] = {
 };
 #define FORMS (sizeof forms / sizeof *forms)
 
-TEST(the_programs_forms_say_the_same)
+TEST(all_log_formats_give_the_same_entries)
 {
     for (size_t i = 0; i < FORMS; i++) {
         assert_told(forms[i], strlen(forms[i]), TOLD);
     }
 }
 
-/* Append log to out with another end of its lines, or in UTF-16. Returns the size. */
+/* Copies the log to `out` with a byte order mark and another line ending, in UTF-16 if high >= 0. Returns the size. */
 static size_t save_as(const char *log, const char *bom, size_t bom_size, const char *end, int high, char *out)
 {
     size_t n = 0;
@@ -84,7 +84,7 @@ static size_t save_as(const char *log, const char *bom, size_t bom_size, const c
     return n;
 }
 
-TEST(other_programs_may_have_saved_the_file)
+TEST(line_endings_boms_and_utf16_are_accepted)
 {
     static const struct {
         const char *bom;
@@ -109,7 +109,7 @@ TEST(other_programs_may_have_saved_the_file)
     }
 }
 
-TEST(latin_1_is_read_where_it_can_be_told)
+TEST(latin_1_is_accepted_where_it_is_unambiguous)
 {
     static const char *const western[][2] = {
         { "Gr\xfc\xdf"

@@ -1,4 +1,4 @@
-/* mesh/admin*.c: what the operators' door says of nodes that are there, stuck, or not there yet. */
+/* Tests the admin port: health checks and metrics for nodes that are running, stalled or still starting. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -32,7 +32,7 @@ typedef struct role {
     mesh_admin *admin;
     mesh_loop *loop;
     pthread_t thread;
-    bool busy; /* without a pause between turns */
+    bool busy; /* runs turns without sleeping */
 } role;
 
 static atomic_bool ending;
@@ -71,7 +71,7 @@ static void start(role *r)
     assert_int_equal(pthread_create(&r->thread, NULL, run, r), 0);
 }
 
-/* The whole answer; borrowed until the next call. */
+/* Sends a GET request and returns the whole response, which is valid until the next call. */
 static const char *ask(const mesh_admin *admin, const char *path)
 {
     static char answer[8192];
@@ -99,7 +99,7 @@ static void expect(const mesh_admin *admin, const char *path, const char *status
     assert_string_equal(strstr(answer, "\r\n\r\n") + 4, body);
 }
 
-TEST(nodes_are_asked_in_their_own_loops)
+TEST(health_and_metrics_are_collected_in_each_node_loop)
 {
     static role a, b;
     mesh_admin *admin;
@@ -112,7 +112,7 @@ TEST(nodes_are_asked_in_their_own_loops)
     join(&a, "a");
     start(&a);
     expect(admin, "/health/ready", "HTTP/1.1 503 ", "starting\na: ready\n");
-    join(&b, "b"); /* its loop does not turn yet */
+    join(&b, "b"); /* its loop is not running yet */
     expect(admin, "/health/live", "HTTP/1.1 503 ", "a: live\nb: does not answer\n");
 
     start(&b);
@@ -136,7 +136,7 @@ TEST(nodes_are_asked_in_their_own_loops)
     mesh_loop_destroy(&b.loop);
 }
 
-TEST(pages_become_one)
+TEST(metrics_pages_are_merged)
 {
     static const char *const texts[] = { "# HELP a A.\n# TYPE a gauge\na 1\na 2\n# HELP b B.\n# TYPE b gauge\nb 1\n",
                                          "# HELP ab AB.\n# TYPE ab gauge\nab 1\n# HELP a A.\n# TYPE a gauge\na 3\n" };
@@ -155,7 +155,7 @@ TEST(pages_become_one)
     mesh_buf_fini(&out);
 }
 
-TEST(a_door_that_cannot_open_says_so)
+TEST(invalid_or_busy_admin_address_is_an_error)
 {
     mesh_admin *admin, *second;
     assert_int_equal(mesh_admin_new("127.0.0.1", 1, &admin), MESH_MALFORMED);

@@ -1,4 +1,4 @@
-/* The small parts everything stands on: ids, bytes, random numbers, UTF-8, faults, statistics, log lines. */
+/* Tests the basic utilities: IDs, buffers, random numbers, UTF-8, error codes, metrics and logging. */
 #include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -22,9 +22,9 @@
 #include "mesh/utf8.h"
 #include "tests/fixtures/capture.h"
 
-/* ---- ids ---- */
+/* ---- IDs ---- */
 
-TEST(ids_are_bounded_and_of_a_small_alphabet)
+TEST(ids_are_limited_in_length_and_alphabet)
 {
     assert_true(mesh_id_valid("alice"));
     assert_true(mesh_id_valid("A.b_c:d-9"));
@@ -45,7 +45,7 @@ TEST(ids_are_bounded_and_of_a_small_alphabet)
     assert_false(mesh_tenant_valid(""));
 }
 
-TEST(qualified_ids_have_two_good_parts)
+TEST(qualified_id_needs_a_valid_tenant_and_id)
 {
     mesh_qid q;
     assert_int_equal(mesh_qid_make("default", "alice", &q), MESH_OK);
@@ -53,7 +53,7 @@ TEST(qualified_ids_have_two_good_parts)
     assert_string_equal(mesh_qid_bare(q.s), "alice");
     assert_int_equal(mesh_qid_make("default", "a/b", &q), MESH_MALFORMED);
     assert_int_equal(mesh_qid_make("De", "a", &q), MESH_MALFORMED);
-    assert_string_equal(q.s, "default/alice"); /* untouched */
+    assert_string_equal(q.s, "default/alice"); /* unchanged */
     assert_true(mesh_qid_valid("t/x"));
     assert_false(mesh_qid_valid("t/"));
     assert_false(mesh_qid_valid("/x"));
@@ -66,7 +66,7 @@ TEST(qualified_ids_have_two_good_parts)
     assert_true(mesh_qid_valid(full));
 }
 
-TEST(a_pair_meets_in_one_chat)
+TEST(direct_chat_id_is_the_same_for_both_users)
 {
     mesh_qid ab;
     mesh_qid ba;
@@ -82,11 +82,11 @@ TEST(a_pair_meets_in_one_chat)
     assert_int_equal(strlen(mesh_qid_bare(ab.s)), 2 + 32);
     assert_true(mesh_qid_valid(ab.s));
     assert_true(mesh_id_is_direct(ab.s));
-    /* written on disk for ever: BLAKE2b-160("default\0default/ann\0default/bob") */
+    /* Stored on disk, so it must never change: BLAKE2b-160("default\0default/ann\0default/bob"). */
     assert_string_equal(ab.s, "default/d:ob6qwldiznta7oenrrlqm532jdebxlue");
 }
 
-TEST(a_group_id_repeats_for_the_same_request)
+TEST(group_id_is_the_same_for_a_retried_request)
 {
     mesh_qid one;
     mesh_qid again;
@@ -98,13 +98,13 @@ TEST(a_group_id_repeats_for_the_same_request)
     assert_string_not_equal(one.s, two.s);
     assert_false(mesh_id_is_direct(one.s));
     assert_true(mesh_qid_valid(one.s));
-    mesh_id_group(one.s, "c1", &one); /* from itself */
+    mesh_id_group(one.s, "c1", &one); /* the output may alias the input */
     assert_true(mesh_qid_valid(one.s));
 }
 
 TEST(slots_are_the_top_bits_of_siphash)
 {
-    /* the reference vector of SipHash-2-4: key 00..0f, message 00..0e has a NUL, so the empty message is used */
+    /* The SipHash-2-4 reference vector for the key 00..0f. Uses the empty message, because the others contain a NUL. */
     mesh_hash_key key;
     for (unsigned i = 0; i < sizeof key.bytes; i++) {
         key.bytes[i] = (uint8_t)i;
@@ -147,7 +147,7 @@ TEST(a_buffer_grows_and_shrinks)
     assert_null(b.data);
 }
 
-TEST(numbers_keep_their_order_as_bytes)
+TEST(big_endian_encoding_preserves_order)
 {
     uint8_t a[8];
     uint8_t b[8];
@@ -164,7 +164,7 @@ TEST(numbers_keep_their_order_as_bytes)
 
 TEST(random_numbers_repeat_from_a_seed)
 {
-    mesh_rand r = { 0 }; /* the first three of splitmix64 with seed 0 */
+    mesh_rand r = { 0 }; /* expect the first three outputs of splitmix64 for seed 0 */
     assert_true(mesh_rand_next(&r) == UINT64_C(0xe220a8397b1dcdaf));
     assert_true(mesh_rand_next(&r) == UINT64_C(0x6e789e6aa1b965f4));
     assert_true(mesh_rand_next(&r) == UINT64_C(0x06c45d188009454f));
@@ -179,7 +179,7 @@ TEST(random_numbers_repeat_from_a_seed)
     assert_true(mesh_rand_seed() != mesh_rand_seed());
 }
 
-TEST(the_clock_does_not_go_back)
+TEST(clock_is_monotonic)
 {
     mesh_time a = mesh_clock_now();
     uint64_t us = mesh_clock_us();
@@ -189,7 +189,7 @@ TEST(the_clock_does_not_go_back)
     assert_true(a.wall > INT64_C(1577836800000)); /* 2020 */
 }
 
-TEST(copies_are_copies)
+TEST(allocation_helpers_zero_and_copy)
 {
     char *zeroed = mesh_alloc(100);
     for (int i = 0; i < 100; i++) {
@@ -226,7 +226,7 @@ TEST(utf8_counts_code_points)
     assert_true(mesh_utf8_valid((const uint8_t *)"a\0b", 3, NULL));
 }
 
-TEST(utf8_refuses_what_is_not)
+TEST(invalid_utf8_is_rejected)
 {
     static const char *const wrong[] = {
         "\x80",
@@ -253,9 +253,9 @@ TEST(utf8_refuses_what_is_not)
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         size_t n = 77;
         if (utf8(wrong[i], &n)) {
-            fail_msg("row %zu is not UTF-8", i);
+            fail_msg("row %zu was accepted although it is not UTF-8", i);
         }
-        assert_int_equal(n, 77); /* untouched */
+        assert_int_equal(n, 77); /* unchanged */
     }
 }
 
@@ -270,7 +270,7 @@ TEST(every_error_has_a_name)
     assert_string_equal(mesh_err_name((mesh_err)999), "unknown");
 }
 
-TEST(faults_are_distinct_and_complete)
+TEST(error_codes_are_distinct_and_complete)
 {
     static const unsigned sections[] = { 0, 108, 207, 304, 405, 503 }; /* one past the last code of each hundred */
     unsigned rows = 0;
@@ -316,7 +316,7 @@ TEST(statistics_print_as_prometheus_text)
 
 /* ---- log ---- */
 
-TEST(a_log_line_cannot_be_forged)
+TEST(log_values_are_escaped)
 {
     capture c;
     char text[16384];
@@ -349,13 +349,13 @@ TEST(a_log_line_cannot_be_forged)
     assert_int_equal(text[26], 'Z');
 }
 
-TEST(a_flood_of_one_event_is_cut)
+TEST(repeated_log_event_is_rate_limited)
 {
     capture c;
     static char text[60000];
     mesh_log_setup("n", MESH_INFO);
     capture_start(&c);
-    for (int i = 0; i < 1000; i++) { /* a second may end in between: at most two of them in this loop */
+    for (int i = 0; i < 1000; i++) { /* the loop may span two one-second windows */
         mesh_log(MESH_INFO, "test_flood", "i=%d", i);
     }
     mesh_log(MESH_INFO, "test_other", "i=%d", 1);
@@ -375,7 +375,7 @@ static int evaluated(int *times)
     return ++*times;
 }
 
-TEST(a_level_that_is_off_costs_nothing)
+TEST(disabled_level_is_not_evaluated_and_debug_is_not_rate_limited)
 {
     capture c;
     static char text[60000];
@@ -388,7 +388,7 @@ TEST(a_level_that_is_off_costs_nothing)
     mesh_log_node_set("other");
     assert_string_equal(mesh_log_node(), "other");
     capture_start(&c);
-    for (int i = 0; i < 450; i++) { /* whoever follows a trace must not miss a line of it */
+    for (int i = 0; i < 450; i++) { /* a trace must be complete */
         mesh_log(MESH_DEBUG, "test_trace", "i=%d", evaluated(&times));
     }
     (void)capture_stop(&c, text, sizeof text);

@@ -1,4 +1,5 @@
-/* mesh/conf*.c: what is read, what is refused and how it says why, and that a dump reads back. */
+/* Tests configuration parsing: accepted input, error messages for rejected input, and that a dump can be loaded
+ * again. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -35,7 +36,7 @@ static void refused(const char *text, const char *reason)
     mesh_conf *conf = mesh_conf_new();
     mesh_err err = load(conf, text);
     if (err != MESH_MALFORMED || strstr(why, reason) == NULL) {
-        fail_msg("%s: \"%s\" does not say \"%s\" for:\n%s", mesh_err_name(err), why, reason, text);
+        fail_msg("%s: \"%s\" does not contain \"%s\" for:\n%s", mesh_err_name(err), why, reason, text);
     }
     mesh_conf_destroy(&conf);
 }
@@ -78,7 +79,7 @@ static const char demo[] = "# a cluster\n"
                            "log\n"
                            "    level = debug\n";
 
-TEST(a_whole_config_is_read)
+TEST(complete_config_is_parsed)
 {
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load(conf, demo), MESH_OK);
@@ -130,7 +131,7 @@ static char *dump(const mesh_conf *conf)
     return text;
 }
 
-TEST(a_config_from_windows_reads_the_same)
+TEST(config_with_bom_and_crlf_is_accepted)
 {
     char windows[2 * sizeof demo] = "\xef\xbb\xbf";
     size_t n = 3;
@@ -153,7 +154,7 @@ TEST(a_config_from_windows_reads_the_same)
             "UTF-16");
 }
 
-TEST(what_editors_add_changes_nothing)
+TEST(whitespace_comments_and_line_endings_are_ignored)
 {
     static const char *const same[] = {
         KEY "edge\n    port = 81\n",
@@ -161,7 +162,7 @@ TEST(what_editors_add_changes_nothing)
         KEY "edge   \n    port = 81 \t \n\n   \n",
         KEY "edge\n  # a comment, wherever it stands\n    port = '81' # and here\n       #\n",
         KEY "edge\r\n    port=81",
-        KEY "edge\r    port = 81\r", /* of a very old Macintosh */
+        KEY "edge\r    port = 81\r", /* classic Mac OS line endings */
     };
     for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
         mesh_conf *conf = mesh_conf_new();
@@ -187,7 +188,7 @@ TEST(what_editors_add_changes_nothing)
     mesh_conf_destroy(&conf);
 }
 
-TEST(a_dump_reads_back_the_same)
+TEST(dump_round_trips)
 {
     mesh_conf *conf = mesh_conf_new();
     mesh_conf *again = mesh_conf_new();
@@ -222,7 +223,7 @@ TEST(a_dump_reads_back_the_same)
     mesh_conf_destroy(&again);
 }
 
-TEST(unknown_and_double_keys_are_refused)
+TEST(unknown_and_duplicate_keys_are_rejected)
 {
     refused(KEY "edge\n    prot = 80\n", "edge.prot: unknown setting");
     refused(KEY "egde\n    port = 80\n", "egde.port: unknown setting");
@@ -236,7 +237,7 @@ TEST(unknown_and_double_keys_are_refused)
             "node a: name, key or endpoint is another");
 }
 
-TEST(bad_values_are_refused)
+TEST(invalid_values_are_rejected)
 {
     refused(KEY "edge\n    port = 65536\n", "'65536' is not a number from 0 to 65535");
     refused(KEY "edge\n    port = -1\n", "is not a number");
@@ -264,7 +265,7 @@ TEST(bad_values_are_refused)
     refused(KEY "node\n    a\n        role = operator\n        region = eu\n", "only edges have url");
 }
 
-TEST(broken_text_names_its_line)
+TEST(syntax_error_reports_its_line)
 {
     refused(KEY "edge\n  port = 80\n", ":4: indent by 4 spaces, or by a tab");
     refused(KEY "edge\n    port 80\n", ":4: = is missing");
@@ -290,7 +291,7 @@ TEST(broken_text_names_its_line)
     mesh_conf_destroy(&conf);
 }
 
-TEST(the_environment_wins)
+TEST(environment_overrides_the_file)
 {
     mesh_conf *conf = mesh_conf_new();
     setenv("PARLEY_EDGE_PORT", "9999", 1);
@@ -309,7 +310,7 @@ TEST(the_environment_wins)
     mesh_conf_destroy(&conf);
 }
 
-TEST(nodes_are_added_once)
+TEST(duplicate_invalid_and_excess_nodes_are_rejected)
 {
     mesh_conf *conf = mesh_conf_new();
     mesh_node_conf node = { .name = "r1", .role = MESH_ROUTER, .endpoint = "inproc://r1" };
@@ -317,7 +318,7 @@ TEST(nodes_are_added_once)
     const mesh_node_conf *first = mesh_conf_node(conf, 0);
     assert_int_equal(mesh_conf_add_node(conf, &node), MESH_CONFLICT);
     (void)snprintf(node.name, sizeof node.name, "r2");
-    assert_int_equal(mesh_conf_add_node(conf, &node), MESH_CONFLICT); /* the endpoint */
+    assert_int_equal(mesh_conf_add_node(conf, &node), MESH_CONFLICT); /* duplicate endpoint */
     node.endpoint[0] = '\0';
     assert_int_equal(mesh_conf_add_node(conf, &node), MESH_MALFORMED);
     for (int i = 1; i < MESH_NODES_MAX; i++) {
@@ -327,7 +328,7 @@ TEST(nodes_are_added_once)
     }
     mesh_node_conf last = { .name = "last", .role = MESH_EDGE };
     assert_int_equal(mesh_conf_add_node(conf, &last), MESH_FULL);
-    assert_ptr_equal(mesh_conf_node(conf, 0), first); /* pointers stay good */
+    assert_ptr_equal(mesh_conf_node(conf, 0), first); /* pointers stay valid */
     assert_int_equal(mesh_conf_set(conf, "edge.nothing", "1"), MESH_MALFORMED);
     assert_int_equal(mesh_conf_set(conf, "edge.host", "a\nb"), MESH_MALFORMED);
     assert_int_equal(mesh_conf_set(conf, "edge.host", "both \" and '"), MESH_MALFORMED);
@@ -335,15 +336,15 @@ TEST(nodes_are_added_once)
     mesh_conf_destroy(&conf);
 }
 
-/* ---- as a whole ---- */
+/* ---- size limits ---- */
 
-TEST(files_and_values_have_a_limit)
+TEST(file_and_value_sizes_are_limited)
 {
     const size_t max = 1024 * 1024; /* FILE_MAX of mesh/conf/conf_file.c */
     char *text = malloc(max + 2);
     assert_non_null(text);
     size_t n = (size_t)snprintf(text, max, "%s", KEY);
-    while (n < max + 1) { /* comments, no line of them too long */
+    while (n < max + 1) { /* fill with comment lines that are within the line limit */
         text[n] = n % 100 == 99 ? '\n' : '#';
         n++;
     }
@@ -368,7 +369,7 @@ TEST(files_and_values_have_a_limit)
 #define BEFORE "        url = \"https://x\"\n        secret_file = k\n        before_default = refuse\n"
 #define HOOK "        secret_file = k\n        events = read\n"
 
-TEST(bad_hooks_are_refused)
+TEST(invalid_webhooks_are_rejected)
 {
     refused(KEY "hook\n    a\n        url = \"ftp://x\"\n" HOOK, "it needs url");
     refused(KEY "hook\n    a\n        url = \"https:///x\"\n" HOOK, "it needs url");

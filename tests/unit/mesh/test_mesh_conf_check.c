@@ -1,4 +1,4 @@
-/* mesh_conf_check: what is wrong with a cluster as a whole, although each of its settings is right. */
+/* Tests mesh_conf_check, which finds problems in a cluster configuration whose individual settings are all valid. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -55,11 +55,11 @@ static void checked(const char *text, const char *expected)
     "    " name "\n        role = store\n        endpoint = \"inproc://" name "\"\n        shard = " shard "\n"
 #define TOKENS "edge\n    token_key_file = \"/x\"\n"
 
-TEST(a_router_needs_a_second_port)
+TEST(hint_port_conflict_is_reported)
 {
     static const struct {
         const char *store, *admin, *settings;
-        const char *taken_by; /* NULL: by nobody */
+        const char *taken_by; /* the node that uses the port, or NULL */
     } rows[] = {
         { "tcp://10.0.0.1:7201", "7901", "", NULL },
         { "tcp://10.0.0.1:8101", "7901", "", "store1" },
@@ -86,7 +86,7 @@ TEST(a_router_needs_a_second_port)
     }
 }
 
-TEST(a_cluster_is_looked_at_as_a_whole)
+TEST(incomplete_cluster_is_reported)
 {
     checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS, "");
     checked(KEY, "node: the cluster has no nodes\n");
@@ -104,7 +104,7 @@ TEST(a_cluster_is_looked_at_as_a_whole)
             "node store1: no public_key, and links over tcp are encrypted\n");
 }
 
-TEST(endpoints_that_nobody_could_dial_are_found)
+TEST(unreachable_endpoints_are_reported)
 {
     static const struct {
         const char *endpoint, *problem;
@@ -139,7 +139,7 @@ TEST(endpoints_that_nobody_could_dial_are_found)
     }
 }
 
-TEST(the_edges_host_is_one)
+TEST(edge_host_must_be_a_host_name_or_address)
 {
     static const struct {
         const char *host;
@@ -161,11 +161,12 @@ TEST(the_edges_host_is_one)
 
 #define THREE(a, b, c, shard) STORE(a, shard) STORE(b, shard) STORE(c, shard)
 
-TEST(somebody_must_call_the_hooks)
+TEST(webhooks_require_a_push_node)
 {
 #define HOOK                                                                                                           \
     "hook\n    app\n        url = \"http://backend.test/\"\n        secret_file = key\n        events = message\n"
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, ""); /* `parley serve` has a push node itself */
+    /* `parley serve` has a built-in push node */
+    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, "");
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(
         load(conf, KEY "node\n" EDGE "    store1\n        role = store\n        endpoint = tcp://10.0.0.1:1\n" HOOK),
@@ -185,7 +186,8 @@ TEST(a_shard_has_one_three_or_five_stores)
             "node s1: shard 0 has 4 stores; a shard has 1, 3 or 5\n");
     checked(REST THREE("s1", "s2", "s3", "0") THREE("s4", "s5", "s6", "0") TOKENS,
             "node s1: shard 0 has 6 stores; a shard has 1, 3 or 5\n");
-    checked(REST STORE("s1", "1") THREE("s2", "s3", "s4", "0") TOKENS, ""); /* in any order, of any size each */
+    /* shards may differ in size and appear in any order */
+    checked(REST STORE("s1", "1") THREE("s2", "s3", "s4", "0") TOKENS, "");
     checked(REST STORE("s1", "0") STORE("s2", "1") STORE("s3", "1") TOKENS,
             "node s2: shard 1 has 2 stores; a shard has 1, 3 or 5\n");
     checked(REST STORE("s1", "0") THREE("s2", "s3", "s4", "2") TOKENS,
@@ -205,7 +207,7 @@ TEST(stores_are_found_by_shard)
     assert_int_equal(mesh_conf_shards(conf), 2);
     assert_int_equal(mesh_conf_stores(conf, 0, stores), 1);
     assert_int_equal(stores[0], mesh_conf_find(conf, "s0"));
-    assert_int_equal(mesh_conf_stores(conf, 1, stores), MESH_REPLICAS_MAX); /* no more than there is room for */
+    assert_int_equal(mesh_conf_stores(conf, 1, stores), MESH_REPLICAS_MAX); /* limited to the size of the array */
     assert_int_equal(stores[2], mesh_conf_find(conf, "s3"));
     assert_int_equal(stores[4], mesh_conf_find(conf, "s5"));
     assert_int_equal(mesh_conf_stores(conf, 2, stores), 0);
@@ -214,8 +216,8 @@ TEST(stores_are_found_by_shard)
 
 #define ALL REST STORE("s1", "0")
 
-/* With each of these alone an edge would not start, or serve somebody badly without a word. */
-TEST(what_two_settings_mean_together_is_looked_at)
+/* Each of these would prevent an edge from starting, or make it misbehave silently. */
+TEST(conflicting_settings_are_reported)
 {
     checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");
     checked(ALL TOKENS "media\n    s3_url = \"b.s3.example\"\n", "media.s3_url: must begin with https:// or http://\n");
@@ -230,7 +232,7 @@ TEST(what_two_settings_mean_together_is_looked_at)
             "edge.token_key_file: not set, and cluster.accounts needs it: who logs in gets a token\n");
 }
 
-TEST(misspelt_variables_are_named)
+TEST(misspelled_environment_variables_are_reported)
 {
     char *const environment[] = { "PARLEY_EDGE_PORT=1",
                                   "PARLEY_EDGE_PROT=1",

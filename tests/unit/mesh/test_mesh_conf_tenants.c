@@ -1,4 +1,4 @@
-/* mesh/conf/conf_tenants.c: limits of single tenants: read, refused, and as in a dump. */
+/* Tests per-tenant limits in the configuration: parsing, validation and dumping. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -38,7 +38,7 @@ static void expect_acme(const mesh_conf *conf)
     assert_null(mesh_conf_tenant_name(conf, 1));
 }
 
-TEST(a_tenant_has_its_own_and_else_those_of_all)
+TEST(tenant_limits_override_the_global_ones)
 {
     mesh_conf *conf = mesh_conf_new(), *again = mesh_conf_new();
     assert_int_equal(load(conf, ACME "        sockets = 2000\n        new_chats = 0\n"), MESH_OK);
@@ -60,12 +60,12 @@ static void refused(const char *text, const char *reason)
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load(conf, text), MESH_MALFORMED);
     if (strstr(why, reason) == NULL) {
-        fail_msg("\"%s\" does not say \"%s\"", why, reason);
+        fail_msg("\"%s\" does not contain \"%s\"", why, reason);
     }
     mesh_conf_destroy(&conf);
 }
 
-TEST(what_is_wrong_is_named)
+TEST(invalid_tenant_limits_are_rejected)
 {
     refused(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
     refused(ACME "        sockets = 0\n", "tenant acme: sockets: bad value");
@@ -82,7 +82,7 @@ static void count_problem(void *arg, const char *what)
     *(unsigned *)arg += strcmp(what, "tenant other: cluster.tenants does not name it") == 0;
 }
 
-TEST(a_tenant_that_is_none_is_a_problem)
+TEST(limits_for_an_unknown_tenant_are_reported)
 {
     unsigned found = 0;
     mesh_conf *conf = mesh_conf_new();

@@ -1,4 +1,4 @@
-/* Small files: whole or as they were, and what is wrong with them said in this project's errors. */
+/* Tests reading and atomic replacement of small files, and the mapping of failures to mesh_err. */
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,12 +23,12 @@ static void assert_holds(const char *path, const char *want)
     mesh_buf_fini(&got);
 }
 
-TEST(a_file_is_replaced_whole_with_its_mode)
+TEST(file_is_replaced_atomically_with_its_mode)
 {
     struct stat st;
     const char *path = in_dir("key");
     assert_int_equal(mesh_file_write(path, 0644, text("first")), MESH_OK);
-    FILE *draft = fopen(in_dir("key.new"), "w"); /* a crash left it, readable by all */
+    FILE *draft = fopen(in_dir("key.new"), "w"); /* a world-readable leftover from a crash */
     assert_non_null(draft);
     fclose(draft);
     path = in_dir("key");
@@ -39,29 +39,29 @@ TEST(a_file_is_replaced_whole_with_its_mode)
     assert_int_not_equal(access(in_dir("key.new"), F_OK), 0);
 }
 
-TEST(what_cannot_be_written_changes_nothing)
+TEST(failed_write_changes_nothing)
 {
     assert_int_equal(mkdir(in_dir("full"), 0700), 0);
     assert_int_equal(mesh_file_write(in_dir("full/in"), 0600, text("x")), MESH_OK);
-    assert_int_equal(mesh_file_write(in_dir("full"), 0600, text("x")), MESH_IO); /* a directory stands there */
+    assert_int_equal(mesh_file_write(in_dir("full"), 0600, text("x")), MESH_IO); /* the path is a directory */
     assert_int_not_equal(access(in_dir("full.new"), F_OK), 0);
     assert_holds(in_dir("full/in"), "x");
     assert_int_equal(mesh_file_write(in_dir("no/such"), 0600, text("x")), MESH_NOT_FOUND);
 }
 
-TEST(open_is_what_every_account_reaches)
+TEST(file_is_open_only_if_every_account_can_reach_it)
 {
     unsigned mode = 0;
     assert_int_equal(mkdir(in_dir("room"), 0700), 0);
     assert_int_equal(mesh_file_write(in_dir("room/conf"), 0600, text("x")), MESH_OK);
     assert_int_equal(chmod(in_dir("room/conf"), 0644), 0);
-    assert_false(mesh_file_is_open(in_dir("room/conf"), &mode)); /* nobody gets into the room */
+    assert_false(mesh_file_is_open(in_dir("room/conf"), &mode)); /* the directory is private */
     assert_int_equal(chmod(dir, 0755), 0);
     assert_int_equal(chmod(in_dir("room"), 0755), 0);
     assert_true(mesh_file_is_open(in_dir("room/conf"), &mode));
     assert_int_equal(mode, 0644);
     assert_int_equal(chmod(in_dir("room/conf"), 0640), 0);
-    assert_false(mesh_file_is_open(in_dir("room/conf"), &mode)); /* a group is somebody's choice */
+    assert_false(mesh_file_is_open(in_dir("room/conf"), &mode)); /* group access is a deliberate choice */
     assert_int_equal(chmod(dir, 0700), 0);
     assert_false(mesh_file_is_open(in_dir("room"), &mode));
     assert_false(mesh_file_is_open(in_dir("nothing"), &mode));

@@ -1,5 +1,5 @@
-/* The sockets of hints, on the loopback: each edge gets its own frames, whatever it asks for, and one that does not
- * read costs the others nothing. */
+/* Tests hint sockets on the loopback interface. Each edge receives only its own frames, whatever it subscribes to, and
+ * an edge that does not read has no effect on the others. */
 #include "mesh/link/hint_socket.h"
 
 #include "tests/fixtures/mesh/link.h"
@@ -8,7 +8,7 @@ typedef struct listener { /* an edge */
     mesh_hint_socket *hints;
     unsigned got;
     uint64_t last; /* number of the last frame */
-    char edge[64]; /* for which it was */
+    char edge[64]; /* the edge that it was addressed to */
 } listener;
 
 static mesh_hint_socket *router;
@@ -68,7 +68,7 @@ static void turn(mesh_hint_socket *hints)
     mesh_hint_socket_tick(hints, now);
 }
 
-/* Publish until this edge hears it: a frame for an edge that has not subscribed yet is lost. */
+/* Publishes until the edge receives a frame. Frames sent before the edge has subscribed are lost. */
 static void reach(listener *l, mesh_peer self)
 {
     mesh_ms give_up = mesh_clock_now().mono + WAIT_MS;
@@ -79,7 +79,7 @@ static void reach(listener *l, mesh_peer self)
         turn(l->hints);
         poll(NULL, 0, 1);
     }
-    for (int i = 0; i < 100; i++) { /* what is still on its way */
+    for (int i = 0; i < 100; i++) { /* drain the frames in flight */
         turn(l->hints);
         poll(NULL, 0, 1);
     }
@@ -131,7 +131,7 @@ static void each_edge_gets_its_own(mesh_conf *c)
         turn(ten.hints);
         poll(NULL, 0, 1);
     }
-    assert_int_equal(one.got, 1); /* "edge1" is also how "edge10" begins */
+    assert_int_equal(one.got, 1); /* although "edge1" is a prefix of "edge10" */
     assert_int_equal(one.last, 200);
     assert_string_equal(one.edge, "edge1");
     assert_int_equal(ten.last, 104);
@@ -141,12 +141,12 @@ static void each_edge_gets_its_own(mesh_conf *c)
     stop_router();
 }
 
-TEST(over_tcp_each_edge_gets_its_own)
+TEST(each_edge_gets_only_its_frames_over_tcp)
 {
     each_edge_gets_its_own(conf);
 }
 
-TEST(over_inproc_each_edge_gets_its_own)
+TEST(each_edge_gets_only_its_frames_over_inproc)
 {
     mesh_conf *c = mesh_conf_new();
     add_nodes(c, "inproc://hints-router", false);
@@ -159,7 +159,7 @@ static void end_raw(void *s)
     zmq_close(s);
 }
 
-/* A bare SUB with the keys of this node, which asks for this topic. */
+/* Creates a raw SUB socket with the keys of this node and subscribes to the topic. */
 static void *raw_subscriber(mesh_peer self, const char *topic, size_t size)
 {
     char endpoint[MESH_HINTS_ENDPOINT_MAX];
@@ -178,7 +178,7 @@ static void *raw_subscriber(mesh_peer self, const char *topic, size_t size)
     return s;
 }
 
-TEST(who_asks_for_all_gets_their_own_topic)
+TEST(wildcard_subscriber_gets_only_its_own_topic)
 {
     static listener ten;
     start_router(conf);
@@ -200,7 +200,7 @@ TEST(who_asks_for_all_gets_their_own_topic)
     }
     assert_int_equal(n, sizeof "edge1"); /* with its NUL */
     assert_string_equal(topic, "edge1");
-    while (hints_stat(router, "parley_hints_refused_total{") == 0) { /* no edge: nothing */
+    while (hints_stat(router, "parley_hints_refused_total{") == 0) { /* the store is rejected, as it is not an edge */
         assert_true(mesh_clock_now().mono < give_up);
         turn(router);
         poll(NULL, 0, 1);
@@ -223,7 +223,7 @@ TEST(who_asks_for_all_gets_their_own_topic)
     stop_router();
 }
 
-TEST(edge_that_does_not_read_costs_the_others_nothing)
+TEST(stalled_edge_does_not_affect_the_others)
 {
     static listener stuck, good;
     start_router(conf);
@@ -235,9 +235,9 @@ TEST(edge_that_does_not_read_costs_the_others_nothing)
     uint64_t n = 0;
     for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; hints_stat(router, dropped) < 10; n++) {
         assert_true(mesh_clock_now().mono < give_up);
-        publish(EDGE1, n, 500 * 1000); /* nobody reads it: tcp and libzmq take some, and then it is dropped */
+        publish(EDGE1, n, 500 * 1000); /* never read, so frames are dropped once the TCP and libzmq buffers are full */
         publish(EDGE10, n, 10);
-        for (unsigned before = good.got; good.got == before;) { /* each one arrives */
+        for (unsigned before = good.got; good.got == before;) { /* every frame arrives */
             assert_true(mesh_clock_now().mono < give_up);
             turn(good.hints);
         }
@@ -246,7 +246,7 @@ TEST(edge_that_does_not_read_costs_the_others_nothing)
     assert_int_equal(good.got, n);
     uint64_t sent = n;
     for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; stuck.last != n + 1;
-         poll(NULL, 0, 1)) { /* it reads again */
+         poll(NULL, 0, 1)) { /* the stalled edge resumes reading */
         assert_true(mesh_clock_now().mono < give_up);
         turn(stuck.hints);
         publish(EDGE1, n + 1, 10);
@@ -258,7 +258,7 @@ TEST(edge_that_does_not_read_costs_the_others_nothing)
     stop_router();
 }
 
-TEST(router_that_comes_back_is_heard_again)
+TEST(edge_reconnects_to_a_restarted_router)
 {
     static listener one;
     start_router(conf);
@@ -266,7 +266,7 @@ TEST(router_that_comes_back_is_heard_again)
     reach(&one, EDGE1);
     stop_router();
     start_router(conf);
-    reach(&one, EDGE1); /* the connection is made anew */
+    reach(&one, EDGE1); /* reconnects */
     mesh_hint_socket_down(one.hints, ROUTER1);
     publish(EDGE1, 1, 10);
     turn(one.hints);
@@ -277,26 +277,26 @@ TEST(router_that_comes_back_is_heard_again)
     stop_router();
 }
 
-TEST(taken_port_costs_only_the_hints)
+TEST(busy_hint_port_drops_hints_until_it_is_free)
 {
     char endpoint[MESH_HINTS_ENDPOINT_MAX];
     static listener one;
     assert_true(mesh_conf_hints(conf, mesh_conf_node(conf, ROUTER1), endpoint));
     void *other = zmq_socket(mesh_link_auth_context(), ZMQ_ROUTER);
     for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; zmq_bind(other, endpoint) != 0; poll(NULL, 0, 1)) {
-        assert_true(mesh_clock_now().mono < give_up); /* the last test's socket closes */
+        assert_true(mesh_clock_now().mono < give_up); /* wait for the previous test's socket to close */
     }
     start_router(conf);
     publish(EDGE1, 1, 10);
     assert_int_equal(hints_stat(router, "parley_hints_dropped_total{"), 1);
     zmq_close(other);
     listen_at(&one, conf, EDGE1);
-    reach(&one, EDGE1); /* it tries again */
+    reach(&one, EDGE1); /* the router retries the bind */
     stop_hints(&one.hints);
     stop_router();
 }
 
-TEST(the_port_is_beside_the_endpoint)
+TEST(hint_port_is_offset_from_the_endpoint)
 {
     static const struct {
         const char *endpoint, *hints;

@@ -1,5 +1,5 @@
-/* Where notifications may be sent when a client has named the host. Addresses are data here: no test connects to them.
- */
+/* Tests the SSRF filter for push endpoints that clients supply. The addresses are only data; no test connects to
+ * them. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
@@ -22,7 +22,7 @@ static bool good(const mesh_allow *allow, const char *text)
     return mesh_ip_filter_good(allow, (struct sockaddr *)&address);
 }
 
-TEST(only_public_addresses_are_good)
+TEST(only_public_addresses_are_allowed)
 {
     static const char *const no[] = {
         "0.0.0.0",
@@ -70,17 +70,17 @@ TEST(only_public_addresses_are_good)
     const mesh_allow none = { .n = 0 };
     for (size_t i = 0; i < sizeof no / sizeof *no; i++) {
         if (good(&none, no[i])) {
-            fail_msg("%s is let in", no[i]);
+            fail_msg("%s is allowed but must be blocked", no[i]);
         }
     }
     for (size_t i = 0; i < sizeof yes / sizeof *yes; i++) {
         if (!good(&none, yes[i])) {
-            fail_msg("%s is not let in", yes[i]);
+            fail_msg("%s is blocked but must be allowed", yes[i]);
         }
     }
 }
 
-TEST(exceptions_are_ranges)
+TEST(allow_list_accepts_cidr_ranges)
 {
     static const char *const wrong[] = { "host",   "10.0.0.0/33", "10.0.0.0/",   "10.0.0.0/x",
                                          "10.0.0", "::1/129",     "10.0.0.1,::1" };
@@ -107,7 +107,7 @@ TEST(exceptions_are_ranges)
     assert_int_equal(allow.n, 0);
 }
 
-TEST(one_bad_address_makes_a_name_bad)
+TEST(one_blocked_address_blocks_the_host_name)
 {
     struct sockaddr_storage first = parse("8.8.8.8"), second = parse("10.0.0.1");
     struct addrinfo b = { .ai_addr = (struct sockaddr *)&second };
@@ -121,7 +121,7 @@ TEST(one_bad_address_makes_a_name_bad)
     assert_false(mesh_ip_filter_all_good(&none, NULL));
 }
 
-TEST(endpoints_are_sorted_by_origin)
+TEST(push_endpoints_are_validated_and_grouped_by_origin)
 {
     static char good_one[] = "https://Push.Example.NET:8443/a?b=c", long_one[PUSH_ENDPOINT_MAX + 10] = "https://a/";
     static const char *const wrong[] = { "",

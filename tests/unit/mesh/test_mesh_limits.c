@@ -1,4 +1,4 @@
-/* What mesh/ still takes at each limit, and the first that it does not: frames, messages, lines of a config, names. */
+/* Tests the largest accepted and smallest rejected size of frames, messages, configuration lines and node names. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -48,7 +48,7 @@ static mesh_err read_one(mesh_slice packed)
     return err;
 }
 
-TEST(messages_are_bounded)
+TEST(message_size_is_limited)
 {
     mesh_buf packed = { 0 };
     pack_of(&packed, MESH_MSG_MAX);
@@ -59,7 +59,7 @@ TEST(messages_are_bounded)
     mesh_buf_fini(&packed);
 }
 
-TEST(frames_are_bounded)
+TEST(frame_size_is_limited)
 {
     mesh_frame_reader reader;
     uint8_t *bytes = mesh_alloc(MESH_FRAME_MAX + 1);
@@ -96,7 +96,7 @@ static void put_config(mesh_buf *text)
     mesh_buf_puts(text, "cluster\n    hash_key = \"000102030405060708090a0b0c0d0e0f\"\n");
 }
 
-TEST(lines_of_a_config_are_bounded)
+TEST(config_line_length_is_limited)
 {
     mesh_buf text = { 0 };
     for (size_t over = 0; over < 2; over++) {
@@ -109,7 +109,7 @@ TEST(lines_of_a_config_are_bounded)
     mesh_buf_fini(&text);
 }
 
-TEST(names_of_nodes_are_bounded)
+TEST(node_name_length_is_limited)
 {
     mesh_buf text = { 0 };
     for (size_t over = 0; over < 2; over++) {

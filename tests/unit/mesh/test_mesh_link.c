@@ -1,7 +1,7 @@
-/* Links that come up, carry messages, and notice that the other side is gone. */
+/* Tests how node links connect, carry messages and detect a failed peer. */
 #include "tests/fixtures/mesh/link.h"
 
-TEST(comes_up_and_talks_both_ways)
+TEST(link_carries_messages_in_both_directions)
 {
     static node edge, router;
     pair(&edge, &router);
@@ -13,7 +13,7 @@ TEST(comes_up_and_talks_both_ways)
     stop(&router);
 }
 
-TEST(ten_thousand_arrive_in_order)
+TEST(ten_thousand_messages_arrive_in_order)
 {
     static node edge, router;
     pair(&edge, &router);
@@ -46,9 +46,9 @@ TEST(a_full_queue_takes_the_peer_down)
     text.text = body;
     MESH_MSG(msg, STATS_TEXT, stats_text, &text);
     unsigned sent = 0;
-    mesh_time now = now_of(&edge); /* stands still: silence is not what this is about */
+    mesh_time now = now_of(&edge); /* a fixed time, so that the idle timeout cannot fire */
     while (edge.downs == 0) {
-        assert_true(++sent < 1000); /* zmq's two pipes, tcp and LINK_QUEUE_MAX hold less than that */
+        assert_true(++sent < 1000); /* more than the two zmq pipes, TCP and LINK_QUEUE_MAX can buffer */
         mesh_out_put(edge.out, ROUTER1, &msg);
         mesh_link_send(edge.link, edge.out, now);
         mesh_link_tick(edge.link, now);
@@ -62,7 +62,7 @@ TEST(a_full_queue_takes_the_peer_down)
     stop(&router);
 }
 
-TEST(a_reborn_peer_is_down_then_up)
+TEST(restarted_peer_is_reported_down_then_up)
 {
     static node edge, router;
     pair(&edge, &router);
@@ -72,7 +72,7 @@ TEST(a_reborn_peer_is_down_then_up)
     TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 2);
     assert_int_equal(router.downs, 1);
     assert_int_equal(router.last_boot, 101);
-    stop(&router); /* and the other way round */
+    stop(&router); /* now restart the other side */
     start(&router, conf, ROUTER1, 901);
     TURN_UNTIL(&edge, &router, edge.ups == 2 && router.ups == 1);
     assert_int_equal(edge.downs, 1);
@@ -88,13 +88,13 @@ TEST(a_silent_peer_goes_down_and_comes_back)
     static node edge, router;
     pair(&edge, &router);
     edge.frozen = true;
-    put_deliver(edge.out, ROUTER1, 0); /* said before the silence, sent after it: never delivered */
+    put_deliver(edge.out, ROUTER1, 0); /* queued now but sent after the timeout, so never delivered */
     router.skew += LINK_DEAD_MS;
     TURN_UNTIL(&edge, &router, router.downs == 1);
-    put_deliver(router.out, EDGE1, 0); /* nobody there */
+    put_deliver(router.out, EDGE1, 0); /* dropped, because the edge is down */
     edge.frozen = false;
     edge.skew += LINK_DEAD_MS / 2;
-    link_turn(&edge); /* it does not know yet */
+    link_turn(&edge); /* the edge has not noticed the timeout yet */
     TURN_UNTIL(&edge, &router, stat_of(router.link, DROPPED_IN) > 0);
     assert_int_equal(edge.downs, 0);
     TURN_UNTIL(&edge, &router, edge.downs == 1 && edge.ups == 2 && router.ups == 2);
@@ -107,7 +107,7 @@ TEST(a_silent_peer_goes_down_and_comes_back)
     stop(&router);
 }
 
-TEST(a_lost_connection_is_noticed_at_once)
+TEST(lost_connection_is_detected_immediately)
 {
     static node edge, router;
     pair(&edge, &router);
@@ -131,7 +131,7 @@ TEST(stores_of_a_shard_have_one_link)
     put_deliver(first.out, STORE2, 0);
     put_deliver(second.out, STORE1, 0);
     TURN_UNTIL(&first, &second, first.got == 1 && second.got == 1);
-    stop(&second); /* a store that comes back is dialed again */
+    stop(&second); /* a restarted store is dialed again */
     TURN_UNTIL(&first, &second, first.downs == 1);
     start(&second, conf, STORE2, 201);
     TURN_UNTIL(&first, &second, first.ups == 2 && second.ups == 1);
@@ -146,7 +146,7 @@ TEST(inproc_needs_no_keys)
     mesh_conf *c = mesh_conf_new();
     add_nodes(c, "inproc://test-router1", false);
     start(&edge, c, EDGE1, 100);
-    mesh_link_dial(edge.link, ROUTER1); /* before anybody listens */
+    mesh_link_dial(edge.link, ROUTER1); /* before the router listens */
     link_turn(&edge);
     start(&router, c, ROUTER1, 900);
     TURN_UNTIL(&edge, &router, edge.ups == 1 && router.ups == 1);
@@ -154,7 +154,7 @@ TEST(inproc_needs_no_keys)
     put_deliver(router.out, EDGE1, 0);
     TURN_UNTIL(&edge, &router, edge.got == 1 && router.got == 1);
     stop(&router);
-    edge.skew += LINK_DEAD_MS; /* no tcp that could tell */
+    edge.skew += LINK_DEAD_MS; /* inproc has no disconnect event */
     TURN_UNTIL(&edge, &router, edge.downs == 1);
     start(&router, c, ROUTER1, 901);
     TURN_UNTIL(&edge, &router, edge.ups == 2 && router.ups == 1);
@@ -171,7 +171,7 @@ static void put_stats(node *n)
     mesh_out_put(n->out, ROUTER1, &msg);
 }
 
-TEST(commands_of_an_operator_work_side_by_side)
+TEST(operator_commands_run_concurrently)
 {
     static node router, ops[MESH_OPERATOR_LINKS + 1];
     start(&router, conf, ROUTER1, 900);
@@ -181,19 +181,19 @@ TEST(commands_of_an_operator_work_side_by_side)
         TURN_UNTIL(&ops[i], &router, ops[i].ups == 1 && router.ups == i + 1);
         assert_int_equal(router.last_boot, 300 + i);
     }
-    for (unsigned i = 0; i < MESH_OPERATOR_LINKS; i++) { /* each gets the answers to its own questions */
+    for (unsigned i = 0; i < MESH_OPERATOR_LINKS; i++) { /* each gets the response to its own request */
         put_stats(&ops[i]);
         TURN_UNTIL(&ops[i], &router, ops[i].got == 1);
     }
     assert_int_equal(router.downs, 0);
 
-    node *late = &ops[MESH_OPERATOR_LINKS]; /* one too many waits, and comes up when another has ended */
+    node *late = &ops[MESH_OPERATOR_LINKS]; /* a link over the limit waits until another one closes */
     start(late, conf, OPS, 299);
     mesh_link_dial(late->link, ROUTER1);
     TURN_UNTIL(late, &router, stat_of(router.link, REFUSED_FULL) > 0);
     assert_int_equal(late->ups + router.downs, 0);
     stop(&ops[7]);
-    router.skew += LINK_DEAD_MS; /* so that it notices at once; the others come back */
+    router.skew += LINK_DEAD_MS; /* times out all links now; the running ones reconnect */
     TURN_UNTIL(late, &router, late->ups == 1);
     for (unsigned i = 0; i <= MESH_OPERATOR_LINKS; i++) {
         if (i != 7) {
@@ -203,7 +203,7 @@ TEST(commands_of_an_operator_work_side_by_side)
     stop(&router);
 }
 
-/* A port that is free on every address. */
+/* Returns a port that is free on all addresses. */
 static unsigned free_port(void)
 {
     struct sockaddr_in6 at = { .sin6_family = AF_INET6 };
@@ -215,7 +215,7 @@ static unsigned free_port(void)
     return ntohs(at.sin6_port);
 }
 
-TEST(endpoints_may_be_names_and_ipv6)
+TEST(endpoints_accept_host_names_and_ipv6)
 {
     static const char *const hosts[] = { "localhost", "[::1]" };
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {

@@ -1,11 +1,11 @@
-/* What the audit log has of an operator: each action and its result, whatever the log's level and rate are. */
+/* Tests that the audit log records each operator action and its result, regardless of log level and rate limit. */
 #include <fcntl.h>
 
 #include "mesh/fault.h"
 #include "mesh/os_user.h"
 #include "tests/fixtures/mesh/link.h"
 
-#define MOVES 300 /* more lines a second than an ordinary event may have */
+#define MOVES 300 /* above the per-second limit for ordinary log events */
 
 static node router, ops;
 static char log_text[65536];
@@ -18,7 +18,7 @@ static void open_both(void)
     TURN_UNTIL(&ops, &router, ops.ups == 1 && router.ups == 1);
 }
 
-/* The operator asks, and the router answers; fault: FAULT_NONE is `done`. */
+/* Sends a request from the operator and responds with `fault`, or with Done if it is FAULT_NONE. */
 static void exchange(Mesh__Msg *msg, mesh_fault fault)
 {
     Mesh__Done done = MESH__DONE__INIT;
@@ -44,7 +44,7 @@ static void ask_revoke(const char *user, uint64_t corr, mesh_fault fault)
     exchange(&msg, fault);
 }
 
-/* How often the captured log has this. */
+/* Counts the occurrences of a string in the captured log. */
 static size_t count(const char *what)
 {
     size_t n = 0;
@@ -61,7 +61,7 @@ TEST(an_action_is_logged_with_its_result)
     open_both();
     capture_start(&c);
     ask_revoke("default/ann", 1, FAULT_BUSY);
-    ask_revoke("default/ann", 2, FAULT_BUSY); /* the command tries again: no more lines */
+    ask_revoke("default/ann", 2, FAULT_BUSY); /* a retry logs no additional lines */
     ask_revoke("default/ann", 3, FAULT_NONE);
     ask_revoke("default/bob", 4, FAULT_NONE);
     (void)capture_stop(&c, log_text, sizeof log_text);
@@ -77,7 +77,7 @@ TEST(an_action_is_logged_with_its_result)
     stop(&router);
 }
 
-TEST(no_rate_leaves_actions_out)
+TEST(audit_log_is_not_rate_limited)
 {
     capture c;
     open_both();
@@ -95,7 +95,7 @@ TEST(no_rate_leaves_actions_out)
     stop(&router);
 }
 
-TEST(reading_metrics_is_no_action)
+TEST(reading_metrics_is_not_audited)
 {
     capture c;
     open_both();
@@ -112,7 +112,7 @@ TEST(reading_metrics_is_no_action)
     stop(&router);
 }
 
-/* A log that cannot be written is not quietly incomplete. */
+/* A failure to write the log must be visible in the metrics. */
 TEST(lost_lines_are_counted)
 {
     const char row[] = "parley_log_lost_total{node=\"n\"}";

@@ -1,4 +1,4 @@
-/* Control messages go before all others: at the sender, on the way, and at a receiver that is busy. */
+/* Tests that control messages have priority at the sender, in the send queue and at a busy receiver. */
 #include "tests/fixtures/mesh/link.h"
 
 static void put_lease(mesh_out *out, mesh_peer to)
@@ -25,7 +25,7 @@ static mesh_control frame_of(const char *kinds) /* l: a lease, d: a delivery */
     return found;
 }
 
-TEST(frames_are_told_apart)
+TEST(frames_are_classified_by_their_control_messages)
 {
     assert_int_equal(frame_of("l"), MESH_CONTROL_ONLY);
     assert_int_equal(frame_of("lll"), MESH_CONTROL_ONLY);
@@ -35,7 +35,7 @@ TEST(frames_are_told_apart)
     assert_int_equal(frame_of("ddl"), MESH_CONTROL_SOME);
     assert_int_equal(frame_of(""), MESH_CONTROL_NONE);
     assert_int_equal(mesh_control_frame((mesh_slice){ (const uint8_t *)"\x01\x09\0\0\0x", 6 }), MESH_CONTROL_NONE);
-    mesh_buf later = { 0 }; /* the same lease in a frame of a version that nobody knows */
+    mesh_buf later = { 0 }; /* the same lease in a frame of an unknown version */
     Mesh__Lease lease = MESH__LEASE__INIT;
     MESH_MSG(msg, LEASE, lease, &lease);
     mesh_frame_put(&later, &msg);
@@ -44,7 +44,7 @@ TEST(frames_are_told_apart)
     mesh_buf_fini(&later);
 }
 
-TEST(they_leave_first_in_a_frame_of_their_own)
+TEST(control_messages_are_sent_first_in_their_own_frame)
 {
     mesh_out *out = mesh_out_new(2);
     mesh_peer to;
@@ -65,8 +65,8 @@ TEST(they_leave_first_in_a_frame_of_their_own)
     mesh_out_destroy(&out);
 }
 
-/* Half a second of work waits when the lease comes. */
-TEST(a_busy_receiver_takes_them_first)
+/* Half a second of work is queued when the lease arrives. */
+TEST(busy_receiver_handles_control_messages_first)
 {
     static node edge, router;
     pair(&edge, &router);
@@ -85,8 +85,8 @@ TEST(a_busy_receiver_takes_them_first)
     stop(&router);
 }
 
-/* zmq takes no more frames for the router: those that wait in the edge's own queue are overtaken there. */
-TEST(they_overtake_what_zmq_did_not_take)
+/* When zmq accepts no more frames for the router, control messages move ahead of the frames in the edge's queue. */
+TEST(control_messages_overtake_queued_frames)
 {
     static node edge, router;
     pair(&edge, &router);
@@ -113,7 +113,7 @@ TEST(they_overtake_what_zmq_did_not_take)
     free(body);
     assert_int_equal(waiting->first->control, MESH_CONTROL_NONE);
     uint64_t leases = 0;
-    do { /* there may be room again for some */
+    do { /* zmq may accept a few more */
         assert_true(++leases < 1000);
         put_lease(edge.out, ROUTER1);
         mesh_link_send(edge.link, edge.out, now_of(&edge));
@@ -121,7 +121,7 @@ TEST(they_overtake_what_zmq_did_not_take)
     assert_int_equal(waiting->first->control, MESH_CONTROL_ONLY);
     assert_int_equal(waiting->last->control, MESH_CONTROL_NONE);
     router.frozen = false;
-    /* The router goes first: on a slow machine the edge may have heard nothing for LINK_DEAD_MS. */
+    /* Run the router first. On a slow machine, the edge may have received nothing for LINK_DEAD_MS. */
     TURN_UNTIL(&router, &router, router.got > 100);
     TURN_UNTIL(&edge, &router, router.got == deliver.item + leases);
     assert_in_range(router.lease_at, 0, deliver.item + leases - 2);
@@ -145,7 +145,7 @@ static void send_frame(void *socket, const char *kinds)
     mesh_buf_fini(&frame);
 }
 
-/* An earlier release puts all messages into one frame. What it sends later must not come before them. */
+/* An earlier release mixes all messages in one frame. Its later control messages must not overtake that frame. */
 TEST(nothing_overtakes_a_mixed_frame)
 {
     static node router;
@@ -157,7 +157,7 @@ TEST(nothing_overtakes_a_mixed_frame)
     void *edge = raw_dialer(rid, &keys);
     raw_hello(edge, names[EDGE1], 100, "parley");
     TURN_UNTIL(&router, &router, router.ups == 1);
-    router.spend_ms = LINK_TURN_MS + 1; /* one frame a turn */
+    router.spend_ms = LINK_TURN_MS + 1; /* one frame per turn */
     send_frame(edge, "d");
     send_frame(edge, "dld");
     send_frame(edge, "d");
@@ -168,7 +168,7 @@ TEST(nothing_overtakes_a_mixed_frame)
     send_frame(edge, "ddd");
     send_frame(edge, "l");
     TURN_UNTIL(&router, &router, router.got == 13);
-    assert_in_range(router.lease_at, 6, 11); /* and it goes first again when the mixed frame is done */
+    assert_in_range(router.lease_at, 6, 11); /* priority applies again after the mixed frame */
     raw_close(edge);
     stop(&router);
 }

@@ -1,4 +1,5 @@
-/* Links under real loops, where a lost wake-up would cost a ping interval each, and what wakes a loop. */
+/* Tests links in real event loops, where each lost wake-up would cost a ping interval, and the events that wake a
+ * loop. */
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -136,8 +137,9 @@ static void end_counted(void *arg)
     mesh_loop_destroy(&c->loop);
 }
 
-/* Deadlines past, near and none; a wake from another thread; the signal stops every loop. */
-TEST(loops_wake_when_they_must)
+/* Covers deadlines that are past, near or absent, a wake-up from another thread, and the signal that stops every
+ * loop. */
+TEST(loops_wake_on_deadlines_wakeups_and_signals)
 {
     mesh_loop_signals();
     static counted loops[2];
@@ -155,7 +157,7 @@ TEST(loops_wake_when_they_must)
     assert_false(mesh_loop_stopping());
     for (size_t i = 0; i < 2; i++) {
         end_counted(&loops[i]);
-        assert_true(loops[i].turns < 100); /* none of them spun */
+        assert_true(loops[i].turns < 100); /* the loop did not busy-wait */
     }
     assert_true(mesh_loop_stopping());
 }

@@ -1,4 +1,4 @@
-/* What a link does not take: strangers, wrong names, another cluster, frames and commands that are not for it. */
+/* Tests what a link rejects: unknown keys, false names, other clusters, malformed frames and unauthorized commands. */
 #include <errno.h>
 
 #include "mesh/host.h"
@@ -7,14 +7,14 @@
 
 #define SILENT 100 /* connections without a handshake */
 
-/* Setup has just had a key refused to see that keys are refused. */
+/* mesh_link_setup runs a self-test that checks that an unknown key is rejected. */
 TEST(the_self_test_is_neither_counted_nor_logged)
 {
     assert_true(mesh_link_auth_refused() == 0);
     assert_string_equal(setup_log, "");
 }
 
-TEST(a_strangers_key_is_refused)
+TEST(unknown_key_is_rejected)
 {
     static node router, nobody;
     start(&router, conf, ROUTER1, 900);
@@ -31,7 +31,7 @@ TEST(a_strangers_key_is_refused)
     (void)capture_stop(&c, log, sizeof log);
     mesh_log_level(MESH_ERROR);
     if (strstr(log, " level=warn node=test event=link_key_refused address=127.0.0.1\n") == NULL) {
-        fail_msg("the node is not named: %s", log);
+        fail_msg("the expected log line is missing: %s", log);
     }
     assert_int_equal(router.ups, 0);
     assert_int_equal(stat_of(router.link, "parley_link_frames_total{node=\"n\",way=\"in\"}"), 0);
@@ -39,7 +39,7 @@ TEST(a_strangers_key_is_refused)
     stop(&router);
 }
 
-TEST(a_known_key_cannot_take_anothers_name)
+TEST(known_key_cannot_impersonate_another_node)
 {
     static node router, edge;
     pair(&edge, &router);
@@ -48,12 +48,12 @@ TEST(a_known_key_cannot_take_anothers_name)
     void *s = raw_dialer("edge1.00000000000000c8.1", &keys);
     raw_hello(s, "edge1", 200, "parley");
     TURN_UNTIL(&router, &edge, stat_of(router.link, REFUSED_NAME) == 1);
-    raw_hello(s, "edge10", 200, "parley"); /* its own name, but an identity of another's */
+    raw_hello(s, "edge10", 200, "parley"); /* its own name, but another node's routing ID */
     TURN_UNTIL(&router, &edge, stat_of(router.link, REFUSED_NAME) == 2);
     raw_deliver(s, "", 0);
     TURN_UNTIL(&router, &edge, stat_of(router.link, DROPPED_IN) == 1);
     void *t = raw_dialer("edge10.00000000000000c8.1", &keys);
-    raw_hello(t, "edge10", 201, "parley"); /* an identity of another boot */
+    raw_hello(t, "edge10", 201, "parley"); /* the routing ID of another boot */
     TURN_UNTIL(&router, &edge, stat_of(router.link, REFUSED_NAME) == 3);
     assert_int_equal(router.ups, 1);
     assert_int_equal(router.downs, 0);
@@ -64,8 +64,8 @@ TEST(a_known_key_cannot_take_anothers_name)
     stop(&router);
 }
 
-/* Connections that say nothing: they hold up nobody, and are closed. */
-TEST(who_does_not_finish_the_handshake_is_closed)
+/* Idle connections do not block other nodes and are eventually closed. */
+TEST(connection_without_a_handshake_is_closed)
 {
     static node router, edge;
     int silent[SILENT];
@@ -95,7 +95,7 @@ TEST(who_does_not_finish_the_handshake_is_closed)
     stop(&router);
 }
 
-TEST(another_cluster_is_refused)
+TEST(node_of_another_cluster_is_rejected)
 {
     static node router, nobody;
     start(&router, conf, ROUTER1, 900);
@@ -111,8 +111,8 @@ TEST(another_cluster_is_refused)
     stop(&router);
 }
 
-/* Without a version that both speak there is no link, and both can say why; with one there is. */
-TEST(versions_must_meet)
+/* A link needs a protocol version that both nodes support. Without one, both sides can log the reason. */
+TEST(link_requires_a_common_protocol_version)
 {
     static node router, nobody;
     static char log[16384], answer[4096];
@@ -137,16 +137,16 @@ TEST(versions_must_meet)
     mesh_arena *arena = mesh_arena_new();
     assert_int_equal(mesh_frame_open(&reader, (mesh_slice){ (uint8_t *)answer, (size_t)size }), MESH_OK);
     assert_int_equal(mesh_frame_next(&reader, arena, &msg, NULL), MESH_OK);
-    assert_int_equal(msg->body_case, MESH__MSG__BODY_NODE_HELLO); /* by which the other judges */
+    assert_int_equal(msg->body_case, MESH__MSG__BODY_NODE_HELLO); /* lets the peer detect the mismatch */
     assert_int_equal(msg->node_hello->max_version, LINK_VERSION);
     mesh_arena_destroy(&arena);
-    raw_hello_of(s, "edge1", 100, "parley", 0, LINK_VERSION + 1); /* older and newer at once */
+    raw_hello_of(s, "edge1", 100, "parley", 0, LINK_VERSION + 1); /* a range that includes our version */
     TURN_UNTIL(&router, &nobody, router.ups == 1);
     raw_close(s);
     stop(&router);
 }
 
-TEST(a_malformed_frame_is_counted_and_nothing_else)
+TEST(malformed_frame_is_counted_and_dropped)
 {
     static node router, nobody;
     start(&router, conf, ROUTER1, 900);
@@ -160,7 +160,7 @@ TEST(a_malformed_frame_is_counted_and_nothing_else)
     zmq_send(s, "", 0, 0);
     zmq_send(s, "\1\377\377\377\377", 5, 0);
     zmq_send(s, "\1\2\0\0\0\377\377", 7, 0);
-    raw_deliver(s, "\3\0\0\0ab", 6); /* a good message, then half of one: none of it counts */
+    raw_deliver(s, "\3\0\0\0ab", 6); /* a valid message, then a truncated one: the whole frame is dropped */
     zmq_send(s, "a", 1, ZMQ_SNDMORE);
     zmq_send(s, "b", 1, 0);
     TURN_UNTIL(&router, &nobody, stat_of(router.link, MALFORMED) == 6);
@@ -172,7 +172,7 @@ TEST(a_malformed_frame_is_counted_and_nothing_else)
     stop(&router);
 }
 
-TEST(a_late_hello_is_not_a_rebirth)
+TEST(late_hello_of_an_earlier_boot_is_rejected)
 {
     static node router, edge;
     pair(&edge, &router);
@@ -183,7 +183,7 @@ TEST(a_late_hello_is_not_a_rebirth)
     edge.frozen = true;
     TURN_UNTIL(&router, &edge, router.ups == 2);
     void *t = raw_dialer("edge1.0000000000000064.7", &keys);
-    raw_hello(t, "edge1", 100, "parley"); /* the boot before it, from beyond the grave */
+    raw_hello(t, "edge1", 100, "parley"); /* a delayed hello from the previous boot */
     TURN_UNTIL(&router, &edge, stat_of(router.link, REFUSED_LATE) == 1);
     assert_int_equal(router.last_boot, 200);
     assert_int_equal(router.downs, 1);
@@ -205,9 +205,9 @@ static void refused_store(mesh_peer from, mesh_peer to)
     stop(&listener);
 }
 
-TEST(other_stores_may_not_dial)
+TEST(only_the_expected_peers_may_dial)
 {
-    refused_store(STORE2, STORE1); /* of two, the later one waits */
+    refused_store(STORE2, STORE1); /* only the earlier of two stores dials */
     refused_store(STORE3, STORE1);
     refused_store(STORE1, OTHER); /* a store of another shard */
     refused_store(OTHER, STORE3);
@@ -223,7 +223,7 @@ static void put_order(mesh_out *out, mesh_peer to)
     mesh_out_put(out, to, &msg);
 }
 
-TEST(an_operator_may_only_ask)
+TEST(operator_may_send_only_operator_requests)
 {
     static node ops, router;
     start(&router, conf, ROUTER1, 900);
@@ -245,8 +245,8 @@ TEST(an_operator_may_only_ask)
     stop(&router);
 }
 
-/* Only an operator gives commands, and a router to an edge. */
-TEST(an_order_is_not_for_everybody)
+/* Only an operator may send commands, except that a router may relay them to an edge. */
+TEST(command_from_an_edge_is_denied)
 {
     static node edge, router;
     start(&router, conf, ROUTER1, 900);
@@ -265,7 +265,7 @@ TEST(an_order_is_not_for_everybody)
     stop(&router);
 }
 
-TEST(keys_are_kept_to_oneself)
+TEST(key_files_must_be_private)
 {
     char path[256];
     char key[MESH_LINK_KEY_SIZE];

@@ -1,9 +1,9 @@
-/* Origins of web pages, as browsers send them and as people write them into edge.origins. */
+/* Tests matching of the Origin header that browsers send against the edge.origins setting. */
 #include "mesh/conf/conf.h"
 #include "mesh/origin.h"
 #include "tests/fixtures/fixture.h"
 
-TEST(lists_are_read_as_people_write_them)
+TEST(origin_list_accepts_common_notations)
 {
     static const struct {
         const char *list;
@@ -48,7 +48,7 @@ TEST(lists_are_read_as_people_write_them)
     }
 }
 
-TEST(what_means_nothing_is_refused)
+TEST(invalid_origin_lists_are_rejected)
 {
     static const char *const bad[] = { "https://",
                                        "https://app.example:http",
@@ -71,8 +71,8 @@ TEST(what_means_nothing_is_refused)
     mesh_conf_destroy(&conf);
 }
 
-/* A request of HTTP/1.0 may have an Origin and no Host. */
-TEST(a_page_of_no_host_is_a_stranger)
+/* An HTTP/1.0 request may have an Origin header but no Host header. */
+TEST(missing_host_or_origin_is_not_same_origin)
 {
     mesh_slice page = { (const uint8_t *)"https://app.example", 19 };
     assert_false(mesh_origin_of_host(page, (mesh_slice){ 0 }));

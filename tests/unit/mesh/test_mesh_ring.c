@@ -1,5 +1,5 @@
-/* mesh/msg/ring.c: the same ring for everybody, few slots move, nothing older is taken. And who goes by its map of
- * shards: store/leases.c makes the first, store/outbox/split.c splits by it. */
+/* Tests the hash ring: all nodes compute the same ring, few slots move on a change, and old epochs are rejected. Also
+ * tests the shard map, which store/leases.c creates and store/outbox/split.c uses. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -30,7 +30,7 @@ static mesh_conf *conf_new(bool reversed)
     return conf;
 }
 
-/* routers: numbers, 0 ends */
+/* Sets the ring. `routers` is a list of router numbers terminated by 0. */
 static mesh_err set(mesh_ring *ring, uint64_t epoch, const int *routers)
 {
     char names[8][16];
@@ -67,18 +67,18 @@ TEST(an_empty_ring_owns_nothing)
     assert_false(mesh_ring_has(ring, 0));
     assert_int_equal(set(ring, 1, (int[]){ 1, 2, 0 }), MESH_OK);
     assert_int_not_equal(mesh_ring_router(ring, 0), MESH_NO_PEER);
-    assert_int_equal(set(ring, 2, (int[]){ 0 }), MESH_OK); /* everybody died */
+    assert_int_equal(set(ring, 2, (int[]){ 0 }), MESH_OK); /* all routers are down */
     assert_int_equal(mesh_ring_router(ring, 0), MESH_NO_PEER);
     mesh_ring_destroy(&ring);
     assert_null(ring);
     mesh_conf_destroy(&conf);
 }
 
-TEST(only_newer_rings_are_taken)
+TEST(only_newer_rings_are_accepted)
 {
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
-    assert_int_equal(set(ring, 5, (int[]){ 1, 2, 77, 2, 0 }), MESH_OK); /* 77 is not known, 2 is there twice */
+    assert_int_equal(set(ring, 5, (int[]){ 1, 2, 77, 2, 0 }), MESH_OK); /* 77 is unknown and 2 is a duplicate */
     assert_true(mesh_ring_epoch(ring) == 5);
     assert_int_equal(set(ring, 5, (int[]){ 3, 0 }), MESH_STALE);
     assert_int_equal(set(ring, 4, (int[]){ 3, 0 }), MESH_STALE);
@@ -92,7 +92,7 @@ TEST(only_newer_rings_are_taken)
     mesh_conf_destroy(&conf);
 }
 
-TEST(everybody_computes_the_same_ring)
+TEST(all_nodes_compute_the_same_ring)
 {
     mesh_conf *a = conf_new(false);
     mesh_conf *b = conf_new(true);
@@ -123,7 +123,7 @@ TEST(slots_are_spread_and_few_move)
         mesh_peer after = mesh_ring_router(five, (mesh_slot)slot);
         owned[after]++;
         if (before != after) {
-            assert_int_equal(after, mesh_conf_find(conf, "router5")); /* to the new one only */
+            assert_int_equal(after, mesh_conf_find(conf, "router5")); /* slots move only to the new router */
             moved++;
         }
     }
@@ -136,7 +136,7 @@ TEST(slots_are_spread_and_few_move)
     mesh_conf_destroy(&conf);
 }
 
-TEST(a_ring_travels_as_a_message)
+TEST(ring_round_trips_through_a_message)
 {
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
@@ -164,8 +164,8 @@ TEST(a_ring_travels_as_a_message)
     mesh_conf_destroy(&conf);
 }
 
-/* Slots can be given to another shard one by one; the map survives being sent on. */
-TEST(the_map_says_which_shard_stores_a_slot)
+/* Individual slots can be assigned to another shard, and the map is preserved in the ring message. */
+TEST(map_assigns_slots_to_shards)
 {
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
@@ -178,10 +178,10 @@ TEST(the_map_says_which_shard_stores_a_slot)
     from.map = map;
     from.n_map = 1;
     range.shard = 1;
-    range.last = MESH_SLOTS; /* there is no such slot */
+    range.last = MESH_SLOTS; /* slot out of range */
     assert_int_equal(mesh_ring_set(ring, &from), MESH_MALFORMED);
     range.last = 0;
-    range.shard = MESH_NODES_MAX; /* nor so many shards */
+    range.shard = MESH_NODES_MAX; /* shard out of range */
     assert_int_equal(mesh_ring_set(ring, &from), MESH_MALFORMED);
     range.shard = 1;
     assert_int_equal(mesh_ring_epoch(ring), 0);
@@ -199,8 +199,8 @@ TEST(the_map_says_which_shard_stores_a_slot)
     mesh_conf_destroy(&conf);
 }
 
-/* Every slot is in one range, the ranges differ by one slot at most, and the ring that takes the map says the same. */
-TEST(an_even_map_gives_each_shard_its_part)
+/* Every slot is in exactly one range, range sizes differ by at most one, and a ring with this map agrees. */
+TEST(even_map_divides_the_slots_equally)
 {
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
@@ -235,7 +235,7 @@ TEST(an_even_map_gives_each_shard_its_part)
     mesh_conf_destroy(&conf);
 }
 
-/* The first RingSet of a cluster with several shards has the map; no other has: what is stored stays where it is. */
+/* Only the first RingSet of a cluster with several shards has a map, so that stored data stays on its shard. */
 TEST(only_the_first_ring_has_the_map)
 {
     mesh_conf *conf = conf_new(false); /* two shards */
@@ -252,7 +252,7 @@ TEST(only_the_first_ring_has_the_map)
     assert_true(store_leases_differ(leases, now, arena, &first));
     assert_int_equal(first.n_map, 2);
     assert_int_equal(first.map[1]->first, MESH_SLOTS / 2);
-    assert_int_equal(set(ring, 1, (int[]){ 1, 0 }), MESH_OK); /* a ring from before there were two */
+    assert_int_equal(set(ring, 1, (int[]){ 1, 0 }), MESH_OK); /* a ring from before the second shard was added */
     lease.boot = 8;
     assert_int_equal(store_leases_renew(leases, mesh_conf_find(conf, "router1"), &lease, now), MESH_OK);
     assert_true(store_leases_differ(leases, now, arena, &second));
@@ -264,8 +264,8 @@ TEST(only_the_first_ring_has_the_map)
     mesh_conf_destroy(&conf);
 }
 
-/* Each route gets a share of its own, and nobody is left out or in two. */
-TEST(shares_are_of_one_router_and_one_shard)
+/* Each route gets its own share, and every user is in exactly one share. */
+TEST(each_share_has_one_router_and_one_shard)
 {
     mesh_conf *conf = conf_new(false);
     mesh_ring *ring = mesh_ring_new(conf);
@@ -273,7 +273,7 @@ TEST(shares_are_of_one_router_and_one_shard)
     const uint64_t eras[MESH_SLOTS] = { 0 };
     store_split *split = store_split_new(ring, mesh_conf_nodes(conf), eras);
     char users[100][24];
-    for (int round = 0; round < 2; round++) { /* first without a ring: nobody's, of shard 0 */
+    for (int round = 0; round < 2; round++) { /* round 0 has no ring: no router, shard 0 */
         size_t n;
         size_t seen = 0;
         store_split_begin(split, STORE_SPLIT_ALL);

@@ -1,4 +1,4 @@
-/* Tests of mesh/table.h. The model is an array sorted by key, whose items also know when they were put. */
+/* Tests the hash table against a model: an array sorted by key whose items record their insertion time. */
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,17 +13,17 @@
 #include "mesh/table.h"
 #include "tests/fixtures/test.h"
 
-#define KEYS 700 /* of the model test: enough to grow often, few enough to collide with what is there */
+#define KEYS 700 /* keys in the model test: enough to grow the table often, few enough to hit existing keys */
 #define STEPS 60000
 #define MANY 1000000
-#define MANY_MS 2000 /* of the processor, not of the clock: others may run too */
+#define MANY_MS 2000 /* CPU time, because other processes may be running */
 
 static const mesh_hash_key KEY = { { 1, 2, 3 } };
 
 typedef struct item {
     uint64_t id;
     char name[32];
-    uint64_t since; /* number of the put or touch that placed it */
+    uint64_t since; /* step of the last put or touch */
     bool in;
 } item;
 
@@ -110,7 +110,7 @@ static void run_model(uint64_t seed, bool numbers)
     }
     for (uint64_t step = 1; step <= STEPS; step++) {
         item *it = &items[mesh_rand_below(&rand, KEYS)];
-        item same = *it; /* found by what its key says, not by where it is */
+        item same = *it; /* a copy, to check that keys are compared by value */
         const item *known = model_get(&m, it->name);
         bool growing = step / 5000 % 2 == 0;
         uint64_t what = mesh_rand_below(&rand, 10);
@@ -150,7 +150,7 @@ static void run_model(uint64_t seed, bool numbers)
     free(items);
 }
 
-TEST(it_does_what_a_sorted_array_does)
+TEST(table_behaves_like_the_sorted_array_model)
 {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         run_model(seed, false);
@@ -167,8 +167,8 @@ static void room_holds(const mesh_table *table, size_t most)
     assert_true(mesh_table_room(table) < (bound > MESH_TABLE_FIRST ? bound : MESH_TABLE_FIRST + 1));
 }
 
-/* Numbers that agree in all but a few bits, wherever those are, are as good as any. */
-TEST(room_depends_on_the_number_of_items_only)
+/* Keys that differ in only a few bits, at any position, must not make the table larger. */
+TEST(capacity_depends_only_on_the_number_of_items)
 {
     enum { N = 40000 };
     uint64_t *ids = mesh_alloc(N * sizeof *ids);
@@ -187,7 +187,7 @@ TEST(room_depends_on_the_number_of_items_only)
     free(ids);
 }
 
-TEST(places_of_removed_items_are_used_again)
+TEST(space_of_removed_items_is_reused)
 {
     enum { KEPT = 100, TURNS = 100000 };
     uint64_t *ids = mesh_alloc(TURNS * sizeof *ids);
@@ -204,7 +204,7 @@ TEST(places_of_removed_items_are_used_again)
     free(ids);
 }
 
-TEST(a_million_items_are_quick)
+TEST(million_items_are_handled_quickly)
 {
     uint64_t *ids = mesh_alloc(MANY * sizeof *ids);
     mesh_table *table = mesh_table_new(&KEY);
@@ -224,7 +224,7 @@ TEST(a_million_items_are_quick)
     }
     assert_int_equal(mesh_table_size(table), 0);
     long took = (long)((clock() - start) * 1000 / CLOCKS_PER_SEC);
-    print_message("%d items put, got, removed in %ld ms\n", MANY, took);
+    print_message("%d items inserted, looked up and removed in %ld ms\n", MANY, took);
     assert_true(took < MANY_MS);
     mesh_table_destroy(&table);
     free(ids);
@@ -261,11 +261,11 @@ TEST(the_order_is_the_same_under_all_hash_keys)
     }
 }
 
-TEST(items_may_go_while_they_are_walked)
+TEST(items_can_be_removed_during_iteration)
 {
     enum { N = 100 };
     uint64_t ids[N];
-    for (size_t ahead = 0; ahead < 3; ahead++) { /* the one at hand, the next, the one after */
+    for (size_t ahead = 0; ahead < 3; ahead++) { /* remove the current item, the next one, or the one after that */
         mesh_table *table = mesh_table_new(&KEY);
         for (size_t i = 0; i < N; i++) {
             ids[i] = i;
@@ -290,7 +290,7 @@ TEST(items_may_go_while_they_are_walked)
     }
 }
 
-TEST(keys_are_whole_runs_of_bytes)
+TEST(keys_are_binary_strings)
 {
     mesh_table *table = mesh_table_new(&KEY);
     static const uint8_t bytes[] = { 'a', 0, 'b' };
@@ -308,7 +308,7 @@ TEST(keys_are_whole_runs_of_bytes)
     mesh_table_destroy(&table);
 }
 
-TEST(an_empty_table_has_nothing)
+TEST(empty_table_returns_no_items)
 {
     mesh_table *table = mesh_table_new(&KEY);
     assert_null(mesh_table_first(table));

@@ -1,4 +1,4 @@
-/* mesh/wire.c, mesh/arena.c and mesh/msg/out.c: what goes in comes out, and what others make up does no harm. */
+/* Tests mesh/wire.c, mesh/arena.c and mesh/msg/out.c: round trips, and safe rejection of malformed input. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -51,7 +51,7 @@ static void put_send(mesh_buf *frame, uint64_t corr, const char *text)
     mesh_frame_put(frame, &msg);
 }
 
-TEST_WITH(a_frame_gives_back_its_messages, arena_setup, arena_teardown)
+TEST_WITH(messages_round_trip_through_a_frame, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_buf frame = { 0 };
@@ -72,7 +72,7 @@ TEST_WITH(a_frame_gives_back_its_messages, arena_setup, arena_teardown)
     assert_true(msg->corr == UINT64_MAX);
     assert_int_equal(mesh_frame_next(&r, arena, &msg, NULL), MESH_AGAIN);
 
-    mesh_buf again = { 0 }; /* a packed message travels on unchanged */
+    mesh_buf again = { 0 }; /* a packed message is forwarded unchanged */
     mesh_frame_put_packed(&again, packed);
     assert_int_equal(again.size, 1 + 4 + packed.size);
     assert_memory_equal(again.data, frame.data, again.size);
@@ -80,7 +80,7 @@ TEST_WITH(a_frame_gives_back_its_messages, arena_setup, arena_teardown)
     mesh_buf_fini(&frame);
 }
 
-TEST_WITH(every_shape_survives_the_round_trip, arena_setup, arena_teardown)
+TEST_WITH(every_field_type_round_trips, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     uint64_t items[] = { 0, 1, 127, 128, UINT64_MAX };
@@ -122,7 +122,7 @@ TEST_WITH(every_shape_survives_the_round_trip, arena_setup, arena_teardown)
     mesh_buf_fini(&b);
 }
 
-TEST_WITH(an_empty_message_is_a_message, arena_setup, arena_teardown)
+TEST_WITH(empty_message_is_valid, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     ProtobufCMessage *out;
@@ -130,27 +130,28 @@ TEST_WITH(an_empty_message_is_a_message, arena_setup, arena_teardown)
     assert_string_equal(mesh_msg_kind_name((Mesh__Msg *)out), "none");
 }
 
-/* ---- what others make up ---- */
+/* ---- malformed input ---- */
 
-TEST_WITH(numbers_that_do_not_fit_are_refused, arena_setup, arena_teardown)
+TEST_WITH(out_of_range_numbers_are_rejected, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     TAKEN(mesh__msg__descriptor, "\x10\xff\xff\xff\xff\x0f");                           /* ttl_ms = 2^32 - 1 */
     REFUSED(mesh__msg__descriptor, "\x10\x80\x80\x80\x80\x10");                         /* 2^32 */
     TAKEN(mesh__msg__descriptor, "\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01");       /* epoch = 2^64 - 1 */
-    REFUSED(mesh__msg__descriptor, "\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02");     /* above */
+    REFUSED(mesh__msg__descriptor, "\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\x02");     /* overflows 64 bits */
     REFUSED(mesh__msg__descriptor, "\x18\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"); /* 11 bytes */
-    REFUSED(mesh__msg__descriptor, "\x18\x80");                                         /* cut */
-    REFUSED(mesh__msg__descriptor, "\x09\x01\x02\x03");                                 /* fixed64 cut */
+    REFUSED(mesh__msg__descriptor, "\x18\x80");                                         /* truncated */
+    REFUSED(mesh__msg__descriptor, "\x09\x01\x02\x03");                                 /* truncated fixed64 */
     TAKEN(mesh__lease__descriptor, "\x18\x01");                                         /* leaving = true */
     REFUSED(mesh__lease__descriptor, "\x18\x02");                                       /* not a bool */
     TAKEN(mesh__member__descriptor, "\x10\x03");                                        /* role = member */
     REFUSED(mesh__member__descriptor, "\x10\x04");                                      /* no such role */
-    REFUSED(mesh__member__descriptor, "\x10\x81\x80\x80\x80\x10"); /* 2^32 + 1: would be cut to owner */
+    /* 2^32 + 1, which would truncate to the owner role */
+    REFUSED(mesh__member__descriptor, "\x10\x81\x80\x80\x80\x10");
     REFUSED(mesh__member__descriptor, "\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"); /* -1 */
 }
 
-TEST_WITH(tags_and_wire_types_must_be_right, arena_setup, arena_teardown)
+TEST_WITH(invalid_tags_and_wire_types_are_rejected, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     REFUSED(mesh__msg__descriptor, "\x00\x01");                     /* field 0 */
@@ -161,7 +162,7 @@ TEST_WITH(tags_and_wire_types_must_be_right, arena_setup, arena_teardown)
     REFUSED(mesh__msg__descriptor, "\x12\x01\x01");                 /* ttl_ms as bytes */
     REFUSED(mesh__msg__descriptor, "\xff\xff\xff\xff\xff\x01\x01"); /* tag of six bytes */
     REFUSED(mesh__msg__descriptor, "\x2a\x05"
-                                   "abcd"); /* longer than there is */
+                                   "abcd"); /* the length exceeds the input */
     REFUSED(mesh__msg__descriptor, "\x2a\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01");
     REFUSED(mesh__msg__descriptor, "\x2a\x81\x80\x80\x80\x80\x00"
                                    "a"); /* length of six bytes */
@@ -178,7 +179,7 @@ TEST_WITH(strings_are_utf8_without_nul, arena_setup, arena_teardown)
     TAKEN(mesh__send__descriptor, "\x32\x02\xff\x00");      /* a body is bytes */
 }
 
-TEST_WITH(nothing_is_given_twice, arena_setup, arena_teardown)
+TEST_WITH(duplicate_fields_are_rejected, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     REFUSED(mesh__msg__descriptor, "\x10\x01\x10\x01");
@@ -205,7 +206,7 @@ TEST_WITH(unknown_fields_are_skipped, arena_setup, arena_teardown)
     REFUSED(mesh__msg__descriptor, "\xa3\x3e\xa4\x3e"); /* an unknown group */
 }
 
-TEST_WITH(elements_are_bounded, arena_setup, arena_teardown)
+TEST_WITH(element_count_is_limited, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_buf b = { 0 };
@@ -256,7 +257,7 @@ TEST_WITH(counted_elements_match_the_unpack_limit, arena_setup, arena_teardown)
     }
 }
 
-/* A message of itself, as no .proto of ours has one: depth must hold whatever the schema. */
+/* A recursive message type. No schema of ours has one, but the depth limit must hold for any schema. */
 static const ProtobufCMessageDescriptor nested_descriptor;
 typedef struct nested {
     ProtobufCMessage base;
@@ -288,7 +289,7 @@ static const ProtobufCMessageDescriptor nested_descriptor = { PROTOBUF_C__MESSAG
                                                               NULL,
                                                               NULL };
 
-TEST_WITH(depth_is_bounded, arena_setup, arena_teardown)
+TEST_WITH(nesting_depth_is_limited, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     uint8_t bytes[2 * 100];
@@ -305,7 +306,7 @@ TEST_WITH(depth_is_bounded, arena_setup, arena_teardown)
 
 /* ---- frames ---- */
 
-TEST_WITH(broken_frames_are_refused, arena_setup, arena_teardown)
+TEST_WITH(malformed_frames_are_rejected, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_frame_reader r;
@@ -318,9 +319,9 @@ TEST_WITH(broken_frames_are_refused, arena_setup, arena_teardown)
         const char *bytes;
         size_t n;
     } wrong[] = {
-        { "\1\0\0\0", 4 },               /* half a length */
-        { "\1\1\0\0\0", 5 },             /* nothing of one byte */
-        { "\1\1\0\0\0\x0b", 6 },         /* a broken message */
+        { "\1\0\0\0", 4 },               /* truncated length */
+        { "\1\1\0\0\0", 5 },             /* length 1 without data */
+        { "\1\1\0\0\0\x0b", 6 },         /* malformed message */
         { "\1\xff\xff\xff\xff\1\1", 7 }, /* too long */
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
@@ -344,13 +345,13 @@ static void read_all(mesh_arena *arena, mesh_slice frame)
     if (mesh_frame_open(&r, frame) == MESH_OK) {
         while (mesh_frame_next(&r, arena, &msg, NULL) == MESH_OK) {
             assert_non_null(mesh_msg_kind_name(msg));
-            (void)mesh_wire_size(msg); /* walks all of it: pointers and lengths must be good */
+            (void)mesh_wire_size(msg); /* traverses the message, so all pointers and lengths must be valid */
         }
     }
     mesh_arena_reset(arena);
 }
 
-TEST_WITH(damaged_bytes_do_no_harm, arena_setup, arena_teardown)
+TEST_WITH(corrupted_input_is_handled_safely, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     mesh_rand r = { 20261121 };
@@ -369,7 +370,7 @@ TEST_WITH(damaged_bytes_do_no_harm, arena_setup, arena_teardown)
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     mesh_frame_put(&good, &msg);
     for (unsigned round = 0; round < 20000; round++) {
-        uint8_t *bytes = malloc(good.size); /* exactly as large, so that reading past the end is seen */
+        uint8_t *bytes = malloc(good.size); /* exact size, so that the sanitizer detects an overread */
         size_t n = mesh_rand_below(&r, 4) == 0 ? (size_t)mesh_rand_below(&r, good.size + 1) : good.size;
         memcpy(bytes, good.data, good.size);
         for (uint64_t changes = mesh_rand_below(&r, 6); changes > 0; changes--) {
@@ -388,7 +389,7 @@ TEST_WITH(damaged_bytes_do_no_harm, arena_setup, arena_teardown)
 
 /* ---- arena ---- */
 
-TEST_WITH(an_arena_gives_aligned_zeroed_memory_again_and_again, arena_setup, arena_teardown)
+TEST_WITH(arena_returns_aligned_zeroed_memory_after_each_reset, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     for (int round = 0; round < 3; round++) {
@@ -425,7 +426,7 @@ TEST(out_batches_per_peer_in_start_order)
     assert_int_equal(peer, 2);
     assert_int_equal(frame.size, 1 + 2 * one);
     mesh_buf_fini(&frame);
-    mesh_out_put(out, 2, &msg); /* a new frame, behind peer 0's */
+    mesh_out_put(out, 2, &msg); /* starts a new frame, queued after that of peer 0 */
     assert_true(mesh_out_take(out, &peer, &frame));
     assert_int_equal(peer, 0);
     mesh_buf_fini(&frame);
@@ -439,7 +440,7 @@ TEST(out_batches_per_peer_in_start_order)
     assert_null(out);
 }
 
-TEST(out_closes_frames_at_their_size)
+TEST(out_starts_a_new_frame_at_the_size_limit)
 {
     mesh_out *out = mesh_out_new(1);
     uint8_t *body = calloc(1, 100000);
@@ -462,8 +463,8 @@ TEST(out_closes_frames_at_their_size)
     mesh_out_destroy(&out);
 }
 
-/* What comes from other nodes may grow on its way through this one. */
-TEST(out_drops_what_nobody_would_take)
+/* A message from another node may grow beyond the limit when this node forwards it. */
+TEST(out_drops_oversized_messages)
 {
     mesh_out *out = mesh_out_new(1);
     uint8_t *body = calloc(1, MESH_MSG_MAX);

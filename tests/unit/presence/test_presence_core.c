@@ -1,5 +1,5 @@
-/* The core of presence against a slow, plain model that looks at every user at every step, in random stories; and what
- * the stories are about, one by one. */
+/* Tests the presence core, first in random scenarios against a simple model that checks every user at every step, then
+ * in individual cases. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,14 +16,14 @@
 
 static const mesh_hash_key hash_key = { "0123456789abcdef" };
 
-typedef struct plain { /* one user, as the model sees them */
+typedef struct plain { /* one user in the model */
     char id[32];
     mesh_slot slot;
     presence_fact fact;
     mesh_ms active_at, gone_at;
     presence_state state;
-    presence_state told; /* by the core's changes */
-    bool left;           /* and that is not known yet */
+    presence_state told; /* last state reported by the core */
+    bool left;           /* went offline, but the core has not reported it yet */
 } plain;
 
 typedef struct story {
@@ -61,7 +61,7 @@ static void look_at(const story *s, plain *u)
     }
 }
 
-/* ---- what happens ---- */
+/* ---- random events ---- */
 
 static void change_fact(story *s, plain *u)
 {
@@ -83,7 +83,7 @@ static void change_fact(story *s, plain *u)
     u->fact = fact;
 }
 
-/* Whoever went offline is named once; nobody else is. */
+/* Asserts that only users who went offline are reported, each of them once. */
 static void take_left(story *s)
 {
     for (presence_user *user; (user = presence_core_take_left(s->core)) != NULL;) {
@@ -98,7 +98,7 @@ static void visit(void *arg, presence_user *user)
     assert_non_null(presence_core_find(((story *)arg)->core, user->id));
 }
 
-/* As a router does: the sessions of users in lost slots are closed, and the users forgotten. */
+/* Changes the owned slots. As in a router, users in lost slots have their sessions closed and are removed. */
 static void change_ring(story *s)
 {
     for (size_t i = 0; i < MESH_SLOTS; i++) {
@@ -166,7 +166,7 @@ static void compare(story *s)
             assert_true(u->state <= PRESENCE_OFFLINE);
         }
         presence_core_release(s->core, presence_core_get(s->core, u->id, s->now));
-        if (presence_core_find(s->core, u->id) == NULL) { /* if somebody looks, it begins anew */
+        if (presence_core_find(s->core, u->id) == NULL) { /* a later watch starts from the unknown state */
             u->told = u->state = PRESENCE_UNKNOWN;
             u->gone_at = PRESENCE_LONG_AGO;
         }
@@ -203,14 +203,14 @@ static void random_story(uint64_t seed)
     free(s);
 }
 
-TEST(does_what_the_plain_model_does)
+TEST(core_matches_the_model)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {
         random_story(seed);
     }
 }
 
-/* ---- one by one ---- */
+/* ---- individual cases ---- */
 
 static presence_core *core_of_all(mesh_ms now)
 {
@@ -229,7 +229,7 @@ static presence_state state_at(presence_core *core, mesh_ms now)
     return ann != NULL ? (presence_state)ann->state : PRESENCE_UNKNOWN;
 }
 
-TEST(reconnect_is_not_seen)
+TEST(quick_reconnect_causes_no_state_change)
 {
     presence_core *core = core_of_all(0);
     presence_core_set(core, "default/ann", PRESENCE_ACTIVE, 0, 0);
@@ -245,11 +245,11 @@ TEST(reconnect_is_not_seen)
     presence_core_destroy(&core);
 }
 
-TEST(reconnect_alone_makes_nobody_online)
+TEST(reconnect_without_activity_does_not_set_online)
 {
     presence_core *core = core_of_all(0);
     presence_core_get(core, "default/ann", 0)->watched = (struct router_watched *)(void *)core;
-    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* the slot has just been taken */
+    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* the slot was only just acquired */
     for (mesh_ms t = 0; t <= PRESENCE_GRACE_MS; t += 500) {
         assert_int_equal(state_at(core, t), t < PRESENCE_GRACE_MS ? PRESENCE_UNKNOWN : PRESENCE_OFFLINE);
     }
@@ -264,7 +264,7 @@ TEST(reconnect_alone_makes_nobody_online)
     presence_core_destroy(&core);
 }
 
-TEST(who_was_silent_long_enough_is_offline_at_once)
+TEST(user_silent_beyond_the_grace_period_goes_offline_immediately)
 {
     presence_core *core = core_of_all(0);
     presence_core_set(core, "default/ann", PRESENCE_ACTIVE, 0, 0);
@@ -280,7 +280,7 @@ TEST(who_was_silent_long_enough_is_offline_at_once)
     presence_core_destroy(&core);
 }
 
-TEST(work_is_bounded)
+TEST(work_per_turn_is_limited)
 {
     presence_core *core = core_of_all(0);
     char id[32];
@@ -300,8 +300,8 @@ TEST(work_is_bounded)
     presence_core_destroy(&core);
 }
 
-/* What the router has for their sessions comes on top, and is there without presence too. */
-TEST(an_online_user_takes_200_bytes)
+/* This excludes the router's session data, which exists even without presence. */
+TEST(online_user_needs_at_most_200_bytes)
 {
     if (!heap_is_known()) {
         skip();
@@ -315,7 +315,7 @@ TEST(an_online_user_takes_200_bytes)
         presence_core_set(core, id, PRESENCE_ACTIVE, 0, 0);
     }
     double each = (double)(heap_bytes() - before) / ONLINE;
-    print_message("%.1f bytes for each\n", each);
+    print_message("%.1f bytes per user\n", each);
     assert_true(each > 50 && each <= 200);
     presence_core_destroy(&core);
 }

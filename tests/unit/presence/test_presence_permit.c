@@ -1,4 +1,4 @@
-/* What is remembered of who may know whom: how long, and of whom when there are too many. */
+/* Tests expiry and eviction in the cache of presence permissions. */
 #include <stdio.h>
 
 #include "presence/permit.h"
@@ -12,7 +12,7 @@ static unsigned known(presence_permits *permits, uint64_t version, const char *w
     return presence_permit_get(permits, version, watcher, now, &may) ? may : UINT32_MAX;
 }
 
-TEST(a_yes_lasts_until_something_changes)
+TEST(grant_is_cached_until_the_version_changes)
 {
     presence_permits *permits = presence_permit_new(&hash_key);
     assert_int_equal(known(permits, 1, "default/ann", 0), UINT32_MAX);
@@ -20,11 +20,11 @@ TEST(a_yes_lasts_until_something_changes)
     presence_permit_put(permits, 1, "default/bob", PRESENCE_MAY_ALL, 0);
     assert_int_equal(known(permits, 1, "default/ann", 1000 * PRESENCE_NO_MS), PRESENCE_MAY_ONLINE);
     assert_int_equal(known(permits, 1, "default/bob", 1000 * PRESENCE_NO_MS), PRESENCE_MAY_ALL);
-    assert_int_equal(known(permits, 2, "default/ann", 0), UINT32_MAX); /* another version: it has changed */
+    assert_int_equal(known(permits, 2, "default/ann", 0), UINT32_MAX); /* the version has changed */
     presence_permit_destroy(&permits);
 }
 
-TEST(a_no_is_asked_again_after_a_minute)
+TEST(denial_expires_after_a_minute)
 {
     presence_permits *permits = presence_permit_new(&hash_key);
     for (mesh_ms at = 0; at < 2 * PRESENCE_NO_MS; at += PRESENCE_NO_MS / 4) {
@@ -35,8 +35,8 @@ TEST(a_no_is_asked_again_after_a_minute)
     presence_permit_destroy(&permits);
 }
 
-/* Twice as many answers as there is room for. One of them is needed all the time. */
-TEST(what_was_not_used_lately_is_forgotten)
+/* Inserts twice the cache's capacity while one entry stays in use. */
+TEST(least_recently_used_entries_are_evicted)
 {
     presence_permits *permits = presence_permit_new(&hash_key);
     presence_permit_put(permits, 1, "default/old", PRESENCE_MAY_ALL, 0);

@@ -1,4 +1,4 @@
-/* What a push node does with jobs, answers and troubles, on the test's own clock. */
+/* Tests how the push core handles jobs, responses and failures, on a virtual clock. */
 #include "mesh/num.h"
 #include "tests/fixtures/push/push.h"
 
@@ -11,7 +11,7 @@
 
 static const char bad_key[] = "{\"reason\":\"InvalidProviderToken\"}";
 
-/* One accepted notification, so that the sender is known to work. */
+/* Sends one notification successfully, so that the sender is known to work. */
 static void warm_up(push_fixture *rig)
 {
     push_fixture_job(rig);
@@ -19,7 +19,7 @@ static void warm_up(push_fixture *rig)
     assert_int_equal(push_fixture_fate(rig)->verdict, SENT);
 }
 
-TEST(a_job_is_answered_when_all_devices_have_their_fate)
+TEST(job_is_answered_when_every_device_has_a_result)
 {
     static char endpoint[] = "https://push.example.net/1";
     push_fixture *rig = push_fixture_new();
@@ -58,7 +58,7 @@ TEST(a_job_without_devices_is_answered)
     assert_int_equal(push_fixture_fates(rig)->n_fates, 0);
 }
 
-TEST(a_sender_gets_one_request_at_first_and_then_more)
+TEST(sender_concurrency_starts_at_one_and_grows)
 {
     push_order orders[3];
     push_fixture *rig = push_fixture_new();
@@ -79,7 +79,7 @@ TEST(a_sender_gets_one_request_at_first_and_then_more)
     assert_true(push_fixture_idle(rig));
 }
 
-TEST(a_stalled_sender_holds_up_nobody_else)
+TEST(stalled_sender_does_not_block_other_senders)
 {
     static char endpoint[] = "https://stalled.example.net/1";
     push_fixture *rig = push_fixture_new();
@@ -87,12 +87,12 @@ TEST(a_stalled_sender_holds_up_nobody_else)
     rig->targets[0].endpoint = endpoint;
     push_fixture_job(rig);
     push_order stalled = push_fixture_order(rig);
-    push_fixture_job(rig); /* waits behind it */
+    push_fixture_job(rig); /* queued behind the stalled request */
     rig->targets[0].platform = MESH__PUSH_PLATFORM__PUSH_APNS;
     warm_up(rig);
     push_fixture_wait(rig, PUSH_STALE_MS - 1);
     assert_null(push_fixture_fates(rig));
-    push_fixture_wait(rig, 1); /* given back, to come with the content of that moment */
+    push_fixture_wait(rig, 1); /* returned to the store, which resubmits it with fresh content */
     assert_int_equal(push_fixture_fate(rig)->verdict, HELD);
     push_fixture_trouble(rig, stalled.ticket, PUSH_TIMEOUT);
     const Mesh__PushFate *fate = push_fixture_fate(rig);
@@ -100,7 +100,7 @@ TEST(a_stalled_sender_holds_up_nobody_else)
     assert_in_range(fate->until_ms, rig->now.wall + 10000, rig->now.wall + 60000);
 }
 
-/* All fates that are there; returns how many. */
+/* Asserts that all available results are HELD, and returns their number. */
 static unsigned expect_held(push_fixture *rig)
 {
     unsigned n = 0;
@@ -111,11 +111,11 @@ static unsigned expect_held(push_fixture *rig)
     return n;
 }
 
-TEST(a_wrong_key_pauses_the_sender_and_loses_no_registration)
+TEST(invalid_key_pauses_the_sender_and_keeps_registrations)
 {
     unsigned asked = 0, held = 0;
     push_fixture *rig = push_fixture_new();
-    for (int i = 0; i < 10000; i++) { /* registrations, one job each, over an hour */
+    for (int i = 0; i < 10000; i++) { /* one job per registration, spread over an hour */
         push_order order;
         push_fixture_job(rig);
         push_fixture_wait(rig, 360);
@@ -128,10 +128,10 @@ TEST(a_wrong_key_pauses_the_sender_and_loses_no_registration)
     assert_int_equal(held, 10000);
     assert_in_range(asked, 15, 3600 / 180 + 1); /* a probe every three minutes */
     push_fixture_wait(rig, PUSH_PAUSE_MS);
-    warm_up(rig); /* the key was put right */
+    warm_up(rig); /* the key has been fixed */
 }
 
-TEST(after_a_long_outage_devices_come_back_spread)
+TEST(retry_jitter_grows_during_a_long_outage)
 {
     mesh_ms latest = 0;
     push_fixture *rig = push_fixture_new();
@@ -147,7 +147,7 @@ TEST(after_a_long_outage_devices_come_back_spread)
     assert_true(latest > PUSH_PAUSE_MS + PUSH_JITTER_MAX_MS / 2);
 }
 
-TEST(a_refusal_means_the_device_only_while_others_are_accepted)
+TEST(rejection_counts_against_the_device_only_while_others_succeed)
 {
     push_fixture *rig = push_fixture_new();
     warm_up(rig);
@@ -164,7 +164,7 @@ TEST(a_refusal_means_the_device_only_while_others_are_accepted)
     assert_false(fate->refused);
 }
 
-TEST(firebase_gets_one_access_token_for_all_who_wait)
+TEST(fcm_jobs_share_one_access_token)
 {
     push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = FCM;
@@ -180,11 +180,11 @@ TEST(firebase_gets_one_access_token_for_all_who_wait)
         push_fixture_answer(rig, ring.ticket, 200, "");
         assert_int_equal(push_fixture_fate(rig)->verdict, SENT);
     }
-    push_fixture_wait(rig, 3600 * 1000 - PUSH_ACCESS_EARLY_MS); /* the next one is fetched early, ... */
+    push_fixture_wait(rig, 3600 * 1000 - PUSH_ACCESS_EARLY_MS); /* the next token is fetched early */
     push_fixture_job(rig);
     access = push_fixture_order(rig);
     assert_null(access.device);
-    push_order ring = push_fixture_order(rig); /* ... and until it is there the old one does */
+    push_order ring = push_fixture_order(rig); /* the old token is used until the new one arrives */
     assert_non_null(ring.device);
     push_fixture_answer(rig, access.ticket, 503, "");
     push_fixture_answer(rig, ring.ticket, 200, "");
@@ -193,7 +193,7 @@ TEST(firebase_gets_one_access_token_for_all_who_wait)
     assert_non_null(push_fixture_order(rig).device);
 }
 
-TEST(without_an_access_token_all_wait)
+TEST(jobs_are_held_without_an_access_token)
 {
     push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = FCM;
@@ -206,7 +206,7 @@ TEST(without_an_access_token_all_wait)
     assert_true(fate->until_ms >= (uint64_t)rig->now.wall + PUSH_PAUSE_MS);
 }
 
-TEST(a_late_refusal_of_an_old_token_is_no_fault_of_the_new_one)
+TEST(late_rejection_of_an_old_token_keeps_the_new_token)
 {
     push_fixture *rig = push_fixture_new();
     rig->targets[0].platform = FCM;
@@ -226,13 +226,13 @@ TEST(a_late_refusal_of_an_old_token_is_no_fault_of_the_new_one)
     assert_non_null(push_fixture_order(rig).device); /* no pause, and no third token */
 }
 
-TEST(a_lost_store_is_not_answered)
+TEST(jobs_of_a_disconnected_store_are_dropped)
 {
     push_fixture *rig = push_fixture_new();
     push_fixture_job(rig);
     push_order order = push_fixture_order(rig);
     push_fixture_job(rig);
-    push_core_down(rig->core, 1); /* another store hands these jobs out */
+    push_core_down(rig->core, 1); /* another store will resubmit these jobs */
     push_fixture_wait(rig, 0);
     assert_true(push_fixture_idle(rig));
     push_fixture_answer(rig, order.ticket, 200, "");
@@ -240,7 +240,7 @@ TEST(a_lost_store_is_not_answered)
     assert_true(push_core_quiet(rig->core));
 }
 
-TEST(a_node_that_stops_gives_back_what_waits)
+TEST(stopping_node_returns_its_queued_jobs)
 {
     push_fixture *rig = push_fixture_new();
     push_fixture_job(rig);
@@ -257,7 +257,7 @@ TEST(a_node_that_stops_gives_back_what_waits)
     assert_true(push_core_quiet(rig->core));
 }
 
-TEST(more_jobs_than_fit_come_again)
+TEST(jobs_over_the_limit_are_returned_as_busy)
 {
     push_fixture *rig = push_fixture_new();
     for (int i = 0; i < PUSH_JOBS_MAX; i++) {
@@ -268,7 +268,7 @@ TEST(more_jobs_than_fit_come_again)
     assert_string_equal(push_fixture_fate(rig)->reason, "busy");
 }
 
-TEST(more_senders_than_fit_take_the_place_of_idle_ones)
+TEST(idle_sender_is_evicted_at_the_sender_limit)
 {
     char endpoint[60];
     push_order first = { .ticket = NULL };

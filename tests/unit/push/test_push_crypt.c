@@ -1,5 +1,5 @@
-/* The encryption of web push, against the example of RFC 8291; tests/push/web.test.mjs has another library decrypt it.
- */
+/* Tests Web Push encryption against the example in RFC 8291. tests/push/web.test.mjs decrypts the output with another
+ * library. */
 #include <sodium.h>
 
 #include "push/crypt.h"
@@ -13,8 +13,8 @@ static size_t decode(const char *from, uint8_t *to, size_t size)
     return n;
 }
 
-/* RFC 8291, 5 and appendix A */
-TEST(the_example_comes_out_byte_for_byte)
+/* RFC 8291, section 5 and appendix A. */
+TEST(encryption_matches_the_rfc_example)
 {
     uint8_t receiver[PUSH_POINT], auth[PUSH_AUTH], salt[PUSH_SALT], secret[PUSH_SECRET], point[PUSH_POINT];
     uint8_t expected[200];
@@ -42,7 +42,7 @@ TEST(the_example_comes_out_byte_for_byte)
     mesh_buf_fini(&out);
 }
 
-TEST(what_does_not_fit_is_refused)
+TEST(oversized_message_and_invalid_key_are_rejected)
 {
     uint8_t point[PUSH_POINT], auth[PUSH_AUTH] = { 0 }, salt[PUSH_SALT] = { 0 };
     mesh_buf out = { 0 };
@@ -62,7 +62,7 @@ TEST(what_does_not_fit_is_refused)
     mesh_buf_fini(&out);
 }
 
-TEST(a_pair_is_written_and_read)
+TEST(key_pair_round_trips_through_pem)
 {
     uint8_t written[PUSH_POINT], read[PUSH_POINT];
     mesh_buf pem = { 0 };

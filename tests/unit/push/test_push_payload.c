@@ -1,4 +1,4 @@
-/* What notifications say, and what they do not. */
+/* Tests the content of push notifications, and that they leak no private data. */
 #include "mesh/utf8.h"
 #include "push/json.h"
 #include "push/payload.h"
@@ -15,7 +15,7 @@ static push_payload make(push_fixture *rig, bool previews)
     return note;
 }
 
-TEST(says_how_many)
+TEST(body_is_a_localized_message_count)
 {
     static char german[] = "de-AT";
     push_fixture *rig = push_fixture_new();
@@ -25,14 +25,14 @@ TEST(says_how_many)
     assert_string_equal(make(rig, true).body, "5 neue Nachrichten");
     rig->chat.messages = rig->chat.mentions = 1;
     assert_string_equal(make(rig, true).body, "Du wurdest erwähnt");
-    rig->job.test = true; /* an operator tries whether it arrives */
+    rig->job.test = true; /* a test notification from an operator */
     assert_string_equal(make(rig, true).body, "Du wurdest erwähnt");
     rig->job.n_chats = 0;
     assert_string_equal(make(rig, true).body, "Benachrichtigungen funktionieren");
     assert_string_equal(make(rig, true).chat, "");
 }
 
-TEST(every_language_has_every_sentence)
+TEST(every_language_has_every_text)
 {
     static const char *const locales[] = { "en", "de", "fr", "es", "it", "pt-BR", "nl",
                                            "pl", "ru", "uk", "tr", "ja", "zh_TW" };
@@ -53,7 +53,7 @@ TEST(every_language_has_every_sentence)
     assert_string_equal(out, "47 n");
 }
 
-TEST(a_preview_needs_server_user_and_plain_text)
+TEST(preview_requires_server_setting_user_setting_and_plain_text)
 {
     static char name[] = "Team", bob[] = "Bob", sealed[] = "application/encrypted", plain[] = "text/plain";
     push_fixture *rig = push_fixture_new();
@@ -68,7 +68,7 @@ TEST(a_preview_needs_server_user_and_plain_text)
     rig->entry.content_type = sealed;
     assert_string_equal(make(rig, true).body, "New message");
     rig->entry.content_type = plain;
-    rig->chat.muted_until_ms = UINT64_MAX; /* the mention rings, and the newest message may be another one */
+    rig->chat.muted_until_ms = UINT64_MAX; /* only the mention notifies, and it may not be the newest message */
     rig->chat.mentions = 1;
     assert_string_equal(make(rig, true).body, "You were mentioned");
     rig->chat.muted_until_ms = 0;
@@ -82,7 +82,7 @@ TEST(the_longest_preview_fits_every_service)
     mesh_buf out = { 0 };
     push_fixture *rig = push_fixture_new();
     for (int shift = 0; shift < 3; shift++) {
-        memset(body, '"', sizeof body); /* becomes two bytes */
+        memset(body, '"', sizeof body); /* two bytes when escaped */
         for (size_t i = (size_t)shift; i + 3 < sizeof body; i += 3) {
             memcpy(body + i, "\xe2\x82\xac", 3);
         }
@@ -102,7 +102,7 @@ TEST(the_longest_preview_fits_every_service)
     mesh_buf_fini(&out);
 }
 
-TEST(ids_leave_as_hashes)
+TEST(ids_are_hashed_in_payloads)
 {
     char one[PUSH_PAYLOAD_HASH + 1], other[PUSH_PAYLOAD_HASH + 1];
     mesh_buf out = { 0 };

@@ -1,5 +1,5 @@
-/* Which notifications ring, which wait, and which are dropped: mutes, quiet hours over both changes of summer time, and
- * how often a device may ring. */
+/* Tests which notifications are sent, held or dropped: mutes, quiet hours across daylight saving changes, and the
+ * per-device rate limit. */
 #include "push/policy.h"
 #include "tests/fixtures/push/push.h"
 
@@ -22,7 +22,7 @@ static push_verdict judge(push_fixture *rig, const push_zone *zone)
     return push_policy_device(&rig->job, &count, &rig->devices[0], zone, WEEK, rig->now.wall);
 }
 
-TEST(muted_chats_are_silent_but_for_mentions)
+TEST(muted_chats_notify_only_for_mentions)
 {
     push_fixture *rig = push_fixture_new();
     assert_int_equal(judge(rig, NULL).verdict, SENT);
@@ -33,7 +33,7 @@ TEST(muted_chats_are_silent_but_for_mentions)
     rig->chat.mentions = 2;
     assert_int_equal(judge(rig, NULL).verdict, SENT);
     assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
-    rig->chat.muted_until_ms = UINT64_MAX; /* for ever */
+    rig->chat.muted_until_ms = UINT64_MAX; /* muted indefinitely */
     assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
     rig->chat.muted_until_ms = PUSH_FIXTURE_START;
     assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 5);
@@ -41,7 +41,7 @@ TEST(muted_chats_are_silent_but_for_mentions)
     assert_string_equal(judge(rig, NULL).reason, "nothing new");
 }
 
-TEST(old_messages_ring_nobody)
+TEST(expired_messages_are_dropped)
 {
     push_fixture *rig = push_fixture_new();
     rig->entry.ts_ms = (uint64_t)(PUSH_FIXTURE_START - WEEK + 1);
@@ -50,7 +50,7 @@ TEST(old_messages_ring_nobody)
     assert_int_equal(judge(rig, NULL).verdict, DROPPED);
 }
 
-TEST(a_device_rings_once_in_a_while)
+TEST(notifications_are_rate_limited_per_device)
 {
     push_fixture *rig = push_fixture_new();
     rig->devices[0].rang_ms = (uint64_t)(PUSH_FIXTURE_START - PUSH_RING_MS + 1);
@@ -64,7 +64,7 @@ TEST(a_device_rings_once_in_a_while)
     assert_int_equal(judge(rig, NULL).verdict, SENT);
 }
 
-/* When it rings, with these quiet hours, at this time of that zone; 0: now. */
+/* Returns the time when the quiet hours end in this time zone, or 0 if `wall` is outside them. */
 static mesh_ms quiet(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
 {
     push_zones *zones = push_zones_new(PUSH_ZONE_DIR);
@@ -78,7 +78,7 @@ static mesh_ms quiet(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
     return push_policy_quiet_until(&wishes, push_zones_get(zones, name), wall);
 }
 
-TEST(quiet_hours_are_those_of_the_users_clock)
+TEST(quiet_hours_use_the_time_zone_of_the_user)
 {
     const mesh_ms thursday = PUSH_FIXTURE_START; /* 08:53:20 UTC, 10:53:20 in Berlin, 04:53:20 in New York */
     assert_int_equal(quiet("", AT(3, 8, 0), AT(3, 9, 0), thursday), thursday + 400 * 1000);
@@ -89,7 +89,7 @@ TEST(quiet_hours_are_those_of_the_users_clock)
     assert_int_equal(quiet("", AT(3, 7, 0), AT(3, 8, 53), thursday), 0);
 }
 
-TEST(quiet_hours_go_over_the_end_of_the_week)
+TEST(quiet_hours_wrap_around_the_end_of_the_week)
 {
     const mesh_ms sunday = 1760310000000; /* 12 October 2025, 23:00 UTC */
     assert_int_equal(quiet("", AT(6, 22, 0), AT(0, 7, 0), sunday), sunday + 8 * HOUR);
@@ -98,7 +98,7 @@ TEST(quiet_hours_go_over_the_end_of_the_week)
     assert_int_equal(quiet("", AT(6, 22, 0), PUSH_WEEK_MIN, sunday), sunday + HOUR);
 }
 
-TEST(quiet_hours_end_by_the_clock_when_it_is_changed)
+TEST(quiet_hours_follow_daylight_saving_changes)
 {
     const mesh_ms spring =
         1774735200000; /* Saturday, 28 March 2026, 23:00 in Berlin; the night has 8 hours until 8:00 */
@@ -107,7 +107,7 @@ TEST(quiet_hours_end_by_the_clock_when_it_is_changed)
     assert_int_equal(quiet("Europe/Berlin", AT(5, 22, 0), AT(6, 8, 0), autumn), autumn + 10 * HOUR);
 }
 
-TEST(windows_that_touch_are_one)
+TEST(adjacent_quiet_windows_are_merged)
 {
     Mesh__QuietHours a = MESH__QUIET_HOURS__INIT, b = MESH__QUIET_HOURS__INIT, *list[] = { &b, &a };
     Mesh__PushWishes wishes = MESH__PUSH_WISHES__INIT;
@@ -118,7 +118,7 @@ TEST(windows_that_touch_are_one)
     wishes.quiet = list;
     assert_int_equal(push_policy_quiet_until(&wishes, NULL, PUSH_FIXTURE_START),
                      PUSH_FIXTURE_START + 400 * 1000 + HOUR);
-    a.from = 0; /* the whole week, in two parts: held again and again, until the message is too old */
+    a.from = 0; /* two windows cover the whole week, so the message is held until it expires */
     b.to = PUSH_WEEK_MIN;
     assert_true(push_policy_quiet_until(&wishes, NULL, PUSH_FIXTURE_START) > PUSH_FIXTURE_START);
 }

@@ -1,4 +1,4 @@
-/* Names of hosts that clients have named: judged before they are used, and remembered. Only localhost is looked up. */
+/* Tests DNS resolution, filtering and caching of host names that clients supply. Only localhost is looked up. */
 #include "mesh/alloc.h"
 #include "mesh/loop.h"
 #include "push/http/resolve.h"
@@ -26,7 +26,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (a->answers > 0) {
         mesh_loop_stop(a->loop);
     }
-    return now.mono + 5; /* the resolver does not begin turns */
+    return now.mono + 5; /* poll, because the resolver does not trigger turns */
 }
 
 static void end(void *object)
@@ -47,7 +47,7 @@ static asking *begin(mesh_allow *allow, const char *exceptions)
     return a;
 }
 
-TEST(a_good_name_is_looked_up_once)
+TEST(allowed_host_name_is_cached)
 {
     mesh_allow allow;
     asking *a = begin(&allow, "127.0.0.0/8 ::1");
@@ -61,7 +61,7 @@ TEST(a_good_name_is_looked_up_once)
     assert_int_equal(a->answers, 2);
 }
 
-TEST(a_bad_name_is_never_remembered)
+TEST(blocked_host_name_is_not_cached)
 {
     mesh_allow allow;
     asking *a = begin(&allow, "");
@@ -75,7 +75,7 @@ TEST(a_bad_name_is_never_remembered)
     }
 }
 
-TEST(only_a_few_are_looked_up_at_a_time)
+TEST(concurrent_lookups_are_limited)
 {
     mesh_allow allow;
     char port[16];
@@ -90,7 +90,7 @@ TEST(only_a_few_are_looked_up_at_a_time)
     assert_int_equal(a->trouble, PUSH_TIMEOUT);
 }
 
-TEST(the_longest_name_fits)
+TEST(overlong_host_name_is_rejected)
 {
     mesh_allow allow;
     char host[PUSH_RESOLVE_HOST_MAX + 40];

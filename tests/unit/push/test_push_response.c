@@ -1,5 +1,5 @@
-/* What answers of push services mean: every row of tests/data/push_answers.json. tests/push/responses.test.mjs sends
- * the same rows through a real HTTP/2 server. */
+/* Tests the interpretation of push service responses, for every row of tests/data/push_answers.json.
+ * tests/push/responses.test.mjs sends the same rows through a real HTTP/2 server. */
 #include <jansson.h>
 #include <time.h>
 
@@ -24,9 +24,8 @@ static const char *word(const json_t *object, const char *name)
     return value ? value : "";
 }
 
-/* What push/http/http.c makes of events that end without an answer; -1: it deals with them itself, and there is no row
- * here.
- */
+/* Returns the push_trouble that push/http/http.c reports for a row without a response, or -1 if it handles the case
+ * internally and the row is skipped. */
 static int trouble_of(const char *id)
 {
     static const struct {
@@ -83,19 +82,19 @@ static bool has(const json_t *list, const char *name)
 
 static void check_also(const char *id, const json_t *row, const json_t *also, const push_meaning *meaning)
 {
-    bool any = strcmp(word(row, "provider"), "any") == 0; /* a 400 that nobody knows is taken for our fault */
+    bool any = strcmp(word(row, "provider"), "any") == 0; /* an unknown 400 is treated as our own error */
     bool token = has(also, "new_provider_token") || (has(also, "new_access_token") && meaning->outcome == PUSH_RETRY);
     if (!any && has(also, "our_fault") != !!(meaning->also & PUSH_OUR_FAULT)) {
-        fail_msg("%s: our fault?", id);
+        fail_msg("%s: unexpected value of PUSH_OUR_FAULT", id);
     }
     if (has(also, "config_fault") != !!(meaning->also & PUSH_CONFIG_FAULT)) {
-        fail_msg("%s: a fault of the config?", id);
+        fail_msg("%s: unexpected value of PUSH_CONFIG_FAULT", id);
     }
     if (token != !!(meaning->also & PUSH_NEW_TOKEN)) {
-        fail_msg("%s: a new token?", id);
+        fail_msg("%s: unexpected value of PUSH_NEW_TOKEN", id);
     }
     if (has(also, "new_connection") && !(meaning->also & PUSH_NEW_CONNECTION)) {
-        fail_msg("%s: no new connection", id);
+        fail_msg("%s: PUSH_NEW_CONNECTION is not set", id);
     }
 }
 
@@ -108,10 +107,10 @@ static void check(const json_t *row, const push_facts *facts, const push_meaning
     const json_t *given = json_object_get(row, "given");
     const json_t *wait = json_object_get(must, "wait_s");
     if (number(given, "number_sent", 0) != number(given, "number_now", 0)) {
-        assert_true(meaning->gone); /* of the number that was sent; the store sees that there is a newer one */
+        assert_true(meaning->gone); /* applies to the registration that was used; the store keeps the newer one */
         return;
     }
-    if (facts->credentials && meaning->outcome != PUSH_KEEP) { /* these rows say what becomes of the jobs that wait */
+    if (facts->credentials && meaning->outcome != PUSH_KEEP) { /* these rows describe the waiting jobs instead */
         assert_int_equal(meaning->outcome, strcmp(id, "oauth-down") == 0 ? PUSH_RETRY : PUSH_ACCEPTED);
         return;
     }
@@ -159,7 +158,7 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
     free(packed);
 }
 
-TEST(every_known_answer_means_what_the_file_says)
+TEST(every_known_response_has_the_expected_outcome)
 {
     json_error_t error;
     size_t i;
@@ -175,7 +174,7 @@ TEST(every_known_answer_means_what_the_file_says)
         if (any || strcmp(provider, "apns") == 0) {
             try_row(row, APNS);
         }
-        /* A 403 of Firebase without a code is about all of us, as another row says. */
+        /* A 403 from FCM without an error code affects the whole sender, which another row covers. */
         bool refused = strcmp(word(row, "id"), "any-refused-for-days") == 0;
         if ((any && !refused) || strcmp(provider, "fcm") == 0 || strstr(provider, "oauth")) {
             try_row(row, FCM);
@@ -187,7 +186,7 @@ TEST(every_known_answer_means_what_the_file_says)
     json_decref(file);
 }
 
-TEST(a_wrong_clock_is_named)
+TEST(clock_skew_is_reported)
 {
     const push_facts facts = { .platform = WEB, .wall = WALL };
     push_reply reply = { .status = 403, .date = "Thu, 09 Oct 2025 10:10:00 GMT" };
@@ -202,7 +201,7 @@ TEST(a_wrong_clock_is_named)
     assert_string_equal(meaning.reason, "403");
 }
 
-TEST(a_shorter_life_is_told)
+TEST(shortened_ttl_is_reported)
 {
     const push_facts facts = { .platform = WEB, .wall = WALL, .ttl = DAY };
     push_reply reply = { .status = 201, .ttl = "60" };
@@ -214,7 +213,7 @@ TEST(a_shorter_life_is_told)
     assert_string_equal(meaning.reason, "201");
 }
 
-TEST(what_a_service_says_is_cut_and_printable)
+TEST(service_error_text_is_truncated_and_sanitized)
 {
     const push_facts facts = { .platform = WEB, .wall = WALL, .accepted_lately = true };
     char body[300] = "{\"reason\":\"New\\n\\u001b[31m";

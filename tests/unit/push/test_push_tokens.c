@@ -1,4 +1,4 @@
-/* The tokens that tell push services who we are: signed again in time, and never for each request. */
+/* Tests that the tokens that authenticate us to push services are reused, and are renewed before they expire. */
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -15,7 +15,7 @@ typedef struct keys {
     mesh_conf *conf;
 } keys;
 
-/* One file for both: each wants a key on the curve P-256. */
+/* APNs and Web Push both use a P-256 key, so they share one file. */
 static keys make_keys(void)
 {
     keys k = { "/tmp/parley-keys-XXXXXX", mesh_conf_new() };
@@ -44,7 +44,7 @@ static void drop_keys(keys *k)
     mesh_conf_destroy(&k->conf);
 }
 
-/* The token comes first. Returns whether it is another one than `last`, which it becomes. */
+/* Returns true if the token, which is the first header, differs from `last`. Copies the token to `last`. */
 static bool is_new(push_request *request, char last[TOKEN_MAX])
 {
     const char *token = (const char *)request->headers.data;
@@ -55,7 +55,7 @@ static bool is_new(push_request *request, char last[TOKEN_MAX])
     return other;
 }
 
-TEST(apple_gets_one_token_for_half_an_hour)
+TEST(apns_token_is_reused_for_half_an_hour)
 {
     const char *why;
     char last[TOKEN_MAX] = "";
@@ -74,13 +74,14 @@ TEST(apple_gets_one_token_for_half_an_hour)
         now.mono += MINUTE;
         now.wall += MINUTE;
     }
-    assert_int_equal(tokens, 10); /* Apple refuses those of more than an hour, and more than one in 20 min */
+    /* APNs rejects tokens older than an hour, and more than one new token in 20 minutes */
+    assert_int_equal(tokens, 10);
     push_apns_destroy(&apns);
     push_request_fini(&request);
     drop_keys(&k);
 }
 
-TEST(each_service_of_browsers_gets_its_own_for_hours)
+TEST(web_push_token_is_per_service_and_reused_for_six_hours)
 {
     static const char *const services[] = { "https://one.example", "https://two.example" };
     static char endpoint[] = "https://one.example/1";

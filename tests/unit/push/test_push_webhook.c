@@ -1,15 +1,15 @@
-/* What the app's backend gets: the signature, and the body. */
+/* Tests webhook signatures and bodies, and the parsing of moderation responses. */
 #include "mesh/wire.h"
 #include "push/http/webhook_json.h"
 #include "push/http/webhook_sign.h"
 #include "push/webhook.h"
 #include "tests/fixtures/fixture.h"
 
-/* The example of the specification (Standard Webhooks 1.0.0), as its libraries have it in their tests. */
+/* The example from the Standard Webhooks 1.0.0 specification, as used in the tests of its libraries. */
 #define SECRET "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 #define BODY "{\"test\": 2432232314}"
 
-TEST(the_signature_is_that_of_the_standard)
+TEST(signature_matches_the_standard_webhooks_example)
 {
     mesh_buf out = { 0 };
     assert_int_equal(push_webhook_sign(text(SECRET "\n"), "msg_p5jXN8AQM9LWM0D4loKWxJek", 1614265330, text(BODY), &out),
@@ -19,17 +19,17 @@ TEST(the_signature_is_that_of_the_standard)
     mesh_buf_fini(&out);
 }
 
-TEST(each_secret_signs)
+TEST(each_secret_adds_a_signature)
 {
     mesh_buf out = { 0 };
     const char *two = SECRET "\r\n\nMfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
     assert_int_equal(push_webhook_sign(text(two), "msg_1", 1, text(BODY), &out), MESH_OK);
     assert_int_equal(out.size, 2 * 47 + 1);
-    assert_memory_equal(out.data, out.data + 48, 47); /* they are the same, with and without the prefix */
+    assert_memory_equal(out.data, out.data + 48, 47); /* the same secret, with and without the prefix */
     mesh_buf_fini(&out);
 }
 
-TEST(bad_secrets_are_refused)
+TEST(invalid_secrets_are_rejected)
 {
     static const char *const bad[] = { "",
                                        "\n\n",
@@ -55,7 +55,7 @@ TEST(the_same_body_has_the_same_id)
     assert_int_equal(strlen(a), PUSH_HOOK_ID - 1);
 }
 
-TEST(a_body_tells_all_of_a_chat)
+TEST(body_contains_all_events_of_the_chat)
 {
     char hook[] = "app", chat[] = "default/g:1", ann[] = "default/ann", words[] = "a \"b\"", reason[] = "rude";
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -93,7 +93,7 @@ TEST(a_body_tells_all_of_a_chat)
     mesh_buf_fini(&out);
 }
 
-/* The events of one entry. */
+/* Asserts that the webhook body for this entry contains `has`. */
 static void expect_event(Mesh__Entry *entry, const char *has)
 {
     char hook[] = "app", chat[] = "default/g:1";
@@ -110,7 +110,7 @@ static void expect_event(Mesh__Entry *entry, const char *has)
     mesh_buf_fini(&out);
 }
 
-TEST(it_tells_who_may_do_what_now)
+TEST(body_includes_role_and_rule_changes)
 {
     char ann[] = "default/ann", name[] = "Ann", none[] = "";
     char *users[] = { ann, ann }, *names[] = { name, none };
@@ -131,7 +131,7 @@ TEST(it_tells_who_may_do_what_now)
     expect_event(&entry, "\"rules\":{\"add\":\"member\",\"post\":\"owner\",\"keep_days\":7}}");
 }
 
-TEST(it_tells_where_a_message_is_from_and_how_large_pictures_are)
+TEST(body_includes_forward_origin_and_image_size)
 {
     char ann[] = "default/ann", name[] = "Ann";
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -151,8 +151,8 @@ TEST(it_tells_where_a_message_is_from_and_how_large_pictures_are)
     expect_event(&entry, "\"attachments\":[{\"width\":3,\"height\":4,\"preview\":true}]");
 }
 
-/* Somebody has deleted it for themselves: the others still have it, and a backend must not drop it. */
-TEST(hidden_is_not_deleted)
+/* A message that one user hides still exists for the others, so the backend must not delete it. */
+TEST(hidden_message_is_not_reported_as_deleted)
 {
     char hook[] = "app", chat[] = "default/g:1", ann[] = "default/ann";
     char *users[] = { ann };
@@ -176,8 +176,8 @@ TEST(hidden_is_not_deleted)
     mesh_buf_fini(&out);
 }
 
-/* So that a backend can notify people without asking who they are, and what it is about. */
-TEST(it_tells_of_the_chat_and_of_what_the_events_are_about)
+/* This lets a backend notify users without further requests. */
+TEST(body_includes_members_and_quoted_messages)
 {
     char hook[] = "app", chat[] = "default/d:1", ann[] = "default/ann", bob[] = "default/bob", name[] = "Ann";
     char words[] = "at 8?", up[] = "+1";

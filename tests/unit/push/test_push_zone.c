@@ -1,4 +1,4 @@
-/* Time zones: against the C library, which reads the same files for the zone of the process. */
+/* Tests the time zone reader against the C library, which reads the same files. */
 #include <time.h>
 
 #include "mesh/file.h"
@@ -12,7 +12,7 @@ static void end_zones(void *object)
     push_zones_destroy(&zones);
 }
 
-TEST(offsets_are_those_of_the_c_library)
+TEST(offsets_match_the_c_library)
 {
     static const char *const names[] = { "Europe/Berlin",
                                          "America/New_York",
@@ -49,7 +49,7 @@ TEST(offsets_are_those_of_the_c_library)
     tzset();
 }
 
-TEST(rules_are_read_or_refused)
+TEST(tz_rules_are_parsed_or_rejected)
 {
     static const char *const wrong[] = { "",
                                          "CET",
@@ -74,7 +74,7 @@ TEST(rules_are_read_or_refused)
     assert_int_equal(push_zone_rule_offset(&rule, 1709251200 + 7200), 3600);
 }
 
-TEST(unknown_and_foreign_names_are_utc)
+TEST(unknown_and_unsafe_zone_names_fall_back_to_utc)
 {
     push_zones *zones = push_zones_new(PUSH_ZONE_DIR);
     fixture_keep(zones, end_zones);
@@ -86,18 +86,18 @@ TEST(unknown_and_foreign_names_are_utc)
     assert_int_equal(push_zone_offset(NULL, 1760000000), 0);
 }
 
-TEST(a_damaged_file_is_refused)
+TEST(corrupted_zone_file_is_handled_safely)
 {
     mesh_buf file = { 0 };
     push_zone *zone = NULL;
     assert_int_equal(mesh_file_read(PUSH_ZONE_DIR "/Europe/Berlin", PUSH_ZONE_FILE_MAX, &file), MESH_OK);
-    for (size_t n = 0; n < file.size; n++) { /* cut anywhere */
-        uint8_t *cut = malloc(n + 1);        /* so that the sanitizer sees a read behind the end */
+    for (size_t n = 0; n < file.size; n++) { /* truncate at every length */
+        uint8_t *cut = malloc(n + 1);        /* exact size, so that the sanitizer detects an overread */
         memcpy(cut, file.data, n);
         assert_int_equal(push_zone_parse((mesh_slice){ cut, n }, &zone), MESH_MALFORMED);
         free(cut);
     }
-    for (size_t i = 0; i < file.size; i++) { /* any byte changed: refused or read, never more than that */
+    for (size_t i = 0; i < file.size; i++) { /* flip each byte: parsing may fail but must not crash */
         file.data[i] ^= 0xff;
         if (push_zone_parse(mesh_buf_slice(&file), &zone) == MESH_OK) {
             (void)push_zone_offset(zone, 1760000000);

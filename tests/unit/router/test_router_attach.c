@@ -1,4 +1,4 @@
-/* An attach that the store has not answered ends with its session: another leader does not get it from the router. */
+/* Tests that a pending attach is canceled with its session, so that the router does not resend it to a new leader. */
 #include "tests/fixtures/router/router.h"
 
 enum { EDGE1, EDGE2, ROUTER1, STORE1, STORE2, OPERATOR }; /* two stores of one shard */
@@ -33,7 +33,7 @@ static int setup(void **state)
     return 0;
 }
 
-/* A hello of bob's phone, which counts nothing; its socket is of this age. */
+/* Sends an attach for bob's phone without an attempt number. age_ms is the age of its socket. */
 static void ask(fixture *f, mesh_peer edge, uint64_t session, uint64_t age_ms)
 {
     Mesh__Attach body = MESH__ATTACH__INIT;
@@ -48,14 +48,14 @@ static void ask(fixture *f, mesh_peer edge, uint64_t session, uint64_t age_ms)
     say(f, edge, &msg);
 }
 
-/* The same. The store has it, and keeps silent. */
+/* Sends an attach and asserts that it reaches the store, which does not respond. */
 static void hello(fixture *f, mesh_peer edge, uint64_t session, uint64_t age_ms)
 {
     ask(f, edge, session, age_ms);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->attach->session, session);
 }
 
-/* The store that has the attaches goes down: what is still open goes to the other one. */
+/* Takes down the store that received the attaches, so that the pending ones are resent to the other store. */
 static void change_store(fixture *f)
 {
     down(f, STORE1);
@@ -63,7 +63,7 @@ static void change_store(fixture *f)
     pass(f, ROUTER_PAUSE_MIN_MS);
 }
 
-TEST_WITH(an_edge_that_comes_back_has_one_attach_open, setup, router_teardown)
+TEST_WITH(reconnected_edge_has_one_pending_attach, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 0);
@@ -74,7 +74,7 @@ TEST_WITH(an_edge_that_comes_back_has_one_attach_open, setup, router_teardown)
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 1);
 }
 
-TEST_WITH(a_session_that_ends_leaves_no_attach, setup, router_teardown)
+TEST_WITH(detach_cancels_the_pending_attach, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 0);
@@ -88,7 +88,7 @@ TEST_WITH(a_session_that_ends_leaves_no_attach, setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
 }
 
-TEST_WITH(a_later_hello_ends_an_earlier_attach, setup, router_teardown)
+TEST_WITH(later_hello_cancels_an_earlier_attach, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, ROUTER_AGE_ERROR_MS + 1);
@@ -100,8 +100,8 @@ TEST_WITH(a_later_hello_ends_an_earlier_attach, setup, router_teardown)
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 2);
 }
 
-/* Both attaches may have waited here, and the socket that seems younger may be the older one. */
-TEST_WITH(sockets_of_about_one_age_attach_again, setup, router_teardown)
+/* Both attaches may have been delayed, so the socket that seems newer may be the older one. */
+TEST_WITH(sockets_of_similar_age_must_attach_again, setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 0);
@@ -110,12 +110,12 @@ TEST_WITH(sockets_of_about_one_age_attach_again, setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_BUSY);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     pass(f, 100);
-    hello(f, EDGE2, 2, 400); /* as before: opened 300 ms before the router got its first attach */
+    hello(f, EDGE2, 2, 400); /* consistent: the socket opened 300 ms before its first attach arrived */
     Mesh__Attached accepted = MESH__ATTACHED__INIT;
     MESH_MSG(response, ATTACHED, attached, &accepted);
     response.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
     say(f, STORE1, &response);
-    ask(f, EDGE1, 1, 1500); /* but this one is a second older than it had seemed */
+    ask(f, EDGE1, 1, 1500); /* this socket is one second older than it first seemed */
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_REPLACED);
 }
@@ -130,7 +130,7 @@ static void revoke(fixture *f, const char *user)
     say(f, OPERATOR, &msg);
 }
 
-/* Their edges attach them again, and then the store judges their tokens. */
+/* The edges attach the sessions again, and the store then validates their tokens. */
 TEST_WITH(all_sessions_attach_again_when_tokens_are_revoked, setup, router_teardown)
 {
     fixture *f = *state;

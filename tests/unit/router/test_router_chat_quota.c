@@ -1,8 +1,9 @@
-/* People of other shards come into a new chat: their stores are asked first whether they have room. With limits of what
- * a user may begin in a day, the user's own store counts it before. */
+/* Tests the quota checks for a new chat. If members are stored on other shards, the router first asks their stores
+ * whether they are below the per-user chat limit. If daily quotas apply, the creator's store counts the request before
+ * that. */
 #include "tests/fixtures/router/shards.h"
 
-/* ann of shard 0 makes a group there with one of shard 1 and two of shard 2. */
+/* ann creates a group on her own shard 0, with one member on shard 1 and two on shard 2. */
 typedef struct people {
     char *chat, *ann, *others[3];
 } people;
@@ -37,7 +38,7 @@ static people create(fixture *f)
     return create_within(f, NULL);
 }
 
-/* The chat's store names them. */
+/* Responds as the chat's store, requesting a chat limit check for these users. */
 static void refuse(fixture *f, char **users, size_t n)
 {
     Mesh__Msg *asked = router_only(f, S0A, MESH__MSG__BODY_CHAT_CREATE);
@@ -62,7 +63,7 @@ static void answer_room(fixture *f, mesh_peer store, mesh_fault code)
     say(f, store, code == FAULT_NONE ? &yes : &no);
 }
 
-TEST_WITH(each_shard_is_asked_before_the_chat_begins, shards_fixture_setup, router_teardown)
+TEST_WITH(each_shard_checks_the_chat_limit_before_creation, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     people p = create(f);
@@ -88,7 +89,7 @@ TEST_WITH(each_shard_is_asked_before_the_chat_begins, shards_fixture_setup, rout
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_SENT)->corr, 9);
 }
 
-TEST_WITH(who_has_no_room_ends_it, shards_fixture_setup, router_teardown)
+TEST_WITH(member_at_the_chat_limit_fails_the_request, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     people p = create(f);
@@ -100,9 +101,8 @@ TEST_WITH(who_has_no_room_ends_it, shards_fixture_setup, router_teardown)
     assert_int_equal(answer->fault->code, FAULT_TOO_MANY_CHATS);
 }
 
-/* A store that refuses like that, and names nobody or no id: the client tries again, and nothing goes round for ever.
- */
-TEST_WITH(a_store_that_names_nobody, shards_fixture_setup, router_teardown)
+/* If the store requests a check but lists no valid user ID, the client is told to retry. The router must not loop. */
+TEST_WITH(limit_check_without_valid_users_returns_unavailable, shards_fixture_setup, router_teardown)
 {
     static char bad[] = "no id";
     char *users[] = { bad };
@@ -115,7 +115,7 @@ TEST_WITH(a_store_that_names_nobody, shards_fixture_setup, router_teardown)
     }
 }
 
-/* The question to ann's store, which is the chat's, too. */
+/* Asserts the quota request to ann's store, which also stores the chat. */
 static void expect_spend(fixture *f, const people *p, Mesh__SpendKind kind, uint64_t amount, uint64_t limit)
 {
     const Mesh__Msg *msg = router_only(f, S0A, MESH__MSG__BODY_SPEND);
@@ -140,7 +140,7 @@ static void answer_spend(fixture *f, mesh_fault code)
     say(f, S0A, code == FAULT_NONE ? &yes : &no);
 }
 
-TEST_WITH(the_users_store_counts_first, shards_fixture_setup, router_teardown)
+TEST_WITH(daily_quota_is_counted_before_the_chat_limit_check, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -159,8 +159,8 @@ TEST_WITH(the_users_store_counts_first, shards_fixture_setup, router_teardown)
     assert_null(again->begin);
 }
 
-/* All is counted and everybody has room. Then the chat's store still has to know for whom there is no limit. */
-TEST_WITH(the_chats_store_learns_again_who_is_an_app, shards_fixture_setup, router_teardown)
+/* After all checks have passed, the chat's store still needs to know which users are exempt from the limit. */
+TEST_WITH(resent_request_keeps_the_list_of_app_users, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -178,8 +178,8 @@ TEST_WITH(the_chats_store_learns_again_who_is_an_app, shards_fixture_setup, rout
     assert_string_equal(again->begin->apps[0], app);
 }
 
-/* A client repeats until it is answered: the user's store sees that it is the same. With other people it is not. */
-TEST_WITH(a_repeated_request_is_the_same_to_the_users_store, shards_fixture_setup, router_teardown)
+/* A retry has the same request ID, so the user's store counts it once. A request with other members has another ID. */
+TEST_WITH(retried_request_has_the_same_quota_request_id, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     uint64_t said[3];
@@ -197,8 +197,8 @@ TEST_WITH(a_repeated_request_is_the_same_to_the_users_store, shards_fixture_setu
     assert_int_not_equal(said[0], said[2]);
 }
 
-/* As a store of the release before answers questions that it does not know. */
-TEST_WITH(an_upgrade_refuses_nobody, shards_fixture_setup, router_teardown)
+/* A store of the previous release responds with FAULT_MALFORMED to requests that it does not know. */
+TEST_WITH(quota_checks_pass_if_the_store_does_not_support_them, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -211,13 +211,13 @@ TEST_WITH(an_upgrade_refuses_nobody, shards_fixture_setup, router_teardown)
     assert_int_equal(router_only(f, S0A, MESH__MSG__BODY_CHAT_CREATE)->room, MESH__ROOM_CHECK__ROOM_KNOWN);
 }
 
-TEST_WITH(a_day_that_is_over_ends_it, shards_fixture_setup, router_teardown)
+TEST_WITH(exhausted_daily_quota_fails_the_request, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.people = 2;
     people p = create_within(f, &begin);
-    refuse(f, p.others, 0); /* everybody is of the chat's shard */
+    refuse(f, p.others, 0); /* all members are on the chat's shard */
     expect_spend(f, &p, MESH__SPEND_KIND__SPEND_PEOPLE, 3, 2);
     answer_spend(f, FAULT_RATE_LIMITED);
     const Mesh__Msg *answer = router_only(f, EDGE, MESH__MSG__BODY_FAULT);
@@ -258,7 +258,7 @@ TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardow
     page.n_entries = 1;
     MESH_MSG(read, PAGE, page, &page);
     read.corr = router_only(f, S1, MESH__MSG__BODY_HISTORY)->corr;
-    /* The rig cannot unpack the request that results, so take its corr from the frame: it is the first field. */
+    /* The fixture cannot unpack the resulting request, so read its corr from the frame, where it is the first field. */
     router_core_message(f->core, S1, &read, (mesh_slice){ NULL, 0 }, f->now, f->out);
     mesh_peer to;
     mesh_buf frame = { 0 };
@@ -266,7 +266,7 @@ TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardow
         mesh_buf_fini(&frame);
         assert_true(mesh_out_take(f->out, &to, &frame));
     } while (to != S2);
-    const uint8_t *corr = frame.data + 1 + 4 + 1; /* behind the version, the length and the tag */
+    const uint8_t *corr = frame.data + 1 + 4 + 1; /* after the version, the length and the tag */
 
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_ASK_ROOM;

@@ -1,4 +1,4 @@
-/* A chat list is put together from several shards, and does not wait for one that says nothing. */
+/* Tests how the router merges a chat list from several shards without waiting for an unresponsive one. */
 #include "tests/fixtures/router/shards.h"
 
 static char *chat_at(fixture *f, uint32_t shard)
@@ -6,9 +6,9 @@ static char *chat_at(fixture *f, uint32_t shard)
     return shards_fixture_id(f, "g:", shard, 0);
 }
 
-/* ---- what edge and stores say ---- */
+/* ---- messages from the edge and the stores ---- */
 
-/* A user of shard 1 asks for the list, and that store tells of these chats: the first is the newest. */
+/* Requests the chat list of a user on shard 1, then advances the clock by `after` ms. */
 static void ask_list(fixture *f, uint32_t ttl_ms, mesh_ms after)
 {
     Mesh__Chats chats = MESH__CHATS__INIT;
@@ -45,7 +45,7 @@ static void list_of(fixture *f, uint32_t ttl_ms, mesh_ms after, char *const *cha
     tell_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, chats, n);
 }
 
-/* All that it was asked is so; elsewhere: it is not this store's. */
+/* Responds with a summary of each requested chat. With `elsewhere`, reports that the chats are on another shard. */
 static void tell_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask, bool elsewhere)
 {
     Mesh__Summary summaries[16];
@@ -74,7 +74,7 @@ static void tell_fault(fixture *f, mesh_peer store, uint64_t corr, uint32_t code
     say(f, store, &msg);
 }
 
-/* "name" of those that are known, "?" of the others, in the order of the list. */
+/* Checks the list. `known` has one character per chat: '?' if it is unavailable, otherwise 'n'. */
 static void expect_list(Mesh__Summary *const *list, size_t n, char *const *chats, const char *known)
 {
     assert_int_equal(n, strlen(known));
@@ -97,9 +97,9 @@ static void expect_answer(fixture *f, char *const *chats, const char *known)
     assert_int_equal(metric_of(f, "parley_router_inflight"), 0);
 }
 
-/* ---- the tests ---- */
+/* ---- tests ---- */
 
-TEST_WITH(all_shards_are_asked_at_once, shards_fixture_setup, router_teardown)
+TEST_WITH(all_shards_are_queried_in_parallel, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 2), chat_at(f, 0), shards_fixture_id(f, "g:", 2, 1), chat_at(f, 1) };
@@ -116,13 +116,13 @@ TEST_WITH(all_shards_are_asked_at_once, shards_fixture_setup, router_teardown)
     tell_heads(f, S0A, zero, false);
     expect_answer(f, chats, "nnnn");
     assert_int_equal(metric_of(f, "parley_router_listed_unavailable_total"), 0);
-    tell_heads(f, S0A, zero, false); /* doubled: nobody waits */
+    tell_heads(f, S0A, zero, false); /* a duplicate response is ignored */
     assert_int_equal(f->n_sent, 0);
-    list_of(f, TTL_MS, 0, chats, 0); /* of no shard */
+    list_of(f, TTL_MS, 0, chats, 0); /* an empty list needs no shard */
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->n_chats, 0);
 }
 
-TEST_WITH(a_silent_shard_is_not_waited_for, shards_fixture_setup, router_teardown)
+TEST_WITH(unresponsive_shard_times_out_and_its_chats_are_unavailable, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 1), chat_at(f, 0), shards_fixture_id(f, "d:", 0, 0), chat_at(f, 2) };
@@ -143,8 +143,8 @@ TEST_WITH(a_silent_shard_is_not_waited_for, shards_fixture_setup, router_teardow
     assert_int_equal(f->n_sent, 0);
 }
 
-/* The list is there well before whoever asked has given it up. */
-TEST_WITH(the_second_step_has_half_of_what_is_left, shards_fixture_setup, router_teardown)
+/* The list must arrive well before the requester times out. */
+TEST_WITH(summary_requests_get_half_of_the_remaining_time, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0) };
@@ -154,12 +154,12 @@ TEST_WITH(the_second_step_has_half_of_what_is_left, shards_fixture_setup, router
     assert_int_equal(count(f, MESH__MSG__BODY_CHAT_LIST), 0);
     pass(f, 1);
     expect_answer(f, chats, "?");
-    ask_list(f, 1000, 0); /* without the user's own shard there is no list */
+    ask_list(f, 1000, 0); /* the request fails if the user's own shard does not respond */
     pass(f, 1000);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
 }
 
-TEST_WITH(a_shard_that_is_down_is_known_at_once, shards_fixture_setup, router_teardown)
+TEST_WITH(chats_of_a_down_shard_are_unavailable_without_waiting, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 2), chat_at(f, 1) };
@@ -171,7 +171,7 @@ TEST_WITH(a_shard_that_is_down_is_known_at_once, shards_fixture_setup, router_te
     expect_answer(f, chats, "?");
 }
 
-TEST_WITH(a_fault_marks_only_what_was_asked_there, shards_fixture_setup, router_teardown)
+TEST_WITH(shard_error_marks_only_its_own_chats_unavailable, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
@@ -182,8 +182,8 @@ TEST_WITH(a_fault_marks_only_what_was_asked_there, shards_fixture_setup, router_
     expect_answer(f, chats, "?n");
 }
 
-/* A chat whose slot is on its way is asked for again, and in the end not waited for either. */
-TEST_WITH(a_chat_on_its_way_is_asked_for_again, shards_fixture_setup, router_teardown)
+/* A chat whose slot is being moved is requested again, until the usual timeout. */
+TEST_WITH(chat_in_a_moving_slot_is_requested_again, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
@@ -204,7 +204,7 @@ TEST_WITH(a_chat_on_its_way_is_asked_for_again, shards_fixture_setup, router_tea
     }
 }
 
-TEST_WITH(a_new_device_is_welcomed_without_them, shards_fixture_setup, router_teardown)
+TEST_WITH(resync_completes_without_an_unresponsive_shard, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
@@ -229,7 +229,7 @@ TEST_WITH(a_new_device_is_welcomed_without_them, shards_fixture_setup, router_te
     tell_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, chats, 2);
     tell_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
     hello.corr = 10;
-    say(f, EDGE, &hello); /* the edge asks again: it wants to hear the same answer */
+    say(f, EDGE, &hello); /* the edge retries and waits for the same response */
     assert_int_equal(f->n_sent, 0);
     pass(f, ROUTER_LIST_WAIT_MS);
     const Mesh__Msg *welcome = router_only(f, EDGE, MESH__MSG__BODY_ATTACHED);
@@ -239,7 +239,7 @@ TEST_WITH(a_new_device_is_welcomed_without_them, shards_fixture_setup, router_te
     expect_list(welcome->attached->chats, welcome->attached->n_chats, chats, "?n");
 }
 
-/* Of this chat n summaries, each with an entry. */
+/* Responds with n summaries of the same chat, each with an entry. */
 static void tell_many(fixture *f, mesh_peer store, uint64_t corr, char *chat, size_t n)
 {
     Mesh__Entry last = MESH__ENTRY__INIT;
@@ -258,8 +258,8 @@ static void tell_many(fixture *f, mesh_peer store, uint64_t corr, char *chat, si
     say(f, store, &msg);
 }
 
-/* Each answer is what one message may be, and all of them together are more. */
-TEST_WITH(an_answer_has_only_what_was_asked, shards_fixture_setup, router_teardown)
+/* Each response fits in one message, but together they exceed the limit. */
+TEST_WITH(duplicate_and_unrequested_summaries_are_dropped, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     const size_t n = 4000;
@@ -268,14 +268,14 @@ TEST_WITH(an_answer_has_only_what_was_asked, shards_fixture_setup, router_teardo
     Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
     Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
     Mesh__Msg *two = router_only(f, S2, MESH__MSG__BODY_HEADS);
-    tell_many(f, S1, one->corr, chats[1], n);                         /* over and over */
-    tell_many(f, S2, two->corr, shards_fixture_id(f, "g:", 2, 1), n); /* not asked for */
+    tell_many(f, S1, one->corr, chats[1], n);                         /* duplicates */
+    tell_many(f, S2, two->corr, shards_fixture_id(f, "g:", 2, 1), n); /* not requested */
     tell_heads(f, S0A, zero, false);
     expect_answer(f, chats, "nn");
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 2 * n - 1);
 }
 
-TEST_WITH(rows_are_ids_and_each_once, shards_fixture_setup, router_teardown)
+TEST_WITH(invalid_duplicate_and_excess_rows_are_dropped, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     enum { N = 203 };
@@ -301,7 +301,7 @@ TEST_WITH(rows_are_ids_and_each_once, shards_fixture_setup, router_teardown)
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 3);
 }
 
-/* One summary of each of these two chats, the first of shard 1, with such entries. */
+/* Lists two chats, on shards 1 and 0, with these last entries. Returns the summaries that the edge receives. */
 static Mesh__Summary **tell_long(fixture *f, Mesh__Entry *first, Mesh__Entry *second, char *name)
 {
     char *chats[] = { chat_at(f, 1), chat_at(f, 0) };
@@ -329,8 +329,8 @@ static Mesh__Summary **tell_long(fixture *f, Mesh__Entry *first, Mesh__Entry *se
     return list->chats;
 }
 
-/* Each is within a page's bytes, both are not: of the later one comes a preview. */
-TEST_WITH(a_list_is_bounded_in_bytes, shards_fixture_setup, router_teardown)
+/* Each entry fits in a page, but both do not, so the second is truncated to a preview. */
+TEST_WITH(chat_list_is_limited_in_bytes, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     enum { BYTES = 200001 };
@@ -342,19 +342,19 @@ TEST_WITH(a_list_is_bounded_in_bytes, shards_fixture_setup, router_teardown)
     }
     Mesh__Summary **list = tell_long(f, &entry, &entry, "its name");
     assert_int_equal(list[0]->last->body.len, BYTES);
-    assert_int_equal(list[1]->last->body.len, 255); /* 256 would be within a character */
+    assert_int_equal(list[1]->last->body.len, 255); /* 256 would split a character */
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 0);
     entry.body.len = BYTES;
     char *name = mesh_arena_alloc(f->arena, 4000);
     memset(name, 'n', 3999);
-    list = tell_long(f, &entry, &entry, name); /* no store has such a name */
+    list = tell_long(f, &entry, &entry, name); /* longer than any valid name */
     assert_false(list[0]->unavailable);
     assert_true(list[1]->unavailable);
     assert_string_equal(list[1]->name, "");
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
 }
 
-TEST_WITH(a_list_is_bounded_in_elements, shards_fixture_setup, router_teardown)
+TEST_WITH(chat_list_is_limited_in_elements, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -388,8 +388,9 @@ static void ask_many(fixture *f, char *chat, unsigned n)
     mesh_buf_fini(&packed);
 }
 
-/* What waits for a shard fills its part of the table and all that is common; the others still have theirs. */
-TEST_WITH(a_dead_shard_leaves_room_for_the_others, shards_fixture_setup, router_teardown)
+/* Requests for one shard fill its reserved part of the in-flight table and the shared part. The other shards keep their
+ * reserved parts. */
+TEST_WITH(stalled_shard_leaves_inflight_capacity_for_the_others, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     const unsigned sure = ROUTER_INFLIGHT_MAX / 2 / SHARDS;
@@ -403,7 +404,7 @@ TEST_WITH(a_dead_shard_leaves_room_for_the_others, shards_fixture_setup, router_
     expect_list(router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->chats, 2, chats, "?n");
     ask_many(f, chats[1], sure - 1);
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
-    list_of(f, TTL_MS, 0, chats, 2); /* its first step has the last place, so the second has none */
+    list_of(f, TTL_MS, 0, chats, 2); /* the first step uses the last entry, so the second step is rejected */
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     assert_int_equal(metric_of(f, "parley_router_busy_total"), 3);
 }

@@ -1,4 +1,4 @@
-/* An operator's commands at a router. */
+/* Tests how a router handles operator commands. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -19,7 +19,7 @@ typedef struct rig {
     router_command *commands;
     mesh_out *out;
     mesh_arena *arena;
-    mesh_peer to; /* of the last message */
+    mesh_peer to; /* recipient of the last message */
     Mesh__Msg *msg;
 } rig;
 
@@ -50,7 +50,7 @@ static int teardown(void **state)
     return 0;
 }
 
-/* The one message that was sent; false: none. */
+/* Reads the only message that was sent. Returns false if there is none. */
 static bool sent(rig *r)
 {
     mesh_buf frame;
@@ -90,14 +90,14 @@ static bool answer(rig *r, mesh_peer from, uint64_t corr)
     return router_command_answer(r->commands, from, &msg, r->out);
 }
 
-TEST_WITH(an_edge_is_asked_and_its_answer_goes_back, setup, teardown)
+TEST_WITH(stats_request_is_relayed_to_the_edge_and_back, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 77));
     assert_int_equal(r->to, EDGE1);
     assert_int_equal(r->msg->body_case, MESH__MSG__BODY_STATS);
     uint64_t corr = r->msg->corr;
-    assert_false(answer(r, EDGE2, corr)); /* another's */
+    assert_false(answer(r, EDGE2, corr)); /* from the wrong edge */
     assert_false(answer(r, EDGE1, corr + 1));
     assert_false(answer(r, EDGE1, 0));
     assert_true(answer(r, EDGE1, corr));
@@ -105,10 +105,10 @@ TEST_WITH(an_edge_is_asked_and_its_answer_goes_back, setup, teardown)
     assert_int_equal(r->to, OPERATOR);
     assert_int_equal(r->msg->corr, 77);
     assert_string_equal(r->msg->stats_text->text, "x 1\n");
-    assert_false(answer(r, EDGE1, corr)); /* once */
+    assert_false(answer(r, EDGE1, corr)); /* a duplicate is ignored */
 }
 
-TEST_WITH(a_drain_goes_to_the_edge_or_to_the_router, setup, teardown)
+TEST_WITH(drain_applies_to_the_edge_or_the_router, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_DRAIN, "edge1", 5));
@@ -129,17 +129,17 @@ static void refused(rig *r, Mesh__OperateOp op, const char *node, mesh_fault cod
     assert_int_equal(r->msg->corr, 9);
 }
 
-TEST_WITH(what_cannot_be_is_refused, setup, teardown)
+TEST_WITH(invalid_commands_are_rejected, setup, teardown)
 {
     rig *r = *state;
-    refused(r, MESH__OPERATE_OP__OPERATE_STATS, "edge2", FAULT_UNAVAILABLE); /* it is not up */
+    refused(r, MESH__OPERATE_OP__OPERATE_STATS, "edge2", FAULT_UNAVAILABLE); /* edge2 is down */
     refused(r, MESH__OPERATE_OP__OPERATE_STATS, "router1", FAULT_NOT_FOUND);
     refused(r, MESH__OPERATE_OP__OPERATE_DRAIN, "", FAULT_NOT_FOUND);
     refused(r, MESH__OPERATE_OP__OPERATE_DRAIN, "operator", FAULT_NOT_FOUND);
     refused(r, MESH__OPERATE_OP__OPERATE_REMOVE, "edge1", FAULT_UNKNOWN_TYPE);
 }
 
-TEST_WITH(only_so_many_are_remembered, setup, teardown)
+TEST_WITH(pending_commands_are_limited, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 1));
@@ -151,8 +151,8 @@ TEST_WITH(only_so_many_are_remembered, setup, teardown)
     assert_true(answer(r, EDGE1, first + 1));
 }
 
-/* The operator went away before the answer came. */
-TEST_WITH(nobody_is_told_who_is_gone, setup, teardown)
+/* The operator disconnects before the response arrives. */
+TEST_WITH(response_for_a_disconnected_operator_is_dropped, setup, teardown)
 {
     rig *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 1));

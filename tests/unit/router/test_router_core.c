@@ -1,5 +1,5 @@
 
-/* The router core, driven by hand: the test is the edge and the store. */
+/* Tests the router core: forwarding, deadlines, limits and attaches. The test acts as the edges and the store. */
 #include "tests/fixtures/router/router.h"
 #include "tests/fixtures/router/router_steps.h"
 
@@ -38,11 +38,11 @@ TEST_WITH(request_is_forwarded_and_answered, steps_setup, router_teardown)
     assert_int_equal(back->corr, 42);
     assert_int_equal(back->trace, 9);
     assert_int_equal(back->sent->seq, 7);
-    say(f, STORE1, &answer); /* late and doubled: nobody waits */
+    say(f, STORE1, &answer); /* a duplicate response is ignored */
     assert_int_equal(f->n_sent, 0);
 }
 
-TEST_WITH(deadline_and_store_down_answer_unavailable, steps_setup, router_teardown)
+TEST_WITH(timeout_or_down_store_returns_unavailable, steps_setup, router_teardown)
 {
     fixture *f = *state;
     send_request(f, 42);
@@ -54,9 +54,9 @@ TEST_WITH(deadline_and_store_down_answer_unavailable, steps_setup, router_teardo
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_SEND)->corr;
     router_core_down(f->core, STORE1, f->now, f->out);
     router_collect(f);
-    assert_int_equal(f->n_sent, 0); /* it may be back in time */
+    assert_int_equal(f->n_sent, 0); /* the store may recover before the deadline */
     send_request(f, 44);
-    expect_fault(f, EDGE1, 44, FAULT_UNAVAILABLE); /* nobody is there, and nobody to take over */
+    expect_fault(f, EDGE1, 44, FAULT_UNAVAILABLE); /* the shard's only store is down */
     f->now.mono += 100;
     router_core_up(f->core, STORE1, 7, f->now, f->out);
     router_collect(f);
@@ -81,8 +81,8 @@ static void ask_with_ttl(fixture *f, uint64_t corr, uint32_t ttl_ms)
     say(f, EDGE1, &msg);
 }
 
-/* The earlier of what the edge gives and what the router allows, whatever the order they came in. */
-TEST_WITH(deadlines_are_the_askers, steps_setup, router_teardown)
+/* The deadline is the earlier of the edge's TTL and the router's limit, regardless of arrival order. */
+TEST_WITH(requests_expire_at_their_own_deadlines, steps_setup, router_teardown)
 {
     static const struct {
         uint32_t ttl_ms;
@@ -90,7 +90,7 @@ TEST_WITH(deadlines_are_the_askers, steps_setup, router_teardown)
     } asks[] = { { 0, 5000 }, { 300, 300 }, { 60000, 5000 }, { 100, 100 }, { 200, 200 }, { 100, 100 }, { 1, 1 } };
     static const struct {
         mesh_ms at;
-        size_t n; /* answered then */
+        size_t n; /* number of requests that expire at that time */
         uint64_t first, last;
     } ends[] = { { 1, 1, 7, 7 },   { 99, 0, 0, 0 },  { 100, 2, 4, 6 },
                  { 299, 1, 5, 5 }, { 300, 1, 2, 2 }, { 5000, 2, 1, 3 } };
@@ -117,14 +117,14 @@ TEST_WITH(deadlines_are_the_askers, steps_setup, router_teardown)
             assert_int_equal(seen[n - 1], ends[i].last);
         }
         if (i == 1) {
-            assert_int_equal(next, start + 100); /* the loop comes back for the next one */
+            assert_int_equal(next, start + 100); /* the next turn is due at the next deadline */
         }
     }
     assert_true(router_core_turn(f->core, f->now, f->out) > f->now.mono);
 }
 
-/* An edge asks again after its two seconds; the attach that is on its way must be there still. */
-TEST_WITH(an_attach_outlives_its_asker, steps_setup, router_teardown)
+/* An edge retries after two seconds. The first attach must still be in flight then. */
+TEST_WITH(attach_outlives_the_edge_timeout, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Attach body = MESH__ATTACH__INIT;
@@ -147,7 +147,7 @@ TEST_WITH(an_attach_outlives_its_asker, steps_setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
 }
 
-TEST_WITH(inflight_is_bounded, steps_setup, router_teardown)
+TEST_WITH(inflight_requests_are_limited, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint64_t i = 1; i <= ROUTER_INFLIGHT_MAX; i++) {
@@ -159,8 +159,8 @@ TEST_WITH(inflight_is_bounded, steps_setup, router_teardown)
     expect_fault(f, EDGE1, 99999, FAULT_BUSY);
 }
 
-/* Parcels of half a megabyte, none of them answered by the users' store. */
-TEST_WITH(held_deliveries_are_bounded, steps_setup, router_teardown)
+/* Sends deliveries of 512 KiB each, to which the recipients' store does not respond. */
+TEST_WITH(pending_deliveries_are_limited_in_bytes, steps_setup, router_teardown)
 {
     fixture *f = *state;
     const size_t size = 512 * 1024;
@@ -185,16 +185,16 @@ TEST_WITH(held_deliveries_are_bounded, steps_setup, router_teardown)
         full = count(f, MESH__MSG__BODY_DELIVERED) > 0;
         corr = full ? corr : router_only(f, STORE1, MESH__MSG__BODY_APPEND)->corr;
     }
-    assert_int_equal(fits, ROUTER_DELIVER_BYTES_MAX / size - 1); /* each is a little more than its body */
+    assert_int_equal(fits, ROUTER_DELIVER_BYTES_MAX / size - 1); /* each is slightly larger than its body */
     Mesh__Delivered *refused = router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered;
     assert_true(refused->retry && refused->item == fits + 1);
-    steps_appended(f, corr, MESH__APPEND_STATE__APPEND_DONE, 1, 0); /* one is done: there is room for one */
+    steps_appended(f, corr, MESH__APPEND_STATE__APPEND_DONE, 1, 0); /* frees capacity for one more */
     say(f, STORE1, &msg);
     router_only(f, STORE1, MESH__MSG__BODY_APPEND);
     free(entry.body.data);
 }
 
-TEST_WITH(sessions_are_bounded, steps_setup, router_teardown)
+TEST_WITH(sessions_are_limited, steps_setup, router_teardown)
 {
     fixture *f = *state;
     router_core_destroy(&f->core);
@@ -226,7 +226,7 @@ TEST_WITH(sessions_are_bounded, steps_setup, router_teardown)
     router_only(f, STORE1, MESH__MSG__BODY_ATTACH);
 }
 
-TEST_WITH(slow_attach_is_asked_once_and_answered_to_the_last_asker, steps_setup, router_teardown)
+TEST_WITH(retried_attach_is_sent_once_and_answered_to_the_last_request, steps_setup, router_teardown)
 {
     fixture *f = *state;
     uint64_t corr = steps_attach_ask(f, EDGE1, 1, "phone", 10)->corr;
@@ -246,7 +246,7 @@ TEST_WITH(slow_attach_is_asked_once_and_answered_to_the_last_asker, steps_setup,
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_ATTACHED)->corr, 777);
 }
 
-TEST_WITH(twenty_sessions_of_a_user_are_the_limit, steps_setup, router_teardown)
+TEST_WITH(user_is_limited_to_twenty_sessions, steps_setup, router_teardown)
 {
     fixture *f = *state;
     char device[16];
@@ -257,7 +257,7 @@ TEST_WITH(twenty_sessions_of_a_user_are_the_limit, steps_setup, router_teardown)
     }
     f->now.mono++;
     Mesh__Msg *ask = steps_attach_ask(f, EDGE2, 99, "one-more", 10);
-    assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0); /* its token may be revoked */
+    assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0); /* the new token is not validated yet */
     steps_attached(f, ask->corr, 99, 1, 10, 10, false);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
 }
@@ -274,7 +274,7 @@ TEST_WITH(later_hello_of_a_device_wins, steps_setup, router_teardown)
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_LIVE)->live->n_targets, 1);
 }
 
-/* A hello of bob's phone; its socket is of this age. */
+/* Sends an attach for bob's phone. age_ms is the age of its socket. */
 static void hello(fixture *f, mesh_peer edge, uint64_t session, uint64_t attempt, uint64_t age_ms, uint64_t generation)
 {
     Mesh__Attach body = MESH__ATTACH__INIT;
@@ -293,22 +293,22 @@ static void hello(fixture *f, mesh_peer edge, uint64_t session, uint64_t attempt
     say(f, edge, &msg);
 }
 
-/* A socket that was let go of reached a stuck edge after the one that its client opened next. */
-TEST_WITH(higher_attempt_wins_whatever_the_ages, steps_setup, router_teardown)
+/* A stalled edge can accept an abandoned socket after the socket that the client opened next. */
+TEST_WITH(higher_attempt_wins_regardless_of_socket_age, steps_setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 7, 3000, 0);
     Mesh__Msg *ask = router_only(f, STORE1, MESH__MSG__BODY_ATTACH);
     assert_int_equal(ask->attach->attempt, 7);
     steps_attached(f, ask->corr, 1, 1, 10, 10, false);
-    hello(f, EDGE2, 2, 6, 0, 0); /* an older one on a newer socket */
+    hello(f, EDGE2, 2, 6, 0, 0); /* an older attempt on a newer socket */
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
     expect_fault(f, EDGE2, 502, FAULT_REPLACED);
     assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0);
-    hello(f, EDGE2, 3, 8, 9000, 0); /* a newer one on an older socket */
+    hello(f, EDGE2, 3, 8, 9000, 0); /* a newer attempt on an older socket */
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 2, 10, 10, false);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
-    hello(f, EDGE1, 1, 7, 0, 1); /* the same session again keeps its number */
+    hello(f, EDGE1, 1, 7, 0, 1); /* a session that attaches again keeps its attempt number */
     expect_fault(f, EDGE1, 501, FAULT_REPLACED);
 }
 
@@ -331,7 +331,7 @@ TEST_WITH(a_revoked_hello_does_not_replace_a_session_that_is_attaching, steps_se
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACHED), 1);
 }
 
-TEST_WITH(equal_or_absent_attempts_go_by_age, steps_setup, router_teardown)
+TEST_WITH(socket_age_decides_if_attempts_are_equal_or_absent, steps_setup, router_teardown)
 {
     fixture *f = *state;
     hello(f, EDGE1, 1, 7, 4 * ROUTER_AGE_ERROR_MS, 0);
@@ -342,15 +342,16 @@ TEST_WITH(equal_or_absent_attempts_go_by_age, steps_setup, router_teardown)
     hello(f, EDGE1, 3, 0, 0, 0);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_REPLACED)->replaced->session, 2);
-    hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0); /* the one that is here has no number, and may be older still */
+    /* the current session has no attempt number and may be even older */
+    hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0);
     expect_fault(f, EDGE2, 504, FAULT_BUSY);
     hello(f, EDGE1, 3, 0, 100, 3);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
-    hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0); /* both have said it twice */
+    hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0); /* both have now reported their age twice */
     expect_fault(f, EDGE2, 504, FAULT_REPLACED);
 }
 
-TEST_WITH(resync_brings_the_chats_before_anything_else, steps_setup, router_teardown)
+TEST_WITH(resync_sends_the_chat_list_before_live_entries, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__Msg *ask = steps_attach_ask(f, EDGE1, 1, "phone", 0);
@@ -389,7 +390,7 @@ TEST_WITH(resync_brings_the_chats_before_anything_else, steps_setup, router_tear
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_READ)->inbox_read->after, 40);
 }
 
-TEST_WITH(ring_change_drops_what_moved, steps_setup, router_teardown)
+TEST_WITH(ring_change_rejects_users_of_moved_slots, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -397,7 +398,7 @@ TEST_WITH(ring_change_drops_what_moved, steps_setup, router_teardown)
     bool mine = false;
     Mesh__Msg *append = steps_deliver(f, 900, 5);
     mine = append != NULL;
-    if (!mine) { /* the slot went to router2: the outbox is to go by the newer ring */
+    if (!mine) { /* the slot moved to router2, so the outbox must retry with the new ring */
         assert_true(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
     } else {
         steps_appended(f, append->corr, MESH__APPEND_STATE__APPEND_DONE, 11, 0);
@@ -427,7 +428,7 @@ TEST_WITH(ring_change_drops_what_moved, steps_setup, router_teardown)
     assert_int_equal(owned + refused, 200);
 }
 
-TEST_WITH(lost_edge_takes_its_sessions_along, steps_setup, router_teardown)
+TEST_WITH(sessions_of_a_disconnected_edge_are_removed, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -459,7 +460,7 @@ TEST_WITH(malformed_messages_change_nothing, steps_setup, router_teardown)
     expect_fault(f, EDGE1, 6, FAULT_MALFORMED);
 }
 
-TEST_WITH(leaving_gives_up_the_lease_and_ends, steps_setup, router_teardown)
+TEST_WITH(leaving_router_releases_its_lease_and_stops, steps_setup, router_teardown)
 {
     fixture *f = *state;
     router_core_leave(f->core, f->now, f->out);

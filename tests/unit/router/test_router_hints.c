@@ -1,4 +1,4 @@
-/* A router's hints: whom it asks about, what it tells whom, and when. */
+/* Tests the router's hints (focus and typing indicators): membership checks, recipients and timing. */
 #include "mesh/link/hint_socket.h"
 #include "router/focus.h"
 #include "router/hints.h"
@@ -31,7 +31,7 @@ static void send_typing(fixture *f, mesh_peer edge, uint64_t session, const char
     say(f, edge, &msg);
 }
 
-/* The store answers a question: the user is one of so many members; 0: none. */
+/* Responds to a membership check with the member count. 0 means that the user is not a member. */
 static void send_members(fixture *f, uint64_t corr, uint32_t members)
 {
     Mesh__MemberList list = MESH__MEMBER_LIST__INIT;
@@ -45,16 +45,15 @@ static void send_members(fixture *f, uint64_t corr, uint32_t members)
     say(f, STORE1, msg);
 }
 
-/* Time passes; what the router asks stays in f->sent. */
+/* Advances the clock and returns the number of membership checks sent. They stay in f->sent. */
 static size_t questions(fixture *f, mesh_ms ms)
 {
     pass(f, ms);
     return count(f, MESH__MSG__BODY_MEMBERS);
 }
 
-/* Time passes, and the loop comes when it is asked to. The frames of hints of that time are in f->sent. Returns how
- * many.
- */
+/* Advances the clock, running the hint timer whenever it is due. Returns the number of hint frames, which stay in
+ * f->sent. */
 static size_t hints(fixture *f, mesh_ms ms)
 {
     mesh_ms end = f->now.mono + ms;
@@ -68,7 +67,7 @@ static size_t hints(fixture *f, mesh_ms ms)
     return f->n_sent;
 }
 
-/* A session of a member, which was told the present state. */
+/* Focuses a member's session on the chat and waits until it receives the current state. */
 static void open_chat(fixture *f, mesh_peer edge, uint64_t session, const char *user, uint32_t members)
 {
     send_focus(f, edge, session, user, false);
@@ -77,7 +76,7 @@ static void open_chat(fixture *f, mesh_peer edge, uint64_t session, const char *
     assert_true(hints(f, ROUTER_HINTS_MS) > 0);
 }
 
-/* How often this edge was told who types, in the frames that were just collected. */
+/* Counts the typing updates for this edge in the collected frames. */
 static size_t times_told(const fixture *f, mesh_peer edge, const Mesh__TypingNow **last_p)
 {
     size_t n = 0;
@@ -98,7 +97,7 @@ static const Mesh__TypingNow *only_typing(fixture *f, mesh_peer edge)
     return typing;
 }
 
-TEST_WITH(store_is_asked_once_for_a_while, steps_setup, router_teardown)
+TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
 {
     fixture *f = *state;
     send_focus(f, EDGE1, 1, "default/ann", false);
@@ -106,11 +105,11 @@ TEST_WITH(store_is_asked_once_for_a_while, steps_setup, router_teardown)
     const Mesh__Msg *ask = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS);
     assert_string_equal(ask->members->user, "default/ann");
     assert_string_equal(ask->members->chat, CHAT);
-    assert_int_equal(hints(f, ROUTER_HINTS_MS), 1); /* empty: nobody has said yet that she is a member */
+    assert_int_equal(hints(f, ROUTER_HINTS_MS), 1); /* an empty frame, because her membership is not confirmed yet */
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_HINTS)->hints->n_typing, 0);
     uint64_t corr = ask->corr;
     send_members(f, corr, 3);
-    for (int i = 0; i < 10; i++) { /* the edge has missed something, and says it again */
+    for (int i = 0; i < 10; i++) { /* the edge repeats the focus after a lost frame */
         send_focus(f, EDGE1, 1, "default/ann", false);
         assert_int_equal(questions(f, 0), 0);
         assert_int_equal(hints(f, ROUTER_HINTS_MS), 1);
@@ -118,11 +117,11 @@ TEST_WITH(store_is_asked_once_for_a_while, steps_setup, router_teardown)
     }
     assert_int_equal(questions(f, ROUTER_FOCUS_GOOD_MS), 1);
     send_typing(f, EDGE1, 1, "default/ann", false);
-    assert_int_equal(hints(f, 0), 1); /* she still is a member, until the store says otherwise */
+    assert_int_equal(hints(f, 0), 1); /* she remains a member while the check is pending */
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
-TEST_WITH(who_is_no_member_is_forgotten, steps_setup, router_teardown)
+TEST_WITH(focus_of_a_non_member_is_removed, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 3);
@@ -141,7 +140,7 @@ TEST_WITH(who_is_no_member_is_forgotten, steps_setup, router_teardown)
     }
 }
 
-TEST_WITH(one_numbered_frame_for_each_edge_and_tick, steps_setup, router_teardown)
+TEST_WITH(each_edge_gets_one_numbered_frame_per_tick, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 3);
@@ -149,9 +148,9 @@ TEST_WITH(one_numbered_frame_for_each_edge_and_tick, steps_setup, router_teardow
     open_chat(f, EDGE2, 3, "default/cyd", 3);
     hints(f, ROUTER_HINTS_BEAT_MS);
     send_typing(f, EDGE1, 1, "default/ann", false);
-    assert_int_equal(hints(f, 0), 2); /* after a quiet time at once */
+    assert_int_equal(hints(f, 0), 2); /* sent immediately after an idle period */
     uint64_t last = router_only(f, EDGE2, MESH__MSG__BODY_HINTS)->hints->number;
-    for (int i = 0; i < 5; i++) { /* many steps, one state */
+    for (int i = 0; i < 5; i++) { /* several changes are merged into one update */
         send_typing(f, EDGE1, 1, "default/ann", i % 2 != 0);
         send_typing(f, EDGE2, 3, "default/cyd", false);
     }
@@ -168,13 +167,13 @@ TEST_WITH(one_numbered_frame_for_each_edge_and_tick, steps_setup, router_teardow
     assert_int_equal(typing->to[0] + typing->to[1], 5);
     assert_int_equal(typing->n_sessions, 2);
     assert_int_equal(only_typing(f, EDGE1)->n_to, 1);
-    for (int i = 0; i < 3; i++) { /* without news one each second, so that a lost frame is noticed */
+    for (int i = 0; i < 3; i++) { /* a heartbeat every second lets the edge detect lost frames */
         assert_int_equal(hints(f, ROUTER_HINTS_BEAT_MS - 1), 0);
         assert_int_equal(hints(f, 1), 2);
         assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_HINTS)->hints->number, last + 2 + (uint64_t)i);
     }
     down(f, EDGE2);
-    assert_int_equal(hints(f, ROUTER_HINTS_BEAT_MS), 1); /* nobody looks there any more */
+    assert_int_equal(hints(f, ROUTER_HINTS_BEAT_MS), 1); /* EDGE2 has no focused sessions left */
     router_only(f, EDGE1, MESH__MSG__BODY_HINTS);
     up(f, EDGE2);
     open_chat(f, EDGE2, 9, "default/bob", 3);
@@ -217,7 +216,7 @@ TEST_WITH(typing_ends_after_5_s_or_with_the_message, steps_setup, router_teardow
     }
 }
 
-TEST_WITH(nobody_sees_them_type_who_must_answer_a_request, steps_setup, router_teardown)
+TEST_WITH(typing_is_hidden_while_a_message_request_is_pending, steps_setup, router_teardown)
 {
     fixture *f = *state;
     const Mesh__TypingNow *typing = NULL;
@@ -232,13 +231,13 @@ TEST_WITH(nobody_sees_them_type_who_must_answer_a_request, steps_setup, router_t
     say(f, STORE1, &answer);
     hints(f, ROUTER_HINTS_MS);
     send_typing(f, EDGE2, 2, "default/bob", false);
-    assert_int_equal(questions(f, 0), 1); /* he may have answered */
+    assert_int_equal(questions(f, 0), 1); /* he may have accepted the request by now */
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
     hints(f, ROUTER_HINTS_MS);
     assert_int_equal(times_told(f, EDGE1, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", false);
     hints(f, ROUTER_HINTS_MS);
-    assert_int_equal(times_told(f, EDGE2, &typing), 0); /* and he does not see the stranger type */
+    assert_int_equal(times_told(f, EDGE2, &typing), 0); /* he does not see the non-contact typing either */
     send_typing(f, EDGE1, 1, "default/ann", true);
     send_members(f, corr, 2);
     send_typing(f, EDGE2, 2, "default/bob", false);
@@ -246,7 +245,7 @@ TEST_WITH(nobody_sees_them_type_who_must_answer_a_request, steps_setup, router_t
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
-TEST_WITH(large_groups_have_none, steps_setup, router_teardown)
+TEST_WITH(large_groups_have_no_typing_indicators, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint32_t members = MESH_HINT_SOCKET_MEMBERS_MAX; members <= MESH_HINT_SOCKET_MEMBERS_MAX + 1; members++) {
@@ -258,7 +257,7 @@ TEST_WITH(large_groups_have_none, steps_setup, router_teardown)
     }
 }
 
-TEST_WITH(at_most_20_are_named, steps_setup, router_teardown)
+TEST_WITH(at_most_20_typing_users_are_listed, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint64_t i = 1; i <= ROUTER_TYPING_SHOWN + 5; i++) {
@@ -290,7 +289,7 @@ static void send_edit(fixture *f, Mesh__EditOp op, uint64_t corr)
     say(f, EDGE1, &msg);
 }
 
-TEST_WITH(removal_that_passes_by_ends_hints_at_once, steps_setup, router_teardown)
+TEST_WITH(removing_a_member_stops_their_hints_immediately, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
@@ -302,7 +301,7 @@ TEST_WITH(removal_that_passes_by_ends_hints_at_once, steps_setup, router_teardow
     const Mesh__TypingNow *nothing;
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
     assert_int_equal(times_told(f, EDGE2, &nothing), 0);
-    assert_int_equal(questions(f, 0), 0); /* the store does not know yet */
+    assert_int_equal(questions(f, 0), 0); /* the store has not applied the removal yet */
     Mesh__Sent sent = MESH__SENT__INIT;
     MESH_MSG(msg, SENT, sent, &sent);
     msg.corr = corr;
@@ -324,7 +323,7 @@ TEST_WITH(removal_that_passes_by_ends_hints_at_once, steps_setup, router_teardow
     }
 }
 
-TEST_WITH(questions_never_crowd_out_messages, steps_setup, router_teardown)
+TEST_WITH(membership_checks_in_flight_are_limited, steps_setup, router_teardown)
 {
     fixture *f = *state;
     for (uint64_t i = 1; i <= 2 * ROUTER_FOCUS_ASKS_MAX; i++) {
@@ -333,14 +332,14 @@ TEST_WITH(questions_never_crowd_out_messages, steps_setup, router_teardown)
     assert_int_equal(questions(f, 0), ROUTER_FOCUS_ASKS_MAX);
     uint64_t corr = f->sent[0].msg->corr;
     assert_int_equal(questions(f, 0), 0);
-    send_members(f, corr, 2); /* room for one more */
+    send_members(f, corr, 2); /* frees capacity for one more */
     assert_int_equal(questions(f, 0), 1);
     corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
     Mesh__Fault busy = MESH__FAULT__INIT;
     busy.code = FAULT_BUSY;
     MESH_MSG(msg, FAULT, fault, &busy);
     msg.corr = corr;
-    say(f, STORE1, &msg); /* a store that has too much to do is not asked more */
+    say(f, STORE1, &msg); /* the router backs off from an overloaded store */
     assert_int_equal(questions(f, ROUTER_FOCUS_PAUSE_MS - 1), 0);
     assert_int_equal(questions(f, 1), 1);
 }
@@ -350,7 +349,7 @@ TEST_WITH(ticks_get_longer_when_the_loop_is_late, steps_setup, router_teardown)
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
     mesh_ms shortest = ROUTER_HINTS_MS;
-    for (int late = 1; late >= 0; late--) { /* it has much to do, and then it has not */
+    for (int late = 1; late >= 0; late--) { /* first overloaded, then idle */
         for (int i = 0; i < 8; i++) {
             send_typing(f, EDGE1, 1, "default/ann", false);
             send_typing(f, EDGE1, 1, "default/ann", true);
@@ -363,7 +362,7 @@ TEST_WITH(ticks_get_longer_when_the_loop_is_late, steps_setup, router_teardown)
     }
 }
 
-TEST_WITH(what_does_not_fit_comes_with_the_next_frame, steps_setup, router_teardown)
+TEST_WITH(hints_that_do_not_fit_go_in_the_next_frame, steps_setup, router_teardown)
 {
     fixture *f = *state;
     enum { SESSIONS = ROUTER_HINTS_ELEMENTS + 100 };
@@ -382,13 +381,13 @@ TEST_WITH(what_does_not_fit_comes_with_the_next_frame, steps_setup, router_teard
     size_t told = 0;
     hints(f, 2 * ROUTER_HINTS_MS);
     assert_true(f->n_sent >= 2);
-    for (size_t i = 0; i < f->n_sent; i++) { /* mesh/wire.h has read each of them */
+    for (size_t i = 0; i < f->n_sent; i++) { /* each frame has passed the limits of mesh/wire.h */
         told += f->sent[i].msg->hints->n_typing > 0 ? f->sent[i].msg->hints->typing[0]->n_to : 0;
     }
     assert_int_equal(told, SESSIONS);
 }
 
-TEST_WITH(chats_that_have_left_are_forgotten, steps_setup, router_teardown)
+TEST_WITH(focus_is_removed_when_the_chat_moves_to_another_router, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
@@ -410,12 +409,12 @@ TEST_WITH(chats_that_have_left_are_forgotten, steps_setup, router_teardown)
     assert_int_equal(metric_of(f, "parley_router_focuses"), here);
 }
 
-TEST_WITH(nonsense_is_ignored, steps_setup, router_teardown)
+TEST_WITH(invalid_hints_are_ignored, steps_setup, router_teardown)
 {
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
-    send_typing(f, EDGE2, 2, "default/bob", false); /* has not opened it */
-    send_typing(f, EDGE1, 1, "default/bob", false); /* is not who opened it */
+    send_typing(f, EDGE2, 2, "default/bob", false); /* the session has no focus on the chat */
+    send_typing(f, EDGE1, 1, "default/bob", false); /* the session belongs to another user */
     send_focus(f, EDGE2, 3, "", false);
     hints(f, ROUTER_HINTS_BEAT_MS);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_HINTS)->hints->n_typing, 0);

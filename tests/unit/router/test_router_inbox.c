@@ -1,5 +1,5 @@
-/* How a router brings inbox entries to sessions: in turn, from memory or from the store, with credit. */
-/* The router core, driven by hand: the test is the edge and the store. */
+/* Tests how a router delivers inbox entries to sessions: in order, from memory or from the store, with credit-based
+ * flow control. */
 #include "tests/fixtures/router/router.h"
 #include "tests/fixtures/router/router_steps.h"
 
@@ -37,7 +37,7 @@ static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to, uint64_t
     say(f, STORE1, &msg);
 }
 
-TEST_WITH(live_entry_goes_out_in_turn, steps_setup, router_teardown)
+TEST_WITH(next_entry_is_delivered_live, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -52,7 +52,7 @@ TEST_WITH(live_entry_goes_out_in_turn, steps_setup, router_teardown)
     assert_int_equal(done->n_gaps, 0);
 }
 
-/* The store appended by itself where inbox_seq is not 0. */
+/* Delivers an entry to bob and cid. A nonzero inbox_seq means that the store has already appended it for that user. */
 static void deliver_to_two(fixture *f, uint64_t bob, uint64_t cid)
 {
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -74,7 +74,7 @@ static void deliver_to_two(fixture *f, uint64_t bob, uint64_t cid)
     say(f, STORE1, &msg);
 }
 
-TEST_WITH(what_the_store_appended_itself_goes_out_at_once, steps_setup, router_teardown)
+TEST_WITH(entry_appended_by_the_store_is_delivered_immediately, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -83,15 +83,15 @@ TEST_WITH(what_the_store_appended_itself_goes_out_at_once, steps_setup, router_t
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->targets[0]->inbox_seq, 11);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->era, f->era);
     assert_false(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
-    deliver_to_two(f, 11, 3); /* sent again: the session has moved on */
+    deliver_to_two(f, 11, 3); /* a duplicate: the session is already past it */
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
-    deliver_to_two(f, 13, 4); /* beyond its next: that is pulled at once */
+    deliver_to_two(f, 13, 4); /* a gap: the missing entries are read immediately */
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_READ)->inbox_read->after, 11);
 }
 
-TEST_WITH(only_who_lacks_it_is_appended_to, steps_setup, router_teardown)
+TEST_WITH(append_skips_users_who_already_have_the_entry, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -105,7 +105,7 @@ TEST_WITH(only_who_lacks_it_is_appended_to, steps_setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->targets[0]->inbox_seq, 11);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->n_gaps, 0);
 
-    f->era = 0; /* the inbox_seqs do not count */
+    f->era = 0; /* without an era, the inbox_seq values are ignored */
     deliver_to_two(f, 12, 4);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_APPEND)->append->n_users, 2);
 }
@@ -126,7 +126,7 @@ TEST_WITH(entry_beyond_next_is_pulled_in_order, steps_setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0); /* head reached */
 }
 
-TEST_WITH(gap_and_refusal_go_back_to_the_outbox, steps_setup, router_teardown)
+TEST_WITH(gap_and_rejection_are_reported_to_the_outbox, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_appended(f, steps_deliver(f, 900, 5)->corr, MESH__APPEND_STATE__APPEND_GAP, 0, 2);
@@ -138,7 +138,7 @@ TEST_WITH(gap_and_refusal_go_back_to_the_outbox, steps_setup, router_teardown)
     assert_true(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
 }
 
-TEST_WITH(doubled_append_only_raises_the_head, steps_setup, router_teardown)
+TEST_WITH(duplicate_append_only_raises_the_head, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -159,7 +159,7 @@ TEST_WITH(credit_pauses_a_session_that_does_not_ack, steps_setup, router_teardow
     steps_appended(f, steps_deliver(f, 999, 999)->corr, MESH__APPEND_STATE__APPEND_DONE, ROUTER_CREDIT + 1, 0);
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
     assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0);
-    ack(f, 1, ROUTER_CREDIT + 5); /* beyond what was sent: nothing moves */
+    ack(f, 1, ROUTER_CREDIT + 5); /* an ack beyond the sent entries is ignored */
     assert_int_equal(f->n_sent, 0);
     ack(f, 1, 200);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 200);
@@ -185,7 +185,7 @@ TEST_WITH(acks_are_one_at_a_time_and_cumulative, steps_setup, router_teardown)
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 9);
 }
 
-TEST_WITH(ack_that_failed_is_said_again, steps_setup, router_teardown)
+TEST_WITH(failed_ack_is_retried, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 0);
@@ -196,7 +196,7 @@ TEST_WITH(ack_that_failed_is_said_again, steps_setup, router_teardown)
     MESH_MSG(answer, FAULT, fault, &fault);
     answer.corr = router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->corr;
     say(f, STORE1, &answer);
-    assert_int_equal(count(f, MESH__MSG__BODY_INBOX_ACK), 0); /* not at once */
+    assert_int_equal(count(f, MESH__MSG__BODY_INBOX_ACK), 0); /* not immediately */
     size_t again = 0;
     for (mesh_ms end = f->now.mono + ROUTER_HEADS_MS; f->now.mono <= end; f->now.mono += 50) {
         router_core_turn(f->core, f->now, f->out);
@@ -206,7 +206,7 @@ TEST_WITH(ack_that_failed_is_said_again, steps_setup, router_teardown)
     assert_int_equal(again, 1);
 }
 
-TEST_WITH(another_era_means_resync, steps_setup, router_teardown)
+TEST_WITH(era_change_causes_a_resync, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -217,7 +217,7 @@ TEST_WITH(another_era_means_resync, steps_setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_RESYNC);
 }
 
-TEST_WITH(hole_in_a_page_is_not_asked_for_again_and_again, steps_setup, router_teardown)
+TEST_WITH(gap_in_a_page_causes_a_resync, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
@@ -227,8 +227,8 @@ TEST_WITH(hole_in_a_page_is_not_asked_for_again_and_again, steps_setup, router_t
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_RESYNC);
 }
 
-/* A group on one edge, larger than one Live may be. */
-TEST_WITH(many_targets_go_in_several_frames, steps_setup, router_teardown)
+/* A group on one edge has more sessions than fit in one Live message. */
+TEST_WITH(many_targets_are_split_across_messages, steps_setup, router_teardown)
 {
     fixture *f = *state;
     enum { USERS = 1500 };
@@ -286,7 +286,7 @@ TEST_WITH(many_targets_go_in_several_frames, steps_setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 2);
 }
 
-TEST_WITH(heads_are_repeated, steps_setup, router_teardown)
+TEST_WITH(inbox_heads_are_sent_periodically, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);

@@ -1,6 +1,6 @@
 
-/* Whom the router asks: the table by itself, and the core over a shard of three stores. The test is the edge and the
- * stores. */
+/* Tests leader tracking, in the leader table alone and in a router core with a shard of three stores. The test acts as
+ * the edge and the stores. */
 #include "tests/fixtures/router/retry.h"
 #include "tests/fixtures/router/router.h"
 
@@ -16,7 +16,7 @@ static void all_up(fixture *f)
     router_leaders_up(f->leaders, S3);
 }
 
-TEST_WITH(shards_are_the_configs, retry_fixture_table_setup, retry_fixture_table_teardown)
+TEST_WITH(shards_come_from_the_configuration, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     assert_int_equal(router_leaders_count(f->leaders), 2);
@@ -30,48 +30,48 @@ TEST_WITH(shards_are_the_configs, retry_fixture_table_setup, retry_fixture_table
     router_leaders_up(f->leaders, S2);
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 0);
-    router_leaders_up(f->leaders, S1); /* one that comes later changes nothing */
+    router_leaders_up(f->leaders, S1); /* a store that connects later does not change the target */
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     assert_int_equal(router_leaders_target(f->leaders, 7), MESH_NO_PEER);
 }
 
-TEST_WITH(a_hint_is_followed_if_it_can_be, retry_fixture_table_setup, retry_fixture_table_teardown)
+TEST_WITH(leader_hint_is_followed_if_usable, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     router_leaders_up(f->leaders, S1);
     router_leaders_up(f->leaders, S2);
     router_leaders_up(f->leaders, LONE);
-    router_leaders_refused(f->leaders, S1, S3, at(0)); /* down: the next one up */
+    router_leaders_refused(f->leaders, S1, S3, at(0)); /* S3 is down, so the next live store is used */
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     router_leaders_up(f->leaders, S3);
     router_leaders_refused(f->leaders, S2, S1, at(0));
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
-    router_leaders_refused(f->leaders, S1, S1, at(0)); /* itself */
+    router_leaders_refused(f->leaders, S1, S1, at(0)); /* the hint points to the sender */
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
-    router_leaders_refused(f->leaders, S2, LONE, at(0)); /* of another shard */
+    router_leaders_refused(f->leaders, S2, LONE, at(0)); /* the hint points to another shard */
     assert_int_equal(router_leaders_target(f->leaders, 0), S3);
     router_leaders_refused(f->leaders, S3, MESH_NO_PEER, at(0)); /* round robin */
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
-    router_leaders_refused(f->leaders, S3, S2, at(0)); /* is not asked any more */
+    router_leaders_refused(f->leaders, S3, S2, at(0)); /* S3 is no longer the target */
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
 }
 
-TEST_WITH(a_shard_is_full_when_a_majority_of_its_disks_is, retry_fixture_table_setup, retry_fixture_table_teardown)
+TEST_WITH(shard_is_full_when_a_majority_of_its_disks_are_full, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     all_up(f);
     router_leaders_up(f->leaders, LONE);
     assert_false(router_leaders_full(f->leaders, S1, true));
-    assert_false(router_leaders_full(f->leaders, S1, true)); /* the same one again */
+    assert_false(router_leaders_full(f->leaders, S1, true)); /* the same store counts once */
     assert_true(router_leaders_full(f->leaders, S3, true));
-    assert_true(router_leaders_full(f->leaders, S2, false)); /* it has room, and cannot lead alone */
+    assert_true(router_leaders_full(f->leaders, S2, false)); /* S2 has free space but is no majority */
     assert_true(router_leaders_full(f->leaders, LONE, true));
-    assert_int_equal(router_leaders_leading(f->leaders, S3, 5), MESH_OK); /* somebody made room */
+    assert_int_equal(router_leaders_leading(f->leaders, S3, 5), MESH_OK); /* space was freed */
     assert_false(router_leaders_full(f->leaders, S2, false));
     assert_false(router_leaders_full(f->leaders, S1, true));
 }
 
-TEST_WITH(pauses_double_and_a_success_ends_them, retry_fixture_table_setup, retry_fixture_table_teardown)
+TEST_WITH(backoff_doubles_and_resets_on_success, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     static const mesh_ms pauses[] = { 20, 40, 80, 160, 320, 500, 500 };
     fixture *f = *state;
@@ -81,7 +81,7 @@ TEST_WITH(pauses_double_and_a_success_ends_them, retry_fixture_table_setup, retr
         assert_int_equal(router_leaders_ready_at(f->leaders, 0), 1000 + pauses[i]);
     }
     mesh_peer target = router_leaders_target(f->leaders, 0);
-    router_leaders_answered(f->leaders, target == S1 ? S2 : S1); /* late, of one that was asked before */
+    router_leaders_answered(f->leaders, target == S1 ? S2 : S1); /* a late response from an earlier target */
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 1500);
     router_leaders_answered(f->leaders, target);
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 0);
@@ -90,12 +90,13 @@ TEST_WITH(pauses_double_and_a_success_ends_them, retry_fixture_table_setup, retr
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 2000 + FIRST_PAUSE);
 }
 
-TEST_WITH(down_and_silence_move_on, retry_fixture_table_setup, retry_fixture_table_teardown)
+TEST_WITH(target_changes_when_the_store_is_down_or_unresponsive, retry_fixture_table_setup,
+          retry_fixture_table_teardown)
 {
     fixture *f = *state;
     all_up(f);
     router_leaders_answered(f->leaders, S1);
-    router_leaders_down(f->leaders, S3, at(0)); /* not the one that leads */
+    router_leaders_down(f->leaders, S3, at(0)); /* not the leader */
     assert_true(router_leaders_known(f->leaders, 0));
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
     router_leaders_down(f->leaders, S1, at(0));
@@ -112,7 +113,7 @@ TEST_WITH(down_and_silence_move_on, retry_fixture_table_setup, retry_fixture_tab
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 0);
 }
 
-TEST_WITH(a_lone_store_stays_the_target, retry_fixture_table_setup, retry_fixture_table_teardown)
+TEST_WITH(only_store_of_a_shard_stays_the_target, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     router_leaders_up(f->leaders, LONE);
@@ -126,7 +127,7 @@ TEST_WITH(a_lone_store_stays_the_target, retry_fixture_table_setup, retry_fixtur
     assert_int_equal(router_leaders_target(f->leaders, 7), MESH_NO_PEER);
 }
 
-TEST_WITH(a_leader_of_an_old_term_is_not_believed, retry_fixture_table_setup, retry_fixture_table_teardown)
+TEST_WITH(leader_of_an_old_term_is_ignored, retry_fixture_table_setup, retry_fixture_table_teardown)
 {
     fixture *f = *state;
     all_up(f);
@@ -134,7 +135,7 @@ TEST_WITH(a_leader_of_an_old_term_is_not_believed, retry_fixture_table_setup, re
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     assert_int_equal(router_leaders_leading(f->leaders, S1, 3), MESH_STALE);
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
-    assert_int_equal(router_leaders_leading(f->leaders, S2, 4), MESH_OK); /* said again */
+    assert_int_equal(router_leaders_leading(f->leaders, S2, 4), MESH_OK); /* repeated */
     assert_int_equal(router_leaders_changes(f->leaders), 0);
     router_leaders_refused(f->leaders, S2, S1, at(0));
     assert_int_equal(router_leaders_leading(f->leaders, S3, 5), MESH_OK);
@@ -142,7 +143,7 @@ TEST_WITH(a_leader_of_an_old_term_is_not_believed, retry_fixture_table_setup, re
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 0);
     assert_int_equal(router_leaders_changes(f->leaders), 1);
     router_leaders_down(f->leaders, S1, at(0));
-    assert_int_equal(router_leaders_leading(f->leaders, S1, 9), MESH_STALE); /* is not there */
+    assert_int_equal(router_leaders_leading(f->leaders, S1, 9), MESH_STALE); /* S1 is down */
 }
 
 TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
@@ -153,7 +154,7 @@ TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
     retry_fixture_refuse(f, S1, corr, "s2");
     pass(f, FIRST_PAUSE);
     retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE);
-    retry_fixture_set_ring(f, S2, 1, corr); /* nothing new: the usual answer */
+    retry_fixture_set_ring(f, S2, 1, corr); /* the usual response, with an unchanged ring */
     retry_fixture_nothing(f, MESH__MSG__BODY_RING);
     retry_fixture_say_leading(f, S3, 0, 5);
     pass(f, 0);
@@ -167,8 +168,8 @@ TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
     retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE);
 }
 
-/* Only shard 0 makes rings. One with an epoch from nowhere would be the last that this router takes. */
-TEST_WITH(a_ring_of_a_broken_store_is_not_taken, retry_fixture_setup, router_teardown)
+/* Only shard 0 creates rings. After accepting an implausibly high epoch, the router would reject all later rings. */
+TEST_WITH(ring_from_a_faulty_store_is_rejected, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
@@ -181,8 +182,8 @@ TEST_WITH(a_ring_of_a_broken_store_is_not_taken, retry_fixture_setup, router_tea
     assert_int_equal(metric_of(f, "parley_router_ring_epoch"), 1 + MESH_RING_LEAP);
 }
 
-/* Nothing but the lease is asked, and nothing is answered. */
-TEST_WITH(the_lease_leaves_a_silent_store, retry_fixture_setup, router_teardown)
+/* The router sends only lease requests, and the store does not respond. */
+TEST_WITH(lease_moves_on_from_an_unresponsive_store, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     mesh_ms end = f->now.mono + ROUTER_TRY_MS + ROUTER_LEASE_RENEW_MS + FIRST_PAUSE;
@@ -196,20 +197,20 @@ TEST_WITH(the_lease_leaves_a_silent_store, retry_fixture_setup, router_teardown)
     assert_int_equal(to_s2, 1);
 }
 
-/* It has just opened its database, and the link was up all the time: nothing else would tell it. */
+/* A store that reopens its database while its link stays up has no other way to learn the ring. */
 TEST_WITH(a_store_with_an_old_ring_gets_the_new_one, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
     retry_fixture_set_ring(f, S1, 7, 0);
     retry_fixture_set_ring(f, LONE, 6, 0);
-    retry_fixture_set_ring(f, LONE, 6, 0); /* again, however soon: it may have been opened again */
+    retry_fixture_set_ring(f, LONE, 6, 0); /* no rate limit here: it may have reopened again */
     assert_int_equal(router_only(f, LONE, MESH__MSG__BODY_RING)->ring->epoch, 7);
     retry_fixture_set_ring(f, LONE, 7, 0);
     retry_fixture_nothing(f, MESH__MSG__BODY_RING);
 }
 
-TEST_WITH(an_old_term_changes_nothing, retry_fixture_setup, router_teardown)
+TEST_WITH(leader_announcement_of_an_old_term_is_ignored, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_say_leading(f, S2, 0, 5);
@@ -220,7 +221,7 @@ TEST_WITH(an_old_term_changes_nothing, retry_fixture_setup, router_teardown)
     retry_fixture_asked(f, S2);
 }
 
-TEST_WITH(a_store_asks_another_shard, retry_fixture_setup, router_teardown)
+TEST_WITH(store_request_is_relayed_to_another_shard, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;
@@ -229,12 +230,12 @@ TEST_WITH(a_store_asks_another_shard, retry_fixture_setup, router_teardown)
     part.move = 1;
     MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
     msg.corr = 99;
-    say(f, S1, &msg); /* nobody is there */
+    say(f, S1, &msg); /* shard 7 is down */
     assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
     up(f, LONE);
     say(f, S1, &msg);
     uint64_t corr = retry_fixture_lone(f, LONE, MESH__MSG__BODY_SLOT_ROWS)->corr;
-    retry_fixture_give_all_to_lone(f); /* the map has no say in it */
+    retry_fixture_give_all_to_lone(f); /* the slot map does not affect this request */
     retry_fixture_nothing(f, MESH__MSG__BODY_SLOT_ROWS);
     Mesh__SlotTaken taken = MESH__SLOT_TAKEN__INIT;
     taken.slot = 5;

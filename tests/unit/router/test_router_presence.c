@@ -1,5 +1,5 @@
-/* How people are, at the router: what stores are asked, what edges are told, and when. bob is the one at whom others
- * look; the test is the edges and the store. */
+/* Tests presence at the router: permission checks at the store, and the content and timing of updates to edges. bob is
+ * the watched user. The test acts as the edges and the store. */
 #include "presence/core.h"
 #include "router/hints.h"
 #include "router/presence.h"
@@ -9,7 +9,7 @@
 
 #define BOB "default/bob"
 
-/* ---- what edges say ---- */
+/* ---- messages from edges ---- */
 
 static void watch(fixture *f, mesh_peer edge, uint64_t session, const char *watcher, const char *user, bool again)
 {
@@ -60,7 +60,7 @@ static void detach(fixture *f, mesh_peer edge, uint64_t session)
     say(f, edge, &msg);
 }
 
-/* ---- what the store says ---- */
+/* ---- messages from the store ---- */
 
 static Mesh__Msg *question(fixture *f)
 {
@@ -86,16 +86,16 @@ static void permit(fixture *f, uint64_t corr, uint32_t may)
     permit_with(f, corr, may, NULL);
 }
 
-/* ---- what edges are told ---- */
+/* ---- updates to edges ---- */
 
 typedef struct told {
     size_t frames, people, answers, again;
     Mesh__PersonNow last;
-    uint8_t may;     /* of the last answer */
-    uint64_t number; /* of the last frame */
+    uint8_t may;     /* from the last permission result */
+    uint64_t number; /* number of the last frame */
 } told;
 
-/* Time passes, and the loop comes when it is asked to. What this edge is told meanwhile. */
+/* Advances the clock, running turns whenever they are due. Returns a summary of the hints sent to this edge. */
 static told told_in(fixture *f, mesh_peer edge, mesh_ms ms)
 {
     told t = { .last = MESH__PERSON_NOW__INIT };
@@ -133,10 +133,10 @@ static told told_in(fixture *f, mesh_peer edge, mesh_ms ms)
 #define OFFLINE MESH__PRESENCE_STATE__PRESENCE_OFFLINE
 #define MINUTE 60000
 
-/* bob is there with session 1 at edge1, and ann looks at him with session 9 at edge2. */
+/* Connects bob as session 1 on edge1, and has ann watch him from session 9 on edge2. */
 static void ann_sees_bob(fixture *f, uint32_t may)
 {
-    told_in(f, EDGE2, PRESENCE_GRACE_MS); /* the router is sure of whom it does not know */
+    told_in(f, EDGE2, PRESENCE_GRACE_MS); /* after the grace period, users without a session count as offline */
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
     const Mesh__Msg *ask = question(f);
@@ -150,7 +150,7 @@ static void ann_sees_bob(fixture *f, uint32_t may)
     assert_true(may == 0 || t.last.state == ONLINE);
 }
 
-TEST_WITH(online_away_offline, steps_setup, router_teardown)
+TEST_WITH(user_goes_from_online_to_away_to_offline, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -166,10 +166,10 @@ TEST_WITH(online_away_offline, steps_setup, router_teardown)
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, left - left % MINUTE);
-    assert_int_equal(t.last.since_ms, 0); /* that is for those who may know when he was last seen */
+    assert_int_equal(t.last.since_ms, 0); /* it would reveal the last seen time */
 }
 
-TEST_WITH(a_reconnect_is_not_seen, steps_setup, router_teardown)
+TEST_WITH(quick_reconnect_is_invisible_to_watchers, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -179,23 +179,23 @@ TEST_WITH(a_reconnect_is_not_seen, steps_setup, router_teardown)
         steps_attach(f, EDGE1, i + 1, "phone", 4);
     }
     assert_int_equal(told_in(f, EDGE2, MINUTE).people, 0);
-    activity(f, EDGE1, 5, ASLEEP, 0); /* a phone in the pocket does not count */
+    activity(f, EDGE1, 5, ASLEEP, 0); /* an inactive device does not count as online */
     assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000).last.state, OFFLINE);
     activity(f, EDGE1, 5, ACTIVE, 0);
     assert_int_equal(told_in(f, EDGE2, 1100).last.state, ONLINE);
 }
 
-TEST_WITH(who_may_know_nothing_gets_nothing, steps_setup, router_teardown)
+TEST_WITH(watcher_without_permission_gets_no_updates, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 0);
     detach(f, EDGE1, 1);
     told t = told_in(f, EDGE2, MINUTE);
     assert_int_equal(t.people, 0);
-    assert_in_range(t.frames, 10, 14); /* the last number is repeated every 5 s */
+    assert_in_range(t.frames, 10, 14); /* only a heartbeat every 5 s */
 }
 
-TEST_WITH(an_answer_is_remembered, steps_setup, router_teardown)
+TEST_WITH(permission_result_is_cached, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -211,8 +211,8 @@ TEST_WITH(an_answer_is_remembered, steps_setup, router_teardown)
     assert_int_equal(t.people + t.frames, 0);
 }
 
-/* So that the edge notices that one was lost. */
-TEST_WITH(without_news_there_is_a_frame_every_5_s, steps_setup, router_teardown)
+/* The heartbeat lets the edge detect a lost frame. */
+TEST_WITH(idle_edge_gets_a_heartbeat_every_5_s, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -223,8 +223,8 @@ TEST_WITH(without_news_there_is_a_frame_every_5_s, steps_setup, router_teardown)
     assert_int_equal(t.people + t.answers + t.again, 0);
 }
 
-/* From a change's way to the store on, until edges have asked again, nothing is told. */
-TEST_WITH(a_change_of_who_may_know_comes_first, steps_setup, router_teardown)
+/* No updates are sent from the moment a visibility change goes to the store until the edge subscribes again. */
+TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -257,8 +257,8 @@ TEST_WITH(a_change_of_who_may_know_comes_first, steps_setup, router_teardown)
     assert_int_equal(t.people, 0);
 }
 
-/* He has written to ann for the first time, so she may know now. If he is not there, there is nothing new to know. */
-TEST_WITH(who_greets_and_is_never_there_costs_nobody_a_question, steps_setup, router_teardown)
+/* bob's first message to ann lets her see his presence. While he is offline, she has nothing new to learn. */
+TEST_WITH(first_message_of_an_offline_user_defers_the_resubscription, steps_setup, router_teardown)
 {
     fixture *f = *state;
     char *greeted[] = { (char *)(uintptr_t) "default/ann" };
@@ -277,10 +277,10 @@ TEST_WITH(who_greets_and_is_never_there_costs_nobody_a_question, steps_setup, ro
     say(f, STORE1, &msg);
     assert_int_equal(told_in(f, EDGE2, 1500).again, 0);
     steps_attach(f, EDGE1, 2, "phone", 5);
-    assert_int_equal(told_in(f, EDGE2, 1500).again, 1); /* now there is */
+    assert_int_equal(told_in(f, EDGE2, 1500).again, 1); /* now he is online */
 }
 
-TEST_WITH(an_answer_from_before_the_change_is_void, steps_setup, router_teardown)
+TEST_WITH(permission_result_from_before_a_change_is_discarded, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -297,7 +297,7 @@ TEST_WITH(an_answer_from_before_the_change_is_void, steps_setup, router_teardown
     assert_int_equal(told_in(f, EDGE2, 5000).people, 0);
 }
 
-TEST_WITH(a_status_hides_and_ends, steps_setup, router_teardown)
+TEST_WITH(invisible_status_hides_the_user_until_it_expires, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -319,8 +319,8 @@ TEST_WITH(a_status_hides_and_ends, steps_setup, router_teardown)
     assert_int_equal(t.last.state, ONLINE);
 }
 
-/* Of users without a session nothing is known before a grace has passed. */
-TEST_WITH(a_new_router_is_silent_first, steps_setup, router_teardown)
+/* The state of a user without a session is unknown until the grace period has passed. */
+TEST_WITH(new_router_reports_offline_only_after_the_grace_period, steps_setup, router_teardown)
 {
     fixture *f = *state;
     watch(f, EDGE2, 9, "default/ann", BOB, false);
@@ -333,7 +333,7 @@ TEST_WITH(a_new_router_is_silent_first, steps_setup, router_teardown)
     assert_int_equal(t.last.last_seen_ms, 600000);
 }
 
-TEST_WITH(an_edge_goes_with_all_its_people, steps_setup, router_teardown)
+TEST_WITH(users_of_a_disconnected_edge_go_offline, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -347,8 +347,8 @@ TEST_WITH(an_edge_goes_with_all_its_people, steps_setup, router_teardown)
     assert_int_equal(metric_of(f, "parley_router_last_seen_total"), 1);
 }
 
-/* Who may know one thing of somebody is not sent the other. */
-TEST_WITH(each_edge_gets_what_somebody_there_may_know, steps_setup, router_teardown)
+/* Online status and last seen time have separate permissions. */
+TEST_WITH(edge_gets_only_the_fields_that_its_watchers_may_see, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, PRESENCE_MAY_ONLINE);
@@ -364,7 +364,7 @@ TEST_WITH(each_edge_gets_what_somebody_there_may_know, steps_setup, router_teard
     assert_true(t.last.last_seen_ms > 0);
 }
 
-TEST_WITH(who_leaves_invisible_was_last_seen_before, steps_setup, router_teardown)
+TEST_WITH(invisible_user_keeps_the_earlier_last_seen_time, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -376,12 +376,12 @@ TEST_WITH(who_leaves_invisible_was_last_seen_before, steps_setup, router_teardow
     assert_int_equal(told_in(f, EDGE2, MINUTE).last.last_seen_ms, 600000);
     detach(f, EDGE1, 1);
     told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
-    watch(f, EDGE2, 9, "default/ann", BOB, true); /* whoever asks again is told the same */
+    watch(f, EDGE2, 9, "default/ann", BOB, true); /* a repeated subscription gets the same time */
     assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.last_seen_ms, 600000);
 }
 
-/* More than the frames of one tick hold: the others are told with the next ones. */
-TEST_WITH(a_whole_town_leaves_at_once, steps_setup, router_teardown)
+/* The updates exceed the frames of one tick, so the rest is sent in later ticks. */
+TEST_WITH(mass_disconnect_is_spread_over_several_ticks, steps_setup, router_teardown)
 {
     enum { PEOPLE = ROUTER_HINTS_FRAMES * ROUTER_HINTS_ELEMENTS + 5000 };
     fixture *f = *state;
@@ -402,10 +402,10 @@ TEST_WITH(a_whole_town_leaves_at_once, steps_setup, router_teardown)
     told t = told_in(f, EDGE2, 5000);
     assert_int_equal(t.people, PEOPLE);
     assert_int_equal(t.last.state, OFFLINE);
-    assert_in_range(t.frames, ROUTER_HINTS_FRAMES + 1, 2 * ROUTER_HINTS_FRAMES + 1); /* few, and full */
+    assert_in_range(t.frames, ROUTER_HINTS_FRAMES + 1, 2 * ROUTER_HINTS_FRAMES + 1); /* a few full frames */
 }
 
-TEST_WITH(a_store_that_is_busy_is_asked_later, steps_setup, router_teardown)
+TEST_WITH(permission_check_is_retried_if_the_store_is_busy, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -422,17 +422,17 @@ TEST_WITH(a_store_that_is_busy_is_asked_later, steps_setup, router_teardown)
     assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, ONLINE);
 }
 
-TEST_WITH(nonsense_is_counted, steps_setup, router_teardown)
+TEST_WITH(invalid_messages_are_counted, steps_setup, router_teardown)
 {
     fixture *f = *state;
     watch(f, EDGE2, 9, "", BOB, false);
     watch(f, EDGE2, 9, "default/ann", "no id", false);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 2);
-    activity(f, EDGE2, 7, ACTIVE, 0); /* nobody's session */
+    activity(f, EDGE2, 7, ACTIVE, 0); /* unknown session */
     assert_int_equal(metric_of(f, "parley_router_presence_users"), 0);
 }
 
-/* The loop comes late, and then in time again. */
+/* The loop first runs late, then on time. */
 TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -449,8 +449,8 @@ TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
     router_collect(f);
 }
 
-/* ROUTER_RUNS times, which is when the number of the link's run comes again, with no time to clean up between. */
-TEST_WITH(an_edge_that_fails_often_must_ask_again, steps_setup, router_teardown)
+/* After ROUTER_RUNS reconnects the link's run counter wraps around. No cleanup runs in between. */
+TEST_WITH(edge_must_resubscribe_after_its_run_counter_wraps, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -465,7 +465,7 @@ TEST_WITH(an_edge_that_fails_often_must_ask_again, steps_setup, router_teardown)
     assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, OFFLINE);
 }
 
-TEST_WITH(without_presence_there_is_none, steps_setup, router_teardown)
+TEST_WITH(disabled_presence_sends_no_updates, steps_setup, router_teardown)
 {
     fixture *f = *state;
     router_core_destroy(&f->core);

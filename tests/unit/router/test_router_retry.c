@@ -1,12 +1,10 @@
-/* Requests on their way to a leader that moves: which store is asked, how often, and whose answer counts. */
-/* Whom the router asks: the table by itself, and the core over a shard of three stores. The test is the edge and the
- * stores. */
+/* Tests request retries during leader failover: which store gets the request, how often, and which response counts. */
 #include "tests/fixtures/router/retry.h"
 #include "tests/fixtures/router/router.h"
 
 #define TTL_MS 5000
 
-/* Another try of it, which has a corr of its own. */
+/* Asserts that the request was retried with a new correlation ID, and returns that ID. */
 static uint64_t asked_anew(fixture *f, mesh_peer store, uint64_t before)
 {
     uint64_t corr = retry_fixture_asked(f, store);
@@ -21,7 +19,7 @@ static void expect_fault(fixture *f, uint64_t corr, uint32_t code)
     assert_int_equal(msg->fault->code, code);
 }
 
-TEST_WITH(a_refused_request_follows_the_hint, retry_fixture_setup, router_teardown)
+TEST_WITH(rejected_request_follows_the_leader_hint, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 3000, 10);
@@ -29,14 +27,14 @@ TEST_WITH(a_refused_request_follows_the_hint, retry_fixture_setup, router_teardo
     assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_SEND)->ttl_ms, 3000);
     retry_fixture_refuse(f, S1, corr, "s3");
     assert_int_equal(f->n_sent, 0);
-    retry_fixture_send_text(f, 43, 0, 10); /* the shard pauses for new ones too */
+    retry_fixture_send_text(f, 43, 0, 10); /* the backoff also applies to new requests */
     retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     pass(f, FIRST_PAUSE - 1);
     retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     pass(f, 1);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
-    assert_int_not_equal(f->sent[0].msg->corr, corr); /* in its order, with the time that is left */
+    assert_int_not_equal(f->sent[0].msg->corr, corr); /* resent in order, with the remaining TTL */
     corr = f->sent[0].msg->corr;
     assert_int_equal(f->sent[0].msg->ttl_ms, 3000 - FIRST_PAUSE);
     assert_int_equal(f->sent[0].msg->send->body.len, 10);
@@ -49,8 +47,8 @@ TEST_WITH(a_refused_request_follows_the_hint, retry_fixture_setup, router_teardo
     assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"7\"} 0\n"));
 }
 
-/* During an election nobody knows: each is asked in turn, slower and slower, until one says that it leads. */
-TEST_WITH(without_a_hint_the_stores_are_asked_in_turn, retry_fixture_setup, router_teardown)
+/* During an election, the router tries each store with increasing backoff until one announces that it is the leader. */
+TEST_WITH(stores_are_tried_round_robin_without_a_hint, retry_fixture_setup, router_teardown)
 {
     static const mesh_peer turns[] = { S1, S2, S3, S1 };
     fixture *f = *state;
@@ -68,10 +66,10 @@ TEST_WITH(without_a_hint_the_stores_are_asked_in_turn, retry_fixture_setup, rout
     pass(f, 1);
     assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 0\n"));
     retry_fixture_say_leading(f, S3, 0, 2);
-    corr = asked_anew(f, S3, corr); /* at once */
+    corr = asked_anew(f, S3, corr); /* without delay */
 }
 
-TEST_WITH(the_leader_goes_down_in_the_middle, retry_fixture_setup, router_teardown)
+TEST_WITH(request_survives_a_leader_crash, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -82,14 +80,14 @@ TEST_WITH(the_leader_goes_down_in_the_middle, retry_fixture_setup, router_teardo
     corr = asked_anew(f, S2, corr);
     down(f, S2);
     down(f, S3);
-    pass(f, 1000); /* nobody is there: it waits */
+    pass(f, 1000); /* all stores are down, so the request waits */
     retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    retry_fixture_send_text(f, 43, 0, 10); /* and so does one that comes now */
+    retry_fixture_send_text(f, 43, 0, 10); /* a new request waits too */
     assert_int_equal(f->n_sent, 0);
     up(f, S3);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
-    router_core_up(f->core, S3, 6, f->now, f->out); /* reborn, and nobody noticed that it went */
+    router_core_up(f->core, S3, 6, f->now, f->out); /* S3 restarted without a down event */
     pass(f, ROUTER_PAUSE_MAX_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     size_t first = 0; /* leases go first */
@@ -101,7 +99,7 @@ TEST_WITH(the_leader_goes_down_in_the_middle, retry_fixture_setup, router_teardo
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-TEST_WITH(a_silent_store_is_not_waited_for, retry_fixture_setup, router_teardown)
+TEST_WITH(request_moves_on_from_an_unresponsive_store, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -111,10 +109,10 @@ TEST_WITH(a_silent_store_is_not_waited_for, retry_fixture_setup, router_teardown
     pass(f, 1);
     pass(f, FIRST_PAUSE);
     corr = asked_anew(f, S2, corr);
-    retry_fixture_refuse(f, S2, corr, "s1"); /* it still believes in that one */
+    retry_fixture_refuse(f, S2, corr, "s1"); /* S2 still considers S1 the leader */
     pass(f, 2 * FIRST_PAUSE);
     corr = asked_anew(f, S1, corr);
-    retry_fixture_say_leading(f, S3, 0, 2); /* what the others have is not waited for */
+    retry_fixture_say_leading(f, S3, 0, 2); /* the router does not wait for earlier attempts */
     corr = asked_anew(f, S3, corr);
     retry_fixture_refuse(f, S1, corr, "s3"); /* late */
     assert_int_equal(f->n_sent, 0);
@@ -124,8 +122,8 @@ TEST_WITH(a_silent_store_is_not_waited_for, retry_fixture_setup, router_teardown
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-/* A store that answers others is slow, not gone: the same again would make it slower. */
-TEST_WITH(a_slow_store_is_not_asked_twice, retry_fixture_setup, router_teardown)
+/* A store that responds to other requests is slow, not down. A retry would only add load. */
+TEST_WITH(request_to_a_slow_store_is_not_retried, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -134,7 +132,7 @@ TEST_WITH(a_slow_store_is_not_asked_twice, retry_fixture_setup, router_teardown)
         pass(f, ROUTER_TRY_MS / 2);
         retry_fixture_send_text(f, 50 + i, 0, 10);
         retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), i + 1);
-        retry_fixture_set_ring(f, S1, 1, 1); /* the lease */
+        retry_fixture_set_ring(f, S1, 1, 1); /* response to the lease */
         pass(f, ROUTER_TRY_MS / 2);
         retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
     }
@@ -142,8 +140,8 @@ TEST_WITH(a_slow_store_is_not_asked_twice, retry_fixture_setup, router_teardown)
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-/* An earlier try may have been denied what a later one may do: what it is answered is nobody's. */
-TEST_WITH(only_the_last_try_counts, retry_fixture_setup, router_teardown)
+/* A later attempt may succeed where an earlier one was denied, so responses to earlier attempts are ignored. */
+TEST_WITH(only_the_response_to_the_last_attempt_counts, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -162,7 +160,7 @@ TEST_WITH(only_the_last_try_counts, retry_fixture_setup, router_teardown)
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-TEST_WITH(a_store_that_is_not_ready_is_asked_again, retry_fixture_setup, router_teardown)
+TEST_WITH(request_is_retried_if_the_store_is_not_ready, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -174,7 +172,7 @@ TEST_WITH(a_store_that_is_not_ready_is_asked_again, retry_fixture_setup, router_
     uint64_t corr = msg.corr;
     say(f, S1, &msg);
     assert_int_equal(f->n_sent, 0);
-    retry_fixture_send_text(f, 43, 0, 10); /* others need not wait for it */
+    retry_fixture_send_text(f, 43, 0, 10); /* other requests are not delayed */
     retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), 1);
     pass(f, 249);
     retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
@@ -182,7 +180,7 @@ TEST_WITH(a_store_that_is_not_ready_is_asked_again, retry_fixture_setup, router_
     corr = asked_anew(f, S1, corr);
 }
 
-TEST_WITH(the_deadline_ends_it_all, retry_fixture_setup, router_teardown)
+TEST_WITH(retries_stop_at_the_deadline, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -211,11 +209,11 @@ TEST_WITH(the_deadline_ends_it_all, retry_fixture_setup, router_teardown)
     retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
 }
 
-TEST_WITH(what_is_kept_is_bounded, retry_fixture_setup, router_teardown)
+TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
-    const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9; /* the common half, and one of eight shards' parts */
+    const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9; /* the shared half, plus an eighth of the reserved half */
     uint64_t n = 0;
     uint64_t first = 0;
     for (;; n++) {
@@ -230,11 +228,12 @@ TEST_WITH(what_is_kept_is_bounded, retry_fixture_setup, router_teardown)
     assert_int_equal(n, max / size);
     expect_fault(f, n + 1, FAULT_BUSY);
     retry_fixture_sent(f, S1, first, 1);
-    retry_fixture_send_text(f, n + 2, 0, size); /* one is done: there is room for one */
+    retry_fixture_send_text(f, n + 2, 0, size); /* frees capacity for one more */
     retry_fixture_asked(f, S1);
 }
 
-/* What was just asked of S1 is refused, and comes to S2 the same. Then S1 leads again, for the next kind. */
+/* Rejects the last request to S1 and asserts that S2 receives it unchanged. Then makes S1 the leader again and returns
+ * the correlation ID of the attempt that it receives. */
 static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
 {
     mesh_buf first = { 0 };
@@ -322,7 +321,7 @@ static void append_pull_and_ack(fixture *f)
     say(f, S3, &deliver);
     Mesh__AppendResult result = MESH__APPEND_RESULT__INIT;
     Mesh__AppendResult *results[] = { &result };
-    result.state = MESH__APPEND_STATE__APPEND_DUP; /* the first try was done after all */
+    result.state = MESH__APPEND_STATE__APPEND_DUP; /* the first attempt had succeeded */
     result.inbox_seq = 1;
     Mesh__Appended appended = MESH__APPENDED__INIT;
     appended.results = results;
@@ -331,7 +330,8 @@ static void append_pull_and_ack(fixture *f)
     MESH_MSG(done, APPENDED, appended, &appended);
     done.corr = bounces(f, MESH__MSG__BODY_APPEND, 4);
     say(f, S1, &done);
-    assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900); /* whoever sent it */
+    /* goes to the sender, not to the leader */
+    assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
     Mesh__InboxEntry row = MESH__INBOX_ENTRY__INIT;
     Mesh__InboxEntry *rows[] = { &row };
     row.inbox_seq = 1;
@@ -353,14 +353,14 @@ static void append_pull_and_ack(fixture *f)
     bounces(f, MESH__MSG__BODY_INBOX_ACK, 6);
 }
 
-TEST_WITH(every_kind_is_sent_again, retry_fixture_setup, router_teardown)
+TEST_WITH(every_request_type_is_retried, retry_fixture_setup, router_teardown)
 {
     attach_and_resync(*state);
     append_pull_and_ack(*state);
 }
 
-/* Each try may have raised the device's generation: what an earlier one says may be too low by now. */
-TEST_WITH(an_attach_takes_the_answer_of_its_last_try, retry_fixture_setup, router_teardown)
+/* Each attempt may raise the device's generation, so the response to an earlier one may be out of date. */
+TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     ask_attach(f);
@@ -375,8 +375,9 @@ TEST_WITH(an_attach_takes_the_answer_of_its_last_try, retry_fixture_setup, route
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->attached->generation, 2);
 }
 
-/* In a later term it has nothing of what it was asked before; said again in the same term it still has it. */
-TEST_WITH(a_later_term_of_the_same_store_is_asked_again, retry_fixture_setup, router_teardown)
+/* A store that leads a new term has dropped its earlier requests. A repeated announcement of the same term causes no
+ * retry. */
+TEST_WITH(request_is_retried_when_the_same_store_leads_a_new_term, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_say_leading(f, S1, 0, 5);
@@ -395,8 +396,8 @@ TEST_WITH(a_later_term_of_the_same_store_is_asked_again, retry_fixture_setup, ro
     retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
 }
 
-/* A router that leaves is not done while something waits to be sent again. */
-TEST_WITH(quiet_waits_for_what_is_sent_again, retry_fixture_setup, router_teardown)
+/* A leaving router keeps running while a request waits for a retry. */
+TEST_WITH(shutdown_waits_for_pending_retries, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -410,18 +411,18 @@ TEST_WITH(quiet_waits_for_what_is_sent_again, retry_fixture_setup, router_teardo
     down(f, S1);
     assert_false(router_core_quiet(f->core, f->now));
     pass(f, FIRST_PAUSE);
-    assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* said to the next one too */
+    assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* also sent to the next store */
     corr = router_only(f, S2, MESH__MSG__BODY_SEND)->corr;
     retry_fixture_sent(f, S2, corr, 7);
     assert_true(router_core_quiet(f->core, f->now));
 }
 
-TEST_WITH(what_waits_goes_where_its_slot_has_gone, retry_fixture_setup, router_teardown)
+TEST_WITH(pending_requests_follow_their_slot_to_the_new_shard, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1); /* has no answer yet */
+    uint64_t corr = retry_fixture_asked(f, S1); /* in flight */
     retry_fixture_send_text(f, 43, 0, 10);
     uint64_t second = retry_fixture_asked(f, S1);
     Mesh__Fault fault = MESH__FAULT__INIT;
@@ -429,7 +430,7 @@ TEST_WITH(what_waits_goes_where_its_slot_has_gone, retry_fixture_setup, router_t
     fault.after_ms = 50;
     MESH_MSG(no, FAULT, fault, &fault);
     no.corr = second;
-    say(f, S1, &no); /* and this one pauses */
+    say(f, S1, &no); /* this request is in backoff */
     retry_fixture_give_all_to_lone(f);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     uint64_t anew[2] = { 0 };
@@ -439,7 +440,7 @@ TEST_WITH(what_waits_goes_where_its_slot_has_gone, retry_fixture_setup, router_t
             anew[n++] = f->sent[i].msg->corr;
         }
     }
-    retry_fixture_sent(f, S1, corr, 7); /* the old shard's word comes too late: the new one says the same */
+    retry_fixture_sent(f, S1, corr, 7); /* ignored; the new shard returns the same result */
     retry_fixture_nothing(f, MESH__MSG__BODY_SENT);
     retry_fixture_sent(f, LONE, anew[0], 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);

@@ -1,5 +1,4 @@
-/* What becomes of the sessions a router has: pages that were asked for before, and rings that take them away. And who
- * else is told of rings. */
+/* Tests how router sessions handle stale inbox pages and ring changes, and which nodes receive the ring. */
 #include "tests/fixtures/router/router.h"
 
 enum { EDGE1, ROUTER1, STORE1, STORE2 }; /* of shard 0 and shard 1 */
@@ -37,7 +36,7 @@ static int setup(void **state)
     return 0;
 }
 
-/* From `after`; the inbox is at head. */
+/* Attaches with the cursor at `after` and the inbox head at `head`. */
 static void attach(fixture *f, uint64_t after, uint64_t head)
 {
     Mesh__Attach ask = MESH__ATTACH__INIT;
@@ -92,8 +91,8 @@ static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to)
     say(f, STORE1, &msg);
 }
 
-/* The edge missed some of what was sent and goes on from before it, while the next page is on its way. */
-TEST_WITH(a_page_of_an_earlier_attach_is_void, setup, router_teardown)
+/* The edge missed some entries and attaches again from an earlier position while the next page is in flight. */
+TEST_WITH(page_of_an_earlier_attach_is_ignored, setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, 10, 12);
@@ -101,12 +100,12 @@ TEST_WITH(a_page_of_an_earlier_attach_is_void, setup, router_teardown)
     attach(f, 5, 12);
     uint64_t second = reads_after(f, 5);
     page(f, first, 11, 12);
-    assert_int_equal(f->n_sent, 0); /* neither a hole, nor the end of the page that is on its way */
+    assert_int_equal(f->n_sent, 0); /* no gap is reported, and the second read stays in flight */
     page(f, second, 6, 12);
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 7);
 }
 
-TEST_WITH(an_earlier_page_that_failed_changes_nothing, setup, router_teardown)
+TEST_WITH(failed_page_of_an_earlier_attach_is_ignored, setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, 10, 12);
@@ -120,13 +119,13 @@ TEST_WITH(an_earlier_page_that_failed_changes_nothing, setup, router_teardown)
     say(f, STORE1, &msg);
     for (mesh_ms end = f->now.mono + ROUTER_HEADS_MS - 50; f->now.mono < end;) {
         pass(f, 50);
-        assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0); /* one is on its way */
+        assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0); /* a read is already in flight */
     }
     page(f, second, 6, 12);
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 7);
 }
 
-TEST_WITH(who_loses_its_router_is_told_after_the_ring, setup, router_teardown)
+TEST_WITH(moved_session_is_notified_after_the_new_ring, setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, 10, 10);
@@ -137,7 +136,7 @@ TEST_WITH(who_loses_its_router_is_told_after_the_ring, setup, router_teardown)
     Mesh__Replaced *told = router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced;
     assert_int_equal(told->session, SESSION);
     assert_int_equal(told->code, FAULT_NOT_OWNER);
-    set_ring(f, true); /* its own again: the session is not */
+    set_ring(f, true); /* the router regains the slot but not the session */
     assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0);
     pass(f, ROUTER_HEADS_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SESSION_HEADS), 0);
@@ -147,7 +146,7 @@ static size_t rings_after_word(fixture *f, mesh_peer from, uint64_t epoch)
 {
     Mesh__Done done = MESH__DONE__INIT;
     MESH_MSG(msg, DONE, done, &done);
-    msg.corr = 12345; /* nobody waits for it */
+    msg.corr = 12345; /* matches no request */
     msg.epoch = epoch;
     say(f, from, &msg);
     for (size_t i = 0; i < f->n_sent; i++) {
@@ -156,8 +155,9 @@ static size_t rings_after_word(fixture *f, mesh_peer from, uint64_t epoch)
     return f->n_sent;
 }
 
-/* It may have had no database when the ring came, and what it said since, that it leads, need not have come here. */
-TEST_WITH(a_store_that_is_behind_is_told_the_ring, setup, router_teardown)
+/* The store may have had no database when the ring arrived, and its leader announcement may not have reached this
+ * router. */
+TEST_WITH(store_with_an_old_epoch_is_sent_the_ring, setup, router_teardown)
 {
     fixture *f = *state;
     set_ring(f, true);
@@ -166,8 +166,8 @@ TEST_WITH(a_store_that_is_behind_is_told_the_ring, setup, router_teardown)
     assert_int_equal(rings_after_word(f, STORE2, f->epoch + 1), 0);
     assert_int_equal(rings_after_word(f, STORE2, f->epoch - 1), 1);
     f->now.mono += ROUTER_RING_RESEND_MS - 1;
-    assert_int_equal(rings_after_word(f, STORE2, f->epoch - 1), 0); /* it may be on its way into the log */
+    assert_int_equal(rings_after_word(f, STORE2, f->epoch - 1), 0); /* the store may still be committing the ring */
     f->now.mono += 1;
     assert_int_equal(rings_after_word(f, STORE2, 0), 1);
-    assert_int_equal(rings_after_word(f, STORE1, f->epoch - 1), 0); /* where rings are made */
+    assert_int_equal(rings_after_word(f, STORE1, f->epoch - 1), 0); /* shard 0 creates the rings */
 }

@@ -1,4 +1,4 @@
-/* How news of users' state reach the edges, and what the router does when it may have missed some. */
+/* Tests how updates of per-user state reach the edges, and how the router recovers when it may have missed some. */
 #include "router/state_feed.h"
 #include "tests/fixtures/router/router.h"
 #include "tests/fixtures/router/router_steps.h"
@@ -51,7 +51,7 @@ static void news(fixture *f, const char *user, uint64_t before, uint64_t head)
     say(f, STORE1, &msg);
 }
 
-TEST_WITH(news_go_once_to_each_edge, steps_setup, router_teardown)
+TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
@@ -67,10 +67,11 @@ TEST_WITH(news_go_once_to_each_edge, steps_setup, router_teardown)
     const Mesh__StateNews *two = router_only(f, EDGE2, MESH__MSG__BODY_STATE_NEWS)->state_news;
     assert_true(two->n_sessions == 1 && two->sessions[0] == 4);
     news(f, "default/cid", 4, 5);
-    assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* nobody is here */
+    assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* the user has no sessions */
 }
 
-/* What a round of heads says of this session: the state's head, and how often the edge is to read on. */
+/* Runs one round of session heads. Returns the session's state head, and counts in *unsure how often the edge is told
+ * to read the state. */
 static uint64_t round_of_heads(fixture *f, uint64_t session, unsigned *unsure)
 {
     uint64_t head = 0;
@@ -99,7 +100,7 @@ static void leading(fixture *f, uint64_t term)
     say(f, STORE1, &msg);
 }
 
-TEST_WITH(heads_carry_the_states_head, steps_setup, router_teardown)
+TEST_WITH(session_heads_include_the_state_head, steps_setup, router_teardown)
 {
     fixture *f = *state;
     unsigned unsure;
@@ -111,7 +112,8 @@ TEST_WITH(heads_carry_the_states_head, steps_setup, router_teardown)
     assert_int_equal(unsure, 0);
 }
 
-/* How often session 1 is told to read on within two rounds: the first one may come before the stores have settled. */
+/* Counts how often session 1 is told to read its state. Runs two rounds, because the first may come before the stores
+ * have settled. */
 static unsigned two_rounds(fixture *f)
 {
     unsigned one, two;
@@ -120,7 +122,7 @@ static unsigned two_rounds(fixture *f)
     return one + two;
 }
 
-TEST_WITH(edges_read_on_when_news_may_be_lost, steps_setup, router_teardown)
+TEST_WITH(edges_read_the_state_when_updates_may_be_lost, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
@@ -128,7 +130,7 @@ TEST_WITH(edges_read_on_when_news_may_be_lost, steps_setup, router_teardown)
     assert_int_equal(two_rounds(f), 0);
     leading(f, 7);
     assert_int_equal(two_rounds(f), 1);
-    leading(f, 7); /* the same again */
+    leading(f, 7); /* the same term again */
     assert_int_equal(two_rounds(f), 0);
     leading(f, 8);
     assert_int_equal(two_rounds(f), 1);
@@ -139,7 +141,7 @@ TEST_WITH(edges_read_on_when_news_may_be_lost, steps_setup, router_teardown)
     assert_int_equal(two_rounds(f), 1);
 }
 
-TEST_WITH(what_edges_ask_goes_to_the_store, steps_setup, router_teardown)
+TEST_WITH(state_requests_are_forwarded_to_the_store, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__StateRead read = MESH__STATE_READ__INIT;
@@ -171,8 +173,8 @@ TEST_WITH(what_edges_ask_goes_to_the_store, steps_setup, router_teardown)
     router_only(f, STORE1, MESH__MSG__BODY_WHO);
 }
 
-/* An ack that the router sends by itself says what the device's last one said. */
-TEST_WITH(acks_keep_the_operators_word, steps_setup, router_teardown)
+/* An ack that the router sends to the store keeps the receipts flag of the device's last ack. */
+TEST_WITH(acks_keep_the_receipts_flag, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", false);
