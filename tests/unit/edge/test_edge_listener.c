@@ -1,4 +1,5 @@
-/* edge/listener.c over real sockets: an edge without room leaves the port to others, and comes back. */
+/* Tests the listener with real sockets. A full edge stops listening, so that other edges on the same port get the
+ * connections, and resumes when it has capacity. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,7 +17,7 @@
 
 #define ROOM 10
 #define CALLS 40
-#define WAIT_MS 20000 /* a bound, never a delay */
+#define WAIT_MS 20000 /* timeout for waits */
 
 static const char REQUEST[] = "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n";
 
@@ -25,7 +26,7 @@ typedef struct fixture {
     edge_http_static *http;
     edge_listener *full, *other;
     int port;
-    int silent[ROOM]; /* who fills it */
+    int silent[ROOM]; /* idle connections that fill the edge */
 } fixture;
 
 static edge_listener *listen_on(fixture *f, int port, size_t max)
@@ -44,7 +45,7 @@ static edge_listener *listen_on(fixture *f, int port, size_t max)
     return l;
 }
 
-/* -1: refused */
+/* Connects to the port. Returns -1 if the connection is refused. */
 static int dial(const fixture *f)
 {
     struct sockaddr_in to = { .sin_family = AF_INET,
@@ -66,7 +67,7 @@ static void turn(fixture *f)
     (void)edge_listener_tick(f->full, mesh_clock_now().mono);
 }
 
-/* The status of the answer to /healthz; 0: the connection was reset. */
+/* Requests /healthz. Returns the HTTP status, or 0 if the connection was reset. */
 static unsigned ask(fixture *f, int fd)
 {
     char answer[1024] = "";
@@ -125,7 +126,7 @@ TEST_WITH(a_full_edge_leaves_the_port_to_the_other, setup, teardown)
     fixture *f = *state;
     fill(f);
     f->other = listen_on(f, f->port, 1000);
-    for (int i = 0; i < CALLS; i++) { /* by the kernel's hash half of them would wait at the full one */
+    for (int i = 0; i < CALLS; i++) { /* SO_REUSEPORT would send half of these to the full edge */
         assert_int_equal(ask(f, dial(f)), 200);
     }
     close(f->silent[0]);
@@ -133,10 +134,10 @@ TEST_WITH(a_full_edge_leaves_the_port_to_the_other, setup, teardown)
         turn(f);
     }
     edge_listener_stop(f->other);
-    assert_int_equal(ask(f, dial(f)), 200); /* it is back */
+    assert_int_equal(ask(f, dial(f)), 200); /* the first edge listens again */
 }
 
-TEST_WITH(who_waits_at_a_full_edge_is_answered, setup, teardown)
+TEST_WITH(backlog_of_a_full_edge_gets_503, setup, teardown)
 {
     fixture *f = *state;
     int late[CALLS];
@@ -150,10 +151,10 @@ TEST_WITH(who_waits_at_a_full_edge_is_answered, setup, teardown)
     for (int i = 0; i < CALLS; i++) {
         assert_int_equal(ask(f, late[i]), 503);
     }
-    assert_int_equal(dial(f), -1); /* alone on the port: refused at once */
+    assert_int_equal(dial(f), -1); /* no other listener, so the connection is refused */
 }
 
-TEST_WITH(a_draining_edge_answers_who_waits, setup, teardown)
+TEST_WITH(backlog_of_a_draining_edge_gets_503, setup, teardown)
 {
     fixture *f = *state;
     int fd = dial(f);
@@ -178,7 +179,7 @@ TEST_WITH(an_edge_without_descriptors_leaves_the_port, setup, teardown)
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &old), 0);
     assert_false(edge_listener_accepts(f->full));
     assert_int_equal(dial(f), -1);
-    assert_int_equal(ask(f, fd), 0); /* reset: the client tries elsewhere, and does not wait */
+    assert_int_equal(ask(f, fd), 0); /* a reset, so that the client can try another edge immediately */
     for (mesh_ms give_up = mesh_clock_now().mono + WAIT_MS; !edge_listener_accepts(f->full);) {
         assert_true(mesh_clock_now().mono < give_up);
         turn(f);

@@ -1,4 +1,4 @@
-/* What the edge does with its files while nobody asks for them: it has their messages looked for. */
+/* Tests garbage collection of files, in which the edge asks the stores whether the referencing messages still exist. */
 #include "edge/media/media_clock.h"
 #include "edge/media_gc.h"
 #include "edge/session/core_state.h"
@@ -51,7 +51,7 @@ static void name(const place *p, int message)
     assert_int_equal(edge_media_usage_add(edge_media_get_dir(p->media), &use), MESH_OK);
 }
 
-/* A file that message 0 names. */
+/* Sets up storage with one file, which message 0 references. */
 static place *begin_with_file(world *w)
 {
     edge_media_part part;
@@ -63,12 +63,12 @@ static place *begin_with_file(world *w)
     return p;
 }
 
-/* Turns until the mesh is asked something, or all shelves were swept. */
+/* Runs turns until the edge sends a request or has scanned all subdirectories. Returns the number of requests. */
 static size_t day(world *w, place *p, mesh_time now)
 {
     for (int i = 0; i < 2 * EDGE_MEDIA_SHELVES + 2; i++) {
         (void)edge_media_gc_turn(p->keep, now);
-        uv_run(&p->uv, UV_RUN_ONCE); /* the thread ends */
+        uv_run(&p->uv, UV_RUN_ONCE); /* wait for the worker thread */
         if (edge_collect(w) > 0) {
             break;
         }
@@ -77,7 +77,7 @@ static size_t day(world *w, place *p, mesh_time now)
     return w->n_sent;
 }
 
-/* The store answers all that was asked: only this message is stored; -1: none is. */
+/* Responds to all requests that only message `stored` exists. With -1, no message exists. */
 static void tell(world *w, place *p, int stored, mesh_time now)
 {
     for (size_t i = 0; i < w->n_sent; i++) {
@@ -105,7 +105,7 @@ static bool is_there(const place *p)
     return found;
 }
 
-EDGE_TEST(a_file_goes_when_its_message_was_gone_for_days)
+EDGE_TEST(file_is_deleted_days_after_its_message)
 {
     world *w = *state;
     place *p = begin_with_file(w);
@@ -121,8 +121,8 @@ EDGE_TEST(a_file_goes_when_its_message_was_gone_for_days)
     assert_int_equal(day(w, p, now), 0);
 }
 
-/* A picture that went round: all are looked for, and it stays as long as one has it. */
-EDGE_TEST(a_file_of_many_messages_goes_with_the_last)
+/* For example, a widely forwarded image. It is kept while any message references it. */
+EDGE_TEST(shared_file_is_deleted_after_its_last_message)
 {
     world *w = *state;
     enum { ALL = 3 * EDGE_MEDIA_USES + 5 };
@@ -145,8 +145,8 @@ EDGE_TEST(a_file_of_many_messages_goes_with_the_last)
     assert_false(is_there(p));
 }
 
-/* It leaps ahead by a year, and nobody sets it right for three days. */
-EDGE_TEST(a_clock_that_leaps_deletes_nothing_for_days)
+/* The clock jumps ahead by a year and stays there. */
+EDGE_TEST(clock_jump_deletes_nothing_for_three_days)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "media.keep_days", "30"), MESH_OK);
@@ -162,11 +162,11 @@ EDGE_TEST(a_clock_that_leaps_deletes_nothing_for_days)
     }
     now = (mesh_time){ now.mono + 2 * DAY, now.wall + 2 * DAY };
     assert_int_equal(day(w, p, now), 0);
-    assert_false(is_there(p)); /* the host was off for a year */
+    assert_false(is_there(p)); /* the jump is now trusted */
 }
 
-/* No shard answers, or the message is in a part of the cluster that is down. */
-EDGE_TEST(without_a_word_a_file_stays)
+/* This happens when the message's shard or the whole cluster is down. */
+EDGE_TEST(file_is_kept_if_the_store_does_not_respond)
 {
     world *w = *state;
     place *p = begin_with_file(w);
@@ -178,10 +178,10 @@ EDGE_TEST(without_a_word_a_file_stays)
     }
     assert_true(is_there(p));
     now.wall -= DAY;
-    assert_int_equal(day(w, p, now), 0); /* until the next day others have their turn */
+    assert_int_equal(day(w, p, now), 0); /* the file is not checked again until the next day */
 }
 
-/* Each shelf has a file of which it takes for ever to learn whether it is named: that is a pipe, and nobody writes. */
+/* Stalls the scan: each subdirectory gets a file whose usage record is a FIFO without a writer. */
 static void block(const edge_media_dir *dir)
 {
     for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
@@ -211,8 +211,8 @@ static void unblock(const edge_media_dir *dir)
     }
 }
 
-/* Their clients get no ack before that. */
-EDGE_TEST(files_are_marked_while_a_sweep_takes_long)
+/* Clients get no ack until their files are marked. */
+EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
 {
     world *w = *state;
     edge_media_named named = { .use = { .id = "00000000000000000000000000000000", .chat = { "default/c1" } } };
@@ -233,8 +233,8 @@ EDGE_TEST(files_are_marked_while_a_sweep_takes_long)
     assert_true(is_marked);
 }
 
-/* A host without a battery for its clock starts in 1970, and shares its files with others. */
-EDGE_TEST(a_clock_that_is_behind_dates_no_file)
+/* A host without a battery-backed clock starts in 1970 and may share its directory with other edges. */
+EDGE_TEST(new_file_uses_the_shared_clock_if_the_local_one_is_behind)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE], id[EDGE_MEDIA_ID + 1];

@@ -1,4 +1,5 @@
-/* What the edge makes of the answers of the app's backend, byte by byte. The test is the backend, on loopback. */
+/* Tests how the edge interprets raw HTTP responses from the moderation webhook. The test acts as the backend on the
+ * loopback interface. */
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -29,7 +30,7 @@ static void end(void *object)
     free(b);
 }
 
-/* The question is not read to its end: it is short, and came as a whole. */
+/* Responds after one read, because the request is short enough to arrive whole. */
 static void serve(backend *b)
 {
     char request[4096];
@@ -81,7 +82,7 @@ static backend *begin(world *w)
     return b;
 }
 
-/* Is a message stored when the backend answers so, and hangs up? */
+/* Returns true if a message is allowed when the backend sends this response and closes the connection. */
 static bool allows(backend *b, edge_session_id id, const char *answer)
 {
     b->answer = answer;
@@ -98,7 +99,7 @@ static bool allows(backend *b, edge_session_id id, const char *answer)
     return passed;
 }
 
-EDGE_TEST(only_a_whole_answer_allows_a_message)
+EDGE_TEST(only_a_complete_response_allows_a_message)
 {
     world *w = *state;
     backend *b = begin(w);
@@ -113,7 +114,7 @@ EDGE_TEST(only_a_whole_answer_allows_a_message)
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nContent-Length: 30\r\n\r\n{}"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n"));
-    assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n")); /* nobody knows whether more was to come */
+    assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n")); /* may have been truncated */
     assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n{\"refu"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\n"));
 }

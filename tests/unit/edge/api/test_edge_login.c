@@ -1,5 +1,5 @@
-/* Accounts at an edge core: what is asked of the store, and what a storm of log-ins gets. No password is hashed here.
- */
+/* Tests account requests in the edge core: requests to the store, and rate limiting of logins. No password is actually
+ * hashed. */
 #include "edge/api/login.h"
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt.h"
@@ -36,7 +36,7 @@ static void expect_reply(world *w, uint64_t caller, unsigned status, const char 
     free(body);
 }
 
-/* The store says that the account has this hash; "": there is none. */
+/* Responds as the store with this password hash. An empty hash means that the account does not exist. */
 static void say_account(world *w, const Mesh__Msg *ask, const char *hash)
 {
     Mesh__Account account = MESH__ACCOUNT__INIT;
@@ -60,7 +60,7 @@ static void work(world *w, edge_password_job *job, bool good)
     edge_collect(w);
 }
 
-/* The same, and the next message to the mesh is for edge_only. */
+/* Completes the job successfully, and leaves the resulting mesh message for edge_only. */
 static void work_on(world *w, edge_password_job *job)
 {
     job->good = true;
@@ -73,7 +73,7 @@ static void set_up(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "on"), MESH_OK);
 }
 
-EDGE_TEST(who_does_not_exist_has_a_wrong_password)
+EDGE_TEST(unknown_user_gets_the_same_error_as_a_wrong_password)
 {
     world *w = *state;
     set_up(w);
@@ -84,7 +84,7 @@ EDGE_TEST(who_does_not_exist_has_a_wrong_password)
     edge_password_job *job = job_for(w, "");
     assert_string_equal(job->hash, EDGE_PASSWORD_NOBODY);
     assert_string_equal(job->password, "long enough");
-    work(w, job, true); /* even then */
+    work(w, job, true); /* rejected even if the dummy hash matches */
     char *nobody = reply_of(w, 2, 401);
     assert_string_equal(wrong, nobody);
     free(wrong);
@@ -92,7 +92,7 @@ EDGE_TEST(who_does_not_exist_has_a_wrong_password)
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-/* Of the token that the caller gets. */
+/* Returns the claims of the token in the caller's response. */
 static edge_jwt_claims claims_of(world *w, uint64_t caller)
 {
     char *body = reply_of(w, caller, 200);
@@ -108,7 +108,7 @@ static edge_jwt_claims claims_of(world *w, uint64_t caller)
     return claims;
 }
 
-EDGE_TEST(a_token_is_for_one_device)
+EDGE_TEST(login_token_is_bound_to_the_device)
 {
     world *w = *state;
     set_up(w);
@@ -120,7 +120,7 @@ EDGE_TEST(a_token_is_for_one_device)
     assert_true(claims.issued_ms >= w->now.wall - 1);
 }
 
-/* Somebody types "Alice". The store has these hashes for alice and for Alice. */
+/* Responds to the lookups for the input "Alice" with the hashes of the accounts alice and Alice. */
 static edge_password_job *job_for_both(world *w, const char *lower, const char *typed)
 {
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
@@ -135,7 +135,7 @@ static edge_password_job *job_for_both(world *w, const char *lower, const char *
     return job;
 }
 
-EDGE_TEST(a_phone_writes_a_capital_first)
+EDGE_TEST(capitalized_user_id_maps_to_the_lowercase_account)
 {
     world *w = *state;
     set_up(w);
@@ -153,7 +153,7 @@ EDGE_TEST(a_phone_writes_a_capital_first)
     assert_string_equal(claims_of(w, 2).user, "alice");
 }
 
-EDGE_TEST(an_account_of_before_keeps_its_capitals)
+EDGE_TEST(existing_account_with_capitals_keeps_its_id)
 {
     world *w = *state;
     set_up(w);
@@ -164,8 +164,8 @@ EDGE_TEST(an_account_of_before_keeps_its_capitals)
     assert_string_equal(claims_of(w, 1).user, "Alice");
 }
 
-/* The store has voided all tokens until then, by a clock that is ahead of the edge's. */
-EDGE_TEST(a_new_token_is_not_void_already)
+/* The store has revoked all tokens up to a time that is ahead of the edge's clock. */
+EDGE_TEST(new_token_is_issued_after_the_revocation_time)
 {
     world *w = *state;
     set_up(w);
@@ -179,7 +179,7 @@ EDGE_TEST(a_new_token_is_not_void_already)
     assert_true(claims_of(w, 1).issued_ms > (mesh_ms)account.voided_ms);
 }
 
-EDGE_TEST(a_storm_is_slowed_down)
+EDGE_TEST(concurrent_logins_are_limited)
 {
     world *w = *state;
     char name[16];
@@ -190,7 +190,7 @@ EDGE_TEST(a_storm_is_slowed_down)
     }
     log_in(w, 1000, "late");
     expect_reply(w, 1000, 503, "\"after_ms\"");
-    for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) { /* those who leave make room */
+    for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) { /* disconnected callers free their capacity */
         edge_api_request_gone(w->core, i + 1, w->now, w->out);
     }
     edge_collect(w);
@@ -200,7 +200,7 @@ EDGE_TEST(a_storm_is_slowed_down)
     expect_reply(w, 1001, 200, "\"token\"");
 }
 
-EDGE_TEST(who_guesses_is_slowed_down)
+EDGE_TEST(login_is_rate_limited_after_failed_attempts)
 {
     world *w = *state;
     set_up(w);
@@ -219,8 +219,8 @@ EDGE_TEST(who_guesses_is_slowed_down)
     expect_reply(w, 101, 200, "\"token\"");
 }
 
-/* The client has gone while its password was compared. */
-EDGE_TEST(who_leaves_leaves_nothing)
+/* The client disconnects while its password is being verified. */
+EDGE_TEST(disconnect_during_login_leaves_no_session)
 {
     world *w = *state;
     set_up(w);
@@ -232,7 +232,7 @@ EDGE_TEST(who_leaves_leaves_nothing)
     assert_null(edge_login_next(w->core));
 }
 
-EDGE_TEST(without_accounts_there_are_none)
+EDGE_TEST(login_is_unsupported_if_accounts_are_off)
 {
     world *w = *state;
     log_in(w, 1, "alice");
@@ -241,7 +241,7 @@ EDGE_TEST(without_accounts_there_are_none)
     expect_reply(w, 2, 401, "no token");
 }
 
-/* The app's backend asks, with a key that may all; the store says whether the user has come. */
+/* Sends a request with an API key, and responds as the store that the user is registered or not (`came`). */
 static void by_key(world *w, uint64_t caller, const char *type, const char *body, bool came)
 {
     edge_api_keys keys = { .n = 1 };
@@ -259,7 +259,7 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
 }
 
-EDGE_TEST(the_app_needs_no_old_password)
+EDGE_TEST(api_key_request_needs_no_old_password)
 {
     world *w = *state;
     set_up(w);
@@ -286,8 +286,8 @@ EDGE_TEST(the_app_needs_no_old_password)
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke->gone);
 }
 
-/* The backend of an app that asks people for their old password lets this server compare it. */
-EDGE_TEST(an_old_password_that_the_app_names_is_compared)
+/* A backend that asks users for their old password can have the server verify it. */
+EDGE_TEST(password_in_an_api_key_request_is_verified)
 {
     world *w = *state;
     set_up(w);
@@ -299,13 +299,13 @@ EDGE_TEST(an_old_password_that_the_app_names_is_compared)
     quiet(w);
 }
 
-EDGE_TEST(the_app_has_no_password_and_a_deleted_user_stays_away)
+EDGE_TEST(api_key_request_needs_an_existing_account)
 {
     world *w = *state;
     set_up(w);
-    by_key(w, 1, "account.password", "{\"new_password\":\"long enough\"}", true); /* `as` was forgotten */
+    by_key(w, 1, "account.password", "{\"new_password\":\"long enough\"}", true); /* `as` is missing */
     expect_reply(w, 1, 400, "as: whose account");
-    by_key(w, 2, "account.delete", "{\"as\":\"ann\"}", false); /* the first answer was lost */
+    by_key(w, 2, "account.delete", "{\"as\":\"ann\"}", false); /* a retry after the user was deleted */
     expect_reply(w, 2, 404, "no_such_user");
     by_key(w, 3, "account.delete", "{\"as\":\"bob\"}", true);
     work(w, job_for(w, ""), true);
@@ -321,7 +321,7 @@ static void enter(world *w, uint64_t caller, const char *code)
     call(w, caller, "account.code", body);
 }
 
-/* The store has taken the code, or says why not. */
+/* Responds as the store: accepts the login code, or rejects it with this error. */
 static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
 {
     uint64_t corr = use->corr;
@@ -333,8 +333,8 @@ static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
     answer(w, ROUTER1, corr, code == FAULT_NONE ? &taken : &refused);
 }
 
-/* With accounts or without. */
-EDGE_TEST(a_code_is_exchanged_for_a_token)
+/* Login codes work whether or not accounts are enabled. */
+EDGE_TEST(login_code_is_exchanged_for_a_token_once)
 {
     world *w = *state;
     char *code = edge_jwt_issue(world_key, "alice", NULL, "Alice", w->now.wall, 60, EDGE_JWT_AS_CODE);
@@ -360,7 +360,7 @@ EDGE_TEST(a_code_is_exchanged_for_a_token)
     free(code);
 }
 
-EDGE_TEST(a_code_is_no_token_and_a_token_no_code)
+EDGE_TEST(login_code_and_token_are_not_interchangeable)
 {
     world *w = *state;
     char *code = edge_jwt_issue(world_key, "alice", NULL, NULL, w->now.wall, 60, EDGE_JWT_AS_CODE);
@@ -378,7 +378,7 @@ EDGE_TEST(a_code_is_no_token_and_a_token_no_code)
     free(code);
 }
 
-EDGE_TEST(anybody_may_ask_for_accounts)
+EDGE_TEST(about_reports_accounts_without_authentication)
 {
     world *w = *state;
     edge_api_request about = { .caller = 1, .get = true, .name = text("about") };
@@ -389,7 +389,7 @@ EDGE_TEST(anybody_may_ask_for_accounts)
     expect_reply(w, 2, 200, "\"accounts\":true");
 }
 
-EDGE_TEST(where_the_app_makes_the_accounts_nobody_signs_up)
+EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "some"), MESH_MALFORMED);

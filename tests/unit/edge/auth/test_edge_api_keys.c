@@ -1,4 +1,4 @@
-/* API keys and rights: which key a text is, what stands in the file, and what each request needs. */
+/* Tests API keys: key lookup, the key file format, and the permissions that requests need. */
 #include <unistd.h>
 
 #include "edge/auth/api_keys.h"
@@ -51,7 +51,7 @@ TEST(only_the_whole_key_is_found)
     assert_int_equal(strlen(longest), EDGE_API_KEY_MAX);
 }
 
-TEST(the_file_reads_as_it_was_written)
+TEST(key_file_round_trips)
 {
     edge_api_keys keys = { .n = 2 }, read = { .n = 0 };
     char text[EDGE_API_KEY_MAX + 1];
@@ -73,7 +73,7 @@ TEST(the_file_reads_as_it_was_written)
 
 #define HASH "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 
-TEST(a_broken_line_changes_nothing)
+TEST(malformed_line_leaves_the_keys_unchanged)
 {
     static const char *const broken[] = {
         "k default app read 2026-01-31 " HASH " more",
@@ -100,7 +100,7 @@ TEST(a_broken_line_changes_nothing)
     }
 }
 
-TEST(too_many_keys_are_refused)
+TEST(too_many_keys_are_rejected)
 {
     edge_api_keys keys = { .n = 0 };
     unsigned line;
@@ -113,7 +113,7 @@ TEST(too_many_keys_are_refused)
     mesh_buf_fini(&text);
 }
 
-TEST(rights_have_words)
+TEST(permissions_are_parsed_and_printed)
 {
     unsigned rights = 0;
     static const char *const wrong[] = { "", ",", "read,", ",read", "read send", "reader", "own" };
@@ -131,12 +131,12 @@ TEST(rights_have_words)
     edge_permissions_print(rights, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal((char *)out.data, EDGE_PERMISSIONS_ALL);
-    assert_true(out.size <= 64 + 1); /* a column of the file */
+    assert_true(out.size <= 64 + 1); /* must fit in its column of the key file */
     mesh_buf_fini(&out);
 }
 
-/* What may come by GET is what the right to read is for, and nothing that changes something needs less than that. */
-TEST(reading_changes_nothing)
+/* Read requests, which allow GET, need a read permission. Write requests need a stronger one. */
+TEST(request_class_matches_its_permission)
 {
     const ProtobufCMessageDescriptor *requests = &client__request__descriptor;
     unsigned n = 0;
@@ -149,7 +149,8 @@ TEST(reading_changes_nothing)
         edge_request_class kind = edge_request_types_get(body)->request_class;
         bool of_anybody = body == CLIENT__REQUEST__BODY_PING || body == CLIENT__REQUEST__BODY_ABOUT ||
                           body == CLIENT__REQUEST__BODY_CONNECT;
-        unsigned reads = EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE; /* the last: how far it is */
+        /* ERASE covers the erasure status query */
+        unsigned reads = EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE;
         assert_true(kind != EDGE_REQUEST_READ || (right & reads) != 0 || of_anybody);
         assert_true(kind != EDGE_REQUEST_WRITE || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);
         assert_true(kind != EDGE_REQUEST_WRITE || right != EDGE_RIGHT_NONE);

@@ -1,4 +1,4 @@
-/* Tokens: what is accepted, and everything that must not be. */
+/* Tests JWT validation: accepted tokens and all the reasons for rejection. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -16,7 +16,7 @@
 static const mesh_slice key = { (const uint8_t *)"0123456789abcdef0123456789abcdef", 32 };
 #define NOW INT64_C(1800000000)
 
-/* Encoded and signed by the library under any algorithm, with any claims. */
+/* Signs arbitrary claims with libjwt and the given algorithm. The caller frees the token. */
 static char *sign(jwt_alg_t alg, mesh_slice with, const char *claims)
 {
     jwt_t *jwt;
@@ -64,7 +64,7 @@ static uint32_t check_claims(const char *claims, edge_jwt_claims *out)
     return fault;
 }
 
-TEST(made_tokens_are_good)
+TEST(created_tokens_are_valid)
 {
     edge_jwt_claims c;
     char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 3600);
@@ -85,7 +85,7 @@ TEST(made_tokens_are_good)
     free(token);
 }
 
-TEST(white_space_around_a_token_does_not_count)
+TEST(whitespace_around_a_token_is_ignored)
 {
     edge_jwt_claims c;
     char copied[512];
@@ -98,7 +98,7 @@ TEST(white_space_around_a_token_does_not_count)
     free(token);
 }
 
-TEST(time_is_kept)
+TEST(exp_and_nbf_are_enforced_with_clock_skew)
 {
     edge_jwt_claims c;
     char *token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 100);
@@ -109,20 +109,20 @@ TEST(time_is_kept)
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":1800000061}", &c), FAULT_UNAUTHORIZED);
 }
 
-TEST(bad_claims_are_refused)
+TEST(invalid_claims_are_rejected)
 {
     static const char *bad[] = {
         "{\"exp\":1800000100}",                               /* no sub */
         "{\"sub\":\"\",\"exp\":1800000100}",                  /* empty */
-        "{\"sub\":\"a/b\",\"exp\":1800000100}",               /* not an id: would leave its tenant */
+        "{\"sub\":\"a/b\",\"exp\":1800000100}",               /* invalid ID that would escape its tenant */
         "{\"sub\":7,\"exp\":1800000100}",                     /* not a string */
         "{\"sub\":\"a\"}",                                    /* no exp */
         "{\"sub\":\"a\",\"exp\":\"1800000100\"}",             /* a string */
         "{\"sub\":\"a\",\"exp\":-1}",                         /* negative */
         "{\"sub\":\"a\",\"exp\":9223372036854775807}",        /* would overflow */
-        "{\"sub\":\"a\",\"exp\":null}",                       /* nothing */
+        "{\"sub\":\"a\",\"exp\":null}",                       /* null */
         "{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":\"x\"}",   /* nbf of another type */
-        "{\"sub\":\"a\",\"exp\":1800000100,\"tenant\":\"\"}", /* not a tenant */
+        "{\"sub\":\"a\",\"exp\":1800000100,\"tenant\":\"\"}", /* invalid tenant */
         "{\"sub\":\"a\",\"exp\":1800000100,\"tenant\":\"a/b\"}",
         "{\"sub\":\"a\",\"exp\":1800000100,\"tenant\":5}",
     };
@@ -131,13 +131,13 @@ TEST(bad_claims_are_refused)
         print_message("%s\n", bad[i]);
         assert_int_equal(check_claims(bad[i], &c), FAULT_UNAUTHORIZED);
     }
-    /* a name that is not fit for one is left out */
+    /* An invalid name is ignored. */
     edge_jwt_claims c;
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100,\"name\":\"a\\nb\"}", &c), FAULT_NONE);
     assert_string_equal(c.name, "");
 }
 
-/* Times as `time.time() + 3600` gives them, to the millisecond. */
+/* Python's `time.time() + 3600` produces fractions. They are kept to the millisecond. */
 TEST(times_may_have_fractions)
 {
     edge_jwt_claims c;
@@ -150,7 +150,7 @@ TEST(times_may_have_fractions)
     assert_int_equal(check_claims("{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":1800000060.5}", &c), FAULT_UNAUTHORIZED);
 }
 
-TEST(each_refusal_has_its_reason)
+TEST(each_rejection_has_a_reason)
 {
     static const struct {
         const char *claims;
@@ -180,7 +180,7 @@ TEST(each_refusal_has_its_reason)
     assert_non_null(strstr(edge_jwt_refusal_get(EDGE_JWT_SUB)->message, "1 to 64 of A-Z a-z 0-9 _ . : -"));
 }
 
-TEST(aud_names_the_reader)
+TEST(aud_must_match_the_configured_audience)
 {
     static const struct {
         const char *aud;
@@ -215,7 +215,7 @@ TEST(aud_names_the_reader)
     audience = "parley";
 }
 
-/* header.claims of a token, signed as an application does it. */
+/* Builds a token from a header and claims and signs it with HMAC-SHA-256, as an application would. */
 static char *sign_by_hand(const char *header, const char *claims, const void *with, size_t size)
 {
     enum { PLAIN = sodium_base64_VARIANT_URLSAFE_NO_PADDING };
@@ -236,8 +236,8 @@ static char *sign_by_hand(const char *header, const char *claims, const void *wi
     return token;
 }
 
-/* RFC 7515, 4.1.11: who does not know a critical extension refuses the token. */
-TEST(critical_extensions_are_refused)
+/* RFC 7515, section 4.1.11: a token with an unknown critical extension must be rejected. */
+TEST(critical_extensions_are_rejected)
 {
     static const struct {
         const char *header;
@@ -256,8 +256,8 @@ TEST(critical_extensions_are_refused)
     }
 }
 
-/* The key as an application has it after reading token.key: with a line end or without, or decoded. */
-TEST(the_key_is_known_as_it_is_read)
+/* An application may read token.key with or without its line ending, or decode it from hex. */
+TEST(key_is_accepted_with_a_line_ending_or_hex_decoded)
 {
     static const struct {
         const char *key;
@@ -282,7 +282,7 @@ TEST(the_key_is_known_as_it_is_read)
     }
 }
 
-TEST(other_algorithms_are_refused)
+TEST(other_algorithms_are_rejected)
 {
     edge_jwt_claims c;
     const char *good = "{\"sub\":\"a\",\"exp\":1800000100}";
@@ -292,8 +292,7 @@ TEST(other_algorithms_are_refused)
         assert_int_equal(check(token, NOW, &c), FAULT_UNAUTHORIZED);
         free(token);
     }
-    /* {"alg":"none"} and {"alg":"RS256"} with a signature that is something, and one whose alg the library does not
-     * know */
+    /* Headers with the algorithms none, RS256 and one that libjwt does not know, each with a nonempty signature. */
     static const char *heads[] = { "eyJhbGciOiJub25lIiwidHlwIjoiSldUIn0", "eyJhbGciOiJSUzI1NiIsInR5cCI6IkpXVCJ9",
                                    "eyJhbGciOiJYWCJ9" };
     char *signed_one = sign(JWT_ALG_HS256, key, good);
@@ -310,7 +309,7 @@ TEST(other_algorithms_are_refused)
     free(signed_one);
 }
 
-TEST(forged_and_broken_are_refused)
+TEST(forged_and_malformed_tokens_are_rejected)
 {
     edge_jwt_claims c;
     mesh_slice other = { (const uint8_t *)"another key, another key, another", 32 };
@@ -318,15 +317,15 @@ TEST(forged_and_broken_are_refused)
     assert_int_equal(check(token, NOW, &c), FAULT_UNAUTHORIZED);
     free(token);
     token = edge_jwt_create(key, "alice", NULL, NULL, NOW, 3600);
-    for (size_t i = 0; token[i] != '\0'; i++) { /* any one character changed: never somebody else, seldom still good */
+    for (size_t i = 0; token[i] != '\0'; i++) { /* changing one character must never yield another user */
         char was = token[i];
         token[i] = was == 'A' ? 'B' : 'A';
         if (check(token, NOW, &c) == FAULT_NONE) {
-            assert_string_equal(c.user, "alice"); /* only the unused bits of a last character */
+            assert_string_equal(c.user, "alice"); /* only unused base64 bits changed */
         }
         token[i] = was;
     }
-    for (size_t n = strlen(token); n-- > 0;) { /* cut anywhere */
+    for (size_t n = strlen(token); n-- > 0;) { /* truncate at every length */
         token[n] = '\0';
         assert_int_equal(check(token, NOW, &c), FAULT_UNAUTHORIZED);
     }
@@ -345,7 +344,7 @@ TEST(forged_and_broken_are_refused)
     }
 }
 
-TEST(names)
+TEST(display_names_are_validated)
 {
     assert_true(mesh_content_name("a", 1));
     assert_false(mesh_content_name("", 1));

@@ -1,4 +1,4 @@
-/* Keys of tokens: sets of them, each algorithm, and which key a token is held against. */
+/* Tests JWT keys: JWKS parsing, each algorithm, and the selection of the key for a token. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -15,7 +15,7 @@
 
 #define NOW INT64_C(1800000000)
 
-/* ---- a pair of keys of each kind, and a token for ann, made with jose 6.2.1 ---- */
+/* ---- a public key of each type and a token for ann, generated with jose 6.2.1 ---- */
 
 #define RSA                                                                                                            \
     "{\"kty\":\"RSA\",\"n\":\"36HTkZo1vH7kLk3eaIYkoizOektZDWOcoA75QxGEMttsgcS4eqSXgt6q6LlaaN_nAIesL0LPkD4xD_9Xgh"      \
@@ -40,7 +40,7 @@ static const char ed25519_token[] =
     "eyJhbGciOiJFZERTQSIsImtpZCI6IkVkRFNBLTEifQ.eyJzdWIiOiJhbm4iLCJleHAiOjE4MDAwMDM2MDB9.eZD9X2WEmXuw_O2C"
     "7d0zInRgpgSchAw8VMM84STBHWsPOC_rI1VO6ykZd9aaLxgFvOlDRP-xjfBIXr1Xj5SlDw";
 
-static const char secret[] = "0123456789abcdef0123456789abcdef"; /* in base64url: */
+static const char secret[] = "0123456789abcdef0123456789abcdef"; /* SECRET is its base64url form */
 #define SECRET "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY"
 static const char other_secret[] = "fedcba9876543210fedcba9876543210";
 #define OTHER_SECRET "ZmVkY2JhOTg3NjU0MzIxMGZlZGNiYTk4NzY1NDMyMTA"
@@ -69,7 +69,7 @@ static const char *reason_of(const edge_jwt_keys *keys, const char *token)
     return edge_jwt_refusal_get(reason)->name;
 }
 
-/* A token for ann with this header, signed by HMAC-SHA-256. Yours. */
+/* The claims that sign() uses. */
 static const char *claims = "{\"sub\":\"ann\",\"exp\":1800000100}";
 
 static char *sign(const char *header, const void *key, size_t size)
@@ -100,7 +100,7 @@ static void assert_signed(const edge_jwt_keys *keys, const char *header, const c
     free(token);
 }
 
-TEST(each_algorithm)
+TEST(each_algorithm_verifies_only_its_own_tokens)
 {
     static const struct {
         const char *set;
@@ -118,7 +118,7 @@ TEST(each_algorithm)
         assert_string_equal(reason_of(one, rows[i].token), "good");
         assert_string_equal(reason_of(one, rows[i].others[0]), "algorithm");
         assert_string_equal(reason_of(one, rows[i].others[1]), "algorithm");
-        char *forged = strdup(rows[i].token); /* for somebody else */
+        char *forged = strdup(rows[i].token); /* tamper with the subject */
         char *claim = strchr(forged, '.') + 12;
         *claim = *claim == 'A' ? 'B' : 'A';
         assert_string_not_equal(reason_of(one, forged), "good");
@@ -130,9 +130,9 @@ TEST(each_algorithm)
     edge_jwt_keys_destroy(&all);
 }
 
-/* RFC 8725, 2.1: whoever takes the token's word for the algorithm takes a public key for a secret, or nothing for a
- * signature. */
-TEST(a_public_key_is_no_secret)
+/* RFC 8725, section 2.1: a verifier that trusts the token's algorithm may use a public key as an HMAC secret, or accept
+ * an unsigned token. */
+TEST(algorithm_confusion_is_rejected)
 {
     edge_jwt_keys *keys = read_set("{\"keys\":[" RSA "," P256 "," ED25519 "]}");
     static const char *headers[] = { "{\"alg\":\"HS256\"}", "{\"alg\":\"HS256\",\"kid\":\"RS256-1\"}",
@@ -149,27 +149,27 @@ TEST(a_public_key_is_no_secret)
     edge_jwt_keys_destroy(&keys);
 }
 
-TEST(a_token_names_its_key)
+TEST(kid_selects_the_key)
 {
     edge_jwt_keys *keys = read_set("{\"keys\":[{\"kty\":\"oct\",\"kid\":\"new\",\"k\":\"" SECRET "\"},"
                                    "{\"kty\":\"oct\",\"kid\":\"old\",\"alg\":\"HS256\",\"k\":\"" OTHER_SECRET "\"}]}");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"new\"}", secret, "good");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"old\"}", other_secret, "good");
-    assert_signed(keys, "{\"alg\":\"HS256\"}", secret, "good"); /* without a name each is tried */
+    assert_signed(keys, "{\"alg\":\"HS256\"}", secret, "good"); /* without a kid, every key is tried */
     assert_signed(keys, "{\"alg\":\"HS256\"}", other_secret, "good");
-    assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"old\"}", secret, "signature"); /* another key's name */
+    assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"old\"}", secret, "signature"); /* the kid of another key */
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"older\"}", secret, "kid");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":7}", secret, "kid");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"new\"}", "", "signature");
     edge_jwt_keys_destroy(&keys);
-    /* the key of a token.key has no name: it is for all, as before there were sets */
+    /* The key from token.key has no kid and matches every kid. */
     keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"any\"}", secret, "good");
     assert_signed(keys, "{\"alg\":\"HS256\",\"kid\":\"any\"}", other_secret, "signature");
     edge_jwt_keys_destroy(&keys);
 }
 
-TEST(only_tokens_for_logins)
+TEST(typ_must_be_a_login_token_type)
 {
     edge_jwt_keys *keys = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
     static const char *good[] = { "JWT", "jwt", "at+jwt", "application/at+JWT" };
@@ -187,8 +187,8 @@ TEST(only_tokens_for_logins)
     edge_jwt_keys_destroy(&keys);
 }
 
-/* What is set for tokens from elsewhere does not lock out those of the server's own key. */
-TEST(claims_of_an_issuer)
+/* The issuer and user claim settings apply only to JWKS keys, so tokens signed with the server's own key stay valid. */
+TEST(issuer_and_user_claim_apply_only_to_jwks_keys)
 {
     edge_jwt_keys *set = read_set("{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "\"}]}");
     edge_jwt_keys *text = edge_jwt_keys_of_text((mesh_slice){ (const uint8_t *)secret, strlen(secret) });
@@ -219,7 +219,7 @@ TEST(claims_of_an_issuer)
     edge_jwt_keys_destroy(&text);
 }
 
-TEST(sets_that_are_refused)
+TEST(invalid_key_sets_are_rejected)
 {
     static const struct {
         const char *text;
@@ -261,7 +261,7 @@ TEST(sets_that_are_refused)
     }
 }
 
-TEST(unknown_keys_are_left_out)
+TEST(unsupported_keys_are_skipped)
 {
     static const char text[] = "{\"keys\":[{\"kty\":\"AKP\",\"alg\":\"ML-DSA-44\"}," P256 ",{\"kty\":\"oct\"}]}";
     edge_jwt_keys *keys = edge_jwt_keys_new();
@@ -275,7 +275,7 @@ TEST(unknown_keys_are_left_out)
     edge_jwt_keys_destroy(&keys);
 }
 
-TEST(sets_are_bounded)
+TEST(key_count_and_sizes_are_limited)
 {
     for (int n = EDGE_JWT_KEYS_MAX; n <= EDGE_JWT_KEYS_MAX + 1; n++) {
         mesh_buf text = { 0 };
@@ -303,8 +303,8 @@ TEST(sets_are_bounded)
     edge_jwt_keys_destroy(&keys);
 }
 
-/* A public key in the place of token.key would let everybody in. */
-TEST(a_token_key_is_secret)
+/* With a public key as token.key, anyone could sign valid tokens. */
+TEST(token_key_file_must_hold_a_secret)
 {
     static const struct {
         const char *text;

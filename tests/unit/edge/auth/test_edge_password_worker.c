@@ -1,4 +1,4 @@
-/* edge/auth/password_worker.h: jobs are done one after the other by a thread, and the loop goes on meanwhile. */
+/* Tests that a worker thread runs password jobs one at a time while the event loop continues. */
 #include <sodium.h>
 
 #include "edge/auth/password_worker.h"
@@ -13,7 +13,7 @@ typedef struct desk {
     unsigned begun, done, good, turns;
 } desk;
 
-/* The password of every second job is wrong. */
+/* Creates a job. Every second job has an incorrect password. */
 static edge_password_job *next_job(desk *d)
 {
     edge_password_job *job = mesh_alloc(sizeof *job);
@@ -57,7 +57,7 @@ static void close_desk(desk *d)
     mesh_loop_destroy(&d->loop);
 }
 
-TEST(jobs_are_done_one_after_the_other)
+TEST(jobs_run_one_at_a_time)
 {
     desk d;
     open_desk(&d);
@@ -67,7 +67,7 @@ TEST(jobs_are_done_one_after_the_other)
     close_desk(&d);
 }
 
-TEST(a_job_under_way_ends_with_the_edge)
+TEST(running_job_is_discarded_on_destroy)
 {
     desk d;
     open_desk(&d);
@@ -77,7 +77,7 @@ TEST(a_job_under_way_ends_with_the_edge)
     assert_int_equal(d.done, 0);
 }
 
-TEST(nobody_needs_a_thread_without_jobs)
+TEST(unused_worker_can_be_destroyed)
 {
     desk d;
     open_desk(&d);

@@ -1,5 +1,5 @@
 
-/* The client frames in both codecs: every message type there and back, and everything that must be refused. */
+/* Tests the JSON and protobuf encodings of client frames, with a round trip for every message type. */
 #include "edge/codec/codec.h"
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
@@ -34,7 +34,7 @@ static ProtobufCMessage *decode(edge_codec_kind kind, const ProtobufCMessageDesc
     return m;
 }
 
-TEST(every_type_there_and_back)
+TEST(every_frame_type_round_trips)
 {
     const ProtobufCMessageDescriptor *frames[] = { &client__request__descriptor, &client__event__descriptor };
     mesh_rand r = { 42 };
@@ -51,8 +51,7 @@ TEST(every_type_there_and_back)
                 codec_fixture_encode(EDGE_JSON, m, &json);
                 assert_int_equal(json.data[json.size - 1], '\n');
                 codec_fixture_encode(EDGE_PROTOBUF, decode(EDGE_JSON, frames[f], &json), &protobuf);
-                codec_fixture_encode(EDGE_PROTOBUF, m,
-                                     &protobuf2); /* struct -> protobuf is what JSON -> struct -> protobuf is */
+                codec_fixture_encode(EDGE_PROTOBUF, m, &protobuf2); /* must equal the encoding that went through JSON */
                 assert_int_equal(protobuf.size, protobuf2.size);
                 assert_memory_equal(protobuf.data, protobuf2.data, protobuf.size);
                 codec_fixture_encode(EDGE_JSON, decode(EDGE_PROTOBUF, frames[f], &protobuf), &json2);
@@ -67,7 +66,7 @@ TEST(every_type_there_and_back)
     mesh_buf_fini(&protobuf2);
 }
 
-TEST(what_json_looks_like)
+TEST(json_output_has_the_expected_format)
 {
     Client__Attachment file = CLIENT__ATTACHMENT__INIT;
     file.ref = (char *)"r";
@@ -116,8 +115,8 @@ TEST(what_json_looks_like)
     mesh_buf_fini(&out);
 }
 
-/* The pushed form of an entry is, field for field, the event printed whole. */
-TEST(a_push_is_the_same_event)
+/* The optimized encoding for fan-out must decode to the same fields as the ordinary one. */
+TEST(fan_out_encoding_matches_the_ordinary_event)
 {
     mesh_rand r = { 7 };
     edge_codec_push push = { 0 };

@@ -1,5 +1,4 @@
-/* Frames that are damaged, too deep, too large or no frames at all. */
-/* The client frames in both codecs: every message type there and back, and everything that must be refused. */
+/* Tests that both codecs reject frames that are malformed, nested too deeply or too large. */
 #include "edge/codec/codec.h"
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
@@ -19,7 +18,7 @@ static uint32_t fault_of(edge_codec_kind kind, mesh_slice bytes, uint64_t *id, c
     return fault;
 }
 
-TEST(malformed_json)
+TEST(malformed_json_is_rejected)
 {
     static const struct {
         const char *line;
@@ -109,7 +108,7 @@ TEST(malformed_json)
         { "{\"type\":\"send\",\"body\":\"\\x\"}", FAULT_MALFORMED, 0 },
         { "{\"type\":\"send\",\"body\":\"x", FAULT_MALFORMED, 0 },
         { "\xef\xbb\xbf{\"type\":\"ping\"}", FAULT_MALFORMED, 0 },
-        /* and what is good, so that the table can fail both ways */
+        /* Valid frames, to show that the parser does not reject everything. */
         { "{\"type\":\"ping\"}", FAULT_NONE, 0 },
         { " {\"id\":9007199254740991 , \"type\":\"ping\"}\r", FAULT_NONE, 9007199254740991 },
         { "{\"type\":\"ping\",\"id\":null,\"other\":{\"x\":[1.5,null,{}]}}", FAULT_NONE, 0 },
@@ -133,12 +132,12 @@ TEST(malformed_json)
     assert_int_equal(fault_of(EDGE_JSON, raw_nul, &id, detail), FAULT_MALFORMED);
 }
 
-TEST(depth_and_size_are_bounded)
+TEST(json_depth_and_size_are_limited)
 {
     uint64_t id;
     char detail[96];
     mesh_buf b = { 0 };
-    /* x is nested in the frame itself: 31 more are the last that is good */
+    /* The frame itself is one level, so x may add at most 31. */
     for (int depth = 30; depth <= 33; depth++) {
         mesh_buf_clear(&b);
         mesh_buf_puts(&b, "{\"type\":\"ping\",\"s\":\"[[[[{{{{\\\"[[\",\"x\":");
@@ -167,7 +166,7 @@ TEST(depth_and_size_are_bounded)
     mesh_buf_fini(&b);
 }
 
-TEST(malformed_protobuf)
+TEST(malformed_protobuf_is_rejected)
 {
     static const struct {
         const char *bytes;
@@ -175,14 +174,14 @@ TEST(malformed_protobuf)
         uint32_t fault;
         uint64_t id;
     } rows[] = {
-        { "\x05", 1, FAULT_MALFORMED, 0 },                        /* length beyond the message */
-        { "\x80", 1, FAULT_MALFORMED, 0 },                        /* cut length */
-        { "\xff\xff\xff\xff\xff\xff", 6, FAULT_MALFORMED, 0 },    /* endless length */
+        { "\x05", 1, FAULT_MALFORMED, 0 },                        /* length exceeds the input */
+        { "\x80", 1, FAULT_MALFORMED, 0 },                        /* truncated length */
+        { "\xff\xff\xff\xff\xff\xff", 6, FAULT_MALFORMED, 0 },    /* overlong length */
         { "\x00", 1, FAULT_UNKNOWN_TYPE, 0 },                     /* empty request */
-        { "\x02\x08\x05", 3, FAULT_UNKNOWN_TYPE, 5 },             /* an id only */
-        { "\x05\x08\x05\xfa\x06\x00", 6, FAULT_UNKNOWN_TYPE, 5 }, /* a type of the future: field 111 */
+        { "\x02\x08\x05", 3, FAULT_UNKNOWN_TYPE, 5 },             /* only an ID */
+        { "\x05\x08\x05\xfa\x06\x00", 6, FAULT_UNKNOWN_TYPE, 5 }, /* unknown type: field 111 */
         { "\x02\x72\x05", 3, FAULT_MALFORMED, 0 },                /* ping longer than the frame */
-        { "\x02\x70\x00", 3, FAULT_MALFORMED, 0 },                /* ping of another wire type */
+        { "\x02\x70\x00", 3, FAULT_MALFORMED, 0 },                /* ping with the wrong wire type */
         { "\x05\x1a\x03\x0a\x01\xff", 6, FAULT_MALFORMED, 0 },    /* send.chat not UTF-8 */
         { "\x06\x1a\x04\x2a\x02"
           "a\x00",
@@ -204,7 +203,7 @@ TEST(malformed_protobuf)
             fail_msg("row %zu: fault %u id %llu (%s)", i, fault, (unsigned long long)id, detail);
         }
     }
-    /* a bad frame does not hide the next one, a bad length does */
+    /* The reader continues after a malformed frame, but not after an invalid length. */
     edge_codec_reader reader;
     Client__Request *request = NULL;
     uint64_t id;
@@ -221,8 +220,8 @@ TEST(malformed_protobuf)
                      MESH_AGAIN);
 }
 
-/* Good frames, cut and with bits turned: any answer, but one. */
-TEST(damaged_frames_do_no_harm)
+/* Truncates valid frames and flips bits. Any result is acceptable if the return value and error code agree. */
+TEST(corrupted_frames_are_handled_safely)
 {
     mesh_rand r = { 99 };
     for (int round = 0; round < 3000; round++) {

@@ -1,10 +1,10 @@
-/* Requests of /v1: the frame each stands for, and its answer. */
+/* Tests HTTP API requests: their conversion to frames, and their responses. */
 #include "edge/api/revocation_check.h"
 #include "edge/codec/json.h"
 #include "edge/core/api_request.h"
 #include "tests/fixtures/edge/edge.h"
 
-/* ---- the frame of a request ---- */
+/* ---- conversion to a frame ---- */
 
 static void expect_frame(const char *type, const char *query, const char *body, const char *want)
 {
@@ -28,7 +28,7 @@ static void expect_frame(const char *type, const char *query, const char *body, 
 
 #define TWICE "malformed a field is there twice; the body of an HTTP request has no `type` and no `id`"
 
-TEST(bodies_are_frames)
+TEST(json_body_is_converted_to_a_frame)
 {
     expect_frame("ping", NULL, "", "{\"type\":\"ping\",\"id\":1}");
     expect_frame("ping", NULL, " { } ", "{\"type\":\"ping\",\"id\":1}");
@@ -40,8 +40,8 @@ TEST(bodies_are_frames)
     expect_frame("", NULL, "", "unknown_type no request has this name: /v1/openapi.json has all");
 }
 
-/* Who brings 200 texts of an old database in one request must find the bad one. */
-TEST(what_is_wrong_in_a_body_is_named)
+/* A caller that imports 200 messages in one request needs to locate the invalid one. */
+TEST(body_error_reports_its_position)
 {
     static const char *const bad[][2] = {
         { "{\"name\":\"Ren\xe9\"}", "12: a character that is not UTF-8" },
@@ -63,7 +63,7 @@ TEST(what_is_wrong_in_a_body_is_named)
                  "malformed messages[1]: ts_ms must be an integer from 0 to 2^53-1");
 }
 
-TEST(queries_are_read)
+TEST(query_string_is_converted_to_a_frame)
 {
     expect_frame("history", "chat=d%3Ax&limit=5&from_start=true&&nonsense=%20", NULL,
                  "{\"type\":\"history\",\"id\":1,\"chat\":\"d:x\",\"limit\":5,\"from_start\":true}");
@@ -81,7 +81,7 @@ TEST(queries_are_read)
     expect_frame("nothing", "", NULL, "unknown_type no request has this name: /v1/openapi.json has all");
 }
 
-/* ---- its answer ---- */
+/* ---- responses ---- */
 
 static void call(world *w, uint64_t caller, const char *type, const char *body, const char *token)
 {
@@ -108,7 +108,7 @@ static const Mesh__Msg *asked_about_token(world *w)
     return ask;
 }
 
-/* The first call of a token waits until the user's store has nothing against it. */
+/* Sends a token's first request, which waits until the user's store confirms that the token is not revoked. */
 static void admit(world *w)
 {
     call(w, 1000, "ping", "", w->token);
@@ -118,11 +118,11 @@ static void admit(world *w)
     expect_reply(w, 1000, 200, "\"pong\"");
 }
 
-EDGE_TEST(a_revoked_token_makes_no_call)
+EDGE_TEST(request_with_a_revoked_token_is_rejected)
 {
     world *w = *state;
     admit(w);
-    call(w, 1, "ping", "", w->token); /* known now */
+    call(w, 1, "ping", "", w->token); /* the result is cached */
     expect_reply(w, 1, 200, "\"pong\"");
     quiet(w);
     later(w, EDGE_REVOCATION_CHECK_MS);
@@ -134,14 +134,14 @@ EDGE_TEST(a_revoked_token_makes_no_call)
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
     expect_reply(w, 2, 401, "revoked");
     quiet(w);
-    call(w, 3, "ping", "", w->token); /* no answer is no yes */
+    call(w, 3, "ping", "", w->token); /* a check that times out fails the request */
     later(w, 60000);
     expect_reply(w, 3, 503, "\"unavailable\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-/* An app's backend reads for people who are not there: that moves nobody's `last seen`. */
-EDGE_TEST(a_call_is_no_activity)
+/* A backend may mark messages as read for offline users. That must not update their last seen time. */
+EDGE_TEST(http_request_does_not_count_as_activity)
 {
     world *w = *state;
     admit(w);
@@ -149,8 +149,8 @@ EDGE_TEST(a_call_is_no_activity)
     assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_READ)->read->active);
 }
 
-/* Made in the same second, and without names of their own. */
-EDGE_TEST(the_token_of_another_device_admits_nothing)
+/* Both tokens were issued in the same second and have no jti. */
+EDGE_TEST(revocation_check_is_cached_per_device)
 {
     world *w = *state;
     edge_jwt_claims claims = { .user = "alice", .tenant = "default", .device = "phone" };
@@ -185,7 +185,7 @@ static void make_key(world *w, char key[EDGE_API_KEY_MAX + 1])
     edge_core_set_api_keys(w->core, &keys);
 }
 
-EDGE_TEST(a_message_bears_the_name_that_its_sender_has_now)
+EDGE_TEST(message_has_the_current_name_of_its_sender)
 {
     static const char hi[] = "{\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}";
     world *w = *state;
@@ -193,7 +193,7 @@ EDGE_TEST(a_message_bears_the_name_that_its_sender_has_now)
     call(w, 1, "send", hi, w->token);
     answer_named(w, evelyn);
     expect_sent_as(w, "Evelyn");
-    call(w, 2, "send", hi, w->token); /* the store is not asked again */
+    call(w, 2, "send", hi, w->token); /* the name is cached */
     expect_sent_as(w, "Evelyn");
     call(w, 3, "profile", "{\"name\":\"Eve\"}", w->token);
     done(w, edge_only(w, ROUTER1, MESH__MSG__BODY_PROFILE)->corr);
@@ -208,12 +208,12 @@ EDGE_TEST(a_message_bears_the_name_that_its_sender_has_now)
     call(w, 6, "send", "{\"as\":\"eve\",\"as_name\":\"E\",\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}",
          key);
     expect_sent_as(w, "E");
-    call(w, 7, "chats", "{\"as\":\"zoe\"}", key); /* nobody needs a name for that */
+    call(w, 7, "chats", "{\"as\":\"zoe\"}", key); /* this request needs no name */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
-/* With a token that a key of the provider's set has signed, and one that the application has signed itself. */
-EDGE_TEST(who_is_called_app_at_the_identity_provider_is_not_the_app)
+/* Uses one token signed with a key of the identity provider, and one signed with the application's own key. */
+EDGE_TEST(identity_provider_token_cannot_claim_the_app_user)
 {
     world *w = *state;
     static const char provider[] = "a secret of the identity provider, long enough";
@@ -234,8 +234,8 @@ EDGE_TEST(who_is_called_app_at_the_identity_provider_is_not_the_app)
     free(ours);
 }
 
-/* With `cluster.users = known` a first call makes its user known. */
-EDGE_TEST(a_first_call_adds_its_user)
+/* With `cluster.users = known`, a user's first request registers them. */
+EDGE_TEST(first_request_registers_its_user)
 {
     world *w = *state;
     Mesh__BlockList list = MESH__BLOCK_LIST__INIT;
@@ -260,7 +260,7 @@ EDGE_TEST(a_first_call_adds_its_user)
     quiet(w);
 }
 
-EDGE_TEST(a_call_has_one_answer_and_leaves_nothing)
+EDGE_TEST(request_gets_one_response_and_leaves_no_session)
 {
     world *w = *state;
     edge_reply none;
@@ -280,7 +280,7 @@ EDGE_TEST(a_call_has_one_answer_and_leaves_nothing)
     quiet(w);
 }
 
-EDGE_TEST(what_nobody_answers_is_unavailable)
+EDGE_TEST(unanswered_request_times_out_with_503)
 {
     world *w = *state;
     admit(w);
@@ -291,7 +291,7 @@ EDGE_TEST(what_nobody_answers_is_unavailable)
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-EDGE_TEST(a_caller_may_leave)
+EDGE_TEST(caller_may_disconnect_before_the_response)
 {
     world *w = *state;
     edge_reply none;
@@ -304,7 +304,7 @@ EDGE_TEST(a_caller_may_leave)
     edge_api_request_gone(w->core, 9, w->now, w->out);
 }
 
-EDGE_TEST(strangers_are_told_so)
+EDGE_TEST(missing_or_invalid_token_gets_401)
 {
     world *w = *state;
     call(w, 1, "chats", "", "");
@@ -315,7 +315,7 @@ EDGE_TEST(strangers_are_told_so)
     quiet(w);
 }
 
-/* How many of so many calls, made at once and each answered by the mesh, are over a limit. */
+/* Sends a burst of requests and returns how many were rate limited. */
 static unsigned count_limited(world *w, uint64_t calls, const char *body, const char *token)
 {
     edge_reply reply;
@@ -335,16 +335,16 @@ static unsigned count_limited(world *w, uint64_t calls, const char *body, const 
     return refused;
 }
 
-EDGE_TEST(a_user_pays_for_calls_as_for_frames)
+EDGE_TEST(http_requests_count_against_the_user_rate_limit)
 {
     world *w = *state;
     admit(w);
-    /* edge.burst is 500, and the first question was paid, too */
+    /* edge.burst is 500, and the request in admit() used one. */
     assert_int_equal(count_limited(w, 600, "", w->token), 101);
 }
 
-/* A shop tells all its buyers; but a bot that speaks for one of them is as slow as they are. */
-EDGE_TEST(the_app_pays_as_no_user)
+/* The app may message all its users, so only the tenant limit applies. A request with `as` has that user's limit. */
+EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
 {
     world *w = *state;
     char key[EDGE_API_KEY_MAX + 1];
@@ -357,7 +357,7 @@ EDGE_TEST(the_app_pays_as_no_user)
     edge_core_set_limits(w->core, limits);
     later(w, 1000);
     edge_collect(w);
-    assert_int_equal(count_limited(w, 600, "", key), 580); /* what a second brings */
+    assert_int_equal(count_limited(w, 600, "", key), 580); /* one second of refill allows 20 */
     edge_core_set_limits(w->core, w->conf);
     mesh_conf_destroy(&limits);
 }

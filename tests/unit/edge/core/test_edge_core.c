@@ -1,5 +1,5 @@
 
-/* The edge core's sessions: hello, attach, and what time does to them. */
+/* Tests sessions in the edge core: hello, attach, token expiry, timeouts and draining. */
 #include "tests/fixtures/edge/edge.h"
 
 EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
@@ -13,7 +13,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
     assert_string_equal(ask->attach->device, "phone");
     assert_string_equal(ask->attach->edge, "edge1");
     assert_true(ask->attach->session == id && ask->attach->fresh && !ask->attach->has_cursor && ask->corr != 0);
-    assert_string_equal(hears(w, id), ""); /* welcome waits for the name */
+    assert_string_equal(hears(w, id), ""); /* welcome is sent after the attach returns the name */
 
     Mesh__Entry last = MESH__ENTRY__INIT;
     last.chat = (char *)"default/d:x";
@@ -51,7 +51,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
              (unsigned long long)id);
     assert_string_equal(hears(w, id), want);
     quiet(w);
-    /* the next entry is head + 1; head itself may be acked: it is the state the client started from */
+    /* The next entry is head + 1. The client may ack head itself, because the resync started it there. */
     live(w, ROUTER1, &id, 1, 11, "hi");
     message_text(want, 11, "hi");
     assert_string_equal(hears(w, id), want);
@@ -63,7 +63,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
 EDGE_TEST(replay_ends_with_live)
 {
     world *w = *state;
-    edge_session_id id = open_socket(w, EDGE_JSON, w->token); /* token by the socket */
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token); /* the token comes with the socket */
     says(w, id, "{\"type\":\"hello\",\"device\":\"phone\",\"cursor\":{\"era\":\"" ERA_TEXT "\",\"inbox_seq\":7}}");
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(ask->attach->has_cursor && ask->attach->era == ERA && ask->attach->after == 7 && ask->attach->fresh);
@@ -91,7 +91,7 @@ EDGE_TEST(replay_ends_with_live)
     assert_string_equal(hears(w, id), want);
 }
 
-EDGE_TEST(names_of_token_and_store)
+EDGE_TEST(stored_name_overrides_the_name_in_the_token)
 {
     world *w = *state;
     char *token = edge_jwt_create(world_key, "alice", NULL, "Tok", w->now.wall / 1000, 3600);
@@ -106,7 +106,7 @@ EDGE_TEST(names_of_token_and_store)
     free(token);
 }
 
-EDGE_TEST(before_hello)
+EDGE_TEST(requests_before_hello_are_rejected)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -118,12 +118,12 @@ EDGE_TEST(before_hello)
     assert_error(w, id, 0, FAULT_MALFORMED);
     assert_int_equal(w->close_code, 0);
     quiet(w);
-    says(w, id, "{\"type\":\"hello\",\"id\":7,\"device\":\"phone\"}"); /* still possible */
+    says(w, id, "{\"type\":\"hello\",\"id\":7,\"device\":\"phone\"}"); /* hello is still accepted */
     attached(w, ROUTER1, (attached_as){ .resync = true });
     assert_non_null(strstr(hears(w, id), "\"welcome\",\"id\":7"));
 }
 
-EDGE_TEST(hello_in_time_or_never)
+EDGE_TEST(socket_is_closed_after_the_hello_timeout)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -132,7 +132,7 @@ EDGE_TEST(hello_in_time_or_never)
     assert_int_equal(w->close_code, 0);
     later(w, 300);
     assert_closed(w, id, 4100);
-    says(w, id, "{\"type\":\"hello\",\"device\":\"phone\"}"); /* too late: not looked at */
+    says(w, id, "{\"type\":\"hello\",\"device\":\"phone\"}"); /* too late, so ignored */
     quiet(w);
     edge_core_closed(w->core, id, w->now, w->out);
     assert_int_equal(edge_core_sessions(w->core), 0);
@@ -153,7 +153,7 @@ EDGE_TEST(second_hello_changes_nothing)
     assert_string_equal(hears(w, id), want);
 }
 
-EDGE_TEST(hello_with_bad_fields_may_be_said_again)
+EDGE_TEST(invalid_hello_can_be_retried)
 {
     world *w = *state;
     static const char *bad[] = {
@@ -181,7 +181,7 @@ EDGE_TEST(hello_with_bad_fields_may_be_said_again)
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
 }
 
-EDGE_TEST(bad_tokens_close)
+EDGE_TEST(invalid_token_closes_the_socket)
 {
     world *w = *state;
     int64_t now_s = w->now.wall / 1000;
@@ -194,7 +194,7 @@ EDGE_TEST(bad_tokens_close)
     } rows[] = {
         { NULL, FAULT_UNAUTHORIZED, 4300 },     { "", FAULT_UNAUTHORIZED, 4300 },
         { "x.y.z", FAULT_UNAUTHORIZED, 4300 },  { old, FAULT_TOKEN_EXPIRED, 4301 },
-        { stranger, FAULT_UNAUTHORIZED, 4300 }, /* a tenant that is not here */
+        { stranger, FAULT_UNAUTHORIZED, 4300 }, /* unknown tenant */
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         edge_session_id id = open_socket(w, EDGE_JSON, rows[i].token);
@@ -204,7 +204,7 @@ EDGE_TEST(bad_tokens_close)
         quiet(w);
         edge_core_closed(w->core, id, w->now, w->out);
     }
-    /* the one in hello counts, not the socket's */
+    /* The token in hello overrides the socket's token. */
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
     says(w, id, "{\"type\":\"hello\",\"id\":3,\"device\":\"d\",\"token\":\"%s\"}", old);
     assert_error(w, id, 3, FAULT_TOKEN_EXPIRED);
@@ -213,8 +213,8 @@ EDGE_TEST(bad_tokens_close)
     free(stranger);
 }
 
-/* The client reads why, and can say it to whoever makes the tokens. */
-EDGE_TEST(a_refused_token_is_told_why)
+/* The client can pass the reason on to the token issuer. */
+EDGE_TEST(token_error_includes_the_reason)
 {
     world *w = *state;
     int64_t now_s = w->now.wall / 1000;
@@ -239,7 +239,7 @@ EDGE_TEST(a_refused_token_is_told_why)
     free(old);
 }
 
-EDGE_TEST(tokens_end_and_are_refreshed)
+EDGE_TEST(token_expires_unless_it_is_refreshed)
 {
     world *w = *state;
     free(w->token);
@@ -256,7 +256,7 @@ EDGE_TEST(tokens_end_and_are_refreshed)
     says(w, id, "{\"type\":\"refresh\",\"id\":1}");
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
     assert_int_equal(w->close_code, 0);
-    for (int i = 0; i < 7; i++) { /* 20 s and 60 s of skew: not yet over at 70 */
+    for (int i = 0; i < 7; i++) { /* 20 s lifetime plus 60 s skew: still valid at 70 s */
         later(w, 10000);
         says(w, id, "{\"type\":\"ping\"}");
         hears(w, id);
@@ -265,7 +265,7 @@ EDGE_TEST(tokens_end_and_are_refreshed)
     assert_int_equal(w->close_code, 0);
     says(w, id, "{\"type\":\"refresh\",\"id\":2,\"token\":\"%s\"}", longer);
     assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":2}\n");
-    for (int i = 0; i < 8; i++) { /* at 150 */
+    for (int i = 0; i < 8; i++) { /* until 150 s */
         later(w, 10000);
         says(w, id, "{\"type\":\"ping\"}");
         hears(w, id);
@@ -280,7 +280,7 @@ EDGE_TEST(tokens_end_and_are_refreshed)
     free(longer);
 }
 
-EDGE_TEST(drain_is_spread)
+EDGE_TEST(drain_spreads_reconnects_over_time)
 {
     world *w = *state;
     edge_session_id ids[10];
@@ -316,7 +316,7 @@ EDGE_TEST(drain_is_spread)
     }
 }
 
-EDGE_TEST(refused_by_the_shell)
+EDGE_TEST(transport_error_closes_the_session)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -331,8 +331,9 @@ EDGE_TEST(refused_by_the_shell)
     assert_int_equal(edge_metric(w, "parley_edge_malformed_total"), 2);
 }
 
-/* The shell asks how much one message may be: little before hello. At the cap the core reads all of it. */
-EDGE_TEST(messages_are_bounded)
+/* The I/O layer queries the message size limit, which is low before hello. A message of exactly that size is
+ * accepted. */
+EDGE_TEST(message_size_limit_is_raised_after_hello)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -341,11 +342,11 @@ EDGE_TEST(messages_are_bounded)
     assert_error(w, id, 0, FAULT_MALFORMED);
     assert_int_equal(edge_core_input_max(w->core, id), EDGE_HELLO_FRAME_MAX);
     says(w, id, "{\"type\":\"hello\",\"device\":\"x\"}");
-    assert_int_equal(edge_core_input_max(w->core, id), EDGE_FRAME_MAX); /* what follows hello at once */
+    assert_int_equal(edge_core_input_max(w->core, id), EDGE_FRAME_MAX); /* for requests that directly follow hello */
     edge_collect(w);
     id = login(w);
     assert_int_equal(edge_core_input_max(w->core, id), EDGE_FRAME_MAX);
-    assert_int_equal(edge_core_input_max(w->core, id + 1), EDGE_HELLO_FRAME_MAX); /* nobody */
+    assert_int_equal(edge_core_input_max(w->core, id + 1), EDGE_HELLO_FRAME_MAX); /* unknown session */
     char *ping = mesh_alloc(EDGE_FRAME_MAX + 1);
     memset(ping, ' ', EDGE_FRAME_MAX);
     memcpy(ping, "{\"type\":\"state\",\"id\":5,\"pad\":\"", 30);
@@ -356,7 +357,7 @@ EDGE_TEST(messages_are_bounded)
     free(ping);
 }
 
-EDGE_TEST(sockets_are_bounded)
+EDGE_TEST(sockets_are_limited)
 {
     world *w = *state;
     edge_core_destroy(&w->core);
@@ -373,7 +374,7 @@ EDGE_TEST(sockets_are_bounded)
     open_socket(w, EDGE_JSON, NULL);
 }
 
-EDGE_TEST(nonsense_from_the_mesh_is_counted)
+EDGE_TEST(invalid_mesh_messages_are_counted)
 {
     world *w = *state;
     edge_session_id id = login(w);

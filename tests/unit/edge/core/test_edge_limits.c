@@ -1,4 +1,4 @@
-/* What the edge still takes at each limit, and the first that it does not. */
+/* Tests the largest accepted and smallest rejected value of each edge limit. */
 #include "edge/codec/json.h"
 #include "edge/handler/handle_message.h"
 #include "edge/handler/hello.h"
@@ -6,12 +6,12 @@
 
 /* ---- frames ---- */
 
-/* A ping with a member it does not know that makes n elements of the frame: commas, brackets and braces. */
+/* Sends a ping with an unknown field that brings the frame to n elements, counted as commas, brackets and braces. */
 static void ping_of(world *w, edge_session_id id, uint64_t request, size_t n)
 {
     mesh_buf line = { 0 };
     mesh_buf_printf(&line, "{\"type\":\"ping\",\"id\":%llu,\"x\":[0", (unsigned long long)request);
-    for (size_t i = 4; i < n; i++) { /* a brace, two commas and a bracket are there */
+    for (size_t i = 4; i < n; i++) { /* the prefix has a brace, two commas and a bracket */
         mesh_buf_puts(&line, ",0");
     }
     mesh_buf_puts(&line, "]}");
@@ -20,7 +20,7 @@ static void ping_of(world *w, edge_session_id id, uint64_t request, size_t n)
     mesh_buf_fini(&line);
 }
 
-EDGE_TEST(elements_of_a_frame_are_bounded)
+EDGE_TEST(json_elements_per_frame_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -49,7 +49,7 @@ static void say_hello(world *w, edge_session_id id, unsigned features, int word,
     mesh_buf_fini(&list);
 }
 
-EDGE_TEST(words_of_hello_are_bounded)
+EDGE_TEST(hello_strings_and_features_are_limited)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -65,7 +65,7 @@ EDGE_TEST(words_of_hello_are_bounded)
     assert_non_null(strstr(hears(w, id), "{\"type\":\"welcome\",\"id\":1"));
 }
 
-/* A token's name of so many characters of four bytes. Returns the bytes of it that were taken. */
+/* Creates a token whose name has this many 4-byte characters. Returns the length in bytes of the accepted name. */
 static size_t name_taken(size_t characters)
 {
     char name[EDGE_NAME_MAX + 5] = "";
@@ -83,15 +83,15 @@ static size_t name_taken(size_t characters)
     return strlen(claims.name);
 }
 
-EDGE_TEST(names_of_tokens_are_bounded)
+EDGE_TEST(name_in_a_token_is_limited)
 {
     assert_int_equal(name_taken(MESH_USER_NAME_MAX), EDGE_NAME_MAX);
-    assert_int_equal(name_taken(MESH_USER_NAME_MAX + 1), 0); /* left out */
+    assert_int_equal(name_taken(MESH_USER_NAME_MAX + 1), 0); /* the name is ignored */
 }
 
 /* ---- lists ---- */
 
-EDGE_TEST(pages_are_bounded)
+EDGE_TEST(page_sizes_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -110,7 +110,7 @@ EDGE_TEST(pages_are_bounded)
     quiet(w);
 }
 
-/* n members other than oneself, who is the one more. */
+/* Creates a group with n members in addition to the creator. */
 static void create(world *w, edge_session_id id, unsigned n)
 {
     mesh_buf list = { 0 };
@@ -122,7 +122,7 @@ static void create(world *w, edge_session_id id, unsigned n)
     mesh_buf_fini(&list);
 }
 
-EDGE_TEST(groups_are_bounded)
+EDGE_TEST(group_size_is_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -133,11 +133,11 @@ EDGE_TEST(groups_are_bounded)
     quiet(w);
 }
 
-/* ---- what waits for the socket, and patience ---- */
+/* ---- send queue and rate limit violations ---- */
 
 enum { PAGE_ENTRIES = 4 };
 
-/* Answer a history request with entries of `size` control characters together: each is six bytes of JSON. */
+/* Responds to a history request with a total of `size` control characters, each of which takes six bytes in JSON. */
 static void answer_page(world *w, uint64_t corr, size_t size)
 {
     uint8_t *body = mesh_alloc(size / PAGE_ENTRIES);
@@ -154,7 +154,7 @@ static void answer_page(world *w, uint64_t corr, size_t size)
     free(body);
 }
 
-/* What the socket of id is closed with, if it is; *queued_p: what one whole answer is of what waits for it. */
+/* Returns the session's close code, or 0. Stores the size of its next pending output in *queued_p. */
 static uint16_t closed_with(world *w, edge_session_id id, size_t *queued_p)
 {
     uint16_t code;
@@ -165,8 +165,8 @@ static uint16_t closed_with(world *w, edge_session_id id, size_t *queued_p)
 
 enum { PAGE_SIZE = 256 * 1024, READS = 12 };
 
-/* All at once, and the client takes its answers one by one. */
-EDGE_TEST(who_reads_a_lot_is_served)
+/* The client sends all requests at once and reads the responses one by one. */
+EDGE_TEST(large_reads_are_paced_by_backpressure)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -186,21 +186,22 @@ EDGE_TEST(who_reads_a_lot_is_served)
         assert_in_range(queued, 6 * PAGE_SIZE, 6 * PAGE_SIZE + 1000);
         edge_core_wrote(w->core, id, queued, w->now, w->out);
         assert_int_equal(closed_with(w, id, &queued), 0);
-        assert_int_equal(queued, 0); /* one answer is above the limit: no other was put behind it */
+        assert_int_equal(queued, 0); /* one response exceeds the limit, so no other was queued */
     }
-    assert_int_equal(asked, 2 * READS - 1); /* each but the first was answered once in vain */
+    assert_int_equal(asked, 2 * READS - 1); /* every response but the first was discarded once */
     quiet(w);
-    says(w, id, "{\"type\":\"history\",\"id\":99,\"chat\":\"room\"}"); /* nothing waits: at once, as ever */
+    /* with an empty queue, a request is forwarded immediately */
+    says(w, id, "{\"type\":\"history\",\"id\":99,\"chat\":\"room\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
 }
 
-EDGE_TEST(short_answers_are_bounded)
+EDGE_TEST(session_is_closed_when_small_responses_pile_up)
 {
     world *w = *state;
     edge_session_id id = login(w);
     size_t queued = 0;
     unsigned n = 0;
-    for (; closed_with(w, id, &queued) == 0; n++) { /* it sends, and reads nothing */
+    for (; closed_with(w, id, &queued) == 0; n++) { /* the client sends but never reads */
         later(w, 10);
         says(w, id, "{\"type\":\"no\",\"id\":1}");
         assert_true(n < EDGE_ANSWERS_MAX / 50);
@@ -209,7 +210,7 @@ EDGE_TEST(short_answers_are_bounded)
     assert_int_equal(queued, 0);
 }
 
-EDGE_TEST(patience_is_bounded)
+EDGE_TEST(session_is_closed_after_too_many_rate_limit_errors)
 {
     world *w = *state;
     edge_session_id id = login(w);

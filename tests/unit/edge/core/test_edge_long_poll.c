@@ -1,13 +1,13 @@
-/* Sessions that are made of polls: which poll goes on with which session, and how long one waits. */
+/* Tests long polling sessions: how a poll resumes a session, and how long it waits. */
 #include "edge/core/api_request.h"
 #include "edge/core/long_poll.h"
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
 
-typedef struct last { /* what the client has */
+typedef struct last { /* the client's position */
     char session[17];
     uint64_t answer, inbox_seq;
-    uint64_t held; /* not stored yet */
+    uint64_t held; /* received but not stored yet */
 } last;
 
 static void poll(world *w, uint64_t caller, const char *token, const char *frames)
@@ -27,7 +27,8 @@ static void poll_on(world *w, uint64_t caller, const last *has, const char *fram
     poll(w, caller, w->token, body);
 }
 
-/* The next answer, as text, is w->heard; its `polled` goes to has. Returns the status, 0: there is none. */
+/* Reads the next response into w->heard and its `polled` event into *has. Returns the HTTP status, or 0 if there is no
+ * response. */
 static unsigned reply(world *w, uint64_t caller, last *has)
 {
     edge_reply r;
@@ -54,7 +55,7 @@ static bool heard(const world *w, const char *part)
     return strstr((const char *)w->heard.data, part) != NULL;
 }
 
-/* A session with entry 10 forwarded; caller 1 has got the answer. */
+/* Starts a session at inbox entry 10 and reads the response to caller 1. */
 static edge_session_id begin(world *w, last *has)
 {
     poll(w, 1, w->token,
@@ -69,7 +70,7 @@ static edge_session_id begin(world *w, last *has)
     return strtoull(has->session, NULL, 16);
 }
 
-EDGE_TEST(a_session_goes_on_from_answer_to_answer)
+EDGE_TEST(session_continues_across_polls)
 {
     world *w = *state;
     last has;
@@ -83,14 +84,14 @@ EDGE_TEST(a_session_goes_on_from_answer_to_answer)
     assert_int_equal(reply(w, 3, &has), 200);
     assert_true(heard(w, "\"inbox_seq\":11"));
     edge_turn(w);
-    quiet(w); /* neither attach nor ack: nothing of it was stored yet */
+    quiet(w); /* no attach, and no ack until the client has stored the entry */
     has.inbox_seq = 11;
     poll_on(w, 4, &has, "");
     edge_turn(w);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 11);
 }
 
-EDGE_TEST(a_lost_answer_is_given_again)
+EDGE_TEST(lost_response_is_resent)
 {
     world *w = *state;
     last has;
@@ -108,7 +109,7 @@ EDGE_TEST(a_lost_answer_is_given_again)
     assert_true(heard(w, "\"pong\""));
 }
 
-EDGE_TEST(another_cursor_begins_anew)
+EDGE_TEST(different_cursor_starts_a_new_session)
 {
     world *w = *state;
     last has;
@@ -119,7 +120,7 @@ EDGE_TEST(another_cursor_begins_anew)
     assert_true(ask->attach->fresh && ask->attach->after == 9 && ask->attach->attempt == 2);
 }
 
-EDGE_TEST(entries_that_wait_for_their_listener_do_not_come_again)
+EDGE_TEST(received_but_unstored_entries_are_not_resent)
 {
     world *w = *state;
     last has;
@@ -133,7 +134,7 @@ EDGE_TEST(entries_that_wait_for_their_listener_do_not_come_again)
     assert_true(heard(w, "\"pong\"") && !heard(w, "\"welcome\"") && !heard(w, "\"inbox_seq\":11"));
     edge_turn(w);
     quiet(w);      /* they are not acknowledged either */
-    has.held = 12; /* from an earlier session: it has these, too */
+    has.held = 12; /* the client received entry 12 in an earlier session */
     poll_on(w, 4, &has, "{\"type\":\"ping\",\"id\":6}");
     assert_int_equal(reply(w, 4, &has), 200);
     assert_true(heard(w, "\"pong\"") && !heard(w, "\"welcome\""));
@@ -142,7 +143,7 @@ EDGE_TEST(entries_that_wait_for_their_listener_do_not_come_again)
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->after, 10);
 }
 
-EDGE_TEST(nobody_gets_anothers_answers)
+EDGE_TEST(another_user_cannot_resume_the_session)
 {
     world *w = *state;
     last has;
@@ -161,7 +162,7 @@ EDGE_TEST(nobody_gets_anothers_answers)
     w->token = mine;
 }
 
-EDGE_TEST(a_wait_has_an_end_and_so_has_a_pause)
+EDGE_TEST(poll_and_idle_session_time_out)
 {
     world *w = *state;
     last has;
@@ -178,17 +179,17 @@ EDGE_TEST(a_wait_has_an_end_and_so_has_a_pause)
     later(w, 1500);
     assert_int_equal(reply(w, 0, NULL), 0);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    size_t n = edge_collect(w); /* attaches, too: the test's router sends no heads */
+    size_t n = edge_collect(w); /* includes attaches, because the test sends no heads */
     assert_int_equal(w->sent[n - 1].msg->body_case, MESH__MSG__BODY_DETACH);
 }
 
-EDGE_TEST(the_later_poll_counts)
+EDGE_TEST(later_poll_replaces_the_earlier_one)
 {
     world *w = *state;
     last has;
     begin(w, &has);
     poll_on(w, 3, &has, "");
-    poll_on(w, 2, &has, ""); /* was on its way for longer */
+    poll_on(w, 2, &has, ""); /* an older poll that was delayed */
     assert_int_equal(reply(w, 2, NULL), 409);
     poll_on(w, 4, &has, "");
     assert_int_equal(reply(w, 3, NULL), 409);
@@ -197,7 +198,7 @@ EDGE_TEST(the_later_poll_counts)
     quiet(w);
 }
 
-EDGE_TEST(a_poll_begins_with_hello)
+EDGE_TEST(poll_must_begin_with_hello)
 {
     world *w = *state;
     static const char *const bad[] = { "", "{\"type\":\"ping\",\"id\":1}", "nonsense" };
@@ -210,12 +211,12 @@ EDGE_TEST(a_poll_begins_with_hello)
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-EDGE_TEST(a_token_is_good_as_long_as_it_lasts)
+EDGE_TEST(polling_session_ends_when_its_token_expires)
 {
     world *w = *state;
     last has;
     begin(w, &has);
-    for (uint64_t i = 2; i < 400; i++) { /* 20 s each: the token ends after an hour */
+    for (uint64_t i = 2; i < 400; i++) { /* 20 s per round; the token expires after an hour */
         poll_on(w, i, &has, "");
         later(w, 20000);
         edge_collect(w);
@@ -228,10 +229,10 @@ EDGE_TEST(a_token_is_good_as_long_as_it_lasts)
             return;
         }
     }
-    fail_msg("the token never ended");
+    fail_msg("the token never expired");
 }
 
-EDGE_TEST(polls_have_the_rate_of_frames)
+EDGE_TEST(polls_count_against_the_frame_rate_limit)
 {
     world *w = *state;
     last has;
@@ -251,8 +252,8 @@ EDGE_TEST(polls_have_the_rate_of_frames)
     assert_int_equal(edge_metric(w, "parley_edge_limited_total{node=\"edge1\"}"), limited + 1);
 }
 
-/* Each poll goes to another edge. Told at once that a session begins, the client would never hear of more. */
-EDGE_TEST(who_knows_that_sessions_begin_is_told_more_than_that)
+/* If each poll reaches another edge and returned right after welcome, the client would never receive any events. */
+EDGE_TEST(patient_poll_waits_for_events_after_welcome)
 {
     world *w = *state;
     last has = { .answer = 0 };
@@ -264,7 +265,7 @@ EDGE_TEST(who_knows_that_sessions_begin_is_told_more_than_that)
                  (unsigned long long)caller, caller == 2 ? "{\"type\":\"ping\",\"id\":5}" : "");
         poll(w, caller, w->token, body);
         attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
-        if (caller == 1) { /* there is no news */
+        if (caller == 1) { /* no events */
             later(w, EDGE_LONG_POLL_WAIT_MS - 1000);
             assert_int_equal(reply(w, caller, &has), 0);
             later(w, 1000);

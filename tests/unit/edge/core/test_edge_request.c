@@ -1,4 +1,4 @@
-/* The edge core's requests: what each becomes for the mesh, and what its answer becomes for the client. */
+/* Tests how the edge core translates client requests to mesh messages, and mesh responses to client events. */
 #include "tests/fixtures/edge/edge.h"
 
 static void sent(world *w, uint64_t corr, const char *chat)
@@ -20,9 +20,9 @@ static void sent(world *w, uint64_t corr, const char *chat)
     "\",\"seq\":5,\"message_id\":\"1152921504606846976\",\"ts_ms\":1800000000123,\"dup\":true,\"client_msg_id\":"      \
     "\"m1\"}\n"
 
-/* ---- each kind ---- */
+/* ---- each request type ---- */
 
-EDGE_TEST(send_to_a_chat)
+EDGE_TEST(send_to_a_chat_is_forwarded_and_acked)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -50,12 +50,12 @@ EDGE_TEST(send_to_a_chat)
     uint64_t corr = msg->corr;
     sent(w, corr, "default/room");
     assert_string_equal(hears(w, id), SENT_TEXT("1", "room"));
-    sent(w, corr, "default/room"); /* once is enough */
+    sent(w, corr, "default/room"); /* a duplicate is ignored */
     assert_string_equal(hears(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
 }
 
-EDGE_TEST(send_to_a_user)
+EDGE_TEST(send_to_a_user_goes_to_the_direct_chat)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -72,7 +72,7 @@ EDGE_TEST(send_to_a_user)
     sent(w, msg->corr, want.s);
     assert_non_null(strstr(hears(w, id), mesh_qid_bare(want.s)));
     assert_null(strstr((char *)w->heard.data, "default/"));
-    /* by its id: the store knows whether it is there */
+    /* When the chat is given by its ID, the store decides whether it exists. */
     says(w, id, "{\"type\":\"send\",\"id\":3,\"chat\":\"%s\",\"client_msg_id\":\"m1\",\"body\":\"x\"}",
          mesh_qid_bare(want.s));
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
@@ -82,7 +82,7 @@ EDGE_TEST(send_to_a_user)
     assert_error(w, id, 3, FAULT_NOT_FOUND);
 }
 
-EDGE_TEST(other_tenants_do_not_meet)
+EDGE_TEST(ids_are_qualified_with_the_tenant)
 {
     world *w = *state;
     free(w->token);
@@ -97,7 +97,7 @@ EDGE_TEST(other_tenants_do_not_meet)
     assert_string_equal(msg->send->chat, want.s);
 }
 
-EDGE_TEST(read_history_members_chats)
+EDGE_TEST(read_history_members_and_chats_are_translated)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -207,7 +207,7 @@ EDGE_TEST(read_history_members_chats)
         "\"has_more\":true}\n");
 }
 
-EDGE_TEST(chats_are_made_and_changed)
+EDGE_TEST(chat_create_and_edit_requests_are_translated)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -225,7 +225,7 @@ EDGE_TEST(chats_are_made_and_changed)
     assert_string_equal(create->name, "R");
     assert_int_equal(create->kind, MESH__CHAT_KIND__CHAT_GROUP);
     assert_int_equal(create->history, MESH__HISTORY_RULE__HISTORY_FROM_JOIN);
-    assert_int_equal(create->n_members, 2); /* each once, without oneself, in order */
+    assert_int_equal(create->n_members, 2); /* sorted, without duplicates or the creator */
     assert_string_equal(create->members[0], "default/bob");
     assert_string_equal(create->members[1], "default/carl");
     sent(w, msg->corr, group.s);
@@ -272,7 +272,7 @@ EDGE_TEST(chats_are_made_and_changed)
     }
 }
 
-EDGE_TEST(names_ride_on_messages)
+EDGE_TEST(messages_include_the_confirmed_profile_name)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -282,7 +282,8 @@ EDGE_TEST(names_ride_on_messages)
     assert_string_equal(msg->profile->name, "\xc3\x84nn");
     uint64_t corr = msg->corr;
     says(w, id, "{\"type\":\"send\",\"id\":2,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
-    assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->user_name, ""); /* not before it is so */
+    /* not before the store confirms it */
+    assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->user_name, "");
     done(w, corr);
     assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":1}\n");
     says(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
@@ -294,7 +295,7 @@ EDGE_TEST(names_ride_on_messages)
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT)->chat_edit->user_name, "\xc3\x84nn");
 }
 
-EDGE_TEST(answered_by_the_edge)
+EDGE_TEST(state_and_ping_are_answered_locally)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -309,7 +310,7 @@ EDGE_TEST(answered_by_the_edge)
     quiet(w);
 }
 
-EDGE_TEST(requests_may_follow_hello_at_once)
+EDGE_TEST(requests_may_directly_follow_hello)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -322,7 +323,7 @@ EDGE_TEST(requests_may_follow_hello_at_once)
     assert_string_equal(hears(w, id), SENT_TEXT("2", "room"));
 }
 
-EDGE_TEST(protobuf_is_the_same)
+EDGE_TEST(protobuf_requests_work_like_json)
 {
     world *w = *state;
     edge_session_id id = login_at(w, EDGE_PROTOBUF, "p", 10);

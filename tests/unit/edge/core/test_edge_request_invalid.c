@@ -1,15 +1,15 @@
-/* Requests the edge core does not take: every bad one, too much of a thing, and too many at a time. */
+/* Tests the requests that the edge core rejects: invalid fields, size limits and rate limits. */
 #include "mesh/msg/content_check.h"
 #include "tests/fixtures/edge/edge.h"
 
-/* ---- bad input: the exact error, nothing to the mesh, and the session goes on ---- */
+/* ---- invalid input: the client gets the exact error, the mesh gets nothing, and the session continues ---- */
 
 #define ID64 "0123456789012345678901234567890123456789012345678901234567890123"
 #define TEN                                                                                                            \
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}," \
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}"
 
-/* A session whose router knows that nobody looks at it: to say so again costs the mesh nothing. */
+/* Marks the session as inactive, so that repeating that state sends nothing to the mesh. */
 static edge_session_id unattended(world *w, edge_session_id id)
 {
     says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
@@ -17,12 +17,12 @@ static edge_session_id unattended(world *w, edge_session_id id)
     return id;
 }
 
-EDGE_TEST(bad_requests)
+EDGE_TEST(invalid_requests_are_rejected)
 {
     static const struct {
-        const char *line; /* without type's brace and id */
+        const char *line; /* the frame after "type":, without the closing brace */
         uint32_t fault;
-        bool no_id; /* not JSON: the id cannot be read either */
+        bool no_id; /* invalid JSON, so the error has no request ID */
     } rows[] = {
         { "\"send\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID, false },
         { "\"send\",\"chat\":\"c\",\"to\":\"u\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID, false },
@@ -120,7 +120,7 @@ EDGE_TEST(bad_requests)
     }
     assert_int_equal(edge_metric(w, "parley_edge_errors_total"), sizeof rows / sizeof *rows);
     assert_int_equal(edge_metric(w, "parley_edge_requests_total"), 0);
-    /* without an id there would be nothing to answer to */
+    /* These requests need an ID for their response. */
     static const char *kinds[] = { "send",        "read",     "history",     "chats",      "members", "chat.create",
                                    "chat.update", "chat.add", "chat.remove", "chat.leave", "refresh", "profile" };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
@@ -135,7 +135,7 @@ EDGE_TEST(bad_requests)
     "s\"}]}"
 
 /* REF_MAX and FILE_NAME_MAX of edge/handler/handle_message.c. */
-EDGE_TEST(attachments_are_bounded)
+EDGE_TEST(attachment_ref_and_name_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -157,8 +157,8 @@ EDGE_TEST(attachments_are_bounded)
     }
 }
 
-/* 50 ids are taken, and one more is not. */
-EDGE_TEST(mentions_are_bounded)
+/* 50 mentions are accepted and 51 are rejected. */
+EDGE_TEST(mentions_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -181,7 +181,7 @@ EDGE_TEST(mentions_are_bounded)
     }
 }
 
-EDGE_TEST(good_at_the_limits)
+EDGE_TEST(values_at_the_limits_are_accepted)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -212,7 +212,7 @@ EDGE_TEST(text_is_counted_in_code_points)
     free(body);
 }
 
-EDGE_TEST(members_are_bounded)
+EDGE_TEST(member_lists_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -237,7 +237,7 @@ EDGE_TEST(members_are_bounded)
     }
 }
 
-EDGE_TEST(frames_of_a_message_are_bounded)
+EDGE_TEST(frames_per_message_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -247,28 +247,27 @@ EDGE_TEST(frames_of_a_message_are_bounded)
     }
     edge_core_input(w->core, id, mesh_buf_slice(&many), w->now, w->out);
     mesh_buf_fini(&many);
-    assert_error(w, id, 0, FAULT_MALFORMED); /* one for all that was not read */
+    assert_error(w, id, 0, FAULT_MALFORMED); /* one error for all unread frames */
     says(w, id, "{\"type\":\"state\",\"id\":1}");
     assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":1}\n");
 }
 
-/* ---- limits in time ---- */
+/* ---- rate limits ---- */
 
-EDGE_TEST(a_burst_and_then_the_rate)
+EDGE_TEST(rate_limit_allows_a_burst_and_then_refills)
 {
     world *w = *state;
-    edge_session_id id = unattended(w, login(w)); /* one */
+    edge_session_id id = unattended(w, login(w)); /* costs one token */
     for (int i = 0; i < 499; i++) {
         says(w, id,
-             i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}"
-                        : "rubbish"); /* what cannot be read counts as well */
+             i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}" : "rubbish"); /* malformed frames count too */
     }
     hears(w, id);
     says(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     assert_non_null(strstr(hears(w, id), "{\"type\":\"error\",\"id\":3,\"code\":400,\"name\":\"rate_limited\","));
     assert_non_null(strstr((char *)w->heard.data, "\"retry\":\"same\",\"after_ms\":10}"));
     quiet(w);
-    later(w, 10); /* 100 a second */
+    later(w, 10); /* the rate is 100 per second */
     says(w, id, "{\"type\":\"state\",\"id\":4}");
     assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":4}\n");
     says(w, id, "{\"type\":\"state\",\"id\":5}");
@@ -280,7 +279,7 @@ EDGE_TEST(a_burst_and_then_the_rate)
     }
     says(w, id, "{\"type\":\"ack\",\"id\":6,\"inbox_seq\":10}");
     assert_error(w, id, 6, FAULT_RATE_LIMITED);
-    later(w, 20000); /* full again, and no fuller */
+    later(w, 20000); /* refills to the burst size, but not beyond */
     for (int i = 0; i < 500; i++) {
         says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
     }
@@ -289,7 +288,7 @@ EDGE_TEST(a_burst_and_then_the_rate)
     assert_error(w, id, 0, FAULT_RATE_LIMITED);
 }
 
-EDGE_TEST(a_flood_is_closed)
+EDGE_TEST(flooding_session_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -304,13 +303,14 @@ EDGE_TEST(a_flood_is_closed)
     assert_int_equal(edge_metric(w, "parley_edge_limited_total"), 1001);
 }
 
-/* Frames in ms of a steady stream of so many times the rate; 0: not closed within a minute. */
+/* Sends frames steadily at `times` times the rate limit. Returns the ms until the session is closed, or 0 if it is
+ * still open after a minute. */
 static mesh_ms flood(world *w, const char *device, unsigned times)
 {
     edge_session_id id = unattended(w, login_at(w, EDGE_JSON, device, 10));
     mesh_ms start = w->now.mono;
     while (w->now.mono < start + 60000) {
-        later(w, 10); /* 100 a second is one */
+        later(w, 10); /* one token per 10 ms */
         heads(w, ROUTER1, id, 10);
         for (unsigned i = 0; i < times; i++) {
             says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
@@ -326,13 +326,14 @@ static mesh_ms flood(world *w, const char *device, unsigned times)
     return 0;
 }
 
-EDGE_TEST(a_steady_flood_is_closed)
+EDGE_TEST(sustained_flood_is_closed)
 {
     world *w = *state;
-    assert_in_range(flood(w, "b", 5), 4000, 5000); /* the burst of 500 at 4 over, then 1,000 refusals at 3 over */
+    /* the burst of 500 drains at 4 per step, then violations grow by 3 per step to 1,000 */
+    assert_in_range(flood(w, "b", 5), 4000, 5000);
     assert_in_range(flood(w, "c", 10), 1500, 2000);
     assert_in_range(flood(w, "d", 100), 100, 200);
-    assert_int_equal(flood(w, "e", 2), 0); /* refused half of the time, but as much is forgiven */
+    assert_int_equal(flood(w, "e", 2), 0); /* half are rejected, but violations decay just as fast */
     assert_int_equal(flood(w, "f", 1), 0);
     assert_int_equal(edge_metric(w, "parley_edge_closed_total{node=\"edge1\",reason=\"flood\"}"), 3);
 }

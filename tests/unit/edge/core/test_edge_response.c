@@ -1,8 +1,8 @@
-/* Requests of the edge core on their way: when no answer comes, or a wrong one, and how one is followed in the log. */
+/* Tests requests in flight at the edge core: timeouts, unexpected responses and tracing in the log. */
 #include "tests/fixtures/capture.h"
 #include "tests/fixtures/edge/edge.h"
 
-EDGE_TEST(open_requests_are_bounded)
+EDGE_TEST(requests_in_flight_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -14,13 +14,13 @@ EDGE_TEST(open_requests_are_bounded)
     says(w, id, "{\"type\":\"chats\",\"id\":2}");
     assert_error(w, id, 2, FAULT_BUSY);
     quiet(w);
-    fault(w, ROUTER1, corr, FAULT_NOT_LEADER); /* internal: shown as unavailable */
+    fault(w, ROUTER1, corr, FAULT_NOT_LEADER); /* an internal error, reported as unavailable */
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
     says(w, id, "{\"type\":\"chats\",\"id\":3}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
-EDGE_TEST(it_is_counted_how_long_answers_take)
+EDGE_TEST(response_latency_is_recorded)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -35,7 +35,7 @@ EDGE_TEST(it_is_counted_how_long_answers_take)
     assert_int_equal(edge_metric(w, "parley_edge_answer_ms_count"), 1);
 }
 
-EDGE_TEST(no_answer_in_time)
+EDGE_TEST(request_times_out_as_unavailable)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -55,7 +55,7 @@ EDGE_TEST(no_answer_in_time)
     assert_int_equal(edge_metric(w, "parley_edge_requests_waiting"), 0);
 }
 
-EDGE_TEST(a_lost_router_answers_at_once)
+EDGE_TEST(requests_fail_immediately_when_their_router_goes_down)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -63,7 +63,7 @@ EDGE_TEST(a_lost_router_answers_at_once)
         says(w, id, "{\"type\":\"chats\",\"id\":%d}", i);
     }
     edge_collect(w);
-    edge_core_down(w->core, ROUTER2, w->now, w->out); /* another one */
+    edge_core_down(w->core, ROUTER2, w->now, w->out); /* another router */
     assert_string_equal(hears(w, id), "");
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     const char *heard = hears(w, id);
@@ -73,12 +73,12 @@ EDGE_TEST(a_lost_router_answers_at_once)
         assert_non_null(strstr(heard, want));
     }
     assert_int_equal(edge_metric(w, "parley_edge_requests_lost_total"), 3);
-    says(w, id, "{\"type\":\"chats\",\"id\":4}"); /* nobody to ask */
+    says(w, id, "{\"type\":\"chats\",\"id\":4}"); /* no router is up */
     assert_error(w, id, 4, FAULT_UNAVAILABLE);
     quiet(w);
 }
 
-EDGE_TEST(a_router_that_leaves_the_ring)
+EDGE_TEST(requests_fail_when_their_router_leaves_the_ring)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -86,7 +86,7 @@ EDGE_TEST(a_router_that_leaves_the_ring)
     says(w, id, "{\"type\":\"chats\",\"id\":1}");
     edge_collect(w);
     set_ring(w, true, true);
-    assert_string_equal(hears(w, id), ""); /* still there */
+    assert_string_equal(hears(w, id), ""); /* router1 is still in the ring */
     set_ring(w, false, true);
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
     says(w, id, "{\"type\":\"chats\",\"id\":2}");
@@ -94,7 +94,7 @@ EDGE_TEST(a_router_that_leaves_the_ring)
     assert_int_equal(w->sent[0].to, ROUTER2);
 }
 
-EDGE_TEST(a_closed_session_hears_no_answers)
+EDGE_TEST(responses_for_a_closed_session_are_dropped)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -110,7 +110,7 @@ EDGE_TEST(a_closed_session_hears_no_answers)
     quiet(w);
 }
 
-EDGE_TEST(an_answer_of_another_kind)
+EDGE_TEST(response_of_the_wrong_type_or_sender_is_ignored)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -118,14 +118,14 @@ EDGE_TEST(an_answer_of_another_kind)
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
     done(w, corr);
     assert_string_equal(hears(w, id), "");
-    fault(w, ROUTER2, corr, FAULT_NOT_FOUND); /* not who was asked */
+    fault(w, ROUTER2, corr, FAULT_NOT_FOUND); /* from the wrong router */
     assert_string_equal(hears(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 2);
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND);
     assert_error(w, id, 1, FAULT_NOT_FOUND);
 }
 
-EDGE_TEST(a_trace_can_be_followed)
+EDGE_TEST(request_can_be_traced_in_the_log)
 {
     world *w = *state;
     static char log[60000];

@@ -1,4 +1,4 @@
-/* Contacts, audience and status at the edge: what each request becomes for the mesh, and what clients are told. */
+/* Tests contacts, presence visibility and status at the edge: the resulting mesh messages and client events. */
 #include "tests/fixtures/edge/edge.h"
 
 #include "edge/session/core_state.h"
@@ -9,7 +9,7 @@ static char *borrowed(const char *s)
     return (char *)(uintptr_t)s;
 }
 
-/* What the user's store is asked to set by this request, which is then answered. */
+/* Sends the request, completes it, and returns the StateSet that went to the user's store. */
 static const Mesh__StateSet *asked(world *w, edge_session_id id, const char *frame)
 {
     says(w, id, "{\"id\":5,\"type\":%s}", frame);
@@ -60,7 +60,7 @@ EDGE_TEST(contacts_are_listed)
                         "{\"user\":\"eve\"}],\"has_more\":true}\n");
 }
 
-EDGE_TEST(audience_and_status_go_there_too)
+EDGE_TEST(audience_and_status_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -69,7 +69,7 @@ EDGE_TEST(audience_and_status_go_there_too)
                                       "\"eve\"]}");
     assert_int_equal(set->op, MESH__STATE_OP__STATE_AUDIENCE);
     assert_int_equal(set->audience->online->to, MESH__CIRCLE__CIRCLE_CONTACTS);
-    assert_int_equal(set->audience->online->n_except, 2); /* ascending, each once */
+    assert_int_equal(set->audience->online->n_except, 2); /* sorted, without duplicates */
     assert_string_equal(set->audience->online->except[0], "default/dan");
     assert_string_equal(set->audience->online->except[1], "default/eve");
     assert_int_equal(set->audience->last_seen->to, MESH__CIRCLE__CIRCLE_KNOWN);
@@ -97,7 +97,7 @@ static void news(world *w, edge_session_id id, uint64_t state_seq, Mesh__StateIt
     mesh_says(w, ROUTER1, &msg);
 }
 
-EDGE_TEST(all_devices_are_told)
+EDGE_TEST(changes_are_sent_as_state_events)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -137,8 +137,8 @@ EDGE_TEST(all_devices_are_told)
                                       "\",\"state_seq\":3,\"status\":{\"show\":\"away\"}}\n");
 }
 
-/* Also of a client that does not want the state. */
-EDGE_TEST(the_edge_knows_who_hides_when_they_were_seen)
+/* This also applies to a client without the `state` feature. */
+EDGE_TEST(edge_tracks_whether_the_user_hides_last_seen)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -153,14 +153,14 @@ EDGE_TEST(the_edge_knows_who_hides_when_they_were_seen)
     news(w, id, 5, &item);
     assert_true(s->hides_last_seen);
     last_seen.to = MESH__CIRCLE__CIRCLE_CONTACTS;
-    news(w, id, 4, &item); /* late */
+    news(w, id, 4, &item); /* an outdated update */
     assert_true(s->hides_last_seen);
     news(w, id, 6, &item);
     assert_false(s->hides_last_seen);
     assert_string_equal(hears(w, id), "");
 }
 
-/* ---- bad input ---- */
+/* ---- invalid input ---- */
 
 static void refused(world *w, edge_session_id id, const char *frame)
 {
@@ -169,7 +169,7 @@ static void refused(world *w, edge_session_id id, const char *frame)
     quiet(w);
 }
 
-EDGE_TEST(bad_contacts)
+EDGE_TEST(invalid_contact_requests_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -185,7 +185,7 @@ EDGE_TEST(bad_contacts)
     refused(w, id, "\"contacts\",\"limit\":201");
 }
 
-EDGE_TEST(bad_audiences)
+EDGE_TEST(invalid_audiences_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -203,7 +203,7 @@ EDGE_TEST(bad_audiences)
     quiet(w);
 }
 
-EDGE_TEST(bad_statuses)
+EDGE_TEST(invalid_statuses_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);

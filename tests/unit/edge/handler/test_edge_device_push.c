@@ -1,4 +1,4 @@
-/* Registrations for push notifications at the edge: what each becomes for the mesh, and what is refused. */
+/* Tests push notification registrations and settings at the edge: the resulting mesh messages, and validation. */
 #include "tests/fixtures/edge/edge.h"
 
 #include "edge/common/timezones.h"
@@ -32,7 +32,7 @@ static void configure(world *w)
     assert_int_equal(mesh_conf_set(w->conf, "push.web_key_file", "web.keys"), MESH_OK);
 }
 
-EDGE_TEST(a_device_registers)
+EDGE_TEST(device_registers_and_unregisters)
 {
     world *w = *state;
     configure(w);
@@ -51,10 +51,10 @@ EDGE_TEST(a_device_registers)
     assert_int_equal(to->auth.len, 16);
     assert_int_equal(to->auth.data[15], 15);
     assert_string_equal(to->key, POINT);
-    assert_null(registers(w, id, "")->push_set->target); /* no more */
+    assert_null(registers(w, id, "")->push_set->target); /* unregisters */
 }
 
-EDGE_TEST(pages_learn_the_key_to_subscribe_with)
+EDGE_TEST(welcome_includes_the_web_push_key)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "push.web_public_key", POINT), MESH_OK);
@@ -64,7 +64,7 @@ EDGE_TEST(pages_learn_the_key_to_subscribe_with)
     assert_non_null(strstr(hears(w, id), "\"push_key\":\"" POINT "\""));
 }
 
-EDGE_TEST(users_ask_what_became_of_notifications)
+EDGE_TEST(pushes_request_returns_the_notification_log)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -100,7 +100,7 @@ EDGE_TEST(users_ask_what_became_of_notifications)
                         "\"verdict\":\"sent\",\"reason\":\"200\"}],\"why\":\"lines\"}\n");
 }
 
-EDGE_TEST(half_a_question_about_notifications)
+EDGE_TEST(pushes_request_needs_a_valid_chat_and_seq_together)
 {
     static const char *const bad[] = { ",\"seq\":7", ",\"chat\":\"g:1\"", ",\"chat\":\"a b\",\"seq\":7" };
     world *w = *state;
@@ -111,7 +111,7 @@ EDGE_TEST(half_a_question_about_notifications)
     }
 }
 
-EDGE_TEST(a_platform_without_a_key)
+EDGE_TEST(unconfigured_platform_is_unsupported)
 {
     world *w = *state;
     configure(w);
@@ -120,7 +120,7 @@ EDGE_TEST(a_platform_without_a_key)
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
 }
 
-EDGE_TEST(what_no_service_ever_has)
+EDGE_TEST(invalid_tokens_and_endpoints_are_rejected)
 {
     world *w = *state;
     configure(w);
@@ -137,7 +137,7 @@ EDGE_TEST(what_no_service_ever_has)
     refused(w, id, ",\"token\":\"ab12\"");
     refused(w, id, ",\"platform\":\"apns\"");
     refused(w, id, ",\"platform\":\"apns\",\"token\":\"a b\"");
-    refused(w, id, ",\"platform\":\"apns\",\"token\":\"q83vEjRWeJA=\""); /* in base64 */
+    refused(w, id, ",\"platform\":\"apns\",\"token\":\"q83vEjRWeJA=\""); /* base64 instead of hex */
     refused(w, id, ",\"platform\":\"web\"");
     static const char *const endpoints[] = { "http://push.example/x",
                                              "https://",
@@ -153,7 +153,7 @@ EDGE_TEST(what_no_service_ever_has)
     }
 }
 
-EDGE_TEST(keys_that_are_none)
+EDGE_TEST(invalid_web_push_keys_are_rejected)
 {
     world *w = *state;
     configure(w);
@@ -162,9 +162,9 @@ EDGE_TEST(keys_that_are_none)
         { "", AUTH },
         { POINT, "" },
         { POINT, "AAECAwQFBgcICQoLDA0O" },     /* 15 bytes */
-        { POINT, "AAECAwQFBgcICQoLDA0OD???" }, /* no base64 */
+        { POINT, "AAECAwQFBgcICQoLDA0OD???" }, /* not base64 */
         { "BGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKWT-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfY",
-          AUTH }, /* off it */
+          AUTH }, /* not on the curve */
         { "AGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKWT-NC4v4af5uO5-tKfA-eFivOM1drMV7Oy7ZAaDe_UfU", AUTH },
         { "BGsX0fLhLEJH-Lzm5WOkQPJ3A32BLeszoPShOUXYmMKW", AUTH },
     };
@@ -178,7 +178,7 @@ EDGE_TEST(keys_that_are_none)
             ",\"endpoint\":\"https://push.example/x\",\"p256dh\":\"" POINT "\",\"auth\":\"" AUTH "\",\"key\":\"x\"");
 }
 
-EDGE_TEST(a_key_that_is_padded)
+EDGE_TEST(padded_web_push_keys_are_accepted)
 {
     world *w = *state;
     configure(w);
@@ -190,7 +190,7 @@ EDGE_TEST(a_key_that_is_padded)
 
 #define SETTINGS "{\"id\":7,\"type\":\"settings\",\"push\":{%s}}"
 
-EDGE_TEST(when_and_how)
+EDGE_TEST(push_settings_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -208,10 +208,10 @@ EDGE_TEST(when_and_how)
     done(w, msg->corr);
     assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":7}\n");
     says(w, id, "{\"id\":7,\"type\":\"settings\",\"hide_read\":true}");
-    assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->settings->wishes); /* they stay */
+    assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->settings->wishes); /* left unchanged */
 }
 
-EDGE_TEST(wishes_that_cannot_be)
+EDGE_TEST(invalid_push_settings_are_rejected)
 {
     world *w = *state;
     edge_timezones zones;
@@ -235,10 +235,10 @@ EDGE_TEST(wishes_that_cannot_be)
         says(w, id, SETTINGS, wrong[i]);
         assert_error(w, id, 7, FAULT_INVALID);
     }
-    if (zones.names != NULL) { /* this machine knows them */
+    if (zones.names != NULL) { /* a time zone database is installed */
         says(w, id, SETTINGS, "\"zone\":\"Europe/Atlantis\"");
         assert_error(w, id, 7, FAULT_INVALID);
-        says(w, id, SETTINGS, "\"zone\":\"Asia/Calcutta\""); /* another name of Asia/Kolkata */
+        says(w, id, SETTINGS, "\"zone\":\"Asia/Calcutta\""); /* an alias of Asia/Kolkata */
         edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     }
     w->core->zones = NULL;

@@ -1,5 +1,4 @@
-/* edge/handler/discovery.c and router/edge_load.c: three edges and a router, which the test connects, tell clients
- * where to go. */
+/* Tests edge discovery (edge/handler/discovery.c and router/edge_load.c) with three edges and one router. */
 #include "edge/core/api_request.h"
 #include "edge/core/core.h"
 #include "edge/handler/discovery.h"
@@ -8,7 +7,7 @@
 #include "tests/fixtures/fixture.h"
 
 enum { EU1, EU2, US1, EDGES, ROUTER = EDGES, NODES };
-#define ROOM "10" /* sockets of each edge */
+#define ROOM "10" /* socket limit of each edge */
 
 typedef struct net {
     mesh_conf *conf;
@@ -44,7 +43,7 @@ static void deliver(net *n, mesh_peer from, mesh_peer to, const Mesh__Msg *msg)
     }
 }
 
-/* Every edge has a turn, and all messages arrive. */
+/* Runs a turn of every edge and delivers all messages. */
 static void turn(net *n)
 {
     for (size_t i = 0; i < EDGES; i++) {
@@ -105,7 +104,7 @@ static net *make(bool urls)
     return n;
 }
 
-/* What a client hears that has no token. */
+/* Sends a connect request without a token and returns the response body. */
 static const char *ask(net *n, mesh_peer edge, const char *query, unsigned status)
 {
     edge_api_request call = { .caller = 1, .get = true, .name = text("connect"), .query = text(query) };
@@ -131,7 +130,7 @@ static void fill(net *n, mesh_peer edge, int sockets)
     turn(n);
 }
 
-TEST(the_emptiest_of_the_region_comes_first)
+TEST(least_loaded_edge_of_the_region_comes_first)
 {
     net *n = make(true);
     fill(n, EU1, 5);
@@ -142,17 +141,17 @@ TEST(the_emptiest_of_the_region_comes_first)
     assert_string_equal(ask(n, US1, "", 200), ANSWER(EDGE("us1", "us") "," EDGE("eu1", "eu") "," EDGE("eu2", "eu")));
 }
 
-TEST(who_takes_no_clients_is_not_named)
+TEST(full_or_draining_edge_is_not_listed)
 {
     net *n = make(true);
     fill(n, EU2, 10);
     assert_null(strstr(ask(n, EU1, "", 200), "eu2"));
     edge_core_drain(n->edges[US1], n->now);
-    turn(n); /* at once */
+    turn(n); /* takes effect immediately */
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu1", "eu")));
 }
 
-TEST(who_is_gone_is_not_named)
+TEST(down_or_stale_edge_is_not_listed)
 {
     net *n = make(true);
     assert_non_null(strstr(ask(n, EU1, "", 200), "us1"));
@@ -162,11 +161,11 @@ TEST(who_is_gone_is_not_named)
     connect_edge(n, US1);
     turn(n);
     assert_non_null(strstr(ask(n, EU1, "", 200), "us1"));
-    n->now.mono += EDGE_DISCOVERY_OLD_MS; /* nothing more is heard */
+    n->now.mono += EDGE_DISCOVERY_OLD_MS; /* the load reports become stale */
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu1", "eu")));
 }
 
-TEST(edges_alike_take_turns)
+TEST(equally_loaded_edges_are_shuffled)
 {
     net *n = make(true);
     int first = 0;
@@ -176,13 +175,13 @@ TEST(edges_alike_take_turns)
     assert_in_range(first, 20, 80);
 }
 
-TEST(without_urls_it_is_the_address_that_was_asked)
+TEST(edge_without_a_url_returns_a_relative_one)
 {
     net *n = make(false);
     assert_string_equal(ask(n, US1, "", 200), ANSWER("{\"url\":\"/\",\"region\":\"us\"}"));
 }
 
-TEST(a_region_is_a_short_word)
+TEST(overlong_region_is_rejected)
 {
     net *n = make(true);
     assert_non_null(strstr(ask(n, EU1, "region=0123456789abcdef0123456789abcdef0", 400), "\"invalid\""));

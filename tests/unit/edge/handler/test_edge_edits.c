@@ -1,9 +1,9 @@
-/* Changes of messages at the edge: what each request becomes for the mesh, and in which form old and new clients get
- * the entries. */
+/* Tests edits, deletions and reactions at the edge: the resulting mesh messages, and the entries that clients receive
+ * with and without the `edits` feature. */
 #include "edge/session/session.h"
 #include "tests/fixtures/edge/edge.h"
 
-/* A second session, of bob's, whose client names the feature. */
+/* Opens a session for this user with the `edits` feature. */
 static edge_session_id login_new(world *w, const char *user)
 {
     char *old = w->token;
@@ -18,7 +18,7 @@ static edge_session_id login_new(world *w, const char *user)
     return id;
 }
 
-EDGE_TEST(changes_become_messages_of_the_mesh)
+EDGE_TEST(change_requests_are_translated_to_mesh_messages)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -61,7 +61,7 @@ EDGE_TEST(changes_become_messages_of_the_mesh)
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE);
     assert_string_equal(msg->send_more->forwarded->chat, "default/d");
     assert_int_equal(msg->send_more->forwarded->seq, 9);
-    edge_session_find(w->core, id)->by_key = true; /* the app's backend: for it it is never too late */
+    edge_session_find(w->core, id)->by_key = true; /* an API key has no time limit for changes */
     says(w, id, "{\"type\":\"message.delete\",\"id\":8,\"chat\":\"c\",\"client_msg_id\":\"n\",\"seq\":4}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE)->change->limit_ms, 0);
 }
@@ -95,7 +95,7 @@ static Mesh__Entry entry_of(Mesh__EntryKind kind, uint64_t seq)
     return entry;
 }
 
-/* An old client gets an entry with nothing to show, and its cursor has no hole. */
+/* A client without the feature gets an empty entry, so that its cursor has no gap. */
 EDGE_TEST(old_clients_get_changes_without_a_kind)
 {
     world *w = *state;
@@ -111,11 +111,11 @@ EDGE_TEST(old_clients_get_changes_without_a_kind)
         hears(w, ids[1]),
         "{\"type\":\"message\",\"chat\":\"c\",\"seq\":2,\"kind\":\"edited\",\"sender\":\"eve\",\"body\":\"new\","
         "\"era\":\"" ERA_TEXT "\",\"ref_seq\":1,\"edited_ms\":77,\"inbox_seq\":1}\n");
-    /* somebody may not see the message: its text is not in the entry */
+    /* If a member may not see the message, the entry omits its text. */
     edited.off = true;
     push(w, &edited, ids + 1, 1, 2);
     assert_null(strstr(hears(w, ids[1]), "new"));
-    /* eve has deleted a message for herself */
+    /* eve deletes a message only for herself. */
     Mesh__Entry hidden = entry_of(MESH__ENTRY_KIND__ENTRY_DELETED, 4);
     char *users[] = { (char *)(uintptr_t) "default/eve" };
     hidden.ref_seq = 1;

@@ -1,4 +1,5 @@
-/* Frames about files at the edge: who gets a link, which files a message may name, and when it is acked. */
+/* Tests file requests at the edge: access to signed URLs, validation of attachments, and that a file is marked as used
+ * before its message is forwarded. */
 #include "edge/core/response.h"
 #include "edge/handler/handle_media.h"
 #include "edge/session/core_state.h"
@@ -33,7 +34,7 @@ static void begin(world *w)
     edge_handle_media_open(w->core, p->media);
 }
 
-/* The value of a text field in what the socket hears. */
+/* Copies the value of a string field from the session's output to `to`. */
 static const char *field(const char *heard, const char *name, char *to, size_t size)
 {
     char start[32];
@@ -72,7 +73,7 @@ static void send_file(world *w, edge_session_id id, const char *chat, const char
          chat, ref, size);
 }
 
-EDGE_TEST(members_get_a_link_to_send_a_file_to)
+EDGE_TEST(only_members_get_an_upload_url)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -88,7 +89,7 @@ EDGE_TEST(members_get_a_link_to_send_a_file_to)
     quiet(w);
 }
 
-EDGE_TEST(uploads_that_make_no_sense_are_refused)
+EDGE_TEST(invalid_upload_requests_are_rejected)
 {
     world *w = *state;
     begin(w);
@@ -110,7 +111,7 @@ EDGE_TEST(uploads_that_make_no_sense_are_refused)
     quiet(w);
 }
 
-EDGE_TEST(a_message_names_only_its_own_files)
+EDGE_TEST(attachment_must_match_its_upload)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -123,11 +124,11 @@ EDGE_TEST(a_message_names_only_its_own_files)
     assert_error(w, id, 6, FAULT_INVALID);
     send_file(w, id, "c1", "parley:x", 9);
     assert_error(w, id, 6, FAULT_INVALID);
-    send_file(w, id, "c1", "https://files.example/1", 9); /* the application's own */
+    send_file(w, id, "c1", "https://files.example/1", 9); /* an external reference is not checked */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
 }
 
-/* The next file is on disk. Returns what was noted. */
+/* Reports that the next pending usage mark was written to disk, and returns it. */
 static edge_media_named mark(world *w)
 {
     edge_media_named named;
@@ -142,7 +143,7 @@ static void set_picture(world *w, edge_session_id id, const char *fields)
     says(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"c1\",\"client_msg_id\":\"p\",%s}", fields);
 }
 
-EDGE_TEST(the_picture_of_a_group_is_a_file_of_its_own)
+EDGE_TEST(group_avatar_is_validated_and_marked_as_used)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -162,7 +163,7 @@ EDGE_TEST(the_picture_of_a_group_is_a_file_of_its_own)
     }
     snprintf(file, sizeof file, "\"picture\":{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}", ref);
     set_picture(w, id, file);
-    (void)mark(w); /* so nothing deletes it */
+    (void)mark(w); /* protects the file from garbage collection */
     const Mesh__ChatEdit *edit = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE)->chat_edit;
     assert_int_equal(edit->op, MESH__EDIT_OP__EDIT_PICTURE);
     assert_string_equal(edit->picture->ref, ref);
@@ -190,7 +191,7 @@ static void assert_use(const edge_media_use *use, const char *ref)
     assert_int_equal(use->seq, 0);
 }
 
-EDGE_TEST(a_message_leaves_when_its_file_is_marked)
+EDGE_TEST(message_is_forwarded_after_its_file_is_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -205,13 +206,13 @@ EDGE_TEST(a_message_leaves_when_its_file_is_marked)
     store_says_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
     assert_non_null(strstr(hears(w, id), "\"type\":\"ack\""));
     assert_false(edge_handle_media_next(w->core, &other));
-    edge_response_marked(w->core, &named, w->now, w->out); /* nobody waits any more */
+    edge_response_marked(w->core, &named, w->now, w->out); /* a duplicate is ignored */
     assert_string_equal(hears(w, id), "");
     quiet(w);
 }
 
-/* Nothing would keep its file: if the client gives up now, the message would be without it after a day. */
-EDGE_TEST(a_message_stays_here_when_its_file_cannot_be_marked)
+/* Otherwise, if the client did not retry, the stored message would lose its file after a day. */
+EDGE_TEST(message_is_rejected_if_its_file_cannot_be_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -232,8 +233,8 @@ static void say(world *w, edge_session_id id, const char *text)
     says(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"%s\",\"body\":\"%s\"}", text, text);
 }
 
-/* "Look:", a picture, "nice, isn't it?" */
-EDGE_TEST(what_follows_a_file_does_not_overtake_it)
+/* For example, an image followed by a comment on it. */
+EDGE_TEST(later_messages_do_not_overtake_an_attachment)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -249,13 +250,14 @@ EDGE_TEST(what_follows_a_file_does_not_overtake_it)
     assert_int_equal(edge_collect(w), 2);
     assert_int_equal(w->sent[0].msg->send->n_attachments, 1);
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "nice");
-    assert_true(edge_handle_media_next(w->core, &lost)); /* the disk hangs: the others do not wait for ever */
+    /* the disk stalls; later messages wait only until the timeout */
+    assert_true(edge_handle_media_next(w->core, &lost));
     (void)later(w, w->core->ttl_ms);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
 
-/* The disk hangs. What waits for it has a limit, and no message above it leaves. */
-EDGE_TEST(too_many_marks_wait_for_no_memory)
+/* When the disk stalls, the queue of marks is limited, and a message that does not fit is not forwarded. */
+EDGE_TEST(pending_marks_are_limited)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -276,7 +278,7 @@ EDGE_TEST(too_many_marks_wait_for_no_memory)
     quiet(w);
 }
 
-EDGE_TEST(files_of_old_messages_are_marked)
+EDGE_TEST(files_of_imported_messages_are_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -302,7 +304,7 @@ static void send_on(world *w, edge_session_id id)
          "\"forward\":{\"chat\":\"c2\",\"seq\":9}}");
 }
 
-/* The message that is sent on has this file. */
+/* Responds as the store with the original of a forwarded message, which has this file. */
 static void store_says_copied(world *w, char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT, own = MESH__ATTACHMENT__INIT, *files[] = { &own, &file };
@@ -323,8 +325,8 @@ static void store_says_copied(world *w, char *ref)
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-/* Else its edge could die, its client never come back, and the file go with the message that was copied. */
-EDGE_TEST(a_message_that_is_sent_on_leaves_when_its_files_are_marked)
+/* Otherwise, after an edge crash without a client retry, the file would be deleted with the original message. */
+EDGE_TEST(forward_is_sent_after_its_files_are_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -343,8 +345,8 @@ EDGE_TEST(a_message_that_is_sent_on_leaves_when_its_files_are_marked)
     assert_non_null(strstr(hears(w, id), "\"type\":\"ack\""));
 }
 
-/* Its store knows best, and may have stored it when the other message was still there. */
-EDGE_TEST(without_the_message_it_is_sent_on_all_the_same)
+/* The store decides, because it may have stored the forward while the original still existed. */
+EDGE_TEST(forward_is_sent_even_if_the_original_is_not_found)
 {
     world *w = *state;
     begin(w);
@@ -362,7 +364,7 @@ EDGE_TEST(without_the_message_it_is_sent_on_all_the_same)
     assert_error(w, id, 6, FAULT_UNAVAILABLE);
 }
 
-EDGE_TEST(the_store_knows_whether_a_message_names_a_file)
+EDGE_TEST(file_usage_is_checked_at_the_store)
 {
     world *w = *state;
     edge_media_told told;
@@ -389,7 +391,7 @@ EDGE_TEST(the_store_knows_whether_a_message_names_a_file)
     }
 }
 
-/* Ask for the file in message 7, and let the store answer with an entry of this seq that has it. */
+/* Requests the file of message 7. The store responds with entry `seq`, whose attachment is `has`. */
 static void download(world *w, edge_session_id id, const char *ref, uint64_t seq, const char *has)
 {
     says(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"seq\":7,\"ref\":\"%s\"}", ref);
@@ -414,7 +416,7 @@ static void download(world *w, edge_session_id id, const char *ref, uint64_t seq
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-EDGE_TEST(who_may_read_the_message_may_fetch_its_file)
+EDGE_TEST(download_requires_access_to_the_message)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -424,7 +426,7 @@ EDGE_TEST(who_may_read_the_message_may_fetch_its_file)
     upload(w, id, ref);
     download(w, id, ref, 7, ref);
     assert_non_null(strstr(field(hears(w, id), "url", url, sizeof url), "name=cat.png"));
-    download(w, id, ref, 6, ref); /* 7 is not for alice */
+    download(w, id, ref, 6, ref); /* alice cannot see message 7 */
     assert_error(w, id, 7, FAULT_NOT_FOUND);
     download(w, id, ref, 7, "parley:6b2c36af9098423e2de53e654019f91f.46893943c1857c268e64dbdc95e5d0ee");
     assert_error(w, id, 7, FAULT_NOT_FOUND);
@@ -437,7 +439,7 @@ EDGE_TEST(who_may_read_the_message_may_fetch_its_file)
     assert_error(w, id, 7, FAULT_INVALID);
 }
 
-EDGE_TEST(without_a_place_there_are_no_files)
+EDGE_TEST(files_are_unsupported_without_storage)
 {
     world *w = *state;
     edge_session_id id = login(w);

@@ -1,5 +1,5 @@
-/* Messages that wait for a hook of the app's backend: who waits for whom, what the hook may do, and what becomes of a
- * message when it says nothing. The test is the backend. */
+/* Tests the moderation webhook: message ordering, the possible verdicts, timeouts and failures. The test acts as the
+ * backend. */
 #include "edge/common/metrics.h"
 #include "edge/handler/moderation.h"
 #include "edge/session/core_state.h"
@@ -18,7 +18,7 @@ static int setup(void **state)
     return failed;
 }
 
-/* The config says so instead of allow. */
+/* Changes before_default from allow to refuse. */
 static void refuse_by_default(world *w)
 {
     mesh_hook_conf *hook = (mesh_hook_conf *)(uintptr_t)w->core->moderation->hook;
@@ -31,7 +31,7 @@ static void send(world *w, edge_session_id id, unsigned n, const char *body)
          body);
 }
 
-/* The next question to the backend, of which there must be one. */
+/* Returns the ticket of the next webhook call, which must exist and have this body. */
 static uint64_t next_call(world *w, const char *body)
 {
     uint64_t ticket;
@@ -56,20 +56,20 @@ static void say(world *w, uint64_t ticket, edge_verdict_kind kind, const char *t
     edge_moderation_answered(w->core, ticket, &verdict, w->now, w->out);
 }
 
-TEST_WITH(a_message_waits_and_goes_on, setup, world_teardown)
+TEST_WITH(message_waits_for_the_verdict, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
     send(w, id, 1, "hi");
     quiet(w);
     say(w, next_call(w, "hi"), EDGE_VERDICT_ALLOW, "");
-    const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND); /* as without a hook */
+    const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND); /* the same as without a webhook */
     assert_string_equal(msg->key, "default/room");
     assert_true(msg->send->said == 0 && !msg->send->refused);
     assert_string_equal(hears(w, id), "");
 }
 
-TEST_WITH(a_session_keeps_its_order_and_holds_up_nobody, setup, world_teardown)
+TEST_WITH(session_keeps_its_order_without_blocking_others, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -90,8 +90,8 @@ TEST_WITH(a_session_keeps_its_order_and_holds_up_nobody, setup, world_teardown)
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "m2");
 }
 
-/* What the client sent goes along as a hash, by which the store knows the message when it comes again. */
-TEST_WITH(it_may_change_the_text, setup, world_teardown)
+/* A hash of the original text is included, so that the store can detect a retry. */
+TEST_WITH(webhook_can_replace_the_text, setup, world_teardown)
 {
     world *w = *state;
     mesh_buf scratch = { 0 };
@@ -108,7 +108,7 @@ TEST_WITH(it_may_change_the_text, setup, world_teardown)
     mesh_buf_fini(&scratch);
 }
 
-TEST_WITH(it_may_refuse_and_say_why, setup, world_teardown)
+TEST_WITH(webhook_can_reject_with_a_reason, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -116,16 +116,16 @@ TEST_WITH(it_may_refuse_and_say_why, setup, world_teardown)
     say(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "No advertising, please.");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED);
     assert_true(msg->send->refused && msg->send->body.len == 0 && msg->send->said != 0);
-    fault(w, ROUTER1, msg->corr, FAULT_REFUSED); /* it was not stored before */
+    fault(w, ROUTER1, msg->corr, FAULT_REFUSED); /* the store has no earlier copy of the message */
     const char *heard = hears(w, id);
     assert_non_null(strstr(heard, "\"code\":206,\"name\":\"refused\",\"message\":\"No advertising, please.\""));
     send(w, id, 2, "spam");
-    say(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "two\nlines"); /* no plain text: not shown */
+    say(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "two\nlines"); /* a reason with control characters is not shown */
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED)->corr, FAULT_REFUSED);
     assert_error(w, id, 2, FAULT_REFUSED);
 }
 
-TEST_WITH(edits_are_asked_about_and_reactions_are_not, setup, world_teardown)
+TEST_WITH(edits_are_moderated_and_reactions_are_not, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -143,7 +143,7 @@ TEST_WITH(edits_are_asked_about_and_reactions_are_not, setup, world_teardown)
     assert_false(is_asked(w));
 }
 
-TEST_WITH(without_an_answer_the_default_decides, setup, world_teardown)
+TEST_WITH(default_applies_without_a_usable_response, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -160,8 +160,8 @@ TEST_WITH(without_an_answer_the_default_decides, setup, world_teardown)
     send(w, id, 2, "hi");
     later(w, MESH_BEFORE_MS);
     quiet(w);
-    assert_error(w, id, 2, FAULT_UNAVAILABLE); /* the client sends it again */
-    /* a text that no message may have */
+    assert_error(w, id, 2, FAULT_UNAVAILABLE); /* the client can retry */
+    /* An empty replacement text is invalid. */
     send(w, id, 3, "hi");
     say(w, next_call(w, "hi"), EDGE_VERDICT_CHANGE, "");
     quiet(w);
@@ -180,8 +180,8 @@ TEST_WITH(unusable_replacement_texts_do_not_pause_the_hook, setup, world_teardow
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
 }
 
-/* Nobody waits for a dead hook, but one message after each pause. */
-TEST_WITH(a_dead_hook_is_not_waited_for, setup, world_teardown)
+/* While the webhook is failing, only one probe message after each backoff delay waits for it. */
+TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -202,7 +202,7 @@ TEST_WITH(a_dead_hook_is_not_waited_for, setup, world_teardown)
         edge_collect(w);
         send(w, id, 11, "probe");
         uint64_t ticket = next_call(w, "probe");
-        send(w, id, 12, "after it"); /* is not asked about, but keeps the order */
+        send(w, id, 12, "after it"); /* skips the webhook but stays in order */
         assert_false(is_asked(w));
         quiet(w);
         say(w, ticket, EDGE_VERDICT_NONE, "cannot connect");
@@ -219,7 +219,7 @@ TEST_WITH(a_dead_hook_is_not_waited_for, setup, world_teardown)
     (void)next_call(w, "hi");
 }
 
-TEST_WITH(who_leaves_leaves_nothing, setup, world_teardown)
+TEST_WITH(closed_session_cancels_its_webhook_calls, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -234,8 +234,8 @@ TEST_WITH(who_leaves_leaves_nothing, setup, world_teardown)
     assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), 0);
 }
 
-/* With an API key the backend would be asked about what it has just written. */
-TEST_WITH(the_backend_is_not_asked_about_its_own, setup, world_teardown)
+/* Otherwise the backend would be asked to moderate its own messages. */
+TEST_WITH(messages_sent_with_an_api_key_are_not_moderated, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -245,8 +245,8 @@ TEST_WITH(the_backend_is_not_asked_about_its_own, setup, world_teardown)
     assert_false(is_asked(w));
 }
 
-/* For `parley hooks`. A reason goes into a label, which ends with a quote. */
-TEST_WITH(it_tells_since_when_it_fails_and_why, setup, world_teardown)
+/* `parley hooks` reads these metrics. The reason is a label value, so its quotes must be replaced. */
+TEST_WITH(metrics_report_failure_start_and_reason, setup, world_teardown)
 {
     world *w = *state;
     mesh_buf out = { 0 };
@@ -276,7 +276,7 @@ TEST_WITH(it_tells_since_when_it_fails_and_why, setup, world_teardown)
     mesh_buf_fini(&out);
 }
 
-TEST_WITH(more_than_the_limit_is_busy, setup, world_teardown)
+TEST_WITH(messages_over_the_waiting_limit_get_busy, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -300,7 +300,7 @@ static const Mesh__Msg *next_of(world *w, Mesh__Msg__BodyCase kind, uint64_t *ti
     return msg;
 }
 
-/* The store compares what was refused with what it has stored: both make the same hash of it. */
+/* The store compares a rejected request with the one it has stored, so edge and store must compute the same hash. */
 static void assert_refused(world *w, Mesh__Msg__BodyCase kind, const void *said)
 {
     mesh_buf scratch = { 0 };
@@ -312,7 +312,7 @@ static void assert_refused(world *w, Mesh__Msg__BodyCase kind, const void *said)
     fault(w, ROUTER1, msg->corr, FAULT_REFUSED);
 }
 
-TEST_WITH(names_and_pictures_of_groups_are_asked_about_if_the_hook_wants_them, setup, world_teardown)
+TEST_WITH(group_names_and_avatars_are_moderated_if_configured, setup, world_teardown)
 {
     world *w = *state;
     uint64_t ticket;
@@ -347,10 +347,10 @@ TEST_WITH(names_and_pictures_of_groups_are_asked_about_if_the_hook_wants_them, s
 
     says(w, id, "{\"id\":6,\"type\":\"chat.create\",\"client_msg_id\":\"c\",\"name\":\"rude\",\"members\":[\"bob\"]}");
     assert_string_equal(next_of(w, MESH__MSG__BODY_CHAT_CREATE, &ticket)->chat_create->name, "rude");
-    say(w, ticket, EDGE_VERDICT_CHANGE, "kind"); /* only messages can be changed: before_default decides */
+    say(w, ticket, EDGE_VERDICT_CHANGE, "kind"); /* only messages can be changed, so before_default applies */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE);
 
-    /* nobody sees anything new */
+    /* These requests add no visible content. */
     says(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"room\",\"client_msg_id\":\"q\",\"no_picture\":true}");
     says(w, id, "{\"id\":8,\"type\":\"chat.create\",\"client_msg_id\":\"d\",\"members\":[\"bob\"]}");
     assert_int_equal(edge_collect(w), 2);

@@ -1,7 +1,8 @@
-/* Requests about other people at the edge: what each becomes for the mesh, and what clients of which features get. */
+/* Tests blocks, message requests and profiles at the edge: the resulting mesh messages, and the fields that clients
+ * receive depending on their features. */
 #include "tests/fixtures/edge/edge.h"
 
-/* alice's second device, whose client names these features. */
+/* Logs in a second device of alice with these features. */
 static edge_session_id login_with(world *w, const char *features)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -48,7 +49,7 @@ EDGE_TEST(blocks_are_listed)
     assert_string_equal(hears(w, id), "{\"type\":\"blocks\",\"id\":5,\"users\":[\"bob\",\"eve\"],\"has_more\":true}\n");
 }
 
-EDGE_TEST(who_blocks_somebody_is_told_why_nothing_goes_there)
+EDGE_TEST(send_to_a_blocked_user_reports_the_block)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -62,7 +63,7 @@ EDGE_TEST(who_blocks_somebody_is_told_why_nothing_goes_there)
                                       "\"message\":\"You have blocked this person.\"}\n");
 }
 
-EDGE_TEST(a_request_is_accepted_or_left)
+EDGE_TEST(message_request_is_accepted_or_declined)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -84,7 +85,7 @@ EDGE_TEST(a_request_is_accepted_or_left)
 }
 
 /* Another device of alice's has blocked bob. */
-EDGE_TEST(a_block_closes_the_chat)
+EDGE_TEST(block_removes_the_focus_on_the_direct_chat)
 {
     world *w = *state;
     mesh_qid chat;
@@ -116,7 +117,7 @@ EDGE_TEST(a_block_closes_the_chat)
     assert_true(closed->focus->off);
 }
 
-/* What the list of chats says of a stranger's request. */
+/* Returns the chat list that the session receives for a message request from a non-contact. */
 static const char *list_for(world *w, edge_session_id id)
 {
     Mesh__Summary summary = MESH__SUMMARY__INIT;
@@ -137,7 +138,7 @@ static const char *list_for(world *w, edge_session_id id)
     return hears(w, id);
 }
 
-EDGE_TEST(requests_and_names_are_for_those_who_know_them)
+EDGE_TEST(chat_list_fields_depend_on_client_features)
 {
     world *w = *state;
     assert_string_equal(
@@ -161,7 +162,7 @@ static void refused(world *w, edge_session_id id, const char *frame)
     quiet(w);
 }
 
-EDGE_TEST(a_card_is_shown_to_who_knows_the_id)
+EDGE_TEST(profile_card_requests_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -177,7 +178,7 @@ EDGE_TEST(a_card_is_shown_to_who_knows_the_id)
     assert_error(w, id, 6, FAULT_UNKNOWN_TYPE);
 }
 
-EDGE_TEST(bad_requests_about_people)
+EDGE_TEST(invalid_user_requests_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);

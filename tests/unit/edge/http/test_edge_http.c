@@ -1,5 +1,5 @@
 
-/* The edge's side of HTTP that needs no socket: request heads, verdicts and answers. */
+/* Tests HTTP request header parsing and the validation of WebSocket upgrades, without sockets. */
 #include "edge/http/http_static.h"
 #include "tests/fixtures/fixture.h"
 #include <netinet/in.h>
@@ -33,7 +33,7 @@ static void malformed(const char *request, size_t n)
     assert_int_equal(edge_http_head_parse(bytes, &head, &size), MESH_MALFORMED);
 }
 
-TEST(test_head_is_read)
+TEST(request_head_is_parsed)
 {
     static const char request[] = UPGRADE "Origin: https://chat.example\r\n"
                                           "Sec-WebSocket-Protocol: x, parley.v1.protobuf , token.a.b.c\r\n"
@@ -51,7 +51,7 @@ TEST(test_head_is_read)
     assert_int_equal(head.method, EDGE_GET);
 }
 
-TEST(test_head_comes_in_any_pieces)
+TEST(incomplete_head_needs_more_input)
 {
     static const char request[] = UPGRADE JSON "\r\n";
     edge_http_head head;
@@ -63,7 +63,7 @@ TEST(test_head_comes_in_any_pieces)
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
 }
 
-TEST(test_head_has_a_limit)
+TEST(head_size_is_limited)
 {
     char *big = malloc(EDGE_HTTP_HEAD_MAX + 64);
     assert_non_null(big);
@@ -80,7 +80,7 @@ TEST(test_head_has_a_limit)
     free(big);
 }
 
-TEST(test_tokens_have_a_limit)
+TEST(token_size_is_limited)
 {
     static char request[EDGE_HTTP_HEAD_MAX];
     int at = snprintf(request, sizeof request, UPGRADE "Sec-WebSocket-Protocol: parley.v1.json, token.");
@@ -94,7 +94,7 @@ TEST(test_tokens_have_a_limit)
     malformed(request, strlen(request));
 }
 
-TEST(test_head_is_strict)
+TEST(malformed_heads_are_rejected)
 {
     static const char nul[] = "GET / HTTP/1.1\r\nHost: a\0b\r\n\r\n";
     malformed(nul, sizeof nul - 1);
@@ -134,7 +134,7 @@ TEST(test_head_is_strict)
     }
 }
 
-TEST(test_every_line_of_a_head_must_end_with_crlf)
+TEST(every_line_of_a_head_must_end_with_crlf)
 {
     static const char good[] = "\r\nPOST /v1/send HTTP/1.1\r\nHost: x\r\nEmpty:\r\nContent-Length: 2\r\n\r\n{}";
     edge_http_head head;
@@ -151,7 +151,7 @@ TEST(test_every_line_of_a_head_must_end_with_crlf)
     }
 }
 
-TEST(test_folded_lines_are_rejected)
+TEST(folded_lines_are_rejected)
 {
     static const char *const bad[] = {
         "POST / HTTP/1.1\r\nContent-Length:\r\n 5\r\n\r\n",
@@ -163,7 +163,7 @@ TEST(test_folded_lines_are_rejected)
     }
 }
 
-TEST(test_chunked_http10_request_ends_the_connection)
+TEST(chunked_http10_request_ends_the_connection)
 {
     static const char request[] = "POST / HTTP/1.0\r\nConnection: keep-alive\r\nTransfer-Encoding: chunked\r\n\r\n";
     edge_http_head head;
@@ -172,7 +172,7 @@ TEST(test_chunked_http10_request_ends_the_connection)
     assert_false(head.keep_alive);
 }
 
-TEST(test_upgrades_are_judged)
+TEST(upgrade_requests_are_validated)
 {
     assert_int_equal(judge(UPGRADE JSON "\r\n", ""), 101);
     assert_int_equal(judge(UPGRADE "\r\n", ""), 400);
@@ -190,7 +190,7 @@ TEST(test_upgrades_are_judged)
     assert_int_equal(judge("HEAD / HTTP/1.0\r\nHost: a\r\n\r\n", ""), 200);
 }
 
-TEST(test_origins)
+TEST(origin_is_checked_against_the_host_and_allow_list)
 {
     static const struct {
         const char *origin;
@@ -200,7 +200,7 @@ TEST(test_origins)
         { "http://chat.example:8080", "", 101 },
         { "HTTPS://Chat.Example:8080", "", 101 },
         { "http://chat.example", "", 101 },       /* the proxy put its own port into Host */
-        { "https://chat.example:8443", "", 101 }, /* or left it out */
+        { "https://chat.example:8443", "", 101 }, /* or omitted the port */
         { "http://chat.example:8080.evil", "", 403 },
         { "http://evil/chat.example:8080", "", 403 },
         { "chat.example:8080", "", 403 },
@@ -224,8 +224,8 @@ TEST(test_origins)
                      101);
 }
 
-/* What nginx, HAProxy and others make of a page's request when they pass it on. */
-TEST(test_origins_behind_proxies)
+/* Browser requests as nginx, HAProxy and other proxies forward them. */
+TEST(origin_is_checked_behind_proxies)
 {
     static const struct {
         const char *lines;
@@ -252,8 +252,8 @@ TEST(test_origins_behind_proxies)
     }
 }
 
-/* Health checks of balancers: HTTP/1.0 without Host, an absolute URL, OPTIONS. */
-TEST(test_old_and_odd_requests_are_understood)
+/* Load balancer health checks may use HTTP/1.0 without Host, an absolute URL or OPTIONS. */
+TEST(unusual_health_check_requests_are_accepted)
 {
     assert_int_equal(judge("GET /healthz HTTP/1.0\r\n\r\n", ""), 200);
     assert_int_equal(judge("OPTIONS / HTTP/1.0\r\n\r\n", ""), 200);
@@ -264,7 +264,7 @@ TEST(test_old_and_odd_requests_are_understood)
     assert_int_equal(
         edge_http_head_parse(text("GET http://chat.example:81?x=1 HTTP/1.1\r\nHost: a\r\n\r\n"), &head, &size),
         MESH_OK);
-    assert_true(same(head.host, "chat.example:81")); /* Host does not count then: RFC 9112, 3.2.2 */
+    assert_true(same(head.host, "chat.example:81")); /* the URL overrides Host (RFC 9112, 3.2.2) */
     assert_true(same(head.path, "/") && same(head.query, "x=1"));
 }
 
@@ -283,7 +283,7 @@ static void refused(const char *request, unsigned status, const char *why)
     edge_http_static_destroy(&http);
 }
 
-TEST(test_refusals_say_why)
+TEST(error_responses_include_the_reason)
 {
     refused(UPGRADE "\r\n", 400, "no subprotocol: ask for parley.v1.json or parley.v1.protobuf");
     refused("GET /v1/ws?token=a.b.c HTTP/1.1\r\nHost: a\r\n\r\n", 400,
@@ -294,7 +294,7 @@ TEST(test_refusals_say_why)
     refused("GET / HTTP/1.1\r\n\r\n", 400, "no Host header");
 }
 
-TEST(test_the_token_stays_here)
+TEST(token_is_removed_from_the_forwarded_upgrade)
 {
     edge_http_head head;
     size_t size;

@@ -1,4 +1,4 @@
-/* Bodies of requests: in any pieces, plain and chunked, up to their limit. */
+/* Tests plain and chunked request bodies: fragmentation, size limit and malformed framing. */
 #include "edge/http/http_body.h"
 #include "edge/http/http_head.h"
 #include "tests/fixtures/fixture.h"
@@ -14,7 +14,7 @@ static void open_body(edge_http_body *body, const char *request, size_t max)
     edge_http_body_open(body, head.length, max);
 }
 
-/* The first n bytes of wire come as one piece, the rest as another. Returns the bytes of wire that were not its own. */
+/* Feeds `wire` in two pieces, split after n bytes. Returns the number of bytes left after the body. */
 static size_t expect_body(const char *head, const char *wire, size_t n, const char *want)
 {
     edge_http_body body;
@@ -33,7 +33,7 @@ static size_t expect_body(const char *head, const char *wire, size_t n, const ch
     return strlen(wire) - before - used;
 }
 
-TEST(a_body_comes_in_any_pieces)
+TEST(body_is_reassembled_at_any_split)
 {
     static const char plain[] = "helloGET /";
     static const char chunked[] = "3\r\nhel\r\n2;x=y\r\nlo\r\n0\r\nTrailer: 1\r\n\r\nGET /";
@@ -55,7 +55,7 @@ static mesh_err take(const char *head, const char *wire, size_t max)
     return err;
 }
 
-TEST(a_body_has_a_limit)
+TEST(body_size_is_limited)
 {
     assert_int_equal(take(PLAIN, "hello", 5), MESH_OK);
     assert_int_equal(take(PLAIN, "hello", 4), MESH_TOO_BIG);
@@ -63,7 +63,7 @@ TEST(a_body_has_a_limit)
     assert_int_equal(take(CHUNKED, "3\r\nhel\r\n2\r\nlo\r\n0\r\n\r\n", 4), MESH_TOO_BIG);
 }
 
-TEST(broken_chunks_are_refused)
+TEST(malformed_chunks_are_rejected)
 {
     static const char *const bad[] = { "x\r\n", "-1\r\n", "3\r\nhello\r\n", "fffffffffffffffff\r\n", "3\nhel\r\n" };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {

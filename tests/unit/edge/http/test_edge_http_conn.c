@@ -1,4 +1,4 @@
-/* edge/http/http_conn.c over pairs of sockets: who is not a WebSocket yet has little time and little room. */
+/* Tests the timeouts, memory limits and pipelining of HTTP connections, over socket pairs. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -18,7 +18,7 @@
 
 static const mesh_allow NO_PROXIES = { .n = 0 };
 
-#define BODY_SIZE (512 * 1024) /* more than a socket takes at once */
+#define BODY_SIZE (512 * 1024) /* larger than the socket buffer */
 
 typedef struct fixture {
     uv_loop_t uv;
@@ -26,10 +26,10 @@ typedef struct fixture {
     edge_conn_limit_table *addresses;
     edge_http_static *http;
     char dir[64];
-    size_t open; /* callers not closed */
+    size_t open; /* number of open connections */
     uint64_t asked[4];
     size_t n_asked, n_gone;
-    char body[16]; /* of the last request to the API */
+    char body[16]; /* body of the last API request */
 } fixture;
 
 static mesh_err refuse_upgrade(void *arg, const edge_http_head *head, edge_session_id *session_p)
@@ -128,7 +128,7 @@ static int call_refused(fixture *f, const char *request, size_t size, unsigned r
     return fds[1];
 }
 
-/* A caller that has sent size bytes of request; its own end. */
+/* Opens a connection that has sent `size` bytes of the request. Returns the client's end. */
 static int call(fixture *f, const char *request, size_t size)
 {
     return call_refused(f, request, size, 0);
@@ -141,13 +141,13 @@ static void turn(fixture *f)
     }
 }
 
-/* At ms from now, as the loop would look; the caller's deadline counts from before. */
+/* Checks the timeouts as if `ms` had passed. */
 static void look_at(fixture *f, mesh_ms ms)
 {
     (void)edge_http_conns_tick(f->callers, mesh_clock_now().mono + ms);
 }
 
-TEST_WITH(a_head_has_its_time, setup, teardown)
+TEST_WITH(incomplete_head_times_out, setup, teardown)
 {
     fixture *f = *state;
     int fd = call(f, "GET / HT", 8);
@@ -161,8 +161,8 @@ TEST_WITH(a_head_has_its_time, setup, teardown)
     close(fd);
 }
 
-/* Deadlines are looked at only so often. */
-TEST_WITH(looking_is_paced, setup, teardown)
+/* Timeouts are checked once per EDGE_HTTP_CONN_SCAN_MS. */
+TEST_WITH(timeout_scan_is_paced, setup, teardown)
 {
     fixture *f = *state;
     mesh_ms now = mesh_clock_now().mono;
@@ -176,11 +176,11 @@ TEST_WITH(looking_is_paced, setup, teardown)
     assert_int_equal(f->open, 0);
 }
 
-TEST_WITH(an_answer_has_its_time, setup, teardown)
+TEST_WITH(unread_response_times_out, setup, teardown)
 {
     fixture *f = *state;
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
-    int fd = call(f, request, sizeof request - 1); /* and reads nothing */
+    int fd = call(f, request, sizeof request - 1); /* the client never reads */
     turn(f);
     look_at(f, EDGE_HTTP_CONN_REPLY_MS - 1000);
     assert_int_equal(f->open, 1);
@@ -189,8 +189,8 @@ TEST_WITH(an_answer_has_its_time, setup, teardown)
     close(fd);
 }
 
-/* A phone on a bad network takes the page, slowly. */
-TEST_WITH(an_answer_that_is_taken_slowly_arrives, setup, teardown)
+/* For example, a phone that loads the web app on a slow network. */
+TEST_WITH(slowly_read_response_does_not_time_out, setup, teardown)
 {
     fixture *f = *state;
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -198,7 +198,7 @@ TEST_WITH(an_answer_that_is_taken_slowly_arrives, setup, teardown)
     int fd = call(f, request, sizeof request - 1);
     turn(f);
     mesh_ms start = mesh_clock_now().mono;
-    while (mesh_clock_now().mono < start + 20) { /* time must pass before the client takes some */
+    while (mesh_clock_now().mono < start + 20) { /* let some time pass before the client reads */
     }
     size_t got = 0;
     for (int i = 0; i < 4; i++) {
@@ -215,7 +215,7 @@ TEST_WITH(an_answer_that_is_taken_slowly_arrives, setup, teardown)
     turn(f);
 }
 
-TEST_WITH(who_has_its_answer_lingers_a_little, setup, teardown)
+TEST_WITH(connection_lingers_after_the_response, setup, teardown)
 {
     fixture *f = *state;
     static const char request[] = "GET /none HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -223,7 +223,7 @@ TEST_WITH(who_has_its_answer_lingers_a_little, setup, teardown)
     char reply[1024];
     assert_true(recv(fd, reply, sizeof reply, 0) > 0);
     assert_memory_equal(reply, "HTTP/1.1 404 ", 13);
-    assert_int_equal(recv(fd, reply, sizeof reply, 0), 0); /* said all */
+    assert_int_equal(recv(fd, reply, sizeof reply, 0), 0); /* the server has shut down its side */
     turn(f);
     look_at(f, EDGE_HTTP_CONN_LINGER_MS - 1000);
     assert_int_equal(f->open, 1);
@@ -232,7 +232,7 @@ TEST_WITH(who_has_its_answer_lingers_a_little, setup, teardown)
     close(fd);
 }
 
-TEST_WITH(incomplete_heads_are_bounded, setup, teardown)
+TEST_WITH(memory_for_incomplete_heads_is_limited, setup, teardown)
 {
     fixture *f = *state;
     enum { EACH = EDGE_HTTP_HEAD_MAX - 1, FITS = EDGE_HTTP_CONN_HELD_MAX / EACH };
@@ -241,13 +241,13 @@ TEST_WITH(incomplete_heads_are_bounded, setup, teardown)
     struct rlimit raised = { .rlim_cur = files.rlim_max, .rlim_max = files.rlim_max };
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &raised), 0);
     if (files.rlim_max < FITS + 64) {
-        skip(); /* not that many sockets may be open here */
+        skip(); /* the descriptor limit is too low */
     }
     static char head[EACH];
     memset(head, 'x', sizeof head);
     memcpy(head, "GET / HTTP/1.1\r\nX: ", 19);
     for (size_t i = 0; i < FITS; i++) {
-        close(call(f, head, sizeof head)); /* the edge has not looked yet: it still waits for the rest */
+        close(call(f, head, sizeof head)); /* the edge has not noticed the close yet */
     }
     assert_int_equal(f->open, FITS);
     int fd = call(f, head, sizeof head);
@@ -255,7 +255,7 @@ TEST_WITH(incomplete_heads_are_bounded, setup, teardown)
     assert_true(recv(fd, reply, sizeof reply, 0) > 0);
     assert_memory_equal(reply, "HTTP/1.1 503 ", 13);
     close(fd);
-    turn(f); /* all have hung up, and there is room again */
+    turn(f); /* the edge notices the closed connections and frees their memory */
     assert_int_equal(f->open, 0);
     fd = call(f, head, sizeof head);
     assert_int_equal(recv(fd, reply, sizeof reply, 0), -1);
@@ -263,7 +263,7 @@ TEST_WITH(incomplete_heads_are_bounded, setup, teardown)
     turn(f);
 }
 
-/* ---- requests to the API ---- */
+/* ---- API requests ---- */
 
 #define POST "POST /v1/ping HTTP/1.1\r\nHost: a\r\n"
 
@@ -282,8 +282,8 @@ static void expect_answer(int fd, const char *text)
     assert_non_null(strstr(reply, text));
 }
 
-/* The second request came with the first one's last bytes, and waits for its turn. */
-TEST_WITH(requests_are_answered_one_after_the_other, setup, teardown)
+/* The second request starts in the same packet as the first one and waits until that is answered. */
+TEST_WITH(pipelined_requests_are_answered_in_order, setup, teardown)
 {
     fixture *f = *state;
     static const char both[] = POST "Content-Length: 3\r\n\r\none" POST "Content-Length: 5\r\n\r\nt";
@@ -294,7 +294,7 @@ TEST_WITH(requests_are_answered_one_after_the_other, setup, teardown)
     answer(f, f->asked[0], "first");
     expect_answer(fd, "\r\n\r\nfirst");
     turn(f);
-    assert_int_equal(f->n_asked, 1); /* not all of it is there */
+    assert_int_equal(f->n_asked, 1); /* the second body is incomplete */
     assert_int_equal(send(fd, "hree", 4, MSG_NOSIGNAL), 4);
     turn(f);
     assert_int_equal(f->n_asked, 2);
@@ -349,13 +349,13 @@ TEST_WITH(status_without_a_reason_phrase_is_sent, setup, teardown)
     close(fd);
 }
 
-TEST_WITH(who_waits_may_leave, setup, teardown)
+TEST_WITH(client_may_disconnect_during_a_long_poll, setup, teardown)
 {
     fixture *f = *state;
     static const char poll[] = "POST /v1/poll HTTP/1.1\r\nHost: a\r\n\r\n";
     int fd = call(f, poll, sizeof poll - 1);
     turn(f);
-    look_at(f, 10 * EDGE_HTTP_CONN_REPLY_MS); /* the core says how long it takes */
+    look_at(f, 10 * EDGE_HTTP_CONN_REPLY_MS); /* the core controls this timeout */
     assert_true(f->open == 1 && f->n_asked == 1 && f->n_gone == 0);
     close(fd);
     turn(f);
@@ -363,8 +363,8 @@ TEST_WITH(who_waits_may_leave, setup, teardown)
     answer(f, f->asked[0], "too late");
 }
 
-/* `nc -N` does so: it has sent all, and still reads. */
-TEST_WITH(who_has_asked_may_close_its_half, setup, teardown)
+/* `nc -N` shuts down its sending side and keeps reading. */
+TEST_WITH(half_closed_client_gets_its_response, setup, teardown)
 {
     fixture *f = *state;
     int fd = call(f, POST "\r\n", sizeof POST + 1);
@@ -378,7 +378,7 @@ TEST_WITH(who_has_asked_may_close_its_half, setup, teardown)
     assert_int_equal(f->open, 0);
 }
 
-TEST_WITH(whose_address_is_full_is_told_when_to_come_back, setup, teardown)
+TEST_WITH(address_over_its_limit_gets_429_with_retry_after, setup, teardown)
 {
     fixture *f = *state;
     static const char page[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
@@ -395,7 +395,7 @@ TEST_WITH(whose_address_is_full_is_told_when_to_come_back, setup, teardown)
     turn(f);
 }
 
-TEST_WITH(a_body_has_its_time, setup, teardown)
+TEST_WITH(incomplete_body_times_out, setup, teardown)
 {
     fixture *f = *state;
     static const char half[] = POST "Content-Length: 3\r\n\r\no";
@@ -409,7 +409,7 @@ TEST_WITH(a_body_has_its_time, setup, teardown)
     close(fd);
 }
 
-TEST_WITH(who_waits_is_answered_while_the_edge_goes_down, setup, teardown)
+TEST_WITH(pending_request_is_answered_during_drain, setup, teardown)
 {
     fixture *f = *state;
     int fd = call(f, POST "\r\n", sizeof POST + 1);

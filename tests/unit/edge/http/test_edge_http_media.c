@@ -1,4 +1,4 @@
-/* edge/http/http_media.c over pairs of sockets: files come and go, and nothing is left of those who do not finish. */
+/* Tests file uploads and downloads over socket pairs, and the cleanup of incomplete uploads. */
 #include "edge/http/http_media.h"
 #include "tests/fixtures/fixture.h"
 
@@ -9,7 +9,7 @@
 #include "mesh/alloc.h"
 #include "mesh/ip_filter.h"
 
-#define SIZE (3u * 1024 * 1024) /* several pieces, and more than a socket holds */
+#define SIZE (3u * 1024 * 1024) /* spans several chunks and exceeds the socket buffer */
 #define ID "6b2c36af9098423e2de53e654019f91f"
 
 static const mesh_allow NO_PROXIES;
@@ -63,7 +63,7 @@ static fixture *begin(void)
     return f;
 }
 
-/* A socket whose other end has sent this head, and these bytes with it. Returns the client's end. */
+/* Opens a connection that has sent this request head followed by `bytes`. Returns the client's end. */
 static int request(fixture *f, const char *method, const mesh_buf *url, const char *headers, const char *bytes)
 {
     int fds[2];
@@ -80,7 +80,7 @@ static int request(fixture *f, const char *method, const mesh_buf *url, const ch
     return fds[1];
 }
 
-/* Send what is left of bytes, and read the answer to its end. */
+/* Sends the remaining bytes and reads the whole response. */
 static void talk(fixture *f, int fd, const uint8_t *bytes, size_t size, mesh_buf *answer)
 {
     uint8_t piece[65536];
@@ -117,7 +117,7 @@ static uint8_t *make_bytes(void)
     return bytes;
 }
 
-TEST(a_file_comes_and_goes)
+TEST(file_is_uploaded_and_downloaded)
 {
     fixture *f = begin();
     mesh_ms wall = mesh_clock_now().wall;
@@ -132,7 +132,7 @@ TEST(a_file_comes_and_goes)
     talk(f, request(f, "GET", &down, "", ""), NULL, 0, &answer);
     expect(&answer, "HTTP/1.1 404 ");
     memcpy(bytes, "ab", 2);
-    talk(f, request(f, "PUT", &up, length, "ab"), bytes + 2, SIZE - 2, &answer); /* two came with the head */
+    talk(f, request(f, "PUT", &up, length, "ab"), bytes + 2, SIZE - 2, &answer); /* two bytes come with the head */
     expect(&answer, "HTTP/1.1 200 OK\r\n");
     talk(f, request(f, "GET", &down, "", ""), NULL, 0, &answer);
     assert_true(answer.size > SIZE);
@@ -175,15 +175,15 @@ static int begin_half(fixture *f)
     return fd;
 }
 
-TEST(nothing_is_left_of_half_an_upload)
+TEST(incomplete_upload_is_deleted)
 {
     fixture *f = begin();
-    close(begin_half(f)); /* the client is gone */
+    close(begin_half(f)); /* the client disconnects */
     while (f->open > 0) {
         uv_run(&f->uv, UV_RUN_ONCE);
     }
     assert_int_equal(files(f), 0);
-    int fd = begin_half(f); /* it says nothing more */
+    int fd = begin_half(f); /* the client stalls */
     mesh_ms now = mesh_clock_now().mono;
     edge_media_conns_tick(f->conns, now + EDGE_MEDIA_IDLE_MS - 1000);
     assert_int_equal(edge_media_conns_count(f->conns), 1);
@@ -200,8 +200,8 @@ TEST(nothing_is_left_of_half_an_upload)
     close(fd);
 }
 
-/* For each the disk keeps room for the whole file. */
-TEST(one_link_is_for_a_few_uploads_at_a_time)
+/* Each upload reserves disk space for the whole file. */
+TEST(concurrent_uploads_per_url_are_limited)
 {
     fixture *f = begin();
     mesh_buf up = { 0 };
@@ -219,7 +219,7 @@ TEST(one_link_is_for_a_few_uploads_at_a_time)
     assert_string_equal(start, "HTTP/1.1 503");
     close(fd);
     for (size_t i = 1; i < EDGE_MEDIA_SAME; i++) {
-        close(fds[i]); /* so there is room again */
+        close(fds[i]); /* frees capacity */
     }
     while (f->open > 1) {
         uv_run(&f->uv, UV_RUN_ONCE);

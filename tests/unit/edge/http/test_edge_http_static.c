@@ -1,5 +1,4 @@
-/* What an edge answers to plain HTTP requests: files of the web page, health and metrics. */
-/* The edge's side of HTTP that needs no socket: request heads, verdicts and answers. */
+/* Tests the edge's responses to plain HTTP requests: static files of the web app, health checks and metrics. */
 #include "edge/http/http_static.h"
 #include "tests/fixtures/fixture.h"
 #include <netinet/in.h>
@@ -60,7 +59,7 @@ static int web_teardown(void **state)
     return rc;
 }
 
-/* The edge's end of a connection from this very program. */
+/* Returns the server end of a loopback connection from this process. */
 static int own_connection(void)
 {
     static int fd = -1;
@@ -80,7 +79,7 @@ static int own_connection(void)
     return fd;
 }
 
-/* Head and body of the answer, as one string; yours. */
+/* Returns the response head and body as one string. The caller frees it. */
 static char *ask_as(const web *w, const char *lines, bool loopback, bool ready)
 {
     char request[512];
@@ -109,7 +108,7 @@ static void expect(const web *w, const char *lines, const char *start, const cha
     free(answer);
 }
 
-TEST_WITH(test_files_are_answered, web_setup, web_teardown)
+TEST_WITH(static_files_are_served, web_setup, web_teardown)
 {
     web *w = *state;
     assert_int_equal(edge_http_static_files(w->http), 2);
@@ -129,8 +128,8 @@ TEST_WITH(test_files_are_answered, web_setup, web_teardown)
     }
 }
 
-/* Files that people send are in a bucket: the page may go there, to no other place, and only for files. */
-TEST_WITH(test_page_may_use_the_bucket, web_setup, web_teardown)
+/* If attachments are in a bucket, the Content-Security-Policy of static files allows that origin and no other. */
+TEST_WITH(content_security_policy_allows_the_bucket, web_setup, web_teardown)
 {
     const web *w = *state;
     edge_http_static_allow(w->http, "https://s3.example:9000/bucket");
@@ -140,7 +139,7 @@ TEST_WITH(test_page_may_use_the_bucket, web_setup, web_teardown)
     expect(w, "GET /none HTTP/1.1", "HTTP/1.1 404 ", "connect-src 'self' ws: wss:; ");
 }
 
-TEST_WITH(test_head_and_etag, web_setup, web_teardown)
+TEST_WITH(head_and_etag_are_supported, web_setup, web_teardown)
 {
     web *w = *state;
     char *answer = ask_as(w, "HEAD / HTTP/1.1", true, true);
@@ -154,8 +153,8 @@ TEST_WITH(test_head_and_etag, web_setup, web_teardown)
     expect(w, lines, "HTTP/1.1 304 ", etag);
 }
 
-/* By gzip for those who read it, and only if that is smaller. */
-TEST_WITH(test_files_are_packed, web_setup, web_teardown)
+/* gzip is used if the client accepts it and the result is smaller. */
+TEST_WITH(static_files_are_compressed, web_setup, web_teardown)
 {
     char dir[] = "/tmp/parley-web-XXXXXX", path[64], text_of[4001];
     assert_non_null(mkdtemp(dir));
@@ -211,7 +210,7 @@ TEST_WITH(test_files_are_packed, web_setup, web_teardown)
     rmdir(dir);
 }
 
-TEST_WITH(test_health_and_metrics, web_setup, web_teardown)
+TEST_WITH(health_is_public_and_metrics_are_local_only, web_setup, web_teardown)
 {
     web *w = *state;
     expect(w, "GET /healthz HTTP/1.1", "HTTP/1.1 200 ", "\r\n\r\nok\n");
@@ -226,7 +225,7 @@ TEST_WITH(test_health_and_metrics, web_setup, web_teardown)
     free(answer);
 }
 
-TEST_WITH(test_web_dir_has_limits, web_setup, web_teardown)
+TEST_WITH(web_dir_file_count_is_limited, web_setup, web_teardown)
 {
     web *w = *state;
     edge_http_static *http = NULL;
@@ -243,7 +242,7 @@ TEST_WITH(test_web_dir_has_limits, web_setup, web_teardown)
     edge_http_static_destroy(&http);
 }
 
-TEST_WITH(test_web_dir_has_so_many_bytes, web_setup, web_teardown)
+TEST_WITH(web_dir_total_size_is_limited, web_setup, web_teardown)
 {
     web *w = *state;
     edge_http_static *http = NULL;
@@ -262,8 +261,8 @@ TEST_WITH(test_web_dir_has_so_many_bytes, web_setup, web_teardown)
     assert_null(http);
 }
 
-/* Directories below the last one that is looked into, and paths that are too long, are left out. */
-TEST_WITH(test_web_dir_has_so_many_levels, web_setup, web_teardown)
+/* Directories beyond the depth limit and overlong paths are skipped. */
+TEST_WITH(web_dir_depth_is_limited, web_setup, web_teardown)
 {
     web *w = *state;
     edge_http_static *http = NULL;

@@ -1,8 +1,8 @@
-/* How an edge attaches sessions: again until it works, and anew when the ring or a router changes. */
-/* The edge core's sessions: hello, attach, and what time does to them. */
+/* Tests how an edge attaches sessions: retries, reattaching after a ring change or router restart, and idle
+ * timeouts. */
 #include "tests/fixtures/edge/edge.h"
 
-EDGE_TEST(attach_is_tried_until_it_works)
+EDGE_TEST(attach_is_retried_until_it_succeeds)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -12,26 +12,26 @@ EDGE_TEST(attach_is_tried_until_it_works)
     uint64_t first = ask->corr;
     later(w, 1900);
     quiet(w);
-    later(w, 100); /* no answer for 2 s */
+    later(w, 100); /* no response for 2 s */
     Mesh__Msg *again = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(again->attach->fresh && again->corr != first && again->attach->attempt == 9007199254740991);
-    assert_true(again->attach->age_ms == 2000); /* which of two sessions of a device is the later one */
+    assert_true(again->attach->age_ms == 2000); /* decides which of a device's sessions is newer */
     uint64_t corr = again->corr;
     static const uint32_t faults[] = { FAULT_NOT_OWNER, FAULT_UNAVAILABLE, FAULT_BUSY, FAULT_NOT_LEADER,
                                        FAULT_DISK_FULL };
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
         fault(w, ROUTER1, corr, faults[i]);
         edge_turn(w);
-        quiet(w); /* not at once */
+        quiet(w); /* not immediately */
         later(w, 3100);
         again = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
         assert_true(again->attach->fresh);
         corr = again->corr;
     }
-    const char *told = hears(w, id); /* only this one lasts until somebody does something */
+    const char *told = hears(w, id); /* only disk_full is reported, because it needs an operator */
     assert_non_null(strstr(told, "\"disk_full\""));
     assert_null(strstr(strstr(told, "\"disk_full\"") + 1, "\"error\""));
-    fault(w, ROUTER1, first, FAULT_REPLACED); /* the answer to one given up says nothing */
+    fault(w, ROUTER1, first, FAULT_REPLACED); /* a response to an abandoned attempt is ignored */
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
     Mesh__Attached a = MESH__ATTACHED__INIT;
     a.session = id;
@@ -86,26 +86,26 @@ EDGE_TEST(a_new_ring_moves_the_session)
     a.generation = 3;
     MESH_MSG(msg, ATTACHED, attached, &a);
     msg.corr = corr;
-    mesh_says(w, ROUTER1, &msg); /* not the one that was asked */
+    mesh_says(w, ROUTER1, &msg); /* from the wrong router */
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 1);
-    a.session = id + 1; /* nor about another session */
+    a.session = id + 1; /* for the wrong session */
     mesh_says(w, ROUTER2, &msg);
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 2);
     a.session = id;
     mesh_says(w, ROUTER2, &msg);
     assert_string_equal(hears(w, id), ""); /* the client notices nothing */
-    edge_turn(w);                          /* an ack the old owner may have lost is said again */
+    edge_turn(w);                          /* the ack is resent, since the old owner may have lost it */
     assert_true(edge_only(w, ROUTER2, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 11);
     live(w, ROUTER2, &id, 1, 12, "y");
     char want[256];
     message_text(want, 12, "y");
     assert_string_equal(hears(w, id), want);
-    set_ring(w, false, true); /* nothing moved: nothing happens */
+    set_ring(w, false, true); /* the owner is unchanged */
     edge_turn(w);
     quiet(w);
 }
 
-EDGE_TEST(a_lost_router_is_attached_again)
+EDGE_TEST(session_reattaches_after_a_router_restart)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -116,7 +116,7 @@ EDGE_TEST(a_lost_router_is_attached_again)
     edge_turn(w);
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(!ask->attach->fresh && ask->attach->after == 10);
-    /* reborn without a down: the same */
+    /* A restart without a down event has the same effect. */
     edge_core_up(w->core, ROUTER1, 105, w->now, w->out);
     edge_turn(w);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
@@ -133,7 +133,7 @@ EDGE_TEST(attaches_are_paced)
     for (int i = 0; i < 600; i++) {
         char device[16];
         snprintf(device, sizeof device, "d%d", i);
-        free(w->token); /* a user each: one alone may not log in so often */
+        free(w->token); /* separate users, to avoid the login rate limit */
         w->token = edge_jwt_create(world_key, device, NULL, NULL, w->now.wall / 1000, 3600);
         login_at(w, EDGE_JSON, device, 5);
     }
@@ -146,7 +146,7 @@ EDGE_TEST(attaches_are_paced)
     }
 }
 
-EDGE_TEST(a_resync_in_between)
+EDGE_TEST(reattach_can_cause_a_resync)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -159,7 +159,7 @@ EDGE_TEST(a_resync_in_between)
     assert_non_null(strstr(hears(w, id), "\"inbox_seq\":4"));
 }
 
-EDGE_TEST(replaced_closes)
+EDGE_TEST(replaced_session_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -175,14 +175,14 @@ EDGE_TEST(replaced_closes)
     edge_core_closed(w->core, id, w->now, w->out);
 
     edge_collect(w);
-    id = login(w); /* and as the answer to an attach */
+    id = login(w); /* also as the response to an attach */
     edge_core_up(w->core, ROUTER1, 104, w->now, w->out);
     edge_turn(w);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_REPLACED);
     assert_error(w, id, 0, FAULT_REPLACED);
     assert_int_equal(w->close_code, 4001);
 
-    id = login(w); /* a router that gives a session up for another reason: attach again */
+    id = login(w); /* any other reason causes a new attach */
     r.session = id;
     r.code = FAULT_NOT_OWNER;
     mesh_says(w, ROUTER1, &msg);
@@ -191,14 +191,14 @@ EDGE_TEST(replaced_closes)
     assert_string_equal(hears(w, id), "");
 }
 
-EDGE_TEST(silence_closes)
+EDGE_TEST(idle_session_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
     edge_session_id talker = login_at(w, EDGE_JSON, "talker", 10);
     for (int i = 0; i < 75; i++) {
         later(w, 990);
-        heads(w, ROUTER1, id, 10); /* its router being there is no sign of life */
+        heads(w, ROUTER1, id, 10); /* router messages do not count as client activity */
         heads(w, ROUTER1, talker, 10);
         if (i % 20 == 0) {
             edge_core_pong(w->core, talker, w->now);
@@ -211,13 +211,13 @@ EDGE_TEST(silence_closes)
     hears(w, talker);
     assert_int_equal(w->close_code, 0);
     const Mesh__Activity *last = edge_only(w, ROUTER1, MESH__MSG__BODY_ACTIVITY)->activity;
-    assert_int_equal(last->state, MESH__ACTIVITY_STATE__ACTIVITY_NONE); /* so that others see it at once */
+    assert_int_equal(last->state, MESH__ACTIVITY_STATE__ACTIVITY_NONE); /* the user goes offline immediately */
     assert_in_range(last->idle_ms, 75000, 75200);
     edge_core_closed(w->core, id, w->now, w->out);
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_DETACH);
     assert_string_equal(msg->detach->user, "default/alice");
     assert_true(msg->detach->session == id);
-    live(w, ROUTER1, &id, 1, 11, "x"); /* gone: no harm */
+    live(w, ROUTER1, &id, 1, 11, "x"); /* calls for a closed session are ignored */
     says(w, id, "{\"type\":\"ping\"}");
     edge_core_pong(w->core, id, w->now);
     edge_core_wrote(w->core, id, 0, w->now, w->out);
@@ -225,9 +225,9 @@ EDGE_TEST(silence_closes)
     quiet(w);
 }
 
-/* Whoever speaks once in two heartbeats, as a hidden browser tab does, stays; before it is given up the shell is told
- * to look for life. */
-EDGE_TEST(the_silent_are_asked_first)
+/* A client that sends once every two heartbeats, like a hidden browser tab, stays connected. Before the timeout, the
+ * core asks the I/O layer to check for activity. */
+EDGE_TEST(idle_session_is_probed_before_it_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -250,7 +250,7 @@ EDGE_TEST(the_silent_are_asked_first)
         says(w, id, "{\"type\":\"ping\"}");
         assert_non_null(strstr(hears(w, id), "pong"));
     }
-    mesh_time earlier = w->now; /* life that was found later than it was there does not put the clock back */
+    mesh_time earlier = w->now; /* activity with an older timestamp does not move the deadline back */
     earlier.mono -= 50000;
     edge_core_pong(w->core, id, earlier);
     later(w, 40000);
@@ -258,14 +258,14 @@ EDGE_TEST(the_silent_are_asked_first)
     assert_int_equal(w->close_code, 0);
 }
 
-EDGE_TEST(the_turn_says_when_to_come_back)
+EDGE_TEST(turn_returns_the_next_deadline)
 {
     world *w = *state;
     assert_true(edge_turn(w) == MESH_NEVER);
     login(w);
     mesh_ms next = edge_turn(w);
     assert_true(next > w->now.mono && next <= w->now.mono + 5000);
-    int wakes = 0; /* an idle session is looked at now and then, not all the time */
+    int wakes = 0; /* an idle session causes few wake-ups */
     while (w->now.mono < 1000000 + 55000) {
         w->now.mono = edge_turn(w);
         wakes++;
@@ -273,7 +273,7 @@ EDGE_TEST(the_turn_says_when_to_come_back)
     assert_true(wakes < 30);
 }
 
-EDGE_TEST(nobody_is_forgotten_over_a_long_sleep)
+EDGE_TEST(all_timers_fire_after_a_long_pause)
 {
     world *w = *state;
     edge_session_id ids[200];

@@ -1,11 +1,11 @@
-/* What the edge core pushes down to a session, what is acked up, and the queue to the socket. */
+/* Tests delivery of inbox entries to a session, acknowledgments, and the send queue. */
 #include "tests/fixtures/edge/edge.h"
 
 #include "edge/session/core_state.h"
 
 /* ---- entries ---- */
 
-EDGE_TEST(lower_is_dropped_and_higher_attaches_again)
+EDGE_TEST(duplicate_is_dropped_and_gap_causes_a_reattach)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -33,8 +33,8 @@ EDGE_TEST(lower_is_dropped_and_higher_attaches_again)
     }
 }
 
-/* A browser closes at the first byte that is no text, and gets the same entry again. */
-EDGE_TEST(only_text_reaches_a_client)
+/* A browser closes the WebSocket on invalid UTF-8, and would receive the same entry again after reconnecting. */
+EDGE_TEST(invalid_utf8_is_replaced_before_delivery)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -44,7 +44,7 @@ EDGE_TEST(only_text_reaches_a_client)
     assert_string_equal(hears(w, id), want);
 }
 
-EDGE_TEST(another_era_is_a_stray)
+EDGE_TEST(entry_of_another_era_is_dropped)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -60,20 +60,20 @@ EDGE_TEST(another_era_is_a_stray)
     l.targets = list;
     MESH_MSG(msg, LIVE, live, &l);
     mesh_says(w, ROUTER1, &msg);
-    l.entry = NULL; /* and one without an entry is nonsense */
+    l.entry = NULL; /* a Live without an entry is malformed */
     mesh_says(w, ROUTER1, &msg);
     assert_string_equal(hears(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_strays_total"), 1);
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 1);
 }
 
-EDGE_TEST(one_live_for_many)
+EDGE_TEST(one_live_message_reaches_many_sessions)
 {
     world *w = *state;
     edge_session_id ids[4];
     ids[0] = login_at(w, EDGE_JSON, "a", 10);
     ids[1] = login_at(w, EDGE_PROTOBUF, "b", 10);
-    ids[2] = 12345; /* gone */
+    ids[2] = 12345; /* unknown session */
     ids[3] = login_at(w, EDGE_JSON, "c", 10);
     live(w, ROUTER1, ids, 4, 11, "hi");
     char want[256];
@@ -93,14 +93,14 @@ EDGE_TEST(one_live_for_many)
     assert_int_equal(edge_metric(w, "parley_edge_strays_total"), 1);
 }
 
-EDGE_TEST(a_lost_last_entry_shows_in_the_heads)
+EDGE_TEST(session_heads_reveal_a_lost_last_entry)
 {
     world *w = *state;
     edge_session_id id = login(w);
     heads(w, ROUTER1, id, 10);
     heads(w, ROUTER1, id, 11);
     edge_turn(w);
-    quiet(w); /* the first time it may be on its way */
+    quiet(w); /* the first time, the entry may be in flight */
     live(w, ROUTER1, &id, 1, 11, "x");
     heads(w, ROUTER1, id, 12);
     edge_turn(w);
@@ -117,7 +117,7 @@ EDGE_TEST(a_lost_last_entry_shows_in_the_heads)
     assert_int_equal(edge_metric(w, "parley_edge_stuck_total"), 1);
 }
 
-EDGE_TEST(without_credit_nothing_is_stuck)
+EDGE_TEST(session_without_credit_is_not_considered_stuck)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -139,12 +139,12 @@ EDGE_TEST(without_credit_nothing_is_stuck)
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
 }
 
-/* The router that gave a session up may have said so in vain. */
-EDGE_TEST(a_session_that_its_router_names_no_more_attaches_again)
+/* The router may have dropped the session, and its notification may have been lost. */
+EDGE_TEST(session_missing_from_router_heads_reattaches)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    for (uint64_t seq = 11; seq <= 13; seq++) { /* heads or an entry: it has it */
+    for (uint64_t seq = 11; seq <= 13; seq++) { /* a head or an entry shows that the router has the session */
         later(w, EDGE_UNHEARD_MS - 200);
         heads(w, ROUTER1, id, seq - 1);
         later(w, EDGE_UNHEARD_MS - 200);
@@ -160,10 +160,10 @@ EDGE_TEST(a_session_that_its_router_names_no_more_attaches_again)
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(!ask->attach->fresh && ask->attach->after == 13);
     assert_int_equal(edge_metric(w, "parley_edge_unheard_total"), 1);
-    later(w, 2000); /* without an answer it asks on, as ever */
+    later(w, 2000); /* an unanswered attach is retried as usual */
     attached(w, ROUTER1, (attached_as){ .head = 13, .after = 13 });
     later(w, EDGE_UNHEARD_MS - 200);
-    edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK); /* said again with each attach, and that is all */
+    edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK); /* only the ack, which is resent after each attach */
     assert_int_equal(edge_metric(w, "parley_edge_unheard_total"), 1);
 }
 
@@ -178,7 +178,7 @@ EDGE_TEST(acks_are_cumulative_and_coalesced)
     }
     hears(w, id);
     says(w, id, "{\"type\":\"ack\",\"inbox_seq\":12}\n{\"type\":\"ack\",\"inbox_seq\":15,\"id\":4}");
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":14}"); /* lower: nothing */
+    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":14}"); /* a lower ack is ignored */
     assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":4}\n");
     quiet(w);
     edge_turn(w);
@@ -188,7 +188,7 @@ EDGE_TEST(acks_are_cumulative_and_coalesced)
     assert_true(msg->inbox_ack->session == id && msg->inbox_ack->inbox_seq == 15 && msg->corr == 0);
     edge_turn(w);
     quiet(w);
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":15}"); /* said before */
+    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":15}"); /* a duplicate */
     edge_turn(w);
     quiet(w);
     says(w, id, "{\"type\":\"ack\",\"id\":5,\"inbox_seq\":21}");
@@ -224,7 +224,7 @@ EDGE_TEST(acks_while_attaching_are_not_lost)
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 11);
 }
 
-/* ---- the queue to the socket ---- */
+/* ---- the send queue ---- */
 
 static char *long_body(size_t n)
 {
@@ -233,7 +233,7 @@ static char *long_body(size_t n)
     return body;
 }
 
-EDGE_TEST(a_full_queue_starves_and_comes_back)
+EDGE_TEST(full_send_queue_pauses_delivery_until_it_drains)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -243,7 +243,7 @@ EDGE_TEST(a_full_queue_starves_and_comes_back)
         live(w, ROUTER1, &id, 1, seq++, body);
         assert_true(seq < 30);
     }
-    uint64_t last = seq - 2; /* the one before was the last that was taken */
+    uint64_t last = seq - 2; /* the last entry that was queued */
     assert_true(last == 10 + 11);
     live(w, ROUTER1, &id, 1, seq, body); /* dropped */
     heads(w, ROUTER1, id, 100);
@@ -280,11 +280,11 @@ EDGE_TEST(reads_wait_for_a_full_queue)
     free(body);
     says(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"room\"}");
     says(w, id, "{\"type\":\"members\",\"id\":2,\"chat\":\"room\"}");
-    quiet(w); /* nothing is read for a client that has so much to take */
+    quiet(w); /* reads are postponed while the queue is full */
     says(w, id, "{\"type\":\"send\",\"id\":3,\"chat\":\"room\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     hears(w, id);
-    assert_int_equal(edge_collect(w), 2); /* the starved inbox, and the first of the reads */
+    assert_int_equal(edge_collect(w), 2); /* the attach that resumes delivery, and the first read */
     assert_int_equal(w->sent[0].msg->body_case, MESH__MSG__BODY_ATTACH);
     assert_int_equal(w->sent[1].msg->body_case, MESH__MSG__BODY_HISTORY);
     assert_string_equal(w->sent[1].msg->history->chat, "default/room");
@@ -294,14 +294,14 @@ EDGE_TEST(reads_wait_for_a_full_queue)
     assert_int_equal(edge_metric(w, "parley_edge_reads_postponed_total"), 2);
 }
 
-EDGE_TEST(a_reader_that_stops_is_closed)
+EDGE_TEST(client_that_stops_reading_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
     live(w, ROUTER1, &id, 1, 11, "x");
     uint16_t code;
     const char *reason;
-    for (int i = 0; i < 59; i++) { /* not silent, but taking nothing */
+    for (int i = 0; i < 59; i++) { /* the client responds to pings but reads nothing */
         later(w, 1000);
         edge_core_pong(w->core, id, w->now);
         assert_true(edge_core_pending(w->core, id, &code, &reason).size > 0);
@@ -320,7 +320,7 @@ EDGE_TEST(a_reader_that_stops_is_closed)
     assert_string_equal(reason, "reading too slowly");
 }
 
-EDGE_TEST(ready_goes_around)
+EDGE_TEST(ready_list_returns_each_session_once)
 {
     world *w = *state;
     edge_session_id ids[3];
@@ -341,12 +341,12 @@ EDGE_TEST(ready_goes_around)
     const char *reason;
     mesh_slice pending = edge_core_pending(w->core, ids[1], &code, &reason);
     edge_core_wrote(w->core, ids[1], pending.size - 10, w->now, w->out);
-    assert_true(edge_core_next_ready(w->core, &got)); /* something is left */
+    assert_true(edge_core_next_ready(w->core, &got)); /* some output remains */
     assert_true(got == ids[1]);
     assert_int_equal(edge_core_pending(w->core, ids[1], &code, &reason).size, 10);
     edge_core_wrote(w->core, ids[1], 10, w->now, w->out);
     assert_false(edge_core_next_ready(w->core, &got));
-    live(w, ROUTER1, ids, 3, 13, "z"); /* the others are with the shell already */
+    live(w, ROUTER1, ids, 3, 13, "z"); /* the other sessions were already handed to the I/O layer */
     assert_true(edge_core_next_ready(w->core, &got) && got == ids[1]);
     assert_false(edge_core_next_ready(w->core, &got));
 }

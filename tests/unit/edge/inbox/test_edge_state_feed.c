@@ -1,17 +1,17 @@
-/* How the edge feeds sessions their user's state, and what it makes of requests that change it. */
+/* Tests how the edge sends per-user state to sessions, and the requests that change it. */
 #include "tests/fixtures/edge/edge.h"
 
 #include "edge/session/core_state.h"
 
 #define FEATURES "\"features\":[\"state\"]"
 
-typedef struct change { /* of alice's state with one chat */
+typedef struct change { /* a change of alice's state for one chat */
     uint64_t seq;
     const char *chat;
     uint64_t read_seq;
 } change;
 
-/* Items of `changes`, in memory of the world's arena. */
+/* Converts `changes` to state items, allocated in the fixture's arena. */
 static Mesh__StateItem **items(world *w, const change *changes, size_t n)
 {
     Mesh__StateItem **list = mesh_arena_alloc(w->arena, n * sizeof *list + 1);
@@ -54,7 +54,7 @@ static void page(world *w, uint64_t corr, const change *changes, size_t n, uint6
     answer(w, ROUTER1, corr, &msg);
 }
 
-/* The only message to the mesh is a read after this state_seq. Returns its corr. */
+/* Asserts that the only mesh message is a state read after this state_seq. Returns its correlation ID. */
 static uint64_t reads_after(world *w, uint64_t after)
 {
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_READ);
@@ -79,7 +79,7 @@ static void state_heads(world *w, edge_session_id id, uint64_t head, bool unsure
     mesh_says(w, ROUTER1, &msg);
 }
 
-/* alice logs in with everything up to state_seq; there is more if head is above. */
+/* Logs in alice with her cursor at state_seq and the store's state at `head`. */
 static edge_session_id login_with_state(world *w, uint64_t state_seq, uint64_t head)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -99,7 +99,7 @@ static const char *state_text(uint64_t state_seq, const char *rest)
     return line;
 }
 
-EDGE_TEST(news_without_a_gap_are_forwarded)
+EDGE_TEST(update_without_a_gap_is_forwarded)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -113,7 +113,7 @@ EDGE_TEST(news_without_a_gap_are_forwarded)
     assert_int_equal(edge_metric(w, "parley_edge_state_old_total"), 1);
 }
 
-EDGE_TEST(after_a_gap_it_reads_on)
+EDGE_TEST(gap_is_filled_by_reading_pages)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -134,7 +134,7 @@ EDGE_TEST(after_a_gap_it_reads_on)
     quiet(w);
 }
 
-EDGE_TEST(a_login_brings_what_is_missing)
+EDGE_TEST(login_reads_the_missing_state)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 5);
@@ -144,16 +144,16 @@ EDGE_TEST(a_login_brings_what_is_missing)
     quiet(w);
 }
 
-/* Such a cursor is of no use: the client gets everything. */
-EDGE_TEST(a_cursor_beyond_the_head_begins_anew)
+/* Such a cursor is invalid, so the client receives the whole state. */
+EDGE_TEST(cursor_beyond_the_head_restarts_from_zero)
 {
     world *w = *state;
     login_with_state(w, 9, 5);
     reads_after(w, 0);
 }
 
-/* `resync` tells the client to forget everything, also while a page is on its way that goes on from its old place. */
-EDGE_TEST(after_a_resync_everything_comes)
+/* A resync makes the client discard its state, so a page in flight from the old position must be dropped. */
+EDGE_TEST(resync_resends_the_whole_state)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 5);
@@ -170,7 +170,7 @@ EDGE_TEST(after_a_resync_everything_comes)
                         state_text(5, ",\"chats\":[{\"chat\":\"b\",\"read_seq\":1},{\"chat\":\"a\",\"read_seq\":1}]"));
 }
 
-EDGE_TEST(heads_show_what_was_lost)
+EDGE_TEST(session_heads_reveal_lost_updates)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -181,22 +181,22 @@ EDGE_TEST(heads_show_what_was_lost)
     fault(w, ROUTER1, corr, FAULT_UNAVAILABLE);
     quiet(w);
     hears(w, id);
-    state_heads(w, id, 5, false); /* and they try again */
+    state_heads(w, id, 5, false); /* the next heads trigger a retry */
     corr = reads_after(w, 4);
     later(w, 6000);
-    assert_string_equal(hears(w, id), ""); /* nobody waits for an answer that does not come */
+    assert_string_equal(hears(w, id), ""); /* the client gets no error when the read times out */
     edge_collect(w);
     state_heads(w, id, 5, false);
     page(w, reads_after(w, 4), (change[]){ { 5, "default/a", 1 } }, 1, 5, false);
     assert_non_null(strstr(hears(w, id), "\"state_seq\":5"));
-    state_heads(w, id, 5, true); /* the router is not sure */
+    state_heads(w, id, 5, true); /* the router may have missed an update */
     page(w, reads_after(w, 5), NULL, 0, 5, false);
     assert_string_equal(hears(w, id), "");
     quiet(w);
 }
 
-/* State waits in the store like entries do, and comes when the client has taken half of its queue. */
-EDGE_TEST(a_full_queue_delays_it)
+/* Like entries, state stays in the store until the client has read half of its send queue. */
+EDGE_TEST(full_send_queue_delays_state)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
@@ -214,8 +214,8 @@ EDGE_TEST(a_full_queue_delays_it)
     assert_non_null(strstr(hears(w, id), "\"type\":\"state\""));
 }
 
-/* The frames of a whole session as they were before there were features. */
-EDGE_TEST(a_client_without_features_sees_what_it_always_saw)
+/* Checks the exact frames of a session that requests no features. */
+EDGE_TEST(client_without_features_gets_no_state)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -241,7 +241,7 @@ EDGE_TEST(a_client_without_features_sees_what_it_always_saw)
     assert_string_equal(hears(w, id), want);
 }
 
-EDGE_TEST(settings_and_people_are_told)
+EDGE_TEST(settings_and_blocks_are_sent_as_state)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 7);
@@ -312,7 +312,7 @@ EDGE_TEST(each_change_goes_to_the_users_store)
     assert_true(set->op == MESH__STATE_OP__STATE_SETTINGS && set->settings->hide_read && !set->settings->requests);
 }
 
-EDGE_TEST(who_has_read_it)
+EDGE_TEST(who_request_lists_read_receipts)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -344,7 +344,7 @@ static void refused(world *w, edge_session_id id, const char *frame)
     quiet(w);
 }
 
-EDGE_TEST(bad_state_requests)
+EDGE_TEST(invalid_state_requests_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -363,7 +363,7 @@ EDGE_TEST(bad_state_requests)
     assert_error(w, id, 5, FAULT_MALFORMED);
 }
 
-EDGE_TEST(drafts_are_bounded)
+EDGE_TEST(draft_size_is_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -377,8 +377,8 @@ EDGE_TEST(drafts_are_bounded)
     quiet(w);
 }
 
-/* Whether others may see marks is the operator's setting edge.receipts. */
-EDGE_TEST(acks_and_reads_say_whether_others_may_see_them)
+/* The setting edge.receipts controls whether other users see delivery and read receipts. */
+EDGE_TEST(acks_and_reads_include_the_receipts_setting)
 {
     world *w = *state;
     for (int on = 1; on >= 0; on--) {

@@ -1,13 +1,13 @@
-/* edge/limit/auth_throttle.c: an address that does too much is told to come back, and others at it are not locked out.
- */
+/* Tests the per-address rate limits on authentication, and that they do not lock out known users at the same
+ * address. */
 #include "edge/core/api_request.h"
 #include "edge/limit/auth_throttle.h"
 #include "edge/limit/rate_ip.h"
 #include "tests/fixtures/edge/edge.h"
 
-enum { NOBODY, OFFICE, HOME }; /* addresses; NOBODY's have no limit */
+enum { NOBODY, OFFICE, HOME }; /* addresses; NOBODY has no limit */
 
-/* So much at once, of each kind. */
+/* Sets the per-address rates and resets the throttle. */
 static void set_limits(world *w, const char *hellos, const char *refused, const char *passwords)
 {
     assert_int_equal(mesh_conf_set(w->conf, "edge.address_hellos", hellos), MESH_OK);
@@ -18,7 +18,7 @@ static void set_limits(world *w, const char *hellos, const char *refused, const 
     edge_auth_throttle_set_limits(w->core);
 }
 
-/* The first frame that a socket from there hears. */
+/* Sends hello from this address and returns the immediate output. */
 static const char *hello(world *w, uint64_t address, const char *token)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, token);
@@ -27,7 +27,7 @@ static const char *hello(world *w, uint64_t address, const char *token)
     return hears(w, id);
 }
 
-EDGE_TEST(a_bad_token_is_refused_until_there_were_too_many)
+EDGE_TEST(address_is_rate_limited_after_too_many_invalid_tokens)
 {
     world *w = *state;
     set_limits(w, "0", "1", "0");
@@ -46,18 +46,18 @@ EDGE_TEST(a_bad_token_is_refused_until_there_were_too_many)
     assert_non_null(strstr(hello(w, OFFICE, "bad"), "\"unauthorized\""));
 }
 
-EDGE_TEST(who_was_here_before_comes_in_all_the_same)
+EDGE_TEST(known_token_is_accepted_from_a_throttled_address)
 {
     world *w = *state;
     set_limits(w, "0", "1", "0");
     char *fresh = edge_jwt_create(world_key, "zoe", NULL, NULL, w->now.wall / 1000, 3600);
-    assert_string_equal(hello(w, OFFICE, w->token), ""); /* the router is asked for the inbox */
+    assert_string_equal(hello(w, OFFICE, w->token), ""); /* accepted: the attach is pending */
     for (int i = 0; i < EDGE_ADDRESS_BURST_S; i++) {
         (void)hello(w, OFFICE, "bad");
     }
     assert_string_equal(hello(w, OFFICE, w->token), "");
     assert_non_null(strstr(hello(w, OFFICE, fresh), "\"rate_limited\""));
-    later(w, 2 * 3600 * 1000); /* it has ended, and counts as a bad one again */
+    later(w, 2 * 3600 * 1000); /* the token has expired and now counts as invalid */
     for (int i = 0; i < EDGE_ADDRESS_BURST_S; i++) {
         assert_null(strstr(hello(w, OFFICE, i == 0 ? w->token : "bad"), "\"rate_limited\""));
     }
@@ -66,7 +66,7 @@ EDGE_TEST(who_was_here_before_comes_in_all_the_same)
     free(fresh);
 }
 
-EDGE_TEST(logins_of_an_address_are_bounded)
+EDGE_TEST(hellos_are_rate_limited_per_address)
 {
     world *w = *state;
     set_limits(w, "1", "0", "0");
@@ -92,7 +92,7 @@ static unsigned status_of(world *w, const edge_api_request *call, uint32_t *afte
     return reply.status;
 }
 
-EDGE_TEST(requests_without_a_good_token_are_bounded)
+EDGE_TEST(unauthenticated_http_requests_are_rate_limited)
 {
     world *w = *state;
     uint32_t after_ms;
@@ -110,7 +110,7 @@ EDGE_TEST(requests_without_a_good_token_are_bounded)
     assert_true(edge_api_request_knows(w->core, text(w->token), HOME, w->now));
 }
 
-EDGE_TEST(passwords_of_an_address_are_bounded)
+EDGE_TEST(password_requests_are_rate_limited_per_address)
 {
     world *w = *state;
     uint32_t after_ms;
@@ -119,7 +119,7 @@ EDGE_TEST(passwords_of_an_address_are_bounded)
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "on"), MESH_OK);
     unsigned status = 0;
     int n = 0;
-    for (; status == 0 && n < 100; n++) { /* each for another user */
+    for (; status == 0 && n < 100; n++) { /* a different user each time */
         (void)snprintf(body, sizeof body, "{\"user\":\"u%d\",\"password\":\"long enough\",\"device\":\"phone\"}", n);
         edge_api_request sign_up = { .caller = (uint64_t)n + 1, .name = text("account.create"), .body = text(body) };
         sign_up.address = OFFICE;

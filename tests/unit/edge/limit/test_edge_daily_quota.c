@@ -1,5 +1,5 @@
-/* What a user may do in a day, at the edge: which requests the mesh shall count, what a client is told of it, and what
- * of a refusal. That the stores count right is in test_store_account.c. */
+/* Tests daily quotas at the edge: which requests are counted, the limits in welcome, and the error message.
+ * test_store_account.c tests the counting at the store. */
 #include "edge/handler/handle_media.h"
 #include "tests/fixtures/edge/edge.h"
 
@@ -14,7 +14,7 @@ static edge_session_id login_named(world *w)
     return id;
 }
 
-/* The server begins anew with these limits. */
+/* Applies these daily quotas. */
 static void restart(world *w, const char *chats, const char *people)
 {
     assert_int_equal(mesh_conf_set(w->conf, "edge.new_chats", chats), MESH_OK);
@@ -22,7 +22,7 @@ static void restart(world *w, const char *chats, const char *people)
     edge_core_set_limits(w->core, w->conf);
 }
 
-EDGE_TEST(a_client_that_names_features_learns_the_rates)
+EDGE_TEST(welcome_includes_quotas_if_the_client_lists_features)
 {
     world *w = *state;
     restart(w, "70", "0");
@@ -50,7 +50,7 @@ static void end(void *arg)
     free(p);
 }
 
-EDGE_TEST(a_client_learns_how_much_it_may_upload)
+EDGE_TEST(welcome_includes_the_upload_quota)
 {
     world *w = *state;
     place *p = mesh_alloc(sizeof *p);
@@ -61,7 +61,7 @@ EDGE_TEST(a_client_learns_how_much_it_may_upload)
     assert_int_equal(edge_media_new(w->conf, &p->media), MESH_OK);
     fixture_keep(p, end);
     restart(w, "70", "0");
-    assert_null(strstr(hears(w, login_named(w)), "upload_mib")); /* this edge takes no files */
+    assert_null(strstr(hears(w, login_named(w)), "upload_mib")); /* file storage is not enabled yet */
     edge_handle_media_open(w->core, p->media);
     assert_non_null(strstr(hears(w, login_named(w)), "\"upload_mib\":30"));
 }
@@ -75,7 +75,7 @@ static void expect_begin(world *w, edge_session_id id, const char *request, uint
     assert_int_equal(begin != NULL ? begin->people : 0, people);
 }
 
-EDGE_TEST(what_may_begin_a_chat_is_to_be_counted)
+EDGE_TEST(requests_that_may_create_a_chat_include_the_quotas)
 {
     world *w = *state;
     restart(w, "7", "8");
@@ -105,7 +105,7 @@ static void expect_apps(world *w, edge_session_id id, const char *request, const
     assert_string_equal(named, apps);
 }
 
-EDGE_TEST(stores_learn_who_is_an_app)
+EDGE_TEST(requests_list_their_app_users)
 {
     world *w = *state;
     edge_api_keys keys = { .n = 2 };
@@ -129,7 +129,7 @@ EDGE_TEST(stores_learn_who_is_an_app)
     expect_apps(w, id, "\"type\":\"send\",\"chat\":\"g:1\",\"body\":\"hi\"", "default/alice");
 }
 
-EDGE_TEST(who_is_refused_learns_why_and_for_how_long)
+EDGE_TEST(quota_error_includes_the_limit_and_retry_delay)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -147,7 +147,7 @@ EDGE_TEST(who_is_refused_learns_why_and_for_how_long)
     assert_int_equal(edge_metric(w, "parley_edge_day_limited_total{node=\"edge1\",reason=\"invitations\"}"), 0);
 }
 
-/* Look somebody up. Returns what the user's store counts it by. */
+/* Looks up a user. Returns the request ID by which the store deduplicates quota usage. */
 static uint64_t look_up(world *w, edge_session_id id, const char *what)
 {
     says(w, id, "{\"id\":5,%s}", what);
@@ -159,7 +159,7 @@ static uint64_t look_up(world *w, edge_session_id id, const char *what)
     return request;
 }
 
-EDGE_TEST(who_looks_for_the_same_people_again_pays_once)
+EDGE_TEST(repeated_lookup_is_counted_once)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "cluster.users", "known"), MESH_OK);

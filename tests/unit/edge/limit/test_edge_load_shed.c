@@ -1,4 +1,4 @@
-/* How many requests an edge lets a shard have. */
+/* Tests load shedding: the limit on an edge's requests in flight to each shard. */
 #include "edge/limit/load_shed.h"
 
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 
 #define BURST 10000
 
-/* Ask until one is refused, or BURST times. Returns how many were let in. */
+/* Opens requests until one is rejected, at most BURST. Returns the number accepted. */
 static unsigned fill(edge_load_shed *w, uint32_t shard, mesh_ms now)
 {
     unsigned n = 0;
@@ -27,7 +27,7 @@ static void serve(edge_load_shed *w, uint32_t shard, unsigned n, mesh_ms asked, 
     }
 }
 
-TEST(a_burst_is_no_overload)
+TEST(burst_to_a_fast_shard_is_not_shed)
 {
     edge_load_shed *w = edge_load_shed_new(2);
     assert_int_equal(fill(w, 0, 100000), BURST);
@@ -36,27 +36,27 @@ TEST(a_burst_is_no_overload)
     edge_load_shed_destroy(&w);
 }
 
-TEST(a_slow_shard_gets_what_it_answers)
+TEST(slow_shard_is_limited_to_its_throughput)
 {
     edge_load_shed *w = edge_load_shed_new(2);
     mesh_ms now = 100000;
     assert_int_equal(fill(w, 0, now), BURST);
     serve(w, 0, 1000, now, now + EDGE_LOAD_SHED_SLOW + 1);
     now += EDGE_LOAD_SHED_SLOW + 1;
-    assert_int_equal(fill(w, 0, now), 0); /* 9,000 wait already */
+    assert_int_equal(fill(w, 0, now), 0); /* 9,000 are still in flight */
     assert_int_equal(fill(w, 1, now), BURST);
     for (unsigned i = 0; i < BURST - 1000; i++) {
-        edge_load_shed_close(w, 0); /* their clients have left */
+        edge_load_shed_close(w, 0); /* their clients have disconnected */
     }
     assert_int_equal(fill(w, 0, now), 1000);
     assert_int_equal(fill(w, 0, now + EDGE_LOAD_SHED_MS), 0);
     now += EDGE_LOAD_SHED_MS;
     serve(w, 0, 1000, now, now + 10);
-    assert_int_equal(fill(w, 0, now + 10), BURST); /* it is quick again */
+    assert_int_equal(fill(w, 0, now + 10), BURST); /* the shard is fast again */
     edge_load_shed_destroy(&w);
 }
 
-TEST(a_silent_shard_gets_what_it_answered_before)
+TEST(unresponsive_shard_is_limited_to_its_earlier_throughput)
 {
     edge_load_shed *w = edge_load_shed_new(1);
     mesh_ms now = 100000;
@@ -68,7 +68,7 @@ TEST(a_silent_shard_gets_what_it_answered_before)
     now += 2 + EDGE_LOAD_SHED_SLOW + 1;
     assert_int_equal(fill(w, 0, now), BURST - 500);
     for (unsigned i = 0; i < BURST; i++) {
-        edge_load_shed_close(w, 0); /* nobody has answered */
+        edge_load_shed_close(w, 0); /* closed without a response */
     }
     assert_true(edge_load_shed_open(w, 0, now));
     now += 20 * EDGE_LOAD_SHED_MS;

@@ -1,4 +1,4 @@
-/* edge/limit/rate_ip.c: what an address may do at once and for long, and what millions of them do to the table. */
+/* Tests the per-address rate limiter: burst, sustained rate, and accuracy with millions of addresses. */
 #include "edge/limit/rate_ip.h"
 #include "tests/fixtures/fixture.h"
 
@@ -13,7 +13,7 @@ static edge_address_rates *make(void)
     return rates;
 }
 
-/* How often address may do it at once. */
+/* Returns how many operations the address can perform in one burst. */
 static unsigned spend(edge_address_rates *rates, uint64_t address, edge_address_kind kind, mesh_ms now)
 {
     uint32_t after_ms;
@@ -25,7 +25,7 @@ static unsigned spend(edge_address_rates *rates, uint64_t address, edge_address_
     return n;
 }
 
-TEST(an_office_comes_at_once)
+TEST(address_gets_a_burst_and_then_the_rate)
 {
     edge_address_rates *rates = make();
     uint32_t after_ms = 0;
@@ -34,12 +34,12 @@ TEST(an_office_comes_at_once)
     assert_in_range(after_ms, 1, 1000 / HELLOS + 1);
     assert_true(edge_address_rates_has(rates, 7, EDGE_ADDRESS_HELLO, 1, START + after_ms, &after_ms));
     assert_int_equal(spend(rates, 7, EDGE_ADDRESS_HELLO, START + 1000), HELLOS);
-    assert_int_equal(spend(rates, 8, EDGE_ADDRESS_HELLO, START), HELLOS * EDGE_ADDRESS_BURST_S); /* another one's */
+    assert_int_equal(spend(rates, 8, EDGE_ADDRESS_HELLO, START), HELLOS * EDGE_ADDRESS_BURST_S); /* another address */
     assert_int_equal(spend(rates, 7, EDGE_ADDRESS_REFUSED, START), 50 * EDGE_ADDRESS_BURST_S);   /* another kind */
     edge_address_rates_destroy(&rates);
 }
 
-TEST(some_have_no_limit)
+TEST(address_zero_and_rate_zero_are_unlimited)
 {
     edge_address_rates *rates = make();
     assert_int_equal(spend(rates, 0, EDGE_ADDRESS_HELLO, START), 100000);
@@ -47,14 +47,14 @@ TEST(some_have_no_limit)
     edge_address_rates_destroy(&rates);
 }
 
-TEST(ten_million_addresses_do_not_hide_one)
+TEST(ten_million_addresses_do_not_evict_a_limited_one)
 {
     edge_address_rates *rates = make();
     const uint64_t loud = UINT64_C(0x123456789abcdef);
     (void)spend(rates, loud, EDGE_ADDRESS_REFUSED, START);
     uint64_t address = 1;
     for (int i = 0; i < 10000000; i++) {
-        address = address * UINT64_C(6364136223846793005) + 1442695040888963407u; /* as good as a hash */
+        address = address * UINT64_C(6364136223846793005) + 1442695040888963407u; /* pseudorandom */
         edge_address_rates_pay(rates, address, EDGE_ADDRESS_REFUSED, 1, START + i / 10000);
     }
     uint32_t after_ms;

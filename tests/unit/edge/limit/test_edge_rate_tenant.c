@@ -1,4 +1,4 @@
-/* edge/limit/rate_tenant.c: a storm at one tenant leaves room for the others. */
+/* Tests the per-tenant socket and rate limits, which keep one tenant's load from affecting the others. */
 #include "edge/core/api_request.h"
 #include "edge/limit/rate_tenant.h"
 #include "tests/fixtures/edge/edge.h"
@@ -17,7 +17,7 @@ static void restart(world *w, const char *share, const char *rate)
     quiet(w);
 }
 
-/* A user of this tenant says hello. What they hear; empty: the router is asked for the inbox. */
+/* Sends hello as a user of this tenant. Returns the immediate output, which is empty if the hello was accepted. */
 static const char *enter(world *w, const char *tenant, int user, edge_session_id *id)
 {
     char name[16];
@@ -30,12 +30,12 @@ static const char *enter(world *w, const char *tenant, int user, edge_session_id
     return hears(w, *id);
 }
 
-EDGE_TEST(a_tenant_leaves_places_to_others)
+EDGE_TEST(tenant_is_limited_to_its_share_of_sockets)
 {
     world *w = *state;
     edge_session_id id, last = 0;
     restart(w, "75", "0");
-    for (int i = 0; i < 8; i++) { /* a part of a place is one */
+    for (int i = 0; i < 8; i++) { /* 75% of 10 rounds up to 8 */
         assert_string_equal(enter(w, "acme", i, &last), "");
     }
     const char *heard = enter(w, "acme", 8, &id);
@@ -50,8 +50,8 @@ EDGE_TEST(a_tenant_leaves_places_to_others)
     edge_collect(w);
 }
 
-/* The process has descriptors for fewer sockets than the config allows. */
-EDGE_TEST(the_share_is_of_the_sockets_that_there_are)
+/* The descriptor limit allows fewer sockets than the configuration. */
+EDGE_TEST(share_is_based_on_the_available_sockets)
 {
     world *w = *state;
     edge_session_id id;
@@ -65,7 +65,7 @@ EDGE_TEST(the_share_is_of_the_sockets_that_there_are)
     edge_collect(w);
 }
 
-EDGE_TEST(the_only_tenant_may_have_all)
+EDGE_TEST(only_tenant_may_use_all_sockets)
 {
     world *w = *state;
     edge_session_id id;
@@ -77,7 +77,7 @@ EDGE_TEST(the_only_tenant_may_have_all)
     edge_collect(w);
 }
 
-/* GET /v1/chats for a user: the status of the answer; 0: the mesh was asked. */
+/* Sends GET /v1/chats as a user. Returns the HTTP status, or 0 if the request was forwarded to the mesh. */
 static unsigned ask(world *w, const char *tenant, int user)
 {
     char name[16];
@@ -96,12 +96,12 @@ static unsigned ask(world *w, const char *tenant, int user)
     return answered ? reply.status : 0;
 }
 
-EDGE_TEST(a_tenant_has_a_rate)
+EDGE_TEST(requests_are_rate_limited_per_tenant)
 {
     world *w = *state;
     restart(w, "100", "2");
     int n = 0;
-    while (ask(w, "acme", n) == 0) { /* each time another user */
+    while (ask(w, "acme", n) == 0) { /* a different user each time */
         assert_true(++n < 100);
     }
     assert_int_equal(n, 2 * EDGE_RATE_TENANT_BURST_S);
@@ -112,7 +112,7 @@ EDGE_TEST(a_tenant_has_a_rate)
     assert_true(edge_metric(w, "parley_edge_tenant_limited_total{node=\"edge1\",reason=\"rate\"}") >= 2);
 }
 
-/* A config like w's, with limits of its own for acme. */
+/* Creates a configuration with tenant-specific limits for acme. */
 static mesh_conf *own_limits(const char *sockets, const char *rate)
 {
     mesh_conf *conf = mesh_conf_new();
@@ -121,7 +121,7 @@ static mesh_conf *own_limits(const char *sockets, const char *rate)
     return conf;
 }
 
-EDGE_TEST(a_tenant_has_limits_of_its_own_and_others_from_now_on)
+EDGE_TEST(tenant_specific_limits_apply_on_reload)
 {
     world *w = *state;
     edge_session_id id;
@@ -143,7 +143,7 @@ EDGE_TEST(a_tenant_has_limits_of_its_own_and_others_from_now_on)
     mesh_conf_destroy(&more);
 }
 
-EDGE_TEST(one_tenant_at_its_rate_slows_no_other)
+EDGE_TEST(rate_limited_tenant_does_not_slow_the_others)
 {
     world *w = *state;
     restart(w, "100", "0");

@@ -1,11 +1,11 @@
-/* What a user's requests cost, and that all of the user's sessions pay from one account. */
+/* Tests the per-user rate limit: the cost of requests, and that all sessions of a user share one token bucket. */
 #include "edge/common/token_bucket.h"
 #include "edge/limit/rate_user.h"
 #include "tests/fixtures/edge/edge.h"
 
-enum { RATE = 100, BURST = 500 }; /* of the config's defaults */
+enum { RATE = 100, BURST = 500 }; /* the default settings */
 
-/* Answer the sends and creates that went to the mesh, as if to so many members. Returns how many there were. */
+/* Responds to all pending sends and chat creations with this member count. Returns their number. */
 static unsigned answer_all(world *w, uint32_t members)
 {
     size_t n = edge_collect(w);
@@ -23,7 +23,7 @@ static unsigned answer_all(world *w, uint32_t members)
     return requests;
 }
 
-/* Say one message. Was it sent on? */
+/* Sends one message. Returns true if it was forwarded to the mesh. */
 static bool say(world *w, edge_session_id id, uint32_t members)
 {
     says(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"hi\"}");
@@ -33,7 +33,7 @@ static bool say(world *w, edge_session_id id, uint32_t members)
     return taken;
 }
 
-/* How many messages this session gets through at once. */
+/* Returns how many messages the session can send in one burst. */
 static unsigned say_all(world *w, edge_session_id id, uint32_t members)
 {
     unsigned n = 0;
@@ -43,22 +43,22 @@ static unsigned say_all(world *w, edge_session_id id, uint32_t members)
     return n;
 }
 
-EDGE_TEST(a_message_costs_one)
+EDGE_TEST(message_costs_one_token)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    assert_in_range(say_all(w, id, 2), BURST - 1, BURST); /* hello was a frame, too */
+    assert_in_range(say_all(w, id, 2), BURST - 1, BURST); /* hello also counts as a frame */
     later(w, 1000);
     assert_in_range(say_all(w, id, 50), RATE, RATE + 1);
 }
 
-/* Both say as much as they can, every 20 ms, for so many seconds. */
+/* Both sessions send as much as they can every 20 ms for the given number of seconds. */
 static void say_both(world *w, const edge_session_id ids[2], unsigned seconds, unsigned n[2])
 {
     n[0] = n[1] = 0;
     for (unsigned i = 0; i < seconds * 50; i++) {
         later(w, 20);
-        for (unsigned j = 0; j < 2; j++) { /* each takes turns to be first */
+        for (unsigned j = 0; j < 2; j++) { /* alternate which session goes first */
             unsigned k = (i + j) % 2;
             while (n[k] <= 5 * i && say(w, ids[k], 0)) {
                 n[k]++;
@@ -67,24 +67,24 @@ static void say_both(world *w, const edge_session_id ids[2], unsigned seconds, u
     }
 }
 
-EDGE_TEST(sessions_share_an_account)
+EDGE_TEST(sessions_of_a_user_share_one_token_bucket)
 {
     world *w = *state;
     edge_session_id ids[2] = { login_at(w, EDGE_JSON, "a", 10), login_at(w, EDGE_JSON, "b", 10) };
     unsigned n[2];
     assert_true(say(w, ids[1], 0));
     assert_true(say_all(w, ids[0], 0) > BURST - 5);
-    assert_true(say(w, ids[1], 0)); /* its own part is left to it */
+    assert_true(say(w, ids[1], 0)); /* the session keeps its own share */
     say_all(w, ids[1], 0);
     later(w, 10000);
     say_all(w, ids[0], 0);
     say_all(w, ids[1], 0);
     say_both(w, ids, 20, n);
-    assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE); /* they began below zero */
+    assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE); /* the bucket started below zero */
     assert_true(n[0] > 20 * RATE / 3 && n[1] > 20 * RATE / 3);
 }
 
-EDGE_TEST(edges_share_a_rate)
+EDGE_TEST(rate_is_divided_among_sessions_on_other_edges)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -103,7 +103,7 @@ EDGE_TEST(edges_share_a_rate)
     assert_in_range(say_all(w, id, 0), RATE / 4, RATE / 4 + 1);
 }
 
-EDGE_TEST(who_reconnects_finds_the_account)
+EDGE_TEST(token_bucket_survives_a_reconnect)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -111,7 +111,7 @@ EDGE_TEST(who_reconnects_finds_the_account)
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     id = login(w);
-    assert_true(say_all(w, id, 0) <= 1); /* hello was a frame, and no request to the mesh */
+    assert_true(say_all(w, id, 0) <= 1); /* hello counts as a frame but not as a mesh request */
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     later(w, 5000);
@@ -119,11 +119,11 @@ EDGE_TEST(who_reconnects_finds_the_account)
     assert_true(say_all(w, id, 0) > BURST - 5);
 }
 
-EDGE_TEST(members_cost)
+EDGE_TEST(cost_grows_with_the_member_count)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    assert_in_range(say_all(w, id, 1000), BURST / 20, BURST / 20 + 1); /* one, and a 50th for each member above 50 */
+    assert_in_range(say_all(w, id, 1000), BURST / 20, BURST / 20 + 1); /* costs 1, plus 1/50 for each member above 50 */
     later(w, 20000);
     mesh_buf list = { 0 };
     for (unsigned i = 0; i < 999; i++) {
@@ -140,7 +140,7 @@ EDGE_TEST(members_cost)
     assert_non_null(strstr(hears(w, id), "rate_limited"));
 }
 
-EDGE_TEST(bytes_cost)
+EDGE_TEST(cost_grows_with_the_message_size)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -154,7 +154,7 @@ EDGE_TEST(bytes_cost)
     assert_in_range(n, BURST / 26, BURST / 24 + 1);
 }
 
-/* A page of 200 entries, 1,000 bytes each. */
+/* Responds with a page of 200 entries of 1,000 bytes each. */
 static void answer_page(world *w, uint64_t corr)
 {
     static uint8_t body[1000] = "x";
@@ -171,7 +171,7 @@ static void answer_page(world *w, uint64_t corr)
     answer(w, ROUTER1, corr, &msg);
 }
 
-EDGE_TEST(what_is_read_costs)
+EDGE_TEST(cost_grows_with_the_response_size)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -191,10 +191,11 @@ EDGE_TEST(what_is_read_costs)
     assert_non_null(after);
     later(w, strtol(after + strlen("\"after_ms\":"), NULL, 10));
     says(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":200}");
-    edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY); /* as the answer said */
+    edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY); /* accepted after after_ms */
 }
 
-/* Connect with an empty inbox position and say hello; so many entries wait. False: refused. *id_p: the session. */
+/* Connects a device with a backlog of `entries` and stores its session in *id_p. Returns false if the hello is
+ * rejected. */
 static bool connects(world *w, const char *device, uint64_t entries, edge_session_id *id_p)
 {
     *id_p = open_socket(w, EDGE_JSON, w->token);
@@ -213,7 +214,7 @@ static bool connects(world *w, const char *device, uint64_t entries, edge_sessio
     return true;
 }
 
-/* How often a device connects and leaves at once, until it is refused. */
+/* Connects and disconnects a device until it is rate limited. Returns the number of successful connections. */
 static unsigned connect_all(world *w, uint64_t entries)
 {
     edge_session_id id;
@@ -231,11 +232,11 @@ static unsigned connect_all(world *w, uint64_t entries)
     long wait = strtol(after + strlen("\"after_ms\":"), NULL, 10);
     edge_core_closed(w->core, id, w->now, w->out);
     later(w, wait);
-    assert_true(connects(w, "phone", 0, &id)); /* as the answer said */
+    assert_true(connects(w, "phone", 0, &id)); /* accepted after after_ms */
     return n;
 }
 
-EDGE_TEST(ten_tabs_come_in_at_once)
+EDGE_TEST(ten_tabs_can_connect_at_once)
 {
     world *w = *state;
     for (unsigned i = 0; i < 10; i++) {
@@ -247,20 +248,20 @@ EDGE_TEST(ten_tabs_come_in_at_once)
     }
 }
 
-EDGE_TEST(logins_cost)
+EDGE_TEST(logins_are_rate_limited_separately)
 {
     world *w = *state;
     edge_session_id id = login_at(w, EDGE_JSON, "laptop", 10);
     assert_int_equal(connect_all(w, 0), BURST / EDGE_PRICE_LOGIN - 1);
-    assert_true(say_all(w, id, 0) > BURST / 2); /* messages are not refused for it */
+    assert_true(say_all(w, id, 0) > BURST / 2); /* logins do not use up the message limit */
 }
 
-EDGE_TEST(what_waits_for_a_device_costs)
+EDGE_TEST(login_cost_grows_with_the_backlog)
 {
     assert_in_range(connect_all(*state, 5000), BURST / 120, BURST / 120 + 1);
 }
 
-/* The shell reads the clock once per turn, and again for input that arrives during the turn. */
+/* The I/O layer reads the clock once per turn, and again for input that arrives during the turn. */
 TEST(a_limit_accepts_an_earlier_time)
 {
     edge_token_bucket limit;

@@ -1,4 +1,4 @@
-/* Files that messages name, without a disk: references, links, ranges, and the signatures of S3. */
+/* Tests the parts of file storage that need no disk: references, signed URLs, ranges and S3 signatures. */
 #include "edge/http/http_media_response.h"
 #include "edge/media/media.h"
 #include "edge/media/media_s3_presign.h"
@@ -28,7 +28,7 @@ static void expect_wrong(const edge_media_file *file, const char *ref, mesh_ms w
     assert_non_null(strstr(why, part));
 }
 
-TEST(a_file_is_named_only_as_what_it_is)
+TEST(reference_is_bound_to_its_upload_and_expires)
 {
     char ref[EDGE_MEDIA_REF_SIZE];
     char id[EDGE_MEDIA_ID + 1];
@@ -51,7 +51,7 @@ TEST(a_file_is_named_only_as_what_it_is)
     expect_wrong(&cat, ref, NOW, "another user");
 }
 
-TEST(a_file_tells_whether_its_messages_are_noted)
+TEST(file_id_records_whether_usage_is_tracked)
 {
     for (int cleaned = 0; cleaned < 2; cleaned++) {
         char ref[EDGE_MEDIA_REF_SIZE], id[EDGE_MEDIA_ID + 1];
@@ -64,7 +64,7 @@ TEST(a_file_tells_whether_its_messages_are_noted)
     }
 }
 
-TEST(other_references_are_the_applications)
+TEST(external_and_malformed_references_are_distinguished)
 {
     char id[EDGE_MEDIA_ID + 1];
     assert_false(edge_media_ref_is_one("https://files.example/1"));
@@ -84,7 +84,7 @@ TEST(other_references_are_the_applications)
     }
 }
 
-/* ---- links ---- */
+/* ---- signed URLs ---- */
 
 static const char *read_link(const char *url, bool upload, mesh_ms wall, edge_media_signed_url *link)
 {
@@ -93,7 +93,7 @@ static const char *read_link(const char *url, bool upload, mesh_ms wall, edge_me
     return edge_media_signed_url_read(key(), upload, path, text(query), wall, link);
 }
 
-TEST(a_link_is_read_as_it_was_made)
+TEST(signed_url_round_trips)
 {
     mesh_buf url = { 0 };
     edge_media_signed_url got;
@@ -109,7 +109,7 @@ TEST(a_link_is_read_as_it_was_made)
     mesh_buf_fini(&url);
 }
 
-TEST(a_changed_link_is_refused)
+TEST(modified_or_expired_signed_url_is_rejected)
 {
     mesh_buf url = { 0 };
     edge_media_signed_url got = { .size = 7 };
@@ -121,7 +121,7 @@ TEST(a_changed_link_is_refused)
     assert_null(read_link(all, true, NOW, &got));
     assert_int_equal(got.size, 300000);
     assert_non_null(strstr(read_link(all, true, NOW + 1000, &got), "has ended"));
-    assert_non_null(read_link(all, false, NOW, &got)); /* nobody reads by a link to write */
+    assert_non_null(read_link(all, false, NOW, &got)); /* an upload URL does not allow downloads */
     for (size_t i = strlen(EDGE_MEDIA_PATH); all[i] != '\0'; i++) {
         char was = all[i];
         if (was != '?') {
@@ -136,7 +136,7 @@ TEST(a_changed_link_is_refused)
     mesh_buf_fini(&url);
 }
 
-TEST(links_stay_the_same_for_a_while)
+TEST(signed_urls_are_stable_within_a_time_window)
 {
     mesh_ms begin = edge_media_signed_url_begin(NOW);
     assert_true(begin <= NOW && NOW < begin + EDGE_MEDIA_SIGNED_URL_MS);
@@ -148,7 +148,7 @@ TEST(links_stay_the_same_for_a_while)
 static const char *const AWS_KEY = "AKIAIOSFODNN7EXAMPLE\nwJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY\n";
 
 /* The example of "Authenticating Requests: Using Query Parameters" in the Amazon S3 API Reference. */
-TEST(the_documented_link_comes_out_byte_for_byte)
+TEST(presigned_url_matches_the_aws_example)
 {
     mesh_buf url = { 0 };
     edge_media_s3 s3 = { .url = "https://examplebucket.s3.amazonaws.com", .region = "us-east-1" };
@@ -165,7 +165,7 @@ TEST(the_documented_link_comes_out_byte_for_byte)
     mesh_buf_fini(&url);
 }
 
-TEST(settings_of_a_bucket_are_checked)
+TEST(bucket_settings_are_validated)
 {
     edge_media_s3 s3;
     static const char *const keys[] = { "", "id", "id secret more", " \n", "id \x01" };
@@ -184,9 +184,9 @@ TEST(settings_of_a_bucket_are_checked)
     }
 }
 
-/* ---- what browsers are told ---- */
+/* ---- response headers ---- */
 
-TEST(only_pictures_sound_and_video_are_shown)
+TEST(only_images_audio_and_video_are_shown_inline)
 {
     static const char *const shown[] = { "image/png", "IMAGE/JPEG", "audio/mpeg", "video/mp4", "audio/x-wav" };
     static const char *const saved[] = { "image/svg+xml", "image/svg", "text/html", "application/pdf",
@@ -207,7 +207,7 @@ static void expect_disposition(const char *type, const char *name, const char *w
     mesh_buf_fini(&out);
 }
 
-TEST(names_may_have_any_characters)
+TEST(file_names_are_escaped_in_content_disposition)
 {
     expect_disposition("image/png", "a b.png", "inline; filename=\"a b.png\"; filename*=UTF-8''a%20b.png");
     expect_disposition("text/plain", "x\xe2\x80\xaegpj.exe\xef\xbb\xbf",
@@ -217,7 +217,7 @@ TEST(names_may_have_any_characters)
                        "attachment; filename=\"______X_ y__\"; filename*=UTF-8''%C3%A4%22%5C%0D%0AX%3A%20y%3B%2F");
 }
 
-/* A part of a file with 100 bytes. */
+/* Asserts which range of a 100-byte file these headers select. */
 static void expect_span(const char *headers, edge_media_part_of part, uint64_t from, uint64_t to)
 {
     char request[256];
@@ -233,7 +233,7 @@ static void expect_span(const char *headers, edge_media_part_of part, uint64_t f
     }
 }
 
-TEST(ranges_are_read)
+TEST(range_headers_are_parsed)
 {
     expect_span("", EDGE_MEDIA_ALL, 0, 100);
     expect_span("Range: bytes=5-9\r\n", EDGE_MEDIA_SOME, 5, 10);

@@ -1,4 +1,4 @@
-/* Files in a directory: what half an upload leaves, what goes with time, and what a full disk does. */
+/* Tests file storage in a directory: incomplete uploads, garbage collection, a full disk and incorrect clocks. */
 #include "edge/media/media_clock.h"
 #include "edge/media/media_usage.h"
 #include "mesh/alloc.h"
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #define HOUR ((mesh_ms)3600 * 1000)
-#define ID "6b2c36af9098423e2de53e654019f91f" /* made at ... */
+#define ID "6b2c36af9098423e2de53e654019f91f" /* its first 8 digits are the creation time, MADE */
 #define MADE ((mesh_ms)0x6b2c36af * 1000)
 
 typedef struct place {
@@ -53,7 +53,7 @@ static void put(const place *p, const char *bytes)
     assert_false(is_there(p, part.name));
 }
 
-/* This message is going to leave the edge. */
+/* Records that a message with this client_msg_id references the file. */
 static void name(const place *p, const char *client_msg_id)
 {
     edge_media_use use = { .id = ID, .chat = { "default/g" }, .sender = { "default/ann" } };
@@ -61,7 +61,7 @@ static void name(const place *p, const char *client_msg_id)
     assert_int_equal(edge_media_usage_add(&p->dir, &use), MESH_OK);
 }
 
-/* A line as earlier releases wrote it. */
+/* Appends a raw line to the usage file, such as one in the format of earlier releases. */
 static void note(const place *p, const char *line)
 {
     assert_int_equal(edge_media_dir_append(&p->dir, ID, EDGE_MEDIA_NAMED, line), MESH_OK);
@@ -98,7 +98,7 @@ TEST(edges_share_one_key)
     assert_int_equal(edge_media_dir_open("/dev/null/x", &other), MESH_NOT_FOUND);
 }
 
-TEST(a_file_appears_whole_and_never_changes)
+TEST(file_appears_atomically_and_is_immutable)
 {
     int fd;
     uint64_t size;
@@ -107,27 +107,27 @@ TEST(a_file_appears_whole_and_never_changes)
     assert_int_equal(edge_media_dir_begin(&p->dir, ID, 5, &half), MESH_OK);
     assert_int_equal(edge_media_dir_read(&p->dir, ID, &fd, &size), MESH_NOT_FOUND);
     put(p, "first");
-    put(p, "other"); /* by the same link */
+    put(p, "other"); /* a second upload to the same URL */
     expect_file(p, "first");
     edge_media_dir_drop(&p->dir, &half);
     assert_false(is_there(p, half.name));
 }
 
-TEST(what_no_message_names_goes_after_a_day)
+TEST(unreferenced_file_is_deleted_after_a_day)
 {
     place *p = begin();
     put(p, "cat");
     assert_int_equal(sweep(p, MADE + 25 * HOUR), 0);
     assert_int_equal(sweep(p, MADE + 25 * HOUR + 1), 1);
     assert_false(is_there(p, "1f/" ID));
-    name(p, "m1"); /* also before the file comes */
+    name(p, "m1"); /* the reference may precede the upload */
     put(p, "cat");
     assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
     expect_file(p, "cat");
 }
 
-/* "?": a message leaves; "-": it was refused; else its chat and its seq. */
-TEST(notes_of_earlier_releases_count)
+/* In that format, "?" means that a message was sent and "-" that it was rejected. Other lines have a chat and a seq. */
+TEST(usage_records_of_earlier_releases_are_honored)
 {
     edge_media_facts file;
     place *p = begin();
@@ -135,7 +135,7 @@ TEST(notes_of_earlier_releases_count)
     note(p, "?\n");
     note(p, "?\n");
     note(p, "-\n");
-    assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0); /* nobody knows what became of the other one */
+    assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0); /* the outcome of the second message is unknown */
     note(p, "-\n");
     assert_int_equal(sweep(p, MADE + 25 * HOUR), 0);
     assert_int_equal(sweep(p, MADE + 25 * HOUR + 1), 1);
@@ -144,7 +144,7 @@ TEST(notes_of_earlier_releases_count)
 
     put(p, "cat");
     note(p, "?\n");
-    note(p, "\ndefault/g 7\n"); /* as it was written */
+    note(p, "\ndefault/g 7\n"); /* exactly as earlier releases wrote it */
     name(p, "m1");
     assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
     expect_file(p, "cat");
@@ -155,8 +155,8 @@ TEST(notes_of_earlier_releases_count)
     assert_string_equal(file.uses[1].client_msg_id, "m1");
 }
 
-/* Whatever a later release writes, or a disk that was full: it is not known who names the file. */
-TEST(lines_that_cannot_be_read_keep_the_file)
+/* A later release or a full disk can leave such lines. The file's references are then unknown. */
+TEST(unreadable_usage_lines_keep_the_file)
 {
     static const char *const broken[] = {
         "default/g", "g 7\n", "default/g x\n", "default/g 0\n", "default/g default/ann m 1\n", "default/g ann m\n"
@@ -172,7 +172,7 @@ TEST(lines_that_cannot_be_read_keep_the_file)
     }
 }
 
-TEST(all_messages_are_read_a_part_at_a_time)
+TEST(usage_records_are_read_in_batches)
 {
     enum { ALL = 3 * EDGE_MEDIA_USES + 5 };
     edge_media_facts file;
@@ -195,7 +195,7 @@ TEST(all_messages_are_read_a_part_at_a_time)
     assert_int_equal(n, ALL);
 }
 
-TEST(old_files_go_with_their_marks)
+TEST(expired_file_is_deleted_with_its_usage_records)
 {
     place *p = begin();
     p->dir.keep_ms = 48 * HOUR;
@@ -208,7 +208,7 @@ TEST(old_files_go_with_their_marks)
     assert_true(is_there(p, "key"));
 }
 
-/* What has to be looked for in all shelves. */
+/* Collects the references that are due for a check from all subdirectories. */
 static size_t due(const place *p, mesh_ms wall, edge_media_use *uses, size_t max)
 {
     size_t n = 0;
@@ -218,17 +218,17 @@ static size_t due(const place *p, mesh_ms wall, edge_media_use *uses, size_t max
     return n;
 }
 
-TEST(files_go_some_days_after_their_last_message)
+TEST(file_is_deleted_days_after_its_last_message)
 {
     edge_media_use uses[4];
     place *p = begin();
-    mesh_ms now = mesh_clock_now().wall; /* marks have the disk's time */
+    mesh_ms now = mesh_clock_now().wall; /* usage records have the file system's time */
     now = (now > MADE ? now : MADE) + 48 * HOUR;
     put(p, "cat");
     name(p, "m1");
     name(p, "m2");
     assert_int_equal(due(p, now - 30 * HOUR, uses, 4), 0);
-    assert_int_equal(due(p, now, uses, 1), 0); /* no room for all */
+    assert_int_equal(due(p, now, uses, 1), 0); /* the array is too small for all references */
     assert_int_equal(due(p, now, uses, 4), 2);
     assert_string_equal(uses[0].id, ID);
     assert_string_equal(uses[0].chat.s, "default/g");
@@ -239,7 +239,8 @@ TEST(files_go_some_days_after_their_last_message)
     assert_false(edge_media_usage_settle(&p->dir, ID, false, now));
     assert_int_equal(due(p, now + EDGE_MEDIA_LOOK_MS - 1000, uses, 4), 0);
     assert_int_equal(due(p, now + EDGE_MEDIA_LOOK_MS, uses, 4), 2);
-    assert_false(edge_media_usage_settle(&p->dir, ID, true, now + EDGE_MEDIA_LOOK_MS)); /* a backup came back */
+    /* the message was restored from a backup */
+    assert_false(edge_media_usage_settle(&p->dir, ID, true, now + EDGE_MEDIA_LOOK_MS));
     mesh_ms gone = now + EDGE_MEDIA_GONE_MS;
     assert_false(edge_media_usage_settle(&p->dir, ID, false, gone));
     expect_file(p, "cat");
@@ -248,8 +249,8 @@ TEST(files_go_some_days_after_their_last_message)
     assert_false(is_there(p, "1f/" ID) || is_there(p, "1f/" ID ".named") || is_there(p, "1f/" ID ".gone"));
 }
 
-/* There are more than can be looked for at once. */
-TEST(every_file_has_its_turn)
+/* More files are due than fit in one batch. */
+TEST(every_due_file_is_eventually_checked)
 {
     enum { FILES = 9, AT_ONCE = 2 };
     edge_media_use uses[AT_ONCE];
@@ -276,7 +277,7 @@ TEST(every_file_has_its_turn)
     assert_int_equal(seen, (1u << FILES) - 1);
 }
 
-TEST(uploads_of_dead_edges_go_after_an_hour)
+TEST(abandoned_upload_is_deleted_after_an_hour)
 {
     edge_media_part part;
     struct stat st;
@@ -289,7 +290,7 @@ TEST(uploads_of_dead_edges_go_after_an_hour)
     edge_media_dir_drop(&p->dir, &part);
 }
 
-TEST(other_peoples_files_stay)
+TEST(unrelated_files_are_not_deleted)
 {
     place *p = begin();
     put(p, "cat");
@@ -298,7 +299,7 @@ TEST(other_peoples_files_stay)
     assert_true(is_there(p, "1f/notes.txt"));
 }
 
-TEST(a_disk_that_is_nearly_full_takes_nothing)
+TEST(upload_is_rejected_if_the_disk_is_nearly_full)
 {
     edge_media_part part;
     place *p = begin();
@@ -308,8 +309,8 @@ TEST(a_disk_that_is_nearly_full_takes_nothing)
     assert_false(is_there(p, "1f"));
 }
 
-/* One edge is a month off, and shares the directory with one whose clock is right. */
-TEST(one_wrong_clock_does_not_decide)
+/* An edge whose clock is off by a month shares the directory with an edge whose clock is correct. */
+TEST(one_incorrect_clock_does_not_affect_retention)
 {
     const mesh_ms month = 720 * HOUR;
     for (int sign = -1; sign <= 1; sign += 2) {
@@ -322,7 +323,7 @@ TEST(one_wrong_clock_does_not_decide)
             wrong = edge_media_clock_now(&p->dir, i > 0 ? wrong + HOUR / 2 : 0, now + off);
             assert_true(right == now && wrong == now);
         }
-        /* the other one ends, and for three days nobody looks */
+        /* The correct edge stops. The incorrect clock is trusted only after three days. */
         for (int i = 0; i < 71; i++, now += HOUR) {
             wrong = edge_media_clock_now(&p->dir, wrong + HOUR, now + off);
             assert_true(wrong >= now && wrong < now + 2 * HOUR);
@@ -332,8 +333,8 @@ TEST(one_wrong_clock_does_not_decide)
     }
 }
 
-/* What it dates must not be too old for the other edge. */
-TEST(a_clock_that_is_behind_by_hours_counts_for_nothing)
+/* Otherwise the other edge would consider this edge's new files expired. */
+TEST(clock_that_is_hours_behind_is_ignored)
 {
     place *p = begin();
     for (mesh_ms now = MADE; now < MADE + 100 * HOUR; now += HOUR) {

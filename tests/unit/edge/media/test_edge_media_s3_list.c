@@ -1,11 +1,11 @@
-/* What the names in a bucket say of its files, without a bucket. */
+/* Tests parsing of S3 bucket listings and of the object names that record file usage, without a bucket. */
 #include "edge/media/media_s3_list.h"
 #include "tests/fixtures/fixture.h"
 
 #define ID "6b2c36afm098423e2de53e654019f91f"
 #define OTHER "6b2c36afm098423e2de53e654019f920"
 
-TEST(names_are_taken_out_of_a_list)
+TEST(object_names_are_extracted_from_a_listing)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE];
     mesh_slice xml =
@@ -23,14 +23,14 @@ TEST(names_are_taken_out_of_a_list)
     memset(mesh_buf_grow(&far, EDGE_MEDIA_OBJECT_SIZE), 'x', EDGE_MEDIA_OBJECT_SIZE);
     mesh_buf_puts(&far, "</Key>");
     xml = mesh_buf_slice(&far);
-    assert_true(edge_media_s3_list_next(&xml, name)); /* no name of ours: it is enough to go on behind it */
+    assert_true(edge_media_s3_list_next(&xml, name)); /* a foreign name; its prefix is enough to continue after it */
     assert_true(strlen(name) > EDGE_MEDIA_OBJECT_SIZE - 8);
     assert_false(edge_media_s3_list_next(&xml, name));
     mesh_buf_fini(&far);
 }
 
-/* The next list would begin somewhere else: before this one, and so for ever. */
-TEST(names_are_read_as_the_storage_has_them)
+/* With an escaped name, the next page could start before this one, and the listing would never end. */
+TEST(xml_entities_in_names_are_decoded)
 {
     static const char *const names[][2] = {
         { "cats&amp;dogs/1.png", "cats&dogs/1.png" },
@@ -48,13 +48,13 @@ TEST(names_are_read_as_the_storage_has_them)
     }
 }
 
-TEST(a_message_is_read_as_it_was_noted)
+TEST(usage_record_round_trips_through_its_name)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE];
     edge_media_facts file = { 0 };
     const edge_media_use uses[] = {
         { .id = ID, .chat = { "default/d:x.y_z" }, .sender = { "default/ann" }, .client_msg_id = "m.1" },
-        { .id = ID, .chat = { "default/d:x.y_z" }, .seq = 18 }, /* of an earlier release */
+        { .id = ID, .chat = { "default/d:x.y_z" }, .seq = 18 }, /* the format of an earlier release */
     };
     static const char *const names[] = { ID ".named.0.default~d:x.y_z~default~ann~m.1",
                                          ID ".named.18.default~d:x.y_z" };
@@ -82,7 +82,7 @@ static edge_media_facts read(const char *const *ends, size_t n)
     return file;
 }
 
-TEST(a_file_is_named_unless_all_messages_were_refused)
+TEST(file_is_referenced_unless_all_messages_were_rejected)
 {
     static const char *const ends[] = { "", ".sent.1", ".refused.2", ".sent.3" };
     static const bool named[] = { false, true, false, true };
@@ -93,8 +93,8 @@ TEST(a_file_is_named_unless_all_messages_were_refused)
     }
 }
 
-/* Of such a file it is not known who uses it, so nothing asks for its messages, and it stays. */
-TEST(marks_that_cannot_be_read_keep_the_file)
+/* The references of such a file are unknown, so it is neither checked nor deleted. */
+TEST(unreadable_usage_records_keep_the_file)
 {
     static const char *const broken[] = { ".named.",
                                           ".named.0.default~c",
@@ -113,7 +113,7 @@ TEST(marks_that_cannot_be_read_keep_the_file)
     }
 }
 
-TEST(names_of_others_are_left_alone)
+TEST(unrelated_objects_are_ignored)
 {
     static const char *const others[] = {
         "",      "parley.sweep", "photos/1.png", OTHER,      ID "x",

@@ -1,4 +1,4 @@
-/* edge/net/conn_limit.c: how many sockets an address may hold, and which addresses are this machine's. */
+/* Tests the connection limit per IP address, loopback detection and trusted proxies. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
@@ -27,12 +27,12 @@ static mesh_err hold(edge_conn_limit_table *table, const char *s, edge_conn_limi
     return edge_conn_limit_hold(table, (struct sockaddr *)&peer, out);
 }
 
-TEST(test_addresses_are_counted)
+TEST(connections_are_limited_per_address)
 {
     edge_conn_limit_table *table = edge_conn_limit_new(2, &NO_PROXIES);
     edge_conn_limit *a[5];
     assert_int_equal(hold(table, "10.0.0.1", &a[0]), MESH_OK);
-    assert_int_equal(hold(table, "::ffff:10.0.0.1", &a[1]), MESH_OK); /* the same one */
+    assert_int_equal(hold(table, "::ffff:10.0.0.1", &a[1]), MESH_OK); /* the same address */
     assert_ptr_equal(a[0], a[1]);
     assert_int_equal(hold(table, "10.0.0.1", &a[2]), MESH_FULL);
     assert_int_equal(hold(table, "2001:db8::1", &a[2]), MESH_OK);
@@ -42,7 +42,7 @@ TEST(test_addresses_are_counted)
     assert_int_equal(edge_conn_limit_count(table), 3);
     struct sockaddr_storage peer = address_of("10.0.0.1");
     edge_conn_limit *told[EDGE_CONN_LIMIT_TOLD + 1];
-    for (size_t i = 0; i <= EDGE_CONN_LIMIT_TOLD; i++) { /* some more may hear that there are too many */
+    for (size_t i = 0; i <= EDGE_CONN_LIMIT_TOLD; i++) { /* a few extra connections are kept to send an error */
         assert_int_equal(edge_conn_limit_hold_told(table, (struct sockaddr *)&peer, &told[i]),
                          i < EDGE_CONN_LIMIT_TOLD ? MESH_OK : MESH_FULL);
     }
@@ -58,8 +58,8 @@ TEST(test_addresses_are_counted)
     edge_conn_limit_destroy(&table);
 }
 
-/* All clients of a proxy on the edge's host. */
-TEST(test_loopback_has_no_limit)
+/* All clients of a proxy on the edge's host come from the loopback address. */
+TEST(loopback_has_no_limit)
 {
     edge_conn_limit_table *table = edge_conn_limit_new(1, &NO_PROXIES);
     edge_conn_limit *a;
@@ -72,7 +72,7 @@ TEST(test_loopback_has_no_limit)
     edge_conn_limit_destroy(&table);
 }
 
-TEST(test_loopback)
+TEST(loopback_addresses_are_recognized)
 {
     static const struct {
         const char *address;
@@ -96,8 +96,8 @@ static mesh_err forward(edge_conn_limit **address, const char *client)
     return edge_conn_limit_forward(address, (struct sockaddr *)&to);
 }
 
-/* A proxy has no limit, and those whom it names have theirs. Its neighbours are not trusted with it. */
-TEST(test_trusted_proxies)
+/* A trusted proxy has no limit, but each client that it forwards does. Other hosts in its subnet are not trusted. */
+TEST(trusted_proxy_is_limited_per_forwarded_client)
 {
     mesh_allow proxies;
     assert_int_equal(mesh_ip_filter_allow("10.0.0.1 2001:db8::", &proxies), MESH_OK);
@@ -115,9 +115,9 @@ TEST(test_trusted_proxies)
     assert_int_equal(hold(table, "2001:db8::3", &a[6]), MESH_FULL);
     assert_int_equal(forward(&a[0], "203.0.113.7"), MESH_OK);
     assert_false(edge_conn_limit_trusted(a[0]));
-    assert_int_equal(forward(&a[0], "203.0.113.7"), MESH_OK); /* the next request of the connection */
+    assert_int_equal(forward(&a[0], "203.0.113.7"), MESH_OK); /* the next request on the same connection */
     assert_int_equal(forward(&a[1], "203.0.113.7"), MESH_FULL);
-    assert_int_equal(forward(&a[1], "127.0.0.1"), MESH_OK); /* nobody gets this machine's rights by a header */
+    assert_int_equal(forward(&a[1], "127.0.0.1"), MESH_OK); /* a header cannot grant loopback privileges */
     assert_true(edge_conn_limit_trusted(a[1]) && !edge_conn_limit_loopback(a[1]));
     for (int i = 0; i < 6; i++) {
         edge_conn_limit_drop(table, a[i]);

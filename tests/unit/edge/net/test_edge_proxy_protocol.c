@@ -1,4 +1,4 @@
-/* edge/net/proxy_protocol.c: what proxies say of their clients. */
+/* Tests how client addresses are read from PROXY protocol and X-Forwarded-For headers. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
@@ -10,7 +10,7 @@
 #define V6_BYTES "\x20\1\x0d\xb8\0\0\0\0\0\0\0\0\0\0\0\7"
 #define V6 V6_BYTES V6_BYTES "\x10\0\x20\0"
 
-/* The address, "none" of AF_UNSPEC, or the error. */
+/* Returns the address as text, "none" for AF_UNSPEC, or the name of the error. */
 static const char *name_of(mesh_err err, const struct sockaddr_storage *client)
 {
     static char name[INET6_ADDRSTRLEN];
@@ -44,7 +44,7 @@ static const header_row good[] = {
     ROW("PROXY UNKNOWN\r\n", "none"),
     ROW("PROXY UNKNOWN ffff:f::ffff what ever\r\n", "none"),
     ROW(SIGNATURE "\x21\x11\0\x0c" V4, "10.1.2.3"),
-    ROW(SIGNATURE "\x21\x11\0\x10" V4 "\4\0\1x", "10.1.2.3"), /* and something that is not looked at */
+    ROW(SIGNATURE "\x21\x11\0\x10" V4 "\4\0\1x", "10.1.2.3"), /* with a TLV, which is ignored */
     ROW(SIGNATURE "\x21\x21\0\x24" V6, "2001:db8::7"),
     ROW(SIGNATURE "\x20\0\0\0", "none"), /* a health check */
     ROW(SIGNATURE "\x20\x11\0\x0c" V4, "none"),
@@ -52,8 +52,8 @@ static const header_row good[] = {
     ROW(SIGNATURE "\x21\x12\0\x0c" V4, "none"),
 };
 
-/* Each header is found in front of what follows it, and incomplete as long as its last byte lacks. */
-TEST(headers_are_read)
+/* Each header is parsed when other data follows it, and every shorter prefix is incomplete. */
+TEST(proxy_headers_are_parsed)
 {
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
         uint8_t bytes[256] = "";
@@ -70,11 +70,11 @@ TEST(headers_are_read)
     }
 }
 
-TEST(other_headers_are_refused)
+TEST(malformed_proxy_headers_are_rejected)
 {
     static const header_row rows[] = {
         ROW("GET / HTTP/1.1\r\n", ""),
-        ROW("\x16\3\1", ""), /* TLS at once */
+        ROW("\x16\3\1", ""), /* TLS without a header */
         ROW("PROXY\r\n", ""),
         ROW("PROXY TCP4\r\n", ""),
         ROW("PROXY TCP4 10.0.0.1 10.0.0.2 1\r\n", ""),
@@ -93,9 +93,9 @@ TEST(other_headers_are_refused)
             "2222222222222222222222222222222222222222222222222222222222222222222222222222222222222222222222\r\n",
             ""),
         ROW(SIGNATURE "\x11\x11\0\x0c" V4, ""), /* version 1 */
-        ROW(SIGNATURE "\x22\x11\0\x0c" V4, ""), /* a command that is none */
-        ROW(SIGNATURE "\x21\x41\0\x0c" V4, ""), /* a family that is none */
-        ROW(SIGNATURE "\x21\x13\0\x0c" V4, ""), /* a transport that is none */
+        ROW(SIGNATURE "\x22\x11\0\x0c" V4, ""), /* unknown command */
+        ROW(SIGNATURE "\x21\x41\0\x0c" V4, ""), /* unknown address family */
+        ROW(SIGNATURE "\x21\x13\0\x0c" V4, ""), /* unknown transport */
         ROW(SIGNATURE "\x21\x11\0\x0b" V4, ""), /* shorter than the addresses */
         ROW(SIGNATURE "\x21\x21\0\x0c" V4, ""),
         ROW(SIGNATURE "\x21\x11\xff\xff" V4, ""), /* longer than EDGE_PROXY_PROTOCOL_HEADER_MAX */
@@ -105,23 +105,23 @@ TEST(other_headers_are_refused)
         size_t size = 77;
         mesh_slice bytes = { (const uint8_t *)rows[i].bytes, rows[i].size };
         if (edge_proxy_protocol_read(bytes, &client, &size) != MESH_MALFORMED) {
-            fail_msg("row %zu is taken", i);
+            fail_msg("row %zu was accepted", i);
         }
         assert_int_equal(size, 77);
     }
 }
 
-TEST(the_last_one_who_is_no_proxy_has_asked)
+TEST(client_is_the_last_untrusted_forwarded_address)
 {
     static const struct {
         const char *lines[3];
         const char *client;
     } rows[] = {
         { { "203.0.113.7" }, "203.0.113.7" },
-        { { "1.1.1.1, 203.0.113.7" }, "203.0.113.7" }, /* the client wrote the first one itself */
+        { { "1.1.1.1, 203.0.113.7" }, "203.0.113.7" }, /* the client forged the first entry */
         { { "1.1.1.1, 203.0.113.7,10.0.0.2 , 10.0.0.1" }, "203.0.113.7" },
-        { { "1.1.1.1", "203.0.113.7", "10.0.0.2" }, "203.0.113.7" }, /* a line for each proxy */
-        { { "10.0.0.3, 10.0.0.2" }, "10.0.0.3" },                    /* somebody of the proxies' net */
+        { { "1.1.1.1", "203.0.113.7", "10.0.0.2" }, "203.0.113.7" }, /* one header line per proxy */
+        { { "10.0.0.3, 10.0.0.2" }, "10.0.0.3" },                    /* a client in the proxies' subnet */
         { { "203.0.113.7:4711" }, "203.0.113.7" },
         { { "2001:db8::7" }, "2001:db8::7" },
         { { "[2001:db8::7]" }, "2001:db8::7" },

@@ -1,4 +1,4 @@
-/* edge/net/tls.c with a client of OpenSSL: the test is the client, and the edge at the other end. */
+/* Tests TLS termination. The test acts as both the OpenSSL client and the edge behind the relay. */
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/err.h>
@@ -17,19 +17,19 @@
 #include "mesh/alloc.h"
 #include "tests/fixtures/fixture.h"
 
-#define WAIT_S 20 /* a bound, never a delay */
+#define WAIT_S 20 /* timeout for waits */
 #define MUCH (4u << 20)
 
 typedef struct two_shards_fixture {
     edge_tls *tls;
     SSL_CTX *context;
     SSL *client;
-    int outside, inside; /* the client's socket, the edge's */
+    int outside, inside; /* the client's socket and the edge's socket */
 } two_shards_fixture;
 
 static char cert_path[] = "/tmp/parley-tls-XXXXXX";
 
-/* A key and its certificate, which nobody has signed but itself. It is good between two times, in seconds from now. */
+/* Writes a key and a self-signed certificate. `from` and `until` give its validity in seconds from now. */
 static int write_pem(FILE *file, long number, long from, long until)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
@@ -76,7 +76,7 @@ static void end(void *object)
     free(rig);
 }
 
-/* A client whose socket the edge has accepted. */
+/* Creates a client whose socket the edge has accepted. */
 static two_shards_fixture *open_pair(unsigned how)
 {
     struct timeval patience = { .tv_sec = WAIT_S };
@@ -87,7 +87,7 @@ static two_shards_fixture *open_pair(unsigned how)
     assert_int_equal(edge_tls_new(cert_path, "", &rig->tls), MESH_OK);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends), 0);
     rig->outside = ends[0];
-    assert_int_equal(fcntl(ends[0], F_SETFL, 0), 0); /* the client waits */
+    assert_int_equal(fcntl(ends[0], F_SETFL, 0), 0); /* the client uses blocking I/O */
     assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
     assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience), 0);
     assert_int_equal(edge_tls_accept(rig->tls, ends[1], how, &rig->inside), MESH_OK);
@@ -98,7 +98,7 @@ static two_shards_fixture *open_pair(unsigned how)
     return rig;
 }
 
-/* What has come to the edge by now, waiting for it; 0: the end. */
+/* Waits for input on the edge's socket and reads it. Returns 0 at the end of the stream. */
 static size_t take(const two_shards_fixture *rig, uint8_t *to, size_t size)
 {
     struct pollfd ready = { .fd = rig->inside, .events = POLLIN };
@@ -125,7 +125,7 @@ static uint8_t *make_much(void)
 
 /* ---- tests ---- */
 
-/* The edge reads nothing until the client can write no more, and gets everything all the same. */
+/* The edge reads nothing until the client's writes block, and still receives everything. */
 TEST(an_edge_that_reads_late_gets_everything)
 {
     two_shards_fixture *rig = open_pair(0);
@@ -143,7 +143,7 @@ TEST(an_edge_that_reads_late_gets_everything)
             continue;
         }
         struct pollfd room = { .fd = rig->outside, .events = POLLOUT };
-        if (sent < MUCH && poll(&room, 1, was_full ? 0 : 200) == 1) { /* the relay has taken some meanwhile */
+        if (sent < MUCH && poll(&room, 1, was_full ? 0 : 200) == 1) { /* the relay has read some data */
             continue;
         }
         was_full = was_full || sent < MUCH;
@@ -153,11 +153,11 @@ TEST(an_edge_that_reads_late_gets_everything)
         got += came;
     }
     assert_int_equal(sent, MUCH);
-    assert_true(was_full); /* what nobody reads does not pile up */
+    assert_true(was_full); /* the relay applied backpressure */
 }
 
-/* The edge writes much and closes at once. The client reads late, and learns of the end after all that. */
-TEST(a_client_gets_what_was_written_before_the_end)
+/* The edge writes a large amount and closes immediately. A client that reads late gets all data before the close. */
+TEST(client_gets_all_data_written_before_the_close)
 {
     two_shards_fixture *rig = open_pair(0);
     uint8_t *much = make_much();
@@ -182,10 +182,10 @@ TEST(a_client_gets_what_was_written_before_the_end)
         got += (size_t)n;
     }
     assert_int_equal(SSL_read(rig->client, piece, sizeof piece), 0);
-    assert_int_equal(SSL_get_error(rig->client, 0), SSL_ERROR_ZERO_RETURN); /* not cut off */
+    assert_int_equal(SSL_get_error(rig->client, 0), SSL_ERROR_ZERO_RETURN); /* a clean TLS shutdown */
 }
 
-TEST(the_edge_learns_that_a_client_is_gone)
+TEST(edge_is_notified_when_the_client_disconnects)
 {
     uint8_t piece[10];
     for (int polite = 0; polite < 2; polite++) {
@@ -202,7 +202,7 @@ TEST(the_edge_learns_that_a_client_is_gone)
     }
 }
 
-TEST(plain_http_is_for_clients_of_this_machine)
+TEST(plain_http_is_accepted_only_if_allowed)
 {
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
     char got[512] = "";
@@ -222,11 +222,11 @@ TEST(plain_http_is_for_clients_of_this_machine)
     rig->inside = -1;
     assert_int_equal(recv(rig->outside, got, sizeof got, MSG_WAITALL), 3);
     rig = open_pair(EDGE_TLS_PLAIN_TOO);
-    assert_int_equal(SSL_connect(rig->client), 1); /* and they may speak TLS */
+    assert_int_equal(SSL_connect(rig->client), 1); /* TLS still works */
 }
 
-/* An edge that ends waits a moment for clients that do not read, and no longer. */
-TEST(the_end_does_not_wait_for_ever)
+/* On shutdown, the edge waits at most EDGE_TLS_STOP_MS for clients that do not read. */
+TEST(shutdown_times_out_for_stalled_clients)
 {
     two_shards_fixture *rig = open_pair(0);
     uint8_t *much = make_much();
@@ -243,7 +243,7 @@ TEST(the_end_does_not_wait_for_ever)
     assert_true(took >= EDGE_TLS_STOP_MS && took < EDGE_TLS_STOP_MS + WAIT_S * 1000);
 }
 
-/* ---- clients that are slow to take the rest ---- */
+/* ---- slow clients after the edge has closed ---- */
 
 typedef struct slow_fixture {
     SSL_CTX *context;
@@ -267,7 +267,7 @@ static slow_fixture *open_slow(mesh_ms flush_ms)
     return rig;
 }
 
-/* A client whose socket takes little at once. The edge has written all that it could, and closed. */
+/* Returns a client with a small socket buffer. The edge has written *size bytes to it and closed. */
 static int leave_rest(const slow_fixture *rig, size_t *size)
 {
     static const uint8_t much[16384];
@@ -292,7 +292,7 @@ static int leave_rest(const slow_fixture *rig, size_t *size)
     return outside[0];
 }
 
-TEST(a_client_may_take_the_rest_slowly)
+TEST(slow_client_can_read_the_remaining_data)
 {
     enum { FLUSH_MS = 2000, PAUSES = 12 };
     const slow_fixture *rig = open_slow(FLUSH_MS);
@@ -310,8 +310,8 @@ TEST(a_client_may_take_the_rest_slowly)
     close(fd);
 }
 
-/* Such clients hold descriptors that the edge does not count any more. */
-TEST(few_clients_may_be_so_slow)
+/* These clients hold descriptors that the edge no longer counts. */
+TEST(slow_closing_connections_are_limited)
 {
     enum { MORE = 5 };
     const slow_fixture *rig = open_slow(EDGE_TLS_FLUSH_MS);
@@ -343,7 +343,7 @@ static void renew(long number, long from, long until)
     assert_int_equal(write_pem(fopen(cert_path, "w"), number, from, until), 0);
 }
 
-/* The number of the certificate that the next client is shown. */
+/* Returns the serial number of the certificate that a new client receives. */
 static long shown(edge_tls *tls)
 {
     int ends[2], inside;
@@ -362,7 +362,7 @@ static long shown(edge_tls *tls)
     return number;
 }
 
-TEST(a_certificate_that_is_not_good_now_replaces_none_that_is)
+TEST(reload_keeps_a_valid_certificate_over_an_invalid_one)
 {
     two_shards_fixture *rig = open_pair(0);
     renew(2, -86400, -60);
@@ -376,8 +376,8 @@ TEST(a_certificate_that_is_not_good_now_replaces_none_that_is)
     assert_int_equal(shown(rig->tls), 4);
 }
 
-/* The edge had no descriptor to open the file with. Nobody touches the file again for months. */
-TEST(a_certificate_that_could_not_be_read_is_tried_again)
+/* The reload fails for lack of a descriptor. The file may not change again for months, so the edge must retry. */
+TEST(failed_certificate_reload_is_retried)
 {
     two_shards_fixture *rig = open_pair(0);
     struct rlimit files;

@@ -1,16 +1,17 @@
-/* Chats that clients have open, at the edge: what routers are told of them, and what comes back. */
+/* Tests focus and typing indicators at the edge: messages to routers, and hints to clients. */
 #include "edge/presence/focus.h"
 #include "edge/presence/hints.h"
 #include "edge/session/hint_source.h"
 #include "tests/fixtures/edge/edge.h"
 
-#define BOOT 101 /* of router1 */
+#define BOOT 101 /* boot ID of router1 */
 
 typedef struct frame_of {
     uint64_t boot, number, first, epoch;
 } frame_of;
 
-/* A frame from a router in which bob types in the room, for the sessions `to`. */
+/* Sends a hint frame to the sessions `to`, in which `user` is typing in the chat. If `user` is NULL, no one is
+ * typing. */
 static void hint(world *w, mesh_peer from, frame_of as, const uint64_t *to, size_t n, const char *user,
                  uint64_t session)
 {
@@ -35,7 +36,7 @@ static void hint(world *w, mesh_peer from, frame_of as, const uint64_t *to, size
     edge_turn(w);
 }
 
-/* How many chats this router is told of, among all that the core says now. */
+/* Collects the core's output and counts the Focus messages to this router. */
 static size_t focuses_to(world *w, mesh_peer router)
 {
     size_t n = 0;
@@ -63,7 +64,7 @@ EDGE_TEST(typing_goes_to_the_router_and_back)
 {
     world *w = *state;
     edge_session_id id = looks(w);
-    says(w, id, "{\"type\":\"typing\",\"chat\":\"room\"}"); /* without an id there is no answer */
+    says(w, id, "{\"type\":\"typing\",\"chat\":\"room\"}"); /* a request without an ID gets no response */
     assert_string_equal(hears(w, id), "");
     edge_turn(w);
     const Mesh__Typing *typing = edge_only(w, ROUTER1, MESH__MSG__BODY_TYPING)->typing;
@@ -73,25 +74,25 @@ EDGE_TEST(typing_goes_to_the_router_and_back)
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
     assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");
     frame.number++;
-    hint(w, ROUTER1, frame, &id, 1, "default/alice", 78); /* another device of hers */
+    hint(w, ROUTER1, frame, &id, 1, "default/alice", 78); /* her other device */
     assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"alice\"]}\n");
     frame.number++;
-    hint(w, ROUTER1, frame, &id, 1, "default/alice", id); /* this one: so nobody else types */
+    hint(w, ROUTER1, frame, &id, 1, "default/alice", id); /* a session does not see its own typing */
     assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\"}\n");
     frame.number++;
     hint(w, ROUTER1, frame, &id, 1, NULL, 0);
-    assert_string_equal(hears(w, id), ""); /* it knows */
+    assert_string_equal(hears(w, id), ""); /* an unchanged state is not resent */
     quiet(w);
 }
 
-EDGE_TEST(bad_input)
+EDGE_TEST(invalid_focus_and_typing_requests_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);
     static const char *const bad[] = {
         "{\"type\":\"focus\",\"id\":9,\"chat\":\"\"}", "{\"type\":\"focus\",\"id\":9,\"chat\":\"acme/room\"}",
         "{\"type\":\"typing\",\"id\":9,\"chat\":\"no room\"}",
-        "{\"type\":\"typing\",\"id\":9,\"chat\":\"room\"}", /* not open */
+        "{\"type\":\"typing\",\"id\":9,\"chat\":\"room\"}", /* not focused */
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         says(w, id, "%s", bad[i]);
@@ -101,7 +102,7 @@ EDGE_TEST(bad_input)
     quiet(w);
 }
 
-EDGE_TEST(at_most_8_are_open)
+EDGE_TEST(at_most_8_chats_are_focused)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -111,48 +112,48 @@ EDGE_TEST(at_most_8_are_open)
     }
     assert_int_equal(edge_collect(w), EDGE_FOCUS_MAX + 2);
     assert_string_equal(w->sent[EDGE_FOCUS_MAX].msg->focus->chat, "default/room0");
-    assert_true(w->sent[EDGE_FOCUS_MAX].msg->focus->off); /* the oldest goes */
+    assert_true(w->sent[EDGE_FOCUS_MAX].msg->focus->off); /* the oldest is removed */
     edge_core_closed(w->core, id, w->now, w->out);
     edge_turn(w);
-    assert_int_equal(edge_collect(w), 1 + EDGE_FOCUS_MAX); /* detach, and each chat */
+    assert_int_equal(edge_collect(w), 1 + EDGE_FOCUS_MAX); /* a detach, and an unfocus for each chat */
 }
 
-EDGE_TEST(missing_frame_is_asked_for)
+EDGE_TEST(missed_frame_causes_a_refocus)
 {
     world *w = *state;
     edge_session_id id = looks(w);
     frame_of frame = { BOOT, 5, 5, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
     later(w, EDGE_HINTS_AGAIN_MS);
-    quiet(w); /* the first of its link: nothing is missing */
+    quiet(w); /* the first frame of the link, so nothing is missing */
     frame.number = 7;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     edge_turn(w);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
     assert_int_equal(edge_metric(w, "parley_edge_hints_missed_total"), 1);
     frame.number = 9;
-    hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* again: not at once */
+    hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* a second refocus is delayed */
     later(w, EDGE_HINTS_AGAIN_MS - 1);
     quiet(w);
     later(w, 1);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
     hears(w, id);
-    hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* seen before */
+    hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* a duplicate */
     frame.number = 6;
-    hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* behind a later one */
+    hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* out of order */
     frame.boot++;
     frame.number = 10;
-    hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* of another run of the router */
+    hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* from another boot of the router */
     assert_string_equal(hears(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_hints_late_total"), 3);
     frame.boot--;
     frame.epoch++;
-    hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* it may have forgotten the chat, and have it again */
+    hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* in a new epoch, the router may have lost the focus */
     later(w, EDGE_HINTS_AGAIN_MS);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
 }
 
-EDGE_TEST(silent_router_ends_typing)
+EDGE_TEST(router_silence_clears_typing_indicators)
 {
     world *w = *state;
     edge_session_id id = looks(w);
@@ -165,13 +166,13 @@ EDGE_TEST(silent_router_ends_typing)
     later(w, 1);
     assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\"}\n");
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
-    later(w, EDGE_HINTS_SILENT_MS); /* a router that has none to send is not asked for ever */
+    later(w, EDGE_HINTS_SILENT_MS); /* the edge backs off from a router that sends no hints */
     quiet(w);
     later(w, EDGE_HINTS_SILENT_MS);
     assert_int_equal(focuses_to(w, ROUTER1), 1);
 }
 
-EDGE_TEST(another_owner_is_told)
+EDGE_TEST(focus_is_resent_to_a_new_or_restarted_router)
 {
     world *w = *state;
     edge_session_id id = looks(w);
@@ -183,12 +184,12 @@ EDGE_TEST(another_owner_is_told)
     edge_turn(w);
     assert_int_equal(focuses_to(w, ROUTER2), 1);
     edge_core_down(w->core, ROUTER2, w->now, w->out);
-    edge_core_up(w->core, ROUTER2, 103, w->now, w->out); /* started anew */
+    edge_core_up(w->core, ROUTER2, 103, w->now, w->out); /* restarted */
     edge_turn(w);
     assert_int_equal(focuses_to(w, ROUTER2), 1);
 }
 
-EDGE_TEST(many_are_told_bit_by_bit)
+EDGE_TEST(refocus_is_paced)
 {
     world *w = *state;
     enum { SESSIONS = 60 };
@@ -219,13 +220,13 @@ EDGE_TEST(many_are_told_bit_by_bit)
     assert_int_equal(told, SESSIONS * EDGE_FOCUS_MAX);
 }
 
-EDGE_TEST(slow_reader_gets_none)
+EDGE_TEST(slow_reader_gets_no_hints)
 {
     world *w = *state;
     edge_session_id id = looks(w);
     char *body = mesh_alloc(EDGE_HINTS_QUEUE_MAX + 2);
     memset(body, 'x', EDGE_HINTS_QUEUE_MAX + 1);
-    live(w, ROUTER1, &id, 1, 11, body); /* not read */
+    live(w, ROUTER1, &id, 1, 11, body); /* left unread */
     free(body);
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
@@ -233,7 +234,7 @@ EDGE_TEST(slow_reader_gets_none)
     assert_int_equal(edge_metric(w, "parley_edge_hints_dropped_total"), 1);
 }
 
-EDGE_TEST(many_clients_are_told_in_turns)
+EDGE_TEST(hints_to_many_clients_are_sent_in_batches)
 {
     world *w = *state;
     enum { SESSIONS = EDGE_PACER + 5 };
@@ -242,7 +243,7 @@ EDGE_TEST(many_clients_are_told_in_turns)
         char device[16];
         snprintf(device, sizeof device, "d%d", i);
         ids[i] = login_at(w, EDGE_JSON, device, 1);
-        w->now.mono += 250; /* the next login is paid for */
+        w->now.mono += 250; /* stay below the login rate limit */
         says(w, ids[i], "{\"type\":\"focus\",\"chat\":\"room\"}");
         edge_turn(w);
         edge_collect(w);
@@ -251,14 +252,14 @@ EDGE_TEST(many_clients_are_told_in_turns)
     assert_int_equal(edge_metric(w, "parley_edge_hints_total"), EDGE_PACER);
     assert_int_equal(edge_turn(w), w->now.mono + EDGE_PACER_MS);
     w->now.mono += EDGE_PACER_MS;
-    assert_true(edge_turn(w) > w->now.mono); /* and does not ask for a turn more than it needs */
+    assert_true(edge_turn(w) > w->now.mono); /* no unnecessary turn is requested */
     assert_int_equal(edge_metric(w, "parley_edge_hints_total"), SESSIONS);
     for (int i = 0; i < SESSIONS; i++) {
         assert_string_equal(hears(w, ids[i]), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");
     }
 }
 
-EDGE_TEST(who_did_not_open_it_gets_none)
+EDGE_TEST(session_without_focus_gets_no_hints)
 {
     world *w = *state;
     edge_session_id id = login(w);

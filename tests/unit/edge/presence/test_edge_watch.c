@@ -1,4 +1,4 @@
-/* People at whom clients look, at the edge: what routers are asked, and what clients are told. */
+/* Tests presence subscriptions (watch lists) at the edge: requests to routers, and updates to clients. */
 #include <stdlib.h>
 
 #include "edge/presence/activity.h"
@@ -9,16 +9,16 @@
 #include "tests/fixtures/edge/edge.h"
 #include "tests/fixtures/heap.h"
 
-#define BOOT 101 /* of router1 */
+#define BOOT 101 /* boot ID of router1 */
 
-typedef struct frame { /* what router1 says of at most one person and one answer */
+typedef struct frame { /* a hint frame with at most one user and one permission result */
     uint64_t number;
     const char *user;
     Mesh__PresenceState state;
     uint64_t seen;
     edge_session_id session;
     uint32_t list;
-    const char *may; /* for the places 0, 1, ... of this list */
+    const char *may; /* one permission byte per position in the watch list */
     const char *again;
 } frame;
 
@@ -53,14 +53,14 @@ static void hint(world *w, frame f)
     edge_turn(w);
 }
 
-#define NOBODY "\x04" /* no bit that means something */
+#define NOBODY "\x04" /* no permission bit is set */
 #define ALL "\x03"
 #define ONLINE MESH__PRESENCE_STATE__PRESENCE_ONLINE
 #define AWAY MESH__PRESENCE_STATE__PRESENCE_AWAY
 #define OFFLINE MESH__PRESENCE_STATE__PRESENCE_OFFLINE
 #define EMPTY "{\"type\":\"presence\",\"id\":5}\n"
 
-/* The client's list, for which router1 is asked. */
+/* Sets the client's watch list and returns the subscription sent to router1. */
 static const Mesh__Watch *look_at(world *w, edge_session_id id, const char *users)
 {
     later(w, EDGE_WATCH_LESS_MS);
@@ -68,12 +68,12 @@ static const Mesh__Watch *look_at(world *w, edge_session_id id, const char *user
     says(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[%s]}", users);
     edge_turn(w);
     edge_collect(w);
-    assert_in_range(w->n_sent, 1, 2); /* the router may also learn that fewer look */
+    assert_in_range(w->n_sent, 1, 2); /* an unsubscribe may come first */
     assert_int_equal(w->sent[w->n_sent - 1].msg->watch->n_watchers, 1);
     return w->sent[w->n_sent - 1].msg->watch;
 }
 
-/* The router learns what those who still look at a person may know. */
+/* Asserts that the router is sent the combined permissions of the user's remaining watchers. */
 static void assert_left(world *w, const char *user, uint8_t may)
 {
     const Mesh__Watch *watch = edge_only(w, ROUTER1, MESH__MSG__BODY_WATCH)->watch;
@@ -83,7 +83,7 @@ static void assert_left(world *w, const char *user, uint8_t may)
     assert_int_equal(watch->left.data[0], may);
 }
 
-EDGE_TEST(a_router_is_asked_and_the_client_told)
+EDGE_TEST(watch_subscribes_and_delivers_permitted_updates)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -103,13 +103,13 @@ EDGE_TEST(a_router_is_asked_and_the_client_told)
     hint(w, (frame){ .number = 3, .user = "default/bob", .state = OFFLINE, .seen = 60000 });
     assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"offline\","
                                       "\"last_seen_ms\":60000}]}\n");
-    hint(w, (frame){ .number = 4, .user = "default/cyd", .state = ONLINE }); /* somebody else here may know it */
+    hint(w, (frame){ .number = 4, .user = "default/cyd", .state = ONLINE }); /* alice has no permission for cyd */
     assert_string_equal(hears(w, id), "");
     later(w, EDGE_WATCH_LESS_MS);
-    assert_left(w, "default/cyd", 0); /* but nobody does */
+    assert_left(w, "default/cyd", 0); /* no watcher on this edge has any */
 }
 
-EDGE_TEST(one_list_replaces_another)
+EDGE_TEST(new_watch_list_replaces_the_old_one)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -121,21 +121,21 @@ EDGE_TEST(one_list_replaces_another)
     assert_int_equal(watch->number, 2);
     assert_string_equal(hears(w, id),
                         "{\"type\":\"presence\",\"id\":5,\"users\":[{\"user\":\"bob\",\"state\":\"away\"}]}\n");
-    watch = w->sent[0].msg->watch; /* nobody looks at cyd any more */
+    watch = w->sent[0].msg->watch; /* cyd is unsubscribed */
     assert_string_equal(watch->user, "default/cyd");
     assert_int_equal(watch->n_watchers + watch->n_users + watch->left.len, 0);
-    hint(w, (frame){ 2, "default/dan", ONLINE, 0, id, 1, ALL, NULL }); /* an answer for the list before */
+    hint(w, (frame){ 2, "default/dan", ONLINE, 0, id, 1, ALL, NULL }); /* a result for the previous list */
     assert_string_equal(hears(w, id), "");
     hint(w, (frame){ .number = 3, .session = id, .list = 2, .may = ALL });
     assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"dan\",\"state\":\"online\"}]}\n");
     edge_core_closed(w->core, id, w->now, w->out);
     later(w, EDGE_WATCH_LESS_MS);
-    assert_int_equal(edge_collect(w), 2); /* detach, and both people */
+    assert_int_equal(edge_collect(w), 2); /* a detach, and one unsubscribe for both users */
     assert_int_equal(w->sent[1].msg->watch->n_users, 1);
     assert_int_equal(edge_metric(w, "parley_edge_watched"), 0);
 }
 
-EDGE_TEST(bad_lists_change_nothing)
+EDGE_TEST(invalid_watch_lists_change_nothing)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -156,7 +156,7 @@ EDGE_TEST(bad_lists_change_nothing)
     assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"online\"}]}\n");
 }
 
-EDGE_TEST(too_many_lists_must_wait)
+EDGE_TEST(watch_requests_are_rate_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -171,7 +171,7 @@ EDGE_TEST(too_many_lists_must_wait)
     assert_string_equal(hears(w, id), EMPTY);
 }
 
-EDGE_TEST(many_clients_look_at_one_person)
+EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
 {
     world *w = *state;
     edge_session_id ids[3];
@@ -180,7 +180,7 @@ EDGE_TEST(many_clients_look_at_one_person)
         look_at(w, ids[i], "\"bob\"");
         hears(w, ids[i]);
     }
-    for (uint64_t i = 0; i < 3; i++) { /* each of them may know something else */
+    for (uint64_t i = 0; i < 3; i++) { /* each has different permissions */
         hint(w, (frame){ i + 1, i == 0 ? "default/bob" : NULL, ONLINE, 60000, ids[i], 1,
                          (const char *[]){ ALL, "\x02", NOBODY }[i], NULL });
     }
@@ -189,18 +189,18 @@ EDGE_TEST(many_clients_look_at_one_person)
     assert_non_null(strstr(hears(w, ids[2]), "\"state\":\"offline\"}"));
     hint(w, (frame){ .number = 4, .user = "default/bob", .state = AWAY, .seen = 60000 });
     assert_non_null(strstr(hears(w, ids[0]), "\"away\""));
-    assert_string_equal(hears(w, ids[1]), ""); /* that something has changed would say too much */
+    assert_string_equal(hears(w, ids[1]), ""); /* even an update without new fields would leak a change */
     assert_string_equal(hears(w, ids[2]), "");
     edge_core_closed(w->core, ids[0], w->now, w->out);
     later(w, EDGE_WATCH_LESS_MS);
     assert_int_equal(edge_collect(w), 2);
-    const Mesh__Watch *watch = w->sent[1].msg->watch; /* the others may not know that he is online */
+    const Mesh__Watch *watch = w->sent[1].msg->watch; /* the others may not see that he is online */
     assert_int_equal(watch->left.len, 1);
     assert_int_equal(watch->left.data[0], PRESENCE_MAY_LAST_SEEN);
 }
 
-/* Of two clients one is answered again first: what the router then says is not for the other. */
-EDGE_TEST(nobody_is_told_before_the_router_has_answered_again)
+/* After a visibility change, the router confirms one client first. Its updates must not reach the other client yet. */
+EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
 {
     world *w = *state;
     edge_session_id ids[2];
@@ -212,14 +212,14 @@ EDGE_TEST(nobody_is_told_before_the_router_has_answered_again)
     }
     hint(w, (frame){ .number = 3, .again = "default/bob" });
     later(w, EDGE_WATCH_TICK_MS);
-    assert_int_equal(edge_collect(w), 2); /* both ask */
+    assert_int_equal(edge_collect(w), 2); /* both subscribe again */
     assert_string_equal(hears(w, ids[0]), "");
     hint(w, (frame){ 4, "default/bob", AWAY, 0, ids[0], 1, ALL, NULL });
     assert_non_null(strstr(hears(w, ids[0]), "\"away\""));
     assert_string_equal(hears(w, ids[1]), "");
     hint(w, (frame){ .number = 5, .session = ids[1], .list = 1, .may = ALL });
     assert_non_null(strstr(hears(w, ids[1]), "\"away\""));
-    /* The same if the frame that said `again` was lost. */
+    /* The same applies if the frame with `again` was lost. */
     edge_collect(w);
     hint(w, (frame){ .number = 7, .user = "default/bob", .state = ONLINE });
     later(w, EDGE_WATCH_TICK_MS);
@@ -233,8 +233,8 @@ EDGE_TEST(nobody_is_told_before_the_router_has_answered_again)
     assert_string_equal(hears(w, ids[0]), "");
 }
 
-/* Who may know it changes twice in a moment: the first answer is void before the client has been told. */
-EDGE_TEST(an_answer_that_was_not_told_is_told_with_the_next)
+/* Visibility changes twice in quick succession, so the first result is outdated before it reaches the client. */
+EDGE_TEST(undelivered_permission_change_is_sent_with_the_next_result)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -248,7 +248,7 @@ EDGE_TEST(an_answer_that_was_not_told_is_told_with_the_next)
     assert_non_null(strstr(hears(w, id), "\"offline\""));
 }
 
-EDGE_TEST(frames_late_or_doubled_or_of_others_count_for_nothing)
+EDGE_TEST(late_duplicate_and_misrouted_frames_are_ignored)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -260,15 +260,15 @@ EDGE_TEST(frames_late_or_doubled_or_of_others_count_for_nothing)
     hint(w, (frame){ .number = 1, .user = "default/bob", .state = OFFLINE });
     assert_string_equal(hears(w, id), "");
     w->epoch++;
-    set_ring(w, false, true); /* bob is router2's */
+    set_ring(w, false, true); /* bob moves to router2 */
     edge_turn(w);
     edge_collect(w);
     hint(w, (frame){ 3, "default/bob", ONLINE, 0, id, 1, ALL, NULL });
     assert_string_equal(hears(w, id), "");
 }
 
-/* 1,000 changes a second cost the mesh one every 2 s. */
-EDGE_TEST(activity_is_told_in_its_own_time)
+/* However often the state changes, the edge sends one update per EDGE_ACTIVITY_MS. */
+EDGE_TEST(activity_updates_are_throttled)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -302,7 +302,7 @@ EDGE_TEST(activity_is_told_in_its_own_time)
     }
 }
 
-EDGE_TEST(a_connect_in_the_background_does_not_flash)
+EDGE_TEST(background_connect_does_not_show_the_user_online)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
@@ -312,8 +312,8 @@ EDGE_TEST(a_connect_in_the_background_does_not_flash)
     assert_int_equal(attach->idle_ms, 0);
 }
 
-/* The user hides when they were last seen, and so is not told it of others. */
-EDGE_TEST(who_hides_last_seen_sees_nobodys)
+/* A user who hides their own last seen time cannot see that of others. */
+EDGE_TEST(hiding_last_seen_also_hides_that_of_others)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -343,8 +343,8 @@ EDGE_TEST(who_hides_last_seen_sees_nobodys)
 }
 
 #define CLIENTS 1000
-#define LOOKS 30     /* of each client ... */
-#define PEOPLE 20000 /* ... at some of so many: most have one or two who look at them */
+#define LOOKS 30     /* users that each client watches */
+#define PEOPLE 20000 /* total users, so most have one or two watchers */
 
 static void look_at_some(world *w, edge_session_id id, mesh_rand *rand)
 {
@@ -357,7 +357,7 @@ static void look_at_some(world *w, edge_session_id id, mesh_rand *rand)
     mesh_buf_fini(&users);
 }
 
-/* All routers have been asked. */
+/* Runs turns until all subscriptions have been sent. */
 static void settle(world *w)
 {
     for (unsigned i = 0; i <= CLIENTS / EDGE_WATCH_PER_TICK; i++) {
@@ -370,7 +370,7 @@ static const edge_session_id *login_all(world *w)
 {
     static edge_session_id ids[CLIENTS];
     for (unsigned i = 0; i < CLIENTS; i++) {
-        char user[16]; /* one alone may not log in so often */
+        char user[16]; /* separate users, to avoid the login rate limit */
         (void)snprintf(user, sizeof user, "c%u", i);
         free(w->token);
         w->token = edge_jwt_create(world_key, user, NULL, NULL, w->now.wall / 1000, 3600);
@@ -379,7 +379,7 @@ static const edge_session_id *login_all(world *w)
     return ids;
 }
 
-EDGE_TEST(a_person_on_a_screen_takes_64_bytes)
+EDGE_TEST(watched_user_needs_at_most_64_bytes)
 {
     world *w = *state;
     if (!heap_is_known()) {
@@ -387,7 +387,7 @@ EDGE_TEST(a_person_on_a_screen_takes_64_bytes)
     }
     mesh_rand rand = { 1 };
     const edge_session_id *ids = login_all(w);
-    look_at_some(w, ids[0], &rand); /* what is made once is there */
+    look_at_some(w, ids[0], &rand); /* exclude one-time allocations */
     settle(w);
     size_t before = heap_bytes();
     for (unsigned i = 1; i < CLIENTS; i++) {
@@ -395,13 +395,13 @@ EDGE_TEST(a_person_on_a_screen_takes_64_bytes)
     }
     settle(w);
     double each = (double)(heap_bytes() - before) / ((CLIENTS - 1) * LOOKS);
-    print_message("%.1f bytes for each; %llu different people\n", each,
+    print_message("%.1f bytes per watched user; %llu distinct users\n", each,
                   (unsigned long long)edge_metric(w, "parley_edge_watched"));
     assert_true(each > 16 && each <= 64);
 }
 
-/* After a lost frame everybody is asked about again: by few clients at a time, and soon. */
-EDGE_TEST(a_lost_frame_makes_no_storm)
+/* After a lost frame, all clients subscribe again within a second, a limited number per tick. */
+EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
 {
     world *w = *state;
     const edge_session_id *ids = login_all(w);
@@ -422,7 +422,7 @@ EDGE_TEST(a_lost_frame_makes_no_storm)
     assert_int_equal(asked, CLIENTS);
 }
 
-EDGE_TEST(without_presence_nobody_can_ask)
+EDGE_TEST(watch_is_rejected_if_presence_is_off)
 {
     world *w = *state;
     edge_core_destroy(&w->core);
@@ -433,7 +433,7 @@ EDGE_TEST(without_presence_nobody_can_ask)
     edge_session_id id = login(w);
     says(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[\"bob\"]}");
     assert_error(w, id, 5, FAULT_UNKNOWN_TYPE);
-    hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL }); /* a router that has it on */
+    hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL }); /* from a router with presence enabled */
     set_ring(w, false, true);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     assert_string_equal(hears(w, id), "");

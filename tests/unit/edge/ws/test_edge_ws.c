@@ -1,4 +1,5 @@
-/* edge/ws/ws_reassembly.c by itself, and edge/ws/ws.c over a pair of sockets: the test is the client. */
+/* Tests WebSocket message reassembly on its own, and the WebSocket layer over a socket pair with the test as the
+ * client. */
 #include <fcntl.h>
 #include <libwebsockets.h>
 #include <sys/socket.h>
@@ -8,12 +9,12 @@
 #include "edge/ws/ws_reassembly.h"
 
 #include "tests/fixtures/capture.h"
-#define stat world_stat /* the name is taken: uv.h brings the system call */
+#define stat world_stat /* avoids a clash with stat(), which uv.h declares */
 #include "tests/fixtures/edge/edge.h"
 
 #define WAIT_TURNS 2000
 
-/* ---- half-received messages ---- */
+/* ---- reassembly of partial messages ---- */
 
 static mesh_err put(edge_ws_reassembly_pool *pool, edge_ws_reassembly *p, size_t size, uint64_t declared, size_t max)
 {
@@ -32,7 +33,7 @@ TEST(a_message_grows_up_to_its_limit)
     assert_int_equal(
         edge_ws_reassembly_put(&pool, &p, (mesh_slice){ (const uint8_t *)"ab", 2 }, EDGE_FRAME_MAX - 2, EDGE_FRAME_MAX),
         MESH_OK);
-    assert_int_equal(p.cap, 2 + EDGE_WS_REASSEMBLY_AHEAD); /* what is declared may never come */
+    assert_int_equal(p.cap, 2 + EDGE_WS_REASSEMBLY_AHEAD); /* the declared length is not allocated up front */
     assert_int_equal(edge_ws_reassembly_put(&pool, &p, (mesh_slice){ NULL, 0 }, 0, EDGE_FRAME_MAX), MESH_OK);
     while (p.size < EDGE_FRAME_MAX) {
         size_t rest = EDGE_FRAME_MAX - p.size;
@@ -47,9 +48,9 @@ TEST(a_message_grows_up_to_its_limit)
     assert_true(p.bytes == NULL && p.size == 0 && pool.held == 0);
 }
 
-/* Strangers that say hello with nothing but beginnings fill their 8 KiB each; who would go beyond the sum is refused,
- * and there is room again when one is gone. */
-TEST(all_messages_together_are_bounded)
+/* Unauthenticated clients can each buffer 8 KiB of a partial message. Beyond the total limit, a client is rejected
+ * until another one releases its buffer. */
+TEST(total_reassembly_memory_is_limited)
 {
     enum { N = EDGE_WS_REASSEMBLY_MAX / EDGE_HELLO_FRAME_MAX };
     edge_ws_reassembly_pool pool = { .max = EDGE_WS_REASSEMBLY_MAX };
@@ -131,7 +132,7 @@ static uint64_t shell_stat(shell *h, const char *name)
     return value;
 }
 
-/* The client's end of a WebSocket; its upgrade has been answered. */
+/* Completes a WebSocket upgrade and returns the client's socket. */
 static int connect_client(shell *h, edge_session_id *session)
 {
     static const char request[] = "GET /v1/ws HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
@@ -153,7 +154,7 @@ static int connect_client(shell *h, edge_session_id *session)
     return fds[1];
 }
 
-/* One masked frame, the mask zero; declared: the length it claims. */
+/* Sends one frame with a zero mask. `declared` is the length in its header. */
 static void send_frame(shell *h, int fd, uint8_t first, const void *payload, size_t size, uint64_t declared)
 {
     uint8_t head[14] = { first, 0x80 | 127 };
@@ -172,7 +173,7 @@ static void send_frame(shell *h, int fd, uint8_t first, const void *payload, siz
     mesh_buf_fini(&frame);
 }
 
-/* The code of the close frame that comes, 0: none within the turns. Texts before it are dropped. */
+/* Returns the code of the next close frame, or 0 if none arrives in time. Earlier text frames are discarded. */
 static unsigned closing(shell *h, int fd)
 {
     uint8_t bytes[4096];
@@ -199,7 +200,7 @@ static void turns(shell *h, int n)
     }
 }
 
-TEST_WITH(a_stranger_holds_little, shell_setup, shell_teardown)
+TEST_WITH(unauthenticated_client_has_a_small_message_limit, shell_setup, shell_teardown)
 {
     shell *h = *state;
     static char spaces[EDGE_HELLO_FRAME_MAX];
@@ -222,7 +223,7 @@ TEST_WITH(a_stranger_holds_little, shell_setup, shell_teardown)
     assert_int_equal(h->released, 1);
 }
 
-TEST_WITH(a_declared_length_is_cut_before_its_bytes, shell_setup, shell_teardown)
+TEST_WITH(oversized_declared_length_is_rejected_immediately, shell_setup, shell_teardown)
 {
     shell *h = *state;
     edge_session_id id;
@@ -232,7 +233,7 @@ TEST_WITH(a_declared_length_is_cut_before_its_bytes, shell_setup, shell_teardown
     close(fd);
 }
 
-TEST_WITH(who_is_known_may_send_more, shell_setup, shell_teardown)
+TEST_WITH(authenticated_client_has_the_full_message_limit, shell_setup, shell_teardown)
 {
     shell *h = *state;
     static const char hello[] = "{\"type\":\"hello\",\"device\":\"phone\"}";
@@ -248,7 +249,7 @@ TEST_WITH(who_is_known_may_send_more, shell_setup, shell_teardown)
     memset(ping, ' ', EDGE_FRAME_MAX);
     memcpy(ping, "{\"type\":\"ping\",\"id\":5}", 22);
     send_frame(h, fd, 0x81, ping, EDGE_FRAME_MAX, EDGE_FRAME_MAX);
-    turns(h, WAIT_TURNS); /* a kilobyte each */
+    turns(h, WAIT_TURNS); /* each turn reads 1 KiB */
     assert_int_equal(shell_stat(h, "parley_edge_ws_messages_total{node=\"edge1\",dir=\"in\"}"), 2);
     assert_int_equal(shell_stat(h, "parley_edge_ws_too_big_total"), 0);
     send_frame(h, fd, 0x81, ping, EDGE_FRAME_MAX, EDGE_FRAME_MAX + 1);
@@ -257,7 +258,7 @@ TEST_WITH(who_is_known_may_send_more, shell_setup, shell_teardown)
     close(fd);
 }
 
-TEST_WITH(metrics_name_each_family_once, shell_setup, shell_teardown)
+TEST_WITH(metrics_list_each_family_once, shell_setup, shell_teardown)
 {
     shell *h = *state;
     mesh_buf page = { 0 };
@@ -274,7 +275,7 @@ TEST_WITH(metrics_name_each_family_once, shell_setup, shell_teardown)
             }
             seen[n++] = line;
             assert_int_equal(sscanf(line, "# HELP %127s", family), 1);
-        } else if (line[0] != '#') { /* rows stand under their own name; a histogram's have a word behind it */
+        } else if (line[0] != '#') { /* each sample follows its family's header; histogram samples have a suffix */
             assert_memory_equal(line, family, strlen(family));
             const char *rest = line + strlen(family);
             bool part =
@@ -293,7 +294,7 @@ TEST_WITH(an_upgrade_logs_nothing, shell_setup, shell_teardown)
     static char log[16384];
     edge_session_id id;
     mesh_log_level(MESH_INFO);
-    lws_set_log_level(LLL_ERR | LLL_WARN, NULL); /* as a client in the same process may */
+    lws_set_log_level(LLL_ERR | LLL_WARN, NULL); /* a client in the same process may enable this */
     capture_start(&c);
     int fd = connect_client(h, &id);
     (void)capture_stop(&c, log, sizeof log);
