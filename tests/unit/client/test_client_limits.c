@@ -138,13 +138,13 @@ TEST(nick_length_is_limited)
     nick[sizeof nick - 1] = '\0';
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(read_log(forms[i], nick, why, sizeof why), MESH_MALFORMED);
-        assert_string_equal(why, "line 1 has a nick that is too long for an id");
+        assert_string_equal(why, "line 1 contains a nick that is too long for a user ID");
         assert_int_equal(read_log(forms[i], nick + 1, why, sizeof why), MESH_OK);
     }
     /* Escaping makes the ID longer than the nick. The ID's length counts only on lines that create a user. */
     nick[1] = '|';
     assert_int_equal(read_log(forms[0], nick + 1, why, sizeof why), MESH_MALFORMED);
-    assert_string_equal(why, "line 1 has a nick that is too long for an id");
+    assert_string_equal(why, "line 1 contains a nick that is too long for a user ID");
     assert_int_equal(read_log(forms[2], nick + 1, why, sizeof why), MESH_OK);
 }
 

@@ -35,11 +35,11 @@ TEST_WITH(failure_reason_distinguishes_no_server_from_a_lost_connection, client_
     fixture *f = *state;
     client_session_connecting(f->s, f->now);
     client_session_closed(f->s, 0, f->now);
-    assert_string_equal(client_session_why(f->s), "no server answers there");
+    assert_string_equal(client_session_why(f->s), "cannot connect to the server");
     f->now = client_session_turn(f->s, f->now);
     come_live(f);
     client_session_closed(f->s, 0, f->now);
-    assert_string_equal(client_session_why(f->s), "the connection broke");
+    assert_string_equal(client_session_why(f->s), "the connection was lost");
 }
 
 TEST_WITH(reconnect_event_sets_delay_and_jitter, client_steps_setup, client_teardown)

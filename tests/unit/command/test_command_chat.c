@@ -117,7 +117,7 @@ TEST_WITH(unavailable_chats_are_requested_again, sit_down, stand_up)
     desk *d = *state;
     fixture *f = &d->f;
     resync(d, "a?bc");
-    told(f, "chats:\n  1  a (3 new)\n  2  g:b  (not available now)\n  3  c (3 new)\n");
+    told(f, "chats:\n  1  a (3 new)\n  2  g:b  (temporarily unavailable)\n  3  c (3 new)\n");
     asks_after(d, TALK_CHAT_AGAIN_MS, 0);
     answer(d, "a?b", true);
     asks_after(d, 0, 89); /* the next page is requested immediately */
@@ -128,7 +128,7 @@ TEST_WITH(unavailable_chats_are_requested_again, sit_down, stand_up)
     told(f, "(available again: b (3 new))\n");
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
     resync(d, "?ab"); /* the name is kept and the backoff restarts */
-    told(f, "chats:\n  1  a  (not available now)\n  2  b (3 new)\n");
+    told(f, "chats:\n  1  a  (temporarily unavailable)\n  2  b (3 new)\n");
     asks_after(d, TALK_CHAT_AGAIN_MS, 0);
 }
 
@@ -303,8 +303,9 @@ TEST_WITH(history_is_paginated_with_date_separators, sit_at_a_terminal, stand_up
     assert_int_equal(r->history->before, 7);
     turn_page(d, r->id, 3, 1, false);
     assert_true(talk_chat_line(d->chat, "/more"));
-    told(&d->f, "-- Trip --\n(/more shows what is older)\n---- Friday, 2 January 1970 ----\n00:00 #7 bob: hm\n"
-                "---- Thursday, 1 January 1970 ----\n| 00:00 #3 bob: hm\n| (the beginning)\n| (the beginning)\n");
+    told(&d->f,
+         "-- Trip --\n(/more shows older messages)\n---- Friday, 2 January 1970 ----\n00:00 #7 bob: hm\n"
+         "---- Thursday, 1 January 1970 ----\n| 00:00 #3 bob: hm\n| (start of the chat)\n| (start of the chat)\n");
 }
 
 TEST_WITH(chat_list_shows_time_or_date, sit_at_a_terminal, stand_up)
@@ -329,7 +330,8 @@ TEST_WITH(help_fits_on_a_terminal, sit_at_a_terminal, stand_up)
     d->f.told[0] = '\0';
     assert_true(talk_chat_line(d->chat, "/help /mute"));
     assert_true(talk_chat_line(d->chat, "/help you"));
-    told(&d->f, "  /mute [30m|2h|3d|off]  mute the open chat on all your devices\n! there is no /you (/help)\n");
+    told(&d->f,
+         "  /mute [30m|2h|3d|off]  mute the open chat on all your devices\n! unknown command /you (see /help)\n");
 }
 
 /* The newest chats must not scroll off the screen. */

@@ -32,7 +32,7 @@ TEST_WITH(commands_apply_to_the_last_or_a_numbered_message, desk_at_a_terminal, 
     assert_int_equal(r->send->forward->seq, 1);
     assert_string_equal(r->send->to, "cat");
     desk_answer(d, r->id, 7);
-    told(&d->f, "(sent on)\n");
+    told(&d->f, "(forwarded)\n");
     r = desk_type(d, "/role @bob admin");
     assert_int_equal(r->chat_role->role, CLIENT__ROLE__ROLE_ADMIN);
     desk_answer(d, r->id, 8);
@@ -60,11 +60,11 @@ TEST_WITH(invalid_commands_print_an_error, desk_at_a_terminal, desk_stand_up)
     told(&d->f, "! no chat is open (/list, /open CHAT or /open @user)\n");
     desk_open_with_a_message(d);
     assert_null(desk_type(d, "/edit mine")); /* the user has no message in this chat */
-    told(&d->f, "! which message? its number is missing: #N\n");
+    told(&d->f, "! no message selected: specify one with #N\n");
     assert_null(desk_type(d, "/delete #1 you"));
-    told(&d->f, "! /delete [#N] [me]\n");
+    told(&d->f, "! usage: /delete [#N] [me]\n");
     assert_null(desk_type(d, "/rules writ admin"));
-    told(&d->f, "! /rules write|add|rename|pin owner|admin|member\n");
+    told(&d->f, "! usage: /rules write|add|rename|pin owner|admin|member\n");
 }
 
 TEST_WITH(edits_reactions_and_deletions_are_printed, desk_at_a_terminal, desk_stand_up)
@@ -172,7 +172,7 @@ TEST_WITH(message_request_is_accepted_or_declined, desk_at_a_terminal, desk_stan
     own.request = true;
     desk_state_comes(d, &own, 1);
     desk_state_comes(d, &own, 2); /* announced only once */
-    told(&d->f, "(" CHAT " is from a stranger: /open " CHAT ", then /accept, /decline or /block)\n");
+    told(&d->f, "(" CHAT " is a message request: /open " CHAT ", then /accept, /decline or /block)\n");
     const Client__Request *r = desk_type(d, "/accept");
     assert_int_equal(r->chat_answer->verdict, CLIENT__CHAT_VERDICT__CHAT_VERDICT_ACCEPT);
     desk_done(d, r->id);
@@ -210,8 +210,8 @@ TEST_WITH(users_are_blocked_and_unblocked, desk_at_a_terminal, desk_stand_up)
     desk_done(d, r->id);
     assert_int_equal(desk_type(d, "/leave")->body_case, CLIENT__REQUEST__BODY_CHAT_LEAVE);
     assert_null(desk_type(d, "hello?")); /* the chat is closed */
-    told(&d->f, "(blocked)\nblocked:\n  @zed\n(not blocked any more)\n-- " CHAT
-                " --\n(not blocked any more)\n! no chat is open (/list, /open CHAT or /open @user)\n");
+    told(&d->f, "(blocked)\nblocked:\n  @zed\n(unblocked)\n-- " CHAT
+                " --\n(unblocked)\n! no chat is open (/list, /open CHAT or /open @user)\n");
 }
 
 TEST_WITH(at_sign_mentions_a_user, desk_at_a_terminal, desk_stand_up)
@@ -294,14 +294,15 @@ TEST_WITH(quotes_forwards_roles_and_rules_are_shown, desk_at_a_terminal, desk_st
     rules.keep_days = 1;
     m.seq++;
     desk_comes(d, m);
-    told(&d->f, "00:00 #2 bob (to #1 \"at eight, where the river meets the old ...\"): fine\n"
-                "00:00 #3 bob (forwarded from cat): news (edited)\n"
-                "00:00 -- bob made dan an admin\n"
-                "00:00 -- bob changed who may do what: write: all, add people: admins, rename: admins, pin: the owner\n"
-                "00:00 -- bob changed who may do what: write: all, add people: admins, rename: admins, pin: the owner,"
-                " messages are kept for 30 days\n"
-                "00:00 -- bob changed the rules: messages are kept as long as the server keeps them\n"
-                "00:00 -- bob changed the rules: messages are kept for 1 day\n");
+    told(&d->f,
+         "00:00 #2 bob (to #1 \"at eight, where the river meets the old ...\"): fine\n"
+         "00:00 #3 bob (forwarded from cat): news (edited)\n"
+         "00:00 -- bob made dan an admin\n"
+         "00:00 -- bob changed the permissions: write: all, add members: admins, rename: admins, pin: the owner\n"
+         "00:00 -- bob changed the permissions: write: all, add members: admins, rename: admins, pin: the owner,"
+         " messages are kept for 30 days\n"
+         "00:00 -- bob changed the rules: messages are kept for the server's retention period\n"
+         "00:00 -- bob changed the rules: messages are kept for 1 day\n");
 }
 
 /* "·" replaces the right-to-left override that would reverse "gpj.exe". */

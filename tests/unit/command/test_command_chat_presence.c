@@ -151,7 +151,7 @@ TEST_WITH(other_chats_appear_as_unread_counts, desk_at_a_terminal, desk_stand_up
                 "00:00 #5 bob: next\n");
     bar_is(d, "");
     assert_null(desk_type(d, "/open"));
-    told(&d->f, "(nothing is unread)\n");
+    told(&d->f, "(no unread messages)\n");
 }
 
 /* Scripts receive the messages of every chat. */
@@ -197,7 +197,7 @@ TEST_WITH(contacts_are_added_and_removed, desk_at_a_terminal, desk_stand_up)
     assert_string_equal(r->contact_remove->user, "bob");
     desk_done(d, r->id);
     assert_null(desk_type(d, "/contact bob"));
-    told(&d->f, "(a contact now)\n(no contact any more)\n! /contact @user [NAME], or /contact @user off\n");
+    told(&d->f, "(contact added)\n(contact removed)\n! usage: /contact @user [NAME], or /contact @user off\n");
 }
 
 TEST_WITH(status_command_sets_the_status, desk_at_a_terminal, desk_stand_up)
@@ -222,7 +222,7 @@ TEST_WITH(status_command_sets_the_status, desk_at_a_terminal, desk_stand_up)
     assert_int_equal(r->status->until_ms, 0);
     assert_string_equal(r->status->text, "2 seats left");
     assert_null(desk_type(d, "/status asleep"));
-    told(&d->f, "(your status is set)\n! /status auto|away|busy|invisible [30m|2h|3d] [TEXT]\n");
+    told(&d->f, "(status updated)\n! usage: /status auto|away|busy|invisible [30m|2h|3d] [TEXT]\n");
 }
 
 TEST_WITH(visible_command_sets_presence_visibility, desk_at_a_terminal, desk_stand_up)
@@ -245,8 +245,8 @@ TEST_WITH(visible_command_sets_presence_visibility, desk_at_a_terminal, desk_sta
     assert_null(desk_type(d, "/visible"));
     assert_null(desk_type(d, "/visible friends"));
     told(&d->f,
-         "(who may see it is set)\n(that you are there: contacts; when you were last seen: contacts; with exceptions)\n"
-         "! /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]\n");
+         "(visibility updated)\n(online status visible to: contacts; last seen visible to: contacts; with exceptions)\n"
+         "! usage: /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]\n");
 }
 
 TEST_WITH(push_command_lists_notifications_and_devices, desk_at_a_terminal, desk_stand_up)
@@ -269,8 +269,8 @@ TEST_WITH(push_command_lists_notifications_and_devices, desk_at_a_terminal, desk
     list.n_fates = 1;
     list.why = "lines";
     event(d, desk_type(d, "/push")->id, CLIENT__EVENT__BODY_PUSHES, &list);
-    told(&d->f, "notifications:\n  00:00  phone  held until 00:01: quiet\ndevices that ring:\n"
-                "  phone  apns org.app  registered 00:00, never rang, refused 2 times since 00:00\n");
+    told(&d->f, "notifications:\n  00:00  phone  held until 00:01: quiet\npush devices:\n"
+                "  phone  apns org.app  registered 00:00, never notified, rejected 2 times since 00:00\n");
     desk_open_with_a_message(d);
     const Client__Request *r = desk_type(d, "/push #1");
     assert_string_equal(r->pushes->chat, CHAT);
@@ -279,5 +279,5 @@ TEST_WITH(push_command_lists_notifications_and_devices, desk_at_a_terminal, desk
     list.why = "read";
     event(d, r->id, CLIENT__EVENT__BODY_PUSHES, &list);
     assert_null(desk_type(d, "/push 1"));
-    told(&d->f, "(the user read it before it was due)\n! /push [#N]\n");
+    told(&d->f, "(the user read the message before the notification was due)\n! usage: /push [#N]\n");
 }

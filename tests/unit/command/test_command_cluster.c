@@ -199,17 +199,17 @@ TEST(cluster_problems_are_reported)
 
     w = world_new();
     put_leader(w, STORE1, (const char *const[]){ "voter", "voter", "spare" }, all_there);
-    expect(w, "store3 was taken out of shard 0 (add-store store3 brings it back)", 1);
+    expect(w, "store3 was removed from shard 0 (add-store store3 adds it back)", 1);
     world_destroy(w);
 
     w = world_new();
     put_leader(w, STORE1, (const char *const[]){ "voter", "voter", "" }, all_there);
-    expect(w, "store3 is no member of shard 0", 1);
+    expect(w, "store3 is not a member of shard 0", 1);
     world_destroy(w);
 
     w = world_new();
     put_leader(w, STORE1, (const char *const[]){ "voter", "voter", "standby" }, (const unsigned[]){ 100, 100, 40 });
-    expect(w, "store3 has no vote in shard 0 yet: 60 entries behind", 1);
+    expect(w, "store3 is not yet a voter in shard 0: 60 entries behind", 1);
     world_destroy(w);
 }
 
@@ -226,7 +226,7 @@ TEST(store_listed_twice_is_reported_once)
     w = world_new(); /* the store was removed, and its new replica does not know yet */
     line(w, STORE1, "parley_store_member_index{node=\"x\",member=\"store3\",role=\"standby\"} 100\n");
     put_leader(w, STORE1, (const char *const[]){ "voter", "voter", "spare" }, all_there);
-    expect(w, "store3 was taken out of shard 0 (add-store store3 brings it back)", 1);
+    expect(w, "store3 was removed from shard 0 (add-store store3 adds it back)", 1);
     world_destroy(w);
 }
 

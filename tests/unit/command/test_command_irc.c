@@ -141,8 +141,8 @@ TEST(invalid_logs_are_rejected)
     char why[200];
     talk_irc_log log;
     assert_int_equal(talk_irc_read(slice("[09:00] <a> x\nnonsense\n"), &log, why, sizeof why), MESH_MALFORMED);
-    assert_string_equal(why, "line 2 has no form of an IRC log; known are those of Ubuntu ([09:14] <ann> hi), ZNC, "
-                             "irssi, WeeChat and HexChat");
+    assert_string_equal(why, "line 2 is not in a supported IRC log format: Ubuntu ([09:14] <ann> hi), ZNC, "
+                             "irssi, WeeChat or HexChat");
     assert_int_equal(talk_irc_read(slice("[09:00] <a> \xff\n"), &log, why, sizeof why), MESH_MALFORMED);
     assert_non_null(strstr(why, "line 1 is not valid UTF-8"));
     assert_int_equal(talk_irc_read((mesh_slice){ (const uint8_t *)"[09:00] <a> \0\n", 14 }, &log, why, sizeof why),

@@ -113,7 +113,7 @@ TEST(health_and_metrics_are_collected_in_each_node_loop)
     start(&a);
     expect(admin, "/health/ready", "HTTP/1.1 503 ", "starting\na: ready\n");
     join(&b, "b"); /* its loop is not running yet */
-    expect(admin, "/health/live", "HTTP/1.1 503 ", "a: live\nb: does not answer\n");
+    expect(admin, "/health/live", "HTTP/1.1 503 ", "a: live\nb: not responding\n");
 
     start(&b);
     expect(admin, "/health/live", "HTTP/1.1 200 ", "a: live\nb: live\n");
@@ -130,7 +130,7 @@ TEST(health_and_metrics_are_collected_in_each_node_loop)
     mesh_loop_wake(b.loop);
     pthread_join(a.thread, NULL);
     pthread_join(b.thread, NULL);
-    expect(admin, "/health/ready", "HTTP/1.1 503 ", "a: has ended\nb: has ended\n");
+    expect(admin, "/health/ready", "HTTP/1.1 503 ", "a: stopped\nb: stopped\n");
     mesh_admin_destroy(&admin);
     mesh_loop_destroy(&a.loop);
     mesh_loop_destroy(&b.loop);

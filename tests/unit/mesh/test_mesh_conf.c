@@ -229,12 +229,12 @@ TEST(unknown_and_duplicate_keys_are_rejected)
     refused(KEY "egde\n    port = 80\n", "egde.port: unknown setting");
     refused(KEY "edge\n    port = 80\n    port = 81\n", "edge.port: given twice");
     refused(KEY "edge\n    port = 80\nedge\n    rate = 81\n", "section edge given twice");
-    refused(KEY "edge = 5\n", "edge: a section has no value");
-    refused(KEY "edge\n    port = 80\n        deep = 1\n", "edge.port: has lines below it");
+    refused(KEY "edge = 5\n", "edge: a section cannot have a value");
+    refused(KEY "edge\n    port = 80\n        deep = 1\n", "edge.port: a setting cannot have indented lines below it");
     refused(KEY "node\n    a\n        role = edge\n        colour = red\n", "node a: colour: unknown key");
     refused(KEY "node\n    a\n        role = edge\n        role = edge\n", "node a: role given twice");
     refused(KEY "node\n    a\n        role = edge\n    a\n        role = edge\n",
-            "node a: name, key or endpoint is another");
+            "node a: another node has the same name, public_key or endpoint");
 }
 
 TEST(invalid_values_are_rejected)
@@ -244,22 +244,22 @@ TEST(invalid_values_are_rejected)
     refused(KEY "edge\n    port = 80x\n", "is not a number");
     refused(KEY "edge\n    port =\n", "is not a number");
     refused(KEY "edge\n    port = 99999999999999999999999\n", "is not a number");
-    refused(KEY "log\n    level = loud\n", "log.level: 'loud' is not");
+    refused(KEY "log\n    level = loud\n", "log.level: 'loud' must be");
     refused("cluster\n    hash_key = \"00\"\n", "cluster.hash_key: must be 32 hex digits");
     refused("cluster\n    hash_key = \"0001020304050607g8090a0b0c0d0e0f\"\n", "must be 32 hex digits");
     refused("edge\n    port = 80\n", "cluster.hash_key is missing");
-    refused(KEY "    tenants = \"Default\"\n", "is not a list of tenants");
-    refused(KEY "    tenants = \"\"\n", "is not a list of tenants");
+    refused(KEY "    tenants = \"Default\"\n", "is not a list of tenant names");
+    refused(KEY "    tenants = \"\"\n", "is not a list of tenant names");
     refused(KEY "    name = \"my cluster\"\n", "cluster.name");
     refused(KEY "node\n    A\n        role = edge\n", "node A: name is 1 to 32");
-    refused(KEY "node\n    a\n        role = king\n", "node a: role: bad value");
-    refused(KEY "node\n    a\n        public_key = \"short\"\n", "node a: no role");
+    refused(KEY "node\n    a\n        role = king\n", "node a: role: invalid value");
+    refused(KEY "node\n    a\n        public_key = \"short\"\n", "node a: role is missing");
     refused(KEY "node\n    a\n        role = edge\n        public_key = \"short\"\n", "40 z85 characters");
     refused(KEY "node\n    a\n        role = edge\n        endpoint = tcp://h:1\n",
             "routers and stores have an endpoint");
     refused(KEY "node\n    a\n        role = store\n", "routers and stores have an endpoint");
     refused(KEY "node\n    a\n        role = store\n        endpoint = http://h\n", "tcp:// or inproc://");
-    refused(KEY "node\n    a\n        role = store\n        shard = -1\n", "node a: shard: bad value");
+    refused(KEY "node\n    a\n        role = store\n        shard = -1\n", "node a: shard: invalid value");
     refused(KEY "node\n    a\n        role = edge\n        url = chat.example\n", "only edges have url");
     refused(KEY "node\n    a\n        role = edge\n        region = \"EU west\"\n", "only edges have url");
     refused(KEY "node\n    a\n        role = operator\n        region = eu\n", "only edges have url");
@@ -268,12 +268,12 @@ TEST(invalid_values_are_rejected)
 TEST(syntax_error_reports_its_line)
 {
     refused(KEY "edge\n  port = 80\n", ":4: indent by 4 spaces, or by a tab");
-    refused(KEY "edge\n    port 80\n", ":4: = is missing");
-    refused(KEY "edge\n    port: 80\n", ":4: = is missing");
-    refused(KEY "[edge]\n    port = 80\n", ":3: a section is its name without brackets");
-    refused(KEY "edge\n    \"port\" = 80\n", ":4: a line begins with a name");
-    refused(KEY "log\n    level = \"info\n", ":4: the quote has no end");
-    refused(KEY "log\n    level = \"info\" please\n", ":4: there is text behind");
+    refused(KEY "edge\n    port 80\n", ":4: missing =");
+    refused(KEY "edge\n    port: 80\n", ":4: missing =");
+    refused(KEY "[edge]\n    port = 80\n", ":3: write a section name without brackets");
+    refused(KEY "edge\n    \"port\" = 80\n", ":4: a line must begin with a name");
+    refused(KEY "log\n    level = \"info\n", ":4: missing closing quote");
+    refused(KEY "log\n    level = \"info\" please\n", ":4: unexpected text after");
     refused(KEY "edge\n            port = 80\n", ":4: indented too far");
     refused(KEY "\r\nedge\r\n  port = 80\r\n", ":5: indent by");
     mesh_conf *conf = mesh_conf_new();
@@ -371,28 +371,35 @@ TEST(file_and_value_sizes_are_limited)
 
 TEST(invalid_webhooks_are_rejected)
 {
-    refused(KEY "hook\n    a\n        url = \"ftp://x\"\n" HOOK, "it needs url");
-    refused(KEY "hook\n    a\n        url = \"https:///x\"\n" HOOK, "it needs url");
-    refused(KEY "hook\n    A\n        url = \"https://x\"\n" HOOK, "name is 1 to");
-    refused(KEY "hook\n    a\n" HOOK, "it needs url");
-    refused(KEY "hook\n    a\n        url = \"https://x\"\n        events = read\n", "it needs url");
-    refused(KEY "hook\n    a\n        events = \"read all\"\n", "events: bad value: words of `message changed joined");
-    refused(KEY "hook\n    a\n        events = \"\"\n", "events: bad value");
+    refused(KEY "hook\n    a\n        url = \"ftp://x\"\n" HOOK,
+            "url (http:// or https://) and secret_file are required");
+    refused(KEY "hook\n    a\n        url = \"https:///x\"\n" HOOK,
+            "url (http:// or https://) and secret_file are required");
+    refused(KEY "hook\n    A\n        url = \"https://x\"\n" HOOK, "the name must be 1 to");
+    refused(KEY "hook\n    a\n" HOOK, "url (http:// or https://) and secret_file are required");
+    refused(KEY "hook\n    a\n        url = \"https://x\"\n        events = read\n",
+            "url (http:// or https://) and secret_file are required");
+    refused(KEY "hook\n    a\n        events = \"read all\"\n",
+            "events: invalid value: expected a space-separated list from `message changed joined");
+    refused(KEY "hook\n    a\n        events = \"\"\n", "events: invalid value");
     refused(KEY "hook\n    a\n        when = now\n", "when: unknown key");
     refused(KEY "hook\n    a\n        url = \"https://x\"\n" HOOK "    a\n        url = \"https://x\"\n" HOOK,
             "has the same name");
-    refused(KEY "hook\n    a\n        before_default = maybe\n", "before_default: bad value");
-    refused(KEY "hook\n    a\n        before_ms = 49\n", "before_ms: bad value");
-    refused(KEY "hook\n    a\n        before_ms = 5001\n", "before_ms: bad value");
-    refused(KEY "hook\n    a\n        undelivered = -60\n", "undelivered: bad value");
-    refused(KEY "hook\n    a\n        undelivered = 60s\n", "undelivered: bad value: seconds, from 10 to");
-    refused(KEY "hook\n    a\n        tenant = \"a b\"\n", "tenant: bad value");
-    refused(KEY "hook\n    a\n        tenant = acme\n" BEFORE, "it needs url");
-    refused(KEY "hook\n    a\n        url = \"https://x\"\n        before_default = allow\n" HOOK, "it needs url");
-    refused(KEY "hook\n    a\n" BEFORE "    b\n" BEFORE, "also before_default");
+    refused(KEY "hook\n    a\n        before_default = maybe\n", "before_default: invalid value");
+    refused(KEY "hook\n    a\n        before_ms = 49\n", "before_ms: invalid value");
+    refused(KEY "hook\n    a\n        before_ms = 5001\n", "before_ms: invalid value");
+    refused(KEY "hook\n    a\n        undelivered = -60\n", "undelivered: invalid value");
+    refused(KEY "hook\n    a\n        undelivered = 60s\n",
+            "undelivered: invalid value: expected 10 to 2592000 seconds");
+    refused(KEY "hook\n    a\n        tenant = \"a b\"\n", "tenant: invalid value");
+    refused(KEY "hook\n    a\n        tenant = acme\n" BEFORE,
+            "url (http:// or https://) and secret_file are required");
+    refused(KEY "hook\n    a\n        url = \"https://x\"\n        before_default = allow\n" HOOK,
+            "url (http:// or https://) and secret_file are required");
+    refused(KEY "hook\n    a\n" BEFORE "    b\n" BEFORE, "also sets before_default");
     char text[4096] = KEY "hook\n";
     for (size_t i = 0, n = strlen(text); i <= MESH_HOOKS_MAX; i++) {
         n += (size_t)snprintf(text + n, sizeof text - n, "    h%zu\n        url = \"https://x\"\n%s", i, HOOK);
     }
-    refused(text, "more than 8 hooks");
+    refused(text, "more than 8 webhooks");
 }

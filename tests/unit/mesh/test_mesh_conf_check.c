@@ -78,7 +78,7 @@ TEST(hint_port_conflict_is_reported)
         problems[0] = '\0';
         (void)mesh_conf_check(conf, collect, NULL);
         snprintf(wanted, sizeof wanted,
-                 "node router1: its port for hints, 8101, is one of node %s: set router.hints_offset\n",
+                 "node router1: its hint port 8101 is already used by node %s; change router.hints_offset\n",
                  rows[i].taken_by != NULL ? rows[i].taken_by : "");
         assert_int_equal(strstr(problems, "hints") != NULL, rows[i].taken_by != NULL);
         assert_true(rows[i].taken_by == NULL || strstr(problems, wanted) != NULL);
@@ -92,16 +92,18 @@ TEST(incomplete_cluster_is_reported)
     checked(KEY, "node: the cluster has no nodes\n");
     checked(KEY "node\n" EDGE, "node: the cluster has no store\n"
                                "node: the cluster has no router\n"
-                               "edge.token_key_file: not set, and edges check tokens with it\n");
+                               "edge.token_key_file: not set; edges need it, or a JWK Set, to verify tokens\n");
     checked(KEY "node\n" ROUTER STORE("store1", "0"), "node: the cluster has no edge\n");
     checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") STORE("store2", "0") TOKENS,
-            "node store1: shard 0 has 2 stores; a shard has 1, 3 or 5\n");
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "1") TOKENS, "node: no store has shard 0, which keeps the ring\n");
+            "node store1: shard 0 has 2 stores; a shard must have 1, 3 or 5\n");
+    checked(KEY "node\n" EDGE ROUTER STORE("store1", "1") TOKENS,
+            "node: no store has shard 0, which is required to store the ring\n");
     checked(KEY "node\n" EDGE ROUTER "    store1\n        role = store\n        endpoint = tcp://127.0.0.1:1\n" TOKENS,
-            "node router1: its endpoint is inproc, that of store1 is tcp\n"
-            "node edge1: no public_key, and links over tcp are encrypted\n"
-            "node router1: no public_key, and links over tcp are encrypted\n"
-            "node store1: no public_key, and links over tcp are encrypted\n");
+            "node router1: has an inproc endpoint, but node store1 has a tcp endpoint; all nodes must use the same "
+            "transport\n"
+            "node edge1: public_key is missing; it is required because tcp links are encrypted\n"
+            "node router1: public_key is missing; it is required because tcp links are encrypted\n"
+            "node store1: public_key is missing; it is required because tcp links are encrypted\n");
 }
 
 TEST(unreachable_endpoints_are_reported)
@@ -112,15 +114,15 @@ TEST(unreachable_endpoints_are_reported)
         { "tcp://store1.example:7101", "" },
         { "tcp://[2001:db8::1]:7101", "" },
         { "tcp://eth0:7101", "" },
-        { "tcp://2001:db8::1:7101", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://store1.example", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://store1.example:0", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://store1.example:70000", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://:7101", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://7101", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://*:7101", "names no host that others can reach" },
-        { "tcp://0.0.0.0:7101", "names no host that others can reach" },
-        { "tcp://[::]:7101", "names no host that others can reach" },
+        { "tcp://2001:db8::1:7101", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://store1.example", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://store1.example:0", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://store1.example:70000", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://:7101", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://7101", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://*:7101", "is a wildcard address; use a host that other nodes can reach" },
+        { "tcp://0.0.0.0:7101", "is a wildcard address; use a host that other nodes can reach" },
+        { "tcp://[::]:7101", "is a wildcard address; use a host that other nodes can reach" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char wanted[256] = "";
@@ -131,9 +133,9 @@ TEST(unreachable_endpoints_are_reported)
         problems[0] = '\0';
         (void)mesh_conf_check(conf, collect, NULL);
         if (rows[i].problem[0] != '\0') {
-            snprintf(wanted, sizeof wanted, "node s1: its endpoint '%s' %s\n", rows[i].endpoint, rows[i].problem);
+            snprintf(wanted, sizeof wanted, "node s1: endpoint '%s' %s\n", rows[i].endpoint, rows[i].problem);
         }
-        assert_int_equal(strstr(problems, "its endpoint '") != NULL, wanted[0] != '\0');
+        assert_int_equal(strstr(problems, ": endpoint '") != NULL, wanted[0] != '\0');
         assert_non_null(strstr(problems, wanted));
         mesh_conf_destroy(&conf);
     }
@@ -173,7 +175,7 @@ TEST(webhooks_require_a_push_node)
         MESH_OK);
     problems[0] = '\0';
     (void)mesh_conf_check(conf, collect, NULL);
-    assert_non_null(strstr(problems, "hook app: the cluster has no push node"));
+    assert_non_null(strstr(problems, "hook app: webhooks are sent by push nodes, but the cluster has no push node"));
     mesh_conf_destroy(&conf);
 }
 
@@ -183,18 +185,18 @@ TEST(a_shard_has_one_three_or_five_stores)
     checked(REST THREE("s1", "s2", "s3", "0") TOKENS, "");
     checked(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") STORE("s5", "0") TOKENS, "");
     checked(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") TOKENS,
-            "node s1: shard 0 has 4 stores; a shard has 1, 3 or 5\n");
+            "node s1: shard 0 has 4 stores; a shard must have 1, 3 or 5\n");
     checked(REST THREE("s1", "s2", "s3", "0") THREE("s4", "s5", "s6", "0") TOKENS,
-            "node s1: shard 0 has 6 stores; a shard has 1, 3 or 5\n");
+            "node s1: shard 0 has 6 stores; a shard must have 1, 3 or 5\n");
     /* shards may differ in size and appear in any order */
     checked(REST STORE("s1", "1") THREE("s2", "s3", "s4", "0") TOKENS, "");
     checked(REST STORE("s1", "0") STORE("s2", "1") STORE("s3", "1") TOKENS,
-            "node s2: shard 1 has 2 stores; a shard has 1, 3 or 5\n");
+            "node s2: shard 1 has 2 stores; a shard must have 1, 3 or 5\n");
     checked(REST STORE("s1", "0") THREE("s2", "s3", "s4", "2") TOKENS,
-            "node s2: shard 2, but no store has shard 1; shards are numbered 0, 1, 2 ...\n");
-    checked(REST STORE("s1", "4000") TOKENS, "node: no store has shard 0, which keeps the ring\n"
-                                             "node s1: shard 4000, but no store has shard 3999; "
-                                             "shards are numbered 0, 1, 2 ...\n");
+            "node s2: has shard 2, but no store has shard 1; number shards from 0 without gaps\n");
+    checked(REST STORE("s1", "4000") TOKENS, "node: no store has shard 0, which is required to store the ring\n"
+                                             "node s1: has shard 4000, but no store has shard 3999; "
+                                             "number shards from 0 without gaps\n");
 }
 
 TEST(stores_are_found_by_shard)
@@ -222,14 +224,14 @@ TEST(conflicting_settings_are_reported)
     checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");
     checked(ALL TOKENS "media\n    s3_url = \"b.s3.example\"\n", "media.s3_url: must begin with https:// or http://\n");
     checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n    dir = \"/x\"\n",
-            "media.dir: media.s3_url is set, too: files have one place\n");
+            "media.dir: media.s3_url is also set; set only one of them\n");
     checked(ALL "edge\n    token_jwks_url = \"http://id.example/keys\"\n",
             "edge.token_jwks_url: must begin with https://\n");
     checked(ALL TOKENS "    proxy_protocol = on\n",
-            "edge.proxy_protocol: on, but edge.trusted_proxies names no proxy that may use it\n");
+            "edge.proxy_protocol: is on, but edge.trusted_proxies is empty; list your proxies there\n");
     checked(ALL TOKENS "    proxy_protocol = on\n    trusted_proxies = 127.0.0.1\n", "");
     checked(KEY "    accounts = on\nnode\n" EDGE ROUTER STORE("s1", "0") "edge\n    token_jwks_file = \"/x\"\n",
-            "edge.token_key_file: not set, and cluster.accounts needs it: who logs in gets a token\n");
+            "edge.token_key_file: not set; cluster.accounts needs it to issue tokens at login\n");
 }
 
 TEST(misspelled_environment_variables_are_reported)
@@ -246,6 +248,6 @@ TEST(misspelled_environment_variables_are_reported)
                                   NULL };
     problems[0] = '\0';
     assert_int_equal(mesh_conf_check_environment(environment, collect, NULL), 2);
-    assert_string_equal(problems, "PARLEY_EDGE_PROT: in the environment, but no such setting\n"
-                                  "PARLEY_STORE_: in the environment, but no such setting\n");
+    assert_string_equal(problems, "PARLEY_EDGE_PROT: this environment variable does not match any setting\n"
+                                  "PARLEY_STORE_: this environment variable does not match any setting\n");
 }

@@ -68,18 +68,18 @@ static void refused(const char *text, const char *reason)
 TEST(invalid_tenant_limits_are_rejected)
 {
     refused(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
-    refused(ACME "        sockets = 0\n", "tenant acme: sockets: bad value");
-    refused(ACME "        rate = -1\n", "tenant acme: rate: bad value");
-    refused(ACME "        lookups = 199\n", "tenant acme: lookups: bad value");
-    refused(ACME "        user_mib = 5 MiB\n", "tenant acme: user_mib: bad value");
+    refused(ACME "        sockets = 0\n", "tenant acme: sockets: invalid value");
+    refused(ACME "        rate = -1\n", "tenant acme: rate: invalid value");
+    refused(ACME "        lookups = 199\n", "tenant acme: lookups: invalid value");
+    refused(ACME "        user_mib = 5 MiB\n", "tenant acme: user_mib: invalid value");
     refused(ACME "        rate = 1\n        rate = 2\n", "tenant acme: rate: given twice");
     refused(ACME "        rate = 1\n    acme\n        rate = 2\n", "tenant acme given twice");
-    refused(KEY "tenant\n    Acme\n        rate = 1\n", "the name is no tenant's");
+    refused(KEY "tenant\n    Acme\n        rate = 1\n", "invalid tenant name");
 }
 
 static void count_problem(void *arg, const char *what)
 {
-    *(unsigned *)arg += strcmp(what, "tenant other: cluster.tenants does not name it") == 0;
+    *(unsigned *)arg += strcmp(what, "tenant other: not listed in cluster.tenants") == 0;
 }
 
 TEST(limits_for_an_unknown_tenant_are_reported)

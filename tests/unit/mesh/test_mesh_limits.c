@@ -118,7 +118,7 @@ TEST(node_name_length_is_limited)
         memset(mesh_buf_grow(&text, MESH_NODE_NAME_MAX + over), 'n', MESH_NODE_NAME_MAX + over);
         mesh_buf_puts(&text, "\n        role = edge\n");
         assert_int_equal(load(&text), over == 0 ? MESH_OK : MESH_MALFORMED);
-        if ((strstr(why, "name too long") != NULL) != (over == 1)) {
+        if ((strstr(why, "the name is too long") != NULL) != (over == 1)) {
             fail_msg("%s", why);
         }
     }

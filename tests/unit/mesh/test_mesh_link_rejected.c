@@ -128,7 +128,7 @@ TEST(link_requires_a_common_protocol_version)
     mesh_log_level(MESH_ERROR);
     (void)capture_stop(&c, log, sizeof log);
     assert_non_null(strstr(log, "event=hello_refused"));
-    assert_non_null(strstr(log, "it speaks versions 2 to 3 of node links and this node 1 to 1"));
+    assert_non_null(strstr(log, "the peer supports node protocol versions 2 to 3 and this node 1 to 1"));
     assert_int_equal(router.ups, 0);
     int size = -1;
     TURN_UNTIL(&router, &nobody, (size = zmq_recv(s, answer, sizeof answer, ZMQ_DONTWAIT)) > 0);

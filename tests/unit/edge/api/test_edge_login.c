@@ -236,7 +236,7 @@ EDGE_TEST(login_is_unsupported_if_accounts_are_off)
 {
     world *w = *state;
     log_in(w, 1, "alice");
-    expect_reply(w, 1, 501, "no accounts");
+    expect_reply(w, 1, 501, "Accounts are not enabled");
     call(w, 2, "account.logout", "{}");
     expect_reply(w, 2, 401, "no token");
 }
@@ -295,7 +295,7 @@ EDGE_TEST(password_in_an_api_key_request_is_verified)
     edge_password_job *job = job_for(w, "a hash");
     assert_string_equal(job->password, "a wrong guess");
     work(w, job, false);
-    expect_reply(w, 1, 403, "The password is wrong.");
+    expect_reply(w, 1, 403, "The password is incorrect.");
     quiet(w);
 }
 
@@ -304,7 +304,7 @@ EDGE_TEST(api_key_request_needs_an_existing_account)
     world *w = *state;
     set_up(w);
     by_key(w, 1, "account.password", "{\"new_password\":\"long enough\"}", true); /* `as` is missing */
-    expect_reply(w, 1, 400, "as: whose account");
+    expect_reply(w, 1, 400, "as: must name the account's user");
     by_key(w, 2, "account.delete", "{\"as\":\"ann\"}", false); /* a retry after the user was deleted */
     expect_reply(w, 2, 404, "no_such_user");
     by_key(w, 3, "account.delete", "{\"as\":\"bob\"}", true);
@@ -351,7 +351,7 @@ EDGE_TEST(login_code_is_exchanged_for_a_token_once)
 
     enter(w, 2, code);
     judge(w, edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE), FAULT_CONFLICT);
-    expect_reply(w, 2, 409, "used already");
+    expect_reply(w, 2, 409, "already been used");
     later(w, 200000);
     edge_collect(w);
     enter(w, 3, code);
@@ -397,7 +397,7 @@ EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
     call(w, 1, "about", "");
     expect_reply(w, 1, 200, "\"accounts\":true,\"login_only\":true");
     call(w, 2, "account.create", "{\"user\":\"zeo\",\"password\":\"long enough\"}");
-    expect_reply(w, 2, 501, "nobody can sign up");
+    expect_reply(w, 2, 501, "Sign-up is disabled");
     quiet(w);
     log_in(w, 3, "alice");
     work(w, job_for(w, "a hash"), true);

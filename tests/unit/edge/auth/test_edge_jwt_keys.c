@@ -225,29 +225,29 @@ TEST(invalid_key_sets_are_rejected)
         const char *text;
         const char *why;
     } rows[] = {
-        { "", "no JSON, line 1, column 0" },
-        { "-----BEGIN PUBLIC KEY-----", "no JSON, line 1, column 1" },
-        { "{\"keys\":[],\"keys\":[]}", "no JSON, line 1, column 17" },
-        { "[]", "no list of keys: {\"keys\":[...]}" },
-        { "{\"kty\":\"oct\",\"k\":\"" SECRET "\"}", "no list of keys: {\"keys\":[...]}" },
-        { "{\"keys\":{}}", "no list of keys: {\"keys\":[...]}" },
+        { "", "invalid JSON at line 1, column 0" },
+        { "-----BEGIN PUBLIC KEY-----", "invalid JSON at line 1, column 1" },
+        { "{\"keys\":[],\"keys\":[]}", "invalid JSON at line 1, column 17" },
+        { "[]", "the key list is missing: expected {\"keys\":[...]}" },
+        { "{\"kty\":\"oct\",\"k\":\"" SECRET "\"}", "the key list is missing: expected {\"keys\":[...]}" },
+        { "{\"keys\":{}}", "the key list is missing: expected {\"keys\":[...]}" },
         { "{\"keys\":[]}", "the list of keys is empty" },
         { "{\"keys\":[null]}", "key 1: not for RS256, ES256, EdDSA or HS256" },
-        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"\"}]}", "key 1: broken or too short" },
-        { "{\"keys\":[{\"kty\":\"oct\"}]}", "key 1: broken or too short" },
-        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"c2hvcnQ\"}]}", "key 1: broken or too short" },
-        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "=\"}]}", "key 1: broken or too short" },
+        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"\"}]}", "key 1: invalid or too short" },
+        { "{\"keys\":[{\"kty\":\"oct\"}]}", "key 1: invalid or too short" },
+        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"c2hvcnQ\"}]}", "key 1: invalid or too short" },
+        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "=\"}]}", "key 1: invalid or too short" },
         { "{\"keys\":[{\"kty\":\"oct\",\"alg\":\"HS512\",\"k\":\"" SECRET "\"}]}",
           "key 1: not for RS256, ES256, EdDSA or HS256" },
         { "{\"keys\":[{\"kty\":\"oct\",\"use\":\"enc\",\"k\":\"" SECRET "\"}]}",
           "key 1: not for RS256, ES256, EdDSA or HS256" },
-        { "{\"keys\":[{\"kty\":\"RSA\",\"e\":\"AQAB\",\"n\":\"" SECRET "\"}]}", "key 1: broken or too short" },
+        { "{\"keys\":[{\"kty\":\"RSA\",\"e\":\"AQAB\",\"n\":\"" SECRET "\"}]}", "key 1: invalid or too short" },
         { "{\"keys\":[{\"kty\":\"EC\",\"crv\":\"P-384\",\"x\":\"AA\",\"y\":\"AA\"}]}",
           "key 1: not for RS256, ES256, EdDSA or HS256" },
         { "{\"keys\":[{\"kty\":\"EC\",\"crv\":\"P-256\",\"x\":\"" SECRET "\",\"y\":\"" SECRET
           "\"}]}", /* off the curve */
-          "key 1: broken or too short" },
-        { "{\"keys\":[{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":\"AA\"}]}", "key 1: broken or too short" },
+          "key 1: invalid or too short" },
+        { "{\"keys\":[{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":\"AA\"}]}", "key 1: invalid or too short" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         edge_jwt_keys *keys = edge_jwt_keys_new();
@@ -270,7 +270,7 @@ TEST(unsupported_keys_are_skipped)
     assert_int_equal(found.added, 1);
     assert_int_equal(found.left_out, 2);
     assert_false(found.secret);
-    assert_string_equal(found.why, "key 3: broken or too short");
+    assert_string_equal(found.why, "key 3: invalid or too short");
     assert_string_equal(reason_of(keys, p256_token), "good");
     edge_jwt_keys_destroy(&keys);
 }

@@ -26,7 +26,7 @@ static void expect_frame(const char *type, const char *query, const char *body, 
     mesh_arena_destroy(&arena);
 }
 
-#define TWICE "malformed a field is there twice; the body of an HTTP request has no `type` and no `id`"
+#define TWICE "malformed duplicate field; an HTTP request body must not contain `type` or `id`"
 
 TEST(json_body_is_converted_to_a_frame)
 {
@@ -36,24 +36,24 @@ TEST(json_body_is_converted_to_a_frame)
                  "{\"type\":\"chat.leave\",\"id\":1,\"chat\":\"c\"}");
     expect_frame("ping", NULL, "{\"id\":2}", TWICE);
     expect_frame("ping", NULL, "{\"type\":\"user.erase\"}", TWICE);
-    expect_frame("ping\"", NULL, "", "unknown_type no request has this name: /v1/openapi.json has all");
-    expect_frame("", NULL, "", "unknown_type no request has this name: /v1/openapi.json has all");
+    expect_frame("ping\"", NULL, "", "unknown_type unknown request type; see /v1/openapi.json");
+    expect_frame("", NULL, "", "unknown_type unknown request type; see /v1/openapi.json");
 }
 
 /* A caller that imports 200 messages in one request needs to locate the invalid one. */
 TEST(body_error_reports_its_position)
 {
     static const char *const bad[][2] = {
-        { "{\"name\":\"Ren\xe9\"}", "12: a character that is not UTF-8" },
-        { "{\"name\":\"\\ud83d\"}", "16: half a character, like \\ud83d" },
-        { "{\"name\":\"a\\u0000\"}", "17: \\u0000, which no text may have" },
+        { "{\"name\":\"Ren\xe9\"}", "12: invalid UTF-8" },
+        { "{\"name\":\"\\ud83d\"}", "16: unpaired surrogate, such as \\ud83d" },
+        { "{\"name\":\"a\\u0000\"}", "17: \\u0000 is not allowed" },
         { "{}{}", "3" },
         { "{\"name\":\"}", "15" },
         { "{\"name\":\"a\\}", "12" },
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         char want[120];
-        (void)snprintf(want, sizeof want, "malformed not JSON near byte %s", bad[i][1]);
+        (void)snprintf(want, sizeof want, "malformed invalid JSON near byte %s", bad[i][1]);
         expect_frame("profile", NULL, bad[i][0], want);
     }
     expect_frame("profile", NULL, "[]", "malformed the body must be a JSON object, in UTF-8");
@@ -74,11 +74,11 @@ TEST(query_string_is_converted_to_a_frame)
     expect_frame("history", "limit=-1", NULL, "malformed limit: must be a number");
     expect_frame("history", "limit=", NULL, "malformed limit: must be a number");
     expect_frame("history", "from_start=1", NULL, "malformed from_start: must be true or false");
-    expect_frame("history", "chat=%0", NULL, "malformed the query has a broken escape");
-    expect_frame("history", "chat=%00", NULL, "malformed the query has a broken escape");
+    expect_frame("history", "chat=%0", NULL, "malformed the query has an invalid percent escape");
+    expect_frame("history", "chat=%00", NULL, "malformed the query has an invalid percent escape");
     expect_frame("history", "chat=a&chat=b", NULL, TWICE);
-    expect_frame("watch", "users=ann", NULL, "invalid a list or an object must be sent by POST");
-    expect_frame("nothing", "", NULL, "unknown_type no request has this name: /v1/openapi.json has all");
+    expect_frame("watch", "users=ann", NULL, "invalid use POST to send an array or an object");
+    expect_frame("nothing", "", NULL, "unknown_type unknown request type; see /v1/openapi.json");
 }
 
 /* ---- responses ---- */
@@ -226,7 +226,7 @@ EDGE_TEST(identity_provider_token_cannot_claim_the_app_user)
     edge_jwt_claims claims = { .user = "app", .tenant = "default", .exp_ms = w->now.wall + 3600000 };
     char *theirs = edge_jwt_sign(text(provider), &claims), *ours = edge_jwt_sign(world_key, &claims);
     call(w, 1, "ping", "", theirs);
-    expect_reply(w, 1, 401, "the app's own");
+    expect_reply(w, 1, 401, "reserved for the app");
     quiet(w);
     call(w, 2, "ping", "", ours);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->blocks->user, "default/app");

@@ -224,9 +224,9 @@ EDGE_TEST(token_error_includes_the_reason)
         const char *token;
         const char *message;
     } rows[] = {
-        { "", "no token: neither in hello, nor as a subprotocol entry, nor in the header `Authorization: Bearer`" },
+        { "", "no token: send it in hello, as a subprotocol entry, or in the `Authorization: Bearer` header" },
         { stranger, "token: this server has no such tenant" },
-        { old, "token: expired, says its exp" },
+        { old, "token: expired (exp is in the past)" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         edge_session_id id = open_socket(w, EDGE_JSON, NULL);

@@ -60,7 +60,7 @@ EDGE_TEST(send_to_a_blocked_user_reports_the_block)
     MESH_MSG(reply, FAULT, fault, &fault);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr, &reply);
     assert_string_equal(hears(w, id), "{\"type\":\"error\",\"id\":5,\"code\":203,\"name\":\"denied\","
-                                      "\"message\":\"You have blocked this person.\"}\n");
+                                      "\"message\":\"You have blocked this user.\"}\n");
 }
 
 EDGE_TEST(message_request_is_accepted_or_declined)

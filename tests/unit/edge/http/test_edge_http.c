@@ -285,13 +285,14 @@ static void refused(const char *request, unsigned status, const char *why)
 
 TEST(error_responses_include_the_reason)
 {
-    refused(UPGRADE "\r\n", 400, "no subprotocol: ask for parley.v1.json or parley.v1.protobuf");
+    refused(UPGRADE "\r\n", 400,
+            "no supported subprotocol: set Sec-WebSocket-Protocol to parley.v1.json or parley.v1.protobuf");
     refused("GET /v1/ws?token=a.b.c HTTP/1.1\r\nHost: a\r\n\r\n", 400,
-            "a token in the URL ends up in logs: send it in hello");
-    refused(UPGRADE JSON "Origin: https://a.b\r\n\r\n", 403, "edge.origins does not name it");
+            "a token in the URL leaks into logs: send it in hello");
+    refused(UPGRADE JSON "Origin: https://a.b\r\n\r\n", 403, "add it to edge.origins");
     refused("GET /ws HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n", 404,
-            "WebSockets are at /v1/ws");
-    refused("GET / HTTP/1.1\r\n\r\n", 400, "no Host header");
+            "the WebSocket endpoint is /v1/ws");
+    refused("GET / HTTP/1.1\r\n\r\n", 400, "the Host header is missing");
 }
 
 TEST(token_is_removed_from_the_forwarded_upgrade)

@@ -317,7 +317,7 @@ EDGE_TEST(client_that_stops_reading_is_closed)
     later(w, 1200);
     assert_int_equal(edge_core_pending(w->core, id, &code, &reason).size, 0);
     assert_int_equal(code, 4102);
-    assert_string_equal(reason, "reading too slowly");
+    assert_string_equal(reason, "client reads too slowly");
 }
 
 EDGE_TEST(ready_list_returns_each_session_once)

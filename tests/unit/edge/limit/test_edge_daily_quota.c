@@ -140,9 +140,10 @@ EDGE_TEST(quota_error_includes_the_limit_and_retry_delay)
     fault.day = MESH__SPEND_KIND__SPEND_CHATS;
     MESH_MSG(reply, FAULT, fault, &fault);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr, &reply);
-    assert_string_equal(hears(w, id), "{\"type\":\"error\",\"id\":5,\"code\":400,\"name\":\"rate_limited\","
-                                      "\"message\":\"5000 new chats a day; again in 7 h\",\"retry\":\"same\","
-                                      "\"after_ms\":25140000}\n");
+    assert_string_equal(hears(w, id),
+                        "{\"type\":\"error\",\"id\":5,\"code\":400,\"name\":\"rate_limited\","
+                        "\"message\":\"5000 new chats per day is the quota; try again in 7 h\",\"retry\":\"same\","
+                        "\"after_ms\":25140000}\n");
     assert_int_equal(edge_metric(w, "parley_edge_day_limited_total{node=\"edge1\",reason=\"new_chats\"}"), 1);
     assert_int_equal(edge_metric(w, "parley_edge_day_limited_total{node=\"edge1\",reason=\"invitations\"}"), 0);
 }

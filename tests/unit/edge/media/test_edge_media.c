@@ -46,7 +46,7 @@ TEST(reference_is_bound_to_its_upload_and_expires)
         expect_wrong(&others[i], ref, NOW, "another user");
     }
     assert_null(edge_media_ref_wrong(key(), &cat, ref, NOW / 1000 * 1000 + EDGE_MEDIA_NAME_MS));
-    expect_wrong(&cat, ref, NOW + EDGE_MEDIA_NAME_MS, "over a day old");
+    expect_wrong(&cat, ref, NOW + EDGE_MEDIA_NAME_MS, "expired after 24 hours");
     ref[10] = ref[10] == '0' ? '1' : '0';
     expect_wrong(&cat, ref, NOW, "another user");
 }
@@ -80,7 +80,7 @@ TEST(external_and_malformed_references_are_distinguished)
     for (size_t i = 0; i < sizeof broken / sizeof *broken; i++) {
         assert_true(edge_media_ref_is_one(broken[i]));
         assert_false(edge_media_ref_id(broken[i], id));
-        expect_wrong(&cat, broken[i], NOW, "not one that upload has given");
+        expect_wrong(&cat, broken[i], NOW, "not issued by an upload request");
     }
 }
 
@@ -120,7 +120,7 @@ TEST(modified_or_expired_signed_url_is_rejected)
     char *all = (char *)(uintptr_t)to_string(&url);
     assert_null(read_link(all, true, NOW, &got));
     assert_int_equal(got.size, 300000);
-    assert_non_null(strstr(read_link(all, true, NOW + 1000, &got), "has ended"));
+    assert_non_null(strstr(read_link(all, true, NOW + 1000, &got), "has expired"));
     assert_non_null(read_link(all, false, NOW, &got)); /* an upload URL does not allow downloads */
     for (size_t i = strlen(EDGE_MEDIA_PATH); all[i] != '\0'; i++) {
         char was = all[i];
