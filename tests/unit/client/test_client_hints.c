@@ -53,7 +53,7 @@ TEST_WITH(ninth_focus_evicts_the_oldest, client_steps_setup, client_teardown)
 static void on_presence(void *arg, const Client__Presence *presence)
 {
     for (size_t i = 0; i < presence->n_users; i++) {
-        tell(arg, "%s:%d ", presence->users[i]->user, presence->users[i]->state);
+        record(arg, "%s:%d ", presence->users[i]->user, presence->users[i]->state);
     }
 }
 
@@ -88,7 +88,7 @@ TEST_WITH(watch_list_is_resent_after_a_reconnect, client_steps_setup, client_tea
     assert_string_equal(f->requests[0]->watch->users[0], "ann");
     people(f, f->requests[0]->id, "ann");
     people(f, 0, "ann");
-    told(f, "ann:2 ann:2 ");
+    assert_recorded(f, "ann:2 ann:2 ");
     client_session_watch(f->s, first, 1);
     client_session_watch(f->s, second, 2); /* replaces the unsent list */
     take(f);
@@ -100,7 +100,7 @@ TEST_WITH(watch_list_is_resent_after_a_reconnect, client_steps_setup, client_tea
     assert_int_equal(f->n_requests, 1);
     assert_string_equal(f->requests[0]->watch->users[1], "cat");
     people(f, f->requests[0]->id, "cat");
-    told(f, "cat:2 ");
+    assert_recorded(f, "cat:2 ");
     assert_int_equal(client_session_waiting(f->s), 0);
     reconnect(f); /* after the response */
     welcome(f);

@@ -22,7 +22,7 @@ static void make_group(fixture *f)
 }
 
 /* Asserts which requests were sent since the last call. `want` lists their indexes in `ids`. */
-static void left(fixture *f, const char *want)
+static void assert_sent(fixture *f, const char *want)
 {
     char got[32] = "";
     take(f);
@@ -47,7 +47,7 @@ static void answer(fixture *f, int k)
 }
 
 /* Rejects request k with a retryable error. */
-static void put_off(fixture *f, int k, uint32_t code)
+static void reject_for_retry(fixture *f, int k, uint32_t code)
 {
     client_steps_error(f, ids[k], code, CLIENT__RETRY__RETRY_SAME, 1000);
 }
@@ -56,7 +56,7 @@ static int setup(void **state)
 {
     n_ids = 0;
     int failed = client_steps_setup_in_order(state);
-    come_live(*state);
+    dial_and_welcome(*state);
     return failed;
 }
 
@@ -69,11 +69,11 @@ TEST_WITH(chats_do_not_wait_for_each_other, setup, client_teardown)
     send_to(f, NULL, "bob");
     send_to(f, NULL, "bob");
     send_to(f, NULL, "cat");
-    left(f, "0235");
+    assert_sent(f, "0235");
     answer(f, 0);
-    left(f, "1");
+    assert_sent(f, "1");
     answer(f, 3);
-    left(f, "4");
+    assert_sent(f, "4");
 }
 
 /* The next request may refer to the new chat. */
@@ -83,11 +83,11 @@ TEST_WITH(request_without_a_chat_is_a_barrier, setup, client_teardown)
     send_to(f, "a", NULL);
     make_group(f);
     send_to(f, "b", NULL);
-    left(f, "0");
+    assert_sent(f, "0");
     answer(f, 0);
-    left(f, "1");
+    assert_sent(f, "1");
     answer(f, 1);
-    left(f, "2");
+    assert_sent(f, "2");
 }
 
 /* d:x may be the direct chat with bob or with cat. */
@@ -97,19 +97,19 @@ TEST_WITH(sends_by_user_and_by_direct_chat_id_stay_in_order, setup, client_teard
     send_to(f, NULL, "bob");
     send_to(f, "d:x", NULL);
     send_to(f, NULL, "cat");
-    left(f, "0");
-    put_off(f, 0, FAULT_RATE_LIMITED);
-    left(f, "");
+    assert_sent(f, "0");
+    reject_for_retry(f, 0, FAULT_RATE_LIMITED);
+    assert_sent(f, "");
     f->now += 2000;
     client_session_turn(f->s, f->now);
-    left(f, "0");
+    assert_sent(f, "0");
     answer(f, 0);
-    left(f, "1");
+    assert_sent(f, "1");
     answer(f, 1);
-    left(f, "2");
+    assert_sent(f, "2");
 }
 
-static void later(fixture *f)
+static void advance(fixture *f)
 {
     f->now += 2000;
     client_session_turn(f->s, f->now);
@@ -123,17 +123,17 @@ TEST_WITH(unavailable_request_blocks_only_its_own_chat, setup, client_teardown)
     send_to(f, "b", NULL);
     send_to(f, "a", NULL);
     make_group(f);
-    left(f, "01");
-    put_off(f, 0, FAULT_UNAVAILABLE);
+    assert_sent(f, "01");
+    reject_for_retry(f, 0, FAULT_UNAVAILABLE);
     answer(f, 1);
     send_to(f, "b", NULL);
-    left(f, "");
-    later(f);
-    left(f, "0");
+    assert_sent(f, "");
+    advance(f);
+    assert_sent(f, "0");
     answer(f, 0);
-    left(f, "2");
+    assert_sent(f, "2");
     answer(f, 2);
-    left(f, "3");
+    assert_sent(f, "3");
 }
 
 /* For example, a block followed by an unblock must not be reordered. */
@@ -142,11 +142,11 @@ TEST_WITH(requests_without_a_chat_stay_in_order_on_retry, setup, client_teardown
     fixture *f = *state;
     make_group(f);
     make_group(f);
-    left(f, "0");
-    put_off(f, 0, FAULT_UNAVAILABLE);
-    left(f, "");
-    later(f);
-    left(f, "0");
+    assert_sent(f, "0");
+    reject_for_retry(f, 0, FAULT_UNAVAILABLE);
+    assert_sent(f, "");
+    advance(f);
+    assert_sent(f, "0");
 }
 
 /* The server rejects each request that comes too early, and closes the connection after a thousand rejections. */
@@ -157,14 +157,14 @@ TEST_WITH(rate_limited_requests_are_retried_one_at_a_time, setup, client_teardow
     for (int i = 0; i < 3; i++) {
         send_to(f, chats[i], NULL);
     }
-    left(f, "012");
+    assert_sent(f, "012");
     for (int i = 0; i < 3; i++) {
-        put_off(f, i, FAULT_RATE_LIMITED);
+        reject_for_retry(f, i, FAULT_RATE_LIMITED);
     }
-    later(f);
-    left(f, "0");
+    advance(f);
+    assert_sent(f, "0");
     answer(f, 0);
-    left(f, "1");
+    assert_sent(f, "1");
     answer(f, 1);
-    left(f, "2");
+    assert_sent(f, "2");
 }

@@ -5,7 +5,7 @@
 static client_poll *poll;
 
 /* Passes the session's output to the poller. */
-static void say(fixture *f)
+static void pass_output(fixture *f)
 {
     mesh_buf_clear(&f->taken);
     while (client_session_take(f->s, &f->taken, f->now)) {
@@ -68,7 +68,7 @@ static void begin(fixture *f)
 {
     client_session_connecting(f->s, f->now);
     client_session_opened(f->s, f->now);
-    say(f);
+    pass_output(f);
     next(f);
     welcome(f);
     assert_true(answer(f, "s", 1));
@@ -97,7 +97,7 @@ TEST_WITH(each_poll_has_a_hello_with_the_cursor_and_last_response, setup, teardo
     client_steps_message(f, 4, "a", 1);
     f->now += CLIENT_ACK_MS;
     client_session_turn(f->s, f->now); /* the cursor replaces the session's ack */
-    say(f);
+    pass_output(f);
     next(f);
     assert_int_equal(f->n_requests, 1);
     const Client__Hello *hello = f->requests[0]->hello;
@@ -112,11 +112,11 @@ TEST_WITH(poll_with_requests_is_not_interrupted, setup, teardown)
     fixture *f = *state;
     begin(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "one", NULL), MESH_OK);
-    say(f);
+    pass_output(f);
     next(f);
     assert_int_equal(f->n_requests, 2);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "two", NULL), MESH_OK);
-    say(f);
+    pass_output(f);
     assert_int_equal(client_poll_due(poll), MESH_NEVER);
     assert_true(answer(f, "s", 2));
     next(f);
@@ -131,7 +131,7 @@ TEST_WITH(idle_poll_is_interrupted_by_a_request, setup, teardown)
     next(f);
     assert_int_equal(client_poll_due(poll), MESH_NEVER);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "one", NULL), MESH_OK);
-    say(f);
+    pass_output(f);
     assert_int_equal(client_poll_due(poll), f->now + CLIENT_POLL_ARRIVED_MS);
     f->now += CLIENT_POLL_ARRIVED_MS;
     next(f);
@@ -145,7 +145,7 @@ TEST_WITH(ping_does_not_interrupt_a_poll, setup, teardown)
     next(f);
     f->now += CLIENT_POLL_LIMIT_MS - 1;
     client_session_turn(f->s, f->now);
-    say(f);
+    pass_output(f);
     assert_true(client_poll_was_pinged(poll));
     assert_int_equal(client_poll_due(poll), MESH_NEVER);
     client_session_alive(f->s, f->now);
@@ -160,10 +160,10 @@ TEST_WITH(lost_poll_is_retried_once, setup, teardown)
     fixture *f = *state;
     begin(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "one", NULL), MESH_OK);
-    say(f);
+    pass_output(f);
     next(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "two", NULL), MESH_OK);
-    say(f);
+    pass_output(f);
     assert_true(client_poll_lost(poll, f->now));
     f->now += CLIENT_POLL_RETRY_MS;
     next(f);
@@ -218,6 +218,6 @@ TEST_WITH(idle_polls_across_edges_back_off, setup, teardown)
     }
     assert_int_equal(client_poll_due(poll), f->now + CLIENT_POLL_PAUSE_MAX_MS);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "one", NULL), MESH_OK);
-    say(f); /* a request is not delayed by the backoff */
+    pass_output(f); /* a request is not delayed by the backoff */
     assert_in_range(client_poll_due(poll), f->now, f->now + CLIENT_POLL_ARRIVED_MS);
 }

@@ -37,7 +37,7 @@ TEST_WITH(failure_reason_distinguishes_no_server_from_a_lost_connection, client_
     client_session_closed(f->s, 0, f->now);
     assert_string_equal(client_session_why(f->s), "cannot connect to the server");
     f->now = client_session_turn(f->s, f->now);
-    come_live(f);
+    dial_and_welcome(f);
     client_session_closed(f->s, 0, f->now);
     assert_string_equal(client_session_why(f->s), "the connection was lost");
 }
@@ -45,7 +45,7 @@ TEST_WITH(failure_reason_distinguishes_no_server_from_a_lost_connection, client_
 TEST_WITH(reconnect_event_sets_delay_and_jitter, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     Client__Reconnect r = CLIENT__RECONNECT__INIT;
     r.after_ms = 1000;
     r.jitter_ms = 4000;
@@ -64,7 +64,7 @@ TEST_WITH(reconnect_event_sets_delay_and_jitter, client_steps_setup, client_tear
 TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 3);
     f->now += 30000;
     client_session_turn(f->s, f->now);
@@ -84,7 +84,7 @@ TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
 TEST_WITH(progress_clears_a_suspected_gap, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 3);
     f->now += 30000;
     client_session_turn(f->s, f->now);
@@ -101,7 +101,7 @@ TEST_WITH(progress_clears_a_suspected_gap, client_steps_setup, client_teardown)
 TEST_WITH(response_timeout_closes_the_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", NULL), MESH_OK);
     take(f);
     mesh_ms begin = f->now;
@@ -121,12 +121,12 @@ TEST_WITH(welcome_timeout_closes_the_connection, client_steps_setup, client_tear
 TEST_WITH(close_code_decides_between_retry_and_stop, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_session_closed(f->s, 4200, f->now);
     assert_int_equal(client_session_state(f->s), CLIENT_WAITING);
     assert_in_range(client_session_turn(f->s, f->now), f->now, f->now + CLIENT_BACKOFF_BASE_MS);
     client_steps_wait_for(f, CLIENT_WANT_CONNECT, CLIENT_BACKOFF_BASE_MS);
-    come_live(f);
+    dial_and_welcome(f);
     client_session_closed(f->s, 4301, f->now);
     assert_int_equal(client_session_state(f->s), CLIENT_STOPPED);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", NULL), MESH_CLOSED);
@@ -152,7 +152,7 @@ TEST_WITH(rejected_token_stops_the_session, client_steps_setup, client_teardown)
 TEST_WITH(a_new_token_keeps_the_connection, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_session_set_token(f->s, "new");
     client_session_turn(f->s, f->now);
     take(f);
@@ -173,7 +173,7 @@ TEST_WITH(a_new_token_keeps_the_connection, client_steps_setup, client_teardown)
 TEST_WITH(a_stopped_session_stays_closed, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 3);
     client_steps_message(f, 4, "a", 1);
     take(f);
@@ -192,7 +192,7 @@ TEST_WITH(a_stopped_session_stays_closed, client_steps_setup, client_teardown)
 TEST_WITH(resync_error_clears_the_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 3);
     client_steps_error(f, 0, FAULT_ACK_BEYOND, CLIENT__RETRY__RETRY_RESYNC, 0);
     client_steps_hang_up(f);
@@ -209,7 +209,7 @@ TEST_WITH(malformed_frame_closes_the_connection, client_steps_setup, client_tear
     fixture *f = *state;
     for (size_t i = 0; i < 3; i++) {
         client_steps_wait_for(f, CLIENT_WANT_CONNECT, CLIENT_BACKOFF_CAP_MS);
-        come_live(f);
+        dial_and_welcome(f);
         client_session_input(f->s, (mesh_slice){ bad[i], sizes[i] }, f->arena, f->now);
         client_steps_hang_up(f);
         assert_int_equal(client_session_counts(f->s)->malformed, i + 1);
@@ -222,7 +222,7 @@ TEST_WITH(session_continues_on_a_replacement_connection, client_steps_setup, cli
 {
     fixture *f = *state;
     uint64_t id;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 3);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", &id), MESH_OK);
     take(f);
@@ -241,7 +241,7 @@ TEST_WITH(second_welcome_resends_pending_requests, client_steps_setup, client_te
 {
     fixture *f = *state;
     uint64_t id;
-    come_live(f);
+    dial_and_welcome(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", &id), MESH_OK);
     take(f);
     welcome(f);

@@ -23,7 +23,7 @@ TEST_WITH(hello_carries_the_cursor, client_steps_setup, client_teardown)
     welcome(f);
     client_steps_resync(f, ERA, 10);
     client_steps_message(f, 11, "a", 1);
-    told(f, "resync@10 a/1 ");
+    assert_recorded(f, "resync@10 a/1 ");
     client_session_closed(f->s, 0, f->now);
     client_steps_wait_for(f, CLIENT_WANT_CONNECT, CLIENT_BACKOFF_CAP_MS);
     dial(f);
@@ -76,12 +76,12 @@ static void receive_state(fixture *f, uint64_t era, uint64_t state_seq)
 TEST_WITH(cursor_tracks_the_state_sequence, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 10);
     receive_state(f, ERA, 4);
     receive_state(f, ERA, 4);
     receive_state(f, ERA + 1, 9);
-    told(f, "resync@10 state@4 ");
+    assert_recorded(f, "resync@10 state@4 ");
     client_session_closed(f->s, 0, f->now);
     client_steps_wait_for(f, CLIENT_WANT_CONNECT, CLIENT_BACKOFF_CAP_MS);
     dial(f);
@@ -124,7 +124,7 @@ TEST_WITH(attempt_numbers_follow_the_clock_and_always_increase, client_steps_set
 TEST_WITH(duplicate_entries_are_reported_once, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 0);
     client_steps_message(f, 1, "a", 1);
     client_steps_message(f, 1, "a", 1);
@@ -132,7 +132,7 @@ TEST_WITH(duplicate_entries_are_reported_once, client_steps_setup, client_teardo
     client_steps_message(f, 1, "a", 1);
     client_steps_message(f, 3, "a", 1); /* the same chat entry with another inbox_seq */
     client_steps_message(f, 4, "a", 2);
-    told(f, "resync@0 a/1 b/1 a/2 ");
+    assert_recorded(f, "resync@0 a/1 b/1 a/2 ");
     assert_int_equal(client_session_counts(f->s)->duplicates, 3);
     assert_int_equal(client_session_cursor(f->s).inbox_seq, 4);
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
@@ -141,25 +141,25 @@ TEST_WITH(duplicate_entries_are_reported_once, client_steps_setup, client_teardo
 TEST_WITH(gap_causes_a_reconnect_with_the_cursor, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 0);
     client_steps_message(f, 1, "a", 1);
     client_steps_message(f, 3, "a", 3);
-    told(f, "resync@0 a/1 ");
+    assert_recorded(f, "resync@0 a/1 ");
     assert_int_equal(client_session_counts(f->s)->gaps, 1);
     client_steps_hang_up(f);
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_message(f, 2, "a", 2);
     client_steps_message(f, 3, "a", 3);
-    told(f, "a/2 a/3 ");
+    assert_recorded(f, "a/2 a/3 ");
 }
 
 TEST_WITH(entries_before_the_first_resync_are_rejected, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_message(f, 1, "a", 1);
-    told(f, "");
+    assert_recorded(f, "");
     client_steps_hang_up(f);
     assert_false(client_session_cursor(f->s).known);
 }
@@ -167,21 +167,21 @@ TEST_WITH(entries_before_the_first_resync_are_rejected, client_steps_setup, clie
 TEST_WITH(entry_of_another_era_is_a_gap, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA + 1, 0);
     client_steps_message(f, 1, "a", 1);
-    told(f, "resync@0 ");
+    assert_recorded(f, "resync@0 ");
     client_steps_hang_up(f);
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 5);
     client_steps_message(f, 6, "a", 1); /* sequence numbers restart in a new era */
-    told(f, "resync@5 a/1 ");
+    assert_recorded(f, "resync@5 a/1 ");
 }
 
 TEST_WITH(acks_are_cumulative_and_batched, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     client_steps_resync(f, ERA, 0);
     for (uint64_t i = 1; i <= CLIENT_ACK_ENTRIES + 1; i++) {
         client_steps_message(f, i, "a", i);
@@ -206,7 +206,7 @@ TEST_WITH(unanswered_send_is_retried_unchanged, client_steps_setup, client_teard
 {
     fixture *f = *state;
     uint64_t id;
-    come_live(f);
+    dial_and_welcome(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "hello", &id), MESH_OK);
     take(f);
     assert_int_equal(f->n_requests, 1);
@@ -214,7 +214,7 @@ TEST_WITH(unanswered_send_is_retried_unchanged, client_steps_setup, client_teard
     snprintf(msg_id, sizeof msg_id, "%s", f->requests[0]->send->client_msg_id);
     client_session_closed(f->s, 1006, f->now);
     client_steps_wait_for(f, CLIENT_WANT_CONNECT, CLIENT_BACKOFF_CAP_MS);
-    come_live(f);
+    dial_and_welcome(f);
     take(f);
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->id, id);
@@ -225,14 +225,14 @@ TEST_WITH(unanswered_send_is_retried_unchanged, client_steps_setup, client_teard
     assert_int_equal(client_session_waiting(f->s), 0);
     char want[32];
     snprintf(want, sizeof want, "answer%llu ", (unsigned long long)id);
-    told(f, want);
+    assert_recorded(f, want);
 }
 
 TEST_WITH(retryable_error_is_retried_after_its_delay, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
     uint64_t id;
-    come_live(f);
+    dial_and_welcome(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", &id), MESH_OK);
     take(f);
     client_steps_error(f, id, FAULT_BUSY, CLIENT__RETRY__RETRY_SAME, 1000);
@@ -246,7 +246,7 @@ TEST_WITH(retryable_error_is_retried_after_its_delay, client_steps_setup, client
     take(f);
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->id, id);
-    told(f, "");
+    assert_recorded(f, "");
     client_steps_error(f, id, FAULT_DENIED, CLIENT__RETRY__RETRY_NO, 0);
     assert_int_equal(f->answered, id);
     assert_int_equal(f->answer_code, FAULT_DENIED);
@@ -257,7 +257,7 @@ TEST_WITH(in_order_sends_wait_for_each_other, client_steps_setup_in_order, clien
 {
     fixture *f = *state;
     uint64_t first, second, third;
-    come_live(f);
+    dial_and_welcome(f);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "1", &first), MESH_OK);
     assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "2", &second), MESH_OK);
     Client__History history = CLIENT__HISTORY__INIT;
@@ -289,7 +289,7 @@ TEST_WITH(long_retry_delay_fails_the_request_and_unblocks_others, client_steps_s
 {
     fixture *f = *state;
     uint64_t stranger, old;
-    come_live(f);
+    dial_and_welcome(f);
     assert_int_equal(client_session_send(f->s, NULL, "bob", NULL, "hello", &stranger), MESH_OK);
     assert_int_equal(client_session_send(f->s, "d:a", NULL, NULL, "as ever", &old), MESH_OK);
     take(f);
@@ -310,7 +310,7 @@ TEST_WITH(long_retry_delay_fails_the_request_and_unblocks_others, client_steps_s
 TEST_WITH(requests_in_flight_and_queued_are_limited, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    come_live(f);
+    dial_and_welcome(f);
     uint64_t id = 0, first = 0;
     for (int i = 0; i < CLIENT_REQUESTS_MAX; i++) {
         assert_int_equal(client_session_send(f->s, "a", NULL, NULL, "x", &id), MESH_OK);
@@ -331,7 +331,7 @@ TEST_WITH(output_is_split_at_the_edge_message_limit, client_steps_setup, client_
     mesh_buf out = { 0 };
     char *body = calloc(1, 100001);
     memset(body, 'x', 100000);
-    come_live(f);
+    dial_and_welcome(f);
     for (int i = 0; i < 5; i++) {
         assert_int_equal(client_session_send(f->s, "a", NULL, NULL, body, NULL), MESH_OK);
     }

@@ -5,17 +5,17 @@
 
 static void print(void *arg, const char *text)
 {
-    tell(arg, "%s", text);
+    record(arg, "%s", text);
 }
 
-typedef struct desk {
+typedef struct terminal {
     fixture f;
     talk_chat *chat;
-} desk;
+} terminal;
 
-static int sit_down(void **state)
+static int setup(void **state)
 {
-    desk *d = calloc(1, sizeof *d);
+    terminal *d = calloc(1, sizeof *d);
     talk_chat_conf chat_conf = { .print = print, .arg = &d->f };
     client_session_conf conf = { .token = "t", .device = "d", .seed = 5, .in_order = true };
     d->chat = talk_chat_new(&chat_conf);
@@ -27,14 +27,14 @@ static int sit_down(void **state)
     dial(&d->f);
     welcome(&d->f);
     take(&d->f); /* discard the activity state request */
-    d->f.told[0] = '\0';
+    d->f.recorded[0] = '\0';
     *state = d;
     return 0;
 }
 
-static int stand_up(void **state)
+static int teardown(void **state)
 {
-    desk *d = *state;
+    terminal *d = *state;
     talk_chat_destroy(&d->chat);
     return client_teardown(state); /* the fixture is the first member of the struct */
 }
@@ -62,7 +62,7 @@ static size_t summaries(const char *chats, Client__Summary *all, Client__Summary
     return n;
 }
 
-static void resync(desk *d, const char *chats)
+static void resync(terminal *d, const char *chats)
 {
     Client__Summary all[8], *list[8];
     char ids[8][4];
@@ -77,7 +77,7 @@ static void resync(desk *d, const char *chats)
     input(&d->f, &e);
 }
 
-static void answer(desk *d, const char *chats, bool has_more)
+static void answer(terminal *d, const char *chats, bool has_more)
 {
     Client__Summary all[8], *list[8];
     char ids[8][4];
@@ -93,7 +93,7 @@ static void answer(desk *d, const char *chats, bool has_more)
 }
 
 /* Asserts that the client requests the list from `before` after exactly `ms`. */
-static void asks_after(desk *d, mesh_ms ms, uint64_t before)
+static void expect_list_request_after(terminal *d, mesh_ms ms, uint64_t before)
 {
     fixture *f = &d->f;
     mesh_ms next = talk_chat_turn(d->chat, f->now);
@@ -112,31 +112,31 @@ static void asks_after(desk *d, mesh_ms ms, uint64_t before)
     assert_false(talk_chat_busy(d->chat, (mesh_slice){ (const uint8_t *)"/", 1 }));
 }
 
-TEST_WITH(unavailable_chats_are_requested_again, sit_down, stand_up)
+TEST_WITH(unavailable_chats_are_requested_again, setup, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     fixture *f = &d->f;
     resync(d, "a?bc");
-    told(f, "chats:\n  1  a (3 new)\n  2  g:b  (temporarily unavailable)\n  3  c (3 new)\n");
-    asks_after(d, TALK_CHAT_AGAIN_MS, 0);
+    assert_recorded(f, "chats:\n  1  a (3 new)\n  2  g:b  (temporarily unavailable)\n  3  c (3 new)\n");
+    expect_list_request_after(d, TALK_CHAT_AGAIN_MS, 0);
     answer(d, "a?b", true);
-    asks_after(d, 0, 89); /* the next page is requested immediately */
+    expect_list_request_after(d, 0, 89); /* the next page is requested immediately */
     answer(d, "c", false);
-    told(f, "");
-    asks_after(d, 2 * TALK_CHAT_AGAIN_MS, 0);
+    assert_recorded(f, "");
+    expect_list_request_after(d, 2 * TALK_CHAT_AGAIN_MS, 0);
     answer(d, "abc", false);
-    told(f, "(available again: b (3 new))\n");
+    assert_recorded(f, "(available again: b (3 new))\n");
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
     resync(d, "?ab"); /* the name is kept and the backoff restarts */
-    told(f, "chats:\n  1  a  (temporarily unavailable)\n  2  b (3 new)\n");
-    asks_after(d, TALK_CHAT_AGAIN_MS, 0);
+    assert_recorded(f, "chats:\n  1  a  (temporarily unavailable)\n  2  b (3 new)\n");
+    expect_list_request_after(d, TALK_CHAT_AGAIN_MS, 0);
 }
 
 /* Chats beyond the limit are listed without a number. */
-TEST_WITH(numbered_chats_are_limited, sit_down, stand_up)
+TEST_WITH(numbered_chats_are_limited, setup, teardown)
 {
     enum { N = TALK_CHAT_LISTED + 3 };
-    desk *d = *state;
+    terminal *d = *state;
     Client__Summary *list[N];
     for (unsigned i = 0; i < N; i++) {
         char id[16];
@@ -148,33 +148,33 @@ TEST_WITH(numbered_chats_are_limited, sit_down, stand_up)
         list[i]->inbox_seq = N - i;
     }
     talk_chat_show_list(d->chat, list, N - 4, false, true);
-    d->f.told[0] = '\0';
+    d->f.recorded[0] = '\0';
     talk_chat_show_list(d->chat, list + N - 4, 4, false, false);
-    told(&d->f, "1000  g:999\n  -  g:1000\n  -  g:1001\n  -  g:1002\n");
+    assert_recorded(&d->f, "1000  g:999\n  -  g:1000\n  -  g:1001\n  -  g:1002\n");
     assert_int_equal(d->chat->n_listed, TALK_CHAT_LISTED);
     assert_string_equal(d->chat->listed[TALK_CHAT_LISTED - 1], "g:999");
     talk_chat_show_list(d->chat, list, 1, false, true);
     assert_int_equal(d->chat->n_listed, 1);
 }
 
-TEST_WITH(list_retry_backoff_is_capped, sit_down, stand_up)
+TEST_WITH(list_retry_backoff_is_capped, setup, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     mesh_ms pause = TALK_CHAT_AGAIN_MS;
     resync(d, "?a");
     for (int i = 0; i < 10; i++) {
-        asks_after(d, pause < TALK_CHAT_AGAIN_MAX_MS ? pause : TALK_CHAT_AGAIN_MAX_MS, 0);
+        expect_list_request_after(d, pause < TALK_CHAT_AGAIN_MAX_MS ? pause : TALK_CHAT_AGAIN_MAX_MS, 0);
         answer(d, "?a", false);
         pause *= 2;
     }
-    asks_after(d, TALK_CHAT_AGAIN_MAX_MS, 0);
+    expect_list_request_after(d, TALK_CHAT_AGAIN_MAX_MS, 0);
     answer(d, "b", false); /* the user is no longer in chat a */
     assert_int_equal(talk_chat_turn(d->chat, d->f.now), MESH_NEVER);
 }
 
 /* ---- opening ---- */
 
-static void place_is(const desk *d, const char *want)
+static void place_is(const terminal *d, const char *want)
 {
     mesh_buf place = { 0 };
     talk_chat_put_place(d->chat, &place);
@@ -184,7 +184,7 @@ static void place_is(const desk *d, const char *want)
 }
 
 /* Enters /open with this argument and returns the resulting history request. */
-static const Client__Request *opens(desk *d, const char *what)
+static const Client__Request *opens(terminal *d, const char *what)
 {
     char line[40];
     snprintf(line, sizeof line, "/open %s", what);
@@ -195,11 +195,11 @@ static const Client__Request *opens(desk *d, const char *what)
     return r;
 }
 
-TEST_WITH(chat_opens_only_if_it_exists, sit_down, stand_up)
+TEST_WITH(chat_opens_only_if_it_exists, setup, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     resync(d, "a");
-    d->f.told[0] = '\0';
+    d->f.recorded[0] = '\0';
     Client__Error error = CLIENT__ERROR__INIT;
     error.name = "not_found";
     error.message = "There is no such thing.";
@@ -216,12 +216,12 @@ TEST_WITH(chat_opens_only_if_it_exists, sit_down, stand_up)
     event.page = &page;
     input(&d->f, &event);
     place_is(d, "lunch");
-    told(&d->f, "! There is no such thing. (not_found): lunch\n-- lunch --\n");
+    assert_recorded(&d->f, "! There is no such thing. (not_found): lunch\n-- lunch --\n");
 }
 
-TEST_WITH(users_and_groups_are_found_by_name, sit_down, stand_up)
+TEST_WITH(users_and_groups_are_found_by_name, setup, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     talk_room *room = talk_chat_room(d->chat, "d:1");
     snprintf(room->peer, sizeof room->peer, "bob");
     talk_chat_name_room(room, "@bob");
@@ -233,18 +233,18 @@ TEST_WITH(users_and_groups_are_found_by_name, sit_down, stand_up)
     place_is(d, "@Bob");
 }
 
-static int sit_at_a_terminal(void **state)
+static int setup_tty(void **state)
 {
     setenv("TZ", "UTC", 1);
-    sit_down(state);
-    desk *d = *state;
+    setup(state);
+    terminal *d = *state;
     d->chat->conf.tty = true;
     return 0;
 }
 
-TEST_WITH(typing_indicator_is_sent_and_throttled, sit_at_a_terminal, stand_up)
+TEST_WITH(typing_indicator_is_sent_and_throttled, setup_tty, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "Trip");
     (void)opens(d, "Trip");
     const struct {
@@ -271,7 +271,7 @@ TEST_WITH(typing_indicator_is_sent_and_throttled, sit_at_a_terminal, stand_up)
 #define DAY_MS 86400000ull
 
 /* Responds with a page of one message, sent on the given day of January 1970. */
-static void turn_page(desk *d, uint64_t id, uint64_t seq, unsigned day, bool has_more)
+static void turn_page(terminal *d, uint64_t id, uint64_t seq, unsigned day, bool has_more)
 {
     Client__Message m = CLIENT__MESSAGE__INIT, *messages[] = { &m };
     m.chat = "g:2";
@@ -292,9 +292,9 @@ static void turn_page(desk *d, uint64_t id, uint64_t seq, unsigned day, bool has
     input(&d->f, &event);
 }
 
-TEST_WITH(history_is_paginated_with_date_separators, sit_at_a_terminal, stand_up)
+TEST_WITH(history_is_paginated_with_date_separators, setup_tty, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "Trip");
     turn_page(d, opens(d, "Trip")->id, 7, 2, true);
     assert_true(talk_chat_line(d->chat, "/more"));
@@ -303,12 +303,13 @@ TEST_WITH(history_is_paginated_with_date_separators, sit_at_a_terminal, stand_up
     assert_int_equal(r->history->before, 7);
     turn_page(d, r->id, 3, 1, false);
     assert_true(talk_chat_line(d->chat, "/more"));
-    told(&d->f,
-         "-- Trip --\n(/more shows older messages)\n---- Friday, 2 January 1970 ----\n00:00 #7 bob: hm\n"
-         "---- Thursday, 1 January 1970 ----\n| 00:00 #3 bob: hm\n| (start of the chat)\n| (start of the chat)\n");
+    assert_recorded(
+        &d->f,
+        "-- Trip --\n(/more shows older messages)\n---- Friday, 2 January 1970 ----\n00:00 #7 bob: hm\n"
+        "---- Thursday, 1 January 1970 ----\n| 00:00 #3 bob: hm\n| (start of the chat)\n| (start of the chat)\n");
 }
 
-TEST_WITH(chat_list_shows_time_or_date, sit_at_a_terminal, stand_up)
+TEST_WITH(chat_list_shows_time_or_date, setup_tty, teardown)
 {
     char when[7];
     talk_term_when(2 * DAY_MS + 60000, 2 * DAY_MS, when);
@@ -317,28 +318,28 @@ TEST_WITH(chat_list_shows_time_or_date, sit_at_a_terminal, stand_up)
     assert_string_equal(when, "10 Jan");
 }
 
-TEST_WITH(help_fits_on_a_terminal, sit_at_a_terminal, stand_up)
+TEST_WITH(help_fits_on_a_terminal, setup_tty, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     unsigned lines = 0;
     assert_true(talk_chat_line(d->chat, "/help"));
-    for (const char *p = d->f.told; (p = strchr(p, '\n')) != NULL; p++) {
+    for (const char *p = d->f.recorded; (p = strchr(p, '\n')) != NULL; p++) {
         lines++;
     }
     assert_in_range(lines, 10, 20);
-    assert_non_null(strstr(d->f.told, " /block "));
-    d->f.told[0] = '\0';
+    assert_non_null(strstr(d->f.recorded, " /block "));
+    d->f.recorded[0] = '\0';
     assert_true(talk_chat_line(d->chat, "/help /mute"));
     assert_true(talk_chat_line(d->chat, "/help you"));
-    told(&d->f,
-         "  /mute [30m|2h|3d|off]  mute the open chat on all your devices\n! unknown command /you (see /help)\n");
+    assert_recorded(
+        &d->f, "  /mute [30m|2h|3d|off]  mute the open chat on all your devices\n! unknown command /you (see /help)\n");
 }
 
 /* The newest chats must not scroll off the screen. */
-TEST_WITH(terminal_lists_only_the_newest_chats, sit_at_a_terminal, stand_up)
+TEST_WITH(terminal_lists_only_the_newest_chats, setup_tty, teardown)
 {
     enum { N = 20 };
-    desk *d = *state;
+    terminal *d = *state;
     Client__Summary chats[N], *list[N];
     char ids[N][8];
     for (unsigned i = 0; i < N; i++) {
@@ -348,34 +349,34 @@ TEST_WITH(terminal_lists_only_the_newest_chats, sit_at_a_terminal, stand_up)
         chats[i].inbox_seq = N - i;
     }
     talk_chat_show_list(d->chat, list, N / 2, false, true);
-    assert_null(strstr(d->f.told, "more"));
-    d->f.told[0] = '\0';
+    assert_null(strstr(d->f.recorded, "more"));
+    d->f.recorded[0] = '\0';
     talk_chat_show_list(d->chat, list, N, false, true);
-    assert_non_null(strstr(d->f.told, "\n 15  g:15\n  ... and 5 more: /list all\n"));
+    assert_non_null(strstr(d->f.recorded, "\n 15  g:15\n  ... and 5 more: /list all\n"));
     assert_ptr_equal(talk_chat_find_room(d->chat, "17"), talk_chat_room(d->chat, "g:17"));
-    d->f.told[0] = '\0';
+    d->f.recorded[0] = '\0';
     assert_true(talk_chat_line(d->chat, "/list all"));
     talk_chat_show_list(d->chat, list, N, false, true);
-    assert_non_null(strstr(d->f.told, "\n 20  g:20\n"));
+    assert_non_null(strstr(d->f.recorded, "\n 20  g:20\n"));
 }
 
-static bool goes_on(const desk *d, const char *line)
+static bool accepts_line(const terminal *d, const char *line)
 {
     return !talk_chat_busy(d->chat, (mesh_slice){ (const uint8_t *)line, strlen(line) });
 }
 
 /* A chat whose shard is down blocks the commands that depend on it, but the user can still switch chats or quit. */
-TEST_WITH(user_can_switch_away_from_an_unresponsive_chat, sit_at_a_terminal, stand_up)
+TEST_WITH(user_can_switch_away_from_an_unresponsive_chat, setup_tty, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     talk_chat_name_room(talk_chat_room(d->chat, "g:1"), "one");
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "two");
     d->chat->greeted = d->chat->listed_once = true;
     assert_true(talk_chat_line(d->chat, "/open one"));
     uint64_t page = d->chat->asks->id;
-    assert_true(goes_on(d, "hello\n"));
-    assert_false(goes_on(d, "/edit hi\n"));
-    assert_true(goes_on(d, "/open two\n") && goes_on(d, "/quit\n"));
+    assert_true(accepts_line(d, "hello\n"));
+    assert_false(accepts_line(d, "/edit hi\n"));
+    assert_true(accepts_line(d, "/open two\n") && accepts_line(d, "/quit\n"));
     assert_true(talk_chat_line(d->chat, "/open two"));
     Client__Page late = CLIENT__PAGE__INIT;
     late.chat = (char *)(uintptr_t) "g:1";
@@ -386,13 +387,13 @@ TEST_WITH(user_can_switch_away_from_an_unresponsive_chat, sit_at_a_terminal, sta
     input(&d->f, &event);
     assert_string_equal(d->chat->open, "g:2"); /* the late page does not change the open chat */
     assert_true(talk_chat_line(d->chat, "/new three @bob"));
-    assert_false(goes_on(d, "hello all\n") || goes_on(d, "/open one\n"));
-    assert_true(goes_on(d, "/quit\n"));
+    assert_false(accepts_line(d, "hello all\n") || accepts_line(d, "/open one\n"));
+    assert_true(accepts_line(d, "/quit\n"));
 }
 
-TEST_WITH(tab_completes_unambiguous_prefixes, sit_at_a_terminal, stand_up)
+TEST_WITH(tab_completes_unambiguous_prefixes, setup_tty, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     snprintf(talk_chat_room(d->chat, "d:1")->peer, MESH_ID_MAX, "bob");
     snprintf(talk_chat_room(d->chat, "d:2")->peer, MESH_ID_MAX, "bobby");
     snprintf(talk_chat_room(d->chat, "d:3")->peer, MESH_ID_MAX, "cat");
@@ -425,9 +426,9 @@ TEST_WITH(tab_completes_unambiguous_prefixes, sit_at_a_terminal, stand_up)
     }
 }
 
-TEST_WITH(an_overlong_chat_id_from_the_server_is_truncated, sit_down, stand_up)
+TEST_WITH(an_overlong_chat_id_from_the_server_is_truncated, setup, teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     char id[MESH_ID_MAX + 2] = "";
     memset(id, 'g', MESH_ID_MAX + 1);
     Client__Summary summary = CLIENT__SUMMARY__INIT;

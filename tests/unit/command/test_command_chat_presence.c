@@ -1,7 +1,7 @@
 /* Tests presence in the terminal client: the status bar, unread counts, idle detection and visibility settings. */
 #include "tests/fixtures/client/terminal.h"
 
-static void bar_is(const desk *d, const char *want)
+static void bar_is(const terminal *d, const char *want)
 {
     mesh_buf text = { 0 };
     talk_chat_put_bar(d->chat, &text);
@@ -10,7 +10,7 @@ static void bar_is(const desk *d, const char *want)
     mesh_buf_fini(&text);
 }
 
-static void event(desk *d, uint64_t id, Client__Event__BodyCase kind, void *body)
+static void event(terminal *d, uint64_t id, Client__Event__BodyCase kind, void *body)
 {
     Client__Event event = CLIENT__EVENT__INIT;
     event.id = id;
@@ -19,7 +19,8 @@ static void event(desk *d, uint64_t id, Client__Event__BodyCase kind, void *body
     input(&d->f, &event);
 }
 
-static void person_is(desk *d, const char *user, Client__PresenceState state, uint64_t last_seen_ms, const char *text)
+static void person_is(terminal *d, const char *user, Client__PresenceState state, uint64_t last_seen_ms,
+                      const char *text)
 {
     Client__PersonNow now = CLIENT__PERSON_NOW__INIT, *list[] = { &now };
     now.user = (char *)(uintptr_t)user;
@@ -32,10 +33,10 @@ static void person_is(desk *d, const char *user, Client__PresenceState state, ui
     event(d, 0, CLIENT__EVENT__BODY_PRESENCE, &presence);
 }
 
-TEST_WITH(status_bar_shows_the_presence_of_the_peer, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(status_bar_shows_the_presence_of_the_peer, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
-    (void)desk_type(d, "/open @bob");
+    terminal *d = *state;
+    (void)terminal_type(d, "/open @bob");
     assert_int_equal(d->f.requests[0]->watch->n_users, 1);
     assert_string_equal(d->f.requests[0]->watch->users[0], "bob");
     bar_is(d, ""); /* unknown presence is not shown */
@@ -47,28 +48,28 @@ TEST_WITH(status_bar_shows_the_presence_of_the_peer, desk_at_a_terminal, desk_st
     bar_is(d, "@bob: last seen 00:01");
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE, 0, "");
     bar_is(d, ""); /* hidden presence looks the same as offline */
-    desk_comes(d, desk_message(1, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "hi"));
+    terminal_receive(d, terminal_message(1, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "hi"));
     bar_is(d, "unread: g:lunch 1");
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE, 60000, "");
     client_session_closed(d->f.s, 0, d->f.now);
     bar_is(d, "@bob: last seen 00:01  |  unread: g:lunch 1"); /* the bar keeps its content while disconnected */
-    (void)desk_type(d, "/open @cat");
-    (void)desk_type(d, "/open @bob");
+    (void)terminal_type(d, "/open @cat");
+    (void)terminal_type(d, "/open @bob");
     bar_is(d, "unread: g:lunch 1"); /* bob was not watched in between, so his presence may be stale */
 }
 
-TEST_WITH(idle_user_becomes_away, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(idle_user_becomes_away, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     fixture *f = &d->f;
-    desk_open_with_a_message(d);
+    terminal_open_with_a_message(d);
     f->now = 5000;
     assert_int_equal(talk_chat_turn(d->chat, f->now), f->now + TALK_CHAT_AWAY_MS);
     f->now += TALK_CHAT_AWAY_MS;
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
     take(f);
     assert_int_equal(f->requests[f->n_requests - 1]->state->state, CLIENT__ACTIVITY__ACTIVITY_AWAY);
-    desk_comes(d, desk_message(2, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "there?"));
+    terminal_receive(d, terminal_message(2, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "there?"));
     f->n_requests = 0;
     talk_chat_flush(d->chat);
     take(f);
@@ -83,25 +84,25 @@ TEST_WITH(idle_user_becomes_away, desk_at_a_terminal, desk_stand_up)
 }
 
 /* A client on a pipe neither suppresses push notifications nor shows the user as online. */
-TEST_WITH(client_on_a_pipe_is_inactive, desk_at_a_pipe, desk_stand_up)
+TEST_WITH(client_on_a_pipe_is_inactive, terminal_setup_pipe, terminal_teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     client_session_closed(d->f.s, 0, d->f.now);
     d->f.now += CLIENT_BACKOFF_CAP_MS;
     dial(&d->f);
     assert_int_equal(d->f.requests[0]->hello->state, CLIENT__ACTIVITY__ACTIVITY_INACTIVE);
-    (void)desk_type(d, "/open @bob");
+    (void)terminal_type(d, "/open @bob");
     assert_int_equal(d->f.n_requests, 0); /* it does not watch presence either */
 }
 
 static Client__Message elsewhere(const char *chat, uint64_t seq, const char *body)
 {
-    Client__Message m = desk_message(seq, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, body);
+    Client__Message m = terminal_message(seq, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, body);
     m.chat = (char *)(uintptr_t)chat;
     return m;
 }
 
-static void page_of_trip(desk *d, uint64_t id, uint64_t first, uint64_t last)
+static void page_of_trip(terminal *d, uint64_t id, uint64_t first, uint64_t last)
 {
     Client__Message messages[8], *list[8];
     Client__Page page = CLIENT__PAGE__INIT;
@@ -115,20 +116,20 @@ static void page_of_trip(desk *d, uint64_t id, uint64_t first, uint64_t last)
     event(d, id, CLIENT__EVENT__BODY_PAGE, &page);
 }
 
-TEST_WITH(other_chats_appear_as_unread_counts, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(other_chats_appear_as_unread_counts, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
-    desk_comes(d, elsewhere("g:trip", 1, "before"));
-    told(&d->f, "00:00 [g:trip] #1 bob: before\n");
-    desk_open_with_a_message(d);
-    desk_comes(d, elsewhere("g:trip", 2, "one"));
-    desk_comes(d, elsewhere("g:trip", 3, "two"));
-    desk_comes(d, elsewhere("g:work", 9, "three"));
-    told(&d->f, ""); /* other chats do not interrupt the open one */
+    terminal *d = *state;
+    terminal_receive(d, elsewhere("g:trip", 1, "before"));
+    assert_recorded(&d->f, "00:00 [g:trip] #1 bob: before\n");
+    terminal_open_with_a_message(d);
+    terminal_receive(d, elsewhere("g:trip", 2, "one"));
+    terminal_receive(d, elsewhere("g:trip", 3, "two"));
+    terminal_receive(d, elsewhere("g:work", 9, "three"));
+    assert_recorded(&d->f, ""); /* other chats do not interrupt the open one */
     bar_is(d, "unread: g:work 1, g:trip 3");
     static const char *const more[] = { "g:a", "g:b", "g:c", "g:d", "g:e" };
     for (size_t i = 0; i < sizeof more / sizeof *more; i++) {
-        desk_comes(d, elsewhere(more[i], 1, "x"));
+        terminal_receive(d, elsewhere(more[i], 1, "x"));
     }
     bar_is(d, "unread: g:e 1, g:d 1, g:c 1, g:b 1, g:a 1, 2 more");
     for (size_t i = 0; i < sizeof more / sizeof *more; i++) {
@@ -137,35 +138,35 @@ TEST_WITH(other_chats_appear_as_unread_counts, desk_at_a_terminal, desk_stand_up
     Client__ChatState own = CLIENT__CHAT_STATE__INIT;
     own.chat = "g:work";
     own.read_seq = 9; /* read on another device */
-    desk_state_comes(d, &own, 1);
+    terminal_receive_state(d, &own, 1);
     bar_is(d, "unread: g:trip 3");
     own.chat = "g:trip";
     own.read_seq = 1;
-    desk_state_comes(d, &own, 2);
-    const Client__Request *r = desk_type(d, "/open"); /* opens the newest unread chat */
+    terminal_receive_state(d, &own, 2);
+    const Client__Request *r = terminal_type(d, "/open"); /* opens the newest unread chat */
     assert_string_equal(r->history->chat, "g:trip");
     page_of_trip(d, r->id, 1, 4);
-    desk_comes(d, elsewhere("g:trip", 4, "hm")); /* already shown with the page */
-    desk_comes(d, elsewhere("g:trip", 5, "next"));
-    told(&d->f, "-- g:trip --\n---- new ----\n00:00 #2 bob: hm\n00:00 #3 bob: hm\n00:00 #4 bob: hm\n"
-                "00:00 #5 bob: next\n");
+    terminal_receive(d, elsewhere("g:trip", 4, "hm")); /* already shown with the page */
+    terminal_receive(d, elsewhere("g:trip", 5, "next"));
+    assert_recorded(&d->f, "-- g:trip --\n---- new ----\n00:00 #2 bob: hm\n00:00 #3 bob: hm\n00:00 #4 bob: hm\n"
+                           "00:00 #5 bob: next\n");
     bar_is(d, "");
-    assert_null(desk_type(d, "/open"));
-    told(&d->f, "(no unread messages)\n");
+    assert_null(terminal_type(d, "/open"));
+    assert_recorded(&d->f, "(no unread messages)\n");
 }
 
 /* Scripts receive the messages of every chat. */
-TEST_WITH(pipe_prints_messages_of_all_chats, desk_at_a_pipe, desk_stand_up)
+TEST_WITH(pipe_prints_messages_of_all_chats, terminal_setup_pipe, terminal_teardown)
 {
-    desk *d = *state;
-    desk_open_with_a_message(d);
-    desk_comes(d, elsewhere("g:trip", 2, "one"));
-    told(&d->f, "00:00 [g:trip] bob: one\n");
+    terminal *d = *state;
+    terminal_open_with_a_message(d);
+    terminal_receive(d, elsewhere("g:trip", 2, "one"));
+    assert_recorded(&d->f, "00:00 [g:trip] bob: one\n");
 }
 
-TEST_WITH(contact_list_waits_for_presence, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(contact_list_waits_for_presence, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     Client__Contact ann = CLIENT__CONTACT__INIT, bob = CLIENT__CONTACT__INIT, *list[] = { &ann, &bob };
     ann.user = "ann";
     bob.user = "bob";
@@ -173,40 +174,41 @@ TEST_WITH(contact_list_waits_for_presence, desk_at_a_terminal, desk_stand_up)
     Client__ContactList contacts = CLIENT__CONTACT_LIST__INIT;
     contacts.contacts = list;
     contacts.n_contacts = 2;
-    event(d, desk_type(d, "/contacts")->id, CLIENT__EVENT__BODY_CONTACTS, &contacts);
+    event(d, terminal_type(d, "/contacts")->id, CLIENT__EVENT__BODY_CONTACTS, &contacts);
     assert_int_equal(talk_people_turn(d->chat, 1000), 1000 + TALK_CHAT_PEOPLE_MS);
-    told(&d->f, "");
+    assert_recorded(&d->f, "");
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_AWAY, 0, "");
     assert_int_equal(talk_people_turn(d->chat, 1001), 1000 + TALK_CHAT_PEOPLE_MS);
     assert_int_equal(talk_people_turn(d->chat, 1000 + TALK_CHAT_PEOPLE_MS), MESH_NEVER);
-    told(&d->f, "  @ann\n  @bob  Bobby  (away)\n");
-    event(d, desk_type(d, "/contacts")->id, CLIENT__EVENT__BODY_CONTACTS, &contacts);
+    assert_recorded(&d->f, "  @ann\n  @bob  Bobby  (away)\n");
+    event(d, terminal_type(d, "/contacts")->id, CLIENT__EVENT__BODY_CONTACTS, &contacts);
     person_is(d, "ann", CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE, 0, "");
     assert_int_equal(talk_people_turn(d->chat, 9000), MESH_NEVER); /* presence is known for all contacts */
-    told(&d->f, "  @ann  (online)\n  @bob  Bobby  (away)\n");
+    assert_recorded(&d->f, "  @ann  (online)\n  @bob  Bobby  (away)\n");
 }
 
-TEST_WITH(contacts_are_added_and_removed, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(contacts_are_added_and_removed, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
-    const Client__Request *r = desk_type(d, "/contact @bob Bobby Brown");
+    terminal *d = *state;
+    const Client__Request *r = terminal_type(d, "/contact @bob Bobby Brown");
     assert_string_equal(r->contact_add->user, "bob");
     assert_string_equal(r->contact_add->name, "Bobby Brown");
-    desk_done(d, r->id);
-    r = desk_type(d, "/contact @bob off");
+    terminal_done(d, r->id);
+    r = terminal_type(d, "/contact @bob off");
     assert_string_equal(r->contact_remove->user, "bob");
-    desk_done(d, r->id);
-    assert_null(desk_type(d, "/contact bob"));
-    told(&d->f, "(contact added)\n(contact removed)\n! usage: /contact @user [NAME], or /contact @user off\n");
+    terminal_done(d, r->id);
+    assert_null(terminal_type(d, "/contact bob"));
+    assert_recorded(&d->f,
+                    "(contact added)\n(contact removed)\n! usage: /contact @user [NAME], or /contact @user off\n");
 }
 
-TEST_WITH(status_command_sets_the_status, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(status_command_sets_the_status, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
-    desk_comes(d, elsewhere("g:trip", 1, "x")); /* its timestamp sets the server clock to 0 */
-    d->f.told[0] = '\0';
+    terminal *d = *state;
+    terminal_receive(d, elsewhere("g:trip", 1, "x")); /* its timestamp sets the server clock to 0 */
+    d->f.recorded[0] = '\0';
     assert_int_equal(talk_chat_turn(d->chat, 1000), 1000 + TALK_CHAT_AWAY_MS);
-    const Client__Request *r = desk_type(d, "/status busy 2h at lunch");
+    const Client__Request *r = terminal_type(d, "/status busy 2h at lunch");
     assert_int_equal(r->status->show, CLIENT__STATUS_SHOW__STATUS_SHOW_BUSY);
     assert_int_equal(r->status->until_ms, 7200000);
     assert_string_equal(r->status->text, "at lunch");
@@ -216,19 +218,19 @@ TEST_WITH(status_command_sets_the_status, desk_at_a_terminal, desk_stand_up)
     changes.state_seq = 1;
     changes.status = &status;
     event(d, 0, CLIENT__EVENT__BODY_STATE, &changes);
-    desk_done(d, r->id);
+    terminal_done(d, r->id);
     bar_is(d, "you: busy, at lunch until 02:00  |  unread: g:trip 1");
-    r = desk_type(d, "/status auto 2 seats left"); /* 2 is not a duration */
+    r = terminal_type(d, "/status auto 2 seats left"); /* 2 is not a duration */
     assert_int_equal(r->status->until_ms, 0);
     assert_string_equal(r->status->text, "2 seats left");
-    assert_null(desk_type(d, "/status asleep"));
-    told(&d->f, "(status updated)\n! usage: /status auto|away|busy|invisible [30m|2h|3d] [TEXT]\n");
+    assert_null(terminal_type(d, "/status asleep"));
+    assert_recorded(&d->f, "(status updated)\n! usage: /status auto|away|busy|invisible [30m|2h|3d] [TEXT]\n");
 }
 
-TEST_WITH(visible_command_sets_presence_visibility, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(visible_command_sets_presence_visibility, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
-    const Client__Request *r = desk_type(d, "/visible contacts @bob @cat");
+    terminal *d = *state;
+    const Client__Request *r = terminal_type(d, "/visible contacts @bob @cat");
     assert_int_equal(r->audience->online->to, CLIENT__CIRCLE__CIRCLE_CONTACTS);
     assert_int_equal(r->audience->last_seen->to, CLIENT__CIRCLE__CIRCLE_CONTACTS);
     assert_int_equal(r->audience->last_seen->n_except, 2);
@@ -238,20 +240,21 @@ TEST_WITH(visible_command_sets_presence_visibility, desk_at_a_terminal, desk_sta
     changes.state_seq = 1;
     changes.audience = r->audience;
     event(d, 0, CLIENT__EVENT__BODY_STATE, &changes);
-    desk_done(d, r->id);
-    r = desk_type(d, "/visible known nobody");
+    terminal_done(d, r->id);
+    r = terminal_type(d, "/visible known nobody");
     assert_int_equal(r->audience->online->to, CLIENT__CIRCLE__CIRCLE_KNOWN);
     assert_int_equal(r->audience->last_seen->to, CLIENT__CIRCLE__CIRCLE_NOBODY);
-    assert_null(desk_type(d, "/visible"));
-    assert_null(desk_type(d, "/visible friends"));
-    told(&d->f,
-         "(visibility updated)\n(online status visible to: contacts; last seen visible to: contacts; with exceptions)\n"
-         "! usage: /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]\n");
+    assert_null(terminal_type(d, "/visible"));
+    assert_null(terminal_type(d, "/visible friends"));
+    assert_recorded(
+        &d->f,
+        "(visibility updated)\n(online status visible to: contacts; last seen visible to: contacts; with exceptions)\n"
+        "! usage: /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]\n");
 }
 
-TEST_WITH(push_command_lists_notifications_and_devices, desk_at_a_terminal, desk_stand_up)
+TEST_WITH(push_command_lists_notifications_and_devices, terminal_setup_tty, terminal_teardown)
 {
-    desk *d = *state;
+    terminal *d = *state;
     Client__RungDevice phone = CLIENT__RUNG_DEVICE__INIT, *devices[] = { &phone };
     phone.device = "phone";
     phone.platform = CLIENT__PUSH_PLATFORM__PUSH_PLATFORM_APNS;
@@ -268,16 +271,16 @@ TEST_WITH(push_command_lists_notifications_and_devices, desk_at_a_terminal, desk
     list.fates = fates;
     list.n_fates = 1;
     list.why = "lines";
-    event(d, desk_type(d, "/push")->id, CLIENT__EVENT__BODY_PUSHES, &list);
-    told(&d->f, "notifications:\n  00:00  phone  held until 00:01: quiet\npush devices:\n"
-                "  phone  apns org.app  registered 00:00, never notified, rejected 2 times since 00:00\n");
-    desk_open_with_a_message(d);
-    const Client__Request *r = desk_type(d, "/push #1");
+    event(d, terminal_type(d, "/push")->id, CLIENT__EVENT__BODY_PUSHES, &list);
+    assert_recorded(&d->f, "notifications:\n  00:00  phone  held until 00:01: quiet\npush devices:\n"
+                           "  phone  apns org.app  registered 00:00, never notified, rejected 2 times since 00:00\n");
+    terminal_open_with_a_message(d);
+    const Client__Request *r = terminal_type(d, "/push #1");
     assert_string_equal(r->pushes->chat, CHAT);
     assert_int_equal(r->pushes->seq, 1);
     list.n_fates = list.n_devices = 0;
     list.why = "read";
     event(d, r->id, CLIENT__EVENT__BODY_PUSHES, &list);
-    assert_null(desk_type(d, "/push 1"));
-    told(&d->f, "(the user read the message before the notification was due)\n! usage: /push [#N]\n");
+    assert_null(terminal_type(d, "/push 1"));
+    assert_recorded(&d->f, "(the user read the message before the notification was due)\n! usage: /push [#N]\n");
 }

@@ -9,9 +9,9 @@
 #include "tests/fixtures/test.h"
 
 /* The expected content of every log below. Each line has the user's first nick, the current nick and the text. */
-#define TOLD "ann ann: hello\nbob bob: hi there\nann ann * waves\nann ann_away =\nann ann_away: back soon\n"
+#define EXPECTED "ann ann: hello\nbob bob: hi there\nann ann * waves\nann ann_away =\nann ann_away: back soon\n"
 
-static void assert_told(const char *log, size_t size, const char *want)
+static void assert_entries(const char *log, size_t size, const char *want)
 {
     char got[2000] = "", why[300] = "";
     size_t n = 0;
@@ -62,7 +62,7 @@ static const char *const forms[] = {
 TEST(all_log_formats_give_the_same_entries)
 {
     for (size_t i = 0; i < FORMS; i++) {
-        assert_told(forms[i], strlen(forms[i]), TOLD);
+        assert_entries(forms[i], strlen(forms[i]), EXPECTED);
     }
 }
 
@@ -104,7 +104,7 @@ TEST(line_endings_boms_and_utf16_are_accepted)
     for (size_t i = 0; i < FORMS; i++) {
         for (size_t w = 0; w < sizeof ways / sizeof *ways; w++) {
             size_t n = save_as(forms[i], ways[w].bom, ways[w].size, ways[w].end, ways[w].high, out);
-            assert_told(out, n, TOLD);
+            assert_entries(out, n, EXPECTED);
         }
     }
 }
@@ -139,7 +139,7 @@ TEST(latin_1_is_accepted_where_it_is_unambiguous)
     for (size_t i = 0; i < sizeof western / sizeof *western; i++) {
         snprintf(log, sizeof log, "[09:14] <ann> h\xc3\xa9\n[09:15] <ann> %s\n", western[i][0]);
         snprintf(want, sizeof want, "ann ann: h\xc3\xa9\nann ann: %s\n", western[i][1]);
-        assert_told(log, strlen(log), want);
+        assert_entries(log, strlen(log), want);
     }
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         talk_irc_log read;

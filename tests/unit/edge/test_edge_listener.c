@@ -15,7 +15,7 @@
 #include "edge/listener.h"
 #include "tests/fixtures/test.h"
 
-#define ROOM 10
+#define CAPACITY 10
 #define CALLS 40
 #define WAIT_MS 20000 /* timeout for waits */
 
@@ -26,7 +26,7 @@ typedef struct fixture {
     edge_http_static *http;
     edge_listener *full, *other;
     int port;
-    int silent[ROOM]; /* idle connections that fill the edge */
+    int silent[CAPACITY]; /* idle connections that fill the edge */
 } fixture;
 
 static edge_listener *listen_on(fixture *f, int port, size_t max)
@@ -91,7 +91,7 @@ static int setup(void **state)
     memset(f, 0, sizeof *f);
     assert_int_equal(uv_loop_init(&f->uv), 0);
     assert_int_equal(edge_http_static_new("", &f->http), MESH_OK);
-    f->full = listen_on(f, 0, ROOM);
+    f->full = listen_on(f, 0, CAPACITY);
     f->port = edge_listener_port(f->full);
     *state = f;
     return 0;
@@ -111,7 +111,7 @@ static int teardown(void **state)
 
 static void fill(fixture *f)
 {
-    for (int i = 0; i < ROOM; i++) {
+    for (int i = 0; i < CAPACITY; i++) {
         f->silent[i] = dial(f);
         assert_true(f->silent[i] >= 0);
     }
@@ -141,7 +141,7 @@ TEST_WITH(backlog_of_a_full_edge_gets_503, setup, teardown)
 {
     fixture *f = *state;
     int late[CALLS];
-    for (int i = 0; i < ROOM; i++) {
+    for (int i = 0; i < CAPACITY; i++) {
         f->silent[i] = dial(f);
     }
     for (int i = 0; i < CALLS; i++) {

@@ -44,7 +44,7 @@ static place *begin(world *w)
     return p;
 }
 
-static void name(const place *p, int message)
+static void add_reference(const place *p, int message)
 {
     edge_media_use use = { .id = ID, .chat = { "default/c1" }, .sender = { "default/alice" } };
     snprintf(use.client_msg_id, sizeof use.client_msg_id, "%d", message);
@@ -59,12 +59,12 @@ static place *begin_with_file(world *w)
     const edge_media_dir *dir = edge_media_get_dir(p->media);
     assert_int_equal(edge_media_dir_begin(dir, ID, 0, &part), MESH_OK);
     assert_int_equal(edge_media_dir_finish(dir, ID, &part), MESH_OK);
-    name(p, 0);
+    add_reference(p, 0);
     return p;
 }
 
 /* Runs turns until the edge sends a request or has scanned all subdirectories. Returns the number of requests. */
-static size_t day(world *w, place *p, mesh_time now)
+static size_t run_scan(world *w, place *p, mesh_time now)
 {
     for (int i = 0; i < 2 * EDGE_MEDIA_SHELVES + 2; i++) {
         (void)edge_media_gc_turn(p->keep, now);
@@ -78,7 +78,7 @@ static size_t day(world *w, place *p, mesh_time now)
 }
 
 /* Responds to all requests that only message `stored` exists. With -1, no message exists. */
-static void tell(world *w, place *p, int stored, mesh_time now)
+static void respond(world *w, place *p, int stored, mesh_time now)
 {
     for (size_t i = 0; i < w->n_sent; i++) {
         const Mesh__Msg *asked = w->sent[i].msg;
@@ -88,7 +88,7 @@ static void tell(world *w, place *p, int stored, mesh_time now)
         word.named = atoi(asked->file_ask->client_msg_id) == stored;
         MESH_MSG(msg, FILE_NAMED, file_named, &word);
         msg.corr = asked->corr;
-        mesh_says(w, ROUTER1, &msg);
+        feed_mesh(w, ROUTER1, &msg);
     }
     (void)edge_media_gc_turn(p->keep, now);
     uv_run(&p->uv, UV_RUN_ONCE);
@@ -114,11 +114,11 @@ EDGE_TEST(file_is_deleted_days_after_its_message)
     bool named[] = { true, false, false, false, false };
     for (size_t i = 0; i < sizeof named / sizeof *named; i++, now.wall += DAY, now.mono += DAY) {
         assert_true(is_there(p));
-        assert_int_equal(day(w, p, now), 1);
-        tell(w, p, named[i] ? 0 : -1, (mesh_time){ now.mono + 1, now.wall });
+        assert_int_equal(run_scan(w, p, now), 1);
+        respond(w, p, named[i] ? 0 : -1, (mesh_time){ now.mono + 1, now.wall });
     }
     assert_false(is_there(p));
-    assert_int_equal(day(w, p, now), 0);
+    assert_int_equal(run_scan(w, p, now), 0);
 }
 
 /* For example, a widely forwarded image. It is kept while any message references it. */
@@ -128,7 +128,7 @@ EDGE_TEST(shared_file_is_deleted_after_its_last_message)
     enum { ALL = 3 * EDGE_MEDIA_USES + 5 };
     place *p = begin_with_file(w);
     for (int i = 1; i < ALL; i++) {
-        name(p, i);
+        add_reference(p, i);
     }
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
     static const int stored[] = { ALL - 1, 100, -1, -1, -1, -1 };
@@ -136,9 +136,9 @@ EDGE_TEST(shared_file_is_deleted_after_its_last_message)
     for (size_t i = 0; i < sizeof stored / sizeof *stored; i++, now.wall += DAY, now.mono += DAY) {
         assert_true(is_there(p));
         size_t n = 0;
-        for (size_t more = day(w, p, now); more > 0; more = edge_collect(w)) {
+        for (size_t more = run_scan(w, p, now); more > 0; more = edge_collect(w)) {
             n += more;
-            tell(w, p, stored[i], (mesh_time){ now.mono + 1, now.wall });
+            respond(w, p, stored[i], (mesh_time){ now.mono + 1, now.wall });
         }
         assert_int_equal(n, asked[i]);
     }
@@ -152,16 +152,16 @@ EDGE_TEST(clock_jump_deletes_nothing_for_three_days)
     assert_int_equal(mesh_conf_set(w->conf, "media.keep_days", "30"), MESH_OK);
     place *p = begin_with_file(w);
     mesh_time now = { .mono = w->now.mono + 1, .wall = edge_media_id_made(ID) };
-    assert_int_equal(day(w, p, now), 0);
+    assert_int_equal(run_scan(w, p, now), 0);
     for (int i = 0; i < 3; i++) {
         now = (mesh_time){ now.mono + DAY, now.wall + (i == 0 ? 365 : 1) * DAY };
-        if (day(w, p, now) > 0) {
-            tell(w, p, 0, now);
+        if (run_scan(w, p, now) > 0) {
+            respond(w, p, 0, now);
         }
         assert_true(is_there(p));
     }
     now = (mesh_time){ now.mono + 2 * DAY, now.wall + 2 * DAY };
-    assert_int_equal(day(w, p, now), 0);
+    assert_int_equal(run_scan(w, p, now), 0);
     assert_false(is_there(p)); /* the jump is now trusted */
 }
 
@@ -172,13 +172,13 @@ EDGE_TEST(file_is_kept_if_the_store_does_not_respond)
     place *p = begin_with_file(w);
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
     for (int i = 0; i < 6; i++, now.wall += DAY, now.mono += DAY) {
-        assert_int_equal(day(w, p, now), 1);
+        assert_int_equal(run_scan(w, p, now), 1);
         (void)edge_media_gc_turn(p->keep, (mesh_time){ now.mono + EDGE_MEDIA_ASK_MS + DAY, now.wall });
         uv_run(&p->uv, UV_RUN_ONCE);
     }
     assert_true(is_there(p));
     now.wall -= DAY;
-    assert_int_equal(day(w, p, now), 0); /* the file is not checked again until the next day */
+    assert_int_equal(run_scan(w, p, now), 0); /* the file is not checked again until the next day */
 }
 
 /* Stalls the scan: each subdirectory gets a file whose usage record is a FIFO without a writer. */
@@ -246,10 +246,10 @@ EDGE_TEST(new_file_uses_the_shared_clock_if_the_local_one_is_behind)
     (void)edge_media_gc_turn(p->keep, w->now);
     uv_run(&p->uv, UV_RUN_ONCE);
     w->now.mono += 5000;
-    says(w, alice, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
-    const char *heard = strstr(hears(w, alice), "parley:");
-    assert_non_null(heard);
-    snprintf(ref, sizeof ref, "%s", heard);
+    send_json(w, alice, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
+    const char *output = strstr(read_output(w, alice), "parley:");
+    assert_non_null(output);
+    snprintf(ref, sizeof ref, "%s", output);
     assert_true(edge_media_ref_id(ref, id));
     assert_int_equal(edge_media_id_made(id) / 1000, (now + 5000) / 1000);
 }

@@ -86,7 +86,7 @@ static backend *begin(world *w)
 static bool allows(backend *b, edge_session_id id, const char *answer)
 {
     b->answer = answer;
-    says(b->w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"body\":\"hi\"}");
+    send_json(b->w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"body\":\"hi\"}");
     mesh_loop_run(b->loop);
     bool passed = edge_collect(b->w) == 1 && b->w->sent[0].msg->body_case == MESH__MSG__BODY_SEND;
     if (passed) {

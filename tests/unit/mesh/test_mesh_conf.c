@@ -31,7 +31,7 @@ static mesh_err load(mesh_conf *conf, const char *text)
     return load_bytes(conf, text, strlen(text));
 }
 
-static void refused(const char *text, const char *reason)
+static void assert_rejected(const char *text, const char *reason)
 {
     mesh_conf *conf = mesh_conf_new();
     mesh_err err = load(conf, text);
@@ -149,9 +149,9 @@ TEST(config_with_bom_and_crlf_is_accepted)
     free(got);
     mesh_conf_destroy(&conf);
     mesh_conf_destroy(&same);
-    refused("\xff\xfe"
-            "c",
-            "UTF-16");
+    assert_rejected("\xff\xfe"
+                    "c",
+                    "UTF-16");
 }
 
 TEST(whitespace_comments_and_line_endings_are_ignored)
@@ -225,57 +225,58 @@ TEST(dump_round_trips)
 
 TEST(unknown_and_duplicate_keys_are_rejected)
 {
-    refused(KEY "edge\n    prot = 80\n", "edge.prot: unknown setting");
-    refused(KEY "egde\n    port = 80\n", "egde.port: unknown setting");
-    refused(KEY "edge\n    port = 80\n    port = 81\n", "edge.port: given twice");
-    refused(KEY "edge\n    port = 80\nedge\n    rate = 81\n", "section edge given twice");
-    refused(KEY "edge = 5\n", "edge: a section cannot have a value");
-    refused(KEY "edge\n    port = 80\n        deep = 1\n", "edge.port: a setting cannot have indented lines below it");
-    refused(KEY "node\n    a\n        role = edge\n        colour = red\n", "node a: colour: unknown key");
-    refused(KEY "node\n    a\n        role = edge\n        role = edge\n", "node a: role given twice");
-    refused(KEY "node\n    a\n        role = edge\n    a\n        role = edge\n",
-            "node a: another node has the same name, public_key or endpoint");
+    assert_rejected(KEY "edge\n    prot = 80\n", "edge.prot: unknown setting");
+    assert_rejected(KEY "egde\n    port = 80\n", "egde.port: unknown setting");
+    assert_rejected(KEY "edge\n    port = 80\n    port = 81\n", "edge.port: given twice");
+    assert_rejected(KEY "edge\n    port = 80\nedge\n    rate = 81\n", "section edge given twice");
+    assert_rejected(KEY "edge = 5\n", "edge: a section cannot have a value");
+    assert_rejected(KEY "edge\n    port = 80\n        deep = 1\n",
+                    "edge.port: a setting cannot have indented lines below it");
+    assert_rejected(KEY "node\n    a\n        role = edge\n        colour = red\n", "node a: colour: unknown key");
+    assert_rejected(KEY "node\n    a\n        role = edge\n        role = edge\n", "node a: role given twice");
+    assert_rejected(KEY "node\n    a\n        role = edge\n    a\n        role = edge\n",
+                    "node a: another node has the same name, public_key or endpoint");
 }
 
 TEST(invalid_values_are_rejected)
 {
-    refused(KEY "edge\n    port = 65536\n", "'65536' is not a number from 0 to 65535");
-    refused(KEY "edge\n    port = -1\n", "is not a number");
-    refused(KEY "edge\n    port = 80x\n", "is not a number");
-    refused(KEY "edge\n    port =\n", "is not a number");
-    refused(KEY "edge\n    port = 99999999999999999999999\n", "is not a number");
-    refused(KEY "log\n    level = loud\n", "log.level: 'loud' must be");
-    refused("cluster\n    hash_key = \"00\"\n", "cluster.hash_key: must be 32 hex digits");
-    refused("cluster\n    hash_key = \"0001020304050607g8090a0b0c0d0e0f\"\n", "must be 32 hex digits");
-    refused("edge\n    port = 80\n", "cluster.hash_key is missing");
-    refused(KEY "    tenants = \"Default\"\n", "is not a list of tenant names");
-    refused(KEY "    tenants = \"\"\n", "is not a list of tenant names");
-    refused(KEY "    name = \"my cluster\"\n", "cluster.name");
-    refused(KEY "node\n    A\n        role = edge\n", "node A: name is 1 to 32");
-    refused(KEY "node\n    a\n        role = king\n", "node a: role: invalid value");
-    refused(KEY "node\n    a\n        public_key = \"short\"\n", "node a: role is missing");
-    refused(KEY "node\n    a\n        role = edge\n        public_key = \"short\"\n", "40 z85 characters");
-    refused(KEY "node\n    a\n        role = edge\n        endpoint = tcp://h:1\n",
-            "routers and stores have an endpoint");
-    refused(KEY "node\n    a\n        role = store\n", "routers and stores have an endpoint");
-    refused(KEY "node\n    a\n        role = store\n        endpoint = http://h\n", "tcp:// or inproc://");
-    refused(KEY "node\n    a\n        role = store\n        shard = -1\n", "node a: shard: invalid value");
-    refused(KEY "node\n    a\n        role = edge\n        url = chat.example\n", "only edges have url");
-    refused(KEY "node\n    a\n        role = edge\n        region = \"EU west\"\n", "only edges have url");
-    refused(KEY "node\n    a\n        role = operator\n        region = eu\n", "only edges have url");
+    assert_rejected(KEY "edge\n    port = 65536\n", "'65536' is not a number from 0 to 65535");
+    assert_rejected(KEY "edge\n    port = -1\n", "is not a number");
+    assert_rejected(KEY "edge\n    port = 80x\n", "is not a number");
+    assert_rejected(KEY "edge\n    port =\n", "is not a number");
+    assert_rejected(KEY "edge\n    port = 99999999999999999999999\n", "is not a number");
+    assert_rejected(KEY "log\n    level = loud\n", "log.level: 'loud' must be");
+    assert_rejected("cluster\n    hash_key = \"00\"\n", "cluster.hash_key: must be 32 hex digits");
+    assert_rejected("cluster\n    hash_key = \"0001020304050607g8090a0b0c0d0e0f\"\n", "must be 32 hex digits");
+    assert_rejected("edge\n    port = 80\n", "cluster.hash_key is missing");
+    assert_rejected(KEY "    tenants = \"Default\"\n", "is not a list of tenant names");
+    assert_rejected(KEY "    tenants = \"\"\n", "is not a list of tenant names");
+    assert_rejected(KEY "    name = \"my cluster\"\n", "cluster.name");
+    assert_rejected(KEY "node\n    A\n        role = edge\n", "node A: invalid node: the name must be 1 to 32");
+    assert_rejected(KEY "node\n    a\n        role = king\n", "node a: role: invalid value");
+    assert_rejected(KEY "node\n    a\n        public_key = \"short\"\n", "node a: role is missing");
+    assert_rejected(KEY "node\n    a\n        role = edge\n        public_key = \"short\"\n", "40 z85 characters");
+    assert_rejected(KEY "node\n    a\n        role = edge\n        endpoint = tcp://h:1\n",
+                    "routers, stores and push nodes need an endpoint");
+    assert_rejected(KEY "node\n    a\n        role = store\n", "routers, stores and push nodes need an endpoint");
+    assert_rejected(KEY "node\n    a\n        role = store\n        endpoint = http://h\n", "tcp:// or inproc://");
+    assert_rejected(KEY "node\n    a\n        role = store\n        shard = -1\n", "node a: shard: invalid value");
+    assert_rejected(KEY "node\n    a\n        role = edge\n        url = chat.example\n", "only edges may have url");
+    assert_rejected(KEY "node\n    a\n        role = edge\n        region = \"EU west\"\n", "only edges may have url");
+    assert_rejected(KEY "node\n    a\n        role = operator\n        region = eu\n", "only edges may have url");
 }
 
 TEST(syntax_error_reports_its_line)
 {
-    refused(KEY "edge\n  port = 80\n", ":4: indent by 4 spaces, or by a tab");
-    refused(KEY "edge\n    port 80\n", ":4: missing =");
-    refused(KEY "edge\n    port: 80\n", ":4: missing =");
-    refused(KEY "[edge]\n    port = 80\n", ":3: write a section name without brackets");
-    refused(KEY "edge\n    \"port\" = 80\n", ":4: a line must begin with a name");
-    refused(KEY "log\n    level = \"info\n", ":4: missing closing quote");
-    refused(KEY "log\n    level = \"info\" please\n", ":4: unexpected text after");
-    refused(KEY "edge\n            port = 80\n", ":4: indented too far");
-    refused(KEY "\r\nedge\r\n  port = 80\r\n", ":5: indent by");
+    assert_rejected(KEY "edge\n  port = 80\n", ":4: indent by 4 spaces, or by a tab");
+    assert_rejected(KEY "edge\n    port 80\n", ":4: missing =");
+    assert_rejected(KEY "edge\n    port: 80\n", ":4: missing =");
+    assert_rejected(KEY "[edge]\n    port = 80\n", ":3: write a section name without brackets");
+    assert_rejected(KEY "edge\n    \"port\" = 80\n", ":4: a line must begin with a name");
+    assert_rejected(KEY "log\n    level = \"info\n", ":4: missing closing quote");
+    assert_rejected(KEY "log\n    level = \"info\" please\n", ":4: unexpected text after");
+    assert_rejected(KEY "edge\n            port = 80\n", ":4: indented too far");
+    assert_rejected(KEY "\r\nedge\r\n  port = 80\r\n", ":5: indent by");
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load_bytes(conf, "edge\n    port\0 = 1\n", 18), MESH_MALFORMED);
     assert_non_null(strstr(why, ":2: NUL byte"));
@@ -284,7 +285,7 @@ TEST(syntax_error_reports_its_line)
     memset(text, 'x', sizeof text);
     memcpy(text, "edge\n", 5);
     text[sizeof text - 1] = '\0';
-    refused(text, ":2: line too long");
+    assert_rejected(text, ":2: line too long");
     conf = mesh_conf_new();
     assert_int_equal(mesh_conf_load(conf, "/nonexistent/parley.zpl", why, sizeof why), MESH_IO);
     assert_non_null(strstr(why, "No such file"));
@@ -301,7 +302,7 @@ TEST(environment_overrides_the_file)
     assert_int_equal(mesh_conf_int(conf, "edge.max_sockets_per_address"), 7);
     unsetenv("PARLEY_EDGE_MAX_SOCKETS_PER_ADDRESS");
     setenv("PARLEY_EDGE_PORT", "many", 1);
-    refused(KEY, "PARLEY_EDGE_PORT: 'many' is not a number");
+    assert_rejected(KEY, "PARLEY_EDGE_PORT: 'many' is not a number");
     unsetenv("PARLEY_EDGE_PORT");
     setenv("PARLEY_CLUSTER_HASH_KEY", "ff0102030405060708090a0b0c0d0e0f", 1);
     assert_int_equal(load(conf, "edge\n    port = 80\n"), MESH_OK);
@@ -371,35 +372,35 @@ TEST(file_and_value_sizes_are_limited)
 
 TEST(invalid_webhooks_are_rejected)
 {
-    refused(KEY "hook\n    a\n        url = \"ftp://x\"\n" HOOK,
-            "url (http:// or https://) and secret_file are required");
-    refused(KEY "hook\n    a\n        url = \"https:///x\"\n" HOOK,
-            "url (http:// or https://) and secret_file are required");
-    refused(KEY "hook\n    A\n        url = \"https://x\"\n" HOOK, "the name must be 1 to");
-    refused(KEY "hook\n    a\n" HOOK, "url (http:// or https://) and secret_file are required");
-    refused(KEY "hook\n    a\n        url = \"https://x\"\n        events = read\n",
-            "url (http:// or https://) and secret_file are required");
-    refused(KEY "hook\n    a\n        events = \"read all\"\n",
-            "events: invalid value: expected a space-separated list from `message changed joined");
-    refused(KEY "hook\n    a\n        events = \"\"\n", "events: invalid value");
-    refused(KEY "hook\n    a\n        when = now\n", "when: unknown key");
-    refused(KEY "hook\n    a\n        url = \"https://x\"\n" HOOK "    a\n        url = \"https://x\"\n" HOOK,
-            "has the same name");
-    refused(KEY "hook\n    a\n        before_default = maybe\n", "before_default: invalid value");
-    refused(KEY "hook\n    a\n        before_ms = 49\n", "before_ms: invalid value");
-    refused(KEY "hook\n    a\n        before_ms = 5001\n", "before_ms: invalid value");
-    refused(KEY "hook\n    a\n        undelivered = -60\n", "undelivered: invalid value");
-    refused(KEY "hook\n    a\n        undelivered = 60s\n",
-            "undelivered: invalid value: expected 10 to 2592000 seconds");
-    refused(KEY "hook\n    a\n        tenant = \"a b\"\n", "tenant: invalid value");
-    refused(KEY "hook\n    a\n        tenant = acme\n" BEFORE,
-            "url (http:// or https://) and secret_file are required");
-    refused(KEY "hook\n    a\n        url = \"https://x\"\n        before_default = allow\n" HOOK,
-            "url (http:// or https://) and secret_file are required");
-    refused(KEY "hook\n    a\n" BEFORE "    b\n" BEFORE, "also sets before_default");
+    assert_rejected(KEY "hook\n    a\n        url = \"ftp://x\"\n" HOOK,
+                    "url (http:// or https://) and secret_file are required");
+    assert_rejected(KEY "hook\n    a\n        url = \"https:///x\"\n" HOOK,
+                    "url (http:// or https://) and secret_file are required");
+    assert_rejected(KEY "hook\n    A\n        url = \"https://x\"\n" HOOK, "the name must be 1 to");
+    assert_rejected(KEY "hook\n    a\n" HOOK, "url (http:// or https://) and secret_file are required");
+    assert_rejected(KEY "hook\n    a\n        url = \"https://x\"\n        events = read\n",
+                    "url (http:// or https://) and secret_file are required");
+    assert_rejected(KEY "hook\n    a\n        events = \"read all\"\n",
+                    "events: invalid value: expected a space-separated list from `message changed joined");
+    assert_rejected(KEY "hook\n    a\n        events = \"\"\n", "events: invalid value");
+    assert_rejected(KEY "hook\n    a\n        when = now\n", "when: unknown key");
+    assert_rejected(KEY "hook\n    a\n        url = \"https://x\"\n" HOOK "    a\n        url = \"https://x\"\n" HOOK,
+                    "has the same name");
+    assert_rejected(KEY "hook\n    a\n        before_default = maybe\n", "before_default: invalid value");
+    assert_rejected(KEY "hook\n    a\n        before_ms = 49\n", "before_ms: invalid value");
+    assert_rejected(KEY "hook\n    a\n        before_ms = 5001\n", "before_ms: invalid value");
+    assert_rejected(KEY "hook\n    a\n        undelivered = -60\n", "undelivered: invalid value");
+    assert_rejected(KEY "hook\n    a\n        undelivered = 60s\n",
+                    "undelivered: invalid value: expected 10 to 2592000 seconds");
+    assert_rejected(KEY "hook\n    a\n        tenant = \"a b\"\n", "tenant: invalid value");
+    assert_rejected(KEY "hook\n    a\n        tenant = acme\n" BEFORE,
+                    "url (http:// or https://) and secret_file are required");
+    assert_rejected(KEY "hook\n    a\n        url = \"https://x\"\n        before_default = allow\n" HOOK,
+                    "url (http:// or https://) and secret_file are required");
+    assert_rejected(KEY "hook\n    a\n" BEFORE "    b\n" BEFORE, "also sets before_default");
     char text[4096] = KEY "hook\n";
     for (size_t i = 0, n = strlen(text); i <= MESH_HOOKS_MAX; i++) {
         n += (size_t)snprintf(text + n, sizeof text - n, "    h%zu\n        url = \"https://x\"\n%s", i, HOOK);
     }
-    refused(text, "more than 8 webhooks");
+    assert_rejected(text, "more than 8 webhooks");
 }

@@ -35,7 +35,7 @@ static void collect(void *arg, const char *what)
     (void)snprintf(problems + n, sizeof problems - n, "%s\n", what);
 }
 
-static void checked(const char *text, const char *expected)
+static void assert_problems(const char *text, const char *expected)
 {
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load(conf, text), MESH_OK);
@@ -88,22 +88,23 @@ TEST(hint_port_conflict_is_reported)
 
 TEST(incomplete_cluster_is_reported)
 {
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS, "");
-    checked(KEY, "node: the cluster has no nodes\n");
-    checked(KEY "node\n" EDGE, "node: the cluster has no store\n"
-                               "node: the cluster has no router\n"
-                               "edge.token_key_file: not set; edges need it, or a JWK Set, to verify tokens\n");
-    checked(KEY "node\n" ROUTER STORE("store1", "0"), "node: the cluster has no edge\n");
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") STORE("store2", "0") TOKENS,
-            "node store1: shard 0 has 2 stores; a shard must have 1, 3 or 5\n");
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "1") TOKENS,
-            "node: no store has shard 0, which is required to store the ring\n");
-    checked(KEY "node\n" EDGE ROUTER "    store1\n        role = store\n        endpoint = tcp://127.0.0.1:1\n" TOKENS,
-            "node router1: has an inproc endpoint, but node store1 has a tcp endpoint; all nodes must use the same "
-            "transport\n"
-            "node edge1: public_key is missing; it is required because tcp links are encrypted\n"
-            "node router1: public_key is missing; it is required because tcp links are encrypted\n"
-            "node store1: public_key is missing; it is required because tcp links are encrypted\n");
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS, "");
+    assert_problems(KEY, "node: the cluster has no nodes\n");
+    assert_problems(KEY "node\n" EDGE, "node: the cluster has no store\n"
+                                       "node: the cluster has no router\n"
+                                       "edge.token_key_file: not set; edges need it, or a JWK Set, to verify tokens\n");
+    assert_problems(KEY "node\n" ROUTER STORE("store1", "0"), "node: the cluster has no edge\n");
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") STORE("store2", "0") TOKENS,
+                    "node store1: shard 0 has 2 stores; a shard must have 1, 3 or 5\n");
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "1") TOKENS,
+                    "node: no store has shard 0, which is required to store the ring\n");
+    assert_problems(
+        KEY "node\n" EDGE ROUTER "    store1\n        role = store\n        endpoint = tcp://127.0.0.1:1\n" TOKENS,
+        "node router1: has an inproc endpoint, but node store1 has a tcp endpoint; all nodes must use the same "
+        "transport\n"
+        "node edge1: public_key is missing; it is required because tcp links are encrypted\n"
+        "node router1: public_key is missing; it is required because tcp links are encrypted\n"
+        "node store1: public_key is missing; it is required because tcp links are encrypted\n");
 }
 
 TEST(unreachable_endpoints_are_reported)
@@ -168,7 +169,7 @@ TEST(webhooks_require_a_push_node)
 #define HOOK                                                                                                           \
     "hook\n    app\n        url = \"http://backend.test/\"\n        secret_file = key\n        events = message\n"
     /* `parley serve` has a built-in push node */
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, "");
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, "");
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(
         load(conf, KEY "node\n" EDGE "    store1\n        role = store\n        endpoint = tcp://10.0.0.1:1\n" HOOK),
@@ -182,21 +183,21 @@ TEST(webhooks_require_a_push_node)
 TEST(a_shard_has_one_three_or_five_stores)
 {
 #define REST KEY "node\n" EDGE ROUTER
-    checked(REST THREE("s1", "s2", "s3", "0") TOKENS, "");
-    checked(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") STORE("s5", "0") TOKENS, "");
-    checked(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") TOKENS,
-            "node s1: shard 0 has 4 stores; a shard must have 1, 3 or 5\n");
-    checked(REST THREE("s1", "s2", "s3", "0") THREE("s4", "s5", "s6", "0") TOKENS,
-            "node s1: shard 0 has 6 stores; a shard must have 1, 3 or 5\n");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") TOKENS, "");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") STORE("s5", "0") TOKENS, "");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") TOKENS,
+                    "node s1: shard 0 has 4 stores; a shard must have 1, 3 or 5\n");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") THREE("s4", "s5", "s6", "0") TOKENS,
+                    "node s1: shard 0 has 6 stores; a shard must have 1, 3 or 5\n");
     /* shards may differ in size and appear in any order */
-    checked(REST STORE("s1", "1") THREE("s2", "s3", "s4", "0") TOKENS, "");
-    checked(REST STORE("s1", "0") STORE("s2", "1") STORE("s3", "1") TOKENS,
-            "node s2: shard 1 has 2 stores; a shard must have 1, 3 or 5\n");
-    checked(REST STORE("s1", "0") THREE("s2", "s3", "s4", "2") TOKENS,
-            "node s2: has shard 2, but no store has shard 1; number shards from 0 without gaps\n");
-    checked(REST STORE("s1", "4000") TOKENS, "node: no store has shard 0, which is required to store the ring\n"
-                                             "node s1: has shard 4000, but no store has shard 3999; "
-                                             "number shards from 0 without gaps\n");
+    assert_problems(REST STORE("s1", "1") THREE("s2", "s3", "s4", "0") TOKENS, "");
+    assert_problems(REST STORE("s1", "0") STORE("s2", "1") STORE("s3", "1") TOKENS,
+                    "node s2: shard 1 has 2 stores; a shard must have 1, 3 or 5\n");
+    assert_problems(REST STORE("s1", "0") THREE("s2", "s3", "s4", "2") TOKENS,
+                    "node s2: has shard 2, but no store has shard 1; number shards from 0 without gaps\n");
+    assert_problems(REST STORE("s1", "4000") TOKENS, "node: no store has shard 0, which is required to store the ring\n"
+                                                     "node s1: has shard 4000, but no store has shard 3999; "
+                                                     "number shards from 0 without gaps\n");
 }
 
 TEST(stores_are_found_by_shard)
@@ -221,17 +222,18 @@ TEST(stores_are_found_by_shard)
 /* Each of these would prevent an edge from starting, or make it misbehave silently. */
 TEST(conflicting_settings_are_reported)
 {
-    checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");
-    checked(ALL TOKENS "media\n    s3_url = \"b.s3.example\"\n", "media.s3_url: must begin with https:// or http://\n");
-    checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n    dir = \"/x\"\n",
-            "media.dir: media.s3_url is also set; set only one of them\n");
-    checked(ALL "edge\n    token_jwks_url = \"http://id.example/keys\"\n",
-            "edge.token_jwks_url: must begin with https://\n");
-    checked(ALL TOKENS "    proxy_protocol = on\n",
-            "edge.proxy_protocol: is on, but edge.trusted_proxies is empty; list your proxies there\n");
-    checked(ALL TOKENS "    proxy_protocol = on\n    trusted_proxies = 127.0.0.1\n", "");
-    checked(KEY "    accounts = on\nnode\n" EDGE ROUTER STORE("s1", "0") "edge\n    token_jwks_file = \"/x\"\n",
-            "edge.token_key_file: not set; cluster.accounts needs it to issue tokens at login\n");
+    assert_problems(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");
+    assert_problems(ALL TOKENS "media\n    s3_url = \"b.s3.example\"\n",
+                    "media.s3_url: must begin with https:// or http://\n");
+    assert_problems(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n    dir = \"/x\"\n",
+                    "media.dir: media.s3_url is also set; set only one of them\n");
+    assert_problems(ALL "edge\n    token_jwks_url = \"http://id.example/keys\"\n",
+                    "edge.token_jwks_url: must begin with https://\n");
+    assert_problems(ALL TOKENS "    proxy_protocol = on\n",
+                    "edge.proxy_protocol: is on, but edge.trusted_proxies is empty; list your proxies there\n");
+    assert_problems(ALL TOKENS "    proxy_protocol = on\n    trusted_proxies = 127.0.0.1\n", "");
+    assert_problems(KEY "    accounts = on\nnode\n" EDGE ROUTER STORE("s1", "0") "edge\n    token_jwks_file = \"/x\"\n",
+                    "edge.token_key_file: not set; cluster.accounts needs it to issue tokens at login\n");
 }
 
 TEST(misspelled_environment_variables_are_reported)

@@ -55,7 +55,7 @@ TEST(tenant_limits_override_the_global_ones)
     mesh_conf_destroy(&again);
 }
 
-static void refused(const char *text, const char *reason)
+static void assert_rejected(const char *text, const char *reason)
 {
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load(conf, text), MESH_MALFORMED);
@@ -67,14 +67,14 @@ static void refused(const char *text, const char *reason)
 
 TEST(invalid_tenant_limits_are_rejected)
 {
-    refused(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
-    refused(ACME "        sockets = 0\n", "tenant acme: sockets: invalid value");
-    refused(ACME "        rate = -1\n", "tenant acme: rate: invalid value");
-    refused(ACME "        lookups = 199\n", "tenant acme: lookups: invalid value");
-    refused(ACME "        user_mib = 5 MiB\n", "tenant acme: user_mib: invalid value");
-    refused(ACME "        rate = 1\n        rate = 2\n", "tenant acme: rate: given twice");
-    refused(ACME "        rate = 1\n    acme\n        rate = 2\n", "tenant acme given twice");
-    refused(KEY "tenant\n    Acme\n        rate = 1\n", "invalid tenant name");
+    assert_rejected(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
+    assert_rejected(ACME "        sockets = 0\n", "tenant acme: sockets: invalid value");
+    assert_rejected(ACME "        rate = -1\n", "tenant acme: rate: invalid value");
+    assert_rejected(ACME "        lookups = 199\n", "tenant acme: lookups: invalid value");
+    assert_rejected(ACME "        user_mib = 5 MiB\n", "tenant acme: user_mib: invalid value");
+    assert_rejected(ACME "        rate = 1\n        rate = 2\n", "tenant acme: rate: given twice");
+    assert_rejected(ACME "        rate = 1\n    acme\n        rate = 2\n", "tenant acme given twice");
+    assert_rejected(KEY "tenant\n    Acme\n        rate = 1\n", "invalid tenant name");
 }
 
 static void count_problem(void *arg, const char *what)

@@ -16,33 +16,33 @@
 
 static const mesh_hash_key hash_key = { "0123456789abcdef" };
 
-typedef struct plain { /* one user in the model */
+typedef struct model_user { /* one user in the model */
     char id[32];
     mesh_slot slot;
     presence_fact fact;
     mesh_ms active_at, gone_at;
     presence_state state;
-    presence_state told; /* last state reported by the core */
-    bool left;           /* went offline, but the core has not reported it yet */
-} plain;
+    presence_state reported; /* last state reported by the core */
+    bool left;               /* went offline, but the core has not reported it yet */
+} model_user;
 
-typedef struct story {
+typedef struct scenario {
     mesh_rand rand;
     presence_core *core;
-    plain users[USERS];
+    model_user users[USERS];
     bool own[MESH_SLOTS];
     mesh_ms heard_since[MESH_SLOTS];
     mesh_ms now;
-} story;
+} scenario;
 
-static unsigned chance(story *s, unsigned below)
+static unsigned chance(scenario *s, unsigned below)
 {
     return (unsigned)mesh_rand_below(&s->rand, below);
 }
 
 /* ---- the model ---- */
 
-static void look_at(const story *s, plain *u)
+static void update_model(const scenario *s, model_user *u)
 {
     if (u->fact == PRESENCE_ACTIVE) {
         u->active_at = s->now;
@@ -63,7 +63,7 @@ static void look_at(const story *s, plain *u)
 
 /* ---- random events ---- */
 
-static void change_fact(story *s, plain *u)
+static void change_fact(scenario *s, model_user *u)
 {
     presence_fact fact = (presence_fact)chance(s, 3);
     mesh_ms at = s->now - (mesh_ms)chance(s, 400) * STEP_MS;
@@ -84,10 +84,10 @@ static void change_fact(story *s, plain *u)
 }
 
 /* Asserts that only users who went offline are reported, each of them once. */
-static void take_left(story *s)
+static void take_left(scenario *s)
 {
     for (presence_user *user; (user = presence_core_take_left(s->core)) != NULL;) {
-        plain *u = &s->users[atoi(user->id + strlen("default/"))];
+        model_user *u = &s->users[atoi(user->id + strlen("default/"))];
         assert_true(u->left);
         u->left = false;
     }
@@ -95,11 +95,11 @@ static void take_left(story *s)
 
 static void visit(void *arg, presence_user *user)
 {
-    assert_non_null(presence_core_find(((story *)arg)->core, user->id));
+    assert_non_null(presence_core_find(((scenario *)arg)->core, user->id));
 }
 
 /* Changes the owned slots. As in a router, users in lost slots have their sessions closed and are removed. */
-static void change_ring(story *s)
+static void change_ring(scenario *s)
 {
     for (size_t i = 0; i < MESH_SLOTS; i++) {
         bool own = chance(s, 4) != 0;
@@ -111,7 +111,7 @@ static void change_ring(story *s)
     }
     take_left(s);
     for (size_t i = 0; i < USERS; i++) {
-        plain *u = &s->users[i];
+        model_user *u = &s->users[i];
         presence_user *user = presence_core_find(s->core, u->id);
         if (!s->own[u->slot]) {
             if (user != NULL) {
@@ -120,13 +120,13 @@ static void change_ring(story *s)
             }
             assert_null(presence_core_find(s->core, u->id));
             u->fact = PRESENCE_GONE;
-            u->state = u->told = PRESENCE_UNKNOWN;
+            u->state = u->reported = PRESENCE_UNKNOWN;
             u->active_at = u->gone_at = PRESENCE_LONG_AGO;
         }
     }
 }
 
-static void watch(story *s, plain *u)
+static void watch(scenario *s, model_user *u)
 {
     if (s->own[u->slot]) {
         presence_user *user = presence_core_get(s->core, u->id, s->now);
@@ -134,7 +134,7 @@ static void watch(story *s, plain *u)
     }
 }
 
-static void pass_time(story *s)
+static void pass_time(scenario *s)
 {
     mesh_ms ms = chance(s, 50) == 0 ? 10000 : (mesh_ms)(1 + chance(s, 8)) * STEP_MS;
     s->now += ms;
@@ -143,50 +143,50 @@ static void pass_time(story *s)
     }
 }
 
-static void compare(story *s)
+static void compare(scenario *s)
 {
     presence_core_turn(s->core, SIZE_MAX, s->now);
     for (presence_user *user; (user = presence_core_take(s->core, false)) != NULL;) {
-        plain *u = &s->users[atoi(user->id + strlen("default/"))];
-        assert_true(u->told != user->state || user->watched != NULL);
-        u->told = (presence_state)user->state;
+        model_user *u = &s->users[atoi(user->id + strlen("default/"))];
+        assert_true(u->reported != user->state || user->watched != NULL);
+        u->reported = (presence_state)user->state;
     }
     for (size_t i = 0; i < USERS; i++) {
-        look_at(s, &s->users[i]);
+        update_model(s, &s->users[i]);
     }
     take_left(s);
     for (size_t i = 0; i < USERS; i++) {
-        plain *u = &s->users[i];
+        model_user *u = &s->users[i];
         assert_false(u->left);
         const presence_user *user = presence_core_find(s->core, u->id);
         if (user != NULL) {
             assert_int_equal(user->state, u->state);
-            assert_int_equal(u->told, u->state);
+            assert_int_equal(u->reported, u->state);
         } else {
             assert_true(u->state <= PRESENCE_OFFLINE);
         }
         presence_core_release(s->core, presence_core_get(s->core, u->id, s->now));
         if (presence_core_find(s->core, u->id) == NULL) { /* a later watch starts from the unknown state */
-            u->told = u->state = PRESENCE_UNKNOWN;
+            u->reported = u->state = PRESENCE_UNKNOWN;
             u->gone_at = PRESENCE_LONG_AGO;
         }
     }
 }
 
-static void random_story(uint64_t seed)
+static void random_scenario(uint64_t seed)
 {
-    story *s = calloc(1, sizeof *s);
-    *s = (story){ .rand = { seed }, .now = 1000000 };
+    scenario *s = calloc(1, sizeof *s);
+    *s = (scenario){ .rand = { seed }, .now = 1000000 };
     s->core = presence_core_new(&hash_key, AWAY_MS, s->now);
     for (size_t i = 0; i < USERS; i++) {
-        plain *u = &s->users[i];
+        model_user *u = &s->users[i];
         (void)snprintf(u->id, sizeof u->id, "default/%zu", i);
         u->slot = mesh_id_slot(&hash_key, u->id);
         u->active_at = u->gone_at = PRESENCE_LONG_AGO;
     }
     change_ring(s);
     for (int i = 0; i < STEPS; i++) {
-        plain *u = &s->users[chance(s, USERS)];
+        model_user *u = &s->users[chance(s, USERS)];
         unsigned what = chance(s, 100);
         if (what < 50) {
             change_fact(s, u);
@@ -206,7 +206,7 @@ static void random_story(uint64_t seed)
 TEST(core_matches_the_model)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {
-        random_story(seed);
+        random_scenario(seed);
     }
 }
 

@@ -7,29 +7,29 @@
 
 #define TTL (7 * 24 * 3600 * 1000LL)
 
-static push_payload make(push_fixture *rig, bool previews)
+static push_payload make(push_fixture *f, bool previews)
 {
     push_payload note;
-    push_count count = push_policy_count(&rig->job, rig->now.wall);
-    push_payload_make(&rig->job, &count, &rig->devices[0], previews, TTL, rig->now.wall, &note);
+    push_count count = push_policy_count(&f->job, f->now.wall);
+    push_payload_make(&f->job, &count, &f->devices[0], previews, TTL, f->now.wall, &note);
     return note;
 }
 
 TEST(body_is_a_localized_message_count)
 {
     static char german[] = "de-AT";
-    push_fixture *rig = push_fixture_new();
-    assert_string_equal(make(rig, true).body, "New message");
-    rig->wishes.locale = german;
-    rig->chat.messages = 5;
-    assert_string_equal(make(rig, true).body, "5 neue Nachrichten");
-    rig->chat.messages = rig->chat.mentions = 1;
-    assert_string_equal(make(rig, true).body, "Du wurdest erwähnt");
-    rig->job.test = true; /* a test notification from an operator */
-    assert_string_equal(make(rig, true).body, "Du wurdest erwähnt");
-    rig->job.n_chats = 0;
-    assert_string_equal(make(rig, true).body, "Benachrichtigungen funktionieren");
-    assert_string_equal(make(rig, true).chat, "");
+    push_fixture *f = push_fixture_new();
+    assert_string_equal(make(f, true).body, "New message");
+    f->wishes.locale = german;
+    f->chat.messages = 5;
+    assert_string_equal(make(f, true).body, "5 neue Nachrichten");
+    f->chat.messages = f->chat.mentions = 1;
+    assert_string_equal(make(f, true).body, "Du wurdest erwähnt");
+    f->job.test = true; /* a test notification from an operator */
+    assert_string_equal(make(f, true).body, "Du wurdest erwähnt");
+    f->job.n_chats = 0;
+    assert_string_equal(make(f, true).body, "Benachrichtigungen funktionieren");
+    assert_string_equal(make(f, true).chat, "");
 }
 
 TEST(every_language_has_every_text)
@@ -56,42 +56,42 @@ TEST(every_language_has_every_text)
 TEST(preview_requires_server_setting_user_setting_and_plain_text)
 {
     static char name[] = "Team", bob[] = "Bob", sealed[] = "application/encrypted", plain[] = "text/plain";
-    push_fixture *rig = push_fixture_new();
-    rig->chat.name = name;
-    rig->entry.sender_name = bob;
-    rig->entry.content_type = plain;
-    rig->wishes.previews = true;
-    assert_string_equal(make(rig, true).title, "Team");
-    assert_string_equal(make(rig, true).body, "Bob: canary");
-    assert_string_equal(make(rig, false).body, "New message");
-    assert_string_equal(make(rig, false).title, "");
-    rig->entry.content_type = sealed;
-    assert_string_equal(make(rig, true).body, "New message");
-    rig->entry.content_type = plain;
-    rig->chat.muted_until_ms = UINT64_MAX; /* only the mention notifies, and it may not be the newest message */
-    rig->chat.mentions = 1;
-    assert_string_equal(make(rig, true).body, "You were mentioned");
-    rig->chat.muted_until_ms = 0;
-    rig->wishes.previews = false;
-    assert_string_equal(make(rig, true).title, "");
+    push_fixture *f = push_fixture_new();
+    f->chat.name = name;
+    f->entry.sender_name = bob;
+    f->entry.content_type = plain;
+    f->wishes.previews = true;
+    assert_string_equal(make(f, true).title, "Team");
+    assert_string_equal(make(f, true).body, "Bob: canary");
+    assert_string_equal(make(f, false).body, "New message");
+    assert_string_equal(make(f, false).title, "");
+    f->entry.content_type = sealed;
+    assert_string_equal(make(f, true).body, "New message");
+    f->entry.content_type = plain;
+    f->chat.muted_until_ms = UINT64_MAX; /* only the mention notifies, and it may not be the newest message */
+    f->chat.mentions = 1;
+    assert_string_equal(make(f, true).body, "You were mentioned");
+    f->chat.muted_until_ms = 0;
+    f->wishes.previews = false;
+    assert_string_equal(make(f, true).title, "");
 }
 
 TEST(the_longest_preview_fits_every_service)
 {
     static char body[5000], name[600];
     mesh_buf out = { 0 };
-    push_fixture *rig = push_fixture_new();
+    push_fixture *f = push_fixture_new();
     for (int shift = 0; shift < 3; shift++) {
         memset(body, '"', sizeof body); /* two bytes when escaped */
         for (size_t i = (size_t)shift; i + 3 < sizeof body; i += 3) {
             memcpy(body + i, "\xe2\x82\xac", 3);
         }
         memset(name, '\\', sizeof name - 1);
-        rig->chat.name = name;
-        rig->wishes.previews = true;
-        rig->entry.body = (ProtobufCBinaryData){ sizeof body - 4, (uint8_t *)body };
-        rig->entry.body.len -= (rig->entry.body.len - (size_t)shift) % 3;
-        push_payload note = make(rig, true);
+        f->chat.name = name;
+        f->wishes.previews = true;
+        f->entry.body = (ProtobufCBinaryData){ sizeof body - 4, (uint8_t *)body };
+        f->entry.body.len -= (f->entry.body.len - (size_t)shift) % 3;
+        push_payload note = make(f, true);
         assert_true(strlen(note.body) > PUSH_PAYLOAD_BODY_MAX - 3);
         assert_true(mesh_utf8_valid((const uint8_t *)note.body, strlen(note.body), NULL));
         memset(note.body, '"', PUSH_PAYLOAD_BODY_MAX);
@@ -106,8 +106,8 @@ TEST(ids_are_hashed_in_payloads)
 {
     char one[PUSH_PAYLOAD_HASH + 1], other[PUSH_PAYLOAD_HASH + 1];
     mesh_buf out = { 0 };
-    push_fixture *rig = push_fixture_new();
-    push_payload note = make(rig, false);
+    push_fixture *f = push_fixture_new();
+    push_payload note = make(f, false);
     push_payload_hash("phone", "g:team", one);
     push_payload_hash("tablet", "g:team", other);
     assert_string_equal(note.chat, one);

@@ -16,56 +16,56 @@ static void end_zones(void *object)
     push_zones_destroy(&zones);
 }
 
-static push_verdict judge(push_fixture *rig, const push_zone *zone)
+static push_verdict decide(push_fixture *f, const push_zone *zone)
 {
-    push_count count = push_policy_count(&rig->job, rig->now.wall);
-    return push_policy_device(&rig->job, &count, &rig->devices[0], zone, WEEK, rig->now.wall);
+    push_count count = push_policy_count(&f->job, f->now.wall);
+    return push_policy_device(&f->job, &count, &f->devices[0], zone, WEEK, f->now.wall);
 }
 
 TEST(muted_chats_notify_only_for_mentions)
 {
-    push_fixture *rig = push_fixture_new();
-    assert_int_equal(judge(rig, NULL).verdict, SENT);
-    rig->chat.messages = 5;
-    rig->chat.muted_until_ms = PUSH_FIXTURE_START + 1;
-    assert_int_equal(judge(rig, NULL).verdict, DROPPED);
-    assert_string_equal(judge(rig, NULL).reason, "muted");
-    rig->chat.mentions = 2;
-    assert_int_equal(judge(rig, NULL).verdict, SENT);
-    assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
-    rig->chat.muted_until_ms = UINT64_MAX; /* muted indefinitely */
-    assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 2);
-    rig->chat.muted_until_ms = PUSH_FIXTURE_START;
-    assert_int_equal(push_policy_count(&rig->job, rig->now.wall).messages, 5);
-    rig->job.n_chats = 0;
-    assert_string_equal(judge(rig, NULL).reason, "nothing new");
+    push_fixture *f = push_fixture_new();
+    assert_int_equal(decide(f, NULL).verdict, SENT);
+    f->chat.messages = 5;
+    f->chat.muted_until_ms = PUSH_FIXTURE_START + 1;
+    assert_int_equal(decide(f, NULL).verdict, DROPPED);
+    assert_string_equal(decide(f, NULL).reason, "muted");
+    f->chat.mentions = 2;
+    assert_int_equal(decide(f, NULL).verdict, SENT);
+    assert_int_equal(push_policy_count(&f->job, f->now.wall).messages, 2);
+    f->chat.muted_until_ms = UINT64_MAX; /* muted indefinitely */
+    assert_int_equal(push_policy_count(&f->job, f->now.wall).messages, 2);
+    f->chat.muted_until_ms = PUSH_FIXTURE_START;
+    assert_int_equal(push_policy_count(&f->job, f->now.wall).messages, 5);
+    f->job.n_chats = 0;
+    assert_string_equal(decide(f, NULL).reason, "nothing new");
 }
 
 TEST(expired_messages_are_dropped)
 {
-    push_fixture *rig = push_fixture_new();
-    rig->entry.ts_ms = (uint64_t)(PUSH_FIXTURE_START - WEEK + 1);
-    assert_int_equal(judge(rig, NULL).verdict, SENT);
-    rig->entry.ts_ms--;
-    assert_int_equal(judge(rig, NULL).verdict, DROPPED);
+    push_fixture *f = push_fixture_new();
+    f->entry.ts_ms = (uint64_t)(PUSH_FIXTURE_START - WEEK + 1);
+    assert_int_equal(decide(f, NULL).verdict, SENT);
+    f->entry.ts_ms--;
+    assert_int_equal(decide(f, NULL).verdict, DROPPED);
 }
 
 TEST(notifications_are_rate_limited_per_device)
 {
-    push_fixture *rig = push_fixture_new();
-    rig->devices[0].rang_ms = (uint64_t)(PUSH_FIXTURE_START - PUSH_RING_MS + 1);
-    assert_int_equal(judge(rig, NULL).verdict, HELD);
-    assert_int_equal(judge(rig, NULL).until, PUSH_FIXTURE_START + 1);
-    rig->devices[0].rang_ms--;
-    assert_int_equal(judge(rig, NULL).verdict, SENT);
-    rig->devices[0].unseen = PUSH_IGNORED;
-    assert_int_equal(judge(rig, NULL).until, PUSH_FIXTURE_START - PUSH_RING_MS + PUSH_IGNORED_MS);
-    rig->devices[0].rang_ms = PUSH_FIXTURE_START + 5000; /* written by a clock that was ahead */
-    assert_int_equal(judge(rig, NULL).verdict, SENT);
+    push_fixture *f = push_fixture_new();
+    f->devices[0].rang_ms = (uint64_t)(PUSH_FIXTURE_START - PUSH_RING_MS + 1);
+    assert_int_equal(decide(f, NULL).verdict, HELD);
+    assert_int_equal(decide(f, NULL).until, PUSH_FIXTURE_START + 1);
+    f->devices[0].rang_ms--;
+    assert_int_equal(decide(f, NULL).verdict, SENT);
+    f->devices[0].unseen = PUSH_IGNORED;
+    assert_int_equal(decide(f, NULL).until, PUSH_FIXTURE_START - PUSH_RING_MS + PUSH_IGNORED_MS);
+    f->devices[0].rang_ms = PUSH_FIXTURE_START + 5000; /* written by a clock that was ahead */
+    assert_int_equal(decide(f, NULL).verdict, SENT);
 }
 
 /* Returns the time when the quiet hours end in this time zone, or 0 if `wall` is outside them. */
-static mesh_ms quiet(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
+static mesh_ms quiet_until(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
 {
     push_zones *zones = push_zones_new(PUSH_ZONE_DIR);
     fixture_keep(zones, end_zones);
@@ -81,21 +81,22 @@ static mesh_ms quiet(const char *name, uint32_t from, uint32_t to, mesh_ms wall)
 TEST(quiet_hours_use_the_time_zone_of_the_user)
 {
     const mesh_ms thursday = PUSH_FIXTURE_START; /* 08:53:20 UTC, 10:53:20 in Berlin, 04:53:20 in New York */
-    assert_int_equal(quiet("", AT(3, 8, 0), AT(3, 9, 0), thursday), thursday + 400 * 1000);
-    assert_int_equal(quiet("Europe/Berlin", AT(3, 8, 0), AT(3, 9, 0), thursday), 0);
-    assert_int_equal(quiet("Europe/Berlin", AT(3, 10, 0), AT(3, 11, 0), thursday), thursday + 400 * 1000);
-    assert_int_equal(quiet("America/New_York", AT(2, 22, 0), AT(3, 7, 0), thursday), thursday + 400 * 1000 + 2 * HOUR);
-    assert_int_equal(quiet("", AT(3, 8, 54), AT(3, 9, 0), thursday), 0);
-    assert_int_equal(quiet("", AT(3, 7, 0), AT(3, 8, 53), thursday), 0);
+    assert_int_equal(quiet_until("", AT(3, 8, 0), AT(3, 9, 0), thursday), thursday + 400 * 1000);
+    assert_int_equal(quiet_until("Europe/Berlin", AT(3, 8, 0), AT(3, 9, 0), thursday), 0);
+    assert_int_equal(quiet_until("Europe/Berlin", AT(3, 10, 0), AT(3, 11, 0), thursday), thursday + 400 * 1000);
+    assert_int_equal(quiet_until("America/New_York", AT(2, 22, 0), AT(3, 7, 0), thursday),
+                     thursday + 400 * 1000 + 2 * HOUR);
+    assert_int_equal(quiet_until("", AT(3, 8, 54), AT(3, 9, 0), thursday), 0);
+    assert_int_equal(quiet_until("", AT(3, 7, 0), AT(3, 8, 53), thursday), 0);
 }
 
 TEST(quiet_hours_wrap_around_the_end_of_the_week)
 {
     const mesh_ms sunday = 1760310000000; /* 12 October 2025, 23:00 UTC */
-    assert_int_equal(quiet("", AT(6, 22, 0), AT(0, 7, 0), sunday), sunday + 8 * HOUR);
-    assert_int_equal(quiet("", AT(6, 22, 0), AT(0, 7, 0), sunday + 7 * HOUR), sunday + 8 * HOUR);
-    assert_int_equal(quiet("", AT(6, 22, 0), AT(0, 7, 0), sunday + 8 * HOUR), 0);
-    assert_int_equal(quiet("", AT(6, 22, 0), PUSH_WEEK_MIN, sunday), sunday + HOUR);
+    assert_int_equal(quiet_until("", AT(6, 22, 0), AT(0, 7, 0), sunday), sunday + 8 * HOUR);
+    assert_int_equal(quiet_until("", AT(6, 22, 0), AT(0, 7, 0), sunday + 7 * HOUR), sunday + 8 * HOUR);
+    assert_int_equal(quiet_until("", AT(6, 22, 0), AT(0, 7, 0), sunday + 8 * HOUR), 0);
+    assert_int_equal(quiet_until("", AT(6, 22, 0), PUSH_WEEK_MIN, sunday), sunday + HOUR);
 }
 
 TEST(quiet_hours_follow_daylight_saving_changes)
@@ -103,8 +104,8 @@ TEST(quiet_hours_follow_daylight_saving_changes)
     const mesh_ms spring =
         1774735200000; /* Saturday, 28 March 2026, 23:00 in Berlin; the night has 8 hours until 8:00 */
     const mesh_ms autumn = 1792875600000; /* Saturday, 24 October 2026, 23:00 in Berlin; the night has 10 hours */
-    assert_int_equal(quiet("Europe/Berlin", AT(5, 22, 0), AT(6, 8, 0), spring), spring + 8 * HOUR);
-    assert_int_equal(quiet("Europe/Berlin", AT(5, 22, 0), AT(6, 8, 0), autumn), autumn + 10 * HOUR);
+    assert_int_equal(quiet_until("Europe/Berlin", AT(5, 22, 0), AT(6, 8, 0), spring), spring + 8 * HOUR);
+    assert_int_equal(quiet_until("Europe/Berlin", AT(5, 22, 0), AT(6, 8, 0), autumn), autumn + 10 * HOUR);
 }
 
 TEST(adjacent_quiet_windows_are_merged)

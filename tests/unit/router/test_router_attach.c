@@ -28,7 +28,7 @@ static int setup(void **state)
     ring.routers = list;
     ring.n_routers = 1;
     MESH_MSG(msg, RING, ring, &ring);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     *state = f;
     return 0;
 }
@@ -45,7 +45,7 @@ static void ask(fixture *f, mesh_peer edge, uint64_t session, uint64_t age_ms)
     MESH_MSG(msg, ATTACH, attach, &body);
     msg.key = body.user;
     msg.corr = 500 + session;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 /* Sends an attach and asserts that it reaches the store, which does not respond. */
@@ -60,7 +60,7 @@ static void change_store(fixture *f)
 {
     down(f, STORE1);
     assert_int_equal(f->n_sent, 0);
-    pass(f, ROUTER_PAUSE_MIN_MS);
+    router_advance(f, ROUTER_PAUSE_MIN_MS);
 }
 
 TEST_WITH(reconnected_edge_has_one_pending_attach, setup, router_teardown)
@@ -83,7 +83,7 @@ TEST_WITH(detach_cancels_the_pending_attach, setup, router_teardown)
     detach.session = 1;
     MESH_MSG(msg, DETACH, detach, &detach);
     msg.key = detach.user;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     change_store(f);
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
 }
@@ -109,12 +109,12 @@ TEST_WITH(sockets_of_similar_age_must_attach_again, setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_BUSY);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
-    pass(f, 100);
+    router_advance(f, 100);
     hello(f, EDGE2, 2, 400); /* consistent: the socket opened 300 ms before its first attach arrived */
     Mesh__Attached accepted = MESH__ATTACHED__INIT;
     MESH_MSG(response, ATTACHED, attached, &accepted);
     response.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
-    say(f, STORE1, &response);
+    router_feed(f, STORE1, &response);
     ask(f, EDGE1, 1, 1500); /* this socket is one second older than it first seemed */
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_REPLACED);
@@ -127,7 +127,7 @@ static void revoke(fixture *f, const char *user)
     MESH_MSG(msg, REVOKE, revoke, &body);
     msg.key = body.user;
     msg.corr = 900;
-    say(f, OPERATOR, &msg);
+    router_feed(f, OPERATOR, &msg);
 }
 
 /* The edges attach the sessions again, and the store then validates their tokens. */
@@ -140,7 +140,7 @@ TEST_WITH(all_sessions_attach_again_when_tokens_are_revoked, setup, router_teard
     Mesh__Done done = MESH__DONE__INIT;
     MESH_MSG(msg, DONE, done, &done);
     msg.corr = ask->corr;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     assert_int_equal(f->n_sent, 2);
     for (size_t i = 0; i < f->n_sent; i++) {
         const Mesh__Msg *sent = f->sent[i].msg;

@@ -24,7 +24,7 @@ static people create_with(fixture *f, Mesh__Begin *begin, size_t n)
     msg.corr = 9;
     msg.ttl_ms = TTL_MS;
     msg.begin = begin;
-    say(f, EDGE, &msg);
+    router_feed(f, EDGE, &msg);
     return p;
 }
 
@@ -49,7 +49,7 @@ static void refuse(fixture *f, char **users, size_t n)
     fault.n_users = n;
     MESH_MSG(answer, FAULT, fault, &fault);
     answer.corr = asked->corr;
-    say(f, S0A, &answer);
+    router_feed(f, S0A, &answer);
 }
 
 static void answer_room(fixture *f, mesh_peer store, mesh_fault code)
@@ -60,7 +60,7 @@ static void answer_room(fixture *f, mesh_peer store, mesh_fault code)
     MESH_MSG(no, FAULT, fault, &fault);
     MESH_MSG(yes, DONE, done, &done);
     no.corr = yes.corr = router_only(f, store, MESH__MSG__BODY_ROOM_ASK)->corr;
-    say(f, store, code == FAULT_NONE ? &yes : &no);
+    router_feed(f, store, code == FAULT_NONE ? &yes : &no);
 }
 
 TEST_WITH(each_shard_checks_the_chat_limit_before_creation, shards_fixture_setup, router_teardown)
@@ -85,7 +85,7 @@ TEST_WITH(each_shard_checks_the_chat_limit_before_creation, shards_fixture_setup
     Mesh__Sent sent = MESH__SENT__INIT;
     MESH_MSG(answer, SENT, sent, &sent);
     answer.corr = again->corr;
-    say(f, S0A, &answer);
+    router_feed(f, S0A, &answer);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_SENT)->corr, 9);
 }
 
@@ -137,7 +137,7 @@ static void answer_spend(fixture *f, mesh_fault code)
     MESH_MSG(no, FAULT, fault, &fault);
     MESH_MSG(yes, DONE, done, &done);
     no.corr = yes.corr = router_only(f, S0A, MESH__MSG__BODY_SPEND)->corr;
-    say(f, S0A, code == FAULT_NONE ? &yes : &no);
+    router_feed(f, S0A, code == FAULT_NONE ? &yes : &no);
 }
 
 TEST_WITH(daily_quota_is_counted_before_the_chat_limit_check, shards_fixture_setup, router_teardown)
@@ -243,7 +243,7 @@ TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardow
     MESH_MSG(request, SEND_MORE, send_more, &send);
     request.key = send.chat;
     request.corr = 9;
-    say(f, EDGE, &request);
+    router_feed(f, EDGE, &request);
 
     Mesh__Attachment file = MESH__ATTACHMENT__INIT;
     Mesh__Entry entry = MESH__ENTRY__INIT;
@@ -275,7 +275,7 @@ TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardow
     MESH_MSG(answer, FAULT, fault, &fault);
     answer.corr = mesh_get_u32le(corr) | (uint64_t)mesh_get_u32le(corr + 4) << 32;
     mesh_buf_fini(&frame);
-    say(f, S2, &answer);
+    router_feed(f, S2, &answer);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
 }

@@ -9,7 +9,7 @@ static char *chat_at(fixture *f, uint32_t shard)
 /* ---- messages from the edge and the stores ---- */
 
 /* Requests the chat list of a user on shard 1, then advances the clock by `after` ms. */
-static void ask_list(fixture *f, uint32_t ttl_ms, mesh_ms after)
+static void request_list(fixture *f, uint32_t ttl_ms, mesh_ms after)
 {
     Mesh__Chats chats = MESH__CHATS__INIT;
     chats.user = shards_fixture_id(f, "u", 1, 0);
@@ -17,11 +17,11 @@ static void ask_list(fixture *f, uint32_t ttl_ms, mesh_ms after)
     ask.key = chats.user;
     ask.corr = 5;
     ask.ttl_ms = ttl_ms;
-    say(f, EDGE, &ask);
+    router_feed(f, EDGE, &ask);
     f->now.mono += after;
 }
 
-static void tell_rows(fixture *f, uint64_t corr, char *const *chats, size_t n)
+static void respond_rows(fixture *f, uint64_t corr, char *const *chats, size_t n)
 {
     Mesh__HeadAsk asks[16];
     Mesh__HeadAsk *list[16];
@@ -36,17 +36,17 @@ static void tell_rows(fixture *f, uint64_t corr, char *const *chats, size_t n)
     page.has_more = true;
     MESH_MSG(answer, USER_CHAT_PAGE, user_chat_page, &page);
     answer.corr = corr;
-    say(f, S1, &answer);
+    router_feed(f, S1, &answer);
 }
 
 static void list_of(fixture *f, uint32_t ttl_ms, mesh_ms after, char *const *chats, size_t n)
 {
-    ask_list(f, ttl_ms, after);
-    tell_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, chats, n);
+    request_list(f, ttl_ms, after);
+    respond_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, chats, n);
 }
 
 /* Responds with a summary of each requested chat. With `elsewhere`, reports that the chats are on another shard. */
-static void tell_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask, bool elsewhere)
+static void respond_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask, bool elsewhere)
 {
     Mesh__Summary summaries[16];
     Mesh__Summary *list[16];
@@ -62,16 +62,16 @@ static void tell_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask, bool e
     *(elsewhere ? &chats.n_elsewhere : &chats.n_chats) = ask->heads->n_chats;
     MESH_MSG(msg, CHAT_LIST, chat_list, &chats);
     msg.corr = ask->corr;
-    say(f, store, &msg);
+    router_feed(f, store, &msg);
 }
 
-static void tell_fault(fixture *f, mesh_peer store, uint64_t corr, uint32_t code)
+static void respond_fault(fixture *f, mesh_peer store, uint64_t corr, uint32_t code)
 {
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = code;
     MESH_MSG(msg, FAULT, fault, &fault);
     msg.corr = corr;
-    say(f, store, &msg);
+    router_feed(f, store, &msg);
 }
 
 /* Checks the list. `known` has one character per chat: '?' if it is unavailable, otherwise 'n'. */
@@ -110,13 +110,13 @@ TEST_WITH(all_shards_are_queried_in_parallel, shards_fixture_setup, router_teard
     assert_int_equal(zero->heads->n_chats + one->heads->n_chats, 2);
     assert_int_equal(two->heads->n_chats, 2);
     assert_int_equal(zero->ttl_ms, ROUTER_LIST_WAIT_MS);
-    tell_heads(f, S1, one, false);
-    tell_heads(f, S2, two, false);
+    respond_heads(f, S1, one, false);
+    respond_heads(f, S2, two, false);
     assert_int_equal(count(f, MESH__MSG__BODY_CHAT_LIST), 0);
-    tell_heads(f, S0A, zero, false);
+    respond_heads(f, S0A, zero, false);
     expect_answer(f, chats, "nnnn");
     assert_int_equal(metric_of(f, "parley_router_listed_unavailable_total"), 0);
-    tell_heads(f, S0A, zero, false); /* a duplicate response is ignored */
+    respond_heads(f, S0A, zero, false); /* a duplicate response is ignored */
     assert_int_equal(f->n_sent, 0);
     list_of(f, TTL_MS, 0, chats, 0); /* an empty list needs no shard */
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->n_chats, 0);
@@ -129,17 +129,17 @@ TEST_WITH(unresponsive_shard_times_out_and_its_chats_are_unavailable, shards_fix
     list_of(f, TTL_MS, 0, chats, 4);
     Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
     Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
-    tell_heads(f, S2, router_only(f, S2, MESH__MSG__BODY_HEADS), false);
-    tell_heads(f, S1, one, false);
-    pass(f, ROUTER_LIST_WAIT_MS - 1);
+    respond_heads(f, S2, router_only(f, S2, MESH__MSG__BODY_HEADS), false);
+    respond_heads(f, S1, one, false);
+    router_advance(f, ROUTER_LIST_WAIT_MS - 1);
     assert_int_equal(count(f, MESH__MSG__BODY_CHAT_LIST), 0);
-    pass(f, 1);
+    router_advance(f, 1);
     expect_answer(f, chats, "n??n");
     Mesh__Summary **list = router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->chats;
     assert_int_equal(list[1]->kind, MESH__CHAT_KIND__CHAT_GROUP);
     assert_int_equal(list[2]->kind, MESH__CHAT_KIND__CHAT_DIRECT);
     assert_int_equal(metric_of(f, "parley_router_listed_unavailable_total"), 2);
-    tell_heads(f, S0A, zero, false); /* too late */
+    respond_heads(f, S0A, zero, false); /* too late */
     assert_int_equal(f->n_sent, 0);
 }
 
@@ -150,12 +150,12 @@ TEST_WITH(summary_requests_get_half_of_the_remaining_time, shards_fixture_setup,
     char *chats[] = { chat_at(f, 0) };
     list_of(f, 1000, 400, chats, 1);
     assert_int_equal(router_only(f, S0A, MESH__MSG__BODY_HEADS)->ttl_ms, 300);
-    pass(f, 299);
+    router_advance(f, 299);
     assert_int_equal(count(f, MESH__MSG__BODY_CHAT_LIST), 0);
-    pass(f, 1);
+    router_advance(f, 1);
     expect_answer(f, chats, "?");
-    ask_list(f, 1000, 0); /* the request fails if the user's own shard does not respond */
-    pass(f, 1000);
+    request_list(f, 1000, 0); /* the request fails if the user's own shard does not respond */
+    router_advance(f, 1000);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
 }
 
@@ -165,7 +165,7 @@ TEST_WITH(chats_of_a_down_shard_are_unavailable_without_waiting, shards_fixture_
     char *chats[] = { chat_at(f, 2), chat_at(f, 1) };
     down(f, S2);
     list_of(f, TTL_MS, 0, chats, 2);
-    tell_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
+    respond_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
     expect_answer(f, chats, "?n");
     list_of(f, TTL_MS, 0, chats, 1);
     expect_answer(f, chats, "?");
@@ -177,8 +177,8 @@ TEST_WITH(shard_error_marks_only_its_own_chats_unavailable, shards_fixture_setup
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
     list_of(f, TTL_MS, 0, chats, 2);
     uint64_t zero = router_only(f, S0A, MESH__MSG__BODY_HEADS)->corr;
-    tell_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
-    tell_fault(f, S0A, zero, FAULT_MALFORMED);
+    respond_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
+    respond_fault(f, S0A, zero, FAULT_MALFORMED);
     expect_answer(f, chats, "?n");
 }
 
@@ -190,15 +190,15 @@ TEST_WITH(chat_in_a_moving_slot_is_requested_again, shards_fixture_setup, router
     for (int arrives = 1; arrives >= 0; arrives--) {
         list_of(f, TTL_MS, 0, chats, 2);
         Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
-        tell_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
-        tell_heads(f, S0A, zero, true);
+        respond_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
+        respond_heads(f, S0A, zero, true);
         zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
         assert_int_equal(zero->heads->n_chats, 1);
         assert_int_equal(count(f, MESH__MSG__BODY_CHAT_LIST), 0);
         if (arrives) {
-            tell_heads(f, S0A, zero, false);
+            respond_heads(f, S0A, zero, false);
         } else {
-            pass(f, ROUTER_LIST_WAIT_MS);
+            router_advance(f, ROUTER_LIST_WAIT_MS);
         }
         expect_answer(f, chats, arrives ? "nn" : "?n");
     }
@@ -216,7 +216,7 @@ TEST_WITH(resync_completes_without_an_unresponsive_shard, shards_fixture_setup, 
     MESH_MSG(hello, ATTACH, attach, &attach);
     hello.key = attach.user;
     hello.corr = 8;
-    say(f, EDGE, &hello);
+    router_feed(f, EDGE, &hello);
     Mesh__Attached attached = MESH__ATTACHED__INIT;
     attached.session = 9;
     attached.generation = attached.era = 1;
@@ -225,13 +225,13 @@ TEST_WITH(resync_completes_without_an_unresponsive_shard, shards_fixture_setup, 
     attached.hides_last_seen = true;
     MESH_MSG(answer, ATTACHED, attached, &attached);
     answer.corr = router_only(f, S1, MESH__MSG__BODY_ATTACH)->corr;
-    say(f, S1, &answer);
-    tell_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, chats, 2);
-    tell_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
+    router_feed(f, S1, &answer);
+    respond_rows(f, router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr, chats, 2);
+    respond_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
     hello.corr = 10;
-    say(f, EDGE, &hello); /* the edge retries and waits for the same response */
+    router_feed(f, EDGE, &hello); /* the edge retries and waits for the same response */
     assert_int_equal(f->n_sent, 0);
-    pass(f, ROUTER_LIST_WAIT_MS);
+    router_advance(f, ROUTER_LIST_WAIT_MS);
     const Mesh__Msg *welcome = router_only(f, EDGE, MESH__MSG__BODY_ATTACHED);
     assert_int_equal(welcome->corr, 10);
     assert_true(welcome->attached->resync && welcome->attached->has_more);
@@ -240,7 +240,7 @@ TEST_WITH(resync_completes_without_an_unresponsive_shard, shards_fixture_setup, 
 }
 
 /* Responds with n summaries of the same chat, each with an entry. */
-static void tell_many(fixture *f, mesh_peer store, uint64_t corr, char *chat, size_t n)
+static void respond_many(fixture *f, mesh_peer store, uint64_t corr, char *chat, size_t n)
 {
     Mesh__Entry last = MESH__ENTRY__INIT;
     Mesh__Summary summary = MESH__SUMMARY__INIT;
@@ -255,7 +255,7 @@ static void tell_many(fixture *f, mesh_peer store, uint64_t corr, char *chat, si
     }
     MESH_MSG(msg, CHAT_LIST, chat_list, &chats);
     msg.corr = corr;
-    say(f, store, &msg);
+    router_feed(f, store, &msg);
 }
 
 /* Each response fits in one message, but together they exceed the limit. */
@@ -268,9 +268,9 @@ TEST_WITH(duplicate_and_unrequested_summaries_are_dropped, shards_fixture_setup,
     Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
     Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
     Mesh__Msg *two = router_only(f, S2, MESH__MSG__BODY_HEADS);
-    tell_many(f, S1, one->corr, chats[1], n);                         /* duplicates */
-    tell_many(f, S2, two->corr, shards_fixture_id(f, "g:", 2, 1), n); /* not requested */
-    tell_heads(f, S0A, zero, false);
+    respond_many(f, S1, one->corr, chats[1], n);                         /* duplicates */
+    respond_many(f, S2, two->corr, shards_fixture_id(f, "g:", 2, 1), n); /* not requested */
+    respond_heads(f, S0A, zero, false);
     expect_answer(f, chats, "nn");
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 2 * n - 1);
 }
@@ -292,9 +292,9 @@ TEST_WITH(invalid_duplicate_and_excess_rows_are_dropped, shards_fixture_setup, r
     page.chats = list;
     page.n_chats = N;
     MESH_MSG(answer, USER_CHAT_PAGE, user_chat_page, &page);
-    ask_list(f, TTL_MS, 0);
+    request_list(f, TTL_MS, 0);
     answer.corr = router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr;
-    say(f, S1, &answer);
+    router_feed(f, S1, &answer);
     const Mesh__Heads *heads = router_only(f, S0A, MESH__MSG__BODY_HEADS)->heads;
     assert_int_equal(heads->n_chats, 200);
     assert_string_equal(heads->chats[1]->chat, asks[3].chat);
@@ -302,7 +302,7 @@ TEST_WITH(invalid_duplicate_and_excess_rows_are_dropped, shards_fixture_setup, r
 }
 
 /* Lists two chats, on shards 1 and 0, with these last entries. Returns the summaries that the edge receives. */
-static Mesh__Summary **tell_long(fixture *f, Mesh__Entry *first, Mesh__Entry *second, char *name)
+static Mesh__Summary **list_with_entries(fixture *f, Mesh__Entry *first, Mesh__Entry *second, char *name)
 {
     char *chats[] = { chat_at(f, 1), chat_at(f, 0) };
     Mesh__Entry *entries[] = { first, second };
@@ -320,7 +320,7 @@ static Mesh__Summary **tell_long(fixture *f, Mesh__Entry *first, Mesh__Entry *se
         said.n_chats = 1;
         MESH_MSG(msg, CHAT_LIST, chat_list, &said);
         msg.corr = asks[i]->corr;
-        say(f, i == 0 ? S1 : S0A, &msg);
+        router_feed(f, i == 0 ? S1 : S0A, &msg);
     }
     const Mesh__ChatList *list = router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list;
     assert_int_equal(list->n_chats, 2);
@@ -340,14 +340,14 @@ TEST_WITH(chat_list_is_limited_in_bytes, shards_fixture_setup, router_teardown)
     for (size_t i = 0; i < BYTES; i++) {
         entry.body.data[i] = i == 0 ? 'x' : i % 2 ? 0xc3 : 0xa4;
     }
-    Mesh__Summary **list = tell_long(f, &entry, &entry, "its name");
+    Mesh__Summary **list = list_with_entries(f, &entry, &entry, "its name");
     assert_int_equal(list[0]->last->body.len, BYTES);
     assert_int_equal(list[1]->last->body.len, 255); /* 256 would split a character */
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 0);
     entry.body.len = BYTES;
     char *name = mesh_arena_alloc(f->arena, 4000);
     memset(name, 'n', 3999);
-    list = tell_long(f, &entry, &entry, name); /* longer than any valid name */
+    list = list_with_entries(f, &entry, &entry, name); /* longer than any valid name */
     assert_false(list[0]->unavailable);
     assert_true(list[1]->unavailable);
     assert_string_equal(list[1]->name, "");
@@ -363,12 +363,12 @@ TEST_WITH(chat_list_is_limited_in_elements, shards_fixture_setup, router_teardow
     for (size_t i = 0; i < entry.n_users; i++) {
         entry.users[i] = "u";
     }
-    Mesh__Summary **list = tell_long(f, &entry, &entry, "its name");
+    Mesh__Summary **list = list_with_entries(f, &entry, &entry, "its name");
     assert_int_equal(list[0]->last->n_users, 3000);
     assert_int_equal(list[1]->last->n_users, 0);
 }
 
-static void ask_many(fixture *f, char *chat, unsigned n)
+static void send_reads(fixture *f, char *chat, unsigned n)
 {
     Mesh__Read read = MESH__READ__INIT;
     mesh_buf packed = { 0 };
@@ -395,14 +395,14 @@ TEST_WITH(stalled_shard_leaves_inflight_capacity_for_the_others, shards_fixture_
     fixture *f = *state;
     const unsigned sure = ROUTER_INFLIGHT_MAX / 2 / SHARDS;
     char *chats[] = { chat_at(f, 0), chat_at(f, 1) };
-    ask_many(f, chats[0], ROUTER_INFLIGHT_MAX - (SHARDS - 1) * sure);
+    send_reads(f, chats[0], ROUTER_INFLIGHT_MAX - (SHARDS - 1) * sure);
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
-    ask_many(f, chats[0], 1);
+    send_reads(f, chats[0], 1);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     list_of(f, TTL_MS, 0, chats, 2);
-    tell_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
+    respond_heads(f, S1, router_only(f, S1, MESH__MSG__BODY_HEADS), false);
     expect_list(router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->chats, 2, chats, "?n");
-    ask_many(f, chats[1], sure - 1);
+    send_reads(f, chats[1], sure - 1);
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
     list_of(f, TTL_MS, 0, chats, 2); /* the first step uses the last entry, so the second step is rejected */
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
@@ -410,7 +410,7 @@ TEST_WITH(stalled_shard_leaves_inflight_capacity_for_the_others, shards_fixture_
 }
 
 /* Each chat has 50 pinned messages, and its last message has 50 mentions. */
-static void tell_busy_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask)
+static void respond_full_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask)
 {
     uint64_t pinned[50] = { 0 };
     char *mentions[50];
@@ -433,7 +433,7 @@ static void tell_busy_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask)
     }
     MESH_MSG(msg, CHAT_LIST, chat_list, &chats);
     msg.corr = ask->corr;
-    say(f, store, &msg);
+    router_feed(f, store, &msg);
 }
 
 /* The responses of the first two shards have more than MESH_WIRE_ELEMENTS together. */
@@ -451,16 +451,16 @@ TEST_WITH(pins_and_mentions_count_towards_the_element_limit, shards_fixture_setu
     }
     page.chats = list;
     page.n_chats = CHATS;
-    ask_list(f, TTL_MS, 0);
+    request_list(f, TTL_MS, 0);
     MESH_MSG(answer, USER_CHAT_PAGE, user_chat_page, &page);
     answer.corr = router_only(f, S1, MESH__MSG__BODY_USER_CHATS)->corr;
-    say(f, S1, &answer);
+    router_feed(f, S1, &answer);
     const Mesh__Msg *zero = router_only(f, S0A, MESH__MSG__BODY_HEADS);
     const Mesh__Msg *one = router_only(f, S1, MESH__MSG__BODY_HEADS);
     const Mesh__Msg *two = router_only(f, S2, MESH__MSG__BODY_HEADS);
-    tell_busy_heads(f, S1, one);
-    tell_busy_heads(f, S2, two);
-    tell_busy_heads(f, S0A, zero);
+    respond_full_heads(f, S1, one);
+    respond_full_heads(f, S2, two);
+    respond_full_heads(f, S0A, zero);
     const Mesh__ChatList *got = router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list;
     assert_int_equal(got->n_chats, CHATS);
     for (size_t i = 0; i < CHATS; i++) {
@@ -486,9 +486,7 @@ TEST_WITH(a_summary_with_too_many_pins_is_rejected, shards_fixture_setup, router
     list.n_chats = 1;
     MESH_MSG(msg, CHAT_LIST, chat_list, &list);
     msg.corr = router_only(f, S1, MESH__MSG__BODY_HEADS)->corr;
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     expect_answer(f, chats, "?");
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
 }
-
-#define STORY(name) cmocka_unit_test_setup_teardown(name, shards_fixture_setup, router_teardown)

@@ -14,19 +14,19 @@ enum { ROUTER, EDGE1, EDGE2, OPERATOR, NODES };
 static const char *const names[NODES] = { "router1", "edge1", "edge2", "operator" };
 static const mesh_role roles[NODES] = { MESH_ROUTER, MESH_EDGE, MESH_EDGE, MESH_OPERATOR };
 
-typedef struct rig {
+typedef struct fixture {
     mesh_conf *conf;
     router_command *commands;
     mesh_out *out;
     mesh_arena *arena;
     mesh_peer to; /* recipient of the last message */
     Mesh__Msg *msg;
-} rig;
+} fixture;
 
 static int setup(void **state)
 {
-    static rig r;
-    r = (rig){ .conf = mesh_conf_new(), .out = mesh_out_new(NODES), .arena = mesh_arena_new() };
+    static fixture r;
+    r = (fixture){ .conf = mesh_conf_new(), .out = mesh_out_new(NODES), .arena = mesh_arena_new() };
     for (size_t i = 0; i < NODES; i++) {
         mesh_node_conf node = { .role = roles[i] };
         snprintf(node.name, sizeof node.name, "%s", names[i]);
@@ -42,7 +42,7 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-    rig *r = *state;
+    fixture *r = *state;
     router_command_destroy(&r->commands);
     mesh_out_destroy(&r->out);
     mesh_arena_destroy(&r->arena);
@@ -51,7 +51,7 @@ static int teardown(void **state)
 }
 
 /* Reads the only message that was sent. Returns false if there is none. */
-static bool sent(rig *r)
+static bool sent(fixture *r)
 {
     mesh_buf frame;
     mesh_frame_reader reader;
@@ -68,7 +68,7 @@ static bool sent(rig *r)
     return true;
 }
 
-static bool order(rig *r, Mesh__OperateOp op, const char *node, uint64_t corr)
+static bool order(fixture *r, Mesh__OperateOp op, const char *node, uint64_t corr)
 {
     Mesh__Operate operate = MESH__OPERATE__INIT;
     operate.op = op;
@@ -80,7 +80,7 @@ static bool order(rig *r, Mesh__OperateOp op, const char *node, uint64_t corr)
     return drain;
 }
 
-static bool answer(rig *r, mesh_peer from, uint64_t corr)
+static bool answer(fixture *r, mesh_peer from, uint64_t corr)
 {
     Mesh__StatsText text = MESH__STATS_TEXT__INIT;
     static char said[] = "x 1\n";
@@ -92,7 +92,7 @@ static bool answer(rig *r, mesh_peer from, uint64_t corr)
 
 TEST_WITH(stats_request_is_relayed_to_the_edge_and_back, setup, teardown)
 {
-    rig *r = *state;
+    fixture *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 77));
     assert_int_equal(r->to, EDGE1);
     assert_int_equal(r->msg->body_case, MESH__MSG__BODY_STATS);
@@ -110,7 +110,7 @@ TEST_WITH(stats_request_is_relayed_to_the_edge_and_back, setup, teardown)
 
 TEST_WITH(drain_applies_to_the_edge_or_the_router, setup, teardown)
 {
-    rig *r = *state;
+    fixture *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_DRAIN, "edge1", 5));
     assert_int_equal(r->to, EDGE1);
     assert_int_equal(r->msg->operate->op, MESH__OPERATE_OP__OPERATE_DRAIN);
@@ -120,7 +120,7 @@ TEST_WITH(drain_applies_to_the_edge_or_the_router, setup, teardown)
     assert_int_equal(r->msg->corr, 6);
 }
 
-static void refused(rig *r, Mesh__OperateOp op, const char *node, mesh_fault code)
+static void assert_rejected(fixture *r, Mesh__OperateOp op, const char *node, mesh_fault code)
 {
     assert_false(order(r, op, node, 9));
     assert_int_equal(r->to, OPERATOR);
@@ -131,17 +131,17 @@ static void refused(rig *r, Mesh__OperateOp op, const char *node, mesh_fault cod
 
 TEST_WITH(invalid_commands_are_rejected, setup, teardown)
 {
-    rig *r = *state;
-    refused(r, MESH__OPERATE_OP__OPERATE_STATS, "edge2", FAULT_UNAVAILABLE); /* edge2 is down */
-    refused(r, MESH__OPERATE_OP__OPERATE_STATS, "router1", FAULT_NOT_FOUND);
-    refused(r, MESH__OPERATE_OP__OPERATE_DRAIN, "", FAULT_NOT_FOUND);
-    refused(r, MESH__OPERATE_OP__OPERATE_DRAIN, "operator", FAULT_NOT_FOUND);
-    refused(r, MESH__OPERATE_OP__OPERATE_REMOVE, "edge1", FAULT_UNKNOWN_TYPE);
+    fixture *r = *state;
+    assert_rejected(r, MESH__OPERATE_OP__OPERATE_STATS, "edge2", FAULT_UNAVAILABLE); /* edge2 is down */
+    assert_rejected(r, MESH__OPERATE_OP__OPERATE_STATS, "router1", FAULT_NOT_FOUND);
+    assert_rejected(r, MESH__OPERATE_OP__OPERATE_DRAIN, "", FAULT_NOT_FOUND);
+    assert_rejected(r, MESH__OPERATE_OP__OPERATE_DRAIN, "operator", FAULT_NOT_FOUND);
+    assert_rejected(r, MESH__OPERATE_OP__OPERATE_REMOVE, "edge1", FAULT_UNKNOWN_TYPE);
 }
 
 TEST_WITH(pending_commands_are_limited, setup, teardown)
 {
-    rig *r = *state;
+    fixture *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 1));
     uint64_t first = r->msg->corr;
     for (uint64_t i = 0; i < ROUTER_COMMANDS_MAX; i++) {
@@ -154,7 +154,7 @@ TEST_WITH(pending_commands_are_limited, setup, teardown)
 /* The operator disconnects before the response arrives. */
 TEST_WITH(response_for_a_disconnected_operator_is_dropped, setup, teardown)
 {
-    rig *r = *state;
+    fixture *r = *state;
     assert_false(order(r, MESH__OPERATE_OP__OPERATE_STATS, "edge1", 1));
     router_command_down(r->commands, OPERATOR);
     assert_true(answer(r, EDGE1, r->msg->corr));

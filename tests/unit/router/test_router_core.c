@@ -13,7 +13,7 @@ static void send_request(fixture *f, uint64_t corr)
     msg.key = send.chat;
     msg.corr = corr;
     msg.trace = 9;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
 }
 
 static void expect_fault(fixture *f, mesh_peer to, uint64_t corr, uint32_t code)
@@ -33,12 +33,12 @@ TEST_WITH(request_is_forwarded_and_answered, steps_setup, router_teardown)
     sent.seq = 7;
     MESH_MSG(answer, SENT, sent, &sent);
     answer.corr = corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     Mesh__Msg *back = router_only(f, EDGE1, MESH__MSG__BODY_SENT);
     assert_int_equal(back->corr, 42);
     assert_int_equal(back->trace, 9);
     assert_int_equal(back->sent->seq, 7);
-    say(f, STORE1, &answer); /* a duplicate response is ignored */
+    router_feed(f, STORE1, &answer); /* a duplicate response is ignored */
     assert_int_equal(f->n_sent, 0);
 }
 
@@ -78,7 +78,7 @@ static void ask_with_ttl(fixture *f, uint64_t corr, uint32_t ttl_ms)
     msg.key = read.chat;
     msg.corr = corr;
     msg.ttl_ms = ttl_ms;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
 }
 
 /* The deadline is the earlier of the edge's TTL and the router's limit, regardless of arrival order. */
@@ -136,14 +136,14 @@ TEST_WITH(attach_outlives_the_edge_timeout, steps_setup, router_teardown)
     msg.key = body.user;
     msg.corr = 8;
     msg.ttl_ms = 2000;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     router_only(f, STORE1, MESH__MSG__BODY_ATTACH);
     f->now.mono += 2000;
     router_core_turn(f->core, f->now, f->out);
     router_collect(f);
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
     msg.corr = 9;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACH), 0);
 }
 
@@ -181,7 +181,7 @@ TEST_WITH(pending_deliveries_are_limited_in_bytes, steps_setup, router_teardown)
         assert_true(fits <= ROUTER_DELIVER_BYTES_MAX / size);
         body.item = entry.seq = fits + 1;
         mesh_arena_reset(f->arena);
-        say(f, STORE1, &msg);
+        router_feed(f, STORE1, &msg);
         full = count(f, MESH__MSG__BODY_DELIVERED) > 0;
         corr = full ? corr : router_only(f, STORE1, MESH__MSG__BODY_APPEND)->corr;
     }
@@ -189,7 +189,7 @@ TEST_WITH(pending_deliveries_are_limited_in_bytes, steps_setup, router_teardown)
     Mesh__Delivered *refused = router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered;
     assert_true(refused->retry && refused->item == fits + 1);
     steps_appended(f, corr, MESH__APPEND_STATE__APPEND_DONE, 1, 0); /* frees capacity for one more */
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     router_only(f, STORE1, MESH__MSG__BODY_APPEND);
     free(entry.body.data);
 }
@@ -214,22 +214,22 @@ TEST_WITH(sessions_are_limited, steps_setup, router_teardown)
     MESH_MSG(msg, ATTACH, attach, &body);
     msg.key = body.user;
     msg.corr = 9;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     expect_fault(f, EDGE1, 9, FAULT_BUSY);
     Mesh__Detach gone = MESH__DETACH__INIT;
     gone.user = "default/bob";
     gone.session = 1;
     MESH_MSG(detach, DETACH, detach, &gone);
     detach.key = gone.user;
-    say(f, EDGE1, &detach);
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &detach);
+    router_feed(f, EDGE1, &msg);
     router_only(f, STORE1, MESH__MSG__BODY_ATTACH);
 }
 
 TEST_WITH(retried_attach_is_sent_once_and_answered_to_the_last_request, steps_setup, router_teardown)
 {
     fixture *f = *state;
-    uint64_t corr = steps_attach_ask(f, EDGE1, 1, "phone", 10)->corr;
+    uint64_t corr = steps_start_attach(f, EDGE1, 1, "phone", 10)->corr;
     Mesh__Attach again = MESH__ATTACH__INIT;
     again.user = "default/bob";
     again.device = "phone";
@@ -240,7 +240,7 @@ TEST_WITH(retried_attach_is_sent_once_and_answered_to_the_last_request, steps_se
     MESH_MSG(msg, ATTACH, attach, &again);
     msg.key = again.user;
     msg.corr = 777;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     assert_int_equal(f->n_sent, 0);
     steps_attached(f, corr, 1, 1, 10, 10, false);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_ATTACHED)->corr, 777);
@@ -256,7 +256,7 @@ TEST_WITH(user_is_limited_to_twenty_sessions, steps_setup, router_teardown)
         steps_attach(f, EDGE1, i, device, 10);
     }
     f->now.mono++;
-    Mesh__Msg *ask = steps_attach_ask(f, EDGE2, 99, "one-more", 10);
+    Mesh__Msg *ask = steps_start_attach(f, EDGE2, 99, "one-more", 10);
     assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0); /* the new token is not validated yet */
     steps_attached(f, ask->corr, 99, 1, 10, 10, false);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
@@ -266,8 +266,8 @@ TEST_WITH(later_hello_of_a_device_wins, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 10);
-    pass(f, ROUTER_AGE_ERROR_MS + 1);
-    Mesh__Msg *ask = steps_attach_ask(f, EDGE2, 2, "phone", 10);
+    router_advance(f, ROUTER_AGE_ERROR_MS + 1);
+    Mesh__Msg *ask = steps_start_attach(f, EDGE2, 2, "phone", 10);
     steps_attached(f, ask->corr, 2, 2, 10, 10, false);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->session, 1);
     steps_appended(f, steps_deliver(f, 900, 5)->corr, MESH__APPEND_STATE__APPEND_DONE, 11, 0);
@@ -290,7 +290,7 @@ static void hello(fixture *f, mesh_peer edge, uint64_t session, uint64_t attempt
     MESH_MSG(msg, ATTACH, attach, &body);
     msg.key = body.user;
     msg.corr = 500 + session;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 /* A stalled edge can accept an abandoned socket after the socket that the client opened next. */
@@ -324,7 +324,7 @@ TEST_WITH(a_revoked_hello_does_not_replace_a_session_that_is_attaching, steps_se
     msg.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
     hello(f, EDGE1, 1, 7, 0, 0);
     expect_fault(f, EDGE1, 501, FAULT_BUSY);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     expect_fault(f, EDGE2, 502, FAULT_UNAUTHORIZED);
     hello(f, EDGE1, 1, 7, 0, 0);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 1, 1, 10, 10, false);
@@ -354,7 +354,7 @@ TEST_WITH(socket_age_decides_if_attempts_are_equal_or_absent, steps_setup, route
 TEST_WITH(resync_sends_the_chat_list_before_live_entries, steps_setup, router_teardown)
 {
     fixture *f = *state;
-    Mesh__Msg *ask = steps_attach_ask(f, EDGE1, 1, "phone", 0);
+    Mesh__Msg *ask = steps_start_attach(f, EDGE1, 1, "phone", 0);
     steps_attached(f, ask->corr, 1, 1, 0, 40, true);
     Mesh__Msg *rows_ask = router_only(f, STORE1, MESH__MSG__BODY_USER_CHATS);
     assert_int_equal(count(f, MESH__MSG__BODY_ATTACHED), 0);
@@ -370,7 +370,7 @@ TEST_WITH(resync_sends_the_chat_list_before_live_entries, steps_setup, router_te
     rows.has_more = true;
     MESH_MSG(rows_msg, USER_CHAT_PAGE, user_chat_page, &rows);
     rows_msg.corr = rows_corr;
-    say(f, STORE1, &rows_msg);
+    router_feed(f, STORE1, &rows_msg);
     Mesh__Msg *heads_ask = router_only(f, STORE1, MESH__MSG__BODY_HEADS);
     assert_string_equal(heads_ask->heads->user, "default/bob");
     Mesh__Summary summary = MESH__SUMMARY__INIT;
@@ -381,7 +381,7 @@ TEST_WITH(resync_sends_the_chat_list_before_live_entries, steps_setup, router_te
     list.n_chats = 1;
     MESH_MSG(list_msg, CHAT_LIST, chat_list, &list);
     list_msg.corr = heads_ask->corr;
-    say(f, STORE1, &list_msg);
+    router_feed(f, STORE1, &list_msg);
     Mesh__Attached *answer = router_only(f, EDGE1, MESH__MSG__BODY_ATTACHED)->attached;
     assert_true(answer->resync);
     assert_true(answer->has_more);
@@ -416,7 +416,7 @@ TEST_WITH(ring_change_rejects_users_of_moved_slots, steps_setup, router_teardown
         MESH_MSG(msg, ATTACH, attach, &body);
         msg.key = user;
         msg.corr = 1;
-        say(f, EDGE1, &msg);
+        router_feed(f, EDGE1, &msg);
         if (count(f, MESH__MSG__BODY_FAULT)) {
             expect_fault(f, EDGE1, 1, FAULT_NOT_OWNER);
             refused++;
@@ -446,17 +446,17 @@ TEST_WITH(malformed_messages_change_nothing, steps_setup, router_teardown)
     MESH_MSG(bad_key, SEND, send, &send);
     bad_key.key = "no tenant";
     bad_key.corr = 5;
-    say(f, EDGE1, &bad_key);
+    router_feed(f, EDGE1, &bad_key);
     expect_fault(f, EDGE1, 5, FAULT_MALFORMED);
     Mesh__Deliver body = MESH__DELIVER__INIT;
     MESH_MSG(empty, DELIVER, deliver, &body);
-    say(f, STORE1, &empty);
+    router_feed(f, STORE1, &empty);
     assert_int_equal(f->n_sent, 0);
     Mesh__Genesis genesis = MESH__GENESIS__INIT;
     MESH_MSG(wrong, GENESIS, genesis, &genesis);
     wrong.key = "default/x";
     wrong.corr = 6;
-    say(f, EDGE1, &wrong);
+    router_feed(f, EDGE1, &wrong);
     expect_fault(f, EDGE1, 6, FAULT_MALFORMED);
 }
 
@@ -470,6 +470,6 @@ TEST_WITH(leaving_router_releases_its_lease_and_stops, steps_setup, router_teard
     Mesh__Ring ring = MESH__RING__INIT;
     ring.epoch = ++f->epoch;
     MESH_MSG(msg, RING, ring, &ring);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     assert_true(router_core_quiet(f->core, f->now));
 }

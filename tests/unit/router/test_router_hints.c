@@ -16,7 +16,7 @@ static void send_focus(fixture *f, mesh_peer edge, uint64_t session, const char 
     MESH_MSG(msg, FOCUS, focus, &focus);
     msg.key = CHAT;
     msg.epoch = f->epoch;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 static void send_typing(fixture *f, mesh_peer edge, uint64_t session, const char *user, bool off)
@@ -28,7 +28,7 @@ static void send_typing(fixture *f, mesh_peer edge, uint64_t session, const char
     typing.off = off;
     MESH_MSG(msg, TYPING, typing, &typing);
     msg.key = CHAT;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 /* Responds to a membership check with the member count. 0 means that the user is not a member. */
@@ -42,13 +42,13 @@ static void send_members(fixture *f, uint64_t corr, uint32_t members)
     MESH_MSG(fault, FAULT, fault, &no);
     Mesh__Msg *msg = members > 0 ? &yes : &fault;
     msg->corr = corr;
-    say(f, STORE1, msg);
+    router_feed(f, STORE1, msg);
 }
 
 /* Advances the clock and returns the number of membership checks sent. They stay in f->sent. */
-static size_t questions(fixture *f, mesh_ms ms)
+static size_t membership_checks(fixture *f, mesh_ms ms)
 {
-    pass(f, ms);
+    router_advance(f, ms);
     return count(f, MESH__MSG__BODY_MEMBERS);
 }
 
@@ -71,13 +71,13 @@ static size_t hints(fixture *f, mesh_ms ms)
 static void open_chat(fixture *f, mesh_peer edge, uint64_t session, const char *user, uint32_t members)
 {
     send_focus(f, edge, session, user, false);
-    assert_int_equal(questions(f, 0), 1);
+    assert_int_equal(membership_checks(f, 0), 1);
     send_members(f, router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr, members);
     assert_true(hints(f, ROUTER_HINTS_MS) > 0);
 }
 
 /* Counts the typing updates for this edge in the collected frames. */
-static size_t times_told(const fixture *f, mesh_peer edge, const Mesh__TypingNow **last_p)
+static size_t typing_updates(const fixture *f, mesh_peer edge, const Mesh__TypingNow **last_p)
 {
     size_t n = 0;
     for (size_t i = 0; i < f->n_sent; i++) {
@@ -93,7 +93,7 @@ static size_t times_told(const fixture *f, mesh_peer edge, const Mesh__TypingNow
 static const Mesh__TypingNow *only_typing(fixture *f, mesh_peer edge)
 {
     const Mesh__TypingNow *typing = NULL;
-    assert_int_equal(times_told(f, edge, &typing), 1);
+    assert_int_equal(typing_updates(f, edge, &typing), 1);
     return typing;
 }
 
@@ -101,7 +101,7 @@ TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
 {
     fixture *f = *state;
     send_focus(f, EDGE1, 1, "default/ann", false);
-    assert_int_equal(questions(f, 0), 1);
+    assert_int_equal(membership_checks(f, 0), 1);
     const Mesh__Msg *ask = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS);
     assert_string_equal(ask->members->user, "default/ann");
     assert_string_equal(ask->members->chat, CHAT);
@@ -111,11 +111,11 @@ TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
     send_members(f, corr, 3);
     for (int i = 0; i < 10; i++) { /* the edge repeats the focus after a lost frame */
         send_focus(f, EDGE1, 1, "default/ann", false);
-        assert_int_equal(questions(f, 0), 0);
+        assert_int_equal(membership_checks(f, 0), 0);
         assert_int_equal(hints(f, ROUTER_HINTS_MS), 1);
         assert_int_equal(only_typing(f, EDGE1)->n_users, 0);
     }
-    assert_int_equal(questions(f, ROUTER_FOCUS_GOOD_MS), 1);
+    assert_int_equal(membership_checks(f, ROUTER_FOCUS_GOOD_MS), 1);
     send_typing(f, EDGE1, 1, "default/ann", false);
     assert_int_equal(hints(f, 0), 1); /* she remains a member while the check is pending */
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
@@ -127,11 +127,11 @@ TEST_WITH(focus_of_a_non_member_is_removed, steps_setup, router_teardown)
     open_chat(f, EDGE1, 1, "default/ann", 3);
     send_focus(f, EDGE2, 2, "default/eve", false);
     send_typing(f, EDGE2, 2, "default/eve", false);
-    assert_int_equal(questions(f, 0), 1);
+    assert_int_equal(membership_checks(f, 0), 1);
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
     assert_int_equal(metric_of(f, "parley_router_focuses"), 2);
     send_members(f, corr, 0);
-    assert_int_equal(questions(f, 0), 0);
+    assert_int_equal(membership_checks(f, 0), 0);
     assert_int_equal(metric_of(f, "parley_router_focuses"), 1);
     hints(f, ROUTER_HINTS_BEAT_MS);
     for (size_t i = 0; i < f->n_sent; i++) {
@@ -210,7 +210,7 @@ TEST_WITH(typing_ends_after_5_s_or_with_the_message, steps_setup, router_teardow
         msg.body_case = kinds[i];
         msg.key = CHAT;
         msg.corr = 7 + i;
-        say(f, EDGE1, &msg);
+        router_feed(f, EDGE1, &msg);
         hints(f, ROUTER_HINTS_MS);
         assert_int_equal(only_typing(f, EDGE1)->n_users, 0);
     }
@@ -222,22 +222,22 @@ TEST_WITH(typing_is_hidden_while_a_message_request_is_pending, steps_setup, rout
     const Mesh__TypingNow *typing = NULL;
     open_chat(f, EDGE1, 1, "default/ann", 2);
     send_focus(f, EDGE2, 2, "default/bob", false);
-    assert_int_equal(questions(f, 0), 1);
+    assert_int_equal(membership_checks(f, 0), 1);
     Mesh__MemberList list = MESH__MEMBER_LIST__INIT;
     list.member_count = 2;
     list.silent = true;
     MESH_MSG(answer, MEMBER_LIST, member_list, &list);
     answer.corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     hints(f, ROUTER_HINTS_MS);
     send_typing(f, EDGE2, 2, "default/bob", false);
-    assert_int_equal(questions(f, 0), 1); /* he may have accepted the request by now */
+    assert_int_equal(membership_checks(f, 0), 1); /* he may have accepted the request by now */
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
     hints(f, ROUTER_HINTS_MS);
-    assert_int_equal(times_told(f, EDGE1, &typing), 0);
+    assert_int_equal(typing_updates(f, EDGE1, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", false);
     hints(f, ROUTER_HINTS_MS);
-    assert_int_equal(times_told(f, EDGE2, &typing), 0); /* he does not see the non-contact typing either */
+    assert_int_equal(typing_updates(f, EDGE2, &typing), 0); /* he does not see the non-contact typing either */
     send_typing(f, EDGE1, 1, "default/ann", true);
     send_members(f, corr, 2);
     send_typing(f, EDGE2, 2, "default/bob", false);
@@ -286,7 +286,7 @@ static void send_edit(fixture *f, Mesh__EditOp op, uint64_t corr)
     MESH_MSG(msg, CHAT_EDIT, chat_edit, &edit);
     msg.key = CHAT;
     msg.corr = corr;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
 }
 
 TEST_WITH(removing_a_member_stops_their_hints_immediately, steps_setup, router_teardown)
@@ -300,13 +300,13 @@ TEST_WITH(removing_a_member_stops_their_hints_immediately, steps_setup, router_t
     hints(f, ROUTER_HINTS_BEAT_MS);
     const Mesh__TypingNow *nothing;
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
-    assert_int_equal(times_told(f, EDGE2, &nothing), 0);
-    assert_int_equal(questions(f, 0), 0); /* the store has not applied the removal yet */
+    assert_int_equal(typing_updates(f, EDGE2, &nothing), 0);
+    assert_int_equal(membership_checks(f, 0), 0); /* the store has not applied the removal yet */
     Mesh__Sent sent = MESH__SENT__INIT;
     MESH_MSG(msg, SENT, sent, &sent);
     msg.corr = corr;
-    say(f, STORE1, &msg);
-    assert_int_equal(questions(f, 0), 2);
+    router_feed(f, STORE1, &msg);
+    assert_int_equal(membership_checks(f, 0), 2);
     uint64_t corrs[2] = { 0 };
     for (size_t i = 0; i < f->n_sent; i++) {
         const Mesh__Msg *ask = f->sent[i].msg;
@@ -329,19 +329,19 @@ TEST_WITH(membership_checks_in_flight_are_limited, steps_setup, router_teardown)
     for (uint64_t i = 1; i <= 2 * ROUTER_FOCUS_ASKS_MAX; i++) {
         send_focus(f, EDGE1, i, "default/ann", false);
     }
-    assert_int_equal(questions(f, 0), ROUTER_FOCUS_ASKS_MAX);
+    assert_int_equal(membership_checks(f, 0), ROUTER_FOCUS_ASKS_MAX);
     uint64_t corr = f->sent[0].msg->corr;
-    assert_int_equal(questions(f, 0), 0);
+    assert_int_equal(membership_checks(f, 0), 0);
     send_members(f, corr, 2); /* frees capacity for one more */
-    assert_int_equal(questions(f, 0), 1);
+    assert_int_equal(membership_checks(f, 0), 1);
     corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
     Mesh__Fault busy = MESH__FAULT__INIT;
     busy.code = FAULT_BUSY;
     MESH_MSG(msg, FAULT, fault, &busy);
     msg.corr = corr;
-    say(f, STORE1, &msg); /* the router backs off from an overloaded store */
-    assert_int_equal(questions(f, ROUTER_FOCUS_PAUSE_MS - 1), 0);
-    assert_int_equal(questions(f, 1), 1);
+    router_feed(f, STORE1, &msg); /* the router backs off from an overloaded store */
+    assert_int_equal(membership_checks(f, ROUTER_FOCUS_PAUSE_MS - 1), 0);
+    assert_int_equal(membership_checks(f, 1), 1);
 }
 
 TEST_WITH(ticks_get_longer_when_the_loop_is_late, steps_setup, router_teardown)
@@ -369,7 +369,7 @@ TEST_WITH(hints_that_do_not_fit_go_in_the_next_frame, steps_setup, router_teardo
     for (uint64_t i = 1; i <= SESSIONS; i++) {
         send_focus(f, EDGE1, i, "default/ann", false);
     }
-    for (size_t n; (n = questions(f, 0)) > 0;) {
+    for (size_t n; (n = membership_checks(f, 0)) > 0;) {
         uint64_t corrs[ROUTER_FOCUS_ASKS_MAX];
         for (size_t i = 0; i < n; i++) {
             corrs[i] = f->sent[i].msg->corr;
@@ -393,7 +393,7 @@ TEST_WITH(focus_is_removed_when_the_chat_moves_to_another_router, steps_setup, r
     open_chat(f, EDGE1, 1, "default/ann", 2);
     bool here = true;
     steps_set_ring(f, true);
-    pass(f, 0);
+    router_advance(f, 0);
     mesh_ring *ring = mesh_ring_new(f->conf);
     Mesh__RingNode nodes[2] = { MESH__RING_NODE__INIT, MESH__RING_NODE__INIT };
     Mesh__RingNode *list[2] = { &nodes[0], &nodes[1] };

@@ -12,7 +12,7 @@ static void ack(fixture *f, uint64_t session, uint64_t inbox_seq)
     body.inbox_seq = inbox_seq;
     MESH_MSG(msg, INBOX_ACK, inbox_ack, &body);
     msg.key = body.user;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
 }
 
 static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to, uint64_t head)
@@ -34,7 +34,7 @@ static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to, uint64_t
     }
     MESH_MSG(msg, INBOX_PAGE, inbox_page, &body);
     msg.corr = corr;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 TEST_WITH(next_entry_is_delivered_live, steps_setup, router_teardown)
@@ -71,7 +71,7 @@ static void deliver_to_two(fixture *f, uint64_t bob, uint64_t cid)
     body.n_users = 2;
     body.era = f->era;
     MESH_MSG(msg, DELIVER, deliver, &body);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 TEST_WITH(entry_appended_by_the_store_is_delivered_immediately, steps_setup, router_teardown)
@@ -181,7 +181,7 @@ TEST_WITH(acks_are_one_at_a_time_and_cumulative, steps_setup, router_teardown)
     Mesh__Done done = MESH__DONE__INIT;
     MESH_MSG(answer, DONE, done, &done);
     answer.corr = corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 9);
 }
 
@@ -195,7 +195,7 @@ TEST_WITH(failed_ack_is_retried, steps_setup, router_teardown)
     fault.code = FAULT_UNAVAILABLE;
     MESH_MSG(answer, FAULT, fault, &fault);
     answer.corr = router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     assert_int_equal(count(f, MESH__MSG__BODY_INBOX_ACK), 0); /* not immediately */
     size_t again = 0;
     for (mesh_ms end = f->now.mono + ROUTER_HEADS_MS; f->now.mono <= end; f->now.mono += 50) {
@@ -247,7 +247,7 @@ TEST_WITH(many_targets_are_split_across_messages, steps_setup, router_teardown)
         MESH_MSG(msg, ATTACH, attach, &body);
         msg.key = names[i];
         msg.corr = 1;
-        say(f, EDGE1, &msg);
+        router_feed(f, EDGE1, &msg);
         steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, body.session, 1, 0, 0, false);
         mesh_arena_reset(f->arena);
         mesh__recipient__init(&recipients[i]);
@@ -267,14 +267,14 @@ TEST_WITH(many_targets_are_split_across_messages, steps_setup, router_teardown)
     deliver_body.users = users;
     deliver_body.n_users = USERS;
     MESH_MSG(msg, DELIVER, deliver, &deliver_body);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     Mesh__Appended body = MESH__APPENDED__INIT;
     body.results = list;
     body.n_results = USERS;
     body.era = 1;
     MESH_MSG(answer, APPENDED, appended, &body);
     answer.corr = router_only(f, STORE1, MESH__MSG__BODY_APPEND)->corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     size_t targets = 0;
     for (size_t i = 0; i < f->n_sent; i++) {
         if (f->sent[i].msg->body_case == MESH__MSG__BODY_LIVE) {

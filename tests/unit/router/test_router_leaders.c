@@ -149,22 +149,22 @@ TEST_WITH(leader_of_an_old_term_is_ignored, retry_fixture_table_setup, retry_fix
 TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    pass(f, ROUTER_LEASE_RENEW_MS);
+    router_advance(f, ROUTER_LEASE_RENEW_MS);
     uint64_t corr = retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE)->corr;
     retry_fixture_refuse(f, S1, corr, "s2");
-    pass(f, FIRST_PAUSE);
+    router_advance(f, FIRST_PAUSE);
     retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE);
     retry_fixture_set_ring(f, S2, 1, corr); /* the usual response, with an unchanged ring */
-    retry_fixture_nothing(f, MESH__MSG__BODY_RING);
-    retry_fixture_say_leading(f, S3, 0, 5);
-    pass(f, 0);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_RING);
+    retry_fixture_announce_leader(f, S3, 0, 5);
+    router_advance(f, 0);
     retry_fixture_lone(f, S3, MESH__MSG__BODY_LEASE);
     retry_fixture_set_ring(f, S3, 2, corr);
     retry_fixture_lone(f, EDGE, MESH__MSG__BODY_RING);
     retry_fixture_set_ring(f, S1, 1, 0); /* older */
-    retry_fixture_nothing(f, MESH__MSG__BODY_RING);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_RING);
     down(f, S3);
-    pass(f, FIRST_PAUSE);
+    router_advance(f, FIRST_PAUSE);
     retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE);
 }
 
@@ -189,7 +189,7 @@ TEST_WITH(lease_moves_on_from_an_unresponsive_store, retry_fixture_setup, router
     mesh_ms end = f->now.mono + ROUTER_TRY_MS + ROUTER_LEASE_RENEW_MS + FIRST_PAUSE;
     size_t to_s2 = 0;
     while (f->now.mono < end) {
-        pass(f, 10);
+        router_advance(f, 10);
         for (size_t i = 0; i < f->n_sent; i++) {
             to_s2 += f->sent[i].to == S2 && f->sent[i].msg->body_case == MESH__MSG__BODY_LEASE;
         }
@@ -207,18 +207,18 @@ TEST_WITH(a_store_with_an_old_ring_gets_the_new_one, retry_fixture_setup, router
     retry_fixture_set_ring(f, LONE, 6, 0); /* no rate limit here: it may have reopened again */
     assert_int_equal(router_only(f, LONE, MESH__MSG__BODY_RING)->ring->epoch, 7);
     retry_fixture_set_ring(f, LONE, 7, 0);
-    retry_fixture_nothing(f, MESH__MSG__BODY_RING);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_RING);
 }
 
 TEST_WITH(leader_announcement_of_an_old_term_is_ignored, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_fixture_say_leading(f, S2, 0, 5);
-    retry_fixture_say_leading(f, S1, 0, 4);
-    retry_fixture_say_leading(f, S3, 7, 9); /* not its shard */
+    retry_fixture_announce_leader(f, S2, 0, 5);
+    retry_fixture_announce_leader(f, S1, 0, 4);
+    retry_fixture_announce_leader(f, S3, 7, 9); /* not its shard */
     assert_true(retry_fixture_metric(f, "parley_router_malformed_total{node=\"router1\"} 1\n"));
     retry_fixture_send_text(f, 42, 0, 10);
-    retry_fixture_asked(f, S2);
+    retry_fixture_expect_send(f, S2);
 }
 
 TEST_WITH(store_request_is_relayed_to_another_shard, retry_fixture_setup, router_teardown)
@@ -230,27 +230,27 @@ TEST_WITH(store_request_is_relayed_to_another_shard, retry_fixture_setup, router
     part.move = 1;
     MESH_MSG(msg, SLOT_ROWS, slot_rows, &part);
     msg.corr = 99;
-    say(f, S1, &msg); /* shard 7 is down */
+    router_feed(f, S1, &msg); /* shard 7 is down */
     assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
     up(f, LONE);
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     uint64_t corr = retry_fixture_lone(f, LONE, MESH__MSG__BODY_SLOT_ROWS)->corr;
     retry_fixture_give_all_to_lone(f); /* the slot map does not affect this request */
-    retry_fixture_nothing(f, MESH__MSG__BODY_SLOT_ROWS);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SLOT_ROWS);
     Mesh__SlotTaken taken = MESH__SLOT_TAKEN__INIT;
     taken.slot = 5;
     taken.whole = true;
     MESH_MSG(yes, SLOT_TAKEN, slot_taken, &taken);
     yes.corr = corr;
-    say(f, LONE, &yes);
+    router_feed(f, LONE, &yes);
     assert_true(retry_fixture_lone(f, S1, MESH__MSG__BODY_SLOT_TAKEN)->corr == 99);
     Mesh__MapSet set = MESH__MAP_SET__INIT;
     set.move = 1;
     MESH_MSG(map, MAP_SET, map_set, &set);
     map.corr = 100;
-    say(f, LONE, &map);
+    router_feed(f, LONE, &map);
     retry_fixture_lone(f, S1, MESH__MSG__BODY_MAP_SET);
     part.shard = 3; /* there is no such shard */
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_FAULT)->fault->code, FAULT_UNAVAILABLE);
 }

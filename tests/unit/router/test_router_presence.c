@@ -26,16 +26,16 @@ static void watch(fixture *f, mesh_peer edge, uint64_t session, const char *watc
     MESH_MSG(msg, WATCH, watch, &body);
     msg.key = body.user;
     msg.epoch = f->epoch;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
-static void watch_no_more(fixture *f, mesh_peer edge, const char *user)
+static void unwatch(fixture *f, mesh_peer edge, const char *user)
 {
     Mesh__Watch body = MESH__WATCH__INIT;
     body.user = (char *)(uintptr_t)user;
     MESH_MSG(msg, WATCH, watch, &body);
     msg.key = body.user;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 static void activity(fixture *f, mesh_peer edge, uint64_t session, Mesh__ActivityState state, uint64_t idle_ms)
@@ -47,7 +47,7 @@ static void activity(fixture *f, mesh_peer edge, uint64_t session, Mesh__Activit
     body.idle_ms = idle_ms;
     MESH_MSG(msg, ACTIVITY, activity, &body);
     msg.key = body.user;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 static void detach(fixture *f, mesh_peer edge, uint64_t session)
@@ -57,14 +57,14 @@ static void detach(fixture *f, mesh_peer edge, uint64_t session)
     body.session = session;
     MESH_MSG(msg, DETACH, detach, &body);
     msg.key = body.user;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 /* ---- messages from the store ---- */
 
-static Mesh__Msg *question(fixture *f)
+static Mesh__Msg *permit_request(fixture *f)
 {
-    pass(f, 0);
+    router_advance(f, 0);
     return router_only(f, STORE1, MESH__MSG__BODY_PERMIT);
 }
 
@@ -78,7 +78,7 @@ static void permit_with(fixture *f, uint64_t corr, uint32_t may, Mesh__Status *s
     body.status = status;
     MESH_MSG(msg, PERMITS, permits, &body);
     msg.corr = corr;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 static void permit(fixture *f, uint64_t corr, uint32_t may)
@@ -88,17 +88,17 @@ static void permit(fixture *f, uint64_t corr, uint32_t may)
 
 /* ---- updates to edges ---- */
 
-typedef struct told {
+typedef struct updates {
     size_t frames, people, answers, again;
     Mesh__PersonNow last;
     uint8_t may;     /* from the last permission result */
     uint64_t number; /* number of the last frame */
-} told;
+} updates;
 
 /* Advances the clock, running turns whenever they are due. Returns a summary of the hints sent to this edge. */
-static told told_in(fixture *f, mesh_peer edge, mesh_ms ms)
+static updates updates_within(fixture *f, mesh_peer edge, mesh_ms ms)
 {
-    told t = { .last = MESH__PERSON_NOW__INIT };
+    updates t = { .last = MESH__PERSON_NOW__INIT };
     mesh_ms end = f->now.mono + ms;
     do {
         mesh_ms next = router_core_turn(f->core, f->now, f->out);
@@ -136,14 +136,14 @@ static told told_in(fixture *f, mesh_peer edge, mesh_ms ms)
 /* Connects bob as session 1 on edge1, and has ann watch him from session 9 on edge2. */
 static void ann_sees_bob(fixture *f, uint32_t may)
 {
-    told_in(f, EDGE2, PRESENCE_GRACE_MS); /* after the grace period, users without a session count as offline */
+    updates_within(f, EDGE2, PRESENCE_GRACE_MS); /* after the grace period, users without a session count as offline */
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    const Mesh__Msg *ask = question(f);
+    const Mesh__Msg *ask = permit_request(f);
     assert_string_equal(ask->permit->user, BOB);
     assert_string_equal(ask->permit->watchers[0], "default/ann");
     permit(f, ask->corr, may);
-    told t = told_in(f, EDGE2, ROUTER_HINTS_MS);
+    updates t = updates_within(f, EDGE2, ROUTER_HINTS_MS);
     assert_int_equal(t.answers, 1);
     assert_int_equal(t.may, may);
     assert_int_equal(t.people, may != 0);
@@ -155,14 +155,14 @@ TEST_WITH(user_goes_from_online_to_away_to_offline, steps_setup, router_teardown
     fixture *f = *state;
     ann_sees_bob(f, 3);
     activity(f, EDGE1, 1, OPEN, 1);
-    assert_int_equal(told_in(f, EDGE2, 10 * MINUTE - 1000).people, 0); /* he was active within 10 minutes */
-    told t = told_in(f, EDGE2, 3000);
+    assert_int_equal(updates_within(f, EDGE2, 10 * MINUTE - 1000).people, 0); /* he was active within 10 minutes */
+    updates t = updates_within(f, EDGE2, 3000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, AWAY);
     uint64_t left = (uint64_t)f->now.wall;
     detach(f, EDGE1, 1);
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
-    t = told_in(f, EDGE2, 2000);
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
+    t = updates_within(f, EDGE2, 2000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, left - left % MINUTE);
@@ -175,14 +175,14 @@ TEST_WITH(quick_reconnect_is_invisible_to_watchers, steps_setup, router_teardown
     ann_sees_bob(f, 3);
     for (uint64_t i = 1; i < 5; i++) {
         detach(f, EDGE1, i);
-        assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 1000).people, 0);
+        assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1000).people, 0);
         steps_attach(f, EDGE1, i + 1, "phone", 4);
     }
-    assert_int_equal(told_in(f, EDGE2, MINUTE).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).people, 0);
     activity(f, EDGE1, 5, ASLEEP, 0); /* an inactive device does not count as online */
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000).last.state, OFFLINE);
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000).last.state, OFFLINE);
     activity(f, EDGE1, 5, ACTIVE, 0);
-    assert_int_equal(told_in(f, EDGE2, 1100).last.state, ONLINE);
+    assert_int_equal(updates_within(f, EDGE2, 1100).last.state, ONLINE);
 }
 
 TEST_WITH(watcher_without_permission_gets_no_updates, steps_setup, router_teardown)
@@ -190,7 +190,7 @@ TEST_WITH(watcher_without_permission_gets_no_updates, steps_setup, router_teardo
     fixture *f = *state;
     ann_sees_bob(f, 0);
     detach(f, EDGE1, 1);
-    told t = told_in(f, EDGE2, MINUTE);
+    updates t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.people, 0);
     assert_in_range(t.frames, 10, 14); /* only a heartbeat every 5 s */
 }
@@ -200,14 +200,14 @@ TEST_WITH(permission_result_is_cached, steps_setup, router_teardown)
     fixture *f = *state;
     ann_sees_bob(f, 3);
     watch(f, EDGE1, 8, "default/ann", BOB, false);
-    pass(f, 0);
+    router_advance(f, 0);
     assert_int_equal(count(f, MESH__MSG__BODY_PERMIT), 0);
-    assert_int_equal(told_in(f, EDGE1, ROUTER_HINTS_MS).last.state, ONLINE);
+    assert_int_equal(updates_within(f, EDGE1, ROUTER_HINTS_MS).last.state, ONLINE);
     watch(f, EDGE2, 9, "default/ann", BOB, true); /* after a lost frame */
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).people, 1);
-    watch_no_more(f, EDGE2, BOB);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).people, 1);
+    unwatch(f, EDGE2, BOB);
     detach(f, EDGE1, 1);
-    told t = told_in(f, EDGE2, MINUTE);
+    updates t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.people + t.frames, 0);
 }
 
@@ -216,8 +216,8 @@ TEST_WITH(idle_edge_gets_a_heartbeat_every_5_s, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
-    uint64_t number = told_in(f, EDGE2, ROUTER_HINTS_IDLE_MS).number;
-    told t = told_in(f, EDGE2, 10 * ROUTER_HINTS_IDLE_MS);
+    uint64_t number = updates_within(f, EDGE2, ROUTER_HINTS_IDLE_MS).number;
+    updates t = updates_within(f, EDGE2, 10 * ROUTER_HINTS_IDLE_MS);
     assert_in_range(t.frames, 9, 11);
     assert_int_equal(t.number, number + t.frames);
     assert_int_equal(t.people + t.answers + t.again, 0);
@@ -229,7 +229,7 @@ TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
     fixture *f = *state;
     ann_sees_bob(f, 3);
     activity(f, EDGE1, 1, ASLEEP, 0);
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 500).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 500).people, 0);
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     set.user = BOB;
     set.op = MESH__STATE_OP__STATE_BLOCK;
@@ -237,22 +237,22 @@ TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
     msg.corr = 70;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_STATE_SET)->corr;
-    assert_int_equal(told_in(f, EDGE2, 3000).people, 0); /* he goes offline meanwhile */
+    assert_int_equal(updates_within(f, EDGE2, 3000).people, 0); /* he goes offline meanwhile */
     Mesh__Done done = MESH__DONE__INIT;
     MESH_MSG(ok, DONE, done, &done);
     ok.corr = corr;
-    say(f, STORE1, &ok);
+    router_feed(f, STORE1, &ok);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_DONE)->corr, 70);
-    told t = told_in(f, EDGE2, ROUTER_HINTS_MS);
+    updates t = updates_within(f, EDGE2, ROUTER_HINTS_MS);
     assert_int_equal(t.again, 1);
     assert_int_equal(t.people, 0);
     activity(f, EDGE1, 1, ACTIVE, 0);
-    assert_int_equal(told_in(f, EDGE2, 2000).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, 2000).people, 0);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit(f, question(f)->corr, 0);
-    t = told_in(f, EDGE2, MINUTE);
+    permit(f, permit_request(f)->corr, 0);
+    t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.answers, 1);
     assert_int_equal(t.people, 0);
 }
@@ -268,16 +268,16 @@ TEST_WITH(first_message_of_an_offline_user_defers_the_resubscription, steps_setu
     news.watchers = greeted;
     MESH_MSG(msg, PERMIT, permit, &news);
     ann_sees_bob(f, 0);
-    say(f, STORE1, &msg);
-    assert_int_equal(told_in(f, EDGE2, 5000).again, 1);
+    router_feed(f, STORE1, &msg);
+    assert_int_equal(updates_within(f, EDGE2, 5000).again, 1);
     watch(f, EDGE2, 9, "default/ann", BOB, true);
-    permit(f, question(f)->corr, 0);
+    permit(f, permit_request(f)->corr, 0);
     detach(f, EDGE1, 1);
-    (void)told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
-    say(f, STORE1, &msg);
-    assert_int_equal(told_in(f, EDGE2, 1500).again, 0);
+    (void)updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    router_feed(f, STORE1, &msg);
+    assert_int_equal(updates_within(f, EDGE2, 1500).again, 0);
     steps_attach(f, EDGE1, 2, "phone", 5);
-    assert_int_equal(told_in(f, EDGE2, 1500).again, 1); /* now he is online */
+    assert_int_equal(updates_within(f, EDGE2, 1500).again, 1); /* now he is online */
 }
 
 TEST_WITH(permission_result_from_before_a_change_is_discarded, steps_setup, router_teardown)
@@ -285,16 +285,16 @@ TEST_WITH(permission_result_from_before_a_change_is_discarded, steps_setup, rout
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    uint64_t corr = question(f)->corr;
+    uint64_t corr = permit_request(f)->corr;
     Mesh__Permit news = MESH__PERMIT__INIT; /* ann has blocked him, at her own store */
     news.user = BOB;
     MESH_MSG(msg, PERMIT, permit, &news);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     permit(f, corr, 3);
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).people, 0);
     router_core_turn(f->core, f->now, f->out);
     permit(f, corr + 1, 0);
-    assert_int_equal(told_in(f, EDGE2, 5000).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, 5000).people, 0);
 }
 
 TEST_WITH(invisible_status_hides_the_user_until_it_expires, steps_setup, router_teardown)
@@ -306,15 +306,15 @@ TEST_WITH(invisible_status_hides_the_user_until_it_expires, steps_setup, router_
     status.text = "secret";
     status.until_ms = (uint64_t)f->now.wall + MINUTE;
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit_with(f, question(f)->corr, 3, &status);
-    told t = told_in(f, EDGE2, MINUTE / 2);
+    permit_with(f, permit_request(f)->corr, 3, &status);
+    updates t = updates_within(f, EDGE2, MINUTE / 2);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, 600000);
     assert_string_equal(t.last.text, "");
     activity(f, EDGE1, 1, OPEN, 1);
     activity(f, EDGE1, 1, ACTIVE, 0);
-    t = told_in(f, EDGE2, MINUTE);
+    t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, ONLINE);
 }
@@ -324,11 +324,11 @@ TEST_WITH(new_router_reports_offline_only_after_the_grace_period, steps_setup, r
 {
     fixture *f = *state;
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit(f, question(f)->corr, 3);
-    told t = told_in(f, EDGE2, PRESENCE_GRACE_MS - 1000);
+    permit(f, permit_request(f)->corr, 3);
+    updates t = updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1000);
     assert_int_equal(t.answers, 1);
     assert_int_equal(t.people, 0);
-    t = told_in(f, EDGE2, 2500);
+    t = updates_within(f, EDGE2, 2500);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, 600000);
 }
@@ -338,11 +338,11 @@ TEST_WITH(users_of_a_disconnected_edge_go_offline, steps_setup, router_teardown)
     fixture *f = *state;
     ann_sees_bob(f, 3);
     down(f, EDGE1);
-    told t = told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    updates t = updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     down(f, EDGE2);
-    told_in(f, EDGE2, 2000);
+    updates_within(f, EDGE2, 2000);
     assert_int_equal(metric_of(f, "parley_router_presence_users"), 0);
     assert_int_equal(metric_of(f, "parley_router_last_seen_total"), 1);
 }
@@ -353,13 +353,13 @@ TEST_WITH(edge_gets_only_the_fields_that_its_watchers_may_see, steps_setup, rout
     fixture *f = *state;
     ann_sees_bob(f, PRESENCE_MAY_ONLINE);
     detach(f, EDGE1, 1);
-    told t = told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    updates t = updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, 0);
     watch(f, EDGE1, 7, "default/cat", BOB, false);
-    permit(f, question(f)->corr, PRESENCE_MAY_LAST_SEEN);
-    t = told_in(f, EDGE1, ROUTER_HINTS_MS);
+    permit(f, permit_request(f)->corr, PRESENCE_MAY_LAST_SEEN);
+    t = updates_within(f, EDGE1, ROUTER_HINTS_MS);
     assert_int_equal(t.last.state, MESH__PRESENCE_STATE__PRESENCE_NONE);
     assert_true(t.last.last_seen_ms > 0);
 }
@@ -372,12 +372,12 @@ TEST_WITH(invisible_user_keeps_the_earlier_last_seen_time, steps_setup, router_t
     status.show = MESH__STATUS_SHOW__STATUS_INVISIBLE;
     status.text = "";
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit_with(f, question(f)->corr, 3, &status);
-    assert_int_equal(told_in(f, EDGE2, MINUTE).last.last_seen_ms, 600000);
+    permit_with(f, permit_request(f)->corr, 3, &status);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).last.last_seen_ms, 600000);
     detach(f, EDGE1, 1);
-    told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
     watch(f, EDGE2, 9, "default/ann", BOB, true); /* a repeated subscription gets the same time */
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.last_seen_ms, 600000);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.last_seen_ms, 600000);
 }
 
 /* The updates exceed the frames of one tick, so the rest is sent in later ticks. */
@@ -387,19 +387,19 @@ TEST_WITH(mass_disconnect_is_spread_over_several_ticks, steps_setup, router_tear
     fixture *f = *state;
     presence_core *people = f->core->presence->core;
     char id[32];
-    told_in(f, EDGE2, PRESENCE_GRACE_MS);
+    updates_within(f, EDGE2, PRESENCE_GRACE_MS);
     for (unsigned i = 0; i < PEOPLE; i++) {
         snprintf(id, sizeof id, "default/u%u", i);
         presence_core_set(people, id, PRESENCE_ACTIVE, 0, f->now.mono);
         router_presence_look(f->core, presence_core_find(people, id), EDGE2, 3, true);
     }
-    assert_int_equal(told_in(f, EDGE2, 5000).people, PEOPLE);
+    assert_int_equal(updates_within(f, EDGE2, 5000).people, PEOPLE);
     for (unsigned i = 0; i < PEOPLE; i++) {
         snprintf(id, sizeof id, "default/u%u", i);
         presence_core_set(people, id, PRESENCE_GONE, f->now.mono, f->now.mono);
     }
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
-    told t = told_in(f, EDGE2, 5000);
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
+    updates t = updates_within(f, EDGE2, 5000);
     assert_int_equal(t.people, PEOPLE);
     assert_int_equal(t.last.state, OFFLINE);
     assert_in_range(t.frames, ROUTER_HINTS_FRAMES + 1, 2 * ROUTER_HINTS_FRAMES + 1); /* a few full frames */
@@ -413,13 +413,13 @@ TEST_WITH(permission_check_is_retried_if_the_store_is_busy, steps_setup, router_
     Mesh__Fault busy = MESH__FAULT__INIT;
     busy.code = FAULT_BUSY;
     MESH_MSG(msg, FAULT, fault, &busy);
-    msg.corr = question(f)->corr;
-    say(f, STORE1, &msg);
-    pass(f, ROUTER_WATCH_PAUSE_MS - 1);
+    msg.corr = permit_request(f)->corr;
+    router_feed(f, STORE1, &msg);
+    router_advance(f, ROUTER_WATCH_PAUSE_MS - 1);
     assert_int_equal(count(f, MESH__MSG__BODY_PERMIT), 0);
-    pass(f, 1);
+    router_advance(f, 1);
     permit(f, router_only(f, STORE1, MESH__MSG__BODY_PERMIT)->corr, 3);
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, ONLINE);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.state, ONLINE);
 }
 
 TEST_WITH(invalid_messages_are_counted, steps_setup, router_teardown)
@@ -459,10 +459,10 @@ TEST_WITH(edge_must_resubscribe_after_its_run_counter_wraps, steps_setup, router
         up(f, EDGE2);
     }
     activity(f, EDGE1, 1, ASLEEP, 0);
-    assert_int_equal(told_in(f, EDGE2, MINUTE).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).people, 0);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit(f, question(f)->corr, 3);
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, OFFLINE);
+    permit(f, permit_request(f)->corr, 3);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.state, OFFLINE);
 }
 
 TEST_WITH(disabled_presence_sends_no_updates, steps_setup, router_teardown)
@@ -478,7 +478,7 @@ TEST_WITH(disabled_presence_sends_no_updates, steps_setup, router_teardown)
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
     activity(f, EDGE1, 1, ASLEEP, 0);
-    assert_int_equal(told_in(f, EDGE2, MINUTE).frames, 0);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).frames, 0);
     assert_int_equal(metric_of(f, "parley_router_permits_total"), 0);
     down(f, EDGE1);
 }

@@ -5,9 +5,9 @@
 #define TTL_MS 5000
 
 /* Asserts that the request was retried with a new correlation ID, and returns that ID. */
-static uint64_t asked_anew(fixture *f, mesh_peer store, uint64_t before)
+static uint64_t expect_retry(fixture *f, mesh_peer store, uint64_t before)
 {
-    uint64_t corr = retry_fixture_asked(f, store);
+    uint64_t corr = retry_fixture_expect_send(f, store);
     assert_int_not_equal(corr, before);
     return corr;
 }
@@ -23,15 +23,15 @@ TEST_WITH(rejected_request_follows_the_leader_hint, retry_fixture_setup, router_
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 3000, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_SEND)->ttl_ms, 3000);
     retry_fixture_refuse(f, S1, corr, "s3");
     assert_int_equal(f->n_sent, 0);
     retry_fixture_send_text(f, 43, 0, 10); /* the backoff also applies to new requests */
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, FIRST_PAUSE - 1);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, 1);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, FIRST_PAUSE - 1);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
     assert_int_not_equal(f->sent[0].msg->corr, corr); /* resent in order, with the remaining TTL */
@@ -40,7 +40,7 @@ TEST_WITH(rejected_request_follows_the_leader_hint, retry_fixture_setup, router_
     assert_int_equal(f->sent[0].msg->send->body.len, 10);
     retry_fixture_sent(f, S3, corr, 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
-    pass(f, 0);
+    router_advance(f, 0);
     assert_true(retry_fixture_metric(f, "parley_router_resent_total{node=\"router1\"} 1\n"));
     assert_true(retry_fixture_metric(f, "parley_router_leader_changes_total{node=\"router1\"} 1\n"));
     assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 1\n"));
@@ -56,39 +56,39 @@ TEST_WITH(stores_are_tried_round_robin_without_a_hint, retry_fixture_setup, rout
     retry_fixture_send_text(f, 42, 0, 10);
     uint64_t corr = 0;
     for (size_t i = 0; i < sizeof turns / sizeof *turns; i++, pause *= 2) {
-        corr = asked_anew(f, turns[i], corr);
+        corr = expect_retry(f, turns[i], corr);
         retry_fixture_refuse(f, turns[i], corr, "");
-        retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+        retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
         if (i + 1 < sizeof turns / sizeof *turns) {
-            pass(f, pause);
+            router_advance(f, pause);
         }
     }
-    pass(f, 1);
+    router_advance(f, 1);
     assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 0\n"));
-    retry_fixture_say_leading(f, S3, 0, 2);
-    corr = asked_anew(f, S3, corr); /* without delay */
+    retry_fixture_announce_leader(f, S3, 0, 2);
+    corr = expect_retry(f, S3, corr); /* without delay */
 }
 
 TEST_WITH(request_survives_a_leader_crash, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     down(f, S1);
-    retry_fixture_nothing(f, MESH__MSG__BODY_FAULT);
-    pass(f, FIRST_PAUSE);
-    corr = asked_anew(f, S2, corr);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_FAULT);
+    router_advance(f, FIRST_PAUSE);
+    corr = expect_retry(f, S2, corr);
     down(f, S2);
     down(f, S3);
-    pass(f, 1000); /* all stores are down, so the request waits */
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1000); /* all stores are down, so the request waits */
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
     retry_fixture_send_text(f, 43, 0, 10); /* a new request waits too */
     assert_int_equal(f->n_sent, 0);
     up(f, S3);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
     router_core_up(f->core, S3, 6, f->now, f->out); /* S3 restarted without a down event */
-    pass(f, ROUTER_PAUSE_MAX_MS);
+    router_advance(f, ROUTER_PAUSE_MAX_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     size_t first = 0; /* leases go first */
     while (f->sent[first].msg->body_case != MESH__MSG__BODY_SEND) {
@@ -103,21 +103,21 @@ TEST_WITH(request_moves_on_from_an_unresponsive_store, retry_fixture_setup, rout
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
-    pass(f, ROUTER_TRY_MS - 1);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, 1);
-    pass(f, FIRST_PAUSE);
-    corr = asked_anew(f, S2, corr);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
+    router_advance(f, ROUTER_TRY_MS - 1);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1);
+    router_advance(f, FIRST_PAUSE);
+    corr = expect_retry(f, S2, corr);
     retry_fixture_refuse(f, S2, corr, "s1"); /* S2 still considers S1 the leader */
-    pass(f, 2 * FIRST_PAUSE);
-    corr = asked_anew(f, S1, corr);
-    retry_fixture_say_leading(f, S3, 0, 2); /* the router does not wait for earlier attempts */
-    corr = asked_anew(f, S3, corr);
+    router_advance(f, 2 * FIRST_PAUSE);
+    corr = expect_retry(f, S1, corr);
+    retry_fixture_announce_leader(f, S3, 0, 2); /* the router does not wait for earlier attempts */
+    corr = expect_retry(f, S3, corr);
     retry_fixture_refuse(f, S1, corr, "s3"); /* late */
     assert_int_equal(f->n_sent, 0);
-    pass(f, 100);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 100);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
     retry_fixture_sent(f, S3, corr, 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
@@ -127,14 +127,14 @@ TEST_WITH(request_to_a_slow_store_is_not_retried, retry_fixture_setup, router_te
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     for (unsigned i = 0; i < 4; i++) {
-        pass(f, ROUTER_TRY_MS / 2);
+        router_advance(f, ROUTER_TRY_MS / 2);
         retry_fixture_send_text(f, 50 + i, 0, 10);
-        retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), i + 1);
+        retry_fixture_sent(f, S1, retry_fixture_expect_send(f, S1), i + 1);
         retry_fixture_set_ring(f, S1, 1, 1); /* response to the lease */
-        pass(f, ROUTER_TRY_MS / 2);
-        retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+        router_advance(f, ROUTER_TRY_MS / 2);
+        retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
     }
     retry_fixture_sent(f, S1, corr, 9);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
@@ -145,15 +145,15 @@ TEST_WITH(only_the_response_to_the_last_attempt_counts, retry_fixture_setup, rou
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t first = retry_fixture_asked(f, S1);
-    pass(f, ROUTER_TRY_MS);
-    pass(f, FIRST_PAUSE);
-    uint64_t last = asked_anew(f, S2, first);
+    uint64_t first = retry_fixture_expect_send(f, S1);
+    router_advance(f, ROUTER_TRY_MS);
+    router_advance(f, FIRST_PAUSE);
+    uint64_t last = expect_retry(f, S2, first);
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_DENIED;
     MESH_MSG(msg, FAULT, fault, &fault);
     msg.corr = first;
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     assert_int_equal(f->n_sent, 0);
     assert_true(retry_fixture_metric(f, "parley_router_late_total{node=\"router1\"} 1\n"));
     retry_fixture_sent(f, S2, last, 7);
@@ -168,16 +168,16 @@ TEST_WITH(request_is_retried_if_the_store_is_not_ready, retry_fixture_setup, rou
     fault.code = FAULT_UNAVAILABLE;
     fault.after_ms = 250;
     MESH_MSG(msg, FAULT, fault, &fault);
-    msg.corr = retry_fixture_asked(f, S1);
+    msg.corr = retry_fixture_expect_send(f, S1);
     uint64_t corr = msg.corr;
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     assert_int_equal(f->n_sent, 0);
     retry_fixture_send_text(f, 43, 0, 10); /* other requests are not delayed */
-    retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), 1);
-    pass(f, 249);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, 1);
-    corr = asked_anew(f, S1, corr);
+    retry_fixture_sent(f, S1, retry_fixture_expect_send(f, S1), 1);
+    router_advance(f, 249);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1);
+    corr = expect_retry(f, S1, corr);
 }
 
 TEST_WITH(retries_stop_at_the_deadline, retry_fixture_setup, router_teardown)
@@ -198,15 +198,15 @@ TEST_WITH(retries_stop_at_the_deadline, retry_fixture_setup, router_teardown)
                 router_core_message(f->core, f->sent[i].to, &answer, (mesh_slice){ NULL, 0 }, f->now, f->out);
             }
         }
-        pass(f, 1);
+        router_advance(f, 1);
         mesh_arena_reset(f->arena);
         router_collect(f);
     }
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
-    pass(f, 1);
+    router_advance(f, 1);
     expect_fault(f, 42, FAULT_UNAVAILABLE);
-    pass(f, 1000);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1000);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
 }
 
 TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, router_teardown)
@@ -222,19 +222,19 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
         if (count(f, MESH__MSG__BODY_FAULT) > 0) {
             break;
         }
-        first = first ? first : retry_fixture_asked(f, S1);
+        first = first ? first : retry_fixture_expect_send(f, S1);
         assert_true(n < max / size);
     }
     assert_int_equal(n, max / size);
     expect_fault(f, n + 1, FAULT_BUSY);
     retry_fixture_sent(f, S1, first, 1);
     retry_fixture_send_text(f, n + 2, 0, size); /* frees capacity for one more */
-    retry_fixture_asked(f, S1);
+    retry_fixture_expect_send(f, S1);
 }
 
 /* Rejects the last request to S1 and asserts that S2 receives it unchanged. Then makes S1 the leader again and returns
  * the correlation ID of the attempt that it receives. */
-static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
+static uint64_t expect_resend(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
 {
     mesh_buf first = { 0 };
     mesh_buf second = { 0 };
@@ -244,7 +244,7 @@ static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
     msg->ttl_ms = 0;
     mesh_wire_pack(msg, &first);
     retry_fixture_refuse(f, S1, corr, "s2");
-    pass(f, FIRST_PAUSE);
+    router_advance(f, FIRST_PAUSE);
     msg = retry_fixture_lone(f, S2, kind);
     assert_in_range(msg->ttl_ms, 1, TTL_MS - FIRST_PAUSE);
     assert_int_not_equal(msg->corr, corr);
@@ -255,11 +255,11 @@ static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
     assert_memory_equal(first.data, second.data, first.size);
     mesh_buf_fini(&first);
     mesh_buf_fini(&second);
-    retry_fixture_say_leading(f, S1, 0, term);
+    retry_fixture_announce_leader(f, S1, 0, term);
     return retry_fixture_lone(f, S1, kind)->corr; /* S2 has not answered yet */
 }
 
-static void say_attached(fixture *f, mesh_peer from, uint64_t corr, uint64_t generation, bool resync)
+static void respond_attached(fixture *f, mesh_peer from, uint64_t corr, uint64_t generation, bool resync)
 {
     Mesh__Attached attached = MESH__ATTACHED__INIT;
     attached.session = 1;
@@ -268,7 +268,7 @@ static void say_attached(fixture *f, mesh_peer from, uint64_t corr, uint64_t gen
     attached.resync = resync;
     MESH_MSG(answer, ATTACHED, attached, &attached);
     answer.corr = corr;
-    say(f, from, &answer);
+    router_feed(f, from, &answer);
 }
 
 static void ask_attach(fixture *f)
@@ -281,13 +281,13 @@ static void ask_attach(fixture *f)
     MESH_MSG(ask, ATTACH, attach, &body);
     ask.key = body.user;
     ask.corr = 8;
-    say(f, EDGE, &ask);
+    router_feed(f, EDGE, &ask);
 }
 
 static void attach_and_resync(fixture *f)
 {
     ask_attach(f);
-    say_attached(f, S2, bounces(f, MESH__MSG__BODY_ATTACH, 1), 1, true);
+    respond_attached(f, S2, expect_resend(f, MESH__MSG__BODY_ATTACH, 1), 1, true);
     Mesh__HeadAsk chat = MESH__HEAD_ASK__INIT;
     Mesh__HeadAsk *chats[] = { &chat };
     chat.chat = "default/g:x";
@@ -295,12 +295,12 @@ static void attach_and_resync(fixture *f)
     page.chats = chats;
     page.n_chats = 1;
     MESH_MSG(rows, USER_CHAT_PAGE, user_chat_page, &page);
-    rows.corr = bounces(f, MESH__MSG__BODY_USER_CHATS, 2);
-    say(f, S1, &rows);
+    rows.corr = expect_resend(f, MESH__MSG__BODY_USER_CHATS, 2);
+    router_feed(f, S1, &rows);
     Mesh__ChatList list = MESH__CHAT_LIST__INIT;
     MESH_MSG(heads, CHAT_LIST, chat_list, &list);
-    heads.corr = bounces(f, MESH__MSG__BODY_HEADS, 3);
-    say(f, S2, &heads);
+    heads.corr = expect_resend(f, MESH__MSG__BODY_HEADS, 3);
+    router_feed(f, S2, &heads);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->corr, 8);
 }
 
@@ -318,7 +318,7 @@ static void append_pull_and_ack(fixture *f)
     body.users = users;
     body.n_users = 1;
     MESH_MSG(deliver, DELIVER, deliver, &body);
-    say(f, S3, &deliver);
+    router_feed(f, S3, &deliver);
     Mesh__AppendResult result = MESH__APPEND_RESULT__INIT;
     Mesh__AppendResult *results[] = { &result };
     result.state = MESH__APPEND_STATE__APPEND_DUP; /* the first attempt had succeeded */
@@ -328,8 +328,8 @@ static void append_pull_and_ack(fixture *f)
     appended.n_results = 1;
     appended.era = 1;
     MESH_MSG(done, APPENDED, appended, &appended);
-    done.corr = bounces(f, MESH__MSG__BODY_APPEND, 4);
-    say(f, S1, &done);
+    done.corr = expect_resend(f, MESH__MSG__BODY_APPEND, 4);
+    router_feed(f, S1, &done);
     /* goes to the sender, not to the leader */
     assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
     Mesh__InboxEntry row = MESH__INBOX_ENTRY__INIT;
@@ -340,8 +340,8 @@ static void append_pull_and_ack(fixture *f)
     page.entries = rows;
     page.n_entries = page.head = page.era = 1;
     MESH_MSG(pulled, INBOX_PAGE, inbox_page, &page);
-    pulled.corr = bounces(f, MESH__MSG__BODY_INBOX_READ, 5);
-    say(f, S1, &pulled);
+    pulled.corr = expect_resend(f, MESH__MSG__BODY_INBOX_READ, 5);
+    router_feed(f, S1, &pulled);
     retry_fixture_lone(f, EDGE, MESH__MSG__BODY_LIVE);
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
     ack.user = "default/bob";
@@ -349,8 +349,8 @@ static void append_pull_and_ack(fixture *f)
     ack.session = ack.inbox_seq = 1;
     MESH_MSG(acked, INBOX_ACK, inbox_ack, &ack);
     acked.key = ack.user;
-    say(f, EDGE, &acked);
-    bounces(f, MESH__MSG__BODY_INBOX_ACK, 6);
+    router_feed(f, EDGE, &acked);
+    expect_resend(f, MESH__MSG__BODY_INBOX_ACK, 6);
 }
 
 TEST_WITH(every_request_type_is_retried, retry_fixture_setup, router_teardown)
@@ -366,12 +366,12 @@ TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, rou
     ask_attach(f);
     uint64_t first = retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
     down(f, S1);
-    pass(f, FIRST_PAUSE);
+    router_advance(f, FIRST_PAUSE);
     uint64_t last = retry_fixture_lone(f, S2, MESH__MSG__BODY_ATTACH)->corr;
     up(f, S1);
-    say_attached(f, S1, first, 1, false);
+    respond_attached(f, S1, first, 1, false);
     assert_int_equal(f->n_sent, 0);
-    say_attached(f, S2, last, 2, false);
+    respond_attached(f, S2, last, 2, false);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->attached->generation, 2);
 }
 
@@ -380,20 +380,20 @@ TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, rou
 TEST_WITH(request_is_retried_when_the_same_store_leads_a_new_term, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_fixture_say_leading(f, S1, 0, 5);
+    retry_fixture_announce_leader(f, S1, 0, 5);
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     ask_attach(f);
     uint64_t first = retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
-    retry_fixture_say_leading(f, S1, 0, 5);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    retry_fixture_say_leading(f, S1, 0, 6);
-    corr = asked_anew(f, S1, corr);
+    retry_fixture_announce_leader(f, S1, 0, 5);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    retry_fixture_announce_leader(f, S1, 0, 6);
+    corr = expect_retry(f, S1, corr);
     assert_int_not_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr, first);
     retry_fixture_sent(f, S1, corr, 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
-    retry_fixture_say_leading(f, S1, 0, 7);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_announce_leader(f, S1, 0, 7);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
 }
 
 /* A leaving router keeps running while a request waits for a retry. */
@@ -401,16 +401,16 @@ TEST_WITH(shutdown_waits_for_pending_retries, retry_fixture_setup, router_teardo
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     router_core_leave(f->core, f->now, f->out);
     Mesh__Ring ring = MESH__RING__INIT;
     ring.epoch = 2;
     MESH_MSG(msg, RING, ring, &ring);
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     assert_true(retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE)->lease->leaving);
     down(f, S1);
     assert_false(router_core_quiet(f->core, f->now));
-    pass(f, FIRST_PAUSE);
+    router_advance(f, FIRST_PAUSE);
     assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* also sent to the next store */
     corr = router_only(f, S2, MESH__MSG__BODY_SEND)->corr;
     retry_fixture_sent(f, S2, corr, 7);
@@ -422,15 +422,15 @@ TEST_WITH(pending_requests_follow_their_slot_to_the_new_shard, retry_fixture_set
     fixture *f = *state;
     up(f, LONE);
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1); /* in flight */
+    uint64_t corr = retry_fixture_expect_send(f, S1); /* in flight */
     retry_fixture_send_text(f, 43, 0, 10);
-    uint64_t second = retry_fixture_asked(f, S1);
+    uint64_t second = retry_fixture_expect_send(f, S1);
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_UNAVAILABLE;
     fault.after_ms = 50;
     MESH_MSG(no, FAULT, fault, &fault);
     no.corr = second;
-    say(f, S1, &no); /* this request is in backoff */
+    router_feed(f, S1, &no); /* this request is in backoff */
     retry_fixture_give_all_to_lone(f);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     uint64_t anew[2] = { 0 };
@@ -441,7 +441,7 @@ TEST_WITH(pending_requests_follow_their_slot_to_the_new_shard, retry_fixture_set
         }
     }
     retry_fixture_sent(f, S1, corr, 7); /* ignored; the new shard returns the same result */
-    retry_fixture_nothing(f, MESH__MSG__BODY_SENT);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SENT);
     retry_fixture_sent(f, LONE, anew[0], 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
     retry_fixture_sent(f, LONE, anew[1], 8);

@@ -17,7 +17,7 @@ static void set_ring(fixture *f, bool member)
     ring.routers = list;
     ring.n_routers = member ? 1 : 0;
     MESH_MSG(msg, RING, ring, &ring);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 static int setup(void **state)
@@ -48,7 +48,7 @@ static void attach(fixture *f, uint64_t after, uint64_t head)
     MESH_MSG(msg, ATTACH, attach, &ask);
     msg.key = ask.user;
     msg.corr = 500;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
     Mesh__Attached body = MESH__ATTACHED__INIT;
     body.session = SESSION;
@@ -58,7 +58,7 @@ static void attach(fixture *f, uint64_t after, uint64_t head)
     body.era = f->era;
     MESH_MSG(answer, ATTACHED, attached, &body);
     answer.corr = corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     router_only(f, EDGE1, MESH__MSG__BODY_ATTACHED);
 }
 
@@ -88,7 +88,7 @@ static void page(fixture *f, uint64_t corr, uint64_t from, uint64_t to)
     }
     MESH_MSG(msg, INBOX_PAGE, inbox_page, &body);
     msg.corr = corr;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 /* The edge missed some entries and attaches again from an earlier position while the next page is in flight. */
@@ -116,9 +116,9 @@ TEST_WITH(failed_page_of_an_earlier_attach_is_ignored, setup, router_teardown)
     fault.code = FAULT_BUSY;
     MESH_MSG(msg, FAULT, fault, &fault);
     msg.corr = first;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     for (mesh_ms end = f->now.mono + ROUTER_HEADS_MS - 50; f->now.mono < end;) {
-        pass(f, 50);
+        router_advance(f, 50);
         assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0); /* a read is already in flight */
     }
     page(f, second, 6, 12);
@@ -138,17 +138,17 @@ TEST_WITH(moved_session_is_notified_after_the_new_ring, setup, router_teardown)
     assert_int_equal(told->code, FAULT_NOT_OWNER);
     set_ring(f, true); /* the router regains the slot but not the session */
     assert_int_equal(count(f, MESH__MSG__BODY_REPLACED), 0);
-    pass(f, ROUTER_HEADS_MS);
+    router_advance(f, ROUTER_HEADS_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SESSION_HEADS), 0);
 }
 
-static size_t rings_after_word(fixture *f, mesh_peer from, uint64_t epoch)
+static size_t rings_sent_after_message(fixture *f, mesh_peer from, uint64_t epoch)
 {
     Mesh__Done done = MESH__DONE__INIT;
     MESH_MSG(msg, DONE, done, &done);
     msg.corr = 12345; /* matches no request */
     msg.epoch = epoch;
-    say(f, from, &msg);
+    router_feed(f, from, &msg);
     for (size_t i = 0; i < f->n_sent; i++) {
         assert_true(f->sent[i].to == from && f->sent[i].msg->ring->epoch == f->epoch);
     }
@@ -162,12 +162,13 @@ TEST_WITH(store_with_an_old_epoch_is_sent_the_ring, setup, router_teardown)
     fixture *f = *state;
     set_ring(f, true);
     assert_int_equal(count(f, MESH__MSG__BODY_RING), 2); /* the edge, and the store of the other shard */
-    assert_int_equal(rings_after_word(f, STORE2, f->epoch), 0);
-    assert_int_equal(rings_after_word(f, STORE2, f->epoch + 1), 0);
-    assert_int_equal(rings_after_word(f, STORE2, f->epoch - 1), 1);
+    assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch), 0);
+    assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch + 1), 0);
+    assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch - 1), 1);
     f->now.mono += ROUTER_RING_RESEND_MS - 1;
-    assert_int_equal(rings_after_word(f, STORE2, f->epoch - 1), 0); /* the store may still be committing the ring */
+    assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch - 1),
+                     0); /* the store may still be committing the ring */
     f->now.mono += 1;
-    assert_int_equal(rings_after_word(f, STORE2, 0), 1);
-    assert_int_equal(rings_after_word(f, STORE1, f->epoch - 1), 0); /* shard 0 creates the rings */
+    assert_int_equal(rings_sent_after_message(f, STORE2, 0), 1);
+    assert_int_equal(rings_sent_after_message(f, STORE1, f->epoch - 1), 0); /* shard 0 creates the rings */
 }

@@ -18,7 +18,7 @@ static void attach(fixture *f, mesh_peer edge, uint64_t session, const char *dev
     MESH_MSG(msg, ATTACH, attach, &body);
     msg.key = body.user;
     msg.corr = 500 + session;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
     Mesh__Attached answer = MESH__ATTACHED__INIT;
     answer.session = session;
     answer.generation = session;
@@ -27,11 +27,11 @@ static void attach(fixture *f, mesh_peer edge, uint64_t session, const char *dev
     answer.state_head = 4;
     MESH_MSG(reply, ATTACHED, attached, &answer);
     reply.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
-    say(f, STORE1, &reply);
+    router_feed(f, STORE1, &reply);
     assert_int_equal(router_only(f, edge, MESH__MSG__BODY_ATTACHED)->attached->state_head, 4);
 }
 
-static void news(fixture *f, const char *user, uint64_t before, uint64_t head)
+static void send_update(fixture *f, const char *user, uint64_t before, uint64_t head)
 {
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     Mesh__StateItem item = MESH__STATE_ITEM__INIT;
@@ -48,7 +48,7 @@ static void news(fixture *f, const char *user, uint64_t before, uint64_t head)
     MESH_MSG(msg, STATE_NEWS, state_news, &body);
     msg.key = body.user;
     msg.epoch = f->epoch;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
@@ -58,7 +58,7 @@ TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
     attach(f, EDGE1, 2, "laptop", true);
     attach(f, EDGE1, 3, "old", false);
     attach(f, EDGE2, 4, "tablet", true);
-    news(f, USER, 4, 5);
+    send_update(f, USER, 4, 5);
     assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 2);
     const Mesh__StateNews *one = router_only(f, EDGE1, MESH__MSG__BODY_STATE_NEWS)->state_news;
     assert_int_equal(one->n_sessions, 2);
@@ -66,7 +66,7 @@ TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
     assert_true(one->before == 4 && one->head == 5 && one->n_items == 1);
     const Mesh__StateNews *two = router_only(f, EDGE2, MESH__MSG__BODY_STATE_NEWS)->state_news;
     assert_true(two->n_sessions == 1 && two->sessions[0] == 4);
-    news(f, "default/cid", 4, 5);
+    send_update(f, "default/cid", 4, 5);
     assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* the user has no sessions */
 }
 
@@ -77,7 +77,7 @@ static uint64_t round_of_heads(fixture *f, uint64_t session, unsigned *unsure)
     uint64_t head = 0;
     *unsure = 0;
     for (mesh_ms ms = 0; ms < ROUTER_HEADS_MS; ms += 100) {
-        pass(f, 100);
+        router_advance(f, 100);
         for (size_t i = 0; i < f->n_sent; i++) {
             const Mesh__Msg *msg = f->sent[i].msg;
             for (size_t j = 0; msg->body_case == MESH__MSG__BODY_SESSION_HEADS && j < msg->session_heads->n_heads;
@@ -97,7 +97,7 @@ static void leading(fixture *f, uint64_t term)
     body.term = term;
     MESH_MSG(msg, LEADING, leading, &body);
     msg.epoch = f->epoch;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 TEST_WITH(session_heads_include_the_state_head, steps_setup, router_teardown)
@@ -106,7 +106,7 @@ TEST_WITH(session_heads_include_the_state_head, steps_setup, router_teardown)
     unsigned unsure;
     attach(f, EDGE1, 1, "phone", true);
     attach(f, EDGE1, 2, "old", false);
-    news(f, USER, 4, 9);
+    send_update(f, USER, 4, 9);
     assert_int_equal(round_of_heads(f, 1, &unsure), 9);
     assert_int_equal(round_of_heads(f, 2, &unsure), 0);
     assert_int_equal(unsure, 0);
@@ -150,26 +150,26 @@ TEST_WITH(state_requests_are_forwarded_to_the_store, steps_setup, router_teardow
     MESH_MSG(msg, STATE_READ, state_read, &read);
     msg.key = read.user;
     msg.corr = 9;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_STATE_READ)->corr;
     Mesh__StatePage page = MESH__STATE_PAGE__INIT;
     page.head = 5;
     MESH_MSG(answer, STATE_PAGE, state_page, &page);
     answer.corr = corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     const Mesh__Msg *back = router_only(f, EDGE1, MESH__MSG__BODY_STATE_PAGE);
     assert_true(back->corr == 9 && back->state_page->head == 5);
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     set.user = USER;
     MESH_MSG(change, STATE_SET, state_set, &set);
     change.key = set.user;
-    say(f, EDGE1, &change);
+    router_feed(f, EDGE1, &change);
     router_only(f, STORE1, MESH__MSG__BODY_STATE_SET);
     Mesh__Who who = MESH__WHO__INIT;
     who.chat = "default/g:x";
     MESH_MSG(question, WHO, who, &who);
     question.key = who.chat;
-    say(f, EDGE1, &question);
+    router_feed(f, EDGE1, &question);
     router_only(f, STORE1, MESH__MSG__BODY_WHO);
 }
 
@@ -187,6 +187,6 @@ TEST_WITH(acks_keep_the_receipts_flag, steps_setup, router_teardown)
     ack.receipts = true;
     MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
     msg.key = ack.user;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     assert_true(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts);
 }

@@ -37,7 +37,7 @@ static void expect_reply(world *w, uint64_t caller, unsigned status, const char 
 }
 
 /* Responds as the store with this password hash. An empty hash means that the account does not exist. */
-static void say_account(world *w, const Mesh__Msg *ask, const char *hash)
+static void respond_with_account(world *w, const Mesh__Msg *ask, const char *hash)
 {
     Mesh__Account account = MESH__ACCOUNT__INIT;
     account.password = (char *)(uintptr_t)hash;
@@ -47,13 +47,13 @@ static void say_account(world *w, const Mesh__Msg *ask, const char *hash)
 
 static edge_password_job *job_for(world *w, const char *hash)
 {
-    say_account(w, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK), hash);
+    respond_with_account(w, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK), hash);
     edge_password_job *job = edge_login_next(w->core);
     assert_non_null(job);
     return job;
 }
 
-static void work(world *w, edge_password_job *job, bool good)
+static void finish_job(world *w, edge_password_job *job, bool good)
 {
     job->good = good;
     edge_login_worked(w->core, &job, w->now, w->out);
@@ -61,14 +61,14 @@ static void work(world *w, edge_password_job *job, bool good)
 }
 
 /* Completes the job successfully, and leaves the resulting mesh message for edge_only. */
-static void work_on(world *w, edge_password_job *job)
+static void finish_job_ok(world *w, edge_password_job *job)
 {
     job->good = true;
     strcpy(job->made, "new hash");
     edge_login_worked(w->core, &job, w->now, w->out);
 }
 
-static void set_up(world *w)
+static void enable_accounts(world *w)
 {
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "on"), MESH_OK);
 }
@@ -76,15 +76,15 @@ static void set_up(world *w)
 EDGE_TEST(unknown_user_gets_the_same_error_as_a_wrong_password)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "alice");
-    work(w, job_for(w, "a hash"), false);
+    finish_job(w, job_for(w, "a hash"), false);
     char *wrong = reply_of(w, 1, 401);
     log_in(w, 2, "nobody");
     edge_password_job *job = job_for(w, "");
     assert_string_equal(job->hash, EDGE_PASSWORD_NOBODY);
     assert_string_equal(job->password, "long enough");
-    work(w, job, true); /* rejected even if the dummy hash matches */
+    finish_job(w, job, true); /* rejected even if the dummy hash matches */
     char *nobody = reply_of(w, 2, 401);
     assert_string_equal(wrong, nobody);
     free(wrong);
@@ -111,9 +111,9 @@ static edge_jwt_claims claims_of(world *w, uint64_t caller)
 EDGE_TEST(login_token_is_bound_to_the_device)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "alice");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     edge_jwt_claims claims = claims_of(w, 1);
     assert_string_equal(claims.user, "alice");
     assert_string_equal(claims.device, "phone");
@@ -125,11 +125,11 @@ static edge_password_job *job_for_both(world *w, const char *lower, const char *
 {
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
     assert_string_equal(ask->account_ask->user, "default/alice");
-    say_account(w, ask, lower);
+    respond_with_account(w, ask, lower);
     assert_null(edge_login_next(w->core));
     ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
     assert_string_equal(ask->account_ask->user, "default/Alice");
-    say_account(w, ask, typed);
+    respond_with_account(w, ask, typed);
     edge_password_job *job = edge_login_next(w->core);
     assert_non_null(job);
     return job;
@@ -138,15 +138,15 @@ static edge_password_job *job_for_both(world *w, const char *lower, const char *
 EDGE_TEST(capitalized_user_id_maps_to_the_lowercase_account)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "Alice");
     edge_password_job *job = job_for_both(w, "a hash", "");
     assert_string_equal(job->hash, "a hash");
-    work(w, job, true);
+    finish_job(w, job, true);
     assert_string_equal(claims_of(w, 1).user, "alice");
 
     call(w, 2, "account.create", "{\"user\":\"Alice\",\"password\":\"long enough\"}");
-    work_on(w, job_for_both(w, "", ""));
+    finish_job_ok(w, job_for_both(w, "", ""));
     const Mesh__Msg *add = edge_only(w, ROUTER1, MESH__MSG__BODY_USER_ADD);
     assert_string_equal(add->user_add->user, "default/alice");
     done(w, add->corr);
@@ -156,11 +156,11 @@ EDGE_TEST(capitalized_user_id_maps_to_the_lowercase_account)
 EDGE_TEST(existing_account_with_capitals_keeps_its_id)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "Alice");
     edge_password_job *job = job_for_both(w, "another hash", "a hash");
     assert_string_equal(job->hash, "a hash");
-    work(w, job, true);
+    finish_job(w, job, true);
     assert_string_equal(claims_of(w, 1).user, "Alice");
 }
 
@@ -168,14 +168,14 @@ EDGE_TEST(existing_account_with_capitals_keeps_its_id)
 EDGE_TEST(new_token_is_issued_after_the_revocation_time)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     Mesh__Account account = MESH__ACCOUNT__INIT;
     account.password = (char *)(uintptr_t) "a hash";
     account.voided_ms = (uint64_t)w->now.wall + 700;
     MESH_MSG(msg, ACCOUNT, account, &account);
     log_in(w, 1, "alice");
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
-    work(w, edge_login_next(w->core), true);
+    finish_job(w, edge_login_next(w->core), true);
     assert_true(claims_of(w, 1).issued_ms > (mesh_ms)account.voided_ms);
 }
 
@@ -183,7 +183,7 @@ EDGE_TEST(concurrent_logins_are_limited)
 {
     world *w = *state;
     char name[16];
-    set_up(w);
+    enable_accounts(w);
     for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) {
         (void)snprintf(name, sizeof name, "user%u", i);
         log_in(w, i + 1, name);
@@ -194,28 +194,28 @@ EDGE_TEST(concurrent_logins_are_limited)
         edge_api_request_gone(w->core, i + 1, w->now, w->out);
     }
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
     log_in(w, 1001, "later");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     expect_reply(w, 1001, 200, "\"token\"");
 }
 
 EDGE_TEST(login_is_rate_limited_after_failed_attempts)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     for (unsigned i = 0; i < EDGE_LOGIN_TRIES; i++) {
         log_in(w, i + 1, "alice");
-        work(w, job_for(w, "a hash"), false);
+        finish_job(w, job_for(w, "a hash"), false);
         expect_reply(w, i + 1, 401, "unauthorized");
     }
     log_in(w, 100, "alice");
     expect_reply(w, 100, 429, "rate_limited");
-    later(w, EDGE_LOGIN_TRY_S * 1000);
+    advance_clock(w, EDGE_LOGIN_TRY_S * 1000);
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
     log_in(w, 101, "alice");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     expect_reply(w, 101, 200, "\"token\"");
 }
 
@@ -223,11 +223,11 @@ EDGE_TEST(login_is_rate_limited_after_failed_attempts)
 EDGE_TEST(disconnect_during_login_leaves_no_session)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "alice");
     edge_password_job *job = job_for(w, "a hash");
     edge_api_request_gone(w->core, 1, w->now, w->out);
-    work(w, job, true);
+    finish_job(w, job, true);
     assert_int_equal(edge_core_sessions(w->core), 0);
     assert_null(edge_login_next(w->core));
 }
@@ -262,19 +262,19 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
 EDGE_TEST(api_key_request_needs_no_old_password)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     by_key(w, 1, "account.password", "{\"as\":\"ann\",\"new_password\":\"long enough\"}", true);
     edge_password_job *job = job_for(w, "a hash");
     assert_null(job->password);
     assert_string_equal(job->fresh, "long enough");
-    work_on(w, job);
+    finish_job_ok(w, job);
     const Mesh__Revoke *revoke = edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke;
     assert_string_equal(revoke->user, "default/ann");
     assert_string_equal(revoke->was, "a hash");
     assert_string_equal(revoke->password, "new hash");
 
     by_key(w, 2, "account.password", "{\"as\":\"bob\",\"new_password\":\"a first one\"}", true);
-    work_on(w, job_for(w, ""));
+    finish_job_ok(w, job_for(w, ""));
     const Mesh__Msg *put = edge_only(w, ROUTER1, MESH__MSG__BODY_USER_PUT);
     assert_string_equal(put->user_put->user, "default/bob");
     assert_string_equal(put->user_put->password, "new hash");
@@ -282,7 +282,7 @@ EDGE_TEST(api_key_request_needs_no_old_password)
     expect_reply(w, 2, 200, "done");
 
     by_key(w, 3, "account.delete", "{\"as\":\"cyd\"}", true);
-    work_on(w, job_for(w, "a hash"));
+    finish_job_ok(w, job_for(w, "a hash"));
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke->gone);
 }
 
@@ -290,31 +290,31 @@ EDGE_TEST(api_key_request_needs_no_old_password)
 EDGE_TEST(password_in_an_api_key_request_is_verified)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     by_key(w, 1, "account.delete", "{\"as\":\"ann\",\"password\":\"a wrong guess\"}", true);
     edge_password_job *job = job_for(w, "a hash");
     assert_string_equal(job->password, "a wrong guess");
-    work(w, job, false);
+    finish_job(w, job, false);
     expect_reply(w, 1, 403, "The password is incorrect.");
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(api_key_request_needs_an_existing_account)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     by_key(w, 1, "account.password", "{\"new_password\":\"long enough\"}", true); /* `as` is missing */
     expect_reply(w, 1, 400, "as: must name the account's user");
     by_key(w, 2, "account.delete", "{\"as\":\"ann\"}", false); /* a retry after the user was deleted */
     expect_reply(w, 2, 404, "no_such_user");
     by_key(w, 3, "account.delete", "{\"as\":\"bob\"}", true);
-    work(w, job_for(w, ""), true);
+    finish_job(w, job_for(w, ""), true);
     expect_reply(w, 3, 404, "no account");
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-static void enter(world *w, uint64_t caller, const char *code)
+static void send_code(world *w, uint64_t caller, const char *code)
 {
     char body[1000];
     (void)snprintf(body, sizeof body, "{\"code\":\"%s\",\"client_msg_id\":\"once\"}", code);
@@ -322,7 +322,7 @@ static void enter(world *w, uint64_t caller, const char *code)
 }
 
 /* Responds as the store: accepts the login code, or rejects it with this error. */
-static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
+static void respond_to_code(world *w, const Mesh__Msg *use, mesh_fault code)
 {
     uint64_t corr = use->corr;
     Mesh__Done done = MESH__DONE__INIT;
@@ -338,23 +338,23 @@ EDGE_TEST(login_code_is_exchanged_for_a_token_once)
 {
     world *w = *state;
     char *code = edge_jwt_issue(world_key, "alice", NULL, "Alice", w->now.wall, 60, EDGE_JWT_AS_CODE);
-    enter(w, 1, code);
+    send_code(w, 1, code);
     const Mesh__Msg *use = edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE);
     assert_string_equal(use->code_use->user, "default/alice");
     assert_string_equal(use->code_use->by, "once");
     assert_int_equal(strlen(use->code_use->token->jti), 32);
     assert_true(use->code_use->until_ms >= (uint64_t)w->now.wall + 60000 + EDGE_LOGIN_CODE_MS);
-    judge(w, use, FAULT_NONE);
+    respond_to_code(w, use, FAULT_NONE);
     char *body = reply_of(w, 1, 200);
     assert_non_null(strstr(body, "\"user\":\"alice\""));
     free(body);
 
-    enter(w, 2, code);
-    judge(w, edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE), FAULT_CONFLICT);
+    send_code(w, 2, code);
+    respond_to_code(w, edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE), FAULT_CONFLICT);
     expect_reply(w, 2, 409, "already been used");
-    later(w, 200000);
+    advance_clock(w, 200000);
     edge_collect(w);
-    enter(w, 3, code);
+    send_code(w, 3, code);
     expect_reply(w, 3, 401, "token_expired");
     assert_int_equal(edge_core_sessions(w->core), 0);
     free(code);
@@ -367,14 +367,14 @@ EDGE_TEST(login_code_and_token_are_not_interchangeable)
     edge_api_request ping = { .caller = 1, .name = text("ping"), .token = text(code) };
     assert_int_equal(edge_api_request_take(w->core, &ping, w->now, w->out), MESH_OK);
     expect_reply(w, 1, 401, "crit");
-    enter(w, 2, w->token);
+    send_code(w, 2, w->token);
     expect_reply(w, 2, 401, "code");
-    enter(w, 3, "");
+    send_code(w, 3, "");
     expect_reply(w, 3, 401, "code");
     call(w, 4, "account.code", "{}");
     expect_reply(w, 4, 400, "client_msg_id");
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
     free(code);
 }
 
@@ -384,7 +384,7 @@ EDGE_TEST(about_reports_accounts_without_authentication)
     edge_api_request about = { .caller = 1, .get = true, .name = text("about") };
     assert_int_equal(edge_api_request_take(w->core, &about, w->now, w->out), MESH_OK);
     expect_reply(w, 1, 200, "{\"type\":\"about\"");
-    set_up(w);
+    enable_accounts(w);
     call(w, 2, "about", "");
     expect_reply(w, 2, 200, "\"accounts\":true");
 }
@@ -398,9 +398,9 @@ EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
     expect_reply(w, 1, 200, "\"accounts\":true,\"login_only\":true");
     call(w, 2, "account.create", "{\"user\":\"zeo\",\"password\":\"long enough\"}");
     expect_reply(w, 2, 501, "Sign-up is disabled");
-    quiet(w);
+    assert_mesh_idle(w);
     log_in(w, 3, "alice");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     expect_reply(w, 3, 200, "\"token\"");
 }
 
@@ -408,7 +408,7 @@ EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
 EDGE_TEST(an_overlong_name_from_the_store_is_left_out_of_the_token)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     char name[302] = "x";
     for (int i = 0; i < 100; i++) {
         strcat(name, "\u20ac");
@@ -419,6 +419,6 @@ EDGE_TEST(an_overlong_name_from_the_store_is_left_out_of_the_token)
     account.name = name;
     MESH_MSG(msg, ACCOUNT, account, &account);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
-    work(w, edge_login_next(w->core), true);
+    finish_job(w, edge_login_next(w->core), true);
     expect_reply(w, 1, 200, "\"token\"");
 }

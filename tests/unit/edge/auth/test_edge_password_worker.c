@@ -7,14 +7,14 @@
 
 #define JOBS 3
 
-typedef struct desk {
+typedef struct fixture {
     mesh_loop *loop;
     edge_password_worker *run;
     unsigned begun, done, good, turns;
-} desk;
+} fixture;
 
 /* Creates a job. Every second job has an incorrect password. */
-static edge_password_job *next_job(desk *d)
+static edge_password_job *next_job(fixture *d)
 {
     edge_password_job *job = mesh_alloc(sizeof *job);
     job->password = mesh_strdup(d->begun++ % 2 == 0 ? "correct horse" : "wrong horse");
@@ -24,7 +24,7 @@ static edge_password_job *next_job(desk *d)
 
 static void on_worked(void *arg, edge_password_job **job_p)
 {
-    desk *d = arg;
+    fixture *d = arg;
     assert_true(edge_password_worker_idle(d->run));
     d->done++;
     d->good += (*job_p)->good ? 1 : 0;
@@ -34,7 +34,7 @@ static void on_worked(void *arg, edge_password_job **job_p)
 
 static mesh_ms turn(void *arg, mesh_time now)
 {
-    desk *d = arg;
+    fixture *d = arg;
     d->turns++;
     if (d->done == JOBS) {
         mesh_loop_stop(d->loop);
@@ -44,13 +44,13 @@ static mesh_ms turn(void *arg, mesh_time now)
     return now.mono + 1;
 }
 
-static void open_desk(desk *d)
+static void open_fixture(fixture *d)
 {
-    *d = (desk){ .loop = mesh_loop_new(turn, d) };
+    *d = (fixture){ .loop = mesh_loop_new(turn, d) };
     d->run = edge_password_worker_new(d->loop, on_worked, d);
 }
 
-static void close_desk(desk *d)
+static void close_fixture(fixture *d)
 {
     edge_password_worker_destroy(&d->run);
     assert_null(d->run);
@@ -59,29 +59,29 @@ static void close_desk(desk *d)
 
 TEST(jobs_run_one_at_a_time)
 {
-    desk d;
-    open_desk(&d);
+    fixture d;
+    open_fixture(&d);
     mesh_loop_run(d.loop);
     assert_int_equal(d.begun, JOBS);
     assert_int_equal(d.good, 2);
-    close_desk(&d);
+    close_fixture(&d);
 }
 
 TEST(running_job_is_discarded_on_destroy)
 {
-    desk d;
-    open_desk(&d);
+    fixture d;
+    open_fixture(&d);
     edge_password_worker_start(d.run, next_job(&d));
     assert_false(edge_password_worker_idle(d.run));
-    close_desk(&d);
+    close_fixture(&d);
     assert_int_equal(d.done, 0);
 }
 
 TEST(unused_worker_can_be_destroyed)
 {
-    desk d;
-    open_desk(&d);
-    close_desk(&d);
+    fixture d;
+    open_fixture(&d);
+    close_fixture(&d);
 }
 
 int main(void)

@@ -124,8 +124,8 @@ EDGE_TEST(request_with_a_revoked_token_is_rejected)
     admit(w);
     call(w, 1, "ping", "", w->token); /* the result is cached */
     expect_reply(w, 1, 200, "\"pong\"");
-    quiet(w);
-    later(w, EDGE_REVOCATION_CHECK_MS);
+    assert_mesh_idle(w);
+    advance_clock(w, EDGE_REVOCATION_CHECK_MS);
     edge_collect(w);
     call(w, 2, "send", "{\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}", w->token);
     Mesh__Fault fault = MESH__FAULT__INIT;
@@ -133,9 +133,9 @@ EDGE_TEST(request_with_a_revoked_token_is_rejected)
     MESH_MSG(msg, FAULT, fault, &fault);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
     expect_reply(w, 2, 401, "revoked");
-    quiet(w);
+    assert_mesh_idle(w);
     call(w, 3, "ping", "", w->token); /* a check that times out fails the request */
-    later(w, 60000);
+    advance_clock(w, 60000);
     expect_reply(w, 3, 503, "\"unavailable\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
@@ -227,7 +227,7 @@ EDGE_TEST(identity_provider_token_cannot_claim_the_app_user)
     char *theirs = edge_jwt_sign(text(provider), &claims), *ours = edge_jwt_sign(world_key, &claims);
     call(w, 1, "ping", "", theirs);
     expect_reply(w, 1, 401, "reserved for the app");
-    quiet(w);
+    assert_mesh_idle(w);
     call(w, 2, "ping", "", ours);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->blocks->user, "default/app");
     free(theirs);
@@ -251,13 +251,13 @@ EDGE_TEST(first_request_registers_its_user)
     assert_string_equal(add->user_add->user, "default/alice");
     answer(w, ROUTER1, add->corr, &added);
     expect_reply(w, 1, 200, "\"pong\"");
-    later(w, EDGE_REVOCATION_CHECK_MS);
+    advance_clock(w, EDGE_REVOCATION_CHECK_MS);
     edge_collect(w);
     list.came = true;
     call(w, 2, "ping", "", w->token);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
     expect_reply(w, 2, 200, "\"pong\"");
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(request_gets_one_response_and_leaves_no_session)
@@ -277,7 +277,7 @@ EDGE_TEST(request_gets_one_response_and_leaves_no_session)
     expect_reply(w, 7, 200, "{\"type\":\"ack\",\"state\":\"sent\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
     assert_false(edge_api_request_next(w->core, w->now, w->out, &none));
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(unanswered_request_times_out_with_503)
@@ -286,7 +286,7 @@ EDGE_TEST(unanswered_request_times_out_with_503)
     admit(w);
     call(w, 8, "chats", "", w->token);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
-    later(w, 60000);
+    advance_clock(w, 60000);
     expect_reply(w, 8, 503, "\"unavailable\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
@@ -312,7 +312,7 @@ EDGE_TEST(missing_or_invalid_token_gets_401)
     call(w, 2, "chats", "", "a.b.c");
     expect_reply(w, 2, 401, "\"unauthorized\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 /* Sends a burst of requests and returns how many were rate limited. */
@@ -355,7 +355,7 @@ EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
     mesh_conf *limits = mesh_conf_new();
     assert_int_equal(mesh_conf_set(limits, "edge.tenant_rate", "20"), MESH_OK);
     edge_core_set_limits(w->core, limits);
-    later(w, 1000);
+    advance_clock(w, 1000);
     edge_collect(w);
     assert_int_equal(count_limited(w, 600, "", key), 580); /* one second of refill allows 20 */
     edge_core_set_limits(w->core, w->conf);

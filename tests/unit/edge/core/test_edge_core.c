@@ -6,14 +6,14 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, NULL);
-    says(w, id, "{\"type\":\"hello\",\"id\":1,\"token\":\"%s\",\"device\":\"phone\"}", w->token);
+    send_json(w, id, "{\"type\":\"hello\",\"id\":1,\"token\":\"%s\",\"device\":\"phone\"}", w->token);
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_string_equal(ask->key, "default/alice");
     assert_string_equal(ask->attach->user, "default/alice");
     assert_string_equal(ask->attach->device, "phone");
     assert_string_equal(ask->attach->edge, "edge1");
     assert_true(ask->attach->session == id && ask->attach->fresh && !ask->attach->has_cursor && ask->corr != 0);
-    assert_string_equal(hears(w, id), ""); /* welcome is sent after the attach returns the name */
+    assert_string_equal(read_output(w, id), ""); /* welcome is sent after the attach returns the name */
 
     Mesh__Entry last = MESH__ENTRY__INIT;
     last.chat = (char *)"default/d:x";
@@ -38,7 +38,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
     a.has_more = true;
     MESH_MSG(msg, ATTACHED, attached, &a);
     msg.corr = ask->corr;
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     char want[1024];
     snprintf(want, sizeof want,
              "{\"type\":\"welcome\",\"id\":1,\"session\":\"%016llx\",\"user\":\"alice\",\"name\":\"Alice\","
@@ -49,13 +49,13 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
              "\"sender\":\"bob\"},\"unread\":2,\"read_seq\":0,\"role\":\"none\"}],\"has_more\":true}\n"
              "{\"type\":\"live\",\"inbox_seq\":10,\"era\":\"" ERA_TEXT "\"}\n",
              (unsigned long long)id);
-    assert_string_equal(hears(w, id), want);
-    quiet(w);
+    assert_string_equal(read_output(w, id), want);
+    assert_mesh_idle(w);
     /* The next entry is head + 1. The client may ack head itself, because the resync started it there. */
     live(w, ROUTER1, &id, 1, 11, "hi");
     message_text(want, 11, "hi");
-    assert_string_equal(hears(w, id), want);
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":10}");
+    assert_string_equal(read_output(w, id), want);
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":10}");
     edge_turn(w);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 10);
 }
@@ -64,7 +64,7 @@ EDGE_TEST(replay_ends_with_live)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token); /* the token comes with the socket */
-    says(w, id, "{\"type\":\"hello\",\"device\":\"phone\",\"cursor\":{\"era\":\"" ERA_TEXT "\",\"inbox_seq\":7}}");
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"phone\",\"cursor\":{\"era\":\"" ERA_TEXT "\",\"inbox_seq\":7}}");
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(ask->attach->has_cursor && ask->attach->era == ERA && ask->attach->after == 7 && ask->attach->fresh);
     assert_true(ask->attach->acked == 7);
@@ -75,20 +75,20 @@ EDGE_TEST(replay_ends_with_live)
     a.after = 7;
     MESH_MSG(msg, ATTACHED, attached, &a);
     msg.corr = ask->corr;
-    mesh_says(w, ROUTER1, &msg);
-    assert_non_null(strstr(hears(w, id), "\"welcome\""));
-    assert_null(strstr((char *)w->heard.data, "\"live\""));
+    feed_mesh(w, ROUTER1, &msg);
+    assert_non_null(strstr(read_output(w, id), "\"welcome\""));
+    assert_null(strstr((char *)w->output.data, "\"live\""));
     char want[600];
     live(w, ROUTER1, &id, 1, 8, "a");
     message_text(want, 8, "a");
-    assert_string_equal(hears(w, id), want);
+    assert_string_equal(read_output(w, id), want);
     live(w, ROUTER1, &id, 1, 9, "b");
     message_text(want, 9, "b");
     strcat(want, "{\"type\":\"live\",\"inbox_seq\":9,\"era\":\"" ERA_TEXT "\"}\n");
-    assert_string_equal(hears(w, id), want);
+    assert_string_equal(read_output(w, id), want);
     live(w, ROUTER1, &id, 1, 10, "c");
     message_text(want, 10, "c");
-    assert_string_equal(hears(w, id), want);
+    assert_string_equal(read_output(w, id), want);
 }
 
 EDGE_TEST(stored_name_overrides_the_name_in_the_token)
@@ -96,13 +96,13 @@ EDGE_TEST(stored_name_overrides_the_name_in_the_token)
     world *w = *state;
     char *token = edge_jwt_create(world_key, "alice", NULL, "Tok", w->now.wall / 1000, 3600);
     edge_session_id id = open_socket(w, EDGE_JSON, token);
-    says(w, id, "{\"type\":\"hello\",\"device\":\"a\"}");
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"a\"}");
     attached(w, ROUTER1, (attached_as){ .resync = true });
-    assert_non_null(strstr(hears(w, id), "\"name\":\"Tok\""));
+    assert_non_null(strstr(read_output(w, id), "\"name\":\"Tok\""));
     id = open_socket(w, EDGE_JSON, token);
-    says(w, id, "{\"type\":\"hello\",\"device\":\"b\"}");
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"b\"}");
     attached(w, ROUTER1, (attached_as){ .resync = true, .name = "Stored" });
-    assert_non_null(strstr(hears(w, id), "\"name\":\"Stored\""));
+    assert_non_null(strstr(read_output(w, id), "\"name\":\"Stored\""));
     free(token);
 }
 
@@ -110,47 +110,47 @@ EDGE_TEST(requests_before_hello_are_rejected)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, "{\"type\":\"ping\",\"id\":5}");
+    send_json(w, id, "{\"type\":\"ping\",\"id\":5}");
     assert_error(w, id, 5, FAULT_HELLO_FIRST);
-    says(w, id, "{\"type\":\"send\",\"id\":6,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
+    send_json(w, id, "{\"type\":\"send\",\"id\":6,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     assert_error(w, id, 6, FAULT_HELLO_FIRST);
-    says(w, id, "rubbish");
+    send_json(w, id, "rubbish");
     assert_error(w, id, 0, FAULT_MALFORMED);
     assert_int_equal(w->close_code, 0);
-    quiet(w);
-    says(w, id, "{\"type\":\"hello\",\"id\":7,\"device\":\"phone\"}"); /* hello is still accepted */
+    assert_mesh_idle(w);
+    send_json(w, id, "{\"type\":\"hello\",\"id\":7,\"device\":\"phone\"}"); /* hello is still accepted */
     attached(w, ROUTER1, (attached_as){ .resync = true });
-    assert_non_null(strstr(hears(w, id), "\"welcome\",\"id\":7"));
+    assert_non_null(strstr(read_output(w, id), "\"welcome\",\"id\":7"));
 }
 
 EDGE_TEST(socket_is_closed_after_the_hello_timeout)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    later(w, EDGE_HELLO_MS - 200);
-    assert_string_equal(hears(w, id), "");
+    advance_clock(w, EDGE_HELLO_MS - 200);
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(w->close_code, 0);
-    later(w, 300);
+    advance_clock(w, 300);
     assert_closed(w, id, 4100);
-    says(w, id, "{\"type\":\"hello\",\"device\":\"phone\"}"); /* too late, so ignored */
-    quiet(w);
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"phone\"}"); /* too late, so ignored */
+    assert_mesh_idle(w);
     edge_core_closed(w->core, id, w->now, w->out);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(second_hello_changes_nothing)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"hello\",\"id\":9,\"device\":\"other\"}");
+    send_json(w, id, "{\"type\":\"hello\",\"id\":9,\"device\":\"other\"}");
     assert_error(w, id, 9, FAULT_HELLO_TWICE);
     assert_int_equal(w->close_code, 0);
-    quiet(w);
+    assert_mesh_idle(w);
     live(w, ROUTER1, &id, 1, 11, "x");
     char want[256];
     message_text(want, 11, "x");
-    assert_string_equal(hears(w, id), want);
+    assert_string_equal(read_output(w, id), want);
 }
 
 EDGE_TEST(invalid_hello_can_be_retried)
@@ -172,12 +172,12 @@ EDGE_TEST(invalid_hello_can_be_retried)
     };
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        says(w, id, "%s", bad[i]);
+        send_json(w, id, "%s", bad[i]);
         assert_error(w, id, 2, FAULT_INVALID);
         assert_int_equal(w->close_code, 0);
-        quiet(w);
+        assert_mesh_idle(w);
     }
-    says(w, id, "{\"type\":\"hello\",\"device\":\"d\"}");
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"d\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
 }
 
@@ -198,15 +198,15 @@ EDGE_TEST(invalid_token_closes_the_socket)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         edge_session_id id = open_socket(w, EDGE_JSON, rows[i].token);
-        says(w, id, "{\"type\":\"hello\",\"id\":3,\"device\":\"d\"}\n{\"type\":\"ping\",\"id\":4}");
+        send_json(w, id, "{\"type\":\"hello\",\"id\":3,\"device\":\"d\"}\n{\"type\":\"ping\",\"id\":4}");
         assert_error(w, id, 3, rows[i].fault);
         assert_int_equal(w->close_code, rows[i].close);
-        quiet(w);
+        assert_mesh_idle(w);
         edge_core_closed(w->core, id, w->now, w->out);
     }
     /* The token in hello overrides the socket's token. */
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, "{\"type\":\"hello\",\"id\":3,\"device\":\"d\",\"token\":\"%s\"}", old);
+    send_json(w, id, "{\"type\":\"hello\",\"id\":3,\"device\":\"d\",\"token\":\"%s\"}", old);
     assert_error(w, id, 3, FAULT_TOKEN_EXPIRED);
     assert_int_equal(edge_metric(w, "parley_edge_refused_tokens_total"), 6);
     free(old);
@@ -230,9 +230,9 @@ EDGE_TEST(token_error_includes_the_reason)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         edge_session_id id = open_socket(w, EDGE_JSON, NULL);
-        says(w, id, "{\"type\":\"hello\",\"id\":3,\"device\":\"d\",\"token\":\"%s\"}", rows[i].token);
-        assert_non_null(strstr(hears(w, id), rows[i].message));
-        quiet(w);
+        send_json(w, id, "{\"type\":\"hello\",\"id\":3,\"device\":\"d\",\"token\":\"%s\"}", rows[i].token);
+        assert_non_null(strstr(read_output(w, id), rows[i].message));
+        assert_mesh_idle(w);
         edge_core_closed(w->core, id, w->now, w->out);
     }
     free(stranger);
@@ -249,30 +249,30 @@ EDGE_TEST(token_expires_unless_it_is_refreshed)
     char *bob = edge_jwt_create(world_key, "bob", NULL, NULL, now_s, 3600);
     char *tenant = edge_jwt_create(world_key, "alice", "acme", NULL, now_s, 3600);
     char *longer = edge_jwt_create(world_key, "alice", NULL, NULL, now_s, 100);
-    says(w, id, "{\"type\":\"refresh\",\"id\":1,\"token\":\"%s\"}", bob);
+    send_json(w, id, "{\"type\":\"refresh\",\"id\":1,\"token\":\"%s\"}", bob);
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
-    says(w, id, "{\"type\":\"refresh\",\"id\":1,\"token\":\"%s\"}", tenant);
+    send_json(w, id, "{\"type\":\"refresh\",\"id\":1,\"token\":\"%s\"}", tenant);
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
-    says(w, id, "{\"type\":\"refresh\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"refresh\",\"id\":1}");
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
     assert_int_equal(w->close_code, 0);
     for (int i = 0; i < 7; i++) { /* 20 s lifetime plus 60 s skew: still valid at 70 s */
-        later(w, 10000);
-        says(w, id, "{\"type\":\"ping\"}");
-        hears(w, id);
+        advance_clock(w, 10000);
+        send_json(w, id, "{\"type\":\"ping\"}");
+        read_output(w, id);
     }
-    hears(w, id);
+    read_output(w, id);
     assert_int_equal(w->close_code, 0);
-    says(w, id, "{\"type\":\"refresh\",\"id\":2,\"token\":\"%s\"}", longer);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":2}\n");
+    send_json(w, id, "{\"type\":\"refresh\",\"id\":2,\"token\":\"%s\"}", longer);
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":2}\n");
     for (int i = 0; i < 8; i++) { /* until 150 s */
-        later(w, 10000);
-        says(w, id, "{\"type\":\"ping\"}");
-        hears(w, id);
+        advance_clock(w, 10000);
+        send_json(w, id, "{\"type\":\"ping\"}");
+        read_output(w, id);
     }
-    hears(w, id);
+    read_output(w, id);
     assert_int_equal(w->close_code, 0);
-    later(w, 11000);
+    advance_clock(w, 11000);
     assert_error(w, id, 0, FAULT_TOKEN_EXPIRED);
     assert_int_equal(w->close_code, 4301);
     free(bob);
@@ -297,19 +297,19 @@ EDGE_TEST(drain_spreads_reconnects_over_time)
     edge_core_closed(w->core, unproven, w->now, w->out);
     size_t told = 0;
     for (int step = 0; step <= 11; step++) {
-        later(w, step == 0 ? 100 : EDGE_DRAIN_EACH_MS);
+        advance_clock(w, step == 0 ? 100 : EDGE_DRAIN_EACH_MS);
         for (int i = 0; i < 10; i++) {
             edge_core_pong(w->core, ids[i], w->now);
-            const char *heard = hears(w, ids[i]);
-            if (heard[0] != '\0') {
-                assert_string_equal(heard, "{\"type\":\"reconnect\",\"jitter_ms\":1000}\n");
+            const char *output = read_output(w, ids[i]);
+            if (output[0] != '\0') {
+                assert_string_equal(output, "{\"type\":\"reconnect\",\"jitter_ms\":1000}\n");
                 told++;
             }
         }
         size_t due = (size_t)(100 + step * EDGE_DRAIN_EACH_MS) / EDGE_DRAIN_EACH_MS;
         assert_in_range(told, due < 10 ? due : 10, due + 1);
     }
-    later(w, 2000);
+    advance_clock(w, 2000);
     assert_int_equal(told, 10);
     for (int i = 0; i < 10; i++) {
         assert_closed(w, ids[i], 4200);
@@ -338,10 +338,10 @@ EDGE_TEST(message_size_limit_is_raised_after_hello)
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
     assert_int_equal(edge_core_input_max(w->core, id), EDGE_HELLO_FRAME_MAX);
-    says(w, id, "rubbish");
+    send_json(w, id, "rubbish");
     assert_error(w, id, 0, FAULT_MALFORMED);
     assert_int_equal(edge_core_input_max(w->core, id), EDGE_HELLO_FRAME_MAX);
-    says(w, id, "{\"type\":\"hello\",\"device\":\"x\"}");
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"x\"}");
     assert_int_equal(edge_core_input_max(w->core, id), EDGE_FRAME_MAX); /* for requests that directly follow hello */
     edge_collect(w);
     id = login(w);
@@ -353,7 +353,7 @@ EDGE_TEST(message_size_limit_is_raised_after_hello)
     ping[EDGE_FRAME_MAX - 2] = '"';
     ping[EDGE_FRAME_MAX - 1] = '}';
     edge_core_input(w->core, id, (mesh_slice){ (uint8_t *)ping, EDGE_FRAME_MAX }, w->now, w->out);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":5}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":5}\n");
     free(ping);
 }
 
@@ -380,15 +380,15 @@ EDGE_TEST(invalid_mesh_messages_are_counted)
     edge_session_id id = login(w);
     Mesh__Lease lease = MESH__LEASE__INIT;
     MESH_MSG(msg, LEASE, lease, &lease);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     Mesh__Msg empty = MESH__MSG__INIT;
-    mesh_says(w, ROUTER1, &empty);
+    feed_mesh(w, ROUTER1, &empty);
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 2);
     Mesh__Done done = MESH__DONE__INIT;
     MESH_MSG(answer, DONE, done, &done);
     answer.corr = 999;
-    mesh_says(w, ROUTER1, &answer);
+    feed_mesh(w, ROUTER1, &answer);
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
-    assert_string_equal(hears(w, id), "");
-    quiet(w);
+    assert_string_equal(read_output(w, id), "");
+    assert_mesh_idle(w);
 }

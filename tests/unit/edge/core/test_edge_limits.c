@@ -16,7 +16,7 @@ static void ping_of(world *w, edge_session_id id, uint64_t request, size_t n)
     }
     mesh_buf_puts(&line, "]}");
     mesh_buf_put(&line, "", 1);
-    says(w, id, "%s", (char *)line.data);
+    send_json(w, id, "%s", (char *)line.data);
     mesh_buf_fini(&line);
 }
 
@@ -25,27 +25,27 @@ EDGE_TEST(json_elements_per_frame_are_limited)
     world *w = *state;
     edge_session_id id = login(w);
     ping_of(w, id, 1, EDGE_JSON_ELEMENTS);
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"pong\",\"id\":1"));
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":1"));
     ping_of(w, id, 2, EDGE_JSON_ELEMENTS + 1);
     assert_error(w, id, 0, FAULT_MALFORMED);
     assert_int_equal(w->close_code, 0);
     ping_of(w, id, 3, EDGE_JSON_ELEMENTS);
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"pong\",\"id\":3"));
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":3"));
 }
 
 /* ---- hello ---- */
 
 enum { FEATURES = EDGE_HELLO_FEATURES_MAX, WORD = EDGE_HELLO_WORD_MAX };
 
-static void say_hello(world *w, edge_session_id id, unsigned features, int word, int client)
+static void send_hello(world *w, edge_session_id id, unsigned features, int word, int client)
 {
     mesh_buf list = { 0 };
     for (unsigned i = 0; i < features; i++) {
         mesh_buf_printf(&list, "%s\"%0*u\"", i == 0 ? "" : ",", word, i);
     }
     mesh_buf_put(&list, "", 1);
-    says(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\",\"client\":\"%0*u\",\"features\":[%s]}", client, 7u,
-         (char *)list.data);
+    send_json(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\",\"client\":\"%0*u\",\"features\":[%s]}", client,
+              7u, (char *)list.data);
     mesh_buf_fini(&list);
 }
 
@@ -53,16 +53,16 @@ EDGE_TEST(hello_strings_and_features_are_limited)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    say_hello(w, id, FEATURES + 1, WORD, WORD);
+    send_hello(w, id, FEATURES + 1, WORD, WORD);
     assert_error(w, id, 1, FAULT_INVALID);
-    say_hello(w, id, FEATURES, WORD + 1, WORD);
+    send_hello(w, id, FEATURES, WORD + 1, WORD);
     assert_error(w, id, 1, FAULT_INVALID);
-    say_hello(w, id, FEATURES, WORD, WORD + 1);
+    send_hello(w, id, FEATURES, WORD, WORD + 1);
     assert_error(w, id, 1, FAULT_INVALID);
-    quiet(w);
-    say_hello(w, id, FEATURES, WORD, WORD);
+    assert_mesh_idle(w);
+    send_hello(w, id, FEATURES, WORD, WORD);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"welcome\",\"id\":1"));
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"welcome\",\"id\":1"));
 }
 
 /* Creates a token whose name has this many 4-byte characters. Returns the length in bytes of the accepted name. */
@@ -95,19 +95,19 @@ EDGE_TEST(page_sizes_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
+    send_json(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->history->limit, EDGE_PAGE_MAX);
-    says(w, id, "{\"type\":\"members\",\"id\":2,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
+    send_json(w, id, "{\"type\":\"members\",\"id\":2,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS)->members->limit, EDGE_PAGE_MAX);
-    says(w, id, "{\"type\":\"chats\",\"id\":3,\"limit\":%d}", EDGE_CHATS_MAX);
+    send_json(w, id, "{\"type\":\"chats\",\"id\":3,\"limit\":%d}", EDGE_CHATS_MAX);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->chats->limit, EDGE_CHATS_MAX);
-    says(w, id, "{\"type\":\"history\",\"id\":4,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
+    send_json(w, id, "{\"type\":\"history\",\"id\":4,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
     assert_error(w, id, 4, FAULT_INVALID);
-    says(w, id, "{\"type\":\"members\",\"id\":5,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
+    send_json(w, id, "{\"type\":\"members\",\"id\":5,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
     assert_error(w, id, 5, FAULT_INVALID);
-    says(w, id, "{\"type\":\"chats\",\"id\":6,\"limit\":%d}", EDGE_CHATS_MAX + 1);
+    send_json(w, id, "{\"type\":\"chats\",\"id\":6,\"limit\":%d}", EDGE_CHATS_MAX + 1);
     assert_error(w, id, 6, FAULT_INVALID);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 /* Creates a group with n members in addition to the creator. */
@@ -118,7 +118,7 @@ static void create(world *w, edge_session_id id, unsigned n)
         mesh_buf_printf(&list, "%s\"u%u\"", i == 0 ? "" : ",", i);
     }
     mesh_buf_put(&list, "", 1);
-    says(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"members\":[%s]}", (char *)list.data);
+    send_json(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"members\":[%s]}", (char *)list.data);
     mesh_buf_fini(&list);
 }
 
@@ -130,7 +130,7 @@ EDGE_TEST(group_size_is_limited)
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE)->chat_create->n_members, MESH_GROUP_MAX - 1);
     create(w, id, MESH_GROUP_MAX);
     assert_error(w, id, 1, FAULT_TOO_MANY_MEMBERS);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 /* ---- send queue and rate limit violations ---- */
@@ -150,7 +150,7 @@ static void answer_page(world *w, uint64_t corr, size_t size)
     page.entries = entries;
     MESH_MSG(msg, PAGE, page, &page);
     msg.corr = corr;
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     free(body);
 }
 
@@ -174,7 +174,7 @@ EDGE_TEST(large_reads_are_paced_by_backpressure)
     size_t queued = 0;
     edge_collect(w);
     for (unsigned i = 1; i <= READS; i++) {
-        says(w, id, "{\"type\":\"history\",\"id\":%u,\"chat\":\"room\"}", i);
+        send_json(w, id, "{\"type\":\"history\",\"id\":%u,\"chat\":\"room\"}", i);
     }
     for (unsigned got = 0; got < READS; got++) {
         size_t n = edge_collect(w);
@@ -189,9 +189,9 @@ EDGE_TEST(large_reads_are_paced_by_backpressure)
         assert_int_equal(queued, 0); /* one response exceeds the limit, so no other was queued */
     }
     assert_int_equal(asked, 2 * READS - 1); /* every response but the first was discarded once */
-    quiet(w);
+    assert_mesh_idle(w);
     /* with an empty queue, a request is forwarded immediately */
-    says(w, id, "{\"type\":\"history\",\"id\":99,\"chat\":\"room\"}");
+    send_json(w, id, "{\"type\":\"history\",\"id\":99,\"chat\":\"room\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
 }
 
@@ -202,8 +202,8 @@ EDGE_TEST(session_is_closed_when_small_responses_pile_up)
     size_t queued = 0;
     unsigned n = 0;
     for (; closed_with(w, id, &queued) == 0; n++) { /* the client sends but never reads */
-        later(w, 10);
-        says(w, id, "{\"type\":\"no\",\"id\":1}");
+        advance_clock(w, 10);
+        send_json(w, id, "{\"type\":\"no\",\"id\":1}");
         assert_true(n < EDGE_ANSWERS_MAX / 50);
     }
     assert_int_equal(closed_with(w, id, &queued), 4102);
@@ -216,8 +216,8 @@ EDGE_TEST(session_is_closed_after_too_many_rate_limit_errors)
     edge_session_id id = login(w);
     unsigned limited = 0;
     for (unsigned n = 0; n < 100000; n++) {
-        says(w, id, "{\"type\":\"state\",\"id\":1}");
-        limited += strstr(hears(w, id), "rate_limited") != NULL ? 1 : 0;
+        send_json(w, id, "{\"type\":\"state\",\"id\":1}");
+        limited += strstr(read_output(w, id), "rate_limited") != NULL ? 1 : 0;
         if (w->close_code != 0) {
             break;
         }

@@ -27,7 +27,7 @@ static void poll_on(world *w, uint64_t caller, const last *has, const char *fram
     poll(w, caller, w->token, body);
 }
 
-/* Reads the next response into w->heard and its `polled` event into *has. Returns the HTTP status, or 0 if there is no
+/* Reads the next response into w->output and its `polled` event into *has. Returns the HTTP status, or 0 if there is no
  * response. */
 static unsigned reply(world *w, uint64_t caller, last *has)
 {
@@ -35,13 +35,13 @@ static unsigned reply(world *w, uint64_t caller, last *has)
     if (!edge_api_request_next(w->core, w->now, w->out, &r)) {
         return 0;
     }
-    mesh_buf_clear(&w->heard);
-    mesh_buf_put(&w->heard, r.body.data, r.body.size);
-    mesh_buf_put(&w->heard, "", 1);
+    mesh_buf_clear(&w->output);
+    mesh_buf_put(&w->output, r.body.data, r.body.size);
+    mesh_buf_put(&w->output, "", 1);
     mesh_buf_fini(&r.body);
     assert_int_equal(r.caller, caller);
     unsigned long long answer;
-    const char *polled = strstr((char *)w->heard.data, "{\"type\":\"polled\"");
+    const char *polled = strstr((char *)w->output.data, "{\"type\":\"polled\"");
     if (has != NULL && polled != NULL) {
         assert_int_equal(
             sscanf(polled, "{\"type\":\"polled\",\"session\":\"%16[^\"]\",\"answer\":%llu}", has->session, &answer), 2);
@@ -50,9 +50,9 @@ static unsigned reply(world *w, uint64_t caller, last *has)
     return r.status;
 }
 
-static bool heard(const world *w, const char *part)
+static bool output_has(const world *w, const char *part)
 {
-    return strstr((const char *)w->heard.data, part) != NULL;
+    return strstr((const char *)w->output.data, part) != NULL;
 }
 
 /* Starts a session at inbox entry 10 and reads the response to caller 1. */
@@ -64,7 +64,7 @@ static edge_session_id begin(world *w, last *has)
     assert_int_equal(reply(w, 1, has), 0);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
     assert_int_equal(reply(w, 1, has), 200);
-    assert_true(heard(w, "\"welcome\"") && heard(w, "\"live\""));
+    assert_true(output_has(w, "\"welcome\"") && output_has(w, "\"live\""));
     has->inbox_seq = 10;
     has->held = 0;
     return strtoull(has->session, NULL, 16);
@@ -77,14 +77,14 @@ EDGE_TEST(session_continues_across_polls)
     edge_session_id id = begin(w, &has);
     poll_on(w, 2, &has, "{\"type\":\"ping\",\"id\":5}");
     assert_int_equal(reply(w, 2, &has), 200);
-    assert_true(heard(w, "{\"type\":\"pong\",\"id\":5") && has.answer == 2);
+    assert_true(output_has(w, "{\"type\":\"pong\",\"id\":5") && has.answer == 2);
     poll_on(w, 3, &has, "");
     assert_int_equal(reply(w, 3, &has), 0);
     live(w, ROUTER1, &id, 1, 11, "hi");
     assert_int_equal(reply(w, 3, &has), 200);
-    assert_true(heard(w, "\"inbox_seq\":11"));
+    assert_true(output_has(w, "\"inbox_seq\":11"));
     edge_turn(w);
-    quiet(w); /* no attach, and no ack until the client has stored the entry */
+    assert_mesh_idle(w); /* no attach, and no ack until the client has stored the entry */
     has.inbox_seq = 11;
     poll_on(w, 4, &has, "");
     edge_turn(w);
@@ -102,11 +102,11 @@ EDGE_TEST(lost_response_is_resent)
     assert_int_equal(reply(w, 2, &has), 200);
     poll_on(w, 3, &before, "{\"type\":\"ping\",\"id\":6}");
     assert_int_equal(reply(w, 3, &has), 200);
-    assert_true(heard(w, "\"inbox_seq\":11") && !heard(w, "pong") && has.answer == 2);
+    assert_true(output_has(w, "\"inbox_seq\":11") && !output_has(w, "pong") && has.answer == 2);
     has.inbox_seq = 11;
     poll_on(w, 4, &has, "");
     assert_int_equal(reply(w, 4, &has), 200);
-    assert_true(heard(w, "\"pong\""));
+    assert_true(output_has(w, "\"pong\""));
 }
 
 EDGE_TEST(different_cursor_starts_a_new_session)
@@ -131,13 +131,13 @@ EDGE_TEST(received_but_unstored_entries_are_not_resent)
     has.held = 11;
     poll_on(w, 3, &has, "{\"type\":\"ping\",\"id\":5}");
     assert_int_equal(reply(w, 3, &has), 200);
-    assert_true(heard(w, "\"pong\"") && !heard(w, "\"welcome\"") && !heard(w, "\"inbox_seq\":11"));
+    assert_true(output_has(w, "\"pong\"") && !output_has(w, "\"welcome\"") && !output_has(w, "\"inbox_seq\":11"));
     edge_turn(w);
-    quiet(w);      /* they are not acknowledged either */
-    has.held = 12; /* the client received entry 12 in an earlier session */
+    assert_mesh_idle(w); /* they are not acknowledged either */
+    has.held = 12;       /* the client received entry 12 in an earlier session */
     poll_on(w, 4, &has, "{\"type\":\"ping\",\"id\":6}");
     assert_int_equal(reply(w, 4, &has), 200);
-    assert_true(heard(w, "\"pong\"") && !heard(w, "\"welcome\""));
+    assert_true(output_has(w, "\"pong\"") && !output_has(w, "\"welcome\""));
     has.held = 10;
     poll_on(w, 5, &has, "");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->after, 10);
@@ -158,7 +158,7 @@ EDGE_TEST(another_user_cannot_resume_the_session)
     w->token = (char *)"x";
     poll_on(w, 3, &has, "");
     assert_int_equal(reply(w, 3, NULL), 401);
-    assert_false(heard(w, "secret"));
+    assert_false(output_has(w, "secret"));
     w->token = mine;
 }
 
@@ -168,15 +168,15 @@ EDGE_TEST(poll_and_idle_session_time_out)
     last has;
     begin(w, &has);
     poll_on(w, 2, &has, "");
-    later(w, EDGE_LONG_POLL_WAIT_MS - 1000);
+    advance_clock(w, EDGE_LONG_POLL_WAIT_MS - 1000);
     assert_int_equal(reply(w, 2, &has), 0);
-    later(w, 1500);
+    advance_clock(w, 1500);
     assert_int_equal(reply(w, 2, &has), 200);
     assert_true(has.answer == 2);
-    later(w, EDGE_LONG_POLL_GAP_MS - 1000);
+    advance_clock(w, EDGE_LONG_POLL_GAP_MS - 1000);
     edge_collect(w);
     assert_int_equal(edge_core_sessions(w->core), 1);
-    later(w, 1500);
+    advance_clock(w, 1500);
     assert_int_equal(reply(w, 0, NULL), 0);
     assert_int_equal(edge_core_sessions(w->core), 0);
     size_t n = edge_collect(w); /* includes attaches, because the test sends no heads */
@@ -193,9 +193,9 @@ EDGE_TEST(later_poll_replaces_the_earlier_one)
     assert_int_equal(reply(w, 2, NULL), 409);
     poll_on(w, 4, &has, "");
     assert_int_equal(reply(w, 3, NULL), 409);
-    assert_true(heard(w, "\"replaced\""));
+    assert_true(output_has(w, "\"replaced\""));
     assert_int_equal(reply(w, 4, NULL), 0);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(poll_must_begin_with_hello)
@@ -206,7 +206,7 @@ EDGE_TEST(poll_must_begin_with_hello)
     for (uint64_t i = 0; i < 3; i++) {
         poll(w, i + 1, w->token, bad[i]);
         assert_int_equal(reply(w, i + 1, NULL), 400);
-        assert_true(heard(w, names[i]));
+        assert_true(output_has(w, names[i]));
     }
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
@@ -218,14 +218,14 @@ EDGE_TEST(polling_session_ends_when_its_token_expires)
     begin(w, &has);
     for (uint64_t i = 2; i < 400; i++) { /* 20 s per round; the token expires after an hour */
         poll_on(w, i, &has, "");
-        later(w, 20000);
+        advance_clock(w, 20000);
         edge_collect(w);
         poll_on(w, ++i, &has, "{\"type\":\"ping\",\"id\":1}");
         (void)reply(w, i - 1, NULL);
         unsigned status = reply(w, i, &has);
         if (status != 200) {
             assert_int_equal(status, 401);
-            assert_true(heard(w, "token_expired"));
+            assert_true(output_has(w, "token_expired"));
             return;
         }
     }
@@ -248,7 +248,7 @@ EDGE_TEST(polls_count_against_the_frame_rate_limit)
         status = reply(w, caller++, &has);
     }
     assert_int_equal(status, 429);
-    assert_true(heard(w, "\"rate_limited\"") && heard(w, "\"after_ms\":"));
+    assert_true(output_has(w, "\"rate_limited\"") && output_has(w, "\"after_ms\":"));
     assert_int_equal(edge_metric(w, "parley_edge_limited_total{node=\"edge1\"}"), limited + 1);
 }
 
@@ -266,17 +266,17 @@ EDGE_TEST(patient_poll_waits_for_events_after_welcome)
         poll(w, caller, w->token, body);
         attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
         if (caller == 1) { /* no events */
-            later(w, EDGE_LONG_POLL_WAIT_MS - 1000);
+            advance_clock(w, EDGE_LONG_POLL_WAIT_MS - 1000);
             assert_int_equal(reply(w, caller, &has), 0);
-            later(w, 1000);
+            advance_clock(w, 1000);
         } else if (caller == 3) {
             assert_int_equal(reply(w, caller, &has), 0);
             edge_session_id id = TAILQ_LAST(&w->core->all, edge_session_list)->id;
             live(w, ROUTER1, &id, 1, 11, "hi");
         }
         assert_int_equal(reply(w, caller, &has), 200);
-        assert_true(heard(w, "\"welcome\"") && heard(w, "\"live\""));
-        assert_true(heard(w, "\"pong\"") == (caller == 2) && heard(w, "\"inbox_seq\":11") == (caller == 3));
+        assert_true(output_has(w, "\"welcome\"") && output_has(w, "\"live\""));
+        assert_true(output_has(w, "\"pong\"") == (caller == 2) && output_has(w, "\"inbox_seq\":11") == (caller == 3));
         edge_turn(w);
         edge_collect(w); /* acks */
     }
@@ -301,7 +301,7 @@ EDGE_TEST(a_poll_with_a_new_token_is_answered_after_the_store_accepts_it)
     poll_with_new_token(w, &has);
     attached(w, ROUTER1, (attached_as){ .head = 11, .after = 11 });
     assert_int_equal(reply(w, 2, &has), 200);
-    assert_true(heard(w, "secret") && heard(w, "\"pong\"") && !heard(w, "welcome"));
+    assert_true(output_has(w, "secret") && output_has(w, "\"pong\"") && !output_has(w, "welcome"));
 }
 
 EDGE_TEST(a_poll_with_a_revoked_token_gets_no_queued_events)
@@ -311,7 +311,7 @@ EDGE_TEST(a_poll_with_a_revoked_token_gets_no_queued_events)
     poll_with_new_token(w, &has);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
     assert_int_equal(reply(w, 2, &has), 401);
-    assert_true(heard(w, "revoked") && !heard(w, "secret") && !heard(w, "pong"));
+    assert_true(output_has(w, "revoked") && !output_has(w, "secret") && !output_has(w, "pong"));
 }
 
 EDGE_TEST(a_poll_whose_token_cannot_be_checked_gets_no_queued_events)
@@ -319,9 +319,9 @@ EDGE_TEST(a_poll_whose_token_cannot_be_checked_gets_no_queued_events)
     world *w = *state;
     last has;
     poll_with_new_token(w, &has);
-    later(w, EDGE_LONG_POLL_WAIT_MS + 1000);
+    advance_clock(w, EDGE_LONG_POLL_WAIT_MS + 1000);
     assert_int_equal(reply(w, 2, &has), 503);
-    assert_false(heard(w, "secret"));
+    assert_false(output_has(w, "secret"));
 }
 
 EDGE_TEST(held_requests_do_not_run_with_the_token_of_a_later_poll)

@@ -26,10 +26,10 @@ EDGE_TEST(send_to_a_chat_is_forwarded_and_acked)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id,
-         "{\"type\":\"send\",\"id\":1,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"body\":\"h\xc3\xa4\","
-         "\"attachments\":["
-         "{\"ref\":\"r1\",\"name\":\"n\",\"content_type\":\"image/png\",\"size\":77},{\"ref\":\"r2\"}]}");
+    send_json(w, id,
+              "{\"type\":\"send\",\"id\":1,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"body\":\"h\xc3\xa4\","
+              "\"attachments\":["
+              "{\"ref\":\"r1\",\"name\":\"n\",\"content_type\":\"image/png\",\"size\":77},{\"ref\":\"r2\"}]}");
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     assert_string_equal(msg->key, "default/room");
     assert_true(msg->corr != 0 && msg->ttl_ms == 5000 && msg->trace != 0);
@@ -46,12 +46,12 @@ EDGE_TEST(send_to_a_chat_is_forwarded_and_acked)
     assert_string_equal(send->attachments[0]->content_type, "image/png");
     assert_true(send->attachments[0]->size == 77);
     assert_string_equal(send->attachments[1]->ref, "r2");
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     uint64_t corr = msg->corr;
     sent(w, corr, "default/room");
-    assert_string_equal(hears(w, id), SENT_TEXT("1", "room"));
+    assert_string_equal(read_output(w, id), SENT_TEXT("1", "room"));
     sent(w, corr, "default/room"); /* a duplicate is ignored */
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
 }
 
@@ -61,7 +61,7 @@ EDGE_TEST(send_to_a_user_goes_to_the_direct_chat)
     edge_session_id id = login(w);
     mesh_qid want;
     mesh_id_direct("default/alice", "default/bob", &want);
-    says(
+    send_json(
         w, id,
         "{\"type\":\"send\",\"id\":2,\"to\":\"bob\",\"client_msg_id\":\"m1\",\"body\":\"x\",\"content_type\":\"a/b\"}");
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
@@ -70,11 +70,11 @@ EDGE_TEST(send_to_a_user_goes_to_the_direct_chat)
     assert_string_equal(msg->send->peer, "default/bob");
     assert_string_equal(msg->send->content_type, "a/b");
     sent(w, msg->corr, want.s);
-    assert_non_null(strstr(hears(w, id), mesh_qid_bare(want.s)));
-    assert_null(strstr((char *)w->heard.data, "default/"));
+    assert_non_null(strstr(read_output(w, id), mesh_qid_bare(want.s)));
+    assert_null(strstr((char *)w->output.data, "default/"));
     /* When the chat is given by its ID, the store decides whether it exists. */
-    says(w, id, "{\"type\":\"send\",\"id\":3,\"chat\":\"%s\",\"client_msg_id\":\"m1\",\"body\":\"x\"}",
-         mesh_qid_bare(want.s));
+    send_json(w, id, "{\"type\":\"send\",\"id\":3,\"chat\":\"%s\",\"client_msg_id\":\"m1\",\"body\":\"x\"}",
+              mesh_qid_bare(want.s));
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     assert_string_equal(msg->send->chat, want.s);
     assert_string_equal(msg->send->peer, "");
@@ -88,7 +88,7 @@ EDGE_TEST(ids_are_qualified_with_the_tenant)
     free(w->token);
     w->token = edge_jwt_create(world_key, "alice", "acme", NULL, w->now.wall / 1000, 3600);
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"send\",\"id\":1,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
+    send_json(w, id, "{\"type\":\"send\",\"id\":1,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     assert_string_equal(msg->send->user, "acme/alice");
     assert_string_equal(msg->send->peer, "acme/bob");
@@ -101,14 +101,14 @@ EDGE_TEST(read_history_members_and_chats_are_translated)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"read\",\"id\":1,\"chat\":\"room\",\"seq\":8}");
+    send_json(w, id, "{\"type\":\"read\",\"id\":1,\"chat\":\"room\",\"seq\":8}");
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_READ);
     assert_string_equal(msg->read->user, "default/alice");
     assert_true(msg->read->seq == 8 && strcmp(msg->key, "default/room") == 0);
     done(w, msg->corr);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":1}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":1}\n");
 
-    says(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\"}");
+    send_json(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\"}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
     assert_true(msg->history->limit == 50 && !msg->history->from_start);
     Mesh__Attachment file = MESH__ATTACHMENT__INIT;
@@ -145,19 +145,20 @@ EDGE_TEST(read_history_members_and_chats_are_translated)
     MESH_MSG(answer_page, PAGE, page, &page);
     answer(w, ROUTER1, msg->corr, &answer_page);
     assert_string_equal(
-        hears(w, id), "{\"type\":\"page\",\"id\":2,\"chat\":\"room\",\"messages\":[{\"chat\":\"room\",\"seq\":1,"
-                      "\"message_id\":\"9\",\"ts_ms\":4,\"kind\":\"added\",\"sender\":\"bob\",\"sender_name\":\"Bob\","
-                      "\"client_msg_id\":\"c\",\"content_type\":\"text/plain\",\"body\":\"hi\",\"attachments\":["
-                      "{\"ref\":\"r\",\"size\":3}],\"count\":6,\"users\":[\"eve\"],\"name\":\"Room\","
-                      "\"chat_kind\":\"direct\"}],\"has_more\":true,\"has_more_after\":true,\"oldest_available\":1,"
-                      "\"last_seq\":12}\n");
-    says(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\",\"around\":7,\"limit\":200}");
+        read_output(w, id),
+        "{\"type\":\"page\",\"id\":2,\"chat\":\"room\",\"messages\":[{\"chat\":\"room\",\"seq\":1,"
+        "\"message_id\":\"9\",\"ts_ms\":4,\"kind\":\"added\",\"sender\":\"bob\",\"sender_name\":\"Bob\","
+        "\"client_msg_id\":\"c\",\"content_type\":\"text/plain\",\"body\":\"hi\",\"attachments\":["
+        "{\"ref\":\"r\",\"size\":3}],\"count\":6,\"users\":[\"eve\"],\"name\":\"Room\","
+        "\"chat_kind\":\"direct\"}],\"has_more\":true,\"has_more_after\":true,\"oldest_available\":1,"
+        "\"last_seq\":12}\n");
+    send_json(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\",\"around\":7,\"limit\":200}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
     assert_true(msg->history->around == 7 && msg->history->limit == 200);
-    says(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\",\"from_start\":true}");
+    send_json(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\",\"from_start\":true}");
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->history->from_start);
 
-    says(w, id, "{\"type\":\"members\",\"id\":3,\"chat\":\"room\",\"after\":\"bob\",\"limit\":10}");
+    send_json(w, id, "{\"type\":\"members\",\"id\":3,\"chat\":\"room\",\"after\":\"bob\",\"limit\":10}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS);
     assert_string_equal(msg->members->after, "default/bob");
     assert_int_equal(msg->members->limit, 10);
@@ -172,11 +173,11 @@ EDGE_TEST(read_history_members_and_chats_are_translated)
     members.members = list;
     MESH_MSG(answer_members, MEMBER_LIST, member_list, &members);
     answer(w, ROUTER1, msg->corr, &answer_members);
-    assert_string_equal(hears(w, id),
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"members\",\"id\":3,\"chat\":\"room\",\"members\":[{\"user\":\"carl\","
                         "\"role\":\"admin\",\"read_seq\":2}]}\n");
 
-    says(w, id, "{\"type\":\"chats\",\"id\":4,\"before\":90}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":4,\"before\":90}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
     assert_string_equal(msg->key, "default/alice");
     assert_true(msg->chats->before == 90 && msg->chats->limit == 50);
@@ -200,7 +201,7 @@ EDGE_TEST(read_history_members_and_chats_are_translated)
     MESH_MSG(answer_chats, CHAT_LIST, chat_list, &chats);
     answer(w, ROUTER1, msg->corr, &answer_chats);
     assert_string_equal(
-        hears(w, id),
+        read_output(w, id),
         "{\"type\":\"chats\",\"id\":4,\"chats\":[{\"chat\":\"g:1\",\"kind\":\"group\",\"name\":\"Group\",\"unread\":0,"
         "\"read_seq\":2,\"member_count\":3,\"role\":\"owner\",\"inbox_seq\":80},"
         "{\"chat\":\"d:2\",\"kind\":\"direct\",\"inbox_seq\":70,\"unavailable\":true}],"
@@ -215,9 +216,9 @@ EDGE_TEST(chat_create_and_edit_requests_are_translated)
     mesh_id_group("default/alice", "m1", &group);
     mesh_id_direct("default/alice", "default/bob", &direct);
     mesh_id_direct("default/alice", "default/alice", &notes);
-    says(w, id,
-         "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m1\",\"name\":\"R\",\"history\":\"from_join\","
-         "\"members\":[\"carl\",\"bob\",\"alice\",\"bob\"]}");
+    send_json(w, id,
+              "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m1\",\"name\":\"R\",\"history\":\"from_join\","
+              "\"members\":[\"carl\",\"bob\",\"alice\",\"bob\"]}");
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE);
     const Mesh__ChatCreate *create = msg->chat_create;
     assert_string_equal(msg->key, group.s);
@@ -229,16 +230,17 @@ EDGE_TEST(chat_create_and_edit_requests_are_translated)
     assert_string_equal(create->members[0], "default/bob");
     assert_string_equal(create->members[1], "default/carl");
     sent(w, msg->corr, group.s);
-    assert_non_null(strstr(hears(w, id), mesh_qid_bare(group.s)));
+    assert_non_null(strstr(read_output(w, id), mesh_qid_bare(group.s)));
 
-    says(w, id,
-         "{\"type\":\"chat.create\",\"id\":2,\"client_msg_id\":\"m1\",\"kind\":\"direct\",\"members\":[\"bob\"]}");
+    send_json(w, id,
+              "{\"type\":\"chat.create\",\"id\":2,\"client_msg_id\":\"m1\",\"kind\":\"direct\",\"members\":[\"bob\"]}");
     create = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE)->chat_create;
     assert_string_equal(create->chat, direct.s);
     assert_int_equal(create->kind, MESH__CHAT_KIND__CHAT_DIRECT);
     assert_string_equal(create->members[0], "default/bob");
-    says(w, id,
-         "{\"type\":\"chat.create\",\"id\":2,\"client_msg_id\":\"m1\",\"kind\":\"direct\",\"members\":[\"alice\"]}");
+    send_json(
+        w, id,
+        "{\"type\":\"chat.create\",\"id\":2,\"client_msg_id\":\"m1\",\"kind\":\"direct\",\"members\":[\"alice\"]}");
     create = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE)->chat_create;
     assert_string_equal(create->chat, notes.s);
     assert_string_equal(create->members[0], "default/alice");
@@ -255,7 +257,7 @@ EDGE_TEST(chat_create_and_edit_requests_are_translated)
         { "\"chat.leave\"", MESH__EDIT_OP__EDIT_LEAVE, "", NULL },
     };
     for (size_t i = 0; i < sizeof edits / sizeof *edits; i++) {
-        says(w, id, "{\"id\":3,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"type\":%s}", edits[i].line);
+        send_json(w, id, "{\"id\":3,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"type\":%s}", edits[i].line);
         msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT);
         assert_string_equal(msg->key, "default/room");
         assert_string_equal(msg->chat_edit->user, "default/alice");
@@ -268,7 +270,7 @@ EDGE_TEST(chat_create_and_edit_requests_are_translated)
             assert_string_equal(msg->chat_edit->members[0], edits[i].member);
         }
         sent(w, msg->corr, "default/room");
-        assert_string_equal(hears(w, id), SENT_TEXT("3", "room"));
+        assert_string_equal(read_output(w, id), SENT_TEXT("3", "room"));
     }
 }
 
@@ -276,22 +278,22 @@ EDGE_TEST(messages_include_the_confirmed_profile_name)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"profile\",\"id\":1,\"name\":\"\xc3\x84nn\"}");
+    send_json(w, id, "{\"type\":\"profile\",\"id\":1,\"name\":\"\xc3\x84nn\"}");
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_PROFILE);
     assert_string_equal(msg->key, "default/alice");
     assert_string_equal(msg->profile->name, "\xc3\x84nn");
     uint64_t corr = msg->corr;
-    says(w, id, "{\"type\":\"send\",\"id\":2,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
+    send_json(w, id, "{\"type\":\"send\",\"id\":2,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     /* not before the store confirms it */
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->user_name, "");
     done(w, corr);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":1}\n");
-    says(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":1}\n");
+    send_json(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->user_name, "\xc3\x84nn");
-    says(w, id, "{\"type\":\"profile\",\"id\":4,\"name\":\"Other\"}");
+    send_json(w, id, "{\"type\":\"profile\",\"id\":4,\"name\":\"Other\"}");
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_PROFILE)->corr, FAULT_DISK_FULL);
     assert_error(w, id, 4, FAULT_DISK_FULL);
-    says(w, id, "{\"type\":\"chat.leave\",\"id\":5,\"chat\":\"r\",\"client_msg_id\":\"m\"}");
+    send_json(w, id, "{\"type\":\"chat.leave\",\"id\":5,\"chat\":\"r\",\"client_msg_id\":\"m\"}");
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT)->chat_edit->user_name, "\xc3\x84nn");
 }
 
@@ -299,28 +301,28 @@ EDGE_TEST(state_and_ping_are_answered_locally)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"state\"}");
-    assert_string_equal(hears(w, id), "");
-    says(w, id,
-         "{\"type\":\"state\",\"id\":1,\"state\":\"active\"}\n{\"type\":\"ping\",\"id\":2}\n{\"type\":\"ping\"}");
-    assert_string_equal(hears(w, id),
+    send_json(w, id, "{\"type\":\"state\"}");
+    assert_string_equal(read_output(w, id), "");
+    send_json(w, id,
+              "{\"type\":\"state\",\"id\":1,\"state\":\"active\"}\n{\"type\":\"ping\",\"id\":2}\n{\"type\":\"ping\"}");
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"done\",\"id\":1}\n"
                         "{\"type\":\"pong\",\"id\":2,\"inbox_head\":10,\"server_time_ms\":1800000000000}\n"
                         "{\"type\":\"pong\",\"inbox_head\":10,\"server_time_ms\":1800000000000}\n");
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(requests_may_directly_follow_hello)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id,
-         "{\"type\":\"hello\",\"id\":1,\"device\":\"d\"}\n"
-         "{\"type\":\"send\",\"id\":2,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"body\":\"x\"}");
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"d\"}\n"
+              "{\"type\":\"send\",\"id\":2,\"chat\":\"room\",\"client_msg_id\":\"m1\",\"body\":\"x\"}");
     attached(w, ROUTER1, (attached_as){ .resync = true });
-    hears(w, id);
+    read_output(w, id);
     sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr, "default/room");
-    assert_string_equal(hears(w, id), SENT_TEXT("2", "room"));
+    assert_string_equal(read_output(w, id), SENT_TEXT("2", "room"));
 }
 
 EDGE_TEST(protobuf_requests_work_like_json)
@@ -343,13 +345,13 @@ EDGE_TEST(protobuf_requests_work_like_json)
     mesh_buf_fini(&frame);
     assert_int_equal(edge_collect(w), 2);
     uint64_t corr = w->sent[0].msg->corr;
-    hears(w, id); /* the error about the last byte */
+    read_output(w, id); /* the error about the last byte */
     sent(w, corr, "default/room");
-    hears(w, id);
+    read_output(w, id);
     mesh_arena *arena = mesh_arena_new();
     edge_codec_reader reader;
     Client__Event *event = NULL;
-    edge_codec_open(&reader, EDGE_PROTOBUF, (mesh_slice){ w->heard.data, w->heard.size - 1 });
+    edge_codec_open(&reader, EDGE_PROTOBUF, (mesh_slice){ w->output.data, w->output.size - 1 });
     assert_int_equal(edge_codec_event(&reader, arena, &event), MESH_OK);
     assert_true(event->id == 6 && event->body_case == CLIENT__EVENT__BODY_ACK && event->ack->seq == 5);
     mesh_arena_destroy(&arena);

@@ -10,9 +10,9 @@
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}"
 
 /* Marks the session as inactive, so that repeating that state sends nothing to the mesh. */
-static edge_session_id unattended(world *w, edge_session_id id)
+static edge_session_id set_inactive(world *w, edge_session_id id)
 {
-    says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+    send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
     edge_collect(w);
     return id;
 }
@@ -106,17 +106,17 @@ EDGE_TEST(invalid_requests_are_rejected)
         { "\"hello\",\"device\":\"phone\"", FAULT_HELLO_TWICE, false },
     };
     world *w = *state;
-    edge_session_id id = unattended(w, login(w));
+    edge_session_id id = set_inactive(w, login(w));
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        says(w, id, "{\"id\":77,\"type\":%s}", rows[i].line);
+        send_json(w, id, "{\"id\":77,\"type\":%s}", rows[i].line);
         print_message("%s\n", rows[i].line);
         assert_error(w, id, rows[i].no_id ? 0 : 77, rows[i].fault);
         assert_int_equal(w->close_code, 0);
         edge_turn(w);
-        quiet(w);
-        says(w, id, "{\"type\":\"state\",\"id\":78,\"state\":\"inactive\"}");
-        assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":78}\n");
-        later(w, 100);
+        assert_mesh_idle(w);
+        send_json(w, id, "{\"type\":\"state\",\"id\":78,\"state\":\"inactive\"}");
+        assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":78}\n");
+        advance_clock(w, 100);
     }
     assert_int_equal(edge_metric(w, "parley_edge_errors_total"), sizeof rows / sizeof *rows);
     assert_int_equal(edge_metric(w, "parley_edge_requests_total"), 0);
@@ -124,10 +124,10 @@ EDGE_TEST(invalid_requests_are_rejected)
     static const char *kinds[] = { "send",        "read",     "history",     "chats",      "members", "chat.create",
                                    "chat.update", "chat.add", "chat.remove", "chat.leave", "refresh", "profile" };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        says(w, id, "{\"type\":\"%s\"}", kinds[i]);
+        send_json(w, id, "{\"type\":\"%s\"}", kinds[i]);
         assert_error(w, id, 0, FAULT_INVALID);
     }
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 #define ATTACHED                                                                                                       \
@@ -146,13 +146,13 @@ EDGE_TEST(attachment_ref_and_name_are_limited)
         memset(name, 'n', sizeof name);
         ref[1024 + (over == 1)] = '\0';
         name[255 + (over == 2)] = '\0';
-        says(w, id, ATTACHED, ref, name);
+        send_json(w, id, ATTACHED, ref, name);
         if (over == 0) {
             Mesh__Attachment *a = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->attachments[0];
             assert_true(strlen(a->ref) == 1024 && strlen(a->name) == 255);
         } else {
             assert_error(w, id, 1, FAULT_INVALID);
-            quiet(w);
+            assert_mesh_idle(w);
         }
     }
 }
@@ -168,15 +168,16 @@ EDGE_TEST(mentions_are_limited)
             mesh_buf_printf(&list, "%s\"u%u\"", i > 0 ? "," : "", i);
         }
         mesh_buf_put(&list, "", 1);
-        says(w, id,
-             "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"mentions\":[%s]}",
-             (const char *)list.data);
+        send_json(
+            w, id,
+            "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"mentions\":[%s]}",
+            (const char *)list.data);
         mesh_buf_fini(&list);
         if (n == MESH_MENTIONS_MAX) {
             assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE)->send_more->n_mentions, n);
         } else {
             assert_error(w, id, 1, FAULT_INVALID);
-            quiet(w);
+            assert_mesh_idle(w);
         }
     }
 }
@@ -185,13 +186,13 @@ EDGE_TEST(values_at_the_limits_are_accepted)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id,
-         "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID64
-         "\",\"attachments\":[" TEN "]}");
+    send_json(w, id,
+              "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID64
+              "\",\"attachments\":[" TEN "]}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->body.len, 0);
-    says(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"name\":\"" ID64 ID64 "\"}");
+    send_json(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"name\":\"" ID64 ID64 "\"}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE)->chat_create->n_members, 0);
-    says(w, id, "{\"type\":\"profile\",\"id\":1,\"name\":\"" ID64 "\"}");
+    send_json(w, id, "{\"type\":\"profile\",\"id\":1,\"name\":\"" ID64 "\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_PROFILE);
 }
 
@@ -203,12 +204,12 @@ EDGE_TEST(text_is_counted_in_code_points)
     for (size_t i = 0; i < MESH_TEXT_MAX; i++) {
         memcpy(body + 4 * i, "\xf0\x9f\x98\x80", 4);
     }
-    says(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
+    send_json(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->body.len, 4 * MESH_TEXT_MAX);
     strcat(body, "x");
-    says(w, id, "{\"type\":\"send\",\"id\":2,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
+    send_json(w, id, "{\"type\":\"send\",\"id\":2,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
     assert_error(w, id, 2, FAULT_TEXT_TOO_LONG);
-    quiet(w);
+    assert_mesh_idle(w);
     free(body);
 }
 
@@ -224,13 +225,13 @@ EDGE_TEST(member_lists_are_limited)
         mesh_buf_put(&list, "", 1);
         static const char *kinds[] = { "chat.create", "chat.add", "chat.remove" };
         for (size_t i = 0; i < 3; i++) {
-            says(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"members\":[%s]}", kinds[i],
-                 (char *)list.data);
+            send_json(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"members\":[%s]}",
+                      kinds[i], (char *)list.data);
             if (n == 999) {
                 assert_int_equal(edge_collect(w), 1);
             } else {
                 assert_error(w, id, 1, FAULT_TOO_MANY_MEMBERS);
-                quiet(w);
+                assert_mesh_idle(w);
             }
         }
         mesh_buf_fini(&list);
@@ -248,8 +249,8 @@ EDGE_TEST(frames_per_message_are_limited)
     edge_core_input(w->core, id, mesh_buf_slice(&many), w->now, w->out);
     mesh_buf_fini(&many);
     assert_error(w, id, 0, FAULT_MALFORMED); /* one error for all unread frames */
-    says(w, id, "{\"type\":\"state\",\"id\":1}");
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":1}\n");
+    send_json(w, id, "{\"type\":\"state\",\"id\":1}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":1}\n");
 }
 
 /* ---- rate limits ---- */
@@ -257,34 +258,35 @@ EDGE_TEST(frames_per_message_are_limited)
 EDGE_TEST(rate_limit_allows_a_burst_and_then_refills)
 {
     world *w = *state;
-    edge_session_id id = unattended(w, login(w)); /* costs one token */
+    edge_session_id id = set_inactive(w, login(w)); /* costs one token */
     for (int i = 0; i < 499; i++) {
-        says(w, id,
-             i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}" : "rubbish"); /* malformed frames count too */
+        send_json(w, id,
+                  i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}"
+                             : "rubbish"); /* malformed frames count too */
     }
-    hears(w, id);
-    says(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"error\",\"id\":3,\"code\":400,\"name\":\"rate_limited\","));
-    assert_non_null(strstr((char *)w->heard.data, "\"retry\":\"same\",\"after_ms\":10}"));
-    quiet(w);
-    later(w, 10); /* the rate is 100 per second */
-    says(w, id, "{\"type\":\"state\",\"id\":4}");
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":4}\n");
-    says(w, id, "{\"type\":\"state\",\"id\":5}");
+    read_output(w, id);
+    send_json(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"error\",\"id\":3,\"code\":400,\"name\":\"rate_limited\","));
+    assert_non_null(strstr((char *)w->output.data, "\"retry\":\"same\",\"after_ms\":10}"));
+    assert_mesh_idle(w);
+    advance_clock(w, 10); /* the rate is 100 per second */
+    send_json(w, id, "{\"type\":\"state\",\"id\":4}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":4}\n");
+    send_json(w, id, "{\"type\":\"state\",\"id\":5}");
     assert_error(w, id, 5, FAULT_RATE_LIMITED);
-    later(w, 10);
+    advance_clock(w, 10);
     for (int i = 0; i < 10; i++) { /* acks cost a tenth */
-        says(w, id, "{\"type\":\"ack\",\"inbox_seq\":10}");
-        assert_string_equal(hears(w, id), "");
+        send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":10}");
+        assert_string_equal(read_output(w, id), "");
     }
-    says(w, id, "{\"type\":\"ack\",\"id\":6,\"inbox_seq\":10}");
+    send_json(w, id, "{\"type\":\"ack\",\"id\":6,\"inbox_seq\":10}");
     assert_error(w, id, 6, FAULT_RATE_LIMITED);
-    later(w, 20000); /* refills to the burst size, but not beyond */
+    advance_clock(w, 20000); /* refills to the burst size, but not beyond */
     for (int i = 0; i < 500; i++) {
-        says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+        send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
     }
-    assert_string_equal(hears(w, id), "");
-    says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+    assert_string_equal(read_output(w, id), "");
+    send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
     assert_error(w, id, 0, FAULT_RATE_LIMITED);
 }
 
@@ -293,11 +295,11 @@ EDGE_TEST(flooding_session_is_closed)
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 0; i < 499 + 1000; i++) {
-        says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
-        hears(w, id);
+        send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+        read_output(w, id);
         assert_int_equal(w->close_code, 0);
     }
-    says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}\n{\"type\":\"state\"}");
+    send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}\n{\"type\":\"state\"}");
     assert_error(w, id, 0, FAULT_RATE_LIMITED);
     assert_int_equal(w->close_code, 4103);
     assert_int_equal(edge_metric(w, "parley_edge_limited_total"), 1001);
@@ -307,15 +309,15 @@ EDGE_TEST(flooding_session_is_closed)
  * still open after a minute. */
 static mesh_ms flood(world *w, const char *device, unsigned times)
 {
-    edge_session_id id = unattended(w, login_at(w, EDGE_JSON, device, 10));
+    edge_session_id id = set_inactive(w, login_at(w, EDGE_JSON, device, 10));
     mesh_ms start = w->now.mono;
     while (w->now.mono < start + 60000) {
-        later(w, 10); /* one token per 10 ms */
+        advance_clock(w, 10); /* one token per 10 ms */
         heads(w, ROUTER1, id, 10);
         for (unsigned i = 0; i < times; i++) {
-            says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+            send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
         }
-        hears(w, id);
+        read_output(w, id);
         if (w->close_code != 0) {
             assert_int_equal(w->close_code, 4103);
             return w->now.mono - start;

@@ -7,16 +7,16 @@ EDGE_TEST(requests_in_flight_are_limited)
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 0; i < EDGE_REQUESTS_MAX; i++) {
-        says(w, id, "{\"type\":\"chats\",\"id\":1}");
+        send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     }
     assert_int_equal(edge_collect(w), EDGE_REQUESTS_MAX);
     uint64_t corr = w->sent[0].msg->corr;
-    says(w, id, "{\"type\":\"chats\",\"id\":2}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     assert_error(w, id, 2, FAULT_BUSY);
-    quiet(w);
+    assert_mesh_idle(w);
     fault(w, ROUTER1, corr, FAULT_NOT_LEADER); /* an internal error, reported as unavailable */
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
-    says(w, id, "{\"type\":\"chats\",\"id\":3}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":3}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
@@ -24,7 +24,7 @@ EDGE_TEST(response_latency_is_recorded)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
     w->now.mono += 30;
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND);
@@ -39,18 +39,18 @@ EDGE_TEST(request_times_out_as_unavailable)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
-    mesh_ms next = later(w, 4000);
+    mesh_ms next = advance_clock(w, 4000);
     assert_true(next <= w->now.mono + 1000);
-    assert_string_equal(hears(w, id), "");
-    says(w, id, "{\"type\":\"chats\",\"id\":2}");
+    assert_string_equal(read_output(w, id), "");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     edge_collect(w);
-    later(w, 1000);
+    advance_clock(w, 1000);
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND); /* too late */
-    assert_string_equal(hears(w, id), "");
-    later(w, 4000);
+    assert_string_equal(read_output(w, id), "");
+    advance_clock(w, 4000);
     assert_error(w, id, 2, FAULT_UNAVAILABLE);
     assert_int_equal(edge_metric(w, "parley_edge_requests_waiting"), 0);
 }
@@ -60,22 +60,22 @@ EDGE_TEST(requests_fail_immediately_when_their_router_goes_down)
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 1; i <= 3; i++) {
-        says(w, id, "{\"type\":\"chats\",\"id\":%d}", i);
+        send_json(w, id, "{\"type\":\"chats\",\"id\":%d}", i);
     }
     edge_collect(w);
     edge_core_down(w->core, ROUTER2, w->now, w->out); /* another router */
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     edge_core_down(w->core, ROUTER1, w->now, w->out);
-    const char *heard = hears(w, id);
+    const char *output = read_output(w, id);
     for (int i = 1; i <= 3; i++) {
         char want[64];
         snprintf(want, sizeof want, "\"id\":%d,\"code\":402", i);
-        assert_non_null(strstr(heard, want));
+        assert_non_null(strstr(output, want));
     }
     assert_int_equal(edge_metric(w, "parley_edge_requests_lost_total"), 3);
-    says(w, id, "{\"type\":\"chats\",\"id\":4}"); /* no router is up */
+    send_json(w, id, "{\"type\":\"chats\",\"id\":4}"); /* no router is up */
     assert_error(w, id, 4, FAULT_UNAVAILABLE);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(requests_fail_when_their_router_leaves_the_ring)
@@ -83,13 +83,13 @@ EDGE_TEST(requests_fail_when_their_router_leaves_the_ring)
     world *w = *state;
     edge_session_id id = login(w);
     edge_core_up(w->core, ROUTER2, 102, w->now, w->out);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     edge_collect(w);
     set_ring(w, true, true);
-    assert_string_equal(hears(w, id), ""); /* router1 is still in the ring */
+    assert_string_equal(read_output(w, id), ""); /* router1 is still in the ring */
     set_ring(w, false, true);
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
-    says(w, id, "{\"type\":\"chats\",\"id\":2}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     edge_collect(w);
     assert_int_equal(w->sent[0].to, ROUTER2);
 }
@@ -98,28 +98,28 @@ EDGE_TEST(responses_for_a_closed_session_are_dropped)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND);
-    later(w, 10000);
+    advance_clock(w, 10000);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
     assert_int_equal(edge_metric(w, "parley_edge_requests_waiting"), 0);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(response_of_the_wrong_type_or_sender_is_ignored)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
     done(w, corr);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     fault(w, ROUTER2, corr, FAULT_NOT_FOUND); /* from the wrong router */
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 2);
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND);
     assert_error(w, id, 1, FAULT_NOT_FOUND);
@@ -134,7 +134,7 @@ EDGE_TEST(request_can_be_traced_in_the_log)
     mesh_log_setup("edge1", MESH_DEBUG);
     capture_start(&c);
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
     uint64_t trace = ask->trace;
     fault(w, ROUTER1, ask->corr, FAULT_BUSY);

@@ -10,14 +10,14 @@ static char *borrowed(const char *s)
 }
 
 /* Sends the request, completes it, and returns the StateSet that went to the user's store. */
-static const Mesh__StateSet *asked(world *w, edge_session_id id, const char *frame)
+static const Mesh__StateSet *request_change(world *w, edge_session_id id, const char *frame)
 {
-    says(w, id, "{\"id\":5,\"type\":%s}", frame);
+    send_json(w, id, "{\"id\":5,\"type\":%s}", frame);
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     assert_string_equal(msg->key, "default/alice");
     assert_string_equal(msg->state_set->user, "default/alice");
     done(w, msg->corr);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":5}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":5}\n");
     return msg->state_set;
 }
 
@@ -25,12 +25,12 @@ EDGE_TEST(contacts_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    const Mesh__StateSet *set = asked(w, id, "\"contact.add\",\"user\":\"bob\",\"name\":\"Bobby\"");
+    const Mesh__StateSet *set = request_change(w, id, "\"contact.add\",\"user\":\"bob\",\"name\":\"Bobby\"");
     assert_int_equal(set->op, MESH__STATE_OP__STATE_CONTACT);
     assert_string_equal(set->person, "default/bob");
     assert_string_equal(set->name, "Bobby");
     assert_int_equal(set->number, 1);
-    set = asked(w, id, "\"contact.remove\",\"user\":\"bob\"");
+    set = request_change(w, id, "\"contact.remove\",\"user\":\"bob\"");
     assert_int_equal(set->op, MESH__STATE_OP__STATE_CONTACT);
     assert_int_equal(set->number, 0);
 }
@@ -39,7 +39,7 @@ EDGE_TEST(contacts_are_listed)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"contacts\",\"after\":\"al\",\"limit\":7}");
+    send_json(w, id, "{\"id\":5,\"type\":\"contacts\",\"after\":\"al\",\"limit\":7}");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CONTACTS);
     assert_string_equal(msg->key, "default/alice");
     assert_string_equal(msg->contacts->after, "default/al");
@@ -55,7 +55,7 @@ EDGE_TEST(contacts_are_listed)
     list.has_more = true;
     MESH_MSG(reply, CONTACT_LIST, contact_list, &list);
     answer(w, ROUTER1, msg->corr, &reply);
-    assert_string_equal(hears(w, id),
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"contacts\",\"id\":5,\"contacts\":[{\"user\":\"bob\",\"name\":\"Bobby\"},"
                         "{\"user\":\"eve\"}],\"has_more\":true}\n");
 }
@@ -64,16 +64,17 @@ EDGE_TEST(audience_and_status_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    const Mesh__StateSet *set = asked(w, id,
-                                      "\"audience\",\"online\":{\"to\":\"contacts\",\"except\":[\"eve\",\"dan\","
-                                      "\"eve\"]}");
+    const Mesh__StateSet *set =
+        request_change(w, id,
+                       "\"audience\",\"online\":{\"to\":\"contacts\",\"except\":[\"eve\",\"dan\","
+                       "\"eve\"]}");
     assert_int_equal(set->op, MESH__STATE_OP__STATE_AUDIENCE);
     assert_int_equal(set->audience->online->to, MESH__CIRCLE__CIRCLE_CONTACTS);
     assert_int_equal(set->audience->online->n_except, 2); /* sorted, without duplicates */
     assert_string_equal(set->audience->online->except[0], "default/dan");
     assert_string_equal(set->audience->online->except[1], "default/eve");
     assert_int_equal(set->audience->last_seen->to, MESH__CIRCLE__CIRCLE_KNOWN);
-    set = asked(w, id, "\"status\",\"show\":\"busy\",\"text\":\"at lunch\",\"until_ms\":77");
+    set = request_change(w, id, "\"status\",\"show\":\"busy\",\"text\":\"at lunch\",\"until_ms\":77");
     assert_int_equal(set->op, MESH__STATE_OP__STATE_STATUS);
     assert_int_equal(set->status->show, MESH__STATUS_SHOW__STATUS_BUSY);
     assert_string_equal(set->status->text, "at lunch");
@@ -82,7 +83,7 @@ EDGE_TEST(audience_and_status_go_to_the_users_store)
 
 /* ---- the state feed ---- */
 
-static void news(world *w, edge_session_id id, uint64_t state_seq, Mesh__StateItem *item)
+static void send_update(world *w, edge_session_id id, uint64_t state_seq, Mesh__StateItem *item)
 {
     Mesh__StateNews n = MESH__STATE_NEWS__INIT;
     item->state_seq = n.head = state_seq;
@@ -94,26 +95,26 @@ static void news(world *w, edge_session_id id, uint64_t state_seq, Mesh__StateIt
     n.sessions = &id;
     n.n_sessions = 1;
     MESH_MSG(msg, STATE_NEWS, state_news, &n);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
 }
 
 EDGE_TEST(changes_are_sent_as_state_events)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id,
-         "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[\"state\"],\"cursor\":{\"era\":\"" ERA_TEXT
-         "\"}}");
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[\"state\"],\"cursor\":{\"era\":\"" ERA_TEXT
+              "\"}}");
     attached(w, ROUTER1, (attached_as){ 0 });
-    hears(w, id);
+    read_output(w, id);
     Mesh__StateItem item = MESH__STATE_ITEM__INIT;
     Mesh__Contact contact = MESH__CONTACT__INIT;
     contact.user = borrowed("default/bob");
     contact.off = true;
     item.contact = &contact;
-    news(w, id, 1, &item);
-    assert_string_equal(hears(w, id), "{\"type\":\"state\",\"era\":\"" ERA_TEXT
-                                      "\",\"state_seq\":1,\"contacts\":[{\"user\":\"bob\",\"off\":true}]}\n");
+    send_update(w, id, 1, &item);
+    assert_string_equal(read_output(w, id), "{\"type\":\"state\",\"era\":\"" ERA_TEXT
+                                            "\",\"state_seq\":1,\"contacts\":[{\"user\":\"bob\",\"off\":true}]}\n");
     Mesh__Audience audience = MESH__AUDIENCE__INIT;
     Mesh__Shown online = MESH__SHOWN__INIT;
     char *except[] = { borrowed("default/eve") };
@@ -123,8 +124,8 @@ EDGE_TEST(changes_are_sent_as_state_events)
     audience.online = &online;
     item.contact = NULL;
     item.audience = &audience;
-    news(w, id, 2, &item);
-    assert_string_equal(hears(w, id),
+    send_update(w, id, 2, &item);
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"state\",\"era\":\"" ERA_TEXT "\",\"state_seq\":2,\"audience\":{\"online\":"
                         "{\"to\":\"contacts\",\"except\":[\"eve\"]},\"last_seen\":{\"to\":\"known\"}}}\n");
     Mesh__Status status = MESH__STATUS__INIT;
@@ -132,9 +133,9 @@ EDGE_TEST(changes_are_sent_as_state_events)
     status.since_ms = 5;
     item.audience = NULL;
     item.status = &status;
-    news(w, id, 3, &item);
-    assert_string_equal(hears(w, id), "{\"type\":\"state\",\"era\":\"" ERA_TEXT
-                                      "\",\"state_seq\":3,\"status\":{\"show\":\"away\"}}\n");
+    send_update(w, id, 3, &item);
+    assert_string_equal(read_output(w, id), "{\"type\":\"state\",\"era\":\"" ERA_TEXT
+                                            "\",\"state_seq\":3,\"status\":{\"show\":\"away\"}}\n");
 }
 
 /* This also applies to a client without the `state` feature. */
@@ -150,39 +151,40 @@ EDGE_TEST(edge_tracks_whether_the_user_hides_last_seen)
     last_seen.to = MESH__CIRCLE__CIRCLE_NOBODY;
     audience.last_seen = &last_seen;
     item.audience = &audience;
-    news(w, id, 5, &item);
+    send_update(w, id, 5, &item);
     assert_true(s->hides_last_seen);
     last_seen.to = MESH__CIRCLE__CIRCLE_CONTACTS;
-    news(w, id, 4, &item); /* an outdated update */
+    send_update(w, id, 4, &item); /* an outdated update */
     assert_true(s->hides_last_seen);
-    news(w, id, 6, &item);
+    send_update(w, id, 6, &item);
     assert_false(s->hides_last_seen);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
 }
 
 /* ---- invalid input ---- */
 
-static void refused(world *w, edge_session_id id, const char *frame)
+static void assert_rejected(world *w, edge_session_id id, const char *frame)
 {
-    says(w, id, "{\"id\":5,\"type\":%s}", frame);
+    send_json(w, id, "{\"id\":5,\"type\":%s}", frame);
     assert_error(w, id, 5, FAULT_INVALID);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(invalid_contact_requests_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    refused(w, id, "\"contact.add\"");
-    refused(w, id, "\"contact.add\",\"user\":\"alice\"");
-    refused(w, id, "\"contact.add\",\"user\":\"default/bob\"");
-    refused(w, id, "\"contact.add\",\"user\":\"bob\",\"name\":\"a\\nb\"");
-    refused(w, id,
-            "\"contact.add\",\"user\":\"bob\",\"name\":\"12345678901234567890123456789012345678901234567890123456789"
-            "012345\"");
-    refused(w, id, "\"contact.remove\",\"user\":\"alice\"");
-    refused(w, id, "\"contacts\",\"after\":\"?\"");
-    refused(w, id, "\"contacts\",\"limit\":201");
+    assert_rejected(w, id, "\"contact.add\"");
+    assert_rejected(w, id, "\"contact.add\",\"user\":\"alice\"");
+    assert_rejected(w, id, "\"contact.add\",\"user\":\"default/bob\"");
+    assert_rejected(w, id, "\"contact.add\",\"user\":\"bob\",\"name\":\"a\\nb\"");
+    assert_rejected(
+        w, id,
+        "\"contact.add\",\"user\":\"bob\",\"name\":\"12345678901234567890123456789012345678901234567890123456789"
+        "012345\"");
+    assert_rejected(w, id, "\"contact.remove\",\"user\":\"alice\"");
+    assert_rejected(w, id, "\"contacts\",\"after\":\"?\"");
+    assert_rejected(w, id, "\"contacts\",\"limit\":201");
 }
 
 EDGE_TEST(invalid_audiences_are_rejected)
@@ -196,11 +198,11 @@ EDGE_TEST(invalid_audiences_are_rejected)
         at += (size_t)snprintf(frame + at, sizeof frame - at, ",\"u%d\"", i);
     }
     snprintf(frame + at, sizeof frame - at, "]}");
-    refused(w, id, frame);
-    refused(w, id, "\"audience\",\"online\":{\"except\":[\"\"]}");
-    says(w, id, "{\"id\":5,\"type\":\"audience\",\"online\":{\"to\":\"friends\"}}");
+    assert_rejected(w, id, frame);
+    assert_rejected(w, id, "\"audience\",\"online\":{\"except\":[\"\"]}");
+    send_json(w, id, "{\"id\":5,\"type\":\"audience\",\"online\":{\"to\":\"friends\"}}");
     assert_error(w, id, 5, FAULT_INVALID);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(invalid_statuses_are_rejected)
@@ -209,9 +211,9 @@ EDGE_TEST(invalid_statuses_are_rejected)
     edge_session_id id = login(w);
     char frame[MESH_STATUS_MAX + 64];
     snprintf(frame, sizeof frame, "\"status\",\"text\":\"%0*d\"", MESH_STATUS_MAX + 1, 0);
-    refused(w, id, frame);
-    refused(w, id, "\"status\",\"text\":\"a\\u0007\"");
-    says(w, id, "{\"id\":5,\"type\":\"status\",\"show\":\"asleep\"}");
+    assert_rejected(w, id, frame);
+    assert_rejected(w, id, "\"status\",\"text\":\"a\\u0007\"");
+    send_json(w, id, "{\"id\":5,\"type\":\"status\",\"show\":\"asleep\"}");
     assert_error(w, id, 5, FAULT_INVALID);
-    quiet(w);
+    assert_mesh_idle(w);
 }

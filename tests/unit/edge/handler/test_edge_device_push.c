@@ -8,21 +8,21 @@
 #define AUTH "AAECAwQFBgcICQoLDA0ODw"
 #define WEB "\"p256dh\":\"" POINT "\",\"auth\":\"" AUTH "\",\"key\":\"" POINT "\""
 
-static const Mesh__Msg *registers(world *w, edge_session_id id, const char *fields)
+static const Mesh__Msg *register_device(world *w, edge_session_id id, const char *fields)
 {
-    says(w, id, "{\"id\":5,\"type\":\"device.push\"%s}", fields);
+    send_json(w, id, "{\"id\":5,\"type\":\"device.push\"%s}", fields);
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_PUSH_SET);
     assert_string_equal(msg->key, "default/alice");
     assert_string_equal(msg->push_set->user, "default/alice");
     assert_string_equal(msg->push_set->device, "phone");
     done(w, msg->corr);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":5}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":5}\n");
     return msg;
 }
 
-static void refused(world *w, edge_session_id id, const char *fields)
+static void assert_rejected(world *w, edge_session_id id, const char *fields)
 {
-    says(w, id, "{\"id\":6,\"type\":\"device.push\"%s}", fields);
+    send_json(w, id, "{\"id\":6,\"type\":\"device.push\"%s}", fields);
     assert_error(w, id, 6, FAULT_INVALID);
 }
 
@@ -38,20 +38,20 @@ EDGE_TEST(device_registers_and_unregisters)
     configure(w);
     edge_session_id id = login(w);
     const Mesh__PushTarget *to =
-        registers(w, id, ",\"platform\":\"apns\",\"token\":\"ab12\",\"app\":\"org.app\",\"sandbox\":true")
+        register_device(w, id, ",\"platform\":\"apns\",\"token\":\"ab12\",\"app\":\"org.app\",\"sandbox\":true")
             ->push_set->target;
     assert_int_equal(to->platform, MESH__PUSH_PLATFORM__PUSH_APNS);
     assert_string_equal(to->token, "ab12");
     assert_string_equal(to->app, "org.app");
     assert_true(to->sandbox);
-    to = registers(w, id, ",\"endpoint\":\"https://push.example/x?y=1\"," WEB)->push_set->target;
+    to = register_device(w, id, ",\"endpoint\":\"https://push.example/x?y=1\"," WEB)->push_set->target;
     assert_int_equal(to->platform, MESH__PUSH_PLATFORM__PUSH_WEB);
     assert_string_equal(to->endpoint, "https://push.example/x?y=1");
     assert_int_equal(to->p256dh.len, 65);
     assert_int_equal(to->auth.len, 16);
     assert_int_equal(to->auth.data[15], 15);
     assert_string_equal(to->key, POINT);
-    assert_null(registers(w, id, "")->push_set->target); /* unregisters */
+    assert_null(register_device(w, id, "")->push_set->target); /* unregisters */
 }
 
 EDGE_TEST(welcome_includes_the_web_push_key)
@@ -59,16 +59,16 @@ EDGE_TEST(welcome_includes_the_web_push_key)
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "push.web_public_key", POINT), MESH_OK);
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"tab\",\"features\":[\"state\"]}");
+    send_json(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"tab\",\"features\":[\"state\"]}");
     attached(w, ROUTER1, (attached_as){ .head = 0 });
-    assert_non_null(strstr(hears(w, id), "\"push_key\":\"" POINT "\""));
+    assert_non_null(strstr(read_output(w, id), "\"push_key\":\"" POINT "\""));
 }
 
 EDGE_TEST(pushes_request_returns_the_notification_log)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"pushes\",\"chat\":\"g:1\",\"seq\":7}");
+    send_json(w, id, "{\"id\":5,\"type\":\"pushes\",\"chat\":\"g:1\",\"seq\":7}");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_PUSH_ASK);
     assert_string_equal(msg->key, "default/alice");
     assert_string_equal(msg->push_ask->user, "default/alice");
@@ -94,7 +94,7 @@ EDGE_TEST(pushes_request_returns_the_notification_log)
     told.n_devices = told.n_lines = 1;
     MESH_MSG(reply, PUSH_TOLD, push_told, &told);
     answer(w, ROUTER1, msg->corr, &reply);
-    assert_string_equal(hears(w, id),
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"pushes\",\"id\":5,\"devices\":[{\"device\":\"phone\",\"platform\":\"apns\","
                         "\"app\":\"org.app\",\"registered_ms\":3}],\"fates\":[{\"ts_ms\":4,\"device\":\"phone\","
                         "\"verdict\":\"sent\",\"reason\":\"200\"}],\"why\":\"lines\"}\n");
@@ -106,7 +106,7 @@ EDGE_TEST(pushes_request_needs_a_valid_chat_and_seq_together)
     world *w = *state;
     edge_session_id id = login(w);
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        says(w, id, "{\"id\":6,\"type\":\"pushes\"%s}", bad[i]);
+        send_json(w, id, "{\"id\":6,\"type\":\"pushes\"%s}", bad[i]);
         assert_error(w, id, 6, FAULT_INVALID);
     }
 }
@@ -116,7 +116,7 @@ EDGE_TEST(unconfigured_platform_is_unsupported)
     world *w = *state;
     configure(w);
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"device.push\",\"platform\":\"fcm\",\"token\":\"ab12\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"device.push\",\"platform\":\"fcm\",\"token\":\"ab12\"}");
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
 }
 
@@ -129,16 +129,16 @@ EDGE_TEST(invalid_tokens_and_endpoints_are_rejected)
     char *end = many + snprintf(many, sizeof many, ",\"platform\":\"apns\",\"token\":\"");
     memset(end, 'a', 4097);
     memcpy(end + 4097, "\"", 2);
-    refused(w, id, many);
+    assert_rejected(w, id, many);
     end = many + snprintf(many, sizeof many, "," WEB ",\"endpoint\":\"https://push.example/");
     memset(end, 'a', 1001);
     memcpy(end + 1001, "\"", 2);
-    refused(w, id, many);
-    refused(w, id, ",\"token\":\"ab12\"");
-    refused(w, id, ",\"platform\":\"apns\"");
-    refused(w, id, ",\"platform\":\"apns\",\"token\":\"a b\"");
-    refused(w, id, ",\"platform\":\"apns\",\"token\":\"q83vEjRWeJA=\""); /* base64 instead of hex */
-    refused(w, id, ",\"platform\":\"web\"");
+    assert_rejected(w, id, many);
+    assert_rejected(w, id, ",\"token\":\"ab12\"");
+    assert_rejected(w, id, ",\"platform\":\"apns\"");
+    assert_rejected(w, id, ",\"platform\":\"apns\",\"token\":\"a b\"");
+    assert_rejected(w, id, ",\"platform\":\"apns\",\"token\":\"q83vEjRWeJA=\""); /* base64 instead of hex */
+    assert_rejected(w, id, ",\"platform\":\"web\"");
     static const char *const endpoints[] = { "http://push.example/x",
                                              "https://",
                                              "https:///x",
@@ -149,7 +149,7 @@ EDGE_TEST(invalid_tokens_and_endpoints_are_rejected)
     for (size_t i = 0; i < sizeof endpoints / sizeof *endpoints; i++) {
         char text[1000];
         snprintf(text, sizeof text, "," WEB ",\"endpoint\":\"%s\"", endpoints[i]);
-        refused(w, id, text);
+        assert_rejected(w, id, text);
     }
 }
 
@@ -172,10 +172,10 @@ EDGE_TEST(invalid_web_push_keys_are_rejected)
         char text[1000];
         snprintf(text, sizeof text, ",\"endpoint\":\"https://push.example/x\",\"p256dh\":\"%s\",\"auth\":\"%s\"",
                  keys[i][0], keys[i][1]);
-        refused(w, id, text);
+        assert_rejected(w, id, text);
     }
-    refused(w, id,
-            ",\"endpoint\":\"https://push.example/x\",\"p256dh\":\"" POINT "\",\"auth\":\"" AUTH "\",\"key\":\"x\"");
+    assert_rejected(
+        w, id, ",\"endpoint\":\"https://push.example/x\",\"p256dh\":\"" POINT "\",\"auth\":\"" AUTH "\",\"key\":\"x\"");
 }
 
 EDGE_TEST(padded_web_push_keys_are_accepted)
@@ -185,7 +185,7 @@ EDGE_TEST(padded_web_push_keys_are_accepted)
     edge_session_id id = login(w);
     const char *fields = ",\"endpoint\":\"https://push.example/x\",\"p256dh\":\"" POINT "=\",\"auth\":\"" AUTH
                          "==\",\"key\":\"" POINT "=\"";
-    assert_string_equal(registers(w, id, fields)->push_set->target->key, POINT);
+    assert_string_equal(register_device(w, id, fields)->push_set->target->key, POINT);
 }
 
 #define SETTINGS "{\"id\":7,\"type\":\"settings\",\"push\":{%s}}"
@@ -194,9 +194,9 @@ EDGE_TEST(push_settings_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, SETTINGS,
-         "\"zone\":\"Europe/Berlin\",\"locale\":\"pt-BR\",\"previews\":true,"
-         "\"quiet\":[{\"from\":9000,\"to\":300},{\"from\":300,\"to\":400}]");
+    send_json(w, id, SETTINGS,
+              "\"zone\":\"Europe/Berlin\",\"locale\":\"pt-BR\",\"previews\":true,"
+              "\"quiet\":[{\"from\":9000,\"to\":300},{\"from\":300,\"to\":400}]");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     const Mesh__PushWishes *wishes = msg->state_set->settings->wishes;
     assert_string_equal(wishes->zone, "Europe/Berlin");
@@ -206,8 +206,8 @@ EDGE_TEST(push_settings_go_to_the_users_store)
     assert_int_equal(wishes->quiet[0]->from, 9000);
     assert_int_equal(wishes->quiet[0]->to, 300);
     done(w, msg->corr);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":7}\n");
-    says(w, id, "{\"id\":7,\"type\":\"settings\",\"hide_read\":true}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":7}\n");
+    send_json(w, id, "{\"id\":7,\"type\":\"settings\",\"hide_read\":true}");
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->settings->wishes); /* left unchanged */
 }
 
@@ -232,13 +232,13 @@ EDGE_TEST(invalid_push_settings_are_rejected)
         "\"quiet\":[{\"from\":10,\"to\":20},{\"from\":5,\"to\":50}]",
     };
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        says(w, id, SETTINGS, wrong[i]);
+        send_json(w, id, SETTINGS, wrong[i]);
         assert_error(w, id, 7, FAULT_INVALID);
     }
     if (zones.names != NULL) { /* a time zone database is installed */
-        says(w, id, SETTINGS, "\"zone\":\"Europe/Atlantis\"");
+        send_json(w, id, SETTINGS, "\"zone\":\"Europe/Atlantis\"");
         assert_error(w, id, 7, FAULT_INVALID);
-        says(w, id, SETTINGS, "\"zone\":\"Asia/Calcutta\""); /* an alias of Asia/Kolkata */
+        send_json(w, id, SETTINGS, "\"zone\":\"Asia/Calcutta\""); /* an alias of Asia/Kolkata */
         edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     }
     w->core->zones = NULL;

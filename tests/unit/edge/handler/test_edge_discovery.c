@@ -7,7 +7,7 @@
 #include "tests/fixtures/fixture.h"
 
 enum { EU1, EU2, US1, EDGES, ROUTER = EDGES, NODES };
-#define ROOM "10" /* socket limit of each edge */
+#define CAPACITY "10" /* socket limit of each edge */
 
 typedef struct net {
     mesh_conf *conf;
@@ -16,7 +16,7 @@ typedef struct net {
     edge_core *edges[EDGES];
     router_core *router;
     mesh_out *out[NODES];
-    char heard[2048];
+    char output[2048];
 } net;
 
 static void end(void *object)
@@ -86,7 +86,7 @@ static net *make(bool urls)
     n->conf = mesh_conf_new();
     n->arena = mesh_arena_new();
     n->now = (mesh_time){ 1000000, 1800000000000 };
-    assert_int_equal(mesh_conf_set(n->conf, "edge.max_sockets", ROOM), MESH_OK);
+    assert_int_equal(mesh_conf_set(n->conf, "edge.max_sockets", CAPACITY), MESH_OK);
     for (size_t i = 0; i < NODES; i++) {
         mesh_node_conf node = nodes[i];
         node.url[0] = urls ? node.url[0] : '\0';
@@ -112,9 +112,9 @@ static const char *ask(net *n, mesh_peer edge, const char *query, unsigned statu
     assert_int_equal(edge_api_request_take(n->edges[edge], &call, n->now, n->out[edge]), MESH_OK);
     assert_true(edge_api_request_next(n->edges[edge], n->now, n->out[edge], &reply));
     assert_int_equal(reply.status, status);
-    snprintf(n->heard, sizeof n->heard, "%.*s", (int)reply.body.size, (const char *)reply.body.data);
+    snprintf(n->output, sizeof n->output, "%.*s", (int)reply.body.size, (const char *)reply.body.data);
     mesh_buf_fini(&reply.body);
-    return n->heard;
+    return n->output;
 }
 
 #define EDGE(url, region) "{\"url\":\"https://" url ".example\",\"region\":\"" region "\"}"

@@ -11,10 +11,11 @@ static edge_session_id login_new(world *w, const char *user)
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
     free(w->token);
     w->token = old;
-    says(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[\"edits\"],\"cursor\":{\"era\":\"%d\"}}",
-         5);
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[\"edits\"],\"cursor\":{\"era\":\"%d\"}}",
+              5);
     attached(w, ROUTER1, (attached_as){ 0 });
-    assert_non_null(strstr(hears(w, id), "\"features\":["));
+    assert_non_null(strstr(read_output(w, id), "\"features\":["));
     return id;
 }
 
@@ -22,9 +23,9 @@ EDGE_TEST(change_requests_are_translated_to_mesh_messages)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id,
-         "{\"type\":\"message.edit\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4,\"body\":\"new\","
-         "\"mentions\":[\"cat\",\"bob\",\"cat\"]}");
+    send_json(w, id,
+              "{\"type\":\"message.edit\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4,\"body\":\"new\","
+              "\"mentions\":[\"cat\",\"bob\",\"cat\"]}");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE);
     assert_string_equal(msg->key, "default/c");
     assert_string_equal(msg->change->user, "default/alice");
@@ -33,36 +34,39 @@ EDGE_TEST(change_requests_are_translated_to_mesh_messages)
     assert_int_equal(msg->change->limit_ms, 172800000);
     assert_int_equal(msg->change->n_mentions, 2);
     assert_string_equal(msg->change->mentions[0], "default/bob");
-    says(w, id, "{\"type\":\"message.delete\",\"id\":2,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4}");
+    send_json(w, id, "{\"type\":\"message.delete\",\"id\":2,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE);
     assert_int_equal(msg->change->op, MESH__CHANGE_OP__CHANGE_DELETE);
     assert_int_equal(msg->change->limit_ms, 172800000);
-    says(w, id,
-         "{\"type\":\"message.delete\",\"id\":3,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4,\"for_me\":true}");
+    send_json(
+        w, id,
+        "{\"type\":\"message.delete\",\"id\":3,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4,\"for_me\":true}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE)->change->op, MESH__CHANGE_OP__CHANGE_HIDE);
-    says(w, id,
-         "{\"type\":\"message.react\",\"id\":4,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4,\"reaction\":\"+\","
-         "\"off\":true}");
+    send_json(
+        w, id,
+        "{\"type\":\"message.react\",\"id\":4,\"chat\":\"c\",\"client_msg_id\":\"m\",\"seq\":4,\"reaction\":\"+\","
+        "\"off\":true}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE);
     assert_string_equal(msg->change->reaction, "+");
     assert_true(msg->change->off);
-    says(
+    send_json(
         w, id,
         "{\"type\":\"chat.role\",\"id\":5,\"chat\":\"c\",\"client_msg_id\":\"m\",\"user\":\"bob\",\"role\":\"admin\"}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE);
     assert_string_equal(msg->chat_edit_more->members[0], "default/bob");
     assert_int_equal(msg->chat_edit_more->role, MESH__ROLE__ROLE_ADMIN);
-    says(w, id, "{\"type\":\"chat.rules\",\"id\":6,\"chat\":\"c\",\"client_msg_id\":\"m\",\"post\":\"admin\"}");
+    send_json(w, id, "{\"type\":\"chat.rules\",\"id\":6,\"chat\":\"c\",\"client_msg_id\":\"m\",\"post\":\"admin\"}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE);
     assert_int_equal(msg->chat_edit_more->rules->post, MESH__ROLE__ROLE_ADMIN);
     assert_int_equal(msg->chat_edit_more->rules->add, MESH__ROLE__ROLE_NONE);
-    says(w, id,
-         "{\"type\":\"send\",\"id\":7,\"chat\":\"c\",\"client_msg_id\":\"m\",\"forward\":{\"chat\":\"d\",\"seq\":9}}");
+    send_json(
+        w, id,
+        "{\"type\":\"send\",\"id\":7,\"chat\":\"c\",\"client_msg_id\":\"m\",\"forward\":{\"chat\":\"d\",\"seq\":9}}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE);
     assert_string_equal(msg->send_more->forwarded->chat, "default/d");
     assert_int_equal(msg->send_more->forwarded->seq, 9);
     edge_session_find(w->core, id)->by_key = true; /* an API key has no time limit for changes */
-    says(w, id, "{\"type\":\"message.delete\",\"id\":8,\"chat\":\"c\",\"client_msg_id\":\"n\",\"seq\":4}");
+    send_json(w, id, "{\"type\":\"message.delete\",\"id\":8,\"chat\":\"c\",\"client_msg_id\":\"n\",\"seq\":4}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE)->change->limit_ms, 0);
 }
 
@@ -82,7 +86,7 @@ static void push(world *w, Mesh__Entry *entry, const edge_session_id *ids, size_
     out.n_targets = n;
     out.targets = list;
     MESH_MSG(msg, LIVE, live, &out);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
 }
 
 static Mesh__Entry entry_of(Mesh__EntryKind kind, uint64_t seq)
@@ -105,16 +109,16 @@ EDGE_TEST(old_clients_get_changes_without_a_kind)
     edited.edited_ms = 77;
     edited.body = (ProtobufCBinaryData){ 3, (uint8_t *)(uintptr_t) "new" };
     push(w, &edited, ids, 2, 1);
-    assert_string_equal(hears(w, ids[0]),
+    assert_string_equal(read_output(w, ids[0]),
                         "{\"type\":\"message\",\"chat\":\"c\",\"seq\":2,\"era\":\"" ERA_TEXT "\",\"inbox_seq\":1}\n");
     assert_string_equal(
-        hears(w, ids[1]),
+        read_output(w, ids[1]),
         "{\"type\":\"message\",\"chat\":\"c\",\"seq\":2,\"kind\":\"edited\",\"sender\":\"eve\",\"body\":\"new\","
         "\"era\":\"" ERA_TEXT "\",\"ref_seq\":1,\"edited_ms\":77,\"inbox_seq\":1}\n");
     /* If a member may not see the message, the entry omits its text. */
     edited.off = true;
     push(w, &edited, ids + 1, 1, 2);
-    assert_null(strstr(hears(w, ids[1]), "new"));
+    assert_null(strstr(read_output(w, ids[1]), "new"));
     /* eve deletes a message only for herself. */
     Mesh__Entry hidden = entry_of(MESH__ENTRY_KIND__ENTRY_DELETED, 4);
     char *users[] = { (char *)(uintptr_t) "default/eve" };
@@ -122,9 +126,9 @@ EDGE_TEST(old_clients_get_changes_without_a_kind)
     hidden.n_users = 1;
     hidden.users = users;
     push(w, &hidden, ids + 1, 1, 3);
-    assert_string_equal(hears(w, ids[1]),
+    assert_string_equal(read_output(w, ids[1]),
                         "{\"type\":\"message\",\"chat\":\"c\",\"seq\":4,\"era\":\"" ERA_TEXT "\",\"inbox_seq\":3}\n");
     users[0] = (char *)(uintptr_t) "default/bob";
     push(w, &hidden, ids + 1, 1, 4);
-    assert_non_null(strstr(hears(w, ids[1]), "\"kind\":\"deleted\""));
+    assert_non_null(strstr(read_output(w, ids[1]), "\"kind\":\"deleted\""));
 }

@@ -35,11 +35,11 @@ static void begin(world *w)
 }
 
 /* Copies the value of a string field from the session's output to `to`. */
-static const char *field(const char *heard, const char *name, char *to, size_t size)
+static const char *field(const char *output, const char *name, char *to, size_t size)
 {
     char start[32];
     snprintf(start, sizeof start, "\"%s\":\"", name);
-    const char *from = strstr(heard, start);
+    const char *from = strstr(output, start);
     assert_non_null(from);
     from += strlen(start);
     snprintf(to, size, "%.*s", (int)strcspn(from, "\""), from);
@@ -60,17 +60,17 @@ static void allow_upload(world *w)
 
 static void upload(world *w, edge_session_id id, char ref[EDGE_MEDIA_REF_SIZE])
 {
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
     allow_upload(w);
-    field(hears(w, id), "ref", ref, EDGE_MEDIA_REF_SIZE);
+    field(read_output(w, id), "ref", ref, EDGE_MEDIA_REF_SIZE);
 }
 
 static void send_file(world *w, edge_session_id id, const char *chat, const char *ref, unsigned size)
 {
-    says(w, id,
-         "{\"id\":6,\"type\":\"send\",\"chat\":\"%s\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\","
-         "\"name\":\"cat\",\"content_type\":\"image/png\",\"size\":%u}]}",
-         chat, ref, size);
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"send\",\"chat\":\"%s\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\","
+              "\"name\":\"cat\",\"content_type\":\"image/png\",\"size\":%u}]}",
+              chat, ref, size);
 }
 
 EDGE_TEST(only_members_get_an_upload_url)
@@ -81,12 +81,12 @@ EDGE_TEST(only_members_get_an_upload_url)
     edge_session_id id = login(w);
     upload(w, id, ref);
     assert_true(edge_media_ref_is_one(ref));
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS)->corr, FAULT_NOT_FOUND);
     assert_error(w, id, 5, FAULT_NOT_FOUND);
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
-    assert_non_null(strstr(hears(w, id), "\"type\":\"link\"")); /* the chat may not exist yet */
-    quiet(w);
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"link\"")); /* the chat may not exist yet */
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(invalid_upload_requests_are_rejected)
@@ -105,10 +105,10 @@ EDGE_TEST(invalid_upload_requests_are_rejected)
         "\"chat\":\"c1\",\"size\":9",
     };
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        says(w, id, "{\"id\":5,\"type\":\"upload\",%s}", fields[i]);
+        send_json(w, id, "{\"id\":5,\"type\":\"upload\",%s}", fields[i]);
         assert_error(w, id, 5, FAULT_INVALID);
     }
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(attachment_must_match_its_upload)
@@ -132,7 +132,7 @@ EDGE_TEST(attachment_must_match_its_upload)
 static edge_media_named mark(world *w)
 {
     edge_media_named named;
-    quiet(w);
+    assert_mesh_idle(w);
     assert_true(edge_handle_media_next(w->core, &named));
     edge_response_marked(w->core, &named, w->now, w->out);
     return named;
@@ -140,7 +140,7 @@ static edge_media_named mark(world *w)
 
 static void set_picture(world *w, edge_session_id id, const char *fields)
 {
-    says(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"c1\",\"client_msg_id\":\"p\",%s}", fields);
+    send_json(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"c1\",\"client_msg_id\":\"p\",%s}", fields);
 }
 
 EDGE_TEST(group_avatar_is_validated_and_marked_as_used)
@@ -171,7 +171,7 @@ EDGE_TEST(group_avatar_is_validated_and_marked_as_used)
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE)->chat_edit->picture);
 }
 
-static void store_says_sent(world *w, const Mesh__Msg *send)
+static void respond_sent(world *w, const Mesh__Msg *send)
 {
     Mesh__Sent sent = MESH__SENT__INIT;
     sent.chat = (char *)"default/c1";
@@ -203,12 +203,12 @@ EDGE_TEST(message_is_forwarded_after_its_file_is_marked)
     edge_media_named named = mark(w);
     assert_use(&named.use, ref);
     assert_false(edge_handle_media_next(w->core, &other));
-    store_says_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
-    assert_non_null(strstr(hears(w, id), "\"type\":\"ack\""));
+    respond_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
     assert_false(edge_handle_media_next(w->core, &other));
     edge_response_marked(w->core, &named, w->now, w->out); /* a duplicate is ignored */
-    assert_string_equal(hears(w, id), "");
-    quiet(w);
+    assert_string_equal(read_output(w, id), "");
+    assert_mesh_idle(w);
 }
 
 /* Otherwise, if the client did not retry, the stored message would lose its file after a day. */
@@ -225,12 +225,13 @@ EDGE_TEST(message_is_rejected_if_its_file_cannot_be_marked)
     edge_response_not_marked(w->core, &named, w->now, w->out);
     assert_error(w, id, 6, FAULT_UNAVAILABLE);
     edge_response_marked(w->core, &named, w->now, w->out);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-static void say(world *w, edge_session_id id, const char *text)
+static void send_text(world *w, edge_session_id id, const char *text)
 {
-    says(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"%s\",\"body\":\"%s\"}", text, text);
+    send_json(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"%s\",\"body\":\"%s\"}", text,
+              text);
 }
 
 /* For example, an image followed by a comment on it. */
@@ -243,16 +244,16 @@ EDGE_TEST(later_messages_do_not_overtake_an_attachment)
     edge_session_id id = login(w);
     upload(w, id, ref);
     send_file(w, id, "c1", ref, 9);
-    say(w, id, "nice");
+    send_text(w, id, "nice");
     send_file(w, id, "c1", ref, 9);
-    say(w, id, "last");
+    send_text(w, id, "last");
     (void)mark(w);
     assert_int_equal(edge_collect(w), 2);
     assert_int_equal(w->sent[0].msg->send->n_attachments, 1);
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "nice");
     /* the disk stalls; later messages wait only until the timeout */
     assert_true(edge_handle_media_next(w->core, &lost));
-    (void)later(w, w->core->ttl_ms);
+    (void)advance_clock(w, w->core->ttl_ms);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
 
@@ -275,7 +276,7 @@ EDGE_TEST(pending_marks_are_limited)
         n++;
     }
     assert_int_equal(n, EDGE_MEDIA_ASK_NAMED);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(files_of_imported_messages_are_marked)
@@ -287,25 +288,25 @@ EDGE_TEST(files_of_imported_messages_are_marked)
     upload(w, id, ref);
     edge_session_find(w->core, id)->by_key = true;
     edge_session_find(w->core, id)->rights = ~0u;
-    says(w, id,
-         "{\"id\":6,\"type\":\"chat.import\",\"chat\":\"c1\",\"messages\":[{\"sender\":\"alice\",\"ts_ms\":"
-         "1546300800000,"
-         "\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}]}]}",
-         ref);
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"chat.import\",\"chat\":\"c1\",\"messages\":[{\"sender\":\"alice\",\"ts_ms\":"
+              "1546300800000,"
+              "\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}]}]}",
+              ref);
     const edge_media_named named = mark(w);
     assert_use(&named.use, ref);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MANY);
 }
 
-static void send_on(world *w, edge_session_id id)
+static void send_forward(world *w, edge_session_id id)
 {
-    says(w, id,
-         "{\"id\":6,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"m\","
-         "\"forward\":{\"chat\":\"c2\",\"seq\":9}}");
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"m\","
+              "\"forward\":{\"chat\":\"c2\",\"seq\":9}}");
 }
 
 /* Responds as the store with the original of a forwarded message, which has this file. */
-static void store_says_copied(world *w, char *ref)
+static void respond_with_original(world *w, char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT, own = MESH__ATTACHMENT__INIT, *files[] = { &own, &file };
     Mesh__Entry entry = MESH__ENTRY__INIT, *entries[] = { &entry };
@@ -333,16 +334,16 @@ EDGE_TEST(forward_is_sent_after_its_files_are_marked)
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
-    send_on(w, id);
-    store_says_copied(w, ref);
-    says(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"n\",\"body\":\"nice\"}");
+    send_forward(w, id);
+    respond_with_original(w, ref);
+    send_json(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"n\",\"body\":\"nice\"}");
     const edge_media_named named = mark(w);
     assert_use(&named.use, ref);
     assert_int_equal(edge_collect(w), 2);
     assert_string_equal(w->sent[0].msg->send_more->forwarded->chat, "default/c2");
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "n");
-    store_says_sent(w, w->sent[0].msg);
-    assert_non_null(strstr(hears(w, id), "\"type\":\"ack\""));
+    respond_sent(w, w->sent[0].msg);
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
 }
 
 /* The store decides, because it may have stored the forward while the original still existed. */
@@ -351,15 +352,15 @@ EDGE_TEST(forward_is_sent_even_if_the_original_is_not_found)
     world *w = *state;
     begin(w);
     edge_session_id id = login(w);
-    send_on(w, id);
+    send_forward(w, id);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->corr, FAULT_NOT_FOUND);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE)->corr, FAULT_NOT_FOUND);
     assert_error(w, id, 6, FAULT_NOT_FOUND);
-    send_on(w, id);
+    send_forward(w, id);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->corr, FAULT_BUSY);
-    quiet(w);
+    assert_mesh_idle(w);
     assert_error(w, id, 6, FAULT_BUSY);
-    send_on(w, id);
+    send_forward(w, id);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     assert_error(w, id, 6, FAULT_UNAVAILABLE);
 }
@@ -394,7 +395,7 @@ EDGE_TEST(file_usage_is_checked_at_the_store)
 /* Requests the file of message 7. The store responds with entry `seq`, whose attachment is `has`. */
 static void download(world *w, edge_session_id id, const char *ref, uint64_t seq, const char *has)
 {
-    says(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"seq\":7,\"ref\":\"%s\"}", ref);
+    send_json(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"seq\":7,\"ref\":\"%s\"}", ref);
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
     assert_string_equal(ask->history->user, "default/alice");
     assert_true(ask->history->before == 8 && ask->history->limit == 1);
@@ -425,17 +426,17 @@ EDGE_TEST(download_requires_access_to_the_message)
     edge_session_id id = login(w);
     upload(w, id, ref);
     download(w, id, ref, 7, ref);
-    assert_non_null(strstr(field(hears(w, id), "url", url, sizeof url), "name=cat.png"));
+    assert_non_null(strstr(field(read_output(w, id), "url", url, sizeof url), "name=cat.png"));
     download(w, id, ref, 6, ref); /* alice cannot see message 7 */
     assert_error(w, id, 7, FAULT_NOT_FOUND);
     download(w, id, ref, 7, "parley:6b2c36af9098423e2de53e654019f91f.46893943c1857c268e64dbdc95e5d0ee");
     assert_error(w, id, 7, FAULT_NOT_FOUND);
     static const char *const fields[] = { "\"chat\":\"c1\",\"seq\":7", "\"chat\":\"c1\",\"seq\":7,\"ref\":\"x\"" };
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        says(w, id, "{\"id\":7,\"type\":\"download\",%s}", fields[i]);
+        send_json(w, id, "{\"id\":7,\"type\":\"download\",%s}", fields[i]);
         assert_error(w, id, 7, FAULT_INVALID);
     }
-    says(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"ref\":\"%s\"}", ref);
+    send_json(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"ref\":\"%s\"}", ref);
     assert_error(w, id, 7, FAULT_INVALID);
 }
 
@@ -443,9 +444,9 @@ EDGE_TEST(files_are_unsupported_without_storage)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
-    says(w, id, "{\"id\":5,\"type\":\"download\",\"chat\":\"c1\",\"seq\":1}");
+    send_json(w, id, "{\"id\":5,\"type\":\"download\",\"chat\":\"c1\",\"seq\":1}");
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
     send_file(w, id, "c1", "parley:x", 9);
     assert_error(w, id, 6, FAULT_INVALID);

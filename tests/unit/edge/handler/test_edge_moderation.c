@@ -27,8 +27,8 @@ static void refuse_by_default(world *w)
 
 static void send(world *w, edge_session_id id, unsigned n, const char *body)
 {
-    says(w, id, "{\"type\":\"send\",\"id\":%u,\"chat\":\"room\",\"client_msg_id\":\"m%u\",\"body\":\"%s\"}", n, n,
-         body);
+    send_json(w, id, "{\"type\":\"send\",\"id\":%u,\"chat\":\"room\",\"client_msg_id\":\"m%u\",\"body\":\"%s\"}", n, n,
+              body);
 }
 
 /* Returns the ticket of the next webhook call, which must exist and have this body. */
@@ -43,14 +43,14 @@ static uint64_t next_call(world *w, const char *body)
     return ticket;
 }
 
-static bool is_asked(world *w)
+static bool has_call(world *w)
 {
     uint64_t ticket;
     const Mesh__Msg *msg;
     return edge_moderation_next(w->core, &ticket, &msg);
 }
 
-static void say(world *w, uint64_t ticket, edge_verdict_kind kind, const char *text)
+static void respond(world *w, uint64_t ticket, edge_verdict_kind kind, const char *text)
 {
     const edge_verdict verdict = { kind, text };
     edge_moderation_answered(w->core, ticket, &verdict, w->now, w->out);
@@ -61,12 +61,12 @@ TEST_WITH(message_waits_for_the_verdict, setup, world_teardown)
     world *w = *state;
     edge_session_id id = login(w);
     send(w, id, 1, "hi");
-    quiet(w);
-    say(w, next_call(w, "hi"), EDGE_VERDICT_ALLOW, "");
+    assert_mesh_idle(w);
+    respond(w, next_call(w, "hi"), EDGE_VERDICT_ALLOW, "");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND); /* the same as without a webhook */
     assert_string_equal(msg->key, "default/room");
     assert_true(msg->send->said == 0 && !msg->send->refused);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
 }
 
 TEST_WITH(session_keeps_its_order_without_blocking_others, setup, world_teardown)
@@ -77,14 +77,14 @@ TEST_WITH(session_keeps_its_order_without_blocking_others, setup, world_teardown
     send(w, id, 1, "one");
     send(w, id, 2, "two");
     uint64_t one = next_call(w, "one"), two = next_call(w, "two");
-    say(w, two, EDGE_VERDICT_ALLOW, "");
-    quiet(w);
-    says(w, id, "{\"type\":\"history\",\"id\":3,\"chat\":\"room\"}");
+    respond(w, two, EDGE_VERDICT_ALLOW, "");
+    assert_mesh_idle(w);
+    send_json(w, id, "{\"type\":\"history\",\"id\":3,\"chat\":\"room\"}");
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
     send(w, other, 4, "me");
-    say(w, next_call(w, "me"), EDGE_VERDICT_ALLOW, "");
+    respond(w, next_call(w, "me"), EDGE_VERDICT_ALLOW, "");
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "m4");
-    say(w, one, EDGE_VERDICT_ALLOW, "");
+    respond(w, one, EDGE_VERDICT_ALLOW, "");
     assert_int_equal(edge_collect(w), 2);
     assert_string_equal(w->sent[0].msg->send->client_msg_id, "m1");
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "m2");
@@ -97,11 +97,11 @@ TEST_WITH(webhook_can_replace_the_text, setup, world_teardown)
     mesh_buf scratch = { 0 };
     edge_session_id id = login(w);
     send(w, id, 1, "damn");
-    say(w, next_call(w, "damn"), EDGE_VERDICT_ALLOW, "");
+    respond(w, next_call(w, "damn"), EDGE_VERDICT_ALLOW, "");
     uint64_t said =
         mesh_dedupe_hash(mesh_conf_hash_key(w->conf), edge_only(w, ROUTER1, MESH__MSG__BODY_SEND), &scratch);
     send(w, id, 1, "damn");
-    say(w, next_call(w, "damn"), EDGE_VERDICT_CHANGE, "d***");
+    respond(w, next_call(w, "damn"), EDGE_VERDICT_CHANGE, "d***");
     const Mesh__Send *send_judged = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED)->send_judged;
     assert_memory_equal(send_judged->body.data, "d***", 4);
     assert_true(send_judged->said == said && !send_judged->refused);
@@ -113,14 +113,15 @@ TEST_WITH(webhook_can_reject_with_a_reason, setup, world_teardown)
     world *w = *state;
     edge_session_id id = login(w);
     send(w, id, 1, "spam");
-    say(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "No advertising, please.");
+    respond(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "No advertising, please.");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED);
     assert_true(msg->send->refused && msg->send->body.len == 0 && msg->send->said != 0);
     fault(w, ROUTER1, msg->corr, FAULT_REFUSED); /* the store has no earlier copy of the message */
-    const char *heard = hears(w, id);
-    assert_non_null(strstr(heard, "\"code\":206,\"name\":\"refused\",\"message\":\"No advertising, please.\""));
+    const char *output = read_output(w, id);
+    assert_non_null(strstr(output, "\"code\":206,\"name\":\"refused\",\"message\":\"No advertising, please.\""));
     send(w, id, 2, "spam");
-    say(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE, "two\nlines"); /* a reason with control characters is not shown */
+    respond(w, next_call(w, "spam"), EDGE_VERDICT_REFUSE,
+            "two\nlines"); /* a reason with control characters is not shown */
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_JUDGED)->corr, FAULT_REFUSED);
     assert_error(w, id, 2, FAULT_REFUSED);
 }
@@ -129,18 +130,19 @@ TEST_WITH(edits_are_moderated_and_reactions_are_not, setup, world_teardown)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id,
-         "{\"type\":\"message.edit\",\"id\":1,\"chat\":\"room\",\"client_msg_id\":\"e1\",\"seq\":3,\"body\":\"damn\"}");
-    quiet(w);
-    say(w, next_call(w, "damn"), EDGE_VERDICT_CHANGE, "d***");
+    send_json(
+        w, id,
+        "{\"type\":\"message.edit\",\"id\":1,\"chat\":\"room\",\"client_msg_id\":\"e1\",\"seq\":3,\"body\":\"damn\"}");
+    assert_mesh_idle(w);
+    respond(w, next_call(w, "damn"), EDGE_VERDICT_CHANGE, "d***");
     const Mesh__Change *change = edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE_JUDGED)->change_judged;
     assert_int_equal(change->seq, 3);
     assert_memory_equal(change->body.data, "d***", 4);
-    says(w, id,
-         "{\"type\":\"message.react\",\"id\":2,\"chat\":\"room\",\"client_msg_id\":\"e2\",\"seq\":3,\"reaction\":"
-         "\"x\"}");
+    send_json(w, id,
+              "{\"type\":\"message.react\",\"id\":2,\"chat\":\"room\",\"client_msg_id\":\"e2\",\"seq\":3,\"reaction\":"
+              "\"x\"}");
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHANGE);
-    assert_false(is_asked(w));
+    assert_false(has_call(w));
 }
 
 TEST_WITH(default_applies_without_a_usable_response, setup, world_teardown)
@@ -150,21 +152,21 @@ TEST_WITH(default_applies_without_a_usable_response, setup, world_teardown)
     send(w, id, 1, "hi");
     uint64_t ticket = next_call(w, "hi");
     assert_true(edge_turn(w) <= w->now.mono + MESH_BEFORE_MS);
-    later(w, MESH_BEFORE_MS - 1);
-    quiet(w);
-    later(w, 1);
+    advance_clock(w, MESH_BEFORE_MS - 1);
+    assert_mesh_idle(w);
+    advance_clock(w, 1);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
-    say(w, ticket, EDGE_VERDICT_REFUSE, "too late");
-    quiet(w);
+    respond(w, ticket, EDGE_VERDICT_REFUSE, "too late");
+    assert_mesh_idle(w);
     refuse_by_default(w);
     send(w, id, 2, "hi");
-    later(w, MESH_BEFORE_MS);
-    quiet(w);
+    advance_clock(w, MESH_BEFORE_MS);
+    assert_mesh_idle(w);
     assert_error(w, id, 2, FAULT_UNAVAILABLE); /* the client can retry */
     /* An empty replacement text is invalid. */
     send(w, id, 3, "hi");
-    say(w, next_call(w, "hi"), EDGE_VERDICT_CHANGE, "");
-    quiet(w);
+    respond(w, next_call(w, "hi"), EDGE_VERDICT_CHANGE, "");
+    assert_mesh_idle(w);
     assert_error(w, id, 3, FAULT_UNAVAILABLE);
 }
 
@@ -174,7 +176,7 @@ TEST_WITH(unusable_replacement_texts_do_not_pause_the_hook, setup, world_teardow
     edge_session_id id = login(w);
     for (unsigned i = 0; i <= EDGE_MODERATION_FAILURES; i++) {
         send(w, id, i + 1, "hi");
-        say(w, next_call(w, "hi"), EDGE_VERDICT_CHANGE, "");
+        respond(w, next_call(w, "hi"), EDGE_VERDICT_CHANGE, "");
         (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     }
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
@@ -188,30 +190,30 @@ TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
     for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
         assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
         send(w, id, i + 1, "hi");
-        say(w, next_call(w, "hi"), EDGE_VERDICT_NONE, "cannot connect");
+        respond(w, next_call(w, "hi"), EDGE_VERDICT_NONE, "cannot connect");
         (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     }
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 1);
     for (mesh_ms pause = EDGE_MODERATION_PAUSE_MS; pause < 4 * EDGE_MODERATION_PAUSE_MS; pause *= 2) {
-        later(w, pause - 1);
+        advance_clock(w, pause - 1);
         edge_collect(w);
         send(w, id, 10, "hi");
         (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
-        assert_false(is_asked(w));
-        later(w, 1);
+        assert_false(has_call(w));
+        advance_clock(w, 1);
         edge_collect(w);
         send(w, id, 11, "probe");
         uint64_t ticket = next_call(w, "probe");
         send(w, id, 12, "after it"); /* skips the webhook but stays in order */
-        assert_false(is_asked(w));
-        quiet(w);
-        say(w, ticket, EDGE_VERDICT_NONE, "cannot connect");
+        assert_false(has_call(w));
+        assert_mesh_idle(w);
+        respond(w, ticket, EDGE_VERDICT_NONE, "cannot connect");
         assert_int_equal(edge_collect(w), 2);
     }
-    later(w, EDGE_MODERATION_PAUSE_MAX_MS);
+    advance_clock(w, EDGE_MODERATION_PAUSE_MAX_MS);
     edge_collect(w);
     send(w, id, 13, "probe");
-    say(w, next_call(w, "probe"), EDGE_VERDICT_ALLOW, "");
+    respond(w, next_call(w, "probe"), EDGE_VERDICT_ALLOW, "");
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
     send(w, id, 14, "hi");
     send(w, id, 15, "hi");
@@ -228,9 +230,9 @@ TEST_WITH(closed_session_cancels_its_webhook_calls, setup, world_teardown)
     uint64_t ticket = next_call(w, "hi");
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
-    assert_false(is_asked(w));
-    say(w, ticket, EDGE_VERDICT_ALLOW, "");
-    quiet(w);
+    assert_false(has_call(w));
+    respond(w, ticket, EDGE_VERDICT_ALLOW, "");
+    assert_mesh_idle(w);
     assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), 0);
 }
 
@@ -242,7 +244,7 @@ TEST_WITH(messages_sent_with_an_api_key_are_not_moderated, setup, world_teardown
     edge_session_find(w->core, id)->by_key = true;
     send(w, id, 1, "hi");
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
-    assert_false(is_asked(w));
+    assert_false(has_call(w));
 }
 
 /* `parley hooks` reads these metrics. The reason is a label value, so its quotes must be replaced. */
@@ -254,23 +256,23 @@ TEST_WITH(metrics_report_failure_start_and_reason, setup, world_teardown)
     edge_moderation_print(w->core, "edge1", &out);
     assert_int_equal(out.size, 0);
     send(w, id, 1, "one");
-    say(w, next_call(w, "one"), EDGE_VERDICT_NONE, "no \"TLS\"");
+    respond(w, next_call(w, "one"), EDGE_VERDICT_NONE, "no \"TLS\"");
     uint64_t since = (uint64_t)w->now.wall / 1000;
     assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_FAILS_FROM), since);
     w->now.wall += 5000;
     w->now.mono += 5000;
     send(w, id, 2, "two");
-    say(w, next_call(w, "two"), EDGE_VERDICT_NONE, "answered 500");
+    respond(w, next_call(w, "two"), EDGE_VERDICT_NONE, "answered 500");
     assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_FAILS_FROM), since);
     send(w, id, 3, "three");
-    say(w, next_call(w, "three"), EDGE_VERDICT_NONE, "no \"TLS\"");
+    respond(w, next_call(w, "three"), EDGE_VERDICT_NONE, "no \"TLS\"");
     edge_moderation_print(w->core, "edge1", &out);
     mesh_buf_put(&out, "", 1);
     assert_non_null(strstr((const char *)out.data, "{node=\"edge1\",reason=\"no 'TLS'\"} "));
     send(w, id, 4, "four");
     uint64_t ticket = next_call(w, "four");
     w->now.mono += 80;
-    say(w, ticket, EDGE_VERDICT_ALLOW, "");
+    respond(w, ticket, EDGE_VERDICT_ALLOW, "");
     assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_FAILS_FROM), 0);
     assert_int_equal(mesh_stats_get(w->core->stats, EDGE_METRIC_BEFORE_MS), 80);
     mesh_buf_fini(&out);
@@ -287,7 +289,7 @@ TEST_WITH(messages_over_the_waiting_limit_get_busy, setup, world_teardown)
     for (unsigned i = 0; i < EDGE_REQUESTS_MAX; i++) {
         send(w, id, 2, "hi");
     }
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     send(w, id, 3, "hi");
     assert_error(w, id, 3, FAULT_BUSY);
 }
@@ -319,13 +321,13 @@ TEST_WITH(group_names_and_avatars_are_moderated_if_configured, setup, world_tear
     edge_session_id id = login(w);
     static const char rename[] =
         "{\"id\":4,\"type\":\"chat.update\",\"chat\":\"room\",\"client_msg_id\":\"m\",\"name\":\"rude\"}";
-    says(w, id, rename);
+    send_json(w, id, rename);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT);
-    assert_false(is_asked(w));
+    assert_false(has_call(w));
 
     ((mesh_hook_conf *)(uintptr_t)w->core->moderation->hook)->before_chats = 1;
-    says(w, id, rename);
-    quiet(w);
+    send_json(w, id, rename);
+    assert_mesh_idle(w);
     Mesh__ChatEdit edit = *next_of(w, MESH__MSG__BODY_CHAT_EDIT, &ticket)->chat_edit;
     assert_string_equal(edit.name, "rude");
     edit = (Mesh__ChatEdit)MESH__CHAT_EDIT__INIT;
@@ -334,25 +336,27 @@ TEST_WITH(group_names_and_avatars_are_moderated_if_configured, setup, world_tear
     edit.client_msg_id = (char *)"m";
     edit.name = (char *)"rude";
     edit.op = MESH__EDIT_OP__EDIT_RENAME;
-    say(w, ticket, EDGE_VERDICT_REFUSE, "Be kind.");
+    respond(w, ticket, EDGE_VERDICT_REFUSE, "Be kind.");
     assert_refused(w, MESH__MSG__BODY_CHAT_EDIT, &edit);
-    assert_non_null(strstr(hears(w, id), "Be kind."));
+    assert_non_null(strstr(read_output(w, id), "Be kind."));
 
-    says(w, id,
-         "{\"id\":5,\"type\":\"chat.update\",\"chat\":\"room\",\"client_msg_id\":\"p\",\"picture\":{\"ref\":\"x\","
-         "\"content_type\":\"image/png\"}}");
+    send_json(w, id,
+              "{\"id\":5,\"type\":\"chat.update\",\"chat\":\"room\",\"client_msg_id\":\"p\",\"picture\":{\"ref\":\"x\","
+              "\"content_type\":\"image/png\"}}");
     assert_string_equal(next_of(w, MESH__MSG__BODY_CHAT_EDIT_MORE, &ticket)->chat_edit->picture->ref, "x");
-    say(w, ticket, EDGE_VERDICT_ALLOW, "");
+    respond(w, ticket, EDGE_VERDICT_ALLOW, "");
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE);
 
-    says(w, id, "{\"id\":6,\"type\":\"chat.create\",\"client_msg_id\":\"c\",\"name\":\"rude\",\"members\":[\"bob\"]}");
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"chat.create\",\"client_msg_id\":\"c\",\"name\":\"rude\",\"members\":[\"bob\"]}");
     assert_string_equal(next_of(w, MESH__MSG__BODY_CHAT_CREATE, &ticket)->chat_create->name, "rude");
-    say(w, ticket, EDGE_VERDICT_CHANGE, "kind"); /* only messages can be changed, so before_default applies */
+    respond(w, ticket, EDGE_VERDICT_CHANGE, "kind"); /* only messages can be changed, so before_default applies */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE);
 
     /* These requests add no visible content. */
-    says(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"room\",\"client_msg_id\":\"q\",\"no_picture\":true}");
-    says(w, id, "{\"id\":8,\"type\":\"chat.create\",\"client_msg_id\":\"d\",\"members\":[\"bob\"]}");
+    send_json(w, id,
+              "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"room\",\"client_msg_id\":\"q\",\"no_picture\":true}");
+    send_json(w, id, "{\"id\":8,\"type\":\"chat.create\",\"client_msg_id\":\"d\",\"members\":[\"bob\"]}");
     assert_int_equal(edge_collect(w), 2);
-    assert_false(is_asked(w));
+    assert_false(has_call(w));
 }

@@ -6,11 +6,12 @@
 static edge_session_id login_with(world *w, const char *features)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id,
-         "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[%s],\"cursor\":{\"era\":\"" ERA_TEXT "\"}}",
-         features);
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[%s],\"cursor\":{\"era\":\"" ERA_TEXT
+              "\"}}",
+              features);
     attached(w, ROUTER1, (attached_as){ 0 });
-    hears(w, id);
+    read_output(w, id);
     return id;
 }
 
@@ -18,15 +19,15 @@ EDGE_TEST(blocks_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"block\",\"user\":\"bob\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"block\",\"user\":\"bob\"}");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     assert_string_equal(msg->key, "default/alice");
     assert_int_equal(msg->state_set->op, MESH__STATE_OP__STATE_BLOCK);
     assert_string_equal(msg->state_set->person, "default/bob");
     assert_int_equal(msg->state_set->number, 1);
     done(w, msg->corr);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":5}\n");
-    says(w, id, "{\"id\":6,\"type\":\"block\",\"user\":\"bob\",\"off\":true}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":5}\n");
+    send_json(w, id, "{\"id\":6,\"type\":\"block\",\"user\":\"bob\",\"off\":true}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->number, 0);
 }
 
@@ -34,7 +35,7 @@ EDGE_TEST(blocks_are_listed)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"blocks\",\"after\":\"al\",\"limit\":7}");
+    send_json(w, id, "{\"id\":5,\"type\":\"blocks\",\"after\":\"al\",\"limit\":7}");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS);
     assert_string_equal(msg->key, "default/alice");
     assert_string_equal(msg->blocks->after, "default/al");
@@ -46,34 +47,35 @@ EDGE_TEST(blocks_are_listed)
     list.has_more = true;
     MESH_MSG(reply, BLOCK_LIST, block_list, &list);
     answer(w, ROUTER1, msg->corr, &reply);
-    assert_string_equal(hears(w, id), "{\"type\":\"blocks\",\"id\":5,\"users\":[\"bob\",\"eve\"],\"has_more\":true}\n");
+    assert_string_equal(read_output(w, id),
+                        "{\"type\":\"blocks\",\"id\":5,\"users\":[\"bob\",\"eve\"],\"has_more\":true}\n");
 }
 
 EDGE_TEST(send_to_a_blocked_user_reports_the_block)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"send\",\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"send\",\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}");
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_DENIED;
     fault.detail = (char *)(uintptr_t)FAULT_DETAIL_BLOCKED;
     MESH_MSG(reply, FAULT, fault, &fault);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr, &reply);
-    assert_string_equal(hears(w, id), "{\"type\":\"error\",\"id\":5,\"code\":203,\"name\":\"denied\","
-                                      "\"message\":\"You have blocked this user.\"}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"error\",\"id\":5,\"code\":203,\"name\":\"denied\","
+                                            "\"message\":\"You have blocked this user.\"}\n");
 }
 
 EDGE_TEST(message_request_is_accepted_or_declined)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"chat.answer\",\"chat\":\"c\",\"verdict\":\"accept\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"chat.answer\",\"chat\":\"c\",\"verdict\":\"accept\"}");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
     assert_int_equal(msg->state_set->op, MESH__STATE_OP__STATE_ANSWER);
     assert_string_equal(msg->state_set->chat, "default/c");
     done(w, msg->corr);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":5}\n");
-    says(w, id, "{\"id\":6,\"type\":\"chat.answer\",\"chat\":\"c\",\"verdict\":\"decline\"}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":5}\n");
+    send_json(w, id, "{\"id\":6,\"type\":\"chat.answer\",\"chat\":\"c\",\"verdict\":\"decline\"}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE);
     assert_string_equal(msg->key, "default/c");
     assert_int_equal(msg->chat_edit_more->op, MESH__EDIT_OP__EDIT_DECLINE);
@@ -81,7 +83,7 @@ EDGE_TEST(message_request_is_accepted_or_declined)
     sent.chat = (char *)(uintptr_t) "default/c";
     MESH_MSG(reply, SENT, sent, &sent);
     answer(w, ROUTER1, msg->corr, &reply);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":6}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":6}\n");
 }
 
 /* Another device of alice's has blocked bob. */
@@ -91,7 +93,7 @@ EDGE_TEST(block_removes_the_focus_on_the_direct_chat)
     mesh_qid chat;
     mesh_id_direct("default/alice", "default/bob", &chat);
     edge_session_id id = login_with(w, "\"state\"");
-    says(w, id, "{\"id\":5,\"type\":\"focus\",\"chat\":\"%s\"}", mesh_qid_bare(chat.s));
+    send_json(w, id, "{\"id\":5,\"type\":\"focus\",\"chat\":\"%s\"}", mesh_qid_bare(chat.s));
     edge_turn(w);
     assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS)->focus->off);
     Mesh__Person bob = MESH__PERSON__INIT;
@@ -110,7 +112,7 @@ EDGE_TEST(block_removes_the_focus_on_the_direct_chat)
     news.sessions = &id;
     news.n_sessions = 1;
     MESH_MSG(msg, STATE_NEWS, state_news, &news);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     edge_turn(w);
     const Mesh__Msg *closed = edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
     assert_string_equal(closed->key, chat.s);
@@ -133,9 +135,9 @@ static const char *list_for(world *w, edge_session_id id)
     chats.n_chats = 1;
     chats.chats = list;
     MESH_MSG(reply, CHAT_LIST, chat_list, &chats);
-    says(w, id, "{\"id\":5,\"type\":\"chats\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"chats\"}");
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr, &reply);
-    return hears(w, id);
+    return read_output(w, id);
 }
 
 EDGE_TEST(chat_list_fields_depend_on_client_features)
@@ -155,26 +157,27 @@ EDGE_TEST(chat_list_fields_depend_on_client_features)
         "\"unread\":0,\"read_seq\":0,\"role\":\"member\",\"peer_name\":\"Eve\",\"mentions\":2,\"request\":true}]}\n");
 }
 
-static void refused(world *w, edge_session_id id, const char *frame)
+static void assert_rejected(world *w, edge_session_id id, const char *frame)
 {
-    says(w, id, "{\"id\":5,\"type\":%s}", frame);
+    send_json(w, id, "{\"id\":5,\"type\":%s}", frame);
     assert_error(w, id, 5, FAULT_INVALID);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(profile_card_requests_go_to_the_users_store)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":4,\"type\":\"card.set\",\"avatar\":\"a/1\",\"locale\":\"de\",\"zone\":\"Europe/Berlin\"}");
+    send_json(w, id,
+              "{\"id\":4,\"type\":\"card.set\",\"avatar\":\"a/1\",\"locale\":\"de\",\"zone\":\"Europe/Berlin\"}");
     const Mesh__Msg *set = edge_only(w, ROUTER1, MESH__MSG__BODY_CARD_SET);
     assert_string_equal(set->card_set->user, "default/alice");
     assert_string_equal(set->card_set->card->avatar, "a/1");
-    says(w, id, "{\"id\":5,\"type\":\"card\",\"user\":\"bob\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"card\",\"user\":\"bob\"}");
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_CARD_ASK);
     assert_string_equal(ask->key, "default/bob");
     assert_false(ask->card_ask->known);
-    says(w, id, "{\"id\":6,\"type\":\"account.logout\"}");
+    send_json(w, id, "{\"id\":6,\"type\":\"account.logout\"}");
     assert_error(w, id, 6, FAULT_UNKNOWN_TYPE);
 }
 
@@ -182,19 +185,19 @@ EDGE_TEST(invalid_user_requests_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    refused(w, id, "\"card\"");
-    refused(w, id, "\"card\",\"user\":\"no id\"");
-    refused(w, id, "\"card.set\",\"locale\":\"a language\"");
-    refused(w, id, "\"card.set\",\"zone\":\"Berlin, perhaps\"");
-    refused(w, id, "\"block\"");
-    refused(w, id, "\"block\",\"user\":\"default/bob\"");
-    refused(w, id, "\"block\",\"user\":\"alice\"");
-    refused(w, id, "\"blocks\",\"after\":\"?\"");
-    refused(w, id, "\"blocks\",\"limit\":201");
-    refused(w, id, "\"chat.answer\",\"verdict\":\"accept\"");
-    refused(w, id, "\"chat.answer\",\"chat\":\"c\"");
-    refused(w, id, "\"report\",\"chat\":\"c\"");
-    refused(w, id, "\"report\",\"seq\":1");
-    says(w, id, "{\"id\":5,\"type\":\"chat.answer\",\"chat\":\"c\",\"verdict\":\"maybe\"}");
+    assert_rejected(w, id, "\"card\"");
+    assert_rejected(w, id, "\"card\",\"user\":\"no id\"");
+    assert_rejected(w, id, "\"card.set\",\"locale\":\"a language\"");
+    assert_rejected(w, id, "\"card.set\",\"zone\":\"Berlin, perhaps\"");
+    assert_rejected(w, id, "\"block\"");
+    assert_rejected(w, id, "\"block\",\"user\":\"default/bob\"");
+    assert_rejected(w, id, "\"block\",\"user\":\"alice\"");
+    assert_rejected(w, id, "\"blocks\",\"after\":\"?\"");
+    assert_rejected(w, id, "\"blocks\",\"limit\":201");
+    assert_rejected(w, id, "\"chat.answer\",\"verdict\":\"accept\"");
+    assert_rejected(w, id, "\"chat.answer\",\"chat\":\"c\"");
+    assert_rejected(w, id, "\"report\",\"chat\":\"c\"");
+    assert_rejected(w, id, "\"report\",\"seq\":1");
+    send_json(w, id, "{\"id\":5,\"type\":\"chat.answer\",\"chat\":\"c\",\"verdict\":\"maybe\"}");
     assert_error(w, id, 5, FAULT_INVALID);
 }

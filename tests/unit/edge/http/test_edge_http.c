@@ -16,7 +16,7 @@ static bool same(mesh_slice s, const char *want)
     return s.size == strlen(want) && memcmp(s.data, want, s.size) == 0;
 }
 
-static unsigned judge(const char *request, const char *origins)
+static unsigned status_of(const char *request, const char *origins)
 {
     edge_http_head head;
     size_t size;
@@ -174,20 +174,20 @@ TEST(chunked_http10_request_ends_the_connection)
 
 TEST(upgrade_requests_are_validated)
 {
-    assert_int_equal(judge(UPGRADE JSON "\r\n", ""), 101);
-    assert_int_equal(judge(UPGRADE "\r\n", ""), 400);
-    assert_int_equal(judge(UPGRADE "Sec-WebSocket-Protocol: token.a\r\n\r\n", ""), 400);
-    assert_int_equal(judge(UPGRADE JSON "Content-Length: 1\r\n\r\n", ""), 400);
-    assert_int_equal(judge("GET /v1/ws HTTP/1.1\r\nHost: a\r\n\r\n", ""), 426);
-    assert_int_equal(judge("GET /v1/ws?x=1 HTTP/1.1\r\nHost: a\r\n\r\n", ""), 426);
-    assert_int_equal(judge("GET /v1/ws?x=1&Token=abc HTTP/1.1\r\nHost: a\r\n\r\n", ""), 400);
-    assert_int_equal(judge("GET /?access_token HTTP/1.1\r\nHost: a\r\n\r\n", ""), 400);
-    assert_int_equal(judge("GET /v2 HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n", ""),
+    assert_int_equal(status_of(UPGRADE JSON "\r\n", ""), 101);
+    assert_int_equal(status_of(UPGRADE "\r\n", ""), 400);
+    assert_int_equal(status_of(UPGRADE "Sec-WebSocket-Protocol: token.a\r\n\r\n", ""), 400);
+    assert_int_equal(status_of(UPGRADE JSON "Content-Length: 1\r\n\r\n", ""), 400);
+    assert_int_equal(status_of("GET /v1/ws HTTP/1.1\r\nHost: a\r\n\r\n", ""), 426);
+    assert_int_equal(status_of("GET /v1/ws?x=1 HTTP/1.1\r\nHost: a\r\n\r\n", ""), 426);
+    assert_int_equal(status_of("GET /v1/ws?x=1&Token=abc HTTP/1.1\r\nHost: a\r\n\r\n", ""), 400);
+    assert_int_equal(status_of("GET /?access_token HTTP/1.1\r\nHost: a\r\n\r\n", ""), 400);
+    assert_int_equal(status_of("GET /v2 HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n", ""),
                      404);
-    assert_int_equal(judge("GET / HTTP/1.1\r\nHost: a\r\nUpgrade: h2c\r\nConnection: upgrade\r\n\r\n", ""), 200);
-    assert_int_equal(judge("PUT / HTTP/1.1\r\nHost: a\r\n\r\n", ""), 405);
-    assert_int_equal(judge("GET / HTTP/1.1\r\n\r\n", ""), 400);
-    assert_int_equal(judge("HEAD / HTTP/1.0\r\nHost: a\r\n\r\n", ""), 200);
+    assert_int_equal(status_of("GET / HTTP/1.1\r\nHost: a\r\nUpgrade: h2c\r\nConnection: upgrade\r\n\r\n", ""), 200);
+    assert_int_equal(status_of("PUT / HTTP/1.1\r\nHost: a\r\n\r\n", ""), 405);
+    assert_int_equal(status_of("GET / HTTP/1.1\r\n\r\n", ""), 400);
+    assert_int_equal(status_of("HEAD / HTTP/1.0\r\nHost: a\r\n\r\n", ""), 200);
 }
 
 TEST(origin_is_checked_against_the_host_and_allow_list)
@@ -215,12 +215,12 @@ TEST(origin_is_checked_against_the_host_and_allow_list)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char request[1024];
         snprintf(request, sizeof request, UPGRADE JSON "Origin: %s\r\n\r\n", rows[i].origin);
-        assert_int_equal(judge(request, rows[i].allowed), rows[i].status);
+        assert_int_equal(status_of(request, rows[i].allowed), rows[i].status);
     }
-    assert_int_equal(judge("GET /v1/ws HTTP/1.1\r\nHost: a:80\r\nOrigin: http://a\r\nUpgrade: websocket\r\n"
-                           "Connection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
-                           "Sec-WebSocket-Version: 13\r\n" JSON "\r\n",
-                           ""),
+    assert_int_equal(status_of("GET /v1/ws HTTP/1.1\r\nHost: a:80\r\nOrigin: http://a\r\nUpgrade: websocket\r\n"
+                               "Connection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+                               "Sec-WebSocket-Version: 13\r\n" JSON "\r\n",
+                               ""),
                      101);
 }
 
@@ -248,17 +248,17 @@ TEST(origin_is_checked_behind_proxies)
                  "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n" JSON "\r\n",
                  rows[i].lines);
         print_message("%s", rows[i].lines);
-        assert_int_equal(judge(request, ""), rows[i].status);
+        assert_int_equal(status_of(request, ""), rows[i].status);
     }
 }
 
 /* Load balancer health checks may use HTTP/1.0 without Host, an absolute URL or OPTIONS. */
 TEST(unusual_health_check_requests_are_accepted)
 {
-    assert_int_equal(judge("GET /healthz HTTP/1.0\r\n\r\n", ""), 200);
-    assert_int_equal(judge("OPTIONS / HTTP/1.0\r\n\r\n", ""), 200);
-    assert_int_equal(judge("OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", ""), 200);
-    assert_int_equal(judge("GET http://chat.example/v1/ws HTTP/1.1\r\nHost: a\r\n\r\n", ""), 426);
+    assert_int_equal(status_of("GET /healthz HTTP/1.0\r\n\r\n", ""), 200);
+    assert_int_equal(status_of("OPTIONS / HTTP/1.0\r\n\r\n", ""), 200);
+    assert_int_equal(status_of("OPTIONS * HTTP/1.1\r\nHost: a\r\n\r\n", ""), 200);
+    assert_int_equal(status_of("GET http://chat.example/v1/ws HTTP/1.1\r\nHost: a\r\n\r\n", ""), 426);
     edge_http_head head;
     size_t size;
     assert_int_equal(
@@ -268,7 +268,7 @@ TEST(unusual_health_check_requests_are_accepted)
     assert_true(same(head.path, "/") && same(head.query, "x=1"));
 }
 
-static void refused(const char *request, unsigned status, const char *why)
+static void assert_rejected(const char *request, unsigned status, const char *why)
 {
     edge_http_head head;
     size_t size;
@@ -285,14 +285,14 @@ static void refused(const char *request, unsigned status, const char *why)
 
 TEST(error_responses_include_the_reason)
 {
-    refused(UPGRADE "\r\n", 400,
-            "no supported subprotocol: set Sec-WebSocket-Protocol to parley.v1.json or parley.v1.protobuf");
-    refused("GET /v1/ws?token=a.b.c HTTP/1.1\r\nHost: a\r\n\r\n", 400,
-            "a token in the URL leaks into logs: send it in hello");
-    refused(UPGRADE JSON "Origin: https://a.b\r\n\r\n", 403, "add it to edge.origins");
-    refused("GET /ws HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n", 404,
-            "the WebSocket endpoint is /v1/ws");
-    refused("GET / HTTP/1.1\r\n\r\n", 400, "the Host header is missing");
+    assert_rejected(UPGRADE "\r\n", 400,
+                    "no supported subprotocol: set Sec-WebSocket-Protocol to parley.v1.json or parley.v1.protobuf");
+    assert_rejected("GET /v1/ws?token=a.b.c HTTP/1.1\r\nHost: a\r\n\r\n", 400,
+                    "a token in the URL leaks into logs: send it in hello");
+    assert_rejected(UPGRADE JSON "Origin: https://a.b\r\n\r\n", 403, "add it to edge.origins");
+    assert_rejected("GET /ws HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n", 404,
+                    "the WebSocket endpoint is /v1/ws");
+    assert_rejected("GET / HTTP/1.1\r\n\r\n", 400, "the Host header is missing");
 }
 
 TEST(token_is_removed_from_the_forwarded_upgrade)

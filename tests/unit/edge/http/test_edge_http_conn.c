@@ -142,7 +142,7 @@ static void turn(fixture *f)
 }
 
 /* Checks the timeouts as if `ms` had passed. */
-static void look_at(fixture *f, mesh_ms ms)
+static void tick_after(fixture *f, mesh_ms ms)
 {
     (void)edge_http_conns_tick(f->callers, mesh_clock_now().mono + ms);
 }
@@ -152,9 +152,9 @@ TEST_WITH(incomplete_head_times_out, setup, teardown)
     fixture *f = *state;
     int fd = call(f, "GET / HT", 8);
     turn(f);
-    look_at(f, EDGE_HTTP_CONN_HEAD_MS - 1000);
+    tick_after(f, EDGE_HTTP_CONN_HEAD_MS - 1000);
     assert_int_equal(f->open, 1);
-    look_at(f, EDGE_HTTP_CONN_HEAD_MS + EDGE_HTTP_CONN_SCAN_MS);
+    tick_after(f, EDGE_HTTP_CONN_HEAD_MS + EDGE_HTTP_CONN_SCAN_MS);
     assert_int_equal(f->open, 0);
     char byte;
     assert_int_equal(recv(fd, &byte, 1, 0), 0);
@@ -182,9 +182,9 @@ TEST_WITH(unread_response_times_out, setup, teardown)
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
     int fd = call(f, request, sizeof request - 1); /* the client never reads */
     turn(f);
-    look_at(f, EDGE_HTTP_CONN_REPLY_MS - 1000);
+    tick_after(f, EDGE_HTTP_CONN_REPLY_MS - 1000);
     assert_int_equal(f->open, 1);
-    look_at(f, EDGE_HTTP_CONN_REPLY_MS + EDGE_HTTP_CONN_SCAN_MS);
+    tick_after(f, EDGE_HTTP_CONN_REPLY_MS + EDGE_HTTP_CONN_SCAN_MS);
     assert_int_equal(f->open, 0);
     close(fd);
 }
@@ -225,9 +225,9 @@ TEST_WITH(connection_lingers_after_the_response, setup, teardown)
     assert_memory_equal(reply, "HTTP/1.1 404 ", 13);
     assert_int_equal(recv(fd, reply, sizeof reply, 0), 0); /* the server has shut down its side */
     turn(f);
-    look_at(f, EDGE_HTTP_CONN_LINGER_MS - 1000);
+    tick_after(f, EDGE_HTTP_CONN_LINGER_MS - 1000);
     assert_int_equal(f->open, 1);
-    look_at(f, EDGE_HTTP_CONN_LINGER_MS + EDGE_HTTP_CONN_SCAN_MS);
+    tick_after(f, EDGE_HTTP_CONN_LINGER_MS + EDGE_HTTP_CONN_SCAN_MS);
     assert_int_equal(f->open, 0);
     close(fd);
 }
@@ -301,9 +301,9 @@ TEST_WITH(pipelined_requests_are_answered_in_order, setup, teardown)
     assert_string_equal(f->body, "three");
     answer(f, f->asked[1], "second");
     expect_answer(fd, "\r\n\r\nsecond");
-    look_at(f, EDGE_HTTP_CONN_IDLE_MS - 1000);
+    tick_after(f, EDGE_HTTP_CONN_IDLE_MS - 1000);
     assert_int_equal(f->open, 1);
-    look_at(f, EDGE_HTTP_CONN_IDLE_MS + EDGE_HTTP_CONN_SCAN_MS);
+    tick_after(f, EDGE_HTTP_CONN_IDLE_MS + EDGE_HTTP_CONN_SCAN_MS);
     assert_int_equal(f->open, 0);
     close(fd);
 }
@@ -355,7 +355,7 @@ TEST_WITH(client_may_disconnect_during_a_long_poll, setup, teardown)
     static const char poll[] = "POST /v1/poll HTTP/1.1\r\nHost: a\r\n\r\n";
     int fd = call(f, poll, sizeof poll - 1);
     turn(f);
-    look_at(f, 10 * EDGE_HTTP_CONN_REPLY_MS); /* the core controls this timeout */
+    tick_after(f, 10 * EDGE_HTTP_CONN_REPLY_MS); /* the core controls this timeout */
     assert_true(f->open == 1 && f->n_asked == 1 && f->n_gone == 0);
     close(fd);
     turn(f);
@@ -401,9 +401,9 @@ TEST_WITH(incomplete_body_times_out, setup, teardown)
     static const char half[] = POST "Content-Length: 3\r\n\r\no";
     int fd = call(f, half, sizeof half - 1);
     turn(f);
-    look_at(f, EDGE_HTTP_CONN_BODY_MS - 1000);
+    tick_after(f, EDGE_HTTP_CONN_BODY_MS - 1000);
     assert_int_equal(f->open, 1);
-    look_at(f, EDGE_HTTP_CONN_BODY_MS + EDGE_HTTP_CONN_SCAN_MS);
+    tick_after(f, EDGE_HTTP_CONN_BODY_MS + EDGE_HTTP_CONN_SCAN_MS);
     assert_int_equal(f->open, 0);
     assert_int_equal(f->n_asked + f->n_gone, 0);
     close(fd);

@@ -6,13 +6,13 @@ EDGE_TEST(attach_is_retried_until_it_succeeds)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, "{\"type\":\"hello\",\"device\":\"phone\",\"attempt\":9007199254740991}");
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"phone\",\"attempt\":9007199254740991}");
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(ask->attach->attempt == 9007199254740991);
     uint64_t first = ask->corr;
-    later(w, 1900);
-    quiet(w);
-    later(w, 100); /* no response for 2 s */
+    advance_clock(w, 1900);
+    assert_mesh_idle(w);
+    advance_clock(w, 100); /* no response for 2 s */
     Mesh__Msg *again = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(again->attach->fresh && again->corr != first && again->attach->attempt == 9007199254740991);
     assert_true(again->attach->age_ms == 2000); /* decides which of a device's sessions is newer */
@@ -22,13 +22,13 @@ EDGE_TEST(attach_is_retried_until_it_succeeds)
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
         fault(w, ROUTER1, corr, faults[i]);
         edge_turn(w);
-        quiet(w); /* not immediately */
-        later(w, 3100);
+        assert_mesh_idle(w); /* not immediately */
+        advance_clock(w, 3100);
         again = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
         assert_true(again->attach->fresh);
         corr = again->corr;
     }
-    const char *told = hears(w, id); /* only disk_full is reported, because it needs an operator */
+    const char *told = read_output(w, id); /* only disk_full is reported, because it needs an operator */
     assert_non_null(strstr(told, "\"disk_full\""));
     assert_null(strstr(strstr(told, "\"disk_full\"") + 1, "\"error\""));
     fault(w, ROUTER1, first, FAULT_REPLACED); /* a response to an abandoned attempt is ignored */
@@ -39,8 +39,8 @@ EDGE_TEST(attach_is_retried_until_it_succeeds)
     a.resync = true;
     MESH_MSG(msg, ATTACHED, attached, &a);
     msg.corr = corr;
-    mesh_says(w, ROUTER1, &msg);
-    assert_non_null(strstr(hears(w, id), "\"welcome\""));
+    feed_mesh(w, ROUTER1, &msg);
+    assert_non_null(strstr(read_output(w, id), "\"welcome\""));
 }
 
 EDGE_TEST(attach_waits_for_a_router)
@@ -48,13 +48,13 @@ EDGE_TEST(attach_waits_for_a_router)
     world *w = *state;
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, "{\"type\":\"hello\",\"device\":\"phone\"}");
+    send_json(w, id, "{\"type\":\"hello\",\"device\":\"phone\"}");
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
     edge_core_up(w->core, ROUTER1, 103, w->now, w->out);
     assert_true(edge_turn(w) > w->now.mono);
     attached(w, ROUTER1, (attached_as){ .resync = true });
-    assert_non_null(strstr(hears(w, id), "\"welcome\""));
+    assert_non_null(strstr(read_output(w, id), "\"welcome\""));
 }
 
 EDGE_TEST(a_new_ring_moves_the_session)
@@ -63,10 +63,10 @@ EDGE_TEST(a_new_ring_moves_the_session)
     edge_session_id id = login(w);
     edge_core_up(w->core, ROUTER2, 102, w->now, w->out);
     live(w, ROUTER1, &id, 1, 11, "x");
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
     edge_turn(w);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 11);
-    hears(w, id);
+    read_output(w, id);
     set_ring(w, false, true);
     edge_turn(w);
     Mesh__Msg *ask = edge_only(w, ROUTER2, MESH__MSG__BODY_ATTACH);
@@ -76,7 +76,7 @@ EDGE_TEST(a_new_ring_moves_the_session)
     assert_true(attach->generation == 3 && attach->session == id && attach->attempt == ATTEMPT);
     uint64_t corr = ask->corr;
     live(w, ROUTER1, &id, 1, 12, "stray"); /* from the old owner */
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_strays_total"), 1);
     Mesh__Attached a = MESH__ATTACHED__INIT;
     a.session = id;
@@ -86,23 +86,23 @@ EDGE_TEST(a_new_ring_moves_the_session)
     a.generation = 3;
     MESH_MSG(msg, ATTACHED, attached, &a);
     msg.corr = corr;
-    mesh_says(w, ROUTER1, &msg); /* from the wrong router */
+    feed_mesh(w, ROUTER1, &msg); /* from the wrong router */
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 1);
     a.session = id + 1; /* for the wrong session */
-    mesh_says(w, ROUTER2, &msg);
+    feed_mesh(w, ROUTER2, &msg);
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 2);
     a.session = id;
-    mesh_says(w, ROUTER2, &msg);
-    assert_string_equal(hears(w, id), ""); /* the client notices nothing */
-    edge_turn(w);                          /* the ack is resent, since the old owner may have lost it */
+    feed_mesh(w, ROUTER2, &msg);
+    assert_string_equal(read_output(w, id), ""); /* the client notices nothing */
+    edge_turn(w);                                /* the ack is resent, since the old owner may have lost it */
     assert_true(edge_only(w, ROUTER2, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 11);
     live(w, ROUTER2, &id, 1, 12, "y");
     char want[256];
     message_text(want, 12, "y");
-    assert_string_equal(hears(w, id), want);
+    assert_string_equal(read_output(w, id), want);
     set_ring(w, false, true); /* the owner is unchanged */
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(session_reattaches_after_a_router_restart)
@@ -111,7 +111,7 @@ EDGE_TEST(session_reattaches_after_a_router_restart)
     edge_session_id id = login(w);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
     edge_core_up(w->core, ROUTER1, 104, w->now, w->out);
     edge_turn(w);
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
@@ -122,9 +122,9 @@ EDGE_TEST(session_reattaches_after_a_router_restart)
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
     edge_turn(w);
     edge_collect(w);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     live(w, ROUTER1, &id, 1, 11, "x");
-    assert_non_null(strstr(hears(w, id), "\"inbox_seq\":11"));
+    assert_non_null(strstr(read_output(w, id), "\"inbox_seq\":11"));
 }
 
 EDGE_TEST(attaches_are_paced)
@@ -153,10 +153,10 @@ EDGE_TEST(reattach_can_cause_a_resync)
     edge_core_up(w->core, ROUTER1, 104, w->now, w->out);
     edge_turn(w);
     attached(w, ROUTER1, (attached_as){ .head = 3, .resync = true }); /* the store was restored */
-    assert_string_equal(hears(w, id), "{\"type\":\"resync\",\"era\":\"" ERA_TEXT "\",\"inbox_seq\":3}\n"
-                                      "{\"type\":\"live\",\"inbox_seq\":3,\"era\":\"" ERA_TEXT "\"}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"resync\",\"era\":\"" ERA_TEXT "\",\"inbox_seq\":3}\n"
+                                            "{\"type\":\"live\",\"inbox_seq\":3,\"era\":\"" ERA_TEXT "\"}\n");
     live(w, ROUTER1, &id, 1, 4, "x");
-    assert_non_null(strstr(hears(w, id), "\"inbox_seq\":4"));
+    assert_non_null(strstr(read_output(w, id), "\"inbox_seq\":4"));
 }
 
 EDGE_TEST(replaced_session_is_closed)
@@ -167,9 +167,9 @@ EDGE_TEST(replaced_session_is_closed)
     r.session = id;
     r.code = FAULT_REPLACED;
     MESH_MSG(msg, REPLACED, replaced, &r);
-    mesh_says(w, ROUTER2, &msg); /* not its router */
-    assert_string_equal(hears(w, id), "");
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER2, &msg); /* not its router */
+    assert_string_equal(read_output(w, id), "");
+    feed_mesh(w, ROUTER1, &msg);
     assert_error(w, id, 0, FAULT_REPLACED);
     assert_int_equal(w->close_code, 4001);
     edge_core_closed(w->core, id, w->now, w->out);
@@ -185,10 +185,10 @@ EDGE_TEST(replaced_session_is_closed)
     id = login(w); /* any other reason causes a new attach */
     r.session = id;
     r.code = FAULT_NOT_OWNER;
-    mesh_says(w, ROUTER1, &msg);
-    later(w, 300);
+    feed_mesh(w, ROUTER1, &msg);
+    advance_clock(w, 300);
     assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->fresh);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
 }
 
 EDGE_TEST(idle_session_is_closed)
@@ -197,18 +197,18 @@ EDGE_TEST(idle_session_is_closed)
     edge_session_id id = login(w);
     edge_session_id talker = login_at(w, EDGE_JSON, "talker", 10);
     for (int i = 0; i < 75; i++) {
-        later(w, 990);
+        advance_clock(w, 990);
         heads(w, ROUTER1, id, 10); /* router messages do not count as client activity */
         heads(w, ROUTER1, talker, 10);
         if (i % 20 == 0) {
             edge_core_pong(w->core, talker, w->now);
         }
     }
-    hears(w, id);
+    read_output(w, id);
     assert_int_equal(w->close_code, 0);
-    later(w, 850);
+    advance_clock(w, 850);
     assert_closed(w, id, 4101);
-    hears(w, talker);
+    read_output(w, talker);
     assert_int_equal(w->close_code, 0);
     const Mesh__Activity *last = edge_only(w, ROUTER1, MESH__MSG__BODY_ACTIVITY)->activity;
     assert_int_equal(last->state, MESH__ACTIVITY_STATE__ACTIVITY_NONE); /* the user goes offline immediately */
@@ -218,11 +218,11 @@ EDGE_TEST(idle_session_is_closed)
     assert_string_equal(msg->detach->user, "default/alice");
     assert_true(msg->detach->session == id);
     live(w, ROUTER1, &id, 1, 11, "x"); /* calls for a closed session are ignored */
-    says(w, id, "{\"type\":\"ping\"}");
+    send_json(w, id, "{\"type\":\"ping\"}");
     edge_core_pong(w->core, id, w->now);
     edge_core_wrote(w->core, id, 0, w->now, w->out);
     edge_core_closed(w->core, id, w->now, w->out);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 /* A client that sends once every two heartbeats, like a hidden browser tab, stays connected. Before the timeout, the
@@ -231,11 +231,11 @@ EDGE_TEST(idle_session_is_probed_before_it_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    hears(w, id);
+    read_output(w, id);
     for (int minute = 0; minute < 5; minute++) {
         int asked = 0;
         for (int i = 0; i < 600; i++) {
-            later(w, 100);
+            advance_clock(w, 100);
             heads(w, ROUTER1, id, 10);
             edge_session_id ready;
             while (edge_core_next_ready(w->core, &ready)) {
@@ -246,15 +246,15 @@ EDGE_TEST(idle_session_is_probed_before_it_is_closed)
             assert_true(asked == 0 || i >= 299);
         }
         assert_in_range(asked, 3, 4);
-        later(w, 1000);
-        says(w, id, "{\"type\":\"ping\"}");
-        assert_non_null(strstr(hears(w, id), "pong"));
+        advance_clock(w, 1000);
+        send_json(w, id, "{\"type\":\"ping\"}");
+        assert_non_null(strstr(read_output(w, id), "pong"));
     }
     mesh_time earlier = w->now; /* activity with an older timestamp does not move the deadline back */
     earlier.mono -= 50000;
     edge_core_pong(w->core, id, earlier);
-    later(w, 40000);
-    hears(w, id);
+    advance_clock(w, 40000);
+    read_output(w, id);
     assert_int_equal(w->close_code, 0);
 }
 
@@ -278,7 +278,7 @@ EDGE_TEST(all_timers_fire_after_a_long_pause)
     world *w = *state;
     edge_session_id ids[200];
     for (size_t i = 0; i < 200; i++) {
-        later(w, 37);
+        advance_clock(w, 37);
         ids[i] = open_socket(w, EDGE_JSON, NULL);
     }
     w->now.mono += 3600 * 1000;

@@ -11,25 +11,25 @@ EDGE_TEST(duplicate_is_dropped_and_gap_causes_a_reattach)
     edge_session_id id = login(w);
     live(w, ROUTER1, &id, 1, 10, "old");
     live(w, ROUTER1, &id, 1, 3, "older");
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_duplicates_total"), 2);
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
     live(w, ROUTER1, &id, 1, 12, "too early");
     live(w, ROUTER1, &id, 1, 13, "too early as well");
     live(w, ROUTER1, &id, 1, 11, "on an attachment that is given up");
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     edge_turn(w);
     assert_int_equal(edge_metric(w, "parley_edge_gaps_total"), 1);
     Mesh__Attach *attach = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach;
     assert_true(!attach->fresh && attach->after == 10);
-    later(w, 2000);
+    advance_clock(w, 2000);
     attached(w, ROUTER1, (attached_as){ .head = 13, .after = 10 });
     for (uint64_t seq = 11; seq <= 13; seq++) {
         char want[256];
         live(w, ROUTER1, &id, 1, seq, "x");
         message_text(want, seq, "x");
-        assert_string_equal(hears(w, id), want);
+        assert_string_equal(read_output(w, id), want);
     }
 }
 
@@ -41,7 +41,7 @@ EDGE_TEST(invalid_utf8_is_replaced_before_delivery)
     char want[256];
     live(w, ROUTER1, &id, 1, 11, "caf\xe9!");
     message_text(want, 11, "caf\xef\xbf\xbd!");
-    assert_string_equal(hears(w, id), want);
+    assert_string_equal(read_output(w, id), want);
 }
 
 EDGE_TEST(entry_of_another_era_is_dropped)
@@ -59,10 +59,10 @@ EDGE_TEST(entry_of_another_era_is_dropped)
     l.n_targets = 1;
     l.targets = list;
     MESH_MSG(msg, LIVE, live, &l);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     l.entry = NULL; /* a Live without an entry is malformed */
-    mesh_says(w, ROUTER1, &msg);
-    assert_string_equal(hears(w, id), "");
+    feed_mesh(w, ROUTER1, &msg);
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_strays_total"), 1);
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 1);
 }
@@ -78,13 +78,13 @@ EDGE_TEST(one_live_message_reaches_many_sessions)
     live(w, ROUTER1, ids, 4, 11, "hi");
     char want[256];
     message_text(want, 11, "hi");
-    assert_string_equal(hears(w, ids[0]), want);
-    assert_string_equal(hears(w, ids[3]), want);
-    hears(w, ids[1]);
+    assert_string_equal(read_output(w, ids[0]), want);
+    assert_string_equal(read_output(w, ids[3]), want);
+    read_output(w, ids[1]);
     edge_codec_reader reader;
     Client__Event *event = NULL;
     mesh_arena *arena = mesh_arena_new();
-    edge_codec_open(&reader, EDGE_PROTOBUF, (mesh_slice){ w->heard.data, w->heard.size - 1 });
+    edge_codec_open(&reader, EDGE_PROTOBUF, (mesh_slice){ w->output.data, w->output.size - 1 });
     assert_int_equal(edge_codec_event(&reader, arena, &event), MESH_OK);
     assert_string_equal(event->message->body, "hi");
     assert_true(event->message->inbox_seq == 11 && event->message->era == ERA);
@@ -100,17 +100,17 @@ EDGE_TEST(session_heads_reveal_a_lost_last_entry)
     heads(w, ROUTER1, id, 10);
     heads(w, ROUTER1, id, 11);
     edge_turn(w);
-    quiet(w); /* the first time, the entry may be in flight */
+    assert_mesh_idle(w); /* the first time, the entry may be in flight */
     live(w, ROUTER1, &id, 1, 11, "x");
     heads(w, ROUTER1, id, 12);
     edge_turn(w);
-    quiet(w); /* there was progress */
-    says(w, id, "{\"type\":\"ping\",\"id\":3}");
+    assert_mesh_idle(w); /* there was progress */
+    send_json(w, id, "{\"type\":\"ping\",\"id\":3}");
     assert_non_null(
-        strstr(hears(w, id), "{\"type\":\"pong\",\"id\":3,\"inbox_head\":12,\"server_time_ms\":1800000000000}"));
+        strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":3,\"inbox_head\":12,\"server_time_ms\":1800000000000}"));
     heads(w, ROUTER2, id, 12); /* not its router */
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
     heads(w, ROUTER1, id, 12);
     edge_turn(w);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->after == 11);
@@ -124,13 +124,13 @@ EDGE_TEST(session_without_credit_is_not_considered_stuck)
     for (uint64_t seq = 11; seq <= 10 + 256; seq++) {
         live(w, ROUTER1, &id, 1, seq, "x");
     }
-    hears(w, id);
+    read_output(w, id);
     for (int i = 0; i < 5; i++) {
         heads(w, ROUTER1, id, 500);
     }
     edge_turn(w);
-    quiet(w);
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
+    assert_mesh_idle(w);
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
     edge_turn(w);
     edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK);
     heads(w, ROUTER1, id, 500);
@@ -145,24 +145,24 @@ EDGE_TEST(session_missing_from_router_heads_reattaches)
     world *w = *state;
     edge_session_id id = login(w);
     for (uint64_t seq = 11; seq <= 13; seq++) { /* a head or an entry shows that the router has the session */
-        later(w, EDGE_UNHEARD_MS - 200);
+        advance_clock(w, EDGE_UNHEARD_MS - 200);
         heads(w, ROUTER1, id, seq - 1);
-        later(w, EDGE_UNHEARD_MS - 200);
+        advance_clock(w, EDGE_UNHEARD_MS - 200);
         live(w, ROUTER1, &id, 1, seq, "x");
         edge_core_pong(w->core, id, w->now);
-        hears(w, id);
+        read_output(w, id);
     }
     heads(w, ROUTER1, id + 1, 13);
-    later(w, EDGE_UNHEARD_MS - 200);
+    advance_clock(w, EDGE_UNHEARD_MS - 200);
     heads(w, ROUTER2, id, 13); /* not its router */
-    quiet(w);
-    later(w, 400);
+    assert_mesh_idle(w);
+    advance_clock(w, 400);
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(!ask->attach->fresh && ask->attach->after == 13);
     assert_int_equal(edge_metric(w, "parley_edge_unheard_total"), 1);
-    later(w, 2000); /* an unanswered attach is retried as usual */
+    advance_clock(w, 2000); /* an unanswered attach is retried as usual */
     attached(w, ROUTER1, (attached_as){ .head = 13, .after = 13 });
-    later(w, EDGE_UNHEARD_MS - 200);
+    advance_clock(w, EDGE_UNHEARD_MS - 200);
     edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK); /* only the ack, which is resent after each attach */
     assert_int_equal(edge_metric(w, "parley_edge_unheard_total"), 1);
 }
@@ -176,26 +176,26 @@ EDGE_TEST(acks_are_cumulative_and_coalesced)
     for (uint64_t seq = 11; seq <= 20; seq++) {
         live(w, ROUTER1, &id, 1, seq, "x");
     }
-    hears(w, id);
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":12}\n{\"type\":\"ack\",\"inbox_seq\":15,\"id\":4}");
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":14}"); /* a lower ack is ignored */
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":4}\n");
-    quiet(w);
+    read_output(w, id);
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":12}\n{\"type\":\"ack\",\"inbox_seq\":15,\"id\":4}");
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":14}"); /* a lower ack is ignored */
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":4}\n");
+    assert_mesh_idle(w);
     edge_turn(w);
     Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK);
     assert_string_equal(msg->inbox_ack->user, "default/alice");
     assert_string_equal(msg->inbox_ack->device, "phone");
     assert_true(msg->inbox_ack->session == id && msg->inbox_ack->inbox_seq == 15 && msg->corr == 0);
     edge_turn(w);
-    quiet(w);
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":15}"); /* a duplicate */
+    assert_mesh_idle(w);
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":15}"); /* a duplicate */
     edge_turn(w);
-    quiet(w);
-    says(w, id, "{\"type\":\"ack\",\"id\":5,\"inbox_seq\":21}");
+    assert_mesh_idle(w);
+    send_json(w, id, "{\"type\":\"ack\",\"id\":5,\"inbox_seq\":21}");
     assert_error(w, id, 5, FAULT_ACK_BEYOND);
     edge_turn(w);
-    quiet(w);
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":20}");
+    assert_mesh_idle(w);
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":20}");
     edge_turn(w);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 20);
 }
@@ -205,21 +205,21 @@ EDGE_TEST(acks_while_attaching_are_not_lost)
     world *w = *state;
     edge_session_id id = login(w);
     live(w, ROUTER1, &id, 1, 11, "x");
-    hears(w, id);
+    read_output(w, id);
     edge_core_up(w->core, ROUTER1, 104, w->now, w->out);
     edge_turn(w);
     assert_true(edge_collect(w) == 1 && w->sent[0].msg->attach->acked == 10);
     uint64_t corr = w->sent[0].msg->corr;
-    says(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
+    send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
     Mesh__Attached a = MESH__ATTACHED__INIT;
     a.session = id;
     a.era = ERA;
     a.head = a.after = 11;
     MESH_MSG(msg, ATTACHED, attached, &a);
     msg.corr = corr;
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     edge_turn(w);
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 11);
 }
@@ -250,7 +250,7 @@ EDGE_TEST(full_send_queue_pauses_delivery_until_it_drains)
     heads(w, ROUTER1, id, 100);
     heads(w, ROUTER1, id, 100);
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
     uint16_t code;
     const char *reason;
     size_t taken = 0;
@@ -278,12 +278,12 @@ EDGE_TEST(reads_wait_for_a_full_queue)
         live(w, ROUTER1, &id, 1, seq, body);
     }
     free(body);
-    says(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"room\"}");
-    says(w, id, "{\"type\":\"members\",\"id\":2,\"chat\":\"room\"}");
-    quiet(w); /* reads are postponed while the queue is full */
-    says(w, id, "{\"type\":\"send\",\"id\":3,\"chat\":\"room\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
+    send_json(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"room\"}");
+    send_json(w, id, "{\"type\":\"members\",\"id\":2,\"chat\":\"room\"}");
+    assert_mesh_idle(w); /* reads are postponed while the queue is full */
+    send_json(w, id, "{\"type\":\"send\",\"id\":3,\"chat\":\"room\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
-    hears(w, id);
+    read_output(w, id);
     assert_int_equal(edge_collect(w), 2); /* the attach that resumes delivery, and the first read */
     assert_int_equal(w->sent[0].msg->body_case, MESH__MSG__BODY_ATTACH);
     assert_int_equal(w->sent[1].msg->body_case, MESH__MSG__BODY_HISTORY);
@@ -302,19 +302,19 @@ EDGE_TEST(client_that_stops_reading_is_closed)
     uint16_t code;
     const char *reason;
     for (int i = 0; i < 59; i++) { /* the client responds to pings but reads nothing */
-        later(w, 1000);
+        advance_clock(w, 1000);
         edge_core_pong(w->core, id, w->now);
         assert_true(edge_core_pending(w->core, id, &code, &reason).size > 0);
         assert_int_equal(code, 0);
     }
     edge_core_wrote(w->core, id, 1, w->now, w->out); /* one byte is progress */
     for (int i = 0; i < 59; i++) {
-        later(w, 1000);
+        advance_clock(w, 1000);
         edge_core_pong(w->core, id, w->now);
         edge_core_pending(w->core, id, &code, &reason);
         assert_int_equal(code, 0);
     }
-    later(w, 1200);
+    advance_clock(w, 1200);
     assert_int_equal(edge_core_pending(w->core, id, &code, &reason).size, 0);
     assert_int_equal(code, 4102);
     assert_string_equal(reason, "client reads too slowly");

@@ -27,7 +27,7 @@ static Mesh__StateItem **items(world *w, const change *changes, size_t n)
     return list;
 }
 
-static void news(world *w, edge_session_id id, uint64_t before, change one)
+static void send_update(world *w, edge_session_id id, uint64_t before, change one)
 {
     Mesh__StateNews n = MESH__STATE_NEWS__INIT;
     n.user = (char *)(uintptr_t) "default/alice";
@@ -39,7 +39,7 @@ static void news(world *w, edge_session_id id, uint64_t before, change one)
     n.sessions = &id;
     n.n_sessions = 1;
     MESH_MSG(msg, STATE_NEWS, state_news, &n);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
 }
 
 static void page(world *w, uint64_t corr, const change *changes, size_t n, uint64_t head, bool has_more)
@@ -76,17 +76,17 @@ static void state_heads(world *w, edge_session_id id, uint64_t head, bool unsure
     h.n_heads = 1;
     h.heads = list;
     MESH_MSG(msg, SESSION_HEADS, session_heads, &h);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
 }
 
 /* Logs in alice with her cursor at state_seq and the store's state at `head`. */
 static edge_session_id login_with_state(world *w, uint64_t state_seq, uint64_t head)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id,
-         "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"," FEATURES ",\"cursor\":{\"era\":\"" ERA_TEXT
-         "\",\"inbox_seq\":10,\"state_seq\":%llu}}",
-         (unsigned long long)state_seq);
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"," FEATURES ",\"cursor\":{\"era\":\"" ERA_TEXT
+              "\",\"inbox_seq\":10,\"state_seq\":%llu}}",
+              (unsigned long long)state_seq);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10, .state_head = head });
     return id;
 }
@@ -103,13 +103,13 @@ EDGE_TEST(update_without_a_gap_is_forwarded)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
-    hears(w, id);
-    quiet(w);
-    news(w, id, 4, (change){ 6, "default/room", 9 });
-    assert_string_equal(hears(w, id), state_text(6, ",\"chats\":[{\"chat\":\"room\",\"read_seq\":9}]"));
-    news(w, id, 4, (change){ 6, "default/room", 9 });
-    assert_string_equal(hears(w, id), "");
-    quiet(w);
+    read_output(w, id);
+    assert_mesh_idle(w);
+    send_update(w, id, 4, (change){ 6, "default/room", 9 });
+    assert_string_equal(read_output(w, id), state_text(6, ",\"chats\":[{\"chat\":\"room\",\"read_seq\":9}]"));
+    send_update(w, id, 4, (change){ 6, "default/room", 9 });
+    assert_string_equal(read_output(w, id), "");
+    assert_mesh_idle(w);
     assert_int_equal(edge_metric(w, "parley_edge_state_old_total"), 1);
 }
 
@@ -117,31 +117,31 @@ EDGE_TEST(gap_is_filled_by_reading_pages)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
-    hears(w, id);
-    news(w, id, 5, (change){ 6, "default/room", 9 });
+    read_output(w, id);
+    send_update(w, id, 5, (change){ 6, "default/room", 9 });
     uint64_t corr = reads_after(w, 4);
-    news(w, id, 6, (change){ 7, "default/room", 10 });
-    quiet(w); /* one page at a time */
-    assert_string_equal(hears(w, id), "");
+    send_update(w, id, 6, (change){ 7, "default/room", 10 });
+    assert_mesh_idle(w); /* one page at a time */
+    assert_string_equal(read_output(w, id), "");
     page(w, corr, (change[]){ { 5, "default/a", 1 }, { 6, "default/b", 2 } }, 2, 7, true);
     assert_string_equal(
-        hears(w, id),
+        read_output(w, id),
         state_text(6,
                    ",\"chats\":[{\"chat\":\"a\",\"read_seq\":1},{\"chat\":\"b\",\"read_seq\":2}],\"has_more\":true"));
     corr = reads_after(w, 6);
     page(w, corr, (change[]){ { 7, "default/room", 10 } }, 1, 7, false);
-    assert_string_equal(hears(w, id), state_text(7, ",\"chats\":[{\"chat\":\"room\",\"read_seq\":10}]"));
-    quiet(w);
+    assert_string_equal(read_output(w, id), state_text(7, ",\"chats\":[{\"chat\":\"room\",\"read_seq\":10}]"));
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(login_reads_the_missing_state)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 5);
-    assert_non_null(strstr(hears(w, id), "\"features\":[\"state\",\"edits\",\"requests\"]"));
+    assert_non_null(strstr(read_output(w, id), "\"features\":[\"state\",\"edits\",\"requests\"]"));
     page(w, reads_after(w, 4), (change[]){ { 5, "default/a", 1 } }, 1, 5, false);
-    assert_string_equal(hears(w, id), state_text(5, ",\"chats\":[{\"chat\":\"a\",\"read_seq\":1}]"));
-    quiet(w);
+    assert_string_equal(read_output(w, id), state_text(5, ",\"chats\":[{\"chat\":\"a\",\"read_seq\":1}]"));
+    assert_mesh_idle(w);
 }
 
 /* Such a cursor is invalid, so the client receives the whole state. */
@@ -161,12 +161,12 @@ EDGE_TEST(resync_resends_the_whole_state)
     live(w, ROUTER1, &id, 1, 12, "too early");
     edge_turn(w);
     attached(w, ROUTER1, (attached_as){ .head = 20, .resync = true, .state_head = 5 });
-    assert_non_null(strstr(hears(w, id), "\"type\":\"resync\""));
-    quiet(w);
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"resync\""));
+    assert_mesh_idle(w);
     page(w, corr, (change[]){ { 5, "default/a", 1 } }, 1, 5, false);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     page(w, reads_after(w, 0), (change[]){ { 2, "default/b", 1 }, { 5, "default/a", 1 } }, 2, 5, false);
-    assert_string_equal(hears(w, id),
+    assert_string_equal(read_output(w, id),
                         state_text(5, ",\"chats\":[{\"chat\":\"b\",\"read_seq\":1},{\"chat\":\"a\",\"read_seq\":1}]"));
 }
 
@@ -175,24 +175,24 @@ EDGE_TEST(session_heads_reveal_lost_updates)
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
     state_heads(w, id, 4, false);
-    quiet(w);
+    assert_mesh_idle(w);
     state_heads(w, id, 5, false);
     uint64_t corr = reads_after(w, 4);
     fault(w, ROUTER1, corr, FAULT_UNAVAILABLE);
-    quiet(w);
-    hears(w, id);
+    assert_mesh_idle(w);
+    read_output(w, id);
     state_heads(w, id, 5, false); /* the next heads trigger a retry */
     corr = reads_after(w, 4);
-    later(w, 6000);
-    assert_string_equal(hears(w, id), ""); /* the client gets no error when the read times out */
+    advance_clock(w, 6000);
+    assert_string_equal(read_output(w, id), ""); /* the client gets no error when the read times out */
     edge_collect(w);
     state_heads(w, id, 5, false);
     page(w, reads_after(w, 4), (change[]){ { 5, "default/a", 1 } }, 1, 5, false);
-    assert_non_null(strstr(hears(w, id), "\"state_seq\":5"));
+    assert_non_null(strstr(read_output(w, id), "\"state_seq\":5"));
     state_heads(w, id, 5, true); /* the router may have missed an update */
     page(w, reads_after(w, 5), NULL, 0, 5, false);
-    assert_string_equal(hears(w, id), "");
-    quiet(w);
+    assert_string_equal(read_output(w, id), "");
+    assert_mesh_idle(w);
 }
 
 /* Like entries, state stays in the store until the client has read half of its send queue. */
@@ -200,18 +200,18 @@ EDGE_TEST(full_send_queue_delays_state)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 4);
-    hears(w, id);
+    read_output(w, id);
     char *body = mesh_alloc(100001);
     memset(body, 'x', 100000);
     for (uint64_t seq = 11; seq <= 21; seq++) {
         live(w, ROUTER1, &id, 1, seq, body);
     }
     free(body);
-    news(w, id, 4, (change){ 5, "default/room", 9 });
-    quiet(w);
-    assert_null(strstr(hears(w, id), "\"type\":\"state\""));
+    send_update(w, id, 4, (change){ 5, "default/room", 9 });
+    assert_mesh_idle(w);
+    assert_null(strstr(read_output(w, id), "\"type\":\"state\""));
     page(w, reads_after(w, 4), (change[]){ { 5, "default/room", 9 } }, 1, 5, false);
-    assert_non_null(strstr(hears(w, id), "\"type\":\"state\""));
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"state\""));
 }
 
 /* Checks the exact frames of a session that requests no features. */
@@ -219,9 +219,9 @@ EDGE_TEST(client_without_features_gets_no_state)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id,
-         "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\",\"cursor\":{\"era\":\"" ERA_TEXT
-         "\",\"inbox_seq\":10,\"state_seq\":2}}");
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\",\"cursor\":{\"era\":\"" ERA_TEXT
+              "\",\"inbox_seq\":10,\"state_seq\":2}}");
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10, .state_head = 7 });
     char want[1024];
     snprintf(want, sizeof want,
@@ -230,22 +230,22 @@ EDGE_TEST(client_without_features_gets_no_state)
              "\"text_code_points\":100000,\"group_members\":1000,\"page\":200,\"unacked\":256},\"node\":\"edge1\"}\n"
              "{\"type\":\"live\",\"inbox_seq\":10,\"era\":\"" ERA_TEXT "\"}\n",
              (unsigned long long)id);
-    assert_string_equal(hears(w, id), want);
-    quiet(w);
-    news(w, id, 7, (change){ 8, "default/room", 9 });
+    assert_string_equal(read_output(w, id), want);
+    assert_mesh_idle(w);
+    send_update(w, id, 7, (change){ 8, "default/room", 9 });
     state_heads(w, id, 9, true);
-    assert_string_equal(hears(w, id), "");
-    quiet(w);
+    assert_string_equal(read_output(w, id), "");
+    assert_mesh_idle(w);
     live(w, ROUTER1, &id, 1, 11, "hi");
     message_text(want, 11, "hi");
-    assert_string_equal(hears(w, id), want);
+    assert_string_equal(read_output(w, id), want);
 }
 
 EDGE_TEST(settings_and_blocks_are_sent_as_state)
 {
     world *w = *state;
     edge_session_id id = login_with_state(w, 4, 7);
-    hears(w, id);
+    read_output(w, id);
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     settings.hide_read = true;
     Mesh__Person people[2] = { MESH__PERSON__INIT, MESH__PERSON__INIT };
@@ -266,8 +266,8 @@ EDGE_TEST(settings_and_blocks_are_sent_as_state)
     }
     MESH_MSG(msg, STATE_PAGE, state_page, &p);
     answer(w, ROUTER1, reads_after(w, 4), &msg);
-    assert_string_equal(hears(w, id), state_text(7, ",\"settings\":{\"hide_read\":true},\"blocked\":[\"bob\"],"
-                                                    "\"unblocked\":[\"bob\"]"));
+    assert_string_equal(read_output(w, id), state_text(7, ",\"settings\":{\"hide_read\":true},\"blocked\":[\"bob\"],"
+                                                          "\"unblocked\":[\"bob\"]"));
 }
 
 /* ---- requests ---- */
@@ -294,7 +294,7 @@ EDGE_TEST(each_change_goes_to_the_users_store)
         { "\"read.all\"", MESH__STATE_OP__STATE_READ_ALL, "", 0, "" },
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        says(w, id, "{\"id\":5,\"type\":%s}", cases[i].frame);
+        send_json(w, id, "{\"id\":5,\"type\":%s}", cases[i].frame);
         const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET);
         const Mesh__StateSet *set = msg->state_set;
         assert_string_equal(msg->key, "default/alice");
@@ -305,9 +305,9 @@ EDGE_TEST(each_change_goes_to_the_users_store)
         assert_int_equal(set->text.len, strlen(cases[i].text));
         assert_memory_equal(set->text.data, cases[i].text, set->text.len);
         done(w, msg->corr);
-        assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":5}\n");
+        assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":5}\n");
     }
-    says(w, id, "{\"id\":5,\"type\":\"settings\",\"hide_read\":true}");
+    send_json(w, id, "{\"id\":5,\"type\":\"settings\",\"hide_read\":true}");
     const Mesh__StateSet *set = edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set;
     assert_true(set->op == MESH__STATE_OP__STATE_SETTINGS && set->settings->hide_read && !set->settings->requests);
 }
@@ -316,7 +316,7 @@ EDGE_TEST(who_request_lists_read_receipts)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"who\",\"chat\":\"room\",\"seq\":7,\"after\":\"al\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"who\",\"chat\":\"room\",\"seq\":7,\"after\":\"al\"}");
     const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_WHO);
     assert_string_equal(msg->key, "default/room");
     assert_string_equal(msg->who->after, "default/al");
@@ -333,33 +333,33 @@ EDGE_TEST(who_request_lists_read_receipts)
     who.n_users = 1;
     MESH_MSG(reply, WHO_LIST, who_list, &who);
     answer(w, ROUTER1, msg->corr, &reply);
-    assert_string_equal(hears(w, id), "{\"type\":\"who\",\"id\":5,\"chat\":\"room\",\"seq\":7,"
-                                      "\"users\":[{\"user\":\"bob\",\"name\":\"Bob\",\"delivered\":true}]}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"who\",\"id\":5,\"chat\":\"room\",\"seq\":7,"
+                                            "\"users\":[{\"user\":\"bob\",\"name\":\"Bob\",\"delivered\":true}]}\n");
 }
 
-static void refused(world *w, edge_session_id id, const char *frame)
+static void assert_rejected(world *w, edge_session_id id, const char *frame)
 {
-    says(w, id, "{\"id\":5,\"type\":%s}", frame);
+    send_json(w, id, "{\"id\":5,\"type\":%s}", frame);
     assert_error(w, id, 5, FAULT_INVALID);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(invalid_state_requests_are_rejected)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    refused(w, id, "\"chat.mute\",\"until_ms\":77");
-    refused(w, id, "\"chat.pin\",\"chat\":\"default/a\"");
-    refused(w, id, "\"chat.archive\",\"chat\":\"a b\"");
-    refused(w, id, "\"chat.unread\",\"chat\":\"\"");
-    refused(w, id, "\"draft\",\"chat\":\"/\",\"body\":\"x\"");
-    refused(w, id, "\"who\",\"chat\":\"\",\"seq\":1");
-    refused(w, id, "\"who\",\"chat\":\"a\"");
-    refused(w, id, "\"who\",\"chat\":\"a\",\"seq\":1,\"after\":\"?\"");
-    refused(w, id, "\"who\",\"chat\":\"a\",\"seq\":1,\"limit\":201");
-    says(w, id, "{\"type\":\"read.all\"}");
+    assert_rejected(w, id, "\"chat.mute\",\"until_ms\":77");
+    assert_rejected(w, id, "\"chat.pin\",\"chat\":\"default/a\"");
+    assert_rejected(w, id, "\"chat.archive\",\"chat\":\"a b\"");
+    assert_rejected(w, id, "\"chat.unread\",\"chat\":\"\"");
+    assert_rejected(w, id, "\"draft\",\"chat\":\"/\",\"body\":\"x\"");
+    assert_rejected(w, id, "\"who\",\"chat\":\"\",\"seq\":1");
+    assert_rejected(w, id, "\"who\",\"chat\":\"a\"");
+    assert_rejected(w, id, "\"who\",\"chat\":\"a\",\"seq\":1,\"after\":\"?\"");
+    assert_rejected(w, id, "\"who\",\"chat\":\"a\",\"seq\":1,\"limit\":201");
+    send_json(w, id, "{\"type\":\"read.all\"}");
     assert_error(w, id, 0, FAULT_INVALID);
-    says(w, id, "{\"id\":5,\"type\":\"settings\",\"hide_read\":1}");
+    send_json(w, id, "{\"id\":5,\"type\":\"settings\",\"hide_read\":1}");
     assert_error(w, id, 5, FAULT_MALFORMED);
 }
 
@@ -369,12 +369,12 @@ EDGE_TEST(draft_size_is_limited)
     edge_session_id id = login(w);
     char body[4002] = { 0 };
     memset(body, 'x', 4000);
-    says(w, id, "{\"id\":5,\"type\":\"draft\",\"chat\":\"a\",\"body\":\"%s\"}", body);
+    send_json(w, id, "{\"id\":5,\"type\":\"draft\",\"chat\":\"a\",\"body\":\"%s\"}", body);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->text.len, 4000);
     body[4000] = 'x';
-    says(w, id, "{\"id\":6,\"type\":\"draft\",\"chat\":\"a\",\"body\":\"%s\"}", body);
+    send_json(w, id, "{\"id\":6,\"type\":\"draft\",\"chat\":\"a\",\"body\":\"%s\"}", body);
     assert_error(w, id, 6, FAULT_TEXT_TOO_LONG);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 /* The setting edge.receipts controls whether other users see delivery and read receipts. */
@@ -388,10 +388,10 @@ EDGE_TEST(acks_and_reads_include_the_receipts_setting)
         edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
         set_ring(w, true, false);
         edge_session_id id = login(w);
-        says(w, id, "{\"id\":5,\"type\":\"read\",\"chat\":\"a\",\"seq\":3}");
+        send_json(w, id, "{\"id\":5,\"type\":\"read\",\"chat\":\"a\",\"seq\":3}");
         assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_READ)->read->receipts, on);
         live(w, ROUTER1, &id, 1, 11, "hi");
-        says(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
+        send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":11}");
         edge_turn(w);
         assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts, on);
     }

@@ -23,8 +23,8 @@ static const char *hello(world *w, uint64_t address, const char *token)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, token);
     edge_core_set_address(w->core, id, address);
-    says(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}");
-    return hears(w, id);
+    send_json(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}");
+    return read_output(w, id);
 }
 
 EDGE_TEST(address_is_rate_limited_after_too_many_invalid_tokens)
@@ -34,15 +34,15 @@ EDGE_TEST(address_is_rate_limited_after_too_many_invalid_tokens)
     for (int i = 0; i < EDGE_ADDRESS_BURST_S; i++) {
         assert_non_null(strstr(hello(w, OFFICE, "bad"), "\"unauthorized\""));
     }
-    const char *heard = hello(w, OFFICE, "bad");
-    assert_non_null(strstr(heard, "\"rate_limited\""));
-    assert_non_null(strstr(heard, "\"retry\":\"same\""));
-    assert_in_range(strtoul(strstr(heard, "\"after_ms\":") + 11, NULL, 10), 1000, 2000 + EDGE_AUTH_THROTTLE_AGAIN_MS);
+    const char *output = hello(w, OFFICE, "bad");
+    assert_non_null(strstr(output, "\"rate_limited\""));
+    assert_non_null(strstr(output, "\"retry\":\"same\""));
+    assert_in_range(strtoul(strstr(output, "\"after_ms\":") + 11, NULL, 10), 1000, 2000 + EDGE_AUTH_THROTTLE_AGAIN_MS);
     assert_int_equal(w->close_code, 4103);
     assert_int_equal(edge_metric(w, "parley_edge_address_limited_total{node=\"edge1\",reason=\"refused_tokens\"}"), 1);
     assert_non_null(strstr(hello(w, HOME, "bad"), "\"unauthorized\""));
     assert_non_null(strstr(hello(w, NOBODY, "bad"), "\"unauthorized\""));
-    later(w, 1000);
+    advance_clock(w, 1000);
     assert_non_null(strstr(hello(w, OFFICE, "bad"), "\"unauthorized\""));
 }
 
@@ -57,7 +57,7 @@ EDGE_TEST(known_token_is_accepted_from_a_throttled_address)
     }
     assert_string_equal(hello(w, OFFICE, w->token), "");
     assert_non_null(strstr(hello(w, OFFICE, fresh), "\"rate_limited\""));
-    later(w, 2 * 3600 * 1000); /* the token has expired and now counts as invalid */
+    advance_clock(w, 2 * 3600 * 1000); /* the token has expired and now counts as invalid */
     for (int i = 0; i < EDGE_ADDRESS_BURST_S; i++) {
         assert_null(strstr(hello(w, OFFICE, i == 0 ? w->token : "bad"), "\"rate_limited\""));
     }

@@ -8,8 +8,9 @@
 static edge_session_id login_named(world *w)
 {
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id,
-         "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[\"x\"],\"cursor\":{\"era\":\"" ERA_TEXT "\"}}");
+    send_json(w, id,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"new\",\"features\":[\"x\"],\"cursor\":{\"era\":\"" ERA_TEXT
+              "\"}}");
     attached(w, ROUTER1, (attached_as){ 0 });
     return id;
 }
@@ -26,13 +27,13 @@ EDGE_TEST(welcome_includes_quotas_if_the_client_lists_features)
 {
     world *w = *state;
     restart(w, "70", "0");
-    const char *heard = hears(w, login_named(w));
-    assert_non_null(strstr(heard, "\"rate\":100,\"burst\":500,\"new_chats\":70,\"requests\":128}"));
+    const char *output = read_output(w, login_named(w));
+    assert_non_null(strstr(output, "\"rate\":100,\"burst\":500,\"new_chats\":70,\"requests\":128}"));
     assert_int_equal(mesh_conf_set(w->conf, "cluster.users", "known"), MESH_OK);
     assert_int_equal(mesh_conf_set_tenant(w->conf, "default", "lookups", "900"), MESH_OK);
     restart(w, "70", "80");
-    heard = hears(w, login_named(w));
-    assert_non_null(strstr(heard, "\"new_chats\":70,\"invitations\":80,\"lookups\":900,"));
+    output = read_output(w, login_named(w));
+    assert_non_null(strstr(output, "\"new_chats\":70,\"invitations\":80,\"lookups\":900,"));
 }
 
 typedef struct place {
@@ -61,14 +62,14 @@ EDGE_TEST(welcome_includes_the_upload_quota)
     assert_int_equal(edge_media_new(w->conf, &p->media), MESH_OK);
     fixture_keep(p, end);
     restart(w, "70", "0");
-    assert_null(strstr(hears(w, login_named(w)), "upload_mib")); /* file storage is not enabled yet */
+    assert_null(strstr(read_output(w, login_named(w)), "upload_mib")); /* file storage is not enabled yet */
     edge_handle_media_open(w->core, p->media);
-    assert_non_null(strstr(hears(w, login_named(w)), "\"upload_mib\":30"));
+    assert_non_null(strstr(read_output(w, login_named(w)), "\"upload_mib\":30"));
 }
 
 static void expect_begin(world *w, edge_session_id id, const char *request, uint64_t chats, uint64_t people)
 {
-    says(w, id, "{\"id\":5,\"client_msg_id\":\"m\",%s}", request);
+    send_json(w, id, "{\"id\":5,\"client_msg_id\":\"m\",%s}", request);
     assert_int_equal(edge_collect(w), 1);
     const Mesh__Begin *begin = w->sent[0].msg->begin;
     assert_int_equal(begin != NULL ? begin->chats : 0, chats);
@@ -96,7 +97,7 @@ EDGE_TEST(requests_that_may_create_a_chat_include_the_quotas)
 static void expect_apps(world *w, edge_session_id id, const char *request, const char *apps)
 {
     char named[128] = "";
-    says(w, id, "{\"id\":5,\"client_msg_id\":\"m\",%s}", request);
+    send_json(w, id, "{\"id\":5,\"client_msg_id\":\"m\",%s}", request);
     assert_int_equal(edge_collect(w), 1);
     const Mesh__Begin *begin = w->sent[0].msg->begin;
     for (size_t i = 0; begin != NULL && i < begin->n_apps; i++) {
@@ -133,14 +134,14 @@ EDGE_TEST(quota_error_includes_the_limit_and_retry_delay)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"send\",\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}");
+    send_json(w, id, "{\"id\":5,\"type\":\"send\",\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"hi\"}");
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_RATE_LIMITED;
     fault.after_ms = 25140000;
     fault.day = MESH__SPEND_KIND__SPEND_CHATS;
     MESH_MSG(reply, FAULT, fault, &fault);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr, &reply);
-    assert_string_equal(hears(w, id),
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"error\",\"id\":5,\"code\":400,\"name\":\"rate_limited\","
                         "\"message\":\"5000 new chats per day is the quota; try again in 7 h\",\"retry\":\"same\","
                         "\"after_ms\":25140000}\n");
@@ -151,7 +152,7 @@ EDGE_TEST(quota_error_includes_the_limit_and_retry_delay)
 /* Looks up a user. Returns the request ID by which the store deduplicates quota usage. */
 static uint64_t look_up(world *w, edge_session_id id, const char *what)
 {
-    says(w, id, "{\"id\":5,%s}", what);
+    send_json(w, id, "{\"id\":5,%s}", what);
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_SPEND);
     assert_int_equal(ask->spend->kind, MESH__SPEND_KIND__SPEND_LOOKUPS);
     uint64_t request = ask->spend->request;

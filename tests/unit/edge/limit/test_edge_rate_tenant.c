@@ -3,7 +3,7 @@
 #include "edge/limit/rate_tenant.h"
 #include "tests/fixtures/edge/edge.h"
 
-enum { ROOM = 10 };
+enum { CAPACITY = 10 };
 
 static void restart(world *w, const char *share, const char *rate)
 {
@@ -14,20 +14,20 @@ static void restart(world *w, const char *share, const char *rate)
     w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
     edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
     set_ring(w, true, false);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 /* Sends hello as a user of this tenant. Returns the immediate output, which is empty if the hello was accepted. */
-static const char *enter(world *w, const char *tenant, int user, edge_session_id *id)
+static const char *send_hello(world *w, const char *tenant, int user, edge_session_id *id)
 {
     char name[16];
     snprintf(name, sizeof name, "u%d", user);
     char *token = edge_jwt_create(world_key, name, tenant, NULL, w->now.wall / 1000, 3600);
     *id = open_socket(w, EDGE_JSON, token);
     free(token);
-    says(w, *id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}");
+    send_json(w, *id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}");
     edge_collect(w);
-    return hears(w, *id);
+    return read_output(w, *id);
 }
 
 EDGE_TEST(tenant_is_limited_to_its_share_of_sockets)
@@ -36,16 +36,16 @@ EDGE_TEST(tenant_is_limited_to_its_share_of_sockets)
     edge_session_id id, last = 0;
     restart(w, "75", "0");
     for (int i = 0; i < 8; i++) { /* 75% of 10 rounds up to 8 */
-        assert_string_equal(enter(w, "acme", i, &last), "");
+        assert_string_equal(send_hello(w, "acme", i, &last), "");
     }
-    const char *heard = enter(w, "acme", 8, &id);
-    assert_non_null(strstr(heard, "\"rate_limited\""));
-    assert_true(strtoul(strstr(heard, "\"after_ms\":") + 11, NULL, 10) >= 1000);
+    const char *output = send_hello(w, "acme", 8, &id);
+    assert_non_null(strstr(output, "\"rate_limited\""));
+    assert_true(strtoul(strstr(output, "\"after_ms\":") + 11, NULL, 10) >= 1000);
     assert_int_equal(w->close_code, 4103);
     edge_core_closed(w->core, id, w->now, w->out);
-    assert_string_equal(enter(w, "default", 1, &id), "");
+    assert_string_equal(send_hello(w, "default", 1, &id), "");
     edge_core_closed(w->core, last, w->now, w->out);
-    assert_string_equal(enter(w, "acme", 9, &id), "");
+    assert_string_equal(send_hello(w, "acme", 9, &id), "");
     assert_int_equal(edge_metric(w, "parley_edge_tenant_limited_total{node=\"edge1\",reason=\"sockets\"}"), 1);
     edge_collect(w);
 }
@@ -57,10 +57,10 @@ EDGE_TEST(share_is_based_on_the_available_sockets)
     edge_session_id id;
     restart(w, "50", "0");
     edge_core_set_sockets(w->core, 4);
-    assert_string_equal(enter(w, "acme", 0, &id), "");
-    assert_string_equal(enter(w, "acme", 1, &id), "");
-    assert_non_null(strstr(enter(w, "acme", 2, &id), "\"rate_limited\""));
-    assert_string_equal(enter(w, "default", 0, &id), "");
+    assert_string_equal(send_hello(w, "acme", 0, &id), "");
+    assert_string_equal(send_hello(w, "acme", 1, &id), "");
+    assert_non_null(strstr(send_hello(w, "acme", 2, &id), "\"rate_limited\""));
+    assert_string_equal(send_hello(w, "default", 0, &id), "");
     assert_int_equal(edge_core_open(w->core, EDGE_JSON, NULL, w->now, &id), MESH_FULL);
     edge_collect(w);
 }
@@ -71,8 +71,8 @@ EDGE_TEST(only_tenant_may_use_all_sockets)
     edge_session_id id;
     assert_int_equal(mesh_conf_set(w->conf, "cluster.tenants", " default "), MESH_OK);
     restart(w, "50", "0");
-    for (int i = 0; i < ROOM; i++) {
-        assert_string_equal(enter(w, "default", i, &id), "");
+    for (int i = 0; i < CAPACITY; i++) {
+        assert_string_equal(send_hello(w, "default", i, &id), "");
     }
     edge_collect(w);
 }
@@ -107,7 +107,7 @@ EDGE_TEST(requests_are_rate_limited_per_tenant)
     assert_int_equal(n, 2 * EDGE_RATE_TENANT_BURST_S);
     assert_int_equal(ask(w, "acme", n), 429);
     assert_int_equal(ask(w, "default", n), 0);
-    later(w, 1000);
+    advance_clock(w, 1000);
     assert_int_equal(ask(w, "acme", n), 0);
     assert_true(edge_metric(w, "parley_edge_tenant_limited_total{node=\"edge1\",reason=\"rate\"}") >= 2);
 }
@@ -127,18 +127,18 @@ EDGE_TEST(tenant_specific_limits_apply_on_reload)
     edge_session_id id;
     restart(w, "100", "0");
     mesh_conf *few = own_limits("2", "1"), *more = own_limits("3", "2");
-    assert_string_equal(enter(w, "acme", 0, &id), "");
+    assert_string_equal(send_hello(w, "acme", 0, &id), "");
     edge_core_set_limits(w->core, few);
-    assert_string_equal(enter(w, "acme", 1, &id), "");
-    assert_non_null(strstr(enter(w, "acme", 2, &id), "\"rate_limited\""));
+    assert_string_equal(send_hello(w, "acme", 1, &id), "");
+    assert_non_null(strstr(send_hello(w, "acme", 2, &id), "\"rate_limited\""));
     for (int i = 0; i < 3; i++) {
-        assert_string_equal(enter(w, "default", i, &id), "");
+        assert_string_equal(send_hello(w, "default", i, &id), "");
     }
     edge_core_set_limits(w->core, more);
-    assert_string_equal(enter(w, "acme", 2, &id), "");
-    assert_non_null(strstr(enter(w, "acme", 3, &id), "\"rate_limited\""));
+    assert_string_equal(send_hello(w, "acme", 2, &id), "");
+    assert_non_null(strstr(send_hello(w, "acme", 3, &id), "\"rate_limited\""));
     edge_core_set_limits(w->core, w->conf);
-    assert_string_equal(enter(w, "acme", 3, &id), "");
+    assert_string_equal(send_hello(w, "acme", 3, &id), "");
     mesh_conf_destroy(&few);
     mesh_conf_destroy(&more);
 }

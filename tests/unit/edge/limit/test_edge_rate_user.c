@@ -24,20 +24,20 @@ static unsigned answer_all(world *w, uint32_t members)
 }
 
 /* Sends one message. Returns true if it was forwarded to the mesh. */
-static bool say(world *w, edge_session_id id, uint32_t members)
+static bool send_one(world *w, edge_session_id id, uint32_t members)
 {
-    says(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"hi\"}");
+    send_json(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"hi\"}");
     bool taken = answer_all(w, members) == 1;
-    assert_true((strstr(hears(w, id), "rate_limited") == NULL) == taken);
+    assert_true((strstr(read_output(w, id), "rate_limited") == NULL) == taken);
     assert_int_equal(w->close_code, 0);
     return taken;
 }
 
 /* Returns how many messages the session can send in one burst. */
-static unsigned say_all(world *w, edge_session_id id, uint32_t members)
+static unsigned send_burst(world *w, edge_session_id id, uint32_t members)
 {
     unsigned n = 0;
-    while (say(w, id, members)) {
+    while (send_one(w, id, members)) {
         n++;
     }
     return n;
@@ -47,20 +47,20 @@ EDGE_TEST(message_costs_one_token)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    assert_in_range(say_all(w, id, 2), BURST - 1, BURST); /* hello also counts as a frame */
-    later(w, 1000);
-    assert_in_range(say_all(w, id, 50), RATE, RATE + 1);
+    assert_in_range(send_burst(w, id, 2), BURST - 1, BURST); /* hello also counts as a frame */
+    advance_clock(w, 1000);
+    assert_in_range(send_burst(w, id, 50), RATE, RATE + 1);
 }
 
 /* Both sessions send as much as they can every 20 ms for the given number of seconds. */
-static void say_both(world *w, const edge_session_id ids[2], unsigned seconds, unsigned n[2])
+static void send_from_both(world *w, const edge_session_id ids[2], unsigned seconds, unsigned n[2])
 {
     n[0] = n[1] = 0;
     for (unsigned i = 0; i < seconds * 50; i++) {
-        later(w, 20);
+        advance_clock(w, 20);
         for (unsigned j = 0; j < 2; j++) { /* alternate which session goes first */
             unsigned k = (i + j) % 2;
-            while (n[k] <= 5 * i && say(w, ids[k], 0)) {
+            while (n[k] <= 5 * i && send_one(w, ids[k], 0)) {
                 n[k]++;
             }
         }
@@ -72,14 +72,14 @@ EDGE_TEST(sessions_of_a_user_share_one_token_bucket)
     world *w = *state;
     edge_session_id ids[2] = { login_at(w, EDGE_JSON, "a", 10), login_at(w, EDGE_JSON, "b", 10) };
     unsigned n[2];
-    assert_true(say(w, ids[1], 0));
-    assert_true(say_all(w, ids[0], 0) > BURST - 5);
-    assert_true(say(w, ids[1], 0)); /* the session keeps its own share */
-    say_all(w, ids[1], 0);
-    later(w, 10000);
-    say_all(w, ids[0], 0);
-    say_all(w, ids[1], 0);
-    say_both(w, ids, 20, n);
+    assert_true(send_one(w, ids[1], 0));
+    assert_true(send_burst(w, ids[0], 0) > BURST - 5);
+    assert_true(send_one(w, ids[1], 0)); /* the session keeps its own share */
+    send_burst(w, ids[1], 0);
+    advance_clock(w, 10000);
+    send_burst(w, ids[0], 0);
+    send_burst(w, ids[1], 0);
+    send_from_both(w, ids, 20, n);
     assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE); /* the bucket started below zero */
     assert_true(n[0] > 20 * RATE / 3 && n[1] > 20 * RATE / 3);
 }
@@ -97,34 +97,35 @@ EDGE_TEST(rate_is_divided_among_sessions_on_other_edges)
     heads_of.heads = list;
     heads_of.n_heads = 1;
     MESH_MSG(msg, SESSION_HEADS, session_heads, &heads_of);
-    mesh_says(w, ROUTER1, &msg);
-    assert_in_range(say_all(w, id, 0), BURST / 4, BURST / 4 + 1);
-    later(w, 1000);
-    assert_in_range(say_all(w, id, 0), RATE / 4, RATE / 4 + 1);
+    feed_mesh(w, ROUTER1, &msg);
+    assert_in_range(send_burst(w, id, 0), BURST / 4, BURST / 4 + 1);
+    advance_clock(w, 1000);
+    assert_in_range(send_burst(w, id, 0), RATE / 4, RATE / 4 + 1);
 }
 
 EDGE_TEST(token_bucket_survives_a_reconnect)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    say_all(w, id, 0);
+    send_burst(w, id, 0);
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     id = login(w);
-    assert_true(say_all(w, id, 0) <= 1); /* hello counts as a frame but not as a mesh request */
+    assert_true(send_burst(w, id, 0) <= 1); /* hello counts as a frame but not as a mesh request */
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
-    later(w, 5000);
+    advance_clock(w, 5000);
     id = login(w);
-    assert_true(say_all(w, id, 0) > BURST - 5);
+    assert_true(send_burst(w, id, 0) > BURST - 5);
 }
 
 EDGE_TEST(cost_grows_with_the_member_count)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    assert_in_range(say_all(w, id, 1000), BURST / 20, BURST / 20 + 1); /* costs 1, plus 1/50 for each member above 50 */
-    later(w, 20000);
+    assert_in_range(send_burst(w, id, 1000), BURST / 20,
+                    BURST / 20 + 1); /* costs 1, plus 1/50 for each member above 50 */
+    advance_clock(w, 20000);
     mesh_buf list = { 0 };
     for (unsigned i = 0; i < 999; i++) {
         mesh_buf_printf(&list, "%s\"u%u\"", i == 0 ? "" : ",", i);
@@ -132,12 +133,12 @@ EDGE_TEST(cost_grows_with_the_member_count)
     mesh_buf_put(&list, "", 1);
     unsigned n = 0;
     do {
-        says(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m%u\",\"members\":[%s]}", n,
-             (char *)list.data);
+        send_json(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m%u\",\"members\":[%s]}", n,
+                  (char *)list.data);
     } while (answer_all(w, 1000) == 1 && ++n);
     mesh_buf_fini(&list);
     assert_in_range(n, 4, 5);
-    assert_non_null(strstr(hears(w, id), "rate_limited"));
+    assert_non_null(strstr(read_output(w, id), "rate_limited"));
 }
 
 EDGE_TEST(cost_grows_with_the_message_size)
@@ -148,7 +149,7 @@ EDGE_TEST(cost_grows_with_the_message_size)
     memset(body, 'x', 100000);
     unsigned n = 0;
     do {
-        says(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
+        send_json(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
     } while (answer_all(w, 2) == 1 && ++n);
     free(body);
     assert_in_range(n, BURST / 26, BURST / 24 + 1);
@@ -177,20 +178,20 @@ EDGE_TEST(cost_grows_with_the_response_size)
     edge_session_id id = login(w);
     unsigned n = 0;
     for (;; n++) {
-        says(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":200}");
+        send_json(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":200}");
         if (edge_collect(w) == 0) {
             break;
         }
         answer_page(w, w->sent[0].msg->corr);
-        hears(w, id);
+        read_output(w, id);
     }
     assert_in_range(n, BURST / 19, BURST / 16 + 1);
-    const char *heard = hears(w, id);
-    const char *after = strstr(heard, "\"after_ms\":");
-    assert_non_null(strstr(heard, "\"retry\":\"same\""));
+    const char *output = read_output(w, id);
+    const char *after = strstr(output, "\"after_ms\":");
+    assert_non_null(strstr(output, "\"retry\":\"same\""));
     assert_non_null(after);
-    later(w, strtol(after + strlen("\"after_ms\":"), NULL, 10));
-    says(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":200}");
+    advance_clock(w, strtol(after + strlen("\"after_ms\":"), NULL, 10));
+    send_json(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":200}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY); /* accepted after after_ms */
 }
 
@@ -199,8 +200,9 @@ EDGE_TEST(cost_grows_with_the_response_size)
 static bool connects(world *w, const char *device, uint64_t entries, edge_session_id *id_p)
 {
     *id_p = open_socket(w, EDGE_JSON, w->token);
-    says(w, *id_p, "{\"type\":\"hello\",\"id\":1,\"device\":\"%s\",\"cursor\":{\"era\":\"%llu\",\"inbox_seq\":10}}",
-         device, (unsigned long long)ERA);
+    send_json(w, *id_p,
+              "{\"type\":\"hello\",\"id\":1,\"device\":\"%s\",\"cursor\":{\"era\":\"%llu\",\"inbox_seq\":10}}", device,
+              (unsigned long long)ERA);
     if (edge_collect(w) == 0) {
         return false;
     }
@@ -224,14 +226,14 @@ static unsigned connect_all(world *w, uint64_t entries)
         edge_collect(w);
         assert_true(++n < 1000);
     }
-    const char *heard = hears(w, id);
-    const char *after = strstr(heard, "\"after_ms\":");
-    assert_non_null(strstr(heard, "rate_limited"));
+    const char *output = read_output(w, id);
+    const char *after = strstr(output, "\"after_ms\":");
+    assert_non_null(strstr(output, "rate_limited"));
     assert_non_null(after);
     assert_int_equal(w->close_code, EDGE_CLOSE_FLOOD);
     long wait = strtol(after + strlen("\"after_ms\":"), NULL, 10);
     edge_core_closed(w->core, id, w->now, w->out);
-    later(w, wait);
+    advance_clock(w, wait);
     assert_true(connects(w, "phone", 0, &id)); /* accepted after after_ms */
     return n;
 }
@@ -244,7 +246,7 @@ EDGE_TEST(ten_tabs_can_connect_at_once)
         char device[16];
         snprintf(device, sizeof device, "tab%u", i);
         assert_true(connects(w, device, 500, &id));
-        assert_non_null(strstr(hears(w, id), "welcome"));
+        assert_non_null(strstr(read_output(w, id), "welcome"));
     }
 }
 
@@ -253,7 +255,7 @@ EDGE_TEST(logins_are_rate_limited_separately)
     world *w = *state;
     edge_session_id id = login_at(w, EDGE_JSON, "laptop", 10);
     assert_int_equal(connect_all(w, 0), BURST / EDGE_PRICE_LOGIN - 1);
-    assert_true(say_all(w, id, 0) > BURST / 2); /* logins do not use up the message limit */
+    assert_true(send_burst(w, id, 0) > BURST / 2); /* logins do not use up the message limit */
 }
 
 EDGE_TEST(login_cost_grows_with_the_backlog)

@@ -54,7 +54,7 @@ static void put(const place *p, const char *bytes)
 }
 
 /* Records that a message with this client_msg_id references the file. */
-static void name(const place *p, const char *client_msg_id)
+static void add_reference(const place *p, const char *client_msg_id)
 {
     edge_media_use use = { .id = ID, .chat = { "default/g" }, .sender = { "default/ann" } };
     snprintf(use.client_msg_id, sizeof use.client_msg_id, "%s", client_msg_id);
@@ -62,7 +62,7 @@ static void name(const place *p, const char *client_msg_id)
 }
 
 /* Appends a raw line to the usage file, such as one in the format of earlier releases. */
-static void note(const place *p, const char *line)
+static void append_usage_line(const place *p, const char *line)
 {
     assert_int_equal(edge_media_dir_append(&p->dir, ID, EDGE_MEDIA_NAMED, line), MESH_OK);
 }
@@ -120,7 +120,7 @@ TEST(unreferenced_file_is_deleted_after_a_day)
     assert_int_equal(sweep(p, MADE + 25 * HOUR), 0);
     assert_int_equal(sweep(p, MADE + 25 * HOUR + 1), 1);
     assert_false(is_there(p, "1f/" ID));
-    name(p, "m1"); /* the reference may precede the upload */
+    add_reference(p, "m1"); /* the reference may precede the upload */
     put(p, "cat");
     assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
     expect_file(p, "cat");
@@ -132,20 +132,20 @@ TEST(usage_records_of_earlier_releases_are_honored)
     edge_media_facts file;
     place *p = begin();
     put(p, "cat");
-    note(p, "?\n");
-    note(p, "?\n");
-    note(p, "-\n");
+    append_usage_line(p, "?\n");
+    append_usage_line(p, "?\n");
+    append_usage_line(p, "-\n");
     assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0); /* the outcome of the second message is unknown */
-    note(p, "-\n");
+    append_usage_line(p, "-\n");
     assert_int_equal(sweep(p, MADE + 25 * HOUR), 0);
     assert_int_equal(sweep(p, MADE + 25 * HOUR + 1), 1);
     sweep(p, MADE + 25 * HOUR + 1);
     assert_false(is_there(p, "1f/" ID ".named"));
 
     put(p, "cat");
-    note(p, "?\n");
-    note(p, "\ndefault/g 7\n"); /* exactly as earlier releases wrote it */
-    name(p, "m1");
+    append_usage_line(p, "?\n");
+    append_usage_line(p, "\ndefault/g 7\n"); /* exactly as earlier releases wrote it */
+    add_reference(p, "m1");
     assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
     expect_file(p, "cat");
     edge_media_usage_read(&p->dir, ID, 0, &file);
@@ -165,8 +165,8 @@ TEST(unreadable_usage_lines_keep_the_file)
         edge_media_use uses[4];
         place *p = begin();
         put(p, "cat");
-        name(p, "m1");
-        note(p, broken[i]);
+        add_reference(p, "m1");
+        append_usage_line(p, broken[i]);
         assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
         assert_int_equal(edge_media_usage_due(&p->dir, 0x1f, MADE + 10000 * HOUR, uses, 4), 0);
     }
@@ -180,7 +180,7 @@ TEST(usage_records_are_read_in_batches)
     char id[MESH_ID_MAX + 1];
     for (int i = 0; i < ALL; i++) {
         snprintf(id, sizeof id, "%064d", i);
-        name(p, id);
+        add_reference(p, id);
     }
     uint64_t from = 0;
     int n = 0;
@@ -200,7 +200,7 @@ TEST(expired_file_is_deleted_with_its_usage_records)
     place *p = begin();
     p->dir.keep_ms = 48 * HOUR;
     put(p, "cat");
-    name(p, "m1");
+    add_reference(p, "m1");
     assert_int_equal(sweep(p, MADE + 48 * HOUR), 0);
     assert_int_equal(sweep(p, MADE + 48 * HOUR + 1), 1);
     sweep(p, MADE + 48 * HOUR + 1);
@@ -225,8 +225,8 @@ TEST(file_is_deleted_days_after_its_last_message)
     mesh_ms now = mesh_clock_now().wall; /* usage records have the file system's time */
     now = (now > MADE ? now : MADE) + 48 * HOUR;
     put(p, "cat");
-    name(p, "m1");
-    name(p, "m2");
+    add_reference(p, "m1");
+    add_reference(p, "m2");
     assert_int_equal(due(p, now - 30 * HOUR, uses, 4), 0);
     assert_int_equal(due(p, now, uses, 1), 0); /* the array is too small for all references */
     assert_int_equal(due(p, now, uses, 4), 2);

@@ -18,14 +18,14 @@
 #include "tests/fixtures/fixture.h"
 
 #define WAIT_S 20 /* timeout for waits */
-#define MUCH (4u << 20)
+#define LARGE_SIZE (4u << 20)
 
-typedef struct two_shards_fixture {
+typedef struct tls_fixture {
     edge_tls *tls;
     SSL_CTX *context;
     SSL *client;
     int outside, inside; /* the client's socket and the edge's socket */
-} two_shards_fixture;
+} tls_fixture;
 
 static char cert_path[] = "/tmp/parley-tls-XXXXXX";
 
@@ -63,47 +63,47 @@ static int remove_certificate(void **state)
 
 static void end(void *object)
 {
-    two_shards_fixture *rig = object;
-    SSL_free(rig->client);
-    SSL_CTX_free(rig->context);
-    if (rig->outside >= 0) {
-        close(rig->outside);
+    tls_fixture *f = object;
+    SSL_free(f->client);
+    SSL_CTX_free(f->context);
+    if (f->outside >= 0) {
+        close(f->outside);
     }
-    if (rig->inside >= 0) {
-        close(rig->inside);
+    if (f->inside >= 0) {
+        close(f->inside);
     }
-    edge_tls_destroy(&rig->tls);
-    free(rig);
+    edge_tls_destroy(&f->tls);
+    free(f);
 }
 
 /* Creates a client whose socket the edge has accepted. */
-static two_shards_fixture *open_pair(unsigned how)
+static tls_fixture *open_pair(unsigned how)
 {
-    struct timeval patience = { .tv_sec = WAIT_S };
+    struct timeval timeout = { .tv_sec = WAIT_S };
     int ends[2];
-    two_shards_fixture *rig = mesh_alloc(sizeof *rig);
-    rig->outside = rig->inside = -1;
-    fixture_keep(rig, end);
-    assert_int_equal(edge_tls_new(cert_path, "", &rig->tls), MESH_OK);
+    tls_fixture *f = mesh_alloc(sizeof *f);
+    f->outside = f->inside = -1;
+    fixture_keep(f, end);
+    assert_int_equal(edge_tls_new(cert_path, "", &f->tls), MESH_OK);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends), 0);
-    rig->outside = ends[0];
+    f->outside = ends[0];
     assert_int_equal(fcntl(ends[0], F_SETFL, 0), 0); /* the client uses blocking I/O */
-    assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
-    assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience), 0);
-    assert_int_equal(edge_tls_accept(rig->tls, ends[1], how, &rig->inside), MESH_OK);
-    rig->context = SSL_CTX_new(TLS_client_method());
-    SSL_CTX_set_mode(rig->context, SSL_MODE_AUTO_RETRY);
-    rig->client = SSL_new(rig->context);
-    assert_int_equal(SSL_set_fd(rig->client, rig->outside), 1);
-    return rig;
+    assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout), 0);
+    assert_int_equal(setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout), 0);
+    assert_int_equal(edge_tls_accept(f->tls, ends[1], how, &f->inside), MESH_OK);
+    f->context = SSL_CTX_new(TLS_client_method());
+    SSL_CTX_set_mode(f->context, SSL_MODE_AUTO_RETRY);
+    f->client = SSL_new(f->context);
+    assert_int_equal(SSL_set_fd(f->client, f->outside), 1);
+    return f;
 }
 
 /* Waits for input on the edge's socket and reads it. Returns 0 at the end of the stream. */
-static size_t take(const two_shards_fixture *rig, uint8_t *to, size_t size)
+static size_t take(const tls_fixture *f, uint8_t *to, size_t size)
 {
-    struct pollfd ready = { .fd = rig->inside, .events = POLLIN };
+    struct pollfd ready = { .fd = f->inside, .events = POLLIN };
     assert_int_equal(poll(&ready, 1, WAIT_S * 1000), 1);
-    ssize_t n = recv(rig->inside, to, size, 0);
+    ssize_t n = recv(f->inside, to, size, 0);
     assert_true(n >= 0);
     return (size_t)n;
 }
@@ -113,10 +113,10 @@ static uint8_t byte_at(size_t i)
     return (uint8_t)(i * 2654435761u >> 13);
 }
 
-static uint8_t *make_much(void)
+static uint8_t *make_large_buffer(void)
 {
-    uint8_t *bytes = mesh_alloc(MUCH);
-    for (size_t i = 0; i < MUCH; i++) {
+    uint8_t *bytes = mesh_alloc(LARGE_SIZE);
+    for (size_t i = 0; i < LARGE_SIZE; i++) {
         bytes[i] = byte_at(i);
     }
     fixture_keep(bytes, free);
@@ -128,77 +128,77 @@ static uint8_t *make_much(void)
 /* The edge reads nothing until the client's writes block, and still receives everything. */
 TEST(an_edge_that_reads_late_gets_everything)
 {
-    two_shards_fixture *rig = open_pair(0);
-    uint8_t *much = make_much();
-    assert_int_equal(SSL_connect(rig->client), 1);
-    SSL_set_mode(rig->client, SSL_MODE_ENABLE_PARTIAL_WRITE);
-    assert_int_equal(fcntl(rig->outside, F_SETFL, O_NONBLOCK), 0);
+    tls_fixture *f = open_pair(0);
+    uint8_t *much = make_large_buffer();
+    assert_int_equal(SSL_connect(f->client), 1);
+    SSL_set_mode(f->client, SSL_MODE_ENABLE_PARTIAL_WRITE);
+    assert_int_equal(fcntl(f->outside, F_SETFL, O_NONBLOCK), 0);
     size_t sent = 0, got = 0;
     uint8_t piece[3000];
     bool was_full = false;
-    while (got < MUCH) {
-        int n = sent < MUCH ? SSL_write(rig->client, much + sent, (int)(MUCH - sent)) : 0;
+    while (got < LARGE_SIZE) {
+        int n = sent < LARGE_SIZE ? SSL_write(f->client, much + sent, (int)(LARGE_SIZE - sent)) : 0;
         if (n > 0) {
             sent += (size_t)n;
             continue;
         }
-        struct pollfd room = { .fd = rig->outside, .events = POLLOUT };
-        if (sent < MUCH && poll(&room, 1, was_full ? 0 : 200) == 1) { /* the relay has read some data */
+        struct pollfd room = { .fd = f->outside, .events = POLLOUT };
+        if (sent < LARGE_SIZE && poll(&room, 1, was_full ? 0 : 200) == 1) { /* the relay has read some data */
             continue;
         }
-        was_full = was_full || sent < MUCH;
-        size_t came = take(rig, piece, sizeof piece);
+        was_full = was_full || sent < LARGE_SIZE;
+        size_t came = take(f, piece, sizeof piece);
         assert_true(came > 0);
         assert_memory_equal(piece, much + got, came);
         got += came;
     }
-    assert_int_equal(sent, MUCH);
+    assert_int_equal(sent, LARGE_SIZE);
     assert_true(was_full); /* the relay applied backpressure */
 }
 
 /* The edge writes a large amount and closes immediately. A client that reads late gets all data before the close. */
 TEST(client_gets_all_data_written_before_the_close)
 {
-    two_shards_fixture *rig = open_pair(0);
-    uint8_t *much = make_much();
+    tls_fixture *f = open_pair(0);
+    uint8_t *much = make_large_buffer();
     uint8_t piece[5000];
-    assert_int_equal(SSL_connect(rig->client), 1);
+    assert_int_equal(SSL_connect(f->client), 1);
     size_t sent = 0, got = 0;
-    while (got < MUCH) {
-        if (sent < MUCH) {
-            ssize_t n = send(rig->inside, much + sent, MUCH - sent, MSG_NOSIGNAL);
+    while (got < LARGE_SIZE) {
+        if (sent < LARGE_SIZE) {
+            ssize_t n = send(f->inside, much + sent, LARGE_SIZE - sent, MSG_NOSIGNAL);
             if (n > 0) {
                 sent += (size_t)n;
                 continue;
             }
             assert_int_equal(errno, EAGAIN);
-        } else if (rig->inside >= 0) {
-            close(rig->inside);
-            rig->inside = -1;
+        } else if (f->inside >= 0) {
+            close(f->inside);
+            f->inside = -1;
         }
-        int n = SSL_read(rig->client, piece, sizeof piece);
+        int n = SSL_read(f->client, piece, sizeof piece);
         assert_true(n > 0);
         assert_memory_equal(piece, much + got, (size_t)n);
         got += (size_t)n;
     }
-    assert_int_equal(SSL_read(rig->client, piece, sizeof piece), 0);
-    assert_int_equal(SSL_get_error(rig->client, 0), SSL_ERROR_ZERO_RETURN); /* a clean TLS shutdown */
+    assert_int_equal(SSL_read(f->client, piece, sizeof piece), 0);
+    assert_int_equal(SSL_get_error(f->client, 0), SSL_ERROR_ZERO_RETURN); /* a clean TLS shutdown */
 }
 
 TEST(edge_is_notified_when_the_client_disconnects)
 {
     uint8_t piece[10];
     for (int polite = 0; polite < 2; polite++) {
-        two_shards_fixture *rig = open_pair(0);
-        assert_int_equal(SSL_connect(rig->client), 1);
-        assert_int_equal(SSL_write(rig->client, "last", 4), 4);
+        tls_fixture *f = open_pair(0);
+        assert_int_equal(SSL_connect(f->client), 1);
+        assert_int_equal(SSL_write(f->client, "last", 4), 4);
         if (polite) {
-            assert_int_equal(SSL_shutdown(rig->client), 0);
+            assert_int_equal(SSL_shutdown(f->client), 0);
         }
-        close(rig->outside);
-        rig->outside = -1;
-        assert_int_equal(take(rig, piece, sizeof piece), 4);
-        assert_int_equal(take(rig, piece, sizeof piece), 0);
+        close(f->outside);
+        f->outside = -1;
+        assert_int_equal(take(f, piece, sizeof piece), 4);
+        assert_int_equal(take(f, piece, sizeof piece), 0);
     }
 }
 
@@ -206,39 +206,39 @@ TEST(plain_http_is_accepted_only_if_allowed)
 {
     static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
     char got[512] = "";
-    two_shards_fixture *rig = open_pair(0);
-    assert_int_equal(send(rig->outside, request, sizeof request - 1, 0), sizeof request - 1);
-    assert_int_equal(take(rig, (uint8_t *)got, sizeof got), 0);
-    assert_true(recv(rig->outside, got, sizeof got - 1, MSG_WAITALL) > 0);
+    tls_fixture *f = open_pair(0);
+    assert_int_equal(send(f->outside, request, sizeof request - 1, 0), sizeof request - 1);
+    assert_int_equal(take(f, (uint8_t *)got, sizeof got), 0);
+    assert_true(recv(f->outside, got, sizeof got - 1, MSG_WAITALL) > 0);
     assert_ptr_equal(strstr(got, "HTTP/1.1 400 "), got);
     assert_non_null(strstr(got, "\r\n\r\nthis port speaks TLS: use https://\n"));
-    rig = open_pair(EDGE_TLS_PLAIN_TOO);
-    assert_int_equal(send(rig->outside, request, sizeof request - 1, 0), sizeof request - 1);
+    f = open_pair(EDGE_TLS_PLAIN_TOO);
+    assert_int_equal(send(f->outside, request, sizeof request - 1, 0), sizeof request - 1);
     memset(got, 0, sizeof got);
-    assert_int_equal(take(rig, (uint8_t *)got, sizeof got - 1), sizeof request - 1);
+    assert_int_equal(take(f, (uint8_t *)got, sizeof got - 1), sizeof request - 1);
     assert_string_equal(got, request);
-    assert_int_equal(send(rig->inside, "yes", 3, MSG_NOSIGNAL), 3);
-    close(rig->inside);
-    rig->inside = -1;
-    assert_int_equal(recv(rig->outside, got, sizeof got, MSG_WAITALL), 3);
-    rig = open_pair(EDGE_TLS_PLAIN_TOO);
-    assert_int_equal(SSL_connect(rig->client), 1); /* TLS still works */
+    assert_int_equal(send(f->inside, "yes", 3, MSG_NOSIGNAL), 3);
+    close(f->inside);
+    f->inside = -1;
+    assert_int_equal(recv(f->outside, got, sizeof got, MSG_WAITALL), 3);
+    f = open_pair(EDGE_TLS_PLAIN_TOO);
+    assert_int_equal(SSL_connect(f->client), 1); /* TLS still works */
 }
 
 /* On shutdown, the edge waits at most EDGE_TLS_STOP_MS for clients that do not read. */
 TEST(shutdown_times_out_for_stalled_clients)
 {
-    two_shards_fixture *rig = open_pair(0);
-    uint8_t *much = make_much();
-    assert_int_equal(SSL_connect(rig->client), 1);
-    struct pollfd room = { .fd = rig->inside, .events = POLLOUT };
+    tls_fixture *f = open_pair(0);
+    uint8_t *much = make_large_buffer();
+    assert_int_equal(SSL_connect(f->client), 1);
+    struct pollfd room = { .fd = f->inside, .events = POLLOUT };
     while (poll(&room, 1, 200) == 1) {
-        assert_true(send(rig->inside, much, 10000, MSG_NOSIGNAL) > 0);
+        assert_true(send(f->inside, much, 10000, MSG_NOSIGNAL) > 0);
     }
-    close(rig->inside);
-    rig->inside = -1;
+    close(f->inside);
+    f->inside = -1;
     mesh_ms start = mesh_clock_now().mono;
-    edge_tls_destroy(&rig->tls);
+    edge_tls_destroy(&f->tls);
     mesh_ms took = mesh_clock_now().mono - start;
     assert_true(took >= EDGE_TLS_STOP_MS && took < EDGE_TLS_STOP_MS + WAIT_S * 1000);
 }
@@ -252,23 +252,23 @@ typedef struct slow_fixture {
 
 static void end_slow(void *object)
 {
-    slow_fixture *rig = object;
-    edge_tls_relay_destroy(&rig->relay);
-    SSL_CTX_free(rig->context);
-    free(rig);
+    slow_fixture *f = object;
+    edge_tls_relay_destroy(&f->relay);
+    SSL_CTX_free(f->context);
+    free(f);
 }
 
 static slow_fixture *open_slow(mesh_ms flush_ms)
 {
-    slow_fixture *rig = mesh_alloc(sizeof *rig);
-    rig->context = SSL_CTX_new(TLS_server_method());
-    rig->relay = edge_tls_relay_new(flush_ms);
-    fixture_keep(rig, end_slow);
-    return rig;
+    slow_fixture *f = mesh_alloc(sizeof *f);
+    f->context = SSL_CTX_new(TLS_server_method());
+    f->relay = edge_tls_relay_new(flush_ms);
+    fixture_keep(f, end_slow);
+    return f;
 }
 
 /* Returns a client with a small socket buffer. The edge has written *size bytes to it and closed. */
-static int leave_rest(const slow_fixture *rig, size_t *size)
+static int leave_rest(const slow_fixture *f, size_t *size)
 {
     static const uint8_t much[16384];
     int outside[2], pair[2], least = 1;
@@ -277,10 +277,10 @@ static int leave_rest(const slow_fixture *rig, size_t *size)
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair), 0);
     assert_int_equal(setsockopt(outside[1], SOL_SOCKET, SO_SNDBUF, &least, sizeof least), 0);
     assert_int_equal(setsockopt(pair[1], SOL_SOCKET, SO_SNDBUF, &(int){ 32768 }, sizeof(int)), 0);
-    SSL *ssl = SSL_new(rig->context);
+    SSL *ssl = SSL_new(f->context);
     assert_int_equal(SSL_set_fd(ssl, outside[1]), 1);
     assert_int_equal(send(outside[0], "G", 1, 0), 1);
-    edge_tls_relay_add(rig->relay, ssl, outside[1], pair[0], EDGE_TLS_PLAIN_TOO);
+    edge_tls_relay_add(f->relay, ssl, outside[1], pair[0], EDGE_TLS_PLAIN_TOO);
     struct pollfd there = { .fd = pair[1], .events = POLLIN };
     assert_int_equal(poll(&there, 1, WAIT_S * 1000), 1);
     assert_int_equal(recv(pair[1], &first, 1, 0), 1);
@@ -295,10 +295,10 @@ static int leave_rest(const slow_fixture *rig, size_t *size)
 TEST(slow_client_can_read_the_remaining_data)
 {
     enum { FLUSH_MS = 2000, PAUSES = 12 };
-    const slow_fixture *rig = open_slow(FLUSH_MS);
+    const slow_fixture *f = open_slow(FLUSH_MS);
     uint8_t piece[1024];
     size_t size, got = 0;
-    int fd = leave_rest(rig, &size);
+    int fd = leave_rest(f, &size);
     for (int i = 0; got < size; i++) {
         struct pollfd ready = { .fd = fd, .events = POLLIN };
         assert_int_equal(poll(&ready, 1, WAIT_S * 1000), 1);
@@ -314,7 +314,7 @@ TEST(slow_client_can_read_the_remaining_data)
 TEST(slow_closing_connections_are_limited)
 {
     enum { MORE = 5 };
-    const slow_fixture *rig = open_slow(EDGE_TLS_FLUSH_MS);
+    const slow_fixture *f = open_slow(EDGE_TLS_FLUSH_MS);
     int fds[EDGE_TLS_ENDING_MAX + MORE];
     struct rlimit files;
     size_t size;
@@ -325,10 +325,10 @@ TEST(slow_closing_connections_are_limited)
         skip();
     }
     for (size_t i = 0; i < EDGE_TLS_ENDING_MAX + MORE; i++) {
-        fds[i] = leave_rest(rig, &size);
+        fds[i] = leave_rest(f, &size);
     }
     for (mesh_ms until = mesh_clock_now().mono + WAIT_S * 1000;
-         edge_tls_relay_counts(rig->relay).open > EDGE_TLS_ENDING_MAX;) {
+         edge_tls_relay_counts(f->relay).open > EDGE_TLS_ENDING_MAX;) {
         assert_true(mesh_clock_now().mono < until);
     }
     for (size_t i = 0; i < EDGE_TLS_ENDING_MAX + MORE; i++) {
@@ -364,36 +364,36 @@ static long shown(edge_tls *tls)
 
 TEST(reload_keeps_a_valid_certificate_over_an_invalid_one)
 {
-    two_shards_fixture *rig = open_pair(0);
+    tls_fixture *f = open_pair(0);
     renew(2, -86400, -60);
-    edge_tls_reload(rig->tls);
-    assert_int_equal(shown(rig->tls), 1);
+    edge_tls_reload(f->tls);
+    assert_int_equal(shown(f->tls), 1);
     renew(3, 3600, 86400);
-    edge_tls_reload(rig->tls);
-    assert_int_equal(shown(rig->tls), 1);
+    edge_tls_reload(f->tls);
+    assert_int_equal(shown(f->tls), 1);
     renew(4, 0, 86400);
-    edge_tls_reload(rig->tls);
-    assert_int_equal(shown(rig->tls), 4);
+    edge_tls_reload(f->tls);
+    assert_int_equal(shown(f->tls), 4);
 }
 
 /* The reload fails for lack of a descriptor. The file may not change again for months, so the edge must retry. */
 TEST(failed_certificate_reload_is_retried)
 {
-    two_shards_fixture *rig = open_pair(0);
+    tls_fixture *f = open_pair(0);
     struct rlimit files;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
     const struct rlimit none = { .rlim_cur = 3, .rlim_max = files.rlim_max };
-    long before = shown(rig->tls);
+    long before = shown(f->tls);
     renew(before + 1, 0, 86400);
     mesh_ms now = mesh_clock_now().mono;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &none), 0);
-    mesh_ms next = edge_tls_tick(rig->tls, now);
+    mesh_ms next = edge_tls_tick(f->tls, now);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &files), 0);
-    assert_int_equal(shown(rig->tls), before);
+    assert_int_equal(shown(f->tls), before);
     for (int i = 0; i < 10; i++) {
-        next = edge_tls_tick(rig->tls, next);
+        next = edge_tls_tick(f->tls, next);
     }
-    assert_int_equal(shown(rig->tls), before + 1);
+    assert_int_equal(shown(f->tls), before + 1);
 }
 
 int main(void)

@@ -32,7 +32,7 @@ static void hint(world *w, mesh_peer from, frame_of as, const uint64_t *to, size
     hints.typing = list;
     hints.n_typing = n > 0;
     MESH_MSG(msg, HINTS, hints, &hints);
-    mesh_says(w, from, &msg);
+    feed_mesh(w, from, &msg);
     edge_turn(w);
 }
 
@@ -46,11 +46,11 @@ static size_t focuses_to(world *w, mesh_peer router)
     return n;
 }
 
-static edge_session_id looks(world *w)
+static edge_session_id login_and_focus(world *w)
 {
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"focus\",\"id\":5,\"chat\":\"room\"}");
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":5}\n");
+    send_json(w, id, "{\"type\":\"focus\",\"id\":5,\"chat\":\"room\"}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":5}\n");
     edge_turn(w);
     const Mesh__Focus *focus = edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS)->focus;
     assert_string_equal(focus->chat, "default/room");
@@ -63,26 +63,26 @@ static edge_session_id looks(world *w)
 EDGE_TEST(typing_goes_to_the_router_and_back)
 {
     world *w = *state;
-    edge_session_id id = looks(w);
-    says(w, id, "{\"type\":\"typing\",\"chat\":\"room\"}"); /* a request without an ID gets no response */
-    assert_string_equal(hears(w, id), "");
+    edge_session_id id = login_and_focus(w);
+    send_json(w, id, "{\"type\":\"typing\",\"chat\":\"room\"}"); /* a request without an ID gets no response */
+    assert_string_equal(read_output(w, id), "");
     edge_turn(w);
     const Mesh__Typing *typing = edge_only(w, ROUTER1, MESH__MSG__BODY_TYPING)->typing;
     assert_int_equal(typing->session, id);
     assert_false(typing->off);
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
-    assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");
     frame.number++;
     hint(w, ROUTER1, frame, &id, 1, "default/alice", 78); /* her other device */
-    assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"alice\"]}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"alice\"]}\n");
     frame.number++;
     hint(w, ROUTER1, frame, &id, 1, "default/alice", id); /* a session does not see its own typing */
-    assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\"}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"typing\",\"chat\":\"room\"}\n");
     frame.number++;
     hint(w, ROUTER1, frame, &id, 1, NULL, 0);
-    assert_string_equal(hears(w, id), ""); /* an unchanged state is not resent */
-    quiet(w);
+    assert_string_equal(read_output(w, id), ""); /* an unchanged state is not resent */
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(invalid_focus_and_typing_requests_are_rejected)
@@ -95,11 +95,11 @@ EDGE_TEST(invalid_focus_and_typing_requests_are_rejected)
         "{\"type\":\"typing\",\"id\":9,\"chat\":\"room\"}", /* not focused */
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
-        says(w, id, "%s", bad[i]);
+        send_json(w, id, "%s", bad[i]);
         assert_error(w, id, 9, FAULT_INVALID);
     }
     edge_turn(w);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(at_most_8_chats_are_focused)
@@ -107,7 +107,7 @@ EDGE_TEST(at_most_8_chats_are_focused)
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 0; i <= EDGE_FOCUS_MAX; i++) {
-        says(w, id, "{\"type\":\"focus\",\"chat\":\"room%d\"}", i);
+        send_json(w, id, "{\"type\":\"focus\",\"chat\":\"room%d\"}", i);
         edge_turn(w);
     }
     assert_int_equal(edge_collect(w), EDGE_FOCUS_MAX + 2);
@@ -121,11 +121,11 @@ EDGE_TEST(at_most_8_chats_are_focused)
 EDGE_TEST(missed_frame_causes_a_refocus)
 {
     world *w = *state;
-    edge_session_id id = looks(w);
+    edge_session_id id = login_and_focus(w);
     frame_of frame = { BOOT, 5, 5, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
-    later(w, EDGE_HINTS_AGAIN_MS);
-    quiet(w); /* the first frame of the link, so nothing is missing */
+    advance_clock(w, EDGE_HINTS_AGAIN_MS);
+    assert_mesh_idle(w); /* the first frame of the link, so nothing is missing */
     frame.number = 7;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     edge_turn(w);
@@ -133,52 +133,52 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     assert_int_equal(edge_metric(w, "parley_edge_hints_missed_total"), 1);
     frame.number = 9;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* a second refocus is delayed */
-    later(w, EDGE_HINTS_AGAIN_MS - 1);
-    quiet(w);
-    later(w, 1);
+    advance_clock(w, EDGE_HINTS_AGAIN_MS - 1);
+    assert_mesh_idle(w);
+    advance_clock(w, 1);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
-    hears(w, id);
+    read_output(w, id);
     hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* a duplicate */
     frame.number = 6;
     hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* out of order */
     frame.boot++;
     frame.number = 10;
     hint(w, ROUTER1, frame, &id, 1, NULL, 0); /* from another boot of the router */
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_hints_late_total"), 3);
     frame.boot--;
     frame.epoch++;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* in a new epoch, the router may have lost the focus */
-    later(w, EDGE_HINTS_AGAIN_MS);
+    advance_clock(w, EDGE_HINTS_AGAIN_MS);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
 }
 
 EDGE_TEST(router_silence_clears_typing_indicators)
 {
     world *w = *state;
-    edge_session_id id = looks(w);
+    edge_session_id id = login_and_focus(w);
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
-    hears(w, id);
-    later(w, EDGE_HINTS_SILENT_MS - 1);
-    assert_string_equal(hears(w, id), "");
-    quiet(w);
-    later(w, 1);
-    assert_string_equal(hears(w, id), "{\"type\":\"typing\",\"chat\":\"room\"}\n");
+    read_output(w, id);
+    advance_clock(w, EDGE_HINTS_SILENT_MS - 1);
+    assert_string_equal(read_output(w, id), "");
+    assert_mesh_idle(w);
+    advance_clock(w, 1);
+    assert_string_equal(read_output(w, id), "{\"type\":\"typing\",\"chat\":\"room\"}\n");
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
-    later(w, EDGE_HINTS_SILENT_MS); /* the edge backs off from a router that sends no hints */
-    quiet(w);
-    later(w, EDGE_HINTS_SILENT_MS);
+    advance_clock(w, EDGE_HINTS_SILENT_MS); /* the edge backs off from a router that sends no hints */
+    assert_mesh_idle(w);
+    advance_clock(w, EDGE_HINTS_SILENT_MS);
     assert_int_equal(focuses_to(w, ROUTER1), 1);
 }
 
 EDGE_TEST(focus_is_resent_to_a_new_or_restarted_router)
 {
     world *w = *state;
-    edge_session_id id = looks(w);
+    edge_session_id id = login_and_focus(w);
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
-    hears(w, id);
+    read_output(w, id);
     edge_core_up(w->core, ROUTER2, 102, w->now, w->out);
     set_ring(w, false, true);
     edge_turn(w);
@@ -199,9 +199,9 @@ EDGE_TEST(refocus_is_paced)
         snprintf(device, sizeof device, "d%d", i);
         ids[i] = login_at(w, EDGE_JSON, device, 1);
         for (int j = 0; j < EDGE_FOCUS_MAX; j++) {
-            says(w, ids[i], "{\"type\":\"focus\",\"chat\":\"room%d\"}", j);
+            send_json(w, ids[i], "{\"type\":\"focus\",\"chat\":\"room%d\"}", j);
         }
-        hears(w, ids[i]);
+        read_output(w, ids[i]);
         w->now.mono += 1000;
         edge_turn(w);
         edge_collect(w);
@@ -223,14 +223,14 @@ EDGE_TEST(refocus_is_paced)
 EDGE_TEST(slow_reader_gets_no_hints)
 {
     world *w = *state;
-    edge_session_id id = looks(w);
+    edge_session_id id = login_and_focus(w);
     char *body = mesh_alloc(EDGE_HINTS_QUEUE_MAX + 2);
     memset(body, 'x', EDGE_HINTS_QUEUE_MAX + 1);
     live(w, ROUTER1, &id, 1, 11, body); /* left unread */
     free(body);
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
-    assert_null(strstr(hears(w, id), "typing"));
+    assert_null(strstr(read_output(w, id), "typing"));
     assert_int_equal(edge_metric(w, "parley_edge_hints_dropped_total"), 1);
 }
 
@@ -244,7 +244,7 @@ EDGE_TEST(hints_to_many_clients_are_sent_in_batches)
         snprintf(device, sizeof device, "d%d", i);
         ids[i] = login_at(w, EDGE_JSON, device, 1);
         w->now.mono += 250; /* stay below the login rate limit */
-        says(w, ids[i], "{\"type\":\"focus\",\"chat\":\"room\"}");
+        send_json(w, ids[i], "{\"type\":\"focus\",\"chat\":\"room\"}");
         edge_turn(w);
         edge_collect(w);
     }
@@ -255,7 +255,7 @@ EDGE_TEST(hints_to_many_clients_are_sent_in_batches)
     assert_true(edge_turn(w) > w->now.mono); /* no unnecessary turn is requested */
     assert_int_equal(edge_metric(w, "parley_edge_hints_total"), SESSIONS);
     for (int i = 0; i < SESSIONS; i++) {
-        assert_string_equal(hears(w, ids[i]), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");
+        assert_string_equal(read_output(w, ids[i]), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");
     }
 }
 
@@ -266,5 +266,5 @@ EDGE_TEST(session_without_focus_gets_no_hints)
     uint64_t to[] = { id, 12345 };
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, to, 2, "default/bob", 77);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
 }

@@ -49,7 +49,7 @@ static void hint(world *w, frame f)
         answer.may = (ProtobufCBinaryData){ strlen(f.may), (uint8_t *)(uintptr_t)f.may };
     }
     MESH_MSG(msg, HINTS, hints, &hints);
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     edge_turn(w);
 }
 
@@ -61,11 +61,11 @@ static void hint(world *w, frame f)
 #define EMPTY "{\"type\":\"presence\",\"id\":5}\n"
 
 /* Sets the client's watch list and returns the subscription sent to router1. */
-static const Mesh__Watch *look_at(world *w, edge_session_id id, const char *users)
+static const Mesh__Watch *set_watch_list(world *w, edge_session_id id, const char *users)
 {
-    later(w, EDGE_WATCH_LESS_MS);
+    advance_clock(w, EDGE_WATCH_LESS_MS);
     edge_collect(w);
-    says(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[%s]}", users);
+    send_json(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[%s]}", users);
     edge_turn(w);
     edge_collect(w);
     assert_in_range(w->n_sent, 1, 2); /* an unsubscribe may come first */
@@ -87,25 +87,25 @@ EDGE_TEST(watch_subscribes_and_delivers_permitted_updates)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    const Mesh__Watch *watch = look_at(w, id, "\"bob\",\"cyd\",\"bob\",\"alice\""); /* bob counts once */
-    assert_string_equal(hears(w, id), EMPTY);
+    const Mesh__Watch *watch = set_watch_list(w, id, "\"bob\",\"cyd\",\"bob\",\"alice\""); /* bob counts once */
+    assert_string_equal(read_output(w, id), EMPTY);
     assert_string_equal(watch->user, "default/bob");
     assert_int_equal(watch->n_users, 2);
     assert_string_equal(watch->users[1], "default/alice");
     assert_string_equal(watch->watchers[0], "default/alice");
     assert_true(watch->session == id && watch->number == 1 && !watch->again);
     hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL NOBODY ALL, NULL });
-    assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"online\"},"
-                                      "{\"user\":\"cyd\",\"state\":\"offline\"}]}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"online\"},"
+                                            "{\"user\":\"cyd\",\"state\":\"offline\"}]}\n");
     hint(w, (frame){ .number = 2, .user = "default/alice", .state = ONLINE });
-    assert_string_equal(hears(w, id),
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"presence\",\"users\":[{\"user\":\"alice\",\"state\":\"online\"}]}\n");
     hint(w, (frame){ .number = 3, .user = "default/bob", .state = OFFLINE, .seen = 60000 });
-    assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"offline\","
-                                      "\"last_seen_ms\":60000}]}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"offline\","
+                                            "\"last_seen_ms\":60000}]}\n");
     hint(w, (frame){ .number = 4, .user = "default/cyd", .state = ONLINE }); /* alice has no permission for cyd */
-    assert_string_equal(hears(w, id), "");
-    later(w, EDGE_WATCH_LESS_MS);
+    assert_string_equal(read_output(w, id), "");
+    advance_clock(w, EDGE_WATCH_LESS_MS);
     assert_left(w, "default/cyd", 0); /* no watcher on this edge has any */
 }
 
@@ -113,23 +113,24 @@ EDGE_TEST(new_watch_list_replaces_the_old_one)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    look_at(w, id, "\"bob\",\"cyd\"");
+    set_watch_list(w, id, "\"bob\",\"cyd\"");
     hint(w, (frame){ 1, "default/bob", AWAY, 0, id, 1, ALL ALL, NULL });
-    hears(w, id);
-    const Mesh__Watch *watch = look_at(w, id, "\"dan\",\"bob\""); /* only dan is new */
+    read_output(w, id);
+    const Mesh__Watch *watch = set_watch_list(w, id, "\"dan\",\"bob\""); /* only dan is new */
     assert_int_equal(watch->n_users, 0);
     assert_int_equal(watch->number, 2);
-    assert_string_equal(hears(w, id),
+    assert_string_equal(read_output(w, id),
                         "{\"type\":\"presence\",\"id\":5,\"users\":[{\"user\":\"bob\",\"state\":\"away\"}]}\n");
     watch = w->sent[0].msg->watch; /* cyd is unsubscribed */
     assert_string_equal(watch->user, "default/cyd");
     assert_int_equal(watch->n_watchers + watch->n_users + watch->left.len, 0);
     hint(w, (frame){ 2, "default/dan", ONLINE, 0, id, 1, ALL, NULL }); /* a result for the previous list */
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     hint(w, (frame){ .number = 3, .session = id, .list = 2, .may = ALL });
-    assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"dan\",\"state\":\"online\"}]}\n");
+    assert_string_equal(read_output(w, id),
+                        "{\"type\":\"presence\",\"users\":[{\"user\":\"dan\",\"state\":\"online\"}]}\n");
     edge_core_closed(w->core, id, w->now, w->out);
-    later(w, EDGE_WATCH_LESS_MS);
+    advance_clock(w, EDGE_WATCH_LESS_MS);
     assert_int_equal(edge_collect(w), 2); /* a detach, and one unsubscribe for both users */
     assert_int_equal(w->sent[1].msg->watch->n_users, 1);
     assert_int_equal(edge_metric(w, "parley_edge_watched"), 0);
@@ -139,21 +140,22 @@ EDGE_TEST(invalid_watch_lists_change_nothing)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    look_at(w, id, "\"bob\"");
-    hears(w, id);
+    set_watch_list(w, id, "\"bob\"");
+    read_output(w, id);
     mesh_buf many = { 0 };
     for (int i = 0; i <= EDGE_WATCH_MAX; i++) {
         mesh_buf_printf(&many, "%s\"u%d\"", i > 0 ? "," : "", i);
     }
-    says(w, id, "{\"type\":\"watch\",\"id\":9,\"users\":[%.*s]}", (int)many.size, (char *)many.data);
+    send_json(w, id, "{\"type\":\"watch\",\"id\":9,\"users\":[%.*s]}", (int)many.size, (char *)many.data);
     assert_error(w, id, 9, FAULT_INVALID);
     mesh_buf_fini(&many);
-    says(w, id, "{\"type\":\"watch\",\"id\":9,\"users\":[\"cyd\",\"no id\"]}");
+    send_json(w, id, "{\"type\":\"watch\",\"id\":9,\"users\":[\"cyd\",\"no id\"]}");
     assert_error(w, id, 9, FAULT_INVALID);
-    later(w, 1000);
-    quiet(w);
+    advance_clock(w, 1000);
+    assert_mesh_idle(w);
     hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL });
-    assert_string_equal(hears(w, id), "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"online\"}]}\n");
+    assert_string_equal(read_output(w, id),
+                        "{\"type\":\"presence\",\"users\":[{\"user\":\"bob\",\"state\":\"online\"}]}\n");
 }
 
 EDGE_TEST(watch_requests_are_rate_limited)
@@ -161,14 +163,14 @@ EDGE_TEST(watch_requests_are_rate_limited)
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 0; i < EDGE_WATCH_TIMES; i++) {
-        says(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[\"u%d\"]}", i % 2);
-        assert_string_equal(hears(w, id), EMPTY);
+        send_json(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[\"u%d\"]}", i % 2);
+        assert_string_equal(read_output(w, id), EMPTY);
     }
-    says(w, id, "{\"type\":\"watch\",\"id\":6}");
+    send_json(w, id, "{\"type\":\"watch\",\"id\":6}");
     assert_error(w, id, 6, FAULT_RATE_LIMITED);
-    later(w, EDGE_WATCH_PERIOD_MS);
-    says(w, id, "{\"type\":\"watch\",\"id\":5}");
-    assert_string_equal(hears(w, id), EMPTY);
+    advance_clock(w, EDGE_WATCH_PERIOD_MS);
+    send_json(w, id, "{\"type\":\"watch\",\"id\":5}");
+    assert_string_equal(read_output(w, id), EMPTY);
 }
 
 EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
@@ -177,22 +179,22 @@ EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
     edge_session_id ids[3];
     for (int i = 0; i < 3; i++) {
         ids[i] = login_at(w, EDGE_JSON, (const char *[]){ "a", "b", "c" }[i], 10);
-        look_at(w, ids[i], "\"bob\"");
-        hears(w, ids[i]);
+        set_watch_list(w, ids[i], "\"bob\"");
+        read_output(w, ids[i]);
     }
     for (uint64_t i = 0; i < 3; i++) { /* each has different permissions */
         hint(w, (frame){ i + 1, i == 0 ? "default/bob" : NULL, ONLINE, 60000, ids[i], 1,
                          (const char *[]){ ALL, "\x02", NOBODY }[i], NULL });
     }
-    assert_non_null(strstr(hears(w, ids[0]), "\"online\""));
-    assert_non_null(strstr(hears(w, ids[1]), "\"state\":\"offline\",\"last_seen_ms\":60000"));
-    assert_non_null(strstr(hears(w, ids[2]), "\"state\":\"offline\"}"));
+    assert_non_null(strstr(read_output(w, ids[0]), "\"online\""));
+    assert_non_null(strstr(read_output(w, ids[1]), "\"state\":\"offline\",\"last_seen_ms\":60000"));
+    assert_non_null(strstr(read_output(w, ids[2]), "\"state\":\"offline\"}"));
     hint(w, (frame){ .number = 4, .user = "default/bob", .state = AWAY, .seen = 60000 });
-    assert_non_null(strstr(hears(w, ids[0]), "\"away\""));
-    assert_string_equal(hears(w, ids[1]), ""); /* even an update without new fields would leak a change */
-    assert_string_equal(hears(w, ids[2]), "");
+    assert_non_null(strstr(read_output(w, ids[0]), "\"away\""));
+    assert_string_equal(read_output(w, ids[1]), ""); /* even an update without new fields would leak a change */
+    assert_string_equal(read_output(w, ids[2]), "");
     edge_core_closed(w->core, ids[0], w->now, w->out);
-    later(w, EDGE_WATCH_LESS_MS);
+    advance_clock(w, EDGE_WATCH_LESS_MS);
     assert_int_equal(edge_collect(w), 2);
     const Mesh__Watch *watch = w->sent[1].msg->watch; /* the others may not see that he is online */
     assert_int_equal(watch->left.len, 1);
@@ -206,31 +208,31 @@ EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
     edge_session_id ids[2];
     for (uint64_t i = 0; i < 2; i++) {
         ids[i] = login_at(w, EDGE_JSON, i == 0 ? "a" : "b", 10);
-        look_at(w, ids[i], "\"bob\"");
+        set_watch_list(w, ids[i], "\"bob\"");
         hint(w, (frame){ i + 1, "default/bob", ONLINE, 0, ids[i], 1, ALL, NULL });
-        hears(w, ids[i]);
+        read_output(w, ids[i]);
     }
     hint(w, (frame){ .number = 3, .again = "default/bob" });
-    later(w, EDGE_WATCH_TICK_MS);
+    advance_clock(w, EDGE_WATCH_TICK_MS);
     assert_int_equal(edge_collect(w), 2); /* both subscribe again */
-    assert_string_equal(hears(w, ids[0]), "");
+    assert_string_equal(read_output(w, ids[0]), "");
     hint(w, (frame){ 4, "default/bob", AWAY, 0, ids[0], 1, ALL, NULL });
-    assert_non_null(strstr(hears(w, ids[0]), "\"away\""));
-    assert_string_equal(hears(w, ids[1]), "");
+    assert_non_null(strstr(read_output(w, ids[0]), "\"away\""));
+    assert_string_equal(read_output(w, ids[1]), "");
     hint(w, (frame){ .number = 5, .session = ids[1], .list = 1, .may = ALL });
-    assert_non_null(strstr(hears(w, ids[1]), "\"away\""));
+    assert_non_null(strstr(read_output(w, ids[1]), "\"away\""));
     /* The same applies if the frame with `again` was lost. */
     edge_collect(w);
     hint(w, (frame){ .number = 7, .user = "default/bob", .state = ONLINE });
-    later(w, EDGE_WATCH_TICK_MS);
+    advance_clock(w, EDGE_WATCH_TICK_MS);
     assert_int_equal(edge_collect(w), 2);
     assert_true(w->sent[0].msg->watch->again && w->sent[1].msg->watch->again);
     hint(w, (frame){ .number = 8, .session = ids[0], .list = 1, .may = ALL });
-    assert_non_null(strstr(hears(w, ids[0]), "\"online\""));
-    assert_string_equal(hears(w, ids[1]), "");
+    assert_non_null(strstr(read_output(w, ids[0]), "\"online\""));
+    assert_string_equal(read_output(w, ids[1]), "");
     hint(w, (frame){ .number = 9, .session = ids[1], .list = 1, .may = NOBODY });
-    assert_non_null(strstr(hears(w, ids[1]), "\"offline\"}"));
-    assert_string_equal(hears(w, ids[0]), "");
+    assert_non_null(strstr(read_output(w, ids[1]), "\"offline\"}"));
+    assert_string_equal(read_output(w, ids[0]), "");
 }
 
 /* Visibility changes twice in quick succession, so the first result is outdated before it reaches the client. */
@@ -238,33 +240,33 @@ EDGE_TEST(undelivered_permission_change_is_sent_with_the_next_result)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    look_at(w, id, "\"bob\"");
+    set_watch_list(w, id, "\"bob\"");
     hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL });
-    assert_non_null(strstr(hears(w, id), "\"online\""));
+    assert_non_null(strstr(read_output(w, id), "\"online\""));
     hint(w, (frame){ .number = 2, .again = "default/bob" });
     hint(w, (frame){ .number = 3, .session = id, .list = 1, .may = "\x02", .again = "default/bob" });
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     hint(w, (frame){ .number = 4, .session = id, .list = 1, .may = "\x02" });
-    assert_non_null(strstr(hears(w, id), "\"offline\""));
+    assert_non_null(strstr(read_output(w, id), "\"offline\""));
 }
 
 EDGE_TEST(late_duplicate_and_misrouted_frames_are_ignored)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    look_at(w, id, "\"bob\"");
+    set_watch_list(w, id, "\"bob\"");
     hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL });
     hint(w, (frame){ .number = 2, .user = "default/bob", .state = AWAY });
-    hears(w, id);
+    read_output(w, id);
     hint(w, (frame){ .number = 2, .user = "default/bob", .state = ONLINE });
     hint(w, (frame){ .number = 1, .user = "default/bob", .state = OFFLINE });
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     w->epoch++;
     set_ring(w, false, true); /* bob moves to router2 */
     edge_turn(w);
     edge_collect(w);
     hint(w, (frame){ 3, "default/bob", ONLINE, 0, id, 1, ALL, NULL });
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
 }
 
 /* However often the state changes, the edge sends one update per EDGE_ACTIVITY_MS. */
@@ -274,29 +276,29 @@ EDGE_TEST(activity_updates_are_throttled)
     edge_session_id id = login(w);
     size_t told = 0;
     for (int i = 0; i < 10000; i++) {
-        says(w, id, "{\"type\":\"state\",\"state\":\"%s\"}", i % 2 == 0 ? "away" : "active");
+        send_json(w, id, "{\"type\":\"state\",\"state\":\"%s\"}", i % 2 == 0 ? "away" : "active");
         w->now.mono += 20;
         w->now.wall += 20;
         edge_turn(w);
         for (size_t n = edge_collect(w); n > 0; n--) {
             told += w->sent[n - 1].msg->body_case == MESH__MSG__BODY_ACTIVITY;
         }
-        hears(w, id);
+        read_output(w, id);
         if (i % 1000 == 0) {
             heads(w, ROUTER1, id, 10);
         }
     }
     assert_in_range(told, 1, 1 + 10000 * 20 / EDGE_ACTIVITY_MS);
-    later(w, EDGE_ACTIVITY_MS);
+    advance_clock(w, EDGE_ACTIVITY_MS);
     edge_collect(w);
-    says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
-    later(w, 100);
+    send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+    advance_clock(w, 100);
     const Mesh__Activity *last = edge_only(w, ROUTER1, MESH__MSG__BODY_ACTIVITY)->activity;
     assert_int_equal(last->state, MESH__ACTIVITY_STATE__ACTIVITY_INACTIVE);
     assert_true(last->session == id);
-    says(w, id, "{\"type\":\"state\",\"id\":7,\"state\":\"asleep\"}");
+    send_json(w, id, "{\"type\":\"state\",\"id\":7,\"state\":\"asleep\"}");
     assert_error(w, id, 7, FAULT_INVALID);
-    later(w, EDGE_ACTIVITY_MS);
+    advance_clock(w, EDGE_ACTIVITY_MS);
     for (size_t n = edge_collect(w); n > 0; n--) {
         assert_int_not_equal(w->sent[n - 1].msg->body_case, MESH__MSG__BODY_ACTIVITY);
     }
@@ -306,7 +308,7 @@ EDGE_TEST(background_connect_does_not_show_the_user_online)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"d\",\"state\":\"inactive\"}");
+    send_json(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"d\",\"state\":\"inactive\"}");
     const Mesh__Attach *attach = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach;
     assert_int_equal(attach->activity, MESH__ACTIVITY_STATE__ACTIVITY_INACTIVE);
     assert_int_equal(attach->idle_ms, 0);
@@ -317,9 +319,9 @@ EDGE_TEST(hiding_last_seen_also_hides_that_of_others)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    look_at(w, id, "\"bob\"");
+    set_watch_list(w, id, "\"bob\"");
     hint(w, (frame){ 1, "default/bob", OFFLINE, 60000, id, 1, ALL, NULL });
-    assert_non_null(strstr(hears(w, id), "\"last_seen_ms\":60000"));
+    assert_non_null(strstr(read_output(w, id), "\"last_seen_ms\":60000"));
     for (uint64_t hides = 1; hides < 3; hides++) {
         Mesh__Shown shown = MESH__SHOWN__INIT;
         Mesh__Audience audience = MESH__AUDIENCE__INIT;
@@ -336,24 +338,24 @@ EDGE_TEST(hiding_last_seen_also_hides_that_of_others)
         news.sessions = &id;
         news.n_sessions = 1;
         MESH_MSG(msg, STATE_NEWS, state_news, &news);
-        mesh_says(w, ROUTER1, &msg);
+        feed_mesh(w, ROUTER1, &msg);
         edge_turn(w);
-        assert_non_null(strstr(hears(w, id), hides == 1 ? "\"offline\"}" : "\"last_seen_ms\":60000"));
+        assert_non_null(strstr(read_output(w, id), hides == 1 ? "\"offline\"}" : "\"last_seen_ms\":60000"));
     }
 }
 
 #define CLIENTS 1000
-#define LOOKS 30     /* users that each client watches */
-#define PEOPLE 20000 /* total users, so most have one or two watchers */
+#define WATCHED_PER_CLIENT 30 /* users that each client watches */
+#define PEOPLE 20000          /* total users, so most have one or two watchers */
 
-static void look_at_some(world *w, edge_session_id id, mesh_rand *rand)
+static void watch_random_users(world *w, edge_session_id id, mesh_rand *rand)
 {
     mesh_buf users = { 0 };
-    for (unsigned i = 0; i < LOOKS; i++) {
+    for (unsigned i = 0; i < WATCHED_PER_CLIENT; i++) {
         mesh_buf_printf(&users, "%s\"u%06u\"", i > 0 ? "," : "", (unsigned)mesh_rand_below(rand, PEOPLE));
     }
-    says(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[%.*s]}", (int)users.size, (char *)users.data);
-    hears(w, id);
+    send_json(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[%.*s]}", (int)users.size, (char *)users.data);
+    read_output(w, id);
     mesh_buf_fini(&users);
 }
 
@@ -361,7 +363,7 @@ static void look_at_some(world *w, edge_session_id id, mesh_rand *rand)
 static void settle(world *w)
 {
     for (unsigned i = 0; i <= CLIENTS / EDGE_WATCH_PER_TICK; i++) {
-        later(w, EDGE_WATCH_TICK_MS);
+        advance_clock(w, EDGE_WATCH_TICK_MS);
         edge_collect(w);
     }
 }
@@ -387,14 +389,14 @@ EDGE_TEST(watched_user_needs_at_most_64_bytes)
     }
     mesh_rand rand = { 1 };
     const edge_session_id *ids = login_all(w);
-    look_at_some(w, ids[0], &rand); /* exclude one-time allocations */
+    watch_random_users(w, ids[0], &rand); /* exclude one-time allocations */
     settle(w);
     size_t before = heap_bytes();
     for (unsigned i = 1; i < CLIENTS; i++) {
-        look_at_some(w, ids[i], &rand);
+        watch_random_users(w, ids[i], &rand);
     }
     settle(w);
-    double each = (double)(heap_bytes() - before) / ((CLIENTS - 1) * LOOKS);
+    double each = (double)(heap_bytes() - before) / ((CLIENTS - 1) * WATCHED_PER_CLIENT);
     print_message("%.1f bytes per watched user; %llu distinct users\n", each,
                   (unsigned long long)edge_metric(w, "parley_edge_watched"));
     assert_true(each > 16 && each <= 64);
@@ -406,8 +408,8 @@ EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
     world *w = *state;
     const edge_session_id *ids = login_all(w);
     for (unsigned i = 0; i < CLIENTS; i++) {
-        says(w, ids[i], "{\"type\":\"watch\",\"id\":5,\"users\":[\"bob\"]}");
-        assert_string_equal(hears(w, ids[i]), EMPTY);
+        send_json(w, ids[i], "{\"type\":\"watch\",\"id\":5,\"users\":[\"bob\"]}");
+        assert_string_equal(read_output(w, ids[i]), EMPTY);
     }
     settle(w);
     hint(w, (frame){ .number = 1 });
@@ -415,7 +417,7 @@ EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
     hint(w, (frame){ .number = 3 });
     size_t asked = edge_collect(w);
     for (mesh_ms ms = 0; ms < 1000 && asked < CLIENTS; ms += EDGE_WATCH_TICK_MS) {
-        later(w, EDGE_WATCH_TICK_MS);
+        advance_clock(w, EDGE_WATCH_TICK_MS);
         assert_true(edge_collect(w) <= EDGE_WATCH_PER_TICK);
         asked += w->n_sent;
     }
@@ -431,10 +433,10 @@ EDGE_TEST(watch_is_rejected_if_presence_is_off)
     edge_core_up(w->core, ROUTER1, BOOT, w->now, w->out);
     set_ring(w, true, false);
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[\"bob\"]}");
+    send_json(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[\"bob\"]}");
     assert_error(w, id, 5, FAULT_UNKNOWN_TYPE);
     hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL }); /* from a router with presence enabled */
     set_ring(w, false, true);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
 }

@@ -13,7 +13,7 @@ static const attached_as unchanged = { .head = 10, .after = 10 };
 static void refresh_then(world *w, edge_session_id id, const char *frames)
 {
     char *token = edge_jwt_create(world_key, "alice", NULL, NULL, w->now.wall / 1000 - 5, 7200);
-    says(w, id, "{\"type\":\"refresh\",\"id\":9,\"token\":\"%s\"}\n%s", token, frames);
+    send_json(w, id, "{\"type\":\"refresh\",\"id\":9,\"token\":\"%s\"}\n%s", token, frames);
     free(token);
 }
 
@@ -21,12 +21,12 @@ EDGE_TEST(requests_behind_hello_run_in_order_after_welcome)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, HELLO "{\"type\":\"ping\",\"id\":3}\n{\"type\":\"ping\",\"id\":4}");
-    says(w, id, CHATS);
-    assert_string_equal(hears(w, id), "");
+    send_json(w, id, HELLO "{\"type\":\"ping\",\"id\":3}\n{\"type\":\"ping\",\"id\":4}");
+    send_json(w, id, CHATS);
+    assert_string_equal(read_output(w, id), "");
     attached(w, ROUTER1, (attached_as){ .resync = true });
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
-    const char *welcome = strstr(hears(w, id), "\"welcome\"");
+    const char *welcome = strstr(read_output(w, id), "\"welcome\"");
     assert_non_null(welcome);
     assert_non_null(strstr(welcome, "\"pong\",\"id\":3"));
     assert_non_null(strstr(strstr(welcome, "\"pong\",\"id\":3"), "\"pong\",\"id\":4"));
@@ -37,11 +37,11 @@ EDGE_TEST(requests_behind_a_revoked_hello_never_run)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, HELLO CHATS "{\"type\":\"ping\",\"id\":3}");
+    send_json(w, id, HELLO CHATS "{\"type\":\"ping\",\"id\":3}");
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
     assert_error(w, id, 1, FAULT_UNAUTHORIZED);
     assert_int_equal(w->close_code, 4300);
-    quiet(w);
+    assert_mesh_idle(w);
     assert_int_equal(w->core->held_bytes, 0);
 }
 
@@ -51,10 +51,10 @@ EDGE_TEST(refresh_is_answered_after_the_store_accepts_the_token)
     edge_session_id id = login(w);
     refresh_then(w, id, CHATS);
     edge_turn(w);
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
     attached(w, ROUTER1, unchanged);
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":9}\n");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":9}\n");
 }
 
 EDGE_TEST(requests_behind_a_revoked_refresh_never_run)
@@ -66,20 +66,20 @@ EDGE_TEST(requests_behind_a_revoked_refresh_never_run)
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
     assert_error(w, id, 0, FAULT_UNAUTHORIZED);
     assert_int_equal(w->close_code, 4300);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 EDGE_TEST(a_held_refresh_holds_the_requests_behind_it)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, HELLO);
+    send_json(w, id, HELLO);
     refresh_then(w, id, CHATS);
     attached(w, ROUTER1, (attached_as){ .resync = true });
     edge_turn(w);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
-    quiet(w);
-    hears(w, id);
+    assert_mesh_idle(w);
+    read_output(w, id);
     assert_int_equal(w->close_code, 4300);
 }
 
@@ -92,10 +92,10 @@ EDGE_TEST(a_repeated_attach_does_not_verify_a_new_token)
     edge_turn(w);
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     refresh_then(w, id, CHATS);
-    later(w, EDGE_ATTACH_MS);
+    advance_clock(w, EDGE_ATTACH_MS);
     attached(w, ROUTER1, unchanged);
-    quiet(w);
-    assert_string_equal(hears(w, id), "");
+    assert_mesh_idle(w);
+    assert_string_equal(read_output(w, id), "");
     edge_turn(w);
     attached(w, ROUTER1, unchanged);
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
@@ -109,10 +109,10 @@ EDGE_TEST(a_revocation_holds_requests_until_the_token_is_checked_again)
     revoked.session = id;
     revoked.code = FAULT_BUSY;
     MESH_MSG(msg, REPLACED, replaced, &revoked);
-    mesh_says(w, ROUTER1, &msg);
-    says(w, id, CHATS);
-    quiet(w);
-    later(w, 1000);
+    feed_mesh(w, ROUTER1, &msg);
+    send_json(w, id, CHATS);
+    assert_mesh_idle(w);
+    advance_clock(w, 1000);
     attached(w, ROUTER1, unchanged);
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
@@ -130,10 +130,10 @@ EDGE_TEST(held_requests_time_out_but_acks_are_kept)
     world *w = *state;
     edge_session_id id = login(w);
     live(w, ROUTER1, &id, 1, 11, "hi");
-    hears(w, id);
+    read_output(w, id);
     refresh_then(w, id, CHATS "{\"type\":\"ack\",\"inbox_seq\":11}");
-    later(w, w->core->ttl_ms + 1000);
-    const char *errors = hears(w, id);
+    advance_clock(w, w->core->ttl_ms + 1000);
+    const char *errors = read_output(w, id);
     assert_non_null(strstr(errors, "\"error\",\"id\":9"));
     assert_non_null(strstr(errors, "\"error\",\"id\":2"));
     assert_non_null(strstr(errors, "\"unavailable\""));
@@ -147,12 +147,12 @@ EDGE_TEST(the_number_of_held_requests_is_limited)
     world *w = *state;
     w->core->burst = 2 * EDGE_AUTH_GATE_REQUESTS_MAX;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, HELLO);
+    send_json(w, id, HELLO);
     for (int i = 0; i < EDGE_AUTH_GATE_REQUESTS_MAX; i++) {
-        says(w, id, "{\"type\":\"ping\"}");
+        send_json(w, id, "{\"type\":\"ping\"}");
     }
-    assert_string_equal(hears(w, id), "");
-    says(w, id, CHATS);
+    assert_string_equal(read_output(w, id), "");
+    send_json(w, id, CHATS);
     assert_error(w, id, 2, FAULT_BUSY);
 }
 
@@ -160,13 +160,13 @@ EDGE_TEST(the_size_of_held_requests_is_limited)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    says(w, id, HELLO);
+    send_json(w, id, HELLO);
     const size_t size = EDGE_AUTH_GATE_BYTES_MAX / 4;
     uint8_t *frame = mesh_alloc(size);
     memset(frame, ' ', size);
     memcpy(frame, CHATS, sizeof CHATS - 2);
     for (int i = 0; i < 4; i++) {
-        assert_string_equal(hears(w, id), "");
+        assert_string_equal(read_output(w, id), "");
         edge_core_input(w->core, id, (mesh_slice){ frame, size }, w->now, w->out);
     }
     assert_error(w, id, 2, FAULT_BUSY);
