@@ -98,6 +98,8 @@ TEST(control_messages_overtake_queued_frames)
     deliver.entry = &entry;
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     const mesh_link_list *waiting = &edge.link->peers[ROUTER1].out;
+    /* Tick with a fixed time. Otherwise a slow run would queue a ping, which is also a control message. */
+    const mesh_time now = now_of(&edge);
     for (int still = 0; still < 10;) { /* until zmq and tcp are full */
         const void *first = waiting->first;
         if (waiting->bytes < 1000000) {
@@ -106,7 +108,7 @@ TEST(control_messages_overtake_queued_frames)
             deliver.item++;
         } else {
             poll(NULL, 0, 10);
-            link_turn(&edge);
+            mesh_link_tick(edge.link, now);
         }
         still = first != NULL && waiting->first == first && waiting->bytes >= 1000000 ? still + 1 : 0;
     }
