@@ -1,4 +1,4 @@
-// Getting in: by a link that is good once, by signing up and logging in; and what one can do with an account.
+// One-time login links, sign-up, password login and account management.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { findings } from './axe.mjs';
 import { base, browser, data, parley, pick, until } from './lib.mjs';
 
-process.env.PARLEY_CLUSTER_ACCOUNTS = 'on'; // of the server that lib.mjs starts
+process.env.PARLEY_CLUSTER_ACCOUNTS = 'on'; // configures the server that lib.mjs starts
 
 const dir = 'build/screens';
 mkdirSync(dir, { recursive: true });
@@ -19,36 +19,39 @@ const link = (user, name) =>
   `${base}/#code=${execFileSync(parley, ['token', user, '--name', name, '--once', '--data', data], { encoding: 'utf8' }).trim()}`;
 const problem = (page, text) => page.locator('#login-error', { hasText: text }).waitFor();
 
-test('a link lets in once', async () => {
+test('a login link works only once', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   const address = link('ann', 'Ann');
   await page.goto(address);
   await online(page, 'Ann');
-  assert.equal(page.url(), `${base}/`, 'the code does not stay in the address');
-  await page.goto(address); // once more, by the same person
+  assert.equal(page.url(), `${base}/`, 'the code is removed from the URL');
+  await page.goto(address); // the same user reopens the link
   await online(page, 'Ann');
 
   const stranger = await browser.newContext();
   const theirs = await stranger.newPage();
   await theirs.goto(address);
-  await problem(theirs, 'This link was used already.');
+  await problem(theirs, 'This login link has already been used.');
   await theirs.goto(link('bob', 'Bob'));
   await online(theirs, 'Bob');
 
   const asked = [];
-  page.once('dialog', (dialog) => (asked.push(dialog.message()), dialog.dismiss()));
+  page.once('dialog', (dialog) => {
+    asked.push(dialog.message());
+    return dialog.dismiss();
+  });
   const other = link('cat', 'Cat');
   await page.goto(other);
   await online(page, 'Ann');
-  assert.deepEqual(asked, ['You are logged in as ann. Log out, and log in as cat?']);
+  assert.deepEqual(asked, ['You’re logged in as ann. Log out and switch to cat?']);
   page.once('dialog', (dialog) => dialog.accept());
-  await page.goto(other); // it was not used
+  await page.goto(other); // dismissing the prompt did not use up the link
   await online(page, 'Cat');
   for (const one of [context, stranger]) await one.close();
 });
 
-test('sign up, log out, log in, a new password, and the end', async () => {
+test('sign-up, login, password change, logout and account deletion', async () => {
   for (const colorScheme of ['light', 'dark']) {
     const user = `dora-${colorScheme}`;
     const context = await browser.newContext({
@@ -59,13 +62,13 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     const page = await context.newPage();
     await page.goto(base);
     await page.locator('#user').waitFor();
-    assert.deepEqual(await findings(page), [], 'the form');
+    assert.deepEqual(await findings(page), [], 'the login form');
     await page.screenshot({ path: `${dir}/door-${colorScheme}.png` });
     assert.equal(await page.getAttribute('#password', 'autocomplete'), 'current-password');
     await page.fill('#user', user);
     await page.fill('#password', 'correct horse');
     await page.press('#password', 'Enter');
-    await problem(page, 'The name or the password is wrong.');
+    await problem(page, 'Incorrect username or password.');
 
     await page.click('#other-way');
     assert.equal(await page.getAttribute('#password', 'autocomplete'), 'new-password');
@@ -75,8 +78,8 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await problem(page, 'at least 8 characters');
     await page.fill('#user', 'Dora Lee');
     await page.press('#user', 'Enter');
-    await problem(page, 'A user name has only');
-    assert.deepEqual(await findings(page), [], 'signing up');
+    await problem(page, 'Usernames can only contain');
+    assert.deepEqual(await findings(page), [], 'the sign-up form');
     await page.screenshot({ path: `${dir}/door-new-${colorScheme}.png` });
     await page.fill('#user', user);
     await page.fill('#password', 'correct horse');
@@ -87,12 +90,12 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await tab.goto(base);
     await online(tab, 'Dora');
     await page.click('#my-menu');
-    await pick(page, 'Your account…', 'Change the password…');
+    await pick(page, 'Account…', 'Change password…');
     await page.fill('#old-password', 'wrong horse');
     await page.fill('#new-password', 'battery staple');
     await page.press('#new-password', 'Enter');
-    await page.locator('#popup .problem', { hasText: 'The password is wrong.' }).waitFor();
-    assert.deepEqual(await findings(page), [], 'a new password');
+    await page.locator('#popup .problem', { hasText: 'Incorrect password.' }).waitFor();
+    assert.deepEqual(await findings(page), [], 'the password prompt');
     await page.screenshot({ path: `${dir}/door-password-${colorScheme}.png` });
     await page.fill('#old-password', 'correct horse');
     const loaded = page.waitForEvent('load');
@@ -108,27 +111,27 @@ test('sign up, log out, log in, a new password, and the end', async () => {
     await second.press('#password', 'Enter');
     await online(second, 'Dora');
     await page.click('#my-menu');
-    await pick(page, 'Your account…', 'Log out on all devices');
+    await pick(page, 'Account…', 'Log out of all devices');
     await page.locator('#login').waitFor();
-    await problem(second, 'The server ended this session');
-    assert.equal(await second.inputValue('#user'), user, 'only the password is missing');
+    await problem(second, 'You’ve been logged out');
+    assert.equal(await second.inputValue('#user'), user, 'the username is prefilled');
     await second.fill('#password', 'battery staple');
     await second.press('#password', 'Enter');
     await online(second, 'Dora');
     await second.click('#my-menu');
-    await pick(second, 'Your account…', 'Delete the account…');
+    await pick(second, 'Account…', 'Delete account…');
     await second.fill('#old-password', 'battery staple');
     await second.press('#old-password', 'Enter');
-    await problem(second, 'Your account is deleted.');
+    await problem(second, 'Your account has been deleted.');
     await second.fill('#user', user);
     await second.fill('#password', 'battery staple');
     await second.press('#password', 'Enter');
-    await problem(second, 'is wrong');
+    await problem(second, 'Incorrect username or password.');
     for (const one of [context, phone]) await one.close();
   }
 });
 
-test('while the server has no time, it is asked again', async () => {
+test('sign-up is retried while the server is busy', async () => {
   const context = await browser.newContext();
   const page = await context.newPage();
   let n = 0;
@@ -146,8 +149,8 @@ test('while the server has no time, it is asked again', async () => {
   await page.fill('#user', 'eve');
   await page.fill('#password', 'correct horse');
   await page.press('#password', 'Enter');
-  await problem(page, 'Many people log in now. It goes on by itself in 2 s');
+  await problem(page, 'The server is busy. Retrying in 2 s');
   await online(page, 'eve');
-  await until('it was asked twice', () => n === 2);
+  await until('the request was sent twice', () => n === 2);
   await context.close();
 });

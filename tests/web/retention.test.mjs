@@ -1,30 +1,30 @@
-// How long the messages of a chat are kept: who may set it does so on the page, and the others see it.
+// The message retention setting of a chat: who can change it, and how the other members see it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chooseForChat, login, openChat, pick, startChat } from './lib.mjs';
 
-test('the owner of a group sets how long messages are kept, and in a direct chat both do', async () => {
+test('the retention period is set by the owner in a group, and by either user in a direct chat', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('bob', 'Bob')]);
   const [ann, bob] = people.map(({ page }) => page);
   await startChat(ann, 'bob cat');
   await ann.click('#about-group');
-  await ann.locator('#panel', { hasText: 'A shorter time counts after three days.' }).waitFor();
-  await ann.locator('#keep', { hasText: 'As long as the server keeps them' }).click();
-  await pick(ann, 'For 30 days');
-  await ann.locator('#keep', { hasText: 'For 30 days' }).waitFor();
+  await ann.locator('#panel', { hasText: 'A shorter period takes effect after 3 days.' }).waitFor();
+  await ann.locator('#keep', { hasText: 'Server default' }).click();
+  await pick(ann, 'Keep for 30 days');
+  await ann.locator('#keep', { hasText: 'Keep for 30 days' }).waitFor();
   await ann.locator('.event', { hasText: 'messages are kept for 30 days' }).waitFor();
   await openChat(bob, 'Ann, bob, cat');
   await bob.click('#about-group');
-  await bob.locator('#panel', { hasText: 'For 30 days' }).waitFor();
-  assert.equal(await bob.locator('#keep').count(), 0, 'only the owner');
+  await bob.locator('#panel', { hasText: 'Keep for 30 days' }).waitFor();
+  assert.equal(await bob.locator('#keep').count(), 0, 'only the owner can change it');
   await ann.click('#keep');
-  await pick(ann, 'As long as the server keeps them');
-  await ann.locator('#keep', { hasText: 'As long as the server keeps them' }).waitFor();
-  await bob.locator('#panel', { hasText: 'As long as the server keeps them' }).waitFor();
+  await pick(ann, 'Server default');
+  await ann.locator('#keep', { hasText: 'Server default' }).waitFor();
+  await bob.locator('#panel', { hasText: 'Server default' }).waitFor();
 
   await startChat(bob, 'ann');
-  await chooseForChat(bob, 'How long messages are kept…');
-  await pick(bob, 'For 7 days');
+  await chooseForChat(bob, 'Message history…');
+  await pick(bob, 'Keep for 7 days');
   await bob.locator('.event', { hasText: 'messages are kept for 7 days' }).waitFor();
   assert.deepEqual(
     people.flatMap((one) => one.page.problems),

@@ -1,36 +1,46 @@
-// The form of those who are not logged in: a name and a password where the server has accounts, and a token everywhere.
-import { hasAccounts, request } from './accounts.js';
+// The login and sign-up form. It accepts a token, and also a username and password if the server has accounts enabled.
+import { fetchLoginOptions, request } from './accounts.js';
 import { html, nothing, render } from './lit.js';
 import { userOf } from './login.js';
 import { $ } from './text.js';
 import { t } from './texts.js';
 
 /** @typedef {import('./login.js').Login} Login */
-/** @typedef {import('./accounts.js').Refusal} Refusal */
+/** @typedef {import('./accounts.js').ApiError} Refusal */
 
-export const ID = /^[A-Za-z0-9_.:-]{1,64}$/;
+export const USER_ID = /^[A-Za-z0-9_.:-]{1,64}$/;
 export const PASSWORD_MIN = 8;
 
 let problem = '';
 let isBusy = false;
-let isNew = false; // somebody signs up
+let isNew = false; // the form is in sign-up mode
 let accounts = false;
-let signUp = false; // one can make an account
+let signUp = false; // the server allows sign-up
 let start = (/** @type {Login} */ _) => {};
 
 /** @param {{problem?: string, isBusy?: boolean, isNew?: boolean}} change */
 function set(change) {
-  ({ problem, isBusy, isNew } = { problem, isBusy, isNew, ...change });
+  problem = change.problem ?? problem;
+  isBusy = change.isBusy ?? isBusy;
+  isNew = change.isNew ?? isNew;
   draw();
 }
 
-/** @param {number} seconds @param {Refusal} why */
-const waits = (seconds, { name }) =>
+/**
+ * @param {number} seconds
+ * @param {Refusal} why
+ */
+const showRetry = (seconds, { name }) =>
   set({ problem: name === 'rate_limited' ? t.waitsName(seconds) : t.waitsMany(seconds) });
 
-/** @param {string} user @param {string} password @returns {string} '' if they can be right */
-function wrong(user, password) {
-  if (!ID.test(user)) return t.wrongUser;
+/**
+ * Validates the format of the credentials.
+ * @param {string} user
+ * @param {string} password
+ * @returns {string} An error message, or '' if they are well-formed.
+ */
+function validate(user, password) {
+  if (!USER_ID.test(user)) return t.wrongUser;
   return new TextEncoder().encode(password).length < PASSWORD_MIN ? t.shortPassword(PASSWORD_MIN) : '';
 }
 
@@ -41,11 +51,15 @@ async function submitPassword(e) {
   const user = $('user').value.trim();
   const password = $('password').value;
   const name = $('name')?.value.trim() || undefined;
-  set({ problem: wrong(user, password) });
-  if (problem) return $(ID.test(user) ? 'password' : 'user').focus();
+  set({ problem: validate(user, password) });
+  if (problem) return $(USER_ID.test(user) ? 'password' : 'user').focus();
   set({ isBusy: true });
   try {
-    const account = await request(isNew ? 'account.create' : 'account.login', { user, password, name }, { waits });
+    const account = await request(
+      isNew ? 'account.create' : 'account.login',
+      { user, password, name },
+      { waits: showRetry },
+    );
     start({ user: account.user, token: account.token, hasPassword: true });
   } catch (error) {
     const { name: kind, message } = /** @type {Refusal} */ (error);
@@ -63,15 +77,16 @@ function submitToken(e) {
   else set({ problem: t.notToken });
 }
 
-// ---- how it looks ----
+// ---- view ----
 
 const tokenField = () => html`<label for="token">${t.yourToken}</label>
   <textarea id="token" name="token" rows="4" required spellcheck="false" autocomplete="off" autocapitalize="none"
-    placeholder=${t.pasteToken} @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && submitToken(e)}></textarea>`; // a token has one line
+    // Enter submits, because a token is a single line
+    placeholder=${t.pasteToken} @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && submitToken(e)}></textarea>`;
 
-const said = () => html`<p id="login-error" class="problem" role="alert">${problem}</p>`;
+const errorText = () => html`<p id="login-error" class="problem" role="alert">${problem}</p>`;
 
-// A password manager knows by `autocomplete` what to fill in, and what to keep.
+// The `autocomplete` attributes tell password managers what to fill in and what to save.
 const passwordForm = () => html`<form id="login-form" novalidate @submit=${submitPassword}>
     <h1>parley</h1>
     <label for="user">${t.userName}</label>
@@ -79,14 +94,14 @@ const passwordForm = () => html`<form id="login-form" novalidate @submit=${submi
     ${isNew ? html`<label for="name">${t.othersCall}</label><input id="name" name="name" autocomplete="name" maxlength="64">` : nothing}
     <label for="password">${t.password}</label>
     <input id="password" name="password" type="password" autocomplete=${isNew ? 'new-password' : 'current-password'} maxlength="1024" aria-describedby="login-error">
-    ${said()}
+    ${errorText()}
     <button type="submit" aria-disabled=${isBusy}>${isNew ? t.signUp : t.logIn}</button>
     ${signUp ? html`<button id="other-way" class="plain" type="button" @click=${() => set({ isNew: !isNew, problem: '' })}>${isNew ? t.haveAccount : t.createAccount}</button>` : nothing}
   </form>
   <details><summary>${t.withToken}</summary><form id="token-form" @submit=${submitToken}>${tokenField()}<button type="submit">${t.logIn}</button></form></details>`;
 
 const tokenForm = () =>
-  html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${said()}<button type="submit">${t.logIn}</button></form>`;
+  html`<form id="login-form" @submit=${submitToken}><h1>parley</h1>${tokenField()}${errorText()}<button type="submit">${t.logIn}</button></form>`;
 
 function draw() {
   document.title = 'parley';
@@ -94,16 +109,20 @@ function draw() {
   render(html`<div>${accounts ? passwordForm() : tokenForm()}</div>`, $('login'));
   $('login').hidden = false;
 }
-/** Somebody is logged in. */
+/** Hides the form after login. */
 export function hideForm() {
-  render(said(), $('login'));
+  render(errorText(), $('login'));
   $('login').hidden = true;
 }
 
-/** user: who was here. @param {(login: Login) => void} then @param {{problem?: string, user?: string}} [options] */
+/**
+ * Shows the form.
+ * @param {(login: Login) => void} then Called after a successful login.
+ * @param {{problem?: string, user?: string}} [options] `user` prefills the username.
+ */
 export async function showForm(then, options = {}) {
   start = then;
-  ({ accounts, signUp } = await hasAccounts());
+  ({ accounts, signUp } = await fetchLoginOptions());
   set({ problem: options.problem ?? '', isBusy: false, isNew: false });
   if (accounts && options.user) $('user').value = options.user;
   $(!accounts ? 'token' : options.user ? 'password' : 'user').focus();

@@ -1,16 +1,16 @@
-// The list of chats: pinned ones first, then the newest; archived ones behind a button.
+// The chat list: pinned chats first, then by latest activity. Archived chats are in a separate view.
 import { guard, html, nothing, repeat } from './lit.js';
 import { model } from './model.js';
 import { openChat } from './open.js';
-import { avatarOf, saidBy } from './text.js';
+import { avatarOf, withSender } from './text.js';
 import { t } from './texts.js';
-import { callOf, describe, when } from './format.js';
+import { senderLabel, describe, formatTimestamp } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 let showsArchived = false;
-let focused = ''; // the chat that has the focus
-let stop = ''; // the one to which Tab leads, and past the others: this, the open one, or the first
+let focused = ''; // the chat that has keyboard focus
+let stop = ''; // the list's only tab stop: the focused chat, else the open one, else the first
 const isMuted = (/** @type {Chat} */ chat) => chat.mutedUntilMs > Date.now();
 
 /** @param {Chat} chat */
@@ -20,13 +20,13 @@ function preview(chat) {
   const draft = chat.id === openId ? '' : model.drafts.get(chat).text;
   if (draft) return html`<em>${t.draft}</em> ${draft}`;
   const waits = client.pending.findLast(({ type, fields }) => type === 'send' && fields.chat === chat.id);
-  if (waits) return saidBy(t.You, waits.fields.body ?? t.aForwarded);
+  if (waits) return withSender(t.You, waits.fields.body ?? t.aForwarded);
   if (!chat.last) return chat.unavailable ? t.notAvailable : '';
   const { kind, sender } = chat.last;
   const words = describe(chat.last, names, me);
   return kind !== 'text' || (chat.kind === 'direct' && sender !== me)
     ? words
-    : saidBy(callOf(names, me, sender), words);
+    : withSender(senderLabel(names, me, sender), words);
 }
 
 /** @param {Chat} chat */
@@ -38,26 +38,34 @@ function badge(chat) {
   return html`<span class="badge ${isMuted(chat) ? 'muted' : ''}" role="img" aria-label=${words}>${text}</span>`;
 }
 
-/** @param {string} name @param {string} words */
+/**
+ * @param {string} name
+ * @param {string} words
+ */
 const sign = (name, words) => html`<span class="sign ${name}" role="img" aria-label=${words}></span>`;
 
-/** @param {Chat} chat @param {boolean} isStop */
+/**
+ * @param {Chat} chat
+ * @param {boolean} isStop
+ */
 function row(chat, isStop) {
   const isOpen = chat.id === model.openId;
   const name = model.titleOf(chat);
-  const state = model.personNow(chat.peer)?.state;
+  const state = model.presenceOf(chat.peer)?.state;
   return html`<li class=${isOpen ? 'open' : ''}><button type="button" data-chat=${chat.id} tabindex=${isStop ? 0 : -1} aria-current=${isOpen ? 'true' : nothing} @click=${() => openChat(chat.id)}>
     ${avatarOf(chat, state)}
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(chat)}</div></div>
-    <div class="side"><time>${chat.last?.tsMs ? when(chat.last.tsMs) : ''}</time><div class="signs">
+    <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
       ${isMuted(chat) ? sign('muted', t.muted) : nothing}${chat.pinned ? sign('pin', t.pinned) : nothing}
       ${chat.mentions && (chat.unread === 0 || model.unread.of(chat) > 0) ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${badge(chat)}
     </div></div></button></li>`;
 }
 
-// All that the look of a row depends on. With many chats, most rows are as they were.
-/** @param {Chat} chat */
-function lookOf(chat) {
+/**
+ * Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
+ * @param {Chat} chat
+ */
+function rowDeps(chat) {
   const { names, client, openId, drafts, unread } = model;
   const waits = client.pending.findLast(({ fields }) => fields.chat === chat.id);
   return [
@@ -65,7 +73,7 @@ function lookOf(chat) {
     unread.of(chat),
     model.titleOf(chat),
     names.version,
-    model.personNow(chat.peer),
+    model.presenceOf(chat.peer),
     openId === chat.id,
     drafts.get(chat).text,
     waits,
@@ -84,24 +92,28 @@ const isListed = (chat) =>
   model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
 /**
- * Pinned ones first, then the newest. Where something waits for the connection is the newest now. @param {Chat[]} chats as the client
- * has them: there a chat loses its place when its last message is deleted.
+ * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. The client's
+ * own order is not used, because it moves a chat down when its last message is deleted.
+ * @param {Chat[]} chats
  */
 function inOrder(chats) {
   const waiting = new Set(
     model.client.pending.filter(({ type, error }) => type === 'send' && !error).map(({ fields }) => fields.chat),
   );
-  const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable); // without anything: it begins just now
+  // A chat without messages was just created.
+  const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
   const timeOf = (/** @type {Chat} */ chat) => (isNewest(chat) ? Number.MAX_VALUE : (chat.last?.tsMs ?? 0));
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
 }
 
 const idOf = (/** @type {Chat} */ { id }) => id;
 const look = (/** @type {Chat} */ chat) =>
-  guard([chat.id === stop, ...lookOf(chat)], () => row(chat, chat.id === stop));
+  guard([chat.id === stop, ...rowDeps(chat)], () => row(chat, chat.id === stop));
 
-// Up, Down, Home and End go from one chat to another.
-/** @param {KeyboardEvent} e */
+/**
+ * Moves the focus between chats with Up, Down, Home and End.
+ * @param {KeyboardEvent} e
+ */
 function moved(e) {
   const rows = [.../** @type {HTMLElement} */ (e.currentTarget).querySelectorAll('button')];
   const now = rows.indexOf(/** @type {HTMLButtonElement} */ (document.activeElement));
@@ -121,7 +133,7 @@ const toggle = () => {
 };
 const NONE = html`<p class="no-chats"><b>${t.noChats}</b><br>${t.noChatsHow}</p>`;
 
-export function list() {
+export function chatList() {
   const chats = inOrder(model.client.chats.filter(isListed));
   const archived = chats.filter((chat) => chat.archived);
   if (archived.length === 0) showsArchived = false;

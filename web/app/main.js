@@ -1,46 +1,49 @@
-// The web page begins here: somebody logs in, and the page is drawn whenever something has changed. model.js has what it knows, the
-// client in web/client/ the rest.
-import { loadPictures } from './attachments.js';
-import { fitText, startDrafts } from './composer.js';
+// Entry point of the web app: logs the user in and re-renders on every change. UI state is in model.js; chat data is in
+// the client (web/client/).
+import { observeImages } from './attachments.js';
+import { resizeTextarea, startDrafts } from './composer.js';
 import { startConnection } from './connection.js';
-import { conversation, drawAround } from './conversation.js';
+import { conversation, renderKeepingScroll } from './conversation.js';
 import { startFiles } from './files.js';
 import { hideForm, showForm } from './form.js';
 import { html, render } from './lit.js';
-import { list } from './list.js';
-import { begin, findLogin, logIn } from './login.js';
+import { chatList } from './list.js';
+import { reloadAs, findLogin, logIn } from './login.js';
 import { startMenus } from './menus.js';
 import { model } from './model.js';
-import { myself } from './profile_menu.js';
+import { profileHeader } from './profile_menu.js';
 import { startNotifications } from './notify.js';
-import { startOpening } from './open.js';
+import { startNavigation } from './open.js';
 import { panel } from './panel.js';
 import { startPopup } from './popup.js';
 import { startPresence } from './presence.js';
-import { starter } from './new_chat.js';
-import { $, noticed } from './text.js';
+import { newChatForm } from './new_chat.js';
+import { $, toastText } from './text.js';
 import { direction, language, t } from './texts.js';
 
-const IDLE_MS = 5 * 60000; // a page that nobody has touched for so long is not used
+const IDLE_MS = 5 * 60000; // the user counts as idle after this long without input
 
-// ---- drawing ----
+// ---- rendering ----
 
 const page =
   () => html`<div id="app" class="app ${model.chat || model.nobody ? 'in-chat' : ''} ${model.panel ? 'in-panel' : ''}"><header class="said"><h1>parley</h1></header>
-  <nav class="sidebar" aria-label=${t.chats}>${myself()}${starter()}${list()}</nav>${conversation()}${panel()}
-  <p id="notice" class="notice" role="status">${noticed}</p></div>`;
+  <nav class="sidebar" aria-label=${t.chats}>${profileHeader()}${newChatForm()}${chatList()}</nav>${conversation()}${panel()}
+  <p id="notice" class="notice" role="status">${toastText}</p></div>`;
 
 function draw() {
   const text = $('text')?.value;
-  drawAround(() => render(page(), $('root')));
-  loadPictures();
-  if ($('text') && $('text').value !== text) fitText();
+  renderKeepingScroll(() => render(page(), $('root')));
+  observeImages();
+  if ($('text') && $('text').value !== text) resizeTextarea();
 }
 
-// ---- is somebody here? ----
+// ---- user activity ----
 
-// If not, nothing is read, they are shown as away after a while, and their phone rings.
-/** @param {boolean} now */
+/**
+ * While the user is inactive, no read receipts are sent, push notifications are delivered, and after a delay their
+ * presence changes to away.
+ * @param {boolean} now
+ */
 function setActive(now) {
   if (model.isActive !== now) model.client.setActivity(now ? 'active' : 'away');
   model.isActive = now;
@@ -64,7 +67,7 @@ function followUse() {
   });
 }
 
-// Where the keyboard of a phone covers the page, the page ends above it.
+// Shrinks the layout to the area that the on-screen keyboard leaves visible.
 function followKeyboard() {
   const view = window.visualViewport;
   view?.addEventListener('resize', () => {
@@ -74,7 +77,7 @@ function followKeyboard() {
   });
 }
 
-// ---- the beginning ----
+// ---- startup ----
 
 let isOver = false;
 /** @param {string} problem */
@@ -82,17 +85,17 @@ function ended(problem) {
   isOver = true;
   $('popup').close();
   $('viewer').close();
-  showForm(begin, { problem, user: model.me });
+  showForm(reloadAs, { problem, user: model.me });
 }
 
 /** @param {import('./login.js').Login} login */
 async function start(login) {
   hideForm();
   const client = logIn(login, ended);
-  model.follow(client);
+  model.bindClient(client);
   model.onChange(() => isOver || draw());
   startConnection();
-  startOpening();
+  startNavigation();
   startPopup();
   startMenus();
   startPresence();
@@ -101,14 +104,14 @@ async function start(login) {
   startDrafts();
   followUse();
   followKeyboard();
-  addEventListener('resize', fitText);
-  $('viewer').addEventListener('close', () => model.changed()); // the chat is in view again
+  addEventListener('resize', resizeTextarea);
+  $('viewer').addEventListener('close', () => model.changed()); // the chat is visible again
   await client.connect();
   model.changed();
   client
     .live()
     .then(() => navigator.serviceWorker?.register('worker.js'))
-    .catch(() => {}); // only on https and localhost
+    .catch(() => {}); // service workers need HTTPS or localhost
 }
 
 Object.assign(document.documentElement, { lang: language, dir: direction });

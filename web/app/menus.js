@@ -1,44 +1,55 @@
-// The menus of a message and of a chat: what can be done with them. A button opens them, on phones also a long press.
+// Context menus for messages and chats. They open from a button or, on touch screens, by a long press.
 import { edit, reply } from './composer.js';
 import { openSearch } from './search.js';
-import { mayKeep, openKeep } from './retention.js';
+import { canSetRetention, openRetentionMenu } from './retention.js';
 import { model } from './model.js';
 import { openChat } from './open.js';
 import { peopleItems } from './people.js';
-import { openList, openMenu, openQuestion } from './popup.js';
-import { isChief, may } from './roles.js';
-import { $, complain, notice, saidBy } from './text.js';
+import { openList, openMenu, openPrompt } from './popup.js';
+import { isAdminOrOwner, isPermitted } from './roles.js';
+import { $, showError, showToast, withSender } from './text.js';
 import { t } from './texts.js';
-import { callOf, describe, problemWords } from './format.js';
+import { senderLabel, describe, errorMessage } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
 const HOUR_MS = 3600000;
-const FOR_EVER_MS = 8.64e15; // the last moment that a Date can be
+const FOR_EVER_MS = 8.64e15; // the largest valid Date
 const REASON_MAX = 500;
 const PRESS_MS = 500;
-const PRESS_PX = 10; // a finger that moves farther scrolls
+const PRESS_PX = 10; // moving farther than this is a scroll, not a long press
 
-// ---- a message ----
+// ---- message menu ----
 
-/** Of what the server refuses, sayRefused() tells. @param {any} error */
-const complainHere = (error) => error.code || complain(error);
-/** @param {Message} message @param {string} reaction */
+/**
+ * Shows client-side errors only. Server errors have a code, and showRejection() shows them.
+ * @param {{code?: number}} error
+ */
+const showClientError = (error) => error.code || showError(error);
+/**
+ * @param {Message} message
+ * @param {string} reaction
+ */
 const hasReacted = ({ reactions = [] }, reaction) => reactions.some((one) => one.reaction === reaction && one.mine);
-/** @param {Message} message @param {string} reaction */
+/**
+ * @param {Message} message
+ * @param {string} reaction
+ */
 export const react = (message, reaction) =>
-  model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(complainHere);
+  model.client.react(message.chat, message.seq, reaction, !hasReacted(message, reaction)).catch(showClientError);
 
 async function copy(text = '') {
   try {
     await navigator.clipboard.writeText(text);
   } catch {
-    if (!copySelected(text)) notice(t.needsHttps);
+    if (!copySelected(text)) showToast(t.needsHttps);
   }
 }
-// Browsers give pages the clipboard only on https and localhost. What is selected can be copied everywhere.
-/** @param {string} text */
+/**
+ * Copies text through a hidden selection. This is the fallback for plain HTTP, where the Clipboard API is unavailable.
+ * @param {string} text
+ */
 function copySelected(text) {
   const focused = /** @type {HTMLElement | null} */ (document.activeElement);
   const box = Object.assign(document.createElement('textarea'), { value: text, readOnly: true, className: 'said' });
@@ -50,12 +61,15 @@ function copySelected(text) {
   return isDone;
 }
 
-/** @param {Message} message @param {Element} at */
+/**
+ * @param {Message} message
+ * @param {Element} at
+ */
 function forward({ chat, seq }, at) {
   const { client } = model;
   const send = (/** @type {Chat} */ { id }) => {
-    openChat(id); // now: when the server has it, somebody may be writing elsewhere
-    client.send({ chat: id, forward: { chat, seq } }).catch(complain);
+    openChat(id); // open it now; by the time the server responds, the user may be typing elsewhere
+    client.send({ chat: id, forward: { chat, seq } }).catch(showError);
   };
   openMenu(
     { at, title: t.forwardTo },
@@ -63,29 +77,39 @@ function forward({ chat, seq }, at) {
   );
 }
 
-/** @param {Chat} chat @param {Message} message @param {Element} at */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ * @param {Element} at
+ */
 function remove(chat, { seq, sender }, at) {
   const run =
     (forMe = false) =>
     () =>
-      model.client.remove(chat.id, seq, { forMe }).catch(complainHere);
+      model.client.remove(chat.id, seq, { forMe }).catch(showClientError);
   openMenu({ at, title: t.deleteThis }, [
     { label: t.deleteForMe, run: run(true), isDanger: true },
-    (sender === model.me || isChief(chat)) && { label: t.deleteForAll, run: run(), isDanger: true },
+    (sender === model.me || isAdminOrOwner(chat)) && { label: t.deleteForAll, run: run(), isDanger: true },
   ]);
 }
 
-/** @param {Message} message @param {Element} at */
+/**
+ * @param {Message} message
+ * @param {Element} at
+ */
 function report({ chat, seq }, at) {
   const send = (/** @type {string} */ reason) =>
-    model.client.report(chat, seq, reason).then(() => notice(t.reported), complain);
-  openQuestion({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX }, send);
+    model.client.report(chat, seq, reason).then(() => showToast(t.reported), showError);
+  openPrompt({ at, title: t.reportTo }, { label: t.whatIsWrong, action: t.reportNow, max: REASON_MAX }, send);
 }
 
-/** @param {Message} message @param {Element} at */
+/**
+ * @param {Message} message
+ * @param {Element} at
+ */
 async function showReaders({ chat, seq }, at) {
   const { users = [], hasMore } = await model.client.who(chat, seq);
-  users.forEach(({ user, name }) => model.names.learn(user, name));
+  for (const { user, name } of users) model.names.learn(user, name);
   const lines = users.map(
     ({ user, delivered, read }) =>
       `${model.names.of(user)}: ${t.marks[read ? 'read' : delivered ? 'delivered' : 'sent']}`,
@@ -97,17 +121,25 @@ async function showReaders({ chat, seq }, at) {
 const hasThread = ({ thread, replies, seq }) =>
   Boolean(thread || replies) || model.timeline.lines.some((one) => one.thread === seq);
 
-// The message at the beginning, and all replies to it and to each other.
-/** @param {Message} message @param {Element} at */
+/**
+ * Shows a thread: its root message and all direct and indirect replies.
+ * @param {Message} message
+ * @param {Element} at
+ */
 async function showThread({ chat, seq, thread }, at) {
   const { messages } = await model.client.history(chat, { thread: thread || seq });
   openList(
     { at, title: t.replies },
-    messages.map((one) => saidBy(callOf(model.names, model.me, one.sender), describe(one, model.names, model.me))),
+    messages.map((one) =>
+      withSender(senderLabel(model.names, model.me, one.sender), describe(one, model.names, model.me)),
+    ),
   );
 }
 
-/** @param {Element} at @param {number} seq */
+/**
+ * @param {Element} at
+ * @param {number} seq
+ */
 export function openMessageMenu(at, seq, byFinger = false) {
   const { chat, client, me } = model;
   const message = model.timeline.find(seq);
@@ -125,14 +157,14 @@ export function openMessageMenu(at, seq, byFinger = false) {
     [
       { label: t.reply, run: () => reply(chat, message) },
       { label: t.copyText, run: () => copy(message.body) },
-      isMine && !message.forwarded && may(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
-      may(chat, 'pin') && {
+      isMine && !message.forwarded && isPermitted(chat, 'post') && { label: t.edit, run: () => edit(chat, message) },
+      isPermitted(chat, 'pin') && {
         label: isPinned ? t.unpin : t.pin,
-        run: () => client.pin(chat.id, seq, !isPinned).catch(complain),
+        run: () => client.pin(chat.id, seq, !isPinned).catch(showError),
       },
       { label: t.forward, run: () => forward(message, at) },
-      hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(complain) },
-      isMine && { label: t.whoHasRead, run: () => showReaders(message, at).catch(complain) },
+      hasThread(message) && { label: t.allReplies, run: () => showThread(message, at).catch(showError) },
+      isMine && { label: t.whoHasRead, run: () => showReaders(message, at).catch(showError) },
       !isMine && { label: t.report, run: () => report(message, at) },
       { label: t.delete, run: () => remove(chat, message, at), isDanger: true },
     ],
@@ -140,18 +172,18 @@ export function openMessageMenu(at, seq, byFinger = false) {
   );
 }
 
-// ---- a chat ----
+// ---- chat menu ----
 
 /** @param {Chat} chat */
 function markUnread({ id }) {
-  if (model.openId === id) openChat(''); // otherwise it is read again at once
-  model.client.markUnread(id).catch(complain);
+  if (model.openId === id) openChat(''); // an open chat would be marked as read again immediately
+  model.client.markUnread(id).catch(showError);
 }
 
 /** @param {Chat} chat */
 export function muteItems({ id, mutedUntilMs }) {
   const mute = (/** @type {number} */ ms) => () =>
-    model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch(complain);
+    model.client.muteChat(id, ms && Math.min(Date.now() + ms, FOR_EVER_MS)).catch(showError);
   if (mutedUntilMs > Date.now()) return [{ label: t.unmute, run: mute(0) }];
   return [
     { label: t.mute8, run: mute(8 * HOUR_MS) },
@@ -159,7 +191,10 @@ export function muteItems({ id, mutedUntilMs }) {
   ];
 }
 
-/** @param {Chat} chat @param {Element} at */
+/**
+ * @param {Chat} chat
+ * @param {Element} at
+ */
 export function openChatMenu(chat, at, byFinger = false) {
   const { client } = model;
   const { id, pinned, archived } = chat;
@@ -170,21 +205,29 @@ export function openChatMenu(chat, at, byFinger = false) {
   openMenu({ at, byFinger }, [
     { label: t.search, run: search },
     { label: t.markUnread, run: () => markUnread(chat) },
-    { label: pinned ? t.unpin : t.pin, run: () => client.pinChat(id, !pinned).catch(complain) },
+    { label: pinned ? t.unpin : t.pin, run: () => client.pinChat(id, !pinned).catch(showError) },
     ...muteItems(chat),
-    chat.kind === 'direct' && mayKeep(chat) && { label: t.keepAsk, run: () => openKeep(chat, at) },
-    { label: archived ? t.unarchive : t.archive, run: () => client.archiveChat(id, !archived).catch(complain) },
+    chat.kind === 'direct' && canSetRetention(chat) && { label: t.keepAsk, run: () => openRetentionMenu(chat, at) },
+    { label: archived ? t.unarchive : t.archive, run: () => client.archiveChat(id, !archived).catch(showError) },
     ...peopleItems(chat, at),
   ]);
 }
 
-// ---- what opens them ----
+// ---- long press, right click and keyboard ----
 
-/** @param {EventTarget | null} target @param {string} selector */
+/**
+ * @param {EventTarget | null} target
+ * @param {string} selector
+ */
 const closest = (target, selector) =>
   /** @type {HTMLElement | null} */ (/** @type {Element} */ (target).closest?.(selector));
 
-/** @param {EventTarget | null} target @param {boolean} byFinger @returns {boolean} false: there is no menu */
+/**
+ * Opens the context menu for an event target.
+ * @param {EventTarget | null} target
+ * @param {boolean} byFinger
+ * @returns {boolean} False if the target has no menu.
+ */
 function openAt(target, byFinger) {
   const bubble = closest(target, '.bubble[data-seq]');
   const row = closest(target, 'button[data-chat]');
@@ -194,7 +237,7 @@ function openAt(target, byFinger) {
   return Boolean((bubble && byFinger) || chat);
 }
 
-function followFingers() {
+function listenForLongPress() {
   let timer = 0;
   /** @type {PointerEvent | null} */
   let from = null;
@@ -208,7 +251,7 @@ function followFingers() {
     'pointermove',
     (e) => from && Math.hypot(e.clientX - from.clientX, e.clientY - from.clientY) > PRESS_PX && end(),
   );
-  ['pointerup', 'pointercancel'].forEach((type) => document.addEventListener(type, end));
+  for (const type of ['pointerup', 'pointercancel']) document.addEventListener(type, end);
   document.addEventListener('scroll', end, true);
   document.addEventListener('contextmenu', (e) => {
     const byFinger = Boolean(from && from.pointerType !== 'mouse');
@@ -221,31 +264,35 @@ function followFingers() {
   });
 }
 
-// Tab goes past the messages, the cursor keys from one to the next.
-/** @param {KeyboardEvent} e */
+/**
+ * Moves the focus between messages with the arrow keys. Tab skips the messages.
+ * @param {KeyboardEvent} e
+ */
 function moveInMessages(e) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[e.key];
   const box = $('messages');
-  if (!step || !box?.contains(e.target)) return;
-  const buttons = [...box.querySelectorAll('.more')];
-  const now = buttons.indexOf(document.activeElement);
-  if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return; // after a click the keys scroll
+  if (!step || !box?.contains(/** @type {Node} */ (e.target))) return;
+  const buttons = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.more')]);
+  const now = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
+  // After a mouse click, the arrow keys scroll instead.
+  if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return;
   const next = now < 0 ? buttons.at(-1) : buttons[now + step];
   if (!next) return;
   e.preventDefault();
   next.focus();
 }
 
-// What was done to a message shows at once. If the server does not take it, it is gone again, maybe hours later.
+// Edits, deletions and reactions are applied optimistically. If the server rejects one, possibly hours later, it is
+// rolled back and a toast explains why.
 /** @type {Record<string, string>} */
 const CHANGES = { 'message.edit': t.notEdited, 'message.delete': t.notDeleted, 'message.react': t.notReacted };
 /** @param {import('../client/index.js').Pending} refused */
-function sayRefused({ type, error }) {
-  if (error && CHANGES[type]) notice(`${CHANGES[type]}: ${problemWords(error)}`);
+function showRejection({ type, error }) {
+  if (error && CHANGES[type]) showToast(`${CHANGES[type]}: ${errorMessage(error)}`);
 }
 
 export function startMenus() {
-  model.client.on('refused', sayRefused);
-  followFingers();
+  model.client.on('refused', showRejection);
+  listenForLongPress();
   document.addEventListener('keydown', moveInMessages);
 }

@@ -1,6 +1,6 @@
-// The panel at the side of the open chat, on a phone in its place: about a group (group.js), or the search (search.js).
-import { find } from './search.js';
-import { group } from './group.js';
+// The side panel, which shows group info (group.js) or search (search.js). On a phone it replaces the chat.
+import { searchPanel } from './search.js';
+import { groupInfo } from './group.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { openPanel } from './open.js';
@@ -11,14 +11,17 @@ function pressed(e) {
   if (e.key === 'Escape') openPanel('');
 }
 
-/** @param {string} title @param {any} inside */
+/**
+ * @param {string} title
+ * @param {unknown} inside
+ */
 const frame = (title, inside) => html`<aside id="panel" class="panel" aria-labelledby="panel-title" @keydown=${pressed}>
     <header class="bar"><h2 id="panel-title" tabindex="-1">${title}</h2><button id="panel-close" class="quiet" type="button" aria-label=${t.close} @click=${() => openPanel('')}>✕</button></header>
     ${inside}</aside>`;
 
 export function panel() {
   const { chat, panel: name } = model;
-  if (name === 'search') return frame(t.search, find());
-  if (name === 'group' && chat?.kind === 'group') return frame(t.aboutGroup, group(chat));
+  if (name === 'search') return frame(t.search, searchPanel());
+  if (name === 'group' && chat?.kind === 'group') return frame(t.aboutGroup, groupInfo(chat));
   return nothing;
 }

@@ -1,45 +1,55 @@
-// One popup for menus and short questions: beside what it belongs to, or at the lower edge of a phone. A modal <dialog> keeps the
-// focus, closes with Escape, and gives the focus back.
+// The shared popup for menus and prompts. It appears next to its anchor, or as a bottom sheet on a phone. It is a modal
+// <dialog>, which traps the focus, closes on Escape and then restores the focus.
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
-import { $, dot, hasWords } from './text.js';
+import { $, presenceDot, matchesQuery } from './text.js';
 import { direction, t } from './texts.js';
 
-const GAP = 4; // px between the popup and what it belongs to
-const LONG = 15; // items; in a longer menu one can search
+const GAP = 4; // px between the popup and its anchor
+const LONG = 15; // a menu with more items than this gets a search box
 
 /**
- * isOn: it is a switch, and is on. words: what a screen reader says instead of the label. user: how they are stands before it.
+ * A menu item, and the options of a popup. If `isOn` is set, the item is a checkbox. `words` replaces the label for
+ * screen readers. `user` adds that user's presence dot.
  * @typedef {{label: string, run: () => void, isOn?: boolean, isDanger?: boolean, words?: string, user?: string}} Item
  * @typedef {{at: Element, title?: string, byFinger?: boolean}} Options
  */
 
-let awaitsPress = false; // the finger that opened the popup is still down: its click chooses nothing
-let content = () => /** @type {any} */ (nothing);
+let awaitsPress = false; // the long press that opened the popup is still held; ignore its click
+/** @type {() => unknown} */
+let content = () => nothing;
 const draw = () => render(content(), $('popup'));
+const menuButtons = () => /** @type {HTMLElement[]} */ ([...$('popup').querySelectorAll('.menu button')]);
+const promptInput = () => /** @type {HTMLInputElement} */ ($('popup').querySelector('input'));
 
-/** @param {HTMLElement} popup @param {DOMRect} at */
+/**
+ * @param {HTMLElement} popup
+ * @param {DOMRect} at
+ */
 function place(popup, at) {
   const { width, height } = popup.getBoundingClientRect();
   const top = at.bottom + GAP + height <= innerHeight ? at.bottom + GAP : at.top - GAP - height;
   popup.style.top = `${Math.max(GAP, Math.min(top, innerHeight - height - GAP))}px`;
-  const left = direction === 'rtl' ? at.left : at.right - width; // it opens towards the middle of the page
+  const left = direction === 'rtl' ? at.left : at.right - width; // open towards the center of the page
   popup.style.left = `${Math.max(GAP, Math.min(left, innerWidth - width - GAP))}px`;
 }
 
-/** @param {Options} options @param {() => any} inside */
+/**
+ * @param {Options} options
+ * @param {() => unknown} inside
+ */
 function open({ at, title, byFinger = false }, inside) {
   const popup = $('popup');
   popup.close();
   content = () => nothing;
-  draw(); // nothing of the one before stays, as what was typed there
+  draw(); // clear the previous content, including typed input
   content = () => html`${title ? html`<h2>${title}</h2>` : nothing}${inside()}`;
   draw();
   popup.setAttribute('aria-label', title ?? t.menu);
   awaitsPress = byFinger;
   popup.showModal();
   place(popup, at.getBoundingClientRect());
-  model.changed(); // other people may be in view now
+  model.changed(); // the popup may show users whose presence is not watched yet
 }
 
 /** @param {() => void} run */
@@ -58,20 +68,24 @@ const button = ({
   user,
 }) => html`<button type="button" class=${isDanger ? 'danger' : ''}
   role=${isOn === undefined ? 'menuitem' : 'menuitemcheckbox'} aria-checked=${isOn ?? nothing} aria-label=${words ?? nothing}
-  data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? dot(model.personNow(user)?.state) : ''}${label}</button>`;
+  data-user=${user ?? nothing} @click=${closeAnd(run)}>${user ? presenceDot(model.presenceOf(user)?.state) : ''}${label}</button>`;
 
-// Enter takes the first that is found.
-/** @param {string} text @param {(text: string) => void} look */
-const seeker = (
+/**
+ * Renders the search box of a long menu. Enter activates the first match.
+ * @param {string} text
+ * @param {(text: string) => void} look
+ */
+const searchBox = (
   text,
   look,
 ) => html`<input id="seek" type="search" aria-label=${t.search} placeholder=${t.search} autocomplete="off" autocapitalize="none" .value=${text}
   @input=${(/** @type {Event} */ e) => look(/** @type {HTMLInputElement} */ (e.target).value)}
-  @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.isComposing && $('popup').querySelector('.menu button')?.click()}>`;
+  @keydown=${(/** @type {KeyboardEvent} */ e) => e.key === 'Enter' && !e.isComposing && menuButtons()[0]?.click()}>`;
 
 /**
- * @param {Options} options @param {(Item | false | undefined | '' | null)[]} items those that are false are left out
- * @param {Item[]} [first] a row of short ones above
+ * @param {Options} options
+ * @param {(Item | false | undefined | '' | null)[]} items Falsy items are skipped.
+ * @param {Item[]} [first] Short items, shown in a row at the top.
  */
 export function openMenu(options, items, first = []) {
   const row =
@@ -85,17 +99,22 @@ export function openMenu(options, items, first = []) {
     text = now;
     draw();
   };
-  const found = () => (text.trim() ? all.filter(({ label }) => hasWords(label, text)) : all);
+  const found = () => (text.trim() ? all.filter(({ label }) => matchesQuery(label, text)) : all);
   open(
     options,
     () =>
-      html`${isLong ? seeker(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
+      html`${isLong ? searchBox(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
   );
   if (isLong && matchMedia('(pointer: coarse)').matches)
-    /** @type {HTMLElement} */ ($('popup').querySelector('.menu button')).focus(); // no keyboard over the list
+    // Avoid opening the on-screen keyboard over the list.
+    menuButtons()[0].focus();
 }
 
-/** Lines to read. @param {Options} options @param {string[]} lines */
+/**
+ * Shows a read-only list.
+ * @param {Options} options
+ * @param {unknown[]} lines Strings or templates.
+ */
 export function openList(options, lines) {
   open(
     options,
@@ -104,14 +123,15 @@ export function openList(options, lines) {
 }
 
 /**
- * Ask for a line of text. isId: a phone must not capitalise it. note: what stands above the line.
- * @param {Options} options @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => any}} question
+ * Prompts for one line of text. `isId` disables autocapitalization. `note` renders content above the input.
+ * @param {Options} options
+ * @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => unknown}} question
  * @param {(text: string) => void} run
  */
-export function openQuestion(options, { label, action, max, value = '', isId = false, note = () => nothing }, run) {
+export function openPrompt(options, { label, action, max, value = '', isId = false, note = () => nothing }, run) {
   const submit = (/** @type {Event} */ e) => {
     e.preventDefault();
-    closeAnd(() => run($('popup').querySelector('input').value))();
+    closeAnd(() => run(promptInput().value))();
   };
   open(
     options,
@@ -119,15 +139,17 @@ export function openQuestion(options, { label, action, max, value = '', isId = f
     ${note()}<input aria-label=${label} placeholder=${label} maxlength=${max} autocomplete="off" autocapitalize=${isId ? 'none' : nothing} value=${value}>
     <button type="submit">${action}</button></form>`,
   );
-  $('popup').querySelector('input').select();
+  promptInput().select();
 }
 
 /**
- * Ask for passwords; a password manager sees whose they are. The popup stays until run is done, and says why it was not.
- * @param {Options} options @param {{id: string, label: string, isNew?: boolean}[]} fields
+ * Prompts for passwords, with a hidden username field for password managers. The popup stays open until `run` succeeds,
+ * and shows the error if it fails.
+ * @param {Options} options
+ * @param {{id: string, label: string, isNew?: boolean}[]} fields
  * @param {{action: string, isDanger?: boolean, run: (values: string[]) => Promise<void>}} what
  */
-export function openPasswords(options, fields, { action, isDanger = false, run }) {
+export function openPasswordPrompt(options, fields, { action, isDanger = false, run }) {
   let problem = '';
   let isBusy = false;
   const submit = async (/** @type {Event} */ e) => {
@@ -136,7 +158,7 @@ export function openPasswords(options, fields, { action, isDanger = false, run }
     [isBusy, problem] = [true, ''];
     draw();
     try {
-      await run(fields.map(({ id }) => $(id).value));
+      await run(fields.map(({ id }) => /** @type {HTMLInputElement} */ ($(id)).value));
       $('popup').close();
     } catch (error) {
       problem = /** @type {Error} */ (error).message;
@@ -165,12 +187,13 @@ const ENDS = { Home: 0, End: -1 };
 
 /** @param {KeyboardEvent} e */
 function moveFocus(e) {
-  const buttons = [...$('popup').querySelectorAll('.menu button')];
-  const at = buttons.indexOf(document.activeElement);
+  const buttons = menuButtons();
+  const at = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
   const to = e.key in STEPS ? Math.max(at, STEPS[e.key] < 0 ? 0 : -1) + STEPS[e.key] : ENDS[e.key];
-  if (buttons.length === 0 || to === undefined || (at < 0 && !/^Arrow(Up|Down)$/.test(e.key))) return; // the cursor moves in a text
+  // In a text input, these keys move the cursor.
+  if (buttons.length === 0 || to === undefined || (at < 0 && !/^Arrow(Up|Down)$/.test(e.key))) return;
   e.preventDefault();
-  buttons.at(to % buttons.length).focus();
+  buttons.at(to % buttons.length)?.focus();
 }
 
 export function startPopup() {
@@ -182,7 +205,7 @@ export function startPopup() {
     'click',
     (/** @type {MouseEvent} */ e) => {
       if (awaitsPress && e.detail > 0) e.stopPropagation();
-      else if (e.target === popup) popup.close(); // beside it
+      else if (e.target === popup) popup.close(); // a click on the backdrop
     },
     true,
   );

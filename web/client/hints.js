@@ -1,72 +1,76 @@
-// What is only told while somebody looks, for engine.js: who types, who is there, how many have read. The server is told what
-// all tabs together show, and again after each login.
+// Hints are ephemeral updates for what is on screen: typing indicators, presence and read counts. This module
+// subscribes to them for all tabs together, and subscribes again after each reconnect.
 import { Screens } from './screens.js';
 
-const TYPING_MS = 3000; // the server takes somebody for typing for 5 s
-const WATCH_MS = 500; // between two lists: the server takes 20 in 10 s
+const TYPING_MS = 3000; // the server shows a typing indicator for 5 s
+const WATCH_MS = 500; // minimum interval between watch lists; the server accepts 20 in 10 s
 
 /** @typedef {import('./session.js').Session} Session */
 
 export class Hints {
   /** @type {Map<string, import('./protocol.js').PersonNow>} */
   presence = new Map();
-  #o;
+  #options;
   #screens = new Screens();
   #activity = 'inactive';
   #isWatching = false;
-  /** @type {string[]} users that the server was told */
+  /** @type {string[]} The watch list last sent to the server. */
   #watched = [];
-  /** @type {string[]} chats that the server was told */
+  /** @type {string[]} The chats that the server knows to be in focus. */
   #opened = [];
-  /** @type {Set<string>} chats where somebody types */
+  /** @type {Set<string>} Chats in which another user is typing. */
   #typing = new Set();
-  /** @type {Map<string, number>} when the server was told that the user types */
+  /** @type {Map<string, number>} Chat ID -> time when our last typing indicator was sent. */
   #typed = new Map();
 
   /**
-   * @param {{tell: (what: (session: Session, now: number) => void) => void, ask: (type: string, fields: Record<string, any>) => Promise<any>,
-   *   emit: import('./internal.js').Emit, clock: import('./internal.js').Clock}} options
+   * @param {{update: (change: (session: Session, now: number) => void) => void, ask: (type: string, fields:
+   *   Record<string, any>) => Promise<any>, emit: import('./internal.js').Emit, clock:
+   *   import('./internal.js').Clock}} options
    */
   constructor(options) {
-    this.#o = options;
+    this.#options = options;
   }
 
-  /** The connection is gone: nobody types any more, as far as one knows. */
+  /** Clears all typing indicators after the connection is lost. */
   lost() {
-    for (const chat of this.#typing) this.#o.emit('typing', { chat, users: [] });
+    for (const chat of this.#typing) this.#options.emit('typing', { chat, users: [] });
     this.#typing.clear();
     this.#typed.clear();
   }
 
-  /** A login: the server knows nothing of what is shown. */
+  /** Subscribes again, because a new session has no subscriptions. */
   begin() {
     this.#opened = [];
     this.#watched = [];
-    this.#tell();
+    this.#sync();
   }
 
-  /** @param {string} tab @param {import('./internal.js').Screen | null} screen null: the tab is gone */
+  /**
+   * @param {string} tab
+   * @param {import('./internal.js').Screen | null} screen Null if the tab was closed.
+   */
   screen(tab, screen) {
     if (screen) this.#screens.set(tab, screen);
     else this.#screens.delete(tab);
-    this.#tell();
+    this.#sync();
   }
 
-  #tell() {
+  #sync() {
     const { activity, open } = this.#screens;
-    this.#o.tell((session, now) => {
+    this.#options.update((session, now) => {
       if (activity === 'active' && this.#activity !== 'active') session.hurry(now);
       session.setActivity(activity, now);
       this.#activity = activity;
       if (!session.online) return;
-      for (const chat of this.#opened) if (!open.includes(chat)) session.say({ type: 'focus', chat, off: true });
-      for (const chat of open) if (!this.#opened.includes(chat)) session.say({ type: 'focus', chat });
+      for (const chat of this.#opened) if (!open.includes(chat)) session.sendFrame({ type: 'focus', chat, off: true });
+      for (const chat of open) if (!this.#opened.includes(chat)) session.sendFrame({ type: 'focus', chat });
       this.#opened = open;
       this.#watch();
     });
   }
 
-  // Who scrolls fast is asked about when the scrolling rests: the last list counts.
+  // Sends the watch list. Updates are throttled, so fast scrolling sends only the latest list.
   #watch() {
     const users = this.#screens.watch;
     if (this.#isWatching || users.join() === this.#watched.join()) return;
@@ -75,15 +79,15 @@ export class Hints {
     for (const user of this.presence.keys()) if (!users.includes(user)) this.presence.delete(user);
     const over = () => {
       this.#isWatching = false;
-      this.#tell();
+      this.#sync();
     };
-    const wait = () => void this.#o.clock.set(over, WATCH_MS);
-    this.#o.ask('watch', { users }).then(wait, wait);
+    const wait = () => void this.#options.clock.set(over, WATCH_MS);
+    this.#options.ask('watch', { users }).then(wait, wait);
   }
 
   /** @param {import('./internal.js').Frame} frame */
   take(frame) {
-    const { emit } = this.#o;
+    const { emit } = this.#options;
     if (frame.type === 'presence') {
       for (const person of frame.users ?? []) this.presence.set(person.user, person);
       if (frame.users) emit('presence', frame.users);
@@ -96,10 +100,14 @@ export class Hints {
     }
   }
 
-  /** The user types, or stops. @param {string} chat @param {boolean} on */
+  /**
+   * Reports that the user is typing or has stopped.
+   * @param {string} chat
+   * @param {boolean} on
+   */
   typing(chat, on) {
     const last = this.#typed.get(chat);
-    this.#o.tell((session, now) => {
+    this.#options.update((session, now) => {
       if (
         !session.online ||
         !this.#opened.includes(chat) ||
@@ -108,10 +116,13 @@ export class Hints {
         return;
       if (on) this.#typed.set(chat, now);
       else this.#typed.delete(chat);
-      session.say({ type: 'typing', chat, off: !on || undefined });
+      session.sendFrame({ type: 'typing', chat, off: !on || undefined });
     });
   }
-  /** A message of the user ends it. @param {string} chat */
+  /**
+   * Resets the typing state, because sending a message ends the indicator.
+   * @param {string} chat
+   */
   written(chat) {
     this.#typed.delete(chat);
   }

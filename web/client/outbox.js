@@ -1,13 +1,13 @@
-// What the user did and the server has not confirmed yet, in the order it was done. Pure: engine.js keeps the items on the
-// device and sends them.
+// The outbox: an ordered queue of mutations that the server has not confirmed. Does no I/O; mutations.js persists and
+// sends the items.
 //
-// Items of one chat go out one after the other, so a message that must be sent again cannot be overtaken by the next one.
-// Chats do not wait for each other. Of values that only count in their last state (read up to, mute, draft …) one item is left.
+// The items of one chat are sent one at a time, so a retried message cannot be overtaken by the next one. Different
+// chats do not block each other. For last-write-wins values (read position, mute, draft), only the newest item is kept.
 
 /** @typedef {import('./internal.js').OutboxItem} OutboxItem */
 
-/** @type {Record<string, string[]>} type -> the fields that tell one value from another */
-const VALUES = {
+/** @type {Record<string, string[]>} Last-write-wins request type -> the fields that identify the value. */
+const LAST_WRITE_WINS = {
   read: ['chat'],
   'chat.mute': ['chat'],
   'chat.pin': ['chat'],
@@ -26,17 +26,18 @@ const VALUES = {
   'contact.remove': ['user'],
 };
 /** @param {OutboxItem} item */
-const valueOf = ({ type, fields }) =>
-  VALUES[type] && [type.replace(/^contact\..*/, 'contact'), ...VALUES[type].map((name) => fields[name])].join(' ');
+const valueKeyOf = ({ type, fields }) =>
+  LAST_WRITE_WINS[type] &&
+  [type.replace(/^contact\..*/, 'contact'), ...LAST_WRITE_WINS[type].map((name) => fields[name])].join(' ');
 
 export class Outbox {
   /** @type {OutboxItem[]} */
   items = [];
-  /** @type {Set<OutboxItem>} handed out */
-  #busy = new Set();
+  /** @type {Set<OutboxItem>} Items returned by next() that have no result yet. */
+  #inFlight = new Set();
   #directOf;
 
-  /** @param {(user: string) => string | undefined} directOf the chat with this user, if it is known */
+  /** @param {(user: string) => string | undefined} directOf Returns the ID of the direct chat with a user, if known. */
   constructor(directOf) {
     this.#directOf = directOf;
   }
@@ -46,15 +47,22 @@ export class Outbox {
     return this.items.find((item) => item.id === id);
   }
 
-  /** Is it on its way? @param {OutboxItem} item */
+  /**
+   * Returns true if the item's request is in flight.
+   * @param {OutboxItem} item
+   */
   isBusy(item) {
-    return this.#busy.has(item);
+    return this.#inFlight.has(item);
   }
 
-  /** Add an item behind all others. @param {OutboxItem} item @returns {OutboxItem[]} those that it replaces */
+  /**
+   * Appends an item.
+   * @param {OutboxItem} item
+   * @returns {OutboxItem[]} The items that it replaces.
+   */
   put(item) {
-    const value = valueOf(item);
-    const old = value ? this.items.filter((one) => !this.#busy.has(one) && valueOf(one) === value) : [];
+    const value = valueKeyOf(item);
+    const old = value ? this.items.filter((one) => !this.#inFlight.has(one) && valueKeyOf(one) === value) : [];
     if (item.type === 'read') for (const one of old) this.#keepHigher(item, one);
     this.items = [...this.items.filter((one) => !old.includes(one)), item];
     return old;
@@ -65,39 +73,50 @@ export class Outbox {
     if (old.fields.seq > item.fields.seq) Object.assign(item, { fields: old.fields, count: old.count });
   }
 
-  /** Items whose turn it is; each is handed out once. */
+  /** Returns the items that are ready to be sent. Each item is returned once. */
   next() {
     /** @type {Set<string>} */
-    const taken = new Set([...this.#busy].map((item) => this.#lane(item)));
+    const taken = new Set([...this.#inFlight].map((item) => this.#lane(item)));
     const out = [];
     for (const item of this.items) {
       const lane = this.#lane(item);
       if (item.sent || item.error || taken.has(lane)) continue;
       taken.add(lane);
-      this.#busy.add(item);
+      this.#inFlight.add(item);
       out.push(item);
     }
     return out;
   }
 
-  // A direct chat has no id here before its first message has an answer.
-  /** @param {OutboxItem} item */
+  /**
+   * Returns the key of the lane in which items are sent one at a time. A new direct chat is keyed by user, because its
+   * ID is unknown until the response to its first message.
+   * @param {OutboxItem} item
+   */
   #lane(item) {
     const { type, fields } = item;
-    if (VALUES[type]) return fields.chat ? `own ${fields.chat}` : 'me';
+    if (LAST_WRITE_WINS[type]) return fields.chat ? `own ${fields.chat}` : 'me';
     const user = fields.to ?? (fields.kind === 'direct' ? fields.members?.[0] : undefined);
     return fields.chat ?? (user ? (this.#directOf(user) ?? `to ${user}`) : item.id);
   }
 
-  /** The server has confirmed it; its entry is still to come. @param {OutboxItem} item @param {import('./protocol.js').Sent} sent */
+  /**
+   * Marks an item as confirmed. It stays in the outbox until its inbox entry arrives.
+   * @param {OutboxItem} item
+   * @param {import('./protocol.js').Sent} sent
+   */
   confirm(item, sent) {
-    this.#busy.delete(item);
+    this.#inFlight.delete(item);
     this.items = this.items.map((one) => (one === item ? { ...item, sent } : one));
   }
 
-  /** The server will never take it. @param {OutboxItem} item @param {import('./index.js').ErrorData} error */
+  /**
+   * Marks an item as permanently rejected.
+   * @param {OutboxItem} item
+   * @param {import('./index.js').ErrorData} error
+   */
   refuse(item, error) {
-    this.#busy.delete(item);
+    this.#inFlight.delete(item);
     const refused = { ...item, error };
     this.items = this.items.map((one) => (one === item ? refused : one));
     return refused;
@@ -105,17 +124,23 @@ export class Outbox {
 
   /** @param {OutboxItem} item */
   remove(item) {
-    this.#busy.delete(item);
+    this.#inFlight.delete(item);
     this.items = this.items.filter((one) => one.id !== item.id);
   }
 
-  /** @param {OutboxItem[]} items none of them handed out */
+  /**
+   * Removes several items.
+   * @param {OutboxItem[]} items None of them may be in flight.
+   */
   drop(items) {
     const gone = new Set(items);
     this.items = this.items.filter((one) => !gone.has(one));
   }
 
-  /** Entries of confirmed items come no more: the chats come anew. @returns {boolean} were there any? */
+  /**
+   * Removes all confirmed items after a resync.
+   * @returns {boolean} True if there were any.
+   */
   settle() {
     const left = this.items.filter((item) => !item.sent);
     const isNew = left.length < this.items.length;

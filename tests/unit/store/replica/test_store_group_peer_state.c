@@ -1,71 +1,72 @@
-/* What replicas know of each other: how long it is kept, what is not taken, and what follows from it besides votes. */
+/* Tests the state that replicas exchange: how confirmed indexes are stored and validated, and its effects on spares and
+ * empty stores. */
 #include "tests/fixtures/replica/stale.h"
 
 #include "store.pb-c.h"
 #include "store/replica/transfer.h"
 #include "tests/fixtures/capture.h"
 
-/* ---- what is known, and for how long ---- */
+/* ---- confirmed indexes ---- */
 
-TEST(what_is_known_is_kept)
+TEST(confirmed_indexes_are_persisted)
 {
     scene s = scene_new(5);
     group *g = s.f->g;
-    for (size_t i = 0; i < FITS; i++) {
-        for (size_t j = 0; j < FITS; j++) {
+    for (size_t i = 0; i < STALE_REPLICAS; i++) {
+        for (size_t j = 0; j < STALE_REPLICAS; j++) {
             uint64_t known = store_consensus_confirmed(g->r[i].cons, g->r[j].id);
             assert_true(known > 10 && known <= store_consensus_last_index(g->r[j].cons));
         }
     }
     store_consensus *cons = g->r[s.other].cons;
     uint64_t known = store_consensus_confirmed(cons, g->r[s.old].id), learnt = store_consensus_learnt(cons);
-    store_consensus_learn(cons, g->r[s.old].id, known - 1); /* late */
-    store_consensus_learn(cons, 4711, 5);                   /* nobody's */
+    store_consensus_learn(cons, g->r[s.old].id, known - 1); /* outdated */
+    store_consensus_learn(cons, 4711, 5);                   /* not a member */
     assert_int_equal(store_consensus_learnt(cons), learnt);
     assert_int_equal(store_consensus_confirmed(cons, 4711), 0);
     store_consensus_learn(cons, g->r[s.old].id, known + 1);
     assert_int_equal(store_consensus_learnt(cons), learnt + 1);
     mesh_ms due = store_consensus_deadline(cons);
     assert_true(due <= g->now.mono + STORE_CONFIRMED_SAVE_MS);
-    fits_run(s.f, STORE_CONFIRMED_SAVE_MS + 20);
+    stale_run(s.f, STORE_CONFIRMED_SAVE_MS + 20);
     mesh_buf kept = { 0 };
     mesh_slice key = { (const uint8_t *)"\0C", 2 };
     assert_int_equal(store_kv_get(g->r[s.other].kv, key, &kept), MESH_OK);
-    assert_false(store_transfer_copies(key)); /* it is of this replica alone */
+    assert_false(store_transfer_copies(key)); /* this row is excluded from snapshots */
     mesh_buf_fini(&kept);
-    fits_stop(s.f, s.other);
-    fits_start(s.f, s.other);
+    stale_stop(s.f, s.other);
+    stale_start(s.f, s.other);
     assert_int_equal(store_consensus_confirmed(g->r[s.other].cons, g->r[s.old].id), known + 1);
-    fits_destroy(s.f);
+    stale_destroy(s.f);
 }
 
-/* Two quicker followers commit what the leader's own disk does not have yet, and then never gets. */
-TEST(a_leader_confirms_what_is_on_its_own_disk)
+/* Two faster followers commit entries that never reach the leader's own disk. */
+TEST(leader_confirms_only_its_own_durable_index)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
-        fits *f = fits_new(seed);
-        (void)fits_elect(f, 3000);
-        fits_put(f, 5);
-        fits_run(f, 500);
+        stale_group *f = stale_new(seed);
+        (void)stale_elect(f, 3000);
+        stale_put(f, 5);
+        stale_run(f, 500);
         replica *lead = leader(f->g);
         uint64_t last = store_consensus_last_index(lead->cons);
         lead->flush_at = f->g->now.mono + 5000;
-        fits_put(f, 5);
-        fits_run(f, 2 * STORE_GROUP_SEND_MS);
-        for (size_t i = 0; i < FITS; i++) {
+        stale_put(f, 5);
+        stale_run(f, 2 * STORE_GROUP_SEND_MS);
+        for (size_t i = 0; i < STALE_REPLICAS; i++) {
             assert_int_equal(store_consensus_confirmed(f->g->r[i].cons, lead->id), last);
         }
-        fits_stop(f, lead->self);
-        fits_start(f, lead->self);
-        fits_run(f, 2000);
+        stale_stop(f, lead->self);
+        stale_start(f, lead->self);
+        stale_run(f, 2000);
         assert_false(f->unfit[lead->self]);
-        fits_nothing_lost(f);
-        fits_destroy(f);
+        stale_assert_nothing_lost(f);
+        stale_destroy(f);
     }
 }
 
-/* The end of its log went, and the row did not. */
-TEST(a_log_that_ends_too_early_is_refused)
+/* The last log entry is deleted, but the confirmed index still covers it. */
+TEST(log_ending_before_the_confirmed_index_is_rejected)
 {
     scene s = scene_new(6);
     replica *r = &s.f->g->r[s.old];
@@ -77,16 +78,16 @@ TEST(a_log_that_ends_too_early_is_refused)
     (void)store_kv_write(r->kv, batch, true);
     store_kv_batch_destroy(&batch);
     (void)sim_disk_flush_all(r->disk);
-    fits_stop(s.f, s.old);
+    stale_stop(s.f, s.old);
     assert_int_equal(replica_try_open(r, why), MESH_CORRUPT);
     assert_non_null(strstr(why, "confirmed"));
     store_kv_batch_destroy(&r->batch);
     store_kv_close(&r->kv);
-    fits_destroy(s.f);
+    stale_destroy(s.f);
 }
 
-/* Nobody wrote such a row: there would be no room for all who come. */
-TEST(a_row_that_names_a_replica_twice_is_refused)
+/* No valid version writes such a row, and it would leave too few places for new members. */
+TEST(confirmed_row_with_a_duplicate_or_zero_id_is_rejected)
 {
     uint64_t other = 4711, wrong[] = { other, 0 }, indexes[] = { 1, 1 };
     for (size_t i = 0; i < 2; i++) {
@@ -106,18 +107,18 @@ TEST(a_row_that_names_a_replica_twice_is_refused)
         store_kv_batch_destroy(&batch);
         mesh_buf_fini(&value);
         (void)sim_disk_flush_all(r->disk);
-        fits_stop(s.f, s.old);
+        stale_stop(s.f, s.old);
         assert_int_equal(replica_try_open(r, why), MESH_CORRUPT);
         assert_non_null(strstr(why, "confirmed"));
         store_kv_batch_destroy(&r->batch);
         store_kv_close(&r->kv);
-        fits_destroy(s.f);
+        stale_destroy(s.f);
     }
 }
 
-TEST(no_more_than_members)
+TEST(invalid_confirmed_list_is_rejected)
 {
-    fits *f = fits_new(1);
+    stale_group *f = stale_new(1);
     Mesh__Confirmed item = MESH__CONFIRMED__INIT, *items[STORE_MEMBERS_MAX + 1];
     Mesh__Replica word = MESH__REPLICA__INIT;
     word.state = MESH__REPLICA_STATE__REPLICA_MEMBER;
@@ -137,25 +138,25 @@ TEST(no_more_than_members)
     assert_int_equal(store_group_receive(f->fit[0], 1, &word), MESH_MALFORMED);
     item = (Mesh__Confirmed)MESH__CONFIRMED__INIT;
     assert_int_equal(store_group_receive(f->fit[0], 1, &word), MESH_MALFORMED);
-    fits_destroy(f);
+    stale_destroy(f);
 }
 
-/* A configuration as large as may be, many times over: who is gone makes room for who comes. */
-TEST(who_is_gone_makes_room)
+/* Fills the configuration repeatedly. The entries of removed members must be reused for new ones. */
+TEST(removed_members_free_their_confirmed_entries)
 {
-    fits *f = fits_new(2);
-    (void)fits_elect(f, 3000);
-    fits_put(f, 2);
+    stale_group *f = stale_new(2);
+    (void)stale_elect(f, 3000);
+    stale_put(f, 2);
     char names[4][16];
     for (uint64_t round = 0; round < 8; round++) {
         store_replica_role list[STORE_MEMBERS_MAX];
         size_t n = store_consensus_configuration(leader(f->g)->cons, list, STORE_MEMBERS_MAX);
-        while (n > FITS) {
+        while (n > STALE_REPLICAS) {
             n--;
             while (store_consensus_change(leader(f->g)->cons, list, n, f->g->now) != MESH_OK) {
-                fits_tick(f);
+                stale_tick(f);
             }
-            fits_run(f, 20);
+            stale_run(f, 20);
             n = store_consensus_configuration(leader(f->g)->cons, list, STORE_MEMBERS_MAX);
         }
         for (uint64_t k = 0; k < 4; k++) {
@@ -163,58 +164,58 @@ TEST(who_is_gone_makes_room)
             snprintf(names[k], sizeof names[k], "gone%u", (unsigned)k);
             list[n] = (store_replica_role){ 5000 + 4 * round + k, names[k], STORE_SPARE };
             while (store_consensus_change(leader(f->g)->cons, list, n + 1, f->g->now) != MESH_OK) {
-                fits_tick(f);
+                stale_tick(f);
             }
-            fits_run(f, 20);
+            stale_run(f, 20);
             store_consensus_learn(leader(f->g)->cons, 5000 + 4 * round + k, 3);
             assert_int_equal(store_consensus_confirmed(leader(f->g)->cons, 5000 + 4 * round + k), 3);
         }
         assert_int_equal(store_consensus_confirmed_all(leader(f->g)->cons, (store_confirmed[STORE_MEMBERS_MAX]){ 0 }),
-                         FITS + 4);
+                         STALE_REPLICAS + 4);
     }
-    fits_destroy(f);
+    stale_destroy(f);
 }
 
-/* ---- quiet ---- */
+/* ---- spares ---- */
 
-TEST(a_spare_asks_for_no_votes)
+TEST(spare_requests_no_votes)
 {
     for (uint64_t seed = 1; seed <= 4; seed++) {
-        fits *f = fits_new(seed);
-        (void)fits_elect(f, 3000);
-        fits_put(f, 3);
-        size_t out = (leader(f->g)->self + 1) % FITS;
+        stale_group *f = stale_new(seed);
+        (void)stale_elect(f, 3000);
+        stale_put(f, 3);
+        size_t out = (leader(f->g)->self + 1) % STALE_REPLICAS;
         assert_int_equal(store_group_remove(leader(f->g)->cons, f->g->r[out].name, f->g->now), MESH_OK);
-        fits_run(f, 500);
+        stale_run(f, 500);
         memset(f->votes, 0, sizeof f->votes);
-        fits_run(f, 5000); /* it gets nothing, and would stand for election */
+        stale_run(f, 5000); /* it gets no heartbeats, so it would start an election */
         assert_int_equal(f->votes[out], 0);
-        fits_stop(f, out);
-        fits_start(f, out);
-        fits_run(f, 5000);
+        stale_stop(f, out);
+        stale_start(f, out);
+        stale_run(f, 5000);
         assert_int_equal(f->votes[out], 0);
         assert_int_equal(store_group_add(leader(f->g)->cons, f->g->r[out].name, f->g->now), MESH_OK);
-        fits_run(f, 500);
+        stale_run(f, 500);
         store_replica_role list[STORE_MEMBERS_MAX];
         size_t n = store_consensus_configuration(leader(f->g)->cons, list, STORE_MEMBERS_MAX);
         for (size_t i = 0; i < n; i++) {
             list[i].role = STORE_VOTER;
         }
         assert_int_equal(store_consensus_change(leader(f->g)->cons, list, n, f->g->now), MESH_OK);
-        fits_run(f, 500);
+        stale_run(f, 500);
         Mesh__Raft vote = MESH__RAFT__INIT;
         vote.kind = MESH__RAFT_KIND__RAFT_VOTE;
         size_t lead = leader(f->g)->self;
         assert_true(store_group_may_send(f->fit[out], f->g->r[out].cons, (mesh_peer)lead, &vote));
-        fits_stop(f, lead); /* now it is needed */
-        fits_nothing_lost(f);
-        fits_destroy(f);
+        stale_stop(f, lead); /* now its vote is needed */
+        stale_assert_nothing_lost(f);
+        stale_destroy(f);
     }
 }
 
-/* ---- silence ---- */
+/* ---- empty stores ---- */
 
-static size_t log_of_tells(store_group *told, mesh_ms from, mesh_ms to, mesh_out *out, char *text, size_t size)
+static size_t capture_send_log(store_group *told, mesh_ms from, mesh_ms to, mesh_out *out, char *text, size_t size)
 {
     capture c;
     capture_start(&c);
@@ -229,9 +230,9 @@ static size_t log_of_tells(store_group *told, mesh_ms from, mesh_ms to, mesh_out
     return capture_stop(&c, text, size);
 }
 
-TEST(the_one_without_data_says_whom_it_waits_for)
+TEST(empty_store_logs_which_peers_it_waits_for)
 {
-    fits *f = fits_new(1); /* for its configuration */
+    stale_group *f = stale_new(1); /* only for its config */
     store_group *told = store_group_new(f->conf, 0, false);
     Mesh__Replica word = MESH__REPLICA__INIT;
     char text[4096];
@@ -239,12 +240,12 @@ TEST(the_one_without_data_says_whom_it_waits_for)
     word.raft_id = 7;
     store_group_up(told, 1);
     assert_int_equal(store_group_receive(told, 1, &word), MESH_OK);
-    assert_int_equal(log_of_tells(told, 1000, 1000 + STORE_GROUP_SILENT_MS, f->out[0], text, sizeof text), 0);
-    (void)log_of_tells(told, 1000 + STORE_GROUP_SILENT_MS, 8000, f->out[0], text, sizeof text);
+    assert_int_equal(capture_send_log(told, 1000, 1000 + STORE_GROUP_SILENT_MS, f->out[0], text, sizeof text), 0);
+    (void)capture_send_log(told, 1000 + STORE_GROUP_SILENT_MS, 8000, f->out[0], text, sizeof text);
     assert_non_null(
         strstr(text, "event=nothing_to_begin_with shard=0 this=empty stores=node1:joining,node2:not_heard"));
-    assert_non_null(strstr(text, "start the stores that are not heard"));
-    assert_null(strstr(strstr(text, "nothing_to") + 1, "nothing_to")); /* once */
+    assert_non_null(strstr(text, "start the unreachable stores"));
+    assert_null(strstr(strstr(text, "nothing_to") + 1, "nothing_to")); /* logged only once */
     store_group_destroy(&told);
     told = store_group_new(f->conf, 0, false);
     store_group_up(told, 1);
@@ -252,9 +253,9 @@ TEST(the_one_without_data_says_whom_it_waits_for)
     assert_int_equal(store_group_receive(told, 1, &word), MESH_OK);
     assert_int_equal(store_group_receive(told, 2, &word), MESH_OK);
     assert_int_equal(store_group_decide(told), STORE_GROUP_WAIT);
-    (void)log_of_tells(told, 1000, 8000, f->out[0], text, sizeof text);
+    (void)capture_send_log(told, 1000, 8000, f->out[0], text, sizeof text);
     assert_non_null(strstr(text, "stores=node1:joining,node2:joining"));
     assert_non_null(strstr(text, "no store has data"));
     store_group_destroy(&told);
-    fits_destroy(f);
+    stale_destroy(f);
 }

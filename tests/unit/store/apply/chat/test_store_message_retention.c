@@ -1,5 +1,5 @@
-/* Messages that are older than they may be kept: no row has them, nobody takes them for missing, and all else goes on.
- */
+/* Tests message retention: expired messages are deleted from all rows, are not reported as missing, and do not affect
+ * other requests. */
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/chat/reports.h"
 #include "tests/fixtures/store/edits.h"
@@ -27,12 +27,12 @@ static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, 
     Mesh__HeadAsk ask = MESH__HEAD_ASK__INIT, *list[] = { &ask };
     ask.chat = (char *)(uintptr_t)chat;
     ask.own_count = own_count;
-    heads.user = fixture_q(r, user);
+    heads.user = fixture_qualify(r, user);
     heads.n_chats = 1;
     heads.chats = list;
     MESH_MSG(msg, HEADS, heads, &heads);
     msg.key = ask.chat;
-    const Mesh__Msg *answer = fixture_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list->n_chats == 1 ? answer->chat_list->chats[0] : NULL;
 }
@@ -40,29 +40,29 @@ static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, 
 static void report(rig *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.chat = (char *)(uintptr_t)chat;
     ask.seq = seq;
     MESH_MSG(msg, REPORT, report, &ask);
     msg.key = ask.chat;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
 }
 
-static void deal_with(rig *r, const char *chat, uint64_t seq)
+static void resolve_report(rig *r, const char *chat, uint64_t seq)
 {
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
     done.chat = (char *)(uintptr_t)chat;
     done.seq = seq;
     MESH_MSG(msg, REPORT_DONE, report_done, &done);
     msg.key = done.chat;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
 }
 
-/* Everything that can belong to a message. */
-static void talk(rig *r, const char *chat)
+/* Creates messages with every kind of related row: a reply, a reaction, a pin, an edit and a report. */
+static void write_messages(rig *r, const char *chat)
 {
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "bob", "ann", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "bob", "ann", CANARY);
     ASSERT_KIND(change_reply(r, "bob", chat, 1, CANARY), SENT);
     ASSERT_KIND(change_react(r, "ann", chat, 2, "+1", false), SENT);
     ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_PIN, 2), SENT);
@@ -71,22 +71,22 @@ static void talk(rig *r, const char *chat)
     assert_int_equal(fixture_rows(r, "m"), 6);
 }
 
-TEST(what_is_too_old_leaves_the_rows)
+TEST(expired_messages_are_deleted_from_all_rows)
 {
     const Mesh__History newest = MESH__HISTORY__INIT;
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    talk(r, chat);
+    write_messages(r, chat);
     fixture_pass_days(r, 1);
     assert_int_equal(fixture_rows(r, "m"), 6);
-    (void)fixture_say(r, "ann", "bob", "young");
+    (void)fixture_send_direct(r, "ann", "bob", "young");
     fixture_pass_days(r, 1);
     assert_int_equal(stat(r, STORE_M_EXPIRED), 6);
-    assert_int_equal(change_find(r, CANARY), 1); /* in the report, which the operator has not dealt with */
-    deal_with(r, chat, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 1); /* kept in the report until it is resolved */
+    resolve_report(r, chat, 1);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 1);
     assert_int_equal(fixture_rows(r, "d"), 1);
     assert_int_equal(fixture_rows(r, "n") + fixture_rows(r, "r") + fixture_rows(r, "t"), 0);
@@ -99,25 +99,25 @@ TEST(what_is_too_old_leaves_the_rows)
     fixture_destroy(r);
 }
 
-/* The list of chats, the state feed and the badge of a sleeping phone count the same. */
-TEST(what_is_gone_is_not_unread)
+/* The chat list, the state feed and the push notification badge must agree. */
+TEST(expired_messages_are_not_unread)
 {
     rig *r = fixture_with_phone();
     fixture_keep_days(r, "2");
     fixture_push_up(r, FIXTURE_P1, 22);
-    Mesh__Send send = fixture_send_body(r, "ann", fixture_q(r, "room"), NULL, "m", CANARY);
-    char *mentions[] = { fixture_q(r, "bob") };
+    Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "room"), NULL, "m", CANARY);
+    char *mentions[] = { fixture_qualify(r, "bob") };
     send.mentions = mentions;
     send.n_mentions = 1;
     ASSERT_KIND(fixture_create(r, "ann", "room", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(change_send_more(r, &send), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "room", CANARY), SENT);
-    assert_int_equal(fixture_chat_state(r, "bob", fixture_q(r, "room"))->mentions, 1);
+    assert_int_equal(fixture_chat_state(r, "bob", fixture_qualify(r, "room"))->mentions, 1);
     fixture_pass_days(r, 1);
     ASSERT_KIND(fixture_post_text(r, "ann", "room", "young"), SENT);
     fixture_pass_days(r, 1);
-    const Mesh__Summary *sum = summary(r, "bob", fixture_q(r, "room"), 0);
-    const Mesh__ChatState *is = fixture_chat_state(r, "bob", fixture_q(r, "room"));
+    const Mesh__Summary *sum = summary(r, "bob", fixture_qualify(r, "room"), 0);
+    const Mesh__ChatState *is = fixture_chat_state(r, "bob", fixture_qualify(r, "room"));
     assert_int_equal(sum->unread, 1);
     assert_int_equal(sum->last->count - is->read_count, 1);
     assert_int_equal(is->mentions, 0);
@@ -126,15 +126,15 @@ TEST(what_is_gone_is_not_unread)
     fixture_destroy(r);
 }
 
-TEST(who_asks_for_it_is_told_that_it_is_not_there)
+TEST(requests_for_expired_messages_find_nothing)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
-    talk(r, chat);
+    write_messages(r, chat);
     ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "once"), SENT);
     fixture_pass_days(r, 3);
-    (void)fixture_say(r, "ann", "bob", "young");
+    (void)fixture_send_direct(r, "ann", "bob", "young");
     fixture_pass_days(r, 1);
     Mesh__History ask = MESH__HISTORY__INIT;
     ask.before = 4;
@@ -152,31 +152,31 @@ TEST(who_asks_for_it_is_told_that_it_is_not_there)
     ASSERT_FAULT(change_reply(r, "bob", chat, 1, "to what?"), FAULT_NOT_FOUND);
     ASSERT_FAULT(change_edit(r, "ann", chat, 1, "what?"), FAULT_NOT_FOUND);
     ASSERT_KIND(fixture_send(r, "ann", chat, "bob", "again", "something else"),
-                SENT); /* nobody remembers the first one */
-    assert_int_equal(fixture_say(r, "bob", "ann", "on it goes")->seq, 10);
+                SENT); /* the first use of this ID has expired */
+    assert_int_equal(fixture_send_direct(r, "bob", "ann", "on it goes")->seq, 10);
     assert_int_equal(stat(r, STORE_M_ABSENT), 0);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     fixture_destroy(r);
 }
 
-/* Its row is the chat's head, and the head of an inbox is its last row. */
-TEST(the_last_message_stays_without_its_text)
+/* The last entry's row is kept because it holds the chat's head. The same applies to the last row of an inbox. */
+TEST(last_expired_message_is_kept_without_its_text)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
-    talk(r, chat);
-    deal_with(r, chat, 1);
+    write_messages(r, chat);
+    resolve_report(r, chat, 1);
     ASSERT_KIND(change_reply(r, "bob", chat, 1, CANARY), SENT);
     fixture_pass_days(r, 3);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 1);
     assert_int_equal(fixture_rows(r, "t"), 0);
     assert_int_equal(fixture_rows(r, "i"), 1);
     uint64_t log = stat(r, STORE_M_ENTRIES);
     fixture_pass_days(r, 1);
-    assert_true(stat(r, STORE_M_ENTRIES) <= log + 3); /* there is nothing left to do */
+    assert_true(stat(r, STORE_M_ENTRIES) <= log + 3); /* no expiry work remains */
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
@@ -184,25 +184,25 @@ TEST(the_last_message_stays_without_its_text)
     const Mesh__Summary *sum = summary(r, "bob", chat, 0);
     assert_true(sum->last->deleted && sum->last->kind == MESH__ENTRY_KIND__ENTRY_TEXT && sum->last->seq == 7);
     assert_int_equal(sum->unread, 0);
-    assert_int_equal(fixture_say(r, "ann", "bob", "young")->seq, 8);
+    assert_int_equal(fixture_send_direct(r, "ann", "bob", "young")->seq, 8);
     assert_int_equal(summary(r, "bob", chat, 0)->unread, 1);
     fixture_destroy(r);
 }
 
-TEST(more_than_one_portion)
+TEST(expiry_continues_across_batches_of_messages)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "1");
     for (unsigned i = 0; i < 2 * STORE_MESSAGE_RETENTION_ROWS + 10; i++) {
-        (void)fixture_say(r, "ann", "bob", CANARY);
+        (void)fixture_send_direct(r, "ann", "bob", CANARY);
     }
     fixture_pass_days(r, 2);
     assert_int_equal(fixture_rows(r, "m"), 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
-/* As if so many members had reacted to the message. */
+/* Writes reaction rows as if n members had reacted to the message. */
 static void put_reactions(rig *r, const char *chat, uint64_t seq, unsigned n)
 {
     store_kv_batch *batch = store_kv_batch_new();
@@ -217,13 +217,13 @@ static void put_reactions(rig *r, const char *chat, uint64_t seq, unsigned n)
     store_kv_batch_destroy(&batch);
 }
 
-TEST(more_reactions_than_one_portion)
+TEST(expiry_continues_across_batches_of_reactions)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "1");
     const char *chat = fixture_direct(r, "ann", "bob");
     for (unsigned i = 0; i < 4; i++) {
-        (void)fixture_say(r, "ann", "bob", CANARY);
+        (void)fixture_send_direct(r, "ann", "bob", CANARY);
     }
     put_reactions(r, chat, 1, STORE_MESSAGE_RETENTION_NOTES + 10);
     put_reactions(r, chat, 2, 10);
@@ -234,7 +234,7 @@ TEST(more_reactions_than_one_portion)
     fixture_destroy(r);
 }
 
-TEST(a_group_has_a_rule_of_its_own)
+TEST(group_can_have_its_own_retention_period)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
     rig *r = fixture_ready();
@@ -244,27 +244,28 @@ TEST(a_group_has_a_rule_of_its_own)
     rules.keep_days = 4;
     ASSERT_FAULT(change_rules(r, "bob", "g", rules), FAULT_DENIED);
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(summary(r, "cyd", fixture_q(r, "g"), 0)->rules->keep_days, 4);
-    (void)fixture_say(r, "ann", "bob", "of a chat without a rule");
+    assert_int_equal(summary(r, "cyd", fixture_qualify(r, "g"), 0)->rules->keep_days, 4);
+    (void)fixture_send_direct(r, "ann", "bob", "of a chat without a rule");
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
     fixture_pass_days(r, 3);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "young"), SENT);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 2);
-    assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync); /* the inbox has lost its first rows */
+    assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync); /* the oldest inbox rows were trimmed */
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.keep_days = STORE_KEEP_DAYS_MAX;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(summary(r, "cyd", fixture_q(r, "g"), 0)->rules->keep_days, 0);
+    assert_int_equal(summary(r, "cyd", fixture_qualify(r, "g"), 0)->rules->keep_days, 0);
     fixture_pass_days(r, 9);
     assert_int_equal(fixture_rows(r, "m"), 3);
     fixture_destroy(r);
 }
 
-/* Whoever puts others into a group with a strict rule shortens their inboxes only as long as they are in it. */
-TEST(the_rule_of_a_group_ends_with_its_messages)
+/* Adding users to a group with a short retention period must not shorten the retention of their inboxes after they
+ * leave. */
+TEST(group_retention_stops_affecting_an_inbox_after_its_messages_expire)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
     rig *r = fixture_ready();
@@ -273,13 +274,13 @@ TEST(the_rule_of_a_group_ends_with_its_messages)
     rules.keep_days = 1;
     ASSERT_KIND(change_rules(r, "eve", "g", rules), SENT);
     ASSERT_KIND(fixture_post_text(r, "eve", "g", CANARY), SENT);
-    (void)fixture_say(r, "ann", "bob", "meanwhile");
+    (void)fixture_send_direct(r, "ann", "bob", "meanwhile");
     ASSERT_KIND(fixture_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
     fixture_pass_days(r, 2);
-    (void)fixture_say(r, "ann", "bob", "one");
+    (void)fixture_send_direct(r, "ann", "bob", "one");
     fixture_pass_days(r, 2);
-    assert_int_equal(change_find(r, CANARY), 0);
-    (void)fixture_say(r, "ann", "bob", "two");
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
+    (void)fixture_send_direct(r, "ann", "bob", "two");
     uint64_t head = fixture_hello(r, "bob", "phone", era, 0)->attached->head;
     fixture_pass_days(r, 20);
     assert_false(fixture_hello(r, "bob", "phone", era, head - 2)->attached->resync);
@@ -295,7 +296,7 @@ static void post_with_rule(rig *r, const char *group, uint32_t days, const char 
     ASSERT_KIND(fixture_post_text(r, "eve", group, text), SENT);
 }
 
-TEST(there_may_be_more_rules_than_an_inbox_remembers)
+TEST(inbox_handles_more_retention_rules_than_it_can_track)
 {
     const char *const groups[] = { "a", "b", "c", "d", "e", "f" };
     rig *r = fixture_ready();
@@ -303,11 +304,11 @@ TEST(there_may_be_more_rules_than_an_inbox_remembers)
     for (uint32_t i = 0; i < 6; i++) {
         post_with_rule(r, groups[i], 7 - i, CANARY);
     }
-    (void)fixture_say(r, "ann", "bob", "meanwhile");
+    (void)fixture_send_direct(r, "ann", "bob", "meanwhile");
     fixture_pass_days(r, 8);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     post_with_rule(r, "g", 20, "one");
-    (void)fixture_say(r, "ann", "bob", "two");
+    (void)fixture_send_direct(r, "ann", "bob", "two");
     uint64_t head = fixture_hello(r, "bob", "phone", era, 0)->attached->head;
     fixture_pass_days(r, 15);
     assert_false(fixture_hello(r, "bob", "phone", era, head - 2)->attached->resync);
@@ -316,9 +317,8 @@ TEST(there_may_be_more_rules_than_an_inbox_remembers)
     fixture_destroy(r);
 }
 
-/* The same request after its first answer is too old to be there. */
-/* Their rows do not say from when on a rule counts. */
-TEST(rules_in_rows_of_earlier_builds_count)
+/* Rows written by earlier builds do not record when a retention rule takes effect. */
+TEST(retention_rules_in_old_rows_still_apply)
 {
     rig *r = fixture_ready();
     const mesh_hash_key *hash = mesh_conf_hash_key(r->conf);
@@ -335,7 +335,7 @@ TEST(rules_in_rows_of_earlier_builds_count)
     store_key_user(&key, mesh_id_slot(hash, "default/old"), "default/old");
     store_rows_pack(rows, &key, &row, STORE_ROW_ONLY);
     assert_true(store_rows_commit(rows) > 0);
-    fixture_pass_days(r, 1); /* the leader looks at all inboxes */
+    fixture_pass_days(r, 1); /* the leader scans all inboxes */
     assert_int_equal(store_users_get(users, "default/old", &user), MESH_OK);
     assert_int_equal(user->rule_days[0], 3);
     assert_int_equal(user->rule_from_ms[0], 0);
@@ -344,7 +344,7 @@ TEST(rules_in_rows_of_earlier_builds_count)
     fixture_destroy(r);
 }
 
-TEST(a_chat_is_not_made_twice)
+TEST(chat_creation_is_idempotent_after_its_entry_expires)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "1");
@@ -376,8 +376,8 @@ static void pass_both(pair *p, unsigned days)
     pair_settle(p);
 }
 
-/* A long text of another shard's group is a row here; an inbox has the short one. */
-TEST(copies_in_other_shards_go_too)
+/* A long text from a group on another shard is stored once in its own row. A short text is stored in each inbox. */
+TEST(copies_on_other_shards_also_expire)
 {
     pair *p = pair_new();
     char names[256] = "", text[2 * STORE_INBOX_INLINE + 32];
@@ -385,11 +385,11 @@ TEST(copies_in_other_shards_go_too)
     for (unsigned i = 0; i < STORE_COPY_USERS; i++) {
         char like[8];
         snprintf(like, sizeof like, "u%c", 'a' + (char)i);
-        const char *user = pair_somebody(p, like, 1);
+        const char *user = pair_name_on_shard(p, like, 1);
         snprintf(names + strlen(names), sizeof names - strlen(names), "%s%s", i > 0 ? " " : "", user);
         (void)fixture_hello(p->shards[1], user, "phone", 0, UINT64_MAX);
     }
-    const char *ann = pair_somebody(p, "ann", 0), *group = pair_somebody(p, "g", 0);
+    const char *ann = pair_name_on_shard(p, "ann", 0), *group = pair_name_on_shard(p, "g", 0);
     ASSERT_KIND(fixture_create(p->shards[0], ann, group, "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     memset(text, '.', sizeof text);
     memcpy(text, CANARY, strlen(CANARY));
@@ -399,12 +399,12 @@ TEST(copies_in_other_shards_go_too)
     pair_settle(p);
     assert_true(fixture_rows(p->shards[1], "x") > 0);
     pass_both(p, 2);
-    assert_true(fixture_rows(p->shards[1], "x") > 0); /* a day later than what names it */
+    assert_true(fixture_rows(p->shards[1], "x") > 0); /* it expires a day after the rows that reference it */
     pass_both(p, 2);
     assert_int_equal(fixture_rows(p->shards[1], "x"), 0);
     uint64_t entries = mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES);
-    fixture_sleep(p->shards[1], 60000); /* the last row of the table is gone, and nothing more is logged for it */
+    fixture_sleep(p->shards[1], 60000); /* the table is now empty, so no more expiry entries are logged */
     assert_int_equal(mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES), entries);
-    assert_int_equal(change_find(p->shards[0], CANARY) + change_find(p->shards[1], CANARY), 0);
+    assert_int_equal(change_count_rows_with(p->shards[0], CANARY) + change_count_rows_with(p->shards[1], CANARY), 0);
     pair_destroy(p);
 }

@@ -1,5 +1,5 @@
-/* Nothing is deleted too early: not by a wrong clock, and not by a rule that somebody takes back. And who may set the
- * rule of a direct chat. */
+/* Tests that messages never expire too early, whether because of a clock jump or a retention rule that is reverted.
+ * Also tests who may set the retention of a direct chat. */
 #include "store/apply/chat/message_retention.h"
 #include "store/apply/common/retention_clock.h"
 #include "tests/fixtures/store/blocks.h"
@@ -21,26 +21,26 @@ static Mesh__Msg *keep(rig *r, const char *user, const char *chat, uint32_t days
     return change_rules(r, user, chat, rules);
 }
 
-/* ---- the clock ---- */
+/* ---- the retention clock ---- */
 
 static rig *with_messages(const char *days)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, days);
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "ann", "bob", "and so on");
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", "and so on");
     fixture_pass_days(r, 1);
     return r;
 }
 
-TEST(a_clock_that_leaps_is_not_believed)
+TEST(forward_clock_jump_is_not_trusted)
 {
     rig *r = with_messages("7");
     r->now.wall += MONTH_MS;
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
-    (void)fixture_say(r, "ann", "bob", "what year is it?");
-    fixture_keep_days(r, "7"); /* the next leader does not believe it either */
+    (void)fixture_send_direct(r, "ann", "bob", "what year is it?");
+    fixture_keep_days(r, "7"); /* the next leader does not trust it either */
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
     assert_int_equal(fixture_rows(r, "m"), 3);
@@ -48,25 +48,25 @@ TEST(a_clock_that_leaps_is_not_believed)
     fixture_pass_hours(r, 2);
     assert_int_equal(ahead(r), 0);
     assert_int_equal(fixture_rows(r, "m"), 3);
-    fixture_pass_days(r, 5); /* the days since the first message count, the leap does not */
-    assert_int_equal(change_find(r, CANARY), 0);
+    fixture_pass_days(r, 5); /* elapsed days count, but the jump does not */
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
-TEST(a_clock_that_stays_ahead_is_right)
+TEST(clock_jump_is_accepted_after_three_days)
 {
     rig *r = with_messages("7");
-    r->now.wall += MONTH_MS; /* the host was off */
+    r->now.wall += MONTH_MS; /* as if the host had been switched off */
     fixture_pass_hours(r, 71);
     assert_int_equal(fixture_rows(r, "m"), 2);
     fixture_pass_hours(r, 3);
     assert_int_equal(ahead(r), 0);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
-/* What is too old by the time that has really passed goes meanwhile. */
-TEST(time_goes_on_while_the_clock_is_wrong)
+/* Messages still expire according to the time that has really elapsed. */
+TEST(expiry_continues_while_the_clock_is_not_trusted)
 {
     rig *r = with_messages("2");
     r->now.wall += MONTH_MS;
@@ -74,16 +74,16 @@ TEST(time_goes_on_while_the_clock_is_wrong)
     assert_int_equal(fixture_rows(r, "m"), 2);
     fixture_pass_hours(r, 6);
     assert_true(ahead(r) > 0);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
 
-/* The database is of a release that had no calendar: its last message tells the time. */
-TEST(the_first_clock_is_not_believed_blindly)
+/* The database predates the retention clock, which therefore starts from the time of the last message. */
+TEST(initial_clock_is_checked_against_the_last_message)
 {
     rig *r = fixture_ready();
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "ann", "bob", "and so on");
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", "and so on");
     r->now.wall += MONTH_MS;
     fixture_keep_days(r, "7");
     fixture_pass_hours(r, 24);
@@ -92,9 +92,9 @@ TEST(the_first_clock_is_not_believed_blindly)
     fixture_destroy(r);
 }
 
-/* ---- the rule of a chat ---- */
+/* ---- per-chat retention ---- */
 
-TEST(a_rule_can_be_taken_back)
+TEST(shorter_retention_can_be_reverted_before_it_applies)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -111,7 +111,7 @@ TEST(a_rule_can_be_taken_back)
     fixture_destroy(r);
 }
 
-TEST(until_a_shorter_rule_counts_the_one_before_does)
+TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
 {
     rig *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -121,109 +121,110 @@ TEST(until_a_shorter_rule_counts_the_one_before_does)
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "young"), SENT);
     ASSERT_KIND(keep(r, "ann", "g", 1), SENT);
     fixture_pass_days(r, 1);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 2);
     fixture_pass_days(r, 2);
     assert_int_equal(fixture_rows(r, "m"), 1);
     fixture_destroy(r);
 }
 
-/* An inbox loses its first rows, of all chats, so a device that was away must begin anew. */
-TEST(a_shorter_rule_spares_inboxes_as_long)
+/* Trimming removes the oldest inbox rows of all chats, which forces an offline device to resync. */
+TEST(shorter_retention_trims_inboxes_only_after_the_same_delay)
 {
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     const char *chat = fixture_direct(r, "ann", "bob");
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
-    (void)fixture_say(r, "ann", "bob", CANARY);
-    (void)fixture_say(r, "ann", "bob", "and so on");
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", "and so on");
     fixture_pass_days(r, 5);
     ASSERT_KIND(keep(r, "ann", chat, 1), SENT);
     fixture_pass_days(r, 2);
-    (void)fixture_say(r, "ann", "bob", "before it counts");
+    (void)fixture_send_direct(r, "ann", "bob", "before it counts");
     assert_false(fixture_hello(r, "bob", "phone", era, 1)->attached->resync);
     fixture_pass_days(r, 2);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_true(fixture_hello(r, "bob", "phone", era, 1)->attached->resync);
     fixture_destroy(r);
 }
 
-TEST(the_picture_of_a_group_outlives_its_messages)
+TEST(group_avatar_outlives_expired_messages)
 {
     rig *r = fixture_ready();
     fixture_keep_days(r, "2");
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
-    ASSERT_KIND(change_picture(r, "ann", "g", "parley:one"), SENT);
+    ASSERT_KIND(change_avatar(r, "ann", "g", "parley:one"), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "the last one"), SENT);
     fixture_pass_days(r, 4);
-    assert_int_equal(change_find(r, CANARY), 0);
-    assert_string_equal(fixture_summary(r, "bob", fixture_q(r, "g"))->picture->ref, "parley:one");
-    assert_string_equal(change_see(r, "bob", "g", 3)->attachments[0]->ref, "parley:one"); /* as a download finds it */
-    ASSERT_KIND(change_picture(r, "ann", "g", "parley:two"), SENT);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
+    assert_string_equal(fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture->ref, "parley:one");
+    /* the lookup that a download uses */
+    assert_string_equal(change_fetch(r, "bob", "g", 3)->attachments[0]->ref, "parley:one");
+    ASSERT_KIND(change_avatar(r, "ann", "g", "parley:two"), SENT);
     fixture_pass_days(r, 4);
-    assert_int_equal(change_find(r, "parley:one"), 0);
+    assert_int_equal(change_count_rows_with(r, "parley:one"), 0);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "and on"), SENT);
     fixture_pass_days(r, 4);
-    assert_string_equal(fixture_summary(r, "bob", fixture_q(r, "g"))->picture->ref, "parley:two");
-    uint64_t seq = fixture_summary(r, "bob", fixture_q(r, "g"))->picture->seq;
+    assert_string_equal(fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture->ref, "parley:two");
+    uint64_t seq = fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture->seq;
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, seq), SENT);
-    assert_int_equal(change_find(r, "parley:two"), 0);
-    assert_null(fixture_summary(r, "bob", fixture_q(r, "g"))->picture);
+    assert_int_equal(change_count_rows_with(r, "parley:two"), 0);
+    assert_null(fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture);
     fixture_destroy(r);
 }
 
-/* ---- a direct chat ---- */
+/* ---- direct chats ---- */
 
-TEST(both_people_of_a_direct_chat_set_its_rule)
+TEST(both_users_can_set_the_retention_of_a_direct_chat)
 {
     Mesh__Rules more = MESH__RULES__INIT;
-    rig *r = fixture_with_people("ann bob", NULL);
+    rig *r = fixture_with_users("ann bob", NULL);
     const char *chat = fixture_direct(r, "ann", "bob");
-    (void)fixture_say(r, "ann", "bob", CANARY);
+    (void)fixture_send_direct(r, "ann", "bob", CANARY);
     ASSERT_FAULT(keep(r, "cyd", chat, 4), FAULT_NOT_FOUND);
     more.pin = MESH__ROLE__ROLE_ADMIN;
     ASSERT_FAULT(change_rules(r, "ann", chat, more), FAULT_DENIED);
     assert_null(fixture_summary(r, "ann", chat)->rules);
     ASSERT_KIND(keep(r, "ann", chat, 4), SENT);
     ASSERT_KIND(keep(r, "bob", chat, 5), SENT);
-    ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* it is so already */
+    ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* already set */
     assert_int_equal(fixture_summary(r, "ann", chat)->rules->keep_days, 5);
-    const Mesh__Entry *told = change_see(r, "ann", chat, 3);
+    const Mesh__Entry *told = change_fetch(r, "ann", chat, 3);
     assert_int_equal(told->kind, MESH__ENTRY_KIND__ENTRY_RULES);
-    assert_string_equal(told->sender, fixture_q(r, "bob"));
+    assert_string_equal(told->sender, fixture_qualify(r, "bob"));
     assert_true(told->rules->keep_days == 5 && told->rules->post == MESH__ROLE__ROLE_NONE);
     fixture_pass_days(r, 4);
     assert_int_equal(fixture_rows(r, "m"), 3);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_int_equal(fixture_rows(r, "m"), 1);
     fixture_destroy(r);
 }
 
-/* What eve wrote may be all that bob has to show. */
-TEST(who_is_blocked_deletes_nothing)
+/* Eve's messages may be bob's only evidence. */
+TEST(blocked_user_cannot_expire_messages)
 {
-    rig *r = fixture_with_people("eve bob", NULL);
+    rig *r = fixture_with_users("eve bob", NULL);
     const char *chat = fixture_direct(r, "eve", "bob");
-    (void)fixture_say(r, "eve", "bob", CANARY);
-    (void)fixture_say(r, "eve", "bob", "and more of it");
+    (void)fixture_send_direct(r, "eve", "bob", CANARY);
+    (void)fixture_send_direct(r, "eve", "bob", "and more of it");
     ASSERT_KIND(keep(r, "eve", chat, 1), SENT);
     ASSERT_KIND(fixture_block(r, "bob", "eve", true), DONE);
     fixture_run(r);
     fixture_pass_days(r, 5);
-    assert_true(change_find(r, CANARY) > 0);
-    ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* eve notices nothing */
+    assert_true(change_count_rows_with(r, CANARY) > 0);
+    ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* eve must not notice the block */
     ASSERT_FAULT(keep(r, "bob", chat, 3), FAULT_DENIED);
     fixture_pass_days(r, 5);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     ASSERT_KIND(fixture_block(r, "bob", "eve", false), DONE);
     fixture_run(r);
     fixture_pass_days(r, 3);
-    assert_true(change_find(r, CANARY) > 0);
+    assert_true(change_count_rows_with(r, CANARY) > 0);
     fixture_pass_days(r, 1);
-    assert_int_equal(change_find(r, CANARY), 0);
+    assert_int_equal(change_count_rows_with(r, CANARY), 0);
     fixture_destroy(r);
 }
