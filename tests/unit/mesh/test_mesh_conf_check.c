@@ -1,4 +1,4 @@
-/* mesh_conf_check: what is wrong with a cluster as a whole, although each of its settings is right. */
+/* Tests mesh_conf_check, which finds problems in a cluster configuration whose individual settings are all valid. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -35,7 +35,7 @@ static void collect(void *arg, const char *what)
     (void)snprintf(problems + n, sizeof problems - n, "%s\n", what);
 }
 
-static void checked(const char *text, const char *expected)
+static void assert_problems(const char *text, const char *expected)
 {
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load(conf, text), MESH_OK);
@@ -55,11 +55,11 @@ static void checked(const char *text, const char *expected)
     "    " name "\n        role = store\n        endpoint = \"inproc://" name "\"\n        shard = " shard "\n"
 #define TOKENS "edge\n    token_key_file = \"/x\"\n"
 
-TEST(a_router_needs_a_second_port)
+TEST(hint_port_conflict_is_reported)
 {
     static const struct {
         const char *store, *admin, *settings;
-        const char *taken_by; /* NULL: by nobody */
+        const char *taken_by; /* the node that uses the port, or NULL */
     } rows[] = {
         { "tcp://10.0.0.1:7201", "7901", "", NULL },
         { "tcp://10.0.0.1:8101", "7901", "", "store1" },
@@ -78,7 +78,7 @@ TEST(a_router_needs_a_second_port)
         problems[0] = '\0';
         (void)mesh_conf_check(conf, collect, NULL);
         snprintf(wanted, sizeof wanted,
-                 "node router1: its port for hints, 8101, is one of node %s: set router.hints_offset\n",
+                 "node router1: its hint port 8101 is already used by node %s; change router.hints_offset\n",
                  rows[i].taken_by != NULL ? rows[i].taken_by : "");
         assert_int_equal(strstr(problems, "hints") != NULL, rows[i].taken_by != NULL);
         assert_true(rows[i].taken_by == NULL || strstr(problems, wanted) != NULL);
@@ -86,25 +86,28 @@ TEST(a_router_needs_a_second_port)
     }
 }
 
-TEST(a_cluster_is_looked_at_as_a_whole)
+TEST(incomplete_cluster_is_reported)
 {
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS, "");
-    checked(KEY, "node: the cluster has no nodes\n");
-    checked(KEY "node\n" EDGE, "node: the cluster has no store\n"
-                               "node: the cluster has no router\n"
-                               "edge.token_key_file: not set, and edges check tokens with it\n");
-    checked(KEY "node\n" ROUTER STORE("store1", "0"), "node: the cluster has no edge\n");
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") STORE("store2", "0") TOKENS,
-            "node store1: shard 0 has 2 stores; a shard has 1, 3 or 5\n");
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "1") TOKENS, "node: no store has shard 0, which keeps the ring\n");
-    checked(KEY "node\n" EDGE ROUTER "    store1\n        role = store\n        endpoint = tcp://127.0.0.1:1\n" TOKENS,
-            "node router1: its endpoint is inproc, that of store1 is tcp\n"
-            "node edge1: no public_key, and links over tcp are encrypted\n"
-            "node router1: no public_key, and links over tcp are encrypted\n"
-            "node store1: no public_key, and links over tcp are encrypted\n");
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS, "");
+    assert_problems(KEY, "node: the cluster has no nodes\n");
+    assert_problems(KEY "node\n" EDGE, "node: the cluster has no store\n"
+                                       "node: the cluster has no router\n"
+                                       "edge.token_key_file: not set; edges need it, or a JWK Set, to verify tokens\n");
+    assert_problems(KEY "node\n" ROUTER STORE("store1", "0"), "node: the cluster has no edge\n");
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") STORE("store2", "0") TOKENS,
+                    "node store1: shard 0 has 2 stores; a shard must have 1, 3 or 5\n");
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "1") TOKENS,
+                    "node: no store has shard 0, which is required to store the ring\n");
+    assert_problems(
+        KEY "node\n" EDGE ROUTER "    store1\n        role = store\n        endpoint = tcp://127.0.0.1:1\n" TOKENS,
+        "node router1: has an inproc endpoint, but node store1 has a tcp endpoint; all nodes must use the same "
+        "transport\n"
+        "node edge1: public_key is missing; it is required because tcp links are encrypted\n"
+        "node router1: public_key is missing; it is required because tcp links are encrypted\n"
+        "node store1: public_key is missing; it is required because tcp links are encrypted\n");
 }
 
-TEST(endpoints_that_nobody_could_dial_are_found)
+TEST(unreachable_endpoints_are_reported)
 {
     static const struct {
         const char *endpoint, *problem;
@@ -112,15 +115,15 @@ TEST(endpoints_that_nobody_could_dial_are_found)
         { "tcp://store1.example:7101", "" },
         { "tcp://[2001:db8::1]:7101", "" },
         { "tcp://eth0:7101", "" },
-        { "tcp://2001:db8::1:7101", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://store1.example", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://store1.example:0", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://store1.example:70000", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://:7101", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://7101", "is not tcp://HOST:PORT or tcp://[IPv6]:PORT" },
-        { "tcp://*:7101", "names no host that others can reach" },
-        { "tcp://0.0.0.0:7101", "names no host that others can reach" },
-        { "tcp://[::]:7101", "names no host that others can reach" },
+        { "tcp://2001:db8::1:7101", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://store1.example", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://store1.example:0", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://store1.example:70000", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://:7101", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://7101", "must be tcp://HOST:PORT or tcp://[IPv6]:PORT" },
+        { "tcp://*:7101", "is a wildcard address; use a host that other nodes can reach" },
+        { "tcp://0.0.0.0:7101", "is a wildcard address; use a host that other nodes can reach" },
+        { "tcp://[::]:7101", "is a wildcard address; use a host that other nodes can reach" },
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char wanted[256] = "";
@@ -131,15 +134,15 @@ TEST(endpoints_that_nobody_could_dial_are_found)
         problems[0] = '\0';
         (void)mesh_conf_check(conf, collect, NULL);
         if (rows[i].problem[0] != '\0') {
-            snprintf(wanted, sizeof wanted, "node s1: its endpoint '%s' %s\n", rows[i].endpoint, rows[i].problem);
+            snprintf(wanted, sizeof wanted, "node s1: endpoint '%s' %s\n", rows[i].endpoint, rows[i].problem);
         }
-        assert_int_equal(strstr(problems, "its endpoint '") != NULL, wanted[0] != '\0');
+        assert_int_equal(strstr(problems, ": endpoint '") != NULL, wanted[0] != '\0');
         assert_non_null(strstr(problems, wanted));
         mesh_conf_destroy(&conf);
     }
 }
 
-TEST(the_edges_host_is_one)
+TEST(edge_host_must_be_a_host_name_or_address)
 {
     static const struct {
         const char *host;
@@ -161,38 +164,40 @@ TEST(the_edges_host_is_one)
 
 #define THREE(a, b, c, shard) STORE(a, shard) STORE(b, shard) STORE(c, shard)
 
-TEST(somebody_must_call_the_hooks)
+TEST(webhooks_require_a_push_node)
 {
 #define HOOK                                                                                                           \
     "hook\n    app\n        url = \"http://backend.test/\"\n        secret_file = key\n        events = message\n"
-    checked(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, ""); /* `parley serve` has a push node itself */
+    /* `parley serve` has a built-in push node */
+    assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, "");
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(
         load(conf, KEY "node\n" EDGE "    store1\n        role = store\n        endpoint = tcp://10.0.0.1:1\n" HOOK),
         MESH_OK);
     problems[0] = '\0';
     (void)mesh_conf_check(conf, collect, NULL);
-    assert_non_null(strstr(problems, "hook app: the cluster has no push node"));
+    assert_non_null(strstr(problems, "hook app: webhooks are sent by push nodes, but the cluster has no push node"));
     mesh_conf_destroy(&conf);
 }
 
 TEST(a_shard_has_one_three_or_five_stores)
 {
 #define REST KEY "node\n" EDGE ROUTER
-    checked(REST THREE("s1", "s2", "s3", "0") TOKENS, "");
-    checked(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") STORE("s5", "0") TOKENS, "");
-    checked(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") TOKENS,
-            "node s1: shard 0 has 4 stores; a shard has 1, 3 or 5\n");
-    checked(REST THREE("s1", "s2", "s3", "0") THREE("s4", "s5", "s6", "0") TOKENS,
-            "node s1: shard 0 has 6 stores; a shard has 1, 3 or 5\n");
-    checked(REST STORE("s1", "1") THREE("s2", "s3", "s4", "0") TOKENS, ""); /* in any order, of any size each */
-    checked(REST STORE("s1", "0") STORE("s2", "1") STORE("s3", "1") TOKENS,
-            "node s2: shard 1 has 2 stores; a shard has 1, 3 or 5\n");
-    checked(REST STORE("s1", "0") THREE("s2", "s3", "s4", "2") TOKENS,
-            "node s2: shard 2, but no store has shard 1; shards are numbered 0, 1, 2 ...\n");
-    checked(REST STORE("s1", "4000") TOKENS, "node: no store has shard 0, which keeps the ring\n"
-                                             "node s1: shard 4000, but no store has shard 3999; "
-                                             "shards are numbered 0, 1, 2 ...\n");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") TOKENS, "");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") STORE("s5", "0") TOKENS, "");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") STORE("s4", "0") TOKENS,
+                    "node s1: shard 0 has 4 stores; a shard must have 1, 3 or 5\n");
+    assert_problems(REST THREE("s1", "s2", "s3", "0") THREE("s4", "s5", "s6", "0") TOKENS,
+                    "node s1: shard 0 has 6 stores; a shard must have 1, 3 or 5\n");
+    /* shards may differ in size and appear in any order */
+    assert_problems(REST STORE("s1", "1") THREE("s2", "s3", "s4", "0") TOKENS, "");
+    assert_problems(REST STORE("s1", "0") STORE("s2", "1") STORE("s3", "1") TOKENS,
+                    "node s2: shard 1 has 2 stores; a shard must have 1, 3 or 5\n");
+    assert_problems(REST STORE("s1", "0") THREE("s2", "s3", "s4", "2") TOKENS,
+                    "node s2: has shard 2, but no store has shard 1; number shards from 0 without gaps\n");
+    assert_problems(REST STORE("s1", "4000") TOKENS, "node: no store has shard 0, which is required to store the ring\n"
+                                                     "node s1: has shard 4000, but no store has shard 3999; "
+                                                     "number shards from 0 without gaps\n");
 }
 
 TEST(stores_are_found_by_shard)
@@ -205,7 +210,7 @@ TEST(stores_are_found_by_shard)
     assert_int_equal(mesh_conf_shards(conf), 2);
     assert_int_equal(mesh_conf_stores(conf, 0, stores), 1);
     assert_int_equal(stores[0], mesh_conf_find(conf, "s0"));
-    assert_int_equal(mesh_conf_stores(conf, 1, stores), MESH_REPLICAS_MAX); /* no more than there is room for */
+    assert_int_equal(mesh_conf_stores(conf, 1, stores), MESH_REPLICAS_MAX); /* limited to the size of the array */
     assert_int_equal(stores[2], mesh_conf_find(conf, "s3"));
     assert_int_equal(stores[4], mesh_conf_find(conf, "s5"));
     assert_int_equal(mesh_conf_stores(conf, 2, stores), 0);
@@ -214,23 +219,24 @@ TEST(stores_are_found_by_shard)
 
 #define ALL REST STORE("s1", "0")
 
-/* With each of these alone an edge would not start, or serve somebody badly without a word. */
-TEST(what_two_settings_mean_together_is_looked_at)
+/* Each of these would prevent an edge from starting, or make it misbehave silently. */
+TEST(conflicting_settings_are_reported)
 {
-    checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");
-    checked(ALL TOKENS "media\n    s3_url = \"b.s3.example\"\n", "media.s3_url: must begin with https:// or http://\n");
-    checked(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n    dir = \"/x\"\n",
-            "media.dir: media.s3_url is set, too: files have one place\n");
-    checked(ALL "edge\n    token_jwks_url = \"http://id.example/keys\"\n",
-            "edge.token_jwks_url: must begin with https://\n");
-    checked(ALL TOKENS "    proxy_protocol = on\n",
-            "edge.proxy_protocol: on, but edge.trusted_proxies names no proxy that may use it\n");
-    checked(ALL TOKENS "    proxy_protocol = on\n    trusted_proxies = 127.0.0.1\n", "");
-    checked(KEY "    accounts = on\nnode\n" EDGE ROUTER STORE("s1", "0") "edge\n    token_jwks_file = \"/x\"\n",
-            "edge.token_key_file: not set, and cluster.accounts needs it: who logs in gets a token\n");
+    assert_problems(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");
+    assert_problems(ALL TOKENS "media\n    s3_url = \"b.s3.example\"\n",
+                    "media.s3_url: must begin with https:// or http://\n");
+    assert_problems(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n    dir = \"/x\"\n",
+                    "media.dir: media.s3_url is also set; set only one of them\n");
+    assert_problems(ALL "edge\n    token_jwks_url = \"http://id.example/keys\"\n",
+                    "edge.token_jwks_url: must begin with https://\n");
+    assert_problems(ALL TOKENS "    proxy_protocol = on\n",
+                    "edge.proxy_protocol: is on, but edge.trusted_proxies is empty; list your proxies there\n");
+    assert_problems(ALL TOKENS "    proxy_protocol = on\n    trusted_proxies = 127.0.0.1\n", "");
+    assert_problems(KEY "    accounts = on\nnode\n" EDGE ROUTER STORE("s1", "0") "edge\n    token_jwks_file = \"/x\"\n",
+                    "edge.token_key_file: not set; cluster.accounts needs it to issue tokens at login\n");
 }
 
-TEST(misspelt_variables_are_named)
+TEST(misspelled_environment_variables_are_reported)
 {
     char *const environment[] = { "PARLEY_EDGE_PORT=1",
                                   "PARLEY_EDGE_PROT=1",
@@ -244,6 +250,6 @@ TEST(misspelt_variables_are_named)
                                   NULL };
     problems[0] = '\0';
     assert_int_equal(mesh_conf_check_environment(environment, collect, NULL), 2);
-    assert_string_equal(problems, "PARLEY_EDGE_PROT: in the environment, but no such setting\n"
-                                  "PARLEY_STORE_: in the environment, but no such setting\n");
+    assert_string_equal(problems, "PARLEY_EDGE_PROT: this environment variable does not match any setting\n"
+                                  "PARLEY_STORE_: this environment variable does not match any setting\n");
 }

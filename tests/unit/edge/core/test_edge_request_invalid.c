@@ -1,28 +1,28 @@
-/* Requests the edge core does not take: every bad one, too much of a thing, and too many at a time. */
+/* Tests the requests that the edge core rejects: invalid fields, size limits and rate limits. */
 #include "mesh/msg/content_check.h"
 #include "tests/fixtures/edge/edge.h"
 
-/* ---- bad input: the exact error, nothing to the mesh, and the session goes on ---- */
+/* ---- invalid input: the client gets the exact error, the mesh gets nothing, and the session continues ---- */
 
 #define ID64 "0123456789012345678901234567890123456789012345678901234567890123"
 #define TEN                                                                                                            \
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}," \
     "{\"ref\":\"r\"},{\"ref\":\"r\"},{\"ref\":\"r\"}"
 
-/* A session whose router knows that nobody looks at it: to say so again costs the mesh nothing. */
-static edge_session_id unattended(world *w, edge_session_id id)
+/* Marks the session as inactive, so that repeating that state sends nothing to the mesh. */
+static edge_session_id set_inactive(world *w, edge_session_id id)
 {
-    says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+    send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
     edge_collect(w);
     return id;
 }
 
-EDGE_TEST(bad_requests)
+EDGE_TEST(invalid_requests_are_rejected)
 {
     static const struct {
-        const char *line; /* without type's brace and id */
+        const char *line; /* the frame after "type":, without the closing brace */
         uint32_t fault;
-        bool no_id; /* not JSON: the id cannot be read either */
+        bool no_id; /* invalid JSON, so the error has no request ID */
     } rows[] = {
         { "\"send\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID, false },
         { "\"send\",\"chat\":\"c\",\"to\":\"u\",\"client_msg_id\":\"m\",\"body\":\"x\"", FAULT_INVALID, false },
@@ -106,28 +106,28 @@ EDGE_TEST(bad_requests)
         { "\"hello\",\"device\":\"phone\"", FAULT_HELLO_TWICE, false },
     };
     world *w = *state;
-    edge_session_id id = unattended(w, login(w));
+    edge_session_id id = set_inactive(w, login(w));
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-        says(w, id, "{\"id\":77,\"type\":%s}", rows[i].line);
+        send_json(w, id, "{\"id\":77,\"type\":%s}", rows[i].line);
         print_message("%s\n", rows[i].line);
         assert_error(w, id, rows[i].no_id ? 0 : 77, rows[i].fault);
         assert_int_equal(w->close_code, 0);
         edge_turn(w);
-        quiet(w);
-        says(w, id, "{\"type\":\"state\",\"id\":78,\"state\":\"inactive\"}");
-        assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":78}\n");
-        later(w, 100);
+        assert_mesh_idle(w);
+        send_json(w, id, "{\"type\":\"state\",\"id\":78,\"state\":\"inactive\"}");
+        assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":78}\n");
+        advance_clock(w, 100);
     }
     assert_int_equal(edge_metric(w, "parley_edge_errors_total"), sizeof rows / sizeof *rows);
     assert_int_equal(edge_metric(w, "parley_edge_requests_total"), 0);
-    /* without an id there would be nothing to answer to */
+    /* These requests need an ID for their response. */
     static const char *kinds[] = { "send",        "read",     "history",     "chats",      "members", "chat.create",
                                    "chat.update", "chat.add", "chat.remove", "chat.leave", "refresh", "profile" };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        says(w, id, "{\"type\":\"%s\"}", kinds[i]);
+        send_json(w, id, "{\"type\":\"%s\"}", kinds[i]);
         assert_error(w, id, 0, FAULT_INVALID);
     }
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
 #define ATTACHED                                                                                                       \
@@ -135,7 +135,7 @@ EDGE_TEST(bad_requests)
     "s\"}]}"
 
 /* REF_MAX and FILE_NAME_MAX of edge/handler/handle_message.c. */
-EDGE_TEST(attachments_are_bounded)
+EDGE_TEST(attachment_ref_and_name_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -146,19 +146,19 @@ EDGE_TEST(attachments_are_bounded)
         memset(name, 'n', sizeof name);
         ref[1024 + (over == 1)] = '\0';
         name[255 + (over == 2)] = '\0';
-        says(w, id, ATTACHED, ref, name);
+        send_json(w, id, ATTACHED, ref, name);
         if (over == 0) {
             Mesh__Attachment *a = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->attachments[0];
             assert_true(strlen(a->ref) == 1024 && strlen(a->name) == 255);
         } else {
             assert_error(w, id, 1, FAULT_INVALID);
-            quiet(w);
+            assert_mesh_idle(w);
         }
     }
 }
 
-/* 50 ids are taken, and one more is not. */
-EDGE_TEST(mentions_are_bounded)
+/* 50 mentions are accepted and 51 are rejected. */
+EDGE_TEST(mentions_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -168,30 +168,31 @@ EDGE_TEST(mentions_are_bounded)
             mesh_buf_printf(&list, "%s\"u%u\"", i > 0 ? "," : "", i);
         }
         mesh_buf_put(&list, "", 1);
-        says(w, id,
-             "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"mentions\":[%s]}",
-             (const char *)list.data);
+        send_json(
+            w, id,
+            "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"x\",\"mentions\":[%s]}",
+            (const char *)list.data);
         mesh_buf_fini(&list);
         if (n == MESH_MENTIONS_MAX) {
             assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE)->send_more->n_mentions, n);
         } else {
             assert_error(w, id, 1, FAULT_INVALID);
-            quiet(w);
+            assert_mesh_idle(w);
         }
     }
 }
 
-EDGE_TEST(good_at_the_limits)
+EDGE_TEST(values_at_the_limits_are_accepted)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id,
-         "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID64
-         "\",\"attachments\":[" TEN "]}");
+    send_json(w, id,
+              "{\"type\":\"send\",\"id\":1,\"to\":\"" ID64 "\",\"client_msg_id\":\"" ID64 "\",\"content_type\":\"" ID64
+              "\",\"attachments\":[" TEN "]}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->body.len, 0);
-    says(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"name\":\"" ID64 ID64 "\"}");
+    send_json(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"name\":\"" ID64 ID64 "\"}");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE)->chat_create->n_members, 0);
-    says(w, id, "{\"type\":\"profile\",\"id\":1,\"name\":\"" ID64 "\"}");
+    send_json(w, id, "{\"type\":\"profile\",\"id\":1,\"name\":\"" ID64 "\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_PROFILE);
 }
 
@@ -203,16 +204,16 @@ EDGE_TEST(text_is_counted_in_code_points)
     for (size_t i = 0; i < MESH_TEXT_MAX; i++) {
         memcpy(body + 4 * i, "\xf0\x9f\x98\x80", 4);
     }
-    says(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
+    send_json(w, id, "{\"type\":\"send\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->body.len, 4 * MESH_TEXT_MAX);
     strcat(body, "x");
-    says(w, id, "{\"type\":\"send\",\"id\":2,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
+    send_json(w, id, "{\"type\":\"send\",\"id\":2,\"chat\":\"c\",\"client_msg_id\":\"m\",\"body\":\"%s\"}", body);
     assert_error(w, id, 2, FAULT_TEXT_TOO_LONG);
-    quiet(w);
+    assert_mesh_idle(w);
     free(body);
 }
 
-EDGE_TEST(members_are_bounded)
+EDGE_TEST(member_lists_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -224,20 +225,20 @@ EDGE_TEST(members_are_bounded)
         mesh_buf_put(&list, "", 1);
         static const char *kinds[] = { "chat.create", "chat.add", "chat.remove" };
         for (size_t i = 0; i < 3; i++) {
-            says(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"members\":[%s]}", kinds[i],
-                 (char *)list.data);
+            send_json(w, id, "{\"type\":\"%s\",\"id\":1,\"chat\":\"c\",\"client_msg_id\":\"m\",\"members\":[%s]}",
+                      kinds[i], (char *)list.data);
             if (n == 999) {
                 assert_int_equal(edge_collect(w), 1);
             } else {
                 assert_error(w, id, 1, FAULT_TOO_MANY_MEMBERS);
-                quiet(w);
+                assert_mesh_idle(w);
             }
         }
         mesh_buf_fini(&list);
     }
 }
 
-EDGE_TEST(frames_of_a_message_are_bounded)
+EDGE_TEST(frames_per_message_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -247,75 +248,76 @@ EDGE_TEST(frames_of_a_message_are_bounded)
     }
     edge_core_input(w->core, id, mesh_buf_slice(&many), w->now, w->out);
     mesh_buf_fini(&many);
-    assert_error(w, id, 0, FAULT_MALFORMED); /* one for all that was not read */
-    says(w, id, "{\"type\":\"state\",\"id\":1}");
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":1}\n");
+    assert_error(w, id, 0, FAULT_MALFORMED); /* one error for all unread frames */
+    send_json(w, id, "{\"type\":\"state\",\"id\":1}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":1}\n");
 }
 
-/* ---- limits in time ---- */
+/* ---- rate limits ---- */
 
-EDGE_TEST(a_burst_and_then_the_rate)
+EDGE_TEST(rate_limit_allows_a_burst_and_then_refills)
 {
     world *w = *state;
-    edge_session_id id = unattended(w, login(w)); /* one */
+    edge_session_id id = set_inactive(w, login(w)); /* costs one token */
     for (int i = 0; i < 499; i++) {
-        says(w, id,
-             i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}"
-                        : "rubbish"); /* what cannot be read counts as well */
+        send_json(w, id,
+                  i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}"
+                             : "rubbish"); /* malformed frames count too */
     }
-    hears(w, id);
-    says(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"error\",\"id\":3,\"code\":400,\"name\":\"rate_limited\","));
-    assert_non_null(strstr((char *)w->heard.data, "\"retry\":\"same\",\"after_ms\":10}"));
-    quiet(w);
-    later(w, 10); /* 100 a second */
-    says(w, id, "{\"type\":\"state\",\"id\":4}");
-    assert_string_equal(hears(w, id), "{\"type\":\"done\",\"id\":4}\n");
-    says(w, id, "{\"type\":\"state\",\"id\":5}");
+    read_output(w, id);
+    send_json(w, id, "{\"type\":\"send\",\"id\":3,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"error\",\"id\":3,\"code\":400,\"name\":\"rate_limited\","));
+    assert_non_null(strstr((char *)w->output.data, "\"retry\":\"same\",\"after_ms\":10}"));
+    assert_mesh_idle(w);
+    advance_clock(w, 10); /* the rate is 100 per second */
+    send_json(w, id, "{\"type\":\"state\",\"id\":4}");
+    assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":4}\n");
+    send_json(w, id, "{\"type\":\"state\",\"id\":5}");
     assert_error(w, id, 5, FAULT_RATE_LIMITED);
-    later(w, 10);
+    advance_clock(w, 10);
     for (int i = 0; i < 10; i++) { /* acks cost a tenth */
-        says(w, id, "{\"type\":\"ack\",\"inbox_seq\":10}");
-        assert_string_equal(hears(w, id), "");
+        send_json(w, id, "{\"type\":\"ack\",\"inbox_seq\":10}");
+        assert_string_equal(read_output(w, id), "");
     }
-    says(w, id, "{\"type\":\"ack\",\"id\":6,\"inbox_seq\":10}");
+    send_json(w, id, "{\"type\":\"ack\",\"id\":6,\"inbox_seq\":10}");
     assert_error(w, id, 6, FAULT_RATE_LIMITED);
-    later(w, 20000); /* full again, and no fuller */
+    advance_clock(w, 20000); /* refills to the burst size, but not beyond */
     for (int i = 0; i < 500; i++) {
-        says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+        send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
     }
-    assert_string_equal(hears(w, id), "");
-    says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+    assert_string_equal(read_output(w, id), "");
+    send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
     assert_error(w, id, 0, FAULT_RATE_LIMITED);
 }
 
-EDGE_TEST(a_flood_is_closed)
+EDGE_TEST(flooding_session_is_closed)
 {
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 0; i < 499 + 1000; i++) {
-        says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
-        hears(w, id);
+        send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+        read_output(w, id);
         assert_int_equal(w->close_code, 0);
     }
-    says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}\n{\"type\":\"state\"}");
+    send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}\n{\"type\":\"state\"}");
     assert_error(w, id, 0, FAULT_RATE_LIMITED);
     assert_int_equal(w->close_code, 4103);
     assert_int_equal(edge_metric(w, "parley_edge_limited_total"), 1001);
 }
 
-/* Frames in ms of a steady stream of so many times the rate; 0: not closed within a minute. */
+/* Sends frames steadily at `times` times the rate limit. Returns the ms until the session is closed, or 0 if it is
+ * still open after a minute. */
 static mesh_ms flood(world *w, const char *device, unsigned times)
 {
-    edge_session_id id = unattended(w, login_at(w, EDGE_JSON, device, 10));
+    edge_session_id id = set_inactive(w, login_at(w, EDGE_JSON, device, 10));
     mesh_ms start = w->now.mono;
     while (w->now.mono < start + 60000) {
-        later(w, 10); /* 100 a second is one */
+        advance_clock(w, 10); /* one token per 10 ms */
         heads(w, ROUTER1, id, 10);
         for (unsigned i = 0; i < times; i++) {
-            says(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
+            send_json(w, id, "{\"type\":\"state\",\"state\":\"inactive\"}");
         }
-        hears(w, id);
+        read_output(w, id);
         if (w->close_code != 0) {
             assert_int_equal(w->close_code, 4103);
             return w->now.mono - start;
@@ -326,13 +328,14 @@ static mesh_ms flood(world *w, const char *device, unsigned times)
     return 0;
 }
 
-EDGE_TEST(a_steady_flood_is_closed)
+EDGE_TEST(sustained_flood_is_closed)
 {
     world *w = *state;
-    assert_in_range(flood(w, "b", 5), 4000, 5000); /* the burst of 500 at 4 over, then 1,000 refusals at 3 over */
+    /* the burst of 500 drains at 4 per step, then violations grow by 3 per step to 1,000 */
+    assert_in_range(flood(w, "b", 5), 4000, 5000);
     assert_in_range(flood(w, "c", 10), 1500, 2000);
     assert_in_range(flood(w, "d", 100), 100, 200);
-    assert_int_equal(flood(w, "e", 2), 0); /* refused half of the time, but as much is forgiven */
+    assert_int_equal(flood(w, "e", 2), 0); /* half are rejected, but violations decay just as fast */
     assert_int_equal(flood(w, "f", 1), 0);
     assert_int_equal(edge_metric(w, "parley_edge_closed_total{node=\"edge1\",reason=\"flood\"}"), 3);
 }

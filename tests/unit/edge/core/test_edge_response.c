@@ -1,30 +1,30 @@
-/* Requests of the edge core on their way: when no answer comes, or a wrong one, and how one is followed in the log. */
+/* Tests requests in flight at the edge core: timeouts, unexpected responses and tracing in the log. */
 #include "tests/fixtures/capture.h"
 #include "tests/fixtures/edge/edge.h"
 
-EDGE_TEST(open_requests_are_bounded)
+EDGE_TEST(requests_in_flight_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 0; i < EDGE_REQUESTS_MAX; i++) {
-        says(w, id, "{\"type\":\"chats\",\"id\":1}");
+        send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     }
     assert_int_equal(edge_collect(w), EDGE_REQUESTS_MAX);
     uint64_t corr = w->sent[0].msg->corr;
-    says(w, id, "{\"type\":\"chats\",\"id\":2}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     assert_error(w, id, 2, FAULT_BUSY);
-    quiet(w);
-    fault(w, ROUTER1, corr, FAULT_NOT_LEADER); /* internal: shown as unavailable */
+    assert_mesh_idle(w);
+    fault(w, ROUTER1, corr, FAULT_NOT_LEADER); /* an internal error, reported as unavailable */
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
-    says(w, id, "{\"type\":\"chats\",\"id\":3}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":3}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
 }
 
-EDGE_TEST(it_is_counted_how_long_answers_take)
+EDGE_TEST(response_latency_is_recorded)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
     w->now.mono += 30;
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND);
@@ -35,97 +35,97 @@ EDGE_TEST(it_is_counted_how_long_answers_take)
     assert_int_equal(edge_metric(w, "parley_edge_answer_ms_count"), 1);
 }
 
-EDGE_TEST(no_answer_in_time)
+EDGE_TEST(request_times_out_as_unavailable)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
-    mesh_ms next = later(w, 4000);
+    mesh_ms next = advance_clock(w, 4000);
     assert_true(next <= w->now.mono + 1000);
-    assert_string_equal(hears(w, id), "");
-    says(w, id, "{\"type\":\"chats\",\"id\":2}");
+    assert_string_equal(read_output(w, id), "");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     edge_collect(w);
-    later(w, 1000);
+    advance_clock(w, 1000);
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND); /* too late */
-    assert_string_equal(hears(w, id), "");
-    later(w, 4000);
+    assert_string_equal(read_output(w, id), "");
+    advance_clock(w, 4000);
     assert_error(w, id, 2, FAULT_UNAVAILABLE);
     assert_int_equal(edge_metric(w, "parley_edge_requests_waiting"), 0);
 }
 
-EDGE_TEST(a_lost_router_answers_at_once)
+EDGE_TEST(requests_fail_immediately_when_their_router_goes_down)
 {
     world *w = *state;
     edge_session_id id = login(w);
     for (int i = 1; i <= 3; i++) {
-        says(w, id, "{\"type\":\"chats\",\"id\":%d}", i);
+        send_json(w, id, "{\"type\":\"chats\",\"id\":%d}", i);
     }
     edge_collect(w);
-    edge_core_down(w->core, ROUTER2, w->now, w->out); /* another one */
-    assert_string_equal(hears(w, id), "");
+    edge_core_down(w->core, ROUTER2, w->now, w->out); /* another router */
+    assert_string_equal(read_output(w, id), "");
     edge_core_down(w->core, ROUTER1, w->now, w->out);
-    const char *heard = hears(w, id);
+    const char *output = read_output(w, id);
     for (int i = 1; i <= 3; i++) {
         char want[64];
         snprintf(want, sizeof want, "\"id\":%d,\"code\":402", i);
-        assert_non_null(strstr(heard, want));
+        assert_non_null(strstr(output, want));
     }
     assert_int_equal(edge_metric(w, "parley_edge_requests_lost_total"), 3);
-    says(w, id, "{\"type\":\"chats\",\"id\":4}"); /* nobody to ask */
+    send_json(w, id, "{\"type\":\"chats\",\"id\":4}"); /* no router is up */
     assert_error(w, id, 4, FAULT_UNAVAILABLE);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-EDGE_TEST(a_router_that_leaves_the_ring)
+EDGE_TEST(requests_fail_when_their_router_leaves_the_ring)
 {
     world *w = *state;
     edge_session_id id = login(w);
     edge_core_up(w->core, ROUTER2, 102, w->now, w->out);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     edge_collect(w);
     set_ring(w, true, true);
-    assert_string_equal(hears(w, id), ""); /* still there */
+    assert_string_equal(read_output(w, id), ""); /* router1 is still in the ring */
     set_ring(w, false, true);
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
-    says(w, id, "{\"type\":\"chats\",\"id\":2}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":2}");
     edge_collect(w);
     assert_int_equal(w->sent[0].to, ROUTER2);
 }
 
-EDGE_TEST(a_closed_session_hears_no_answers)
+EDGE_TEST(responses_for_a_closed_session_are_dropped)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND);
-    later(w, 10000);
+    advance_clock(w, 10000);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
     assert_int_equal(edge_metric(w, "parley_edge_requests_waiting"), 0);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-EDGE_TEST(an_answer_of_another_kind)
+EDGE_TEST(response_of_the_wrong_type_or_sender_is_ignored)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     uint64_t corr = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->corr;
     done(w, corr);
-    assert_string_equal(hears(w, id), "");
-    fault(w, ROUTER2, corr, FAULT_NOT_FOUND); /* not who was asked */
-    assert_string_equal(hears(w, id), "");
+    assert_string_equal(read_output(w, id), "");
+    fault(w, ROUTER2, corr, FAULT_NOT_FOUND); /* from the wrong router */
+    assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_mesh_malformed_total"), 2);
     fault(w, ROUTER1, corr, FAULT_NOT_FOUND);
     assert_error(w, id, 1, FAULT_NOT_FOUND);
 }
 
-EDGE_TEST(a_trace_can_be_followed)
+EDGE_TEST(request_can_be_traced_in_the_log)
 {
     world *w = *state;
     static char log[60000];
@@ -134,7 +134,7 @@ EDGE_TEST(a_trace_can_be_followed)
     mesh_log_setup("edge1", MESH_DEBUG);
     capture_start(&c);
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"chats\",\"id\":1}");
+    send_json(w, id, "{\"type\":\"chats\",\"id\":1}");
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS);
     uint64_t trace = ask->trace;
     fault(w, ROUTER1, ask->corr, FAULT_BUSY);

@@ -1,4 +1,5 @@
-/* Frames about files at the edge: who gets a link, which files a message may name, and when it is acked. */
+/* Tests file requests at the edge: access to signed URLs, validation of attachments, and that a file is marked as used
+ * before its message is forwarded. */
 #include "edge/core/response.h"
 #include "edge/handler/handle_media.h"
 #include "edge/session/core_state.h"
@@ -33,12 +34,12 @@ static void begin(world *w)
     edge_handle_media_open(w->core, p->media);
 }
 
-/* The value of a text field in what the socket hears. */
-static const char *field(const char *heard, const char *name, char *to, size_t size)
+/* Copies the value of a string field from the session's output to `to`. */
+static const char *field(const char *output, const char *name, char *to, size_t size)
 {
     char start[32];
     snprintf(start, sizeof start, "\"%s\":\"", name);
-    const char *from = strstr(heard, start);
+    const char *from = strstr(output, start);
     assert_non_null(from);
     from += strlen(start);
     snprintf(to, size, "%.*s", (int)strcspn(from, "\""), from);
@@ -59,20 +60,20 @@ static void allow_upload(world *w)
 
 static void upload(world *w, edge_session_id id, char ref[EDGE_MEDIA_REF_SIZE])
 {
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
     allow_upload(w);
-    field(hears(w, id), "ref", ref, EDGE_MEDIA_REF_SIZE);
+    field(read_output(w, id), "ref", ref, EDGE_MEDIA_REF_SIZE);
 }
 
 static void send_file(world *w, edge_session_id id, const char *chat, const char *ref, unsigned size)
 {
-    says(w, id,
-         "{\"id\":6,\"type\":\"send\",\"chat\":\"%s\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\","
-         "\"name\":\"cat\",\"content_type\":\"image/png\",\"size\":%u}]}",
-         chat, ref, size);
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"send\",\"chat\":\"%s\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\","
+              "\"name\":\"cat\",\"content_type\":\"image/png\",\"size\":%u}]}",
+              chat, ref, size);
 }
 
-EDGE_TEST(members_get_a_link_to_send_a_file_to)
+EDGE_TEST(only_members_get_an_upload_url)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -80,15 +81,15 @@ EDGE_TEST(members_get_a_link_to_send_a_file_to)
     edge_session_id id = login(w);
     upload(w, id, ref);
     assert_true(edge_media_ref_is_one(ref));
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS)->corr, FAULT_NOT_FOUND);
     assert_error(w, id, 5, FAULT_NOT_FOUND);
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
-    assert_non_null(strstr(hears(w, id), "\"type\":\"link\"")); /* the chat may not exist yet */
-    quiet(w);
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"link\"")); /* the chat may not exist yet */
+    assert_mesh_idle(w);
 }
 
-EDGE_TEST(uploads_that_make_no_sense_are_refused)
+EDGE_TEST(invalid_upload_requests_are_rejected)
 {
     world *w = *state;
     begin(w);
@@ -104,13 +105,13 @@ EDGE_TEST(uploads_that_make_no_sense_are_refused)
         "\"chat\":\"c1\",\"size\":9",
     };
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        says(w, id, "{\"id\":5,\"type\":\"upload\",%s}", fields[i]);
+        send_json(w, id, "{\"id\":5,\"type\":\"upload\",%s}", fields[i]);
         assert_error(w, id, 5, FAULT_INVALID);
     }
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-EDGE_TEST(a_message_names_only_its_own_files)
+EDGE_TEST(attachment_must_match_its_upload)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -123,15 +124,15 @@ EDGE_TEST(a_message_names_only_its_own_files)
     assert_error(w, id, 6, FAULT_INVALID);
     send_file(w, id, "c1", "parley:x", 9);
     assert_error(w, id, 6, FAULT_INVALID);
-    send_file(w, id, "c1", "https://files.example/1", 9); /* the application's own */
+    send_file(w, id, "c1", "https://files.example/1", 9); /* an external reference is not checked */
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
 }
 
-/* The next file is on disk. Returns what was noted. */
+/* Reports that the next pending usage mark was written to disk, and returns it. */
 static edge_media_named mark(world *w)
 {
     edge_media_named named;
-    quiet(w);
+    assert_mesh_idle(w);
     assert_true(edge_handle_media_next(w->core, &named));
     edge_response_marked(w->core, &named, w->now, w->out);
     return named;
@@ -139,10 +140,10 @@ static edge_media_named mark(world *w)
 
 static void set_picture(world *w, edge_session_id id, const char *fields)
 {
-    says(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"c1\",\"client_msg_id\":\"p\",%s}", fields);
+    send_json(w, id, "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"c1\",\"client_msg_id\":\"p\",%s}", fields);
 }
 
-EDGE_TEST(the_picture_of_a_group_is_a_file_of_its_own)
+EDGE_TEST(group_avatar_is_validated_and_marked_as_used)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -162,7 +163,7 @@ EDGE_TEST(the_picture_of_a_group_is_a_file_of_its_own)
     }
     snprintf(file, sizeof file, "\"picture\":{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}", ref);
     set_picture(w, id, file);
-    (void)mark(w); /* so nothing deletes it */
+    (void)mark(w); /* protects the file from garbage collection */
     const Mesh__ChatEdit *edit = edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE)->chat_edit;
     assert_int_equal(edit->op, MESH__EDIT_OP__EDIT_PICTURE);
     assert_string_equal(edit->picture->ref, ref);
@@ -170,7 +171,7 @@ EDGE_TEST(the_picture_of_a_group_is_a_file_of_its_own)
     assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_EDIT_MORE)->chat_edit->picture);
 }
 
-static void store_says_sent(world *w, const Mesh__Msg *send)
+static void respond_sent(world *w, const Mesh__Msg *send)
 {
     Mesh__Sent sent = MESH__SENT__INIT;
     sent.chat = (char *)"default/c1";
@@ -190,7 +191,7 @@ static void assert_use(const edge_media_use *use, const char *ref)
     assert_int_equal(use->seq, 0);
 }
 
-EDGE_TEST(a_message_leaves_when_its_file_is_marked)
+EDGE_TEST(message_is_forwarded_after_its_file_is_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -202,16 +203,16 @@ EDGE_TEST(a_message_leaves_when_its_file_is_marked)
     edge_media_named named = mark(w);
     assert_use(&named.use, ref);
     assert_false(edge_handle_media_next(w->core, &other));
-    store_says_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
-    assert_non_null(strstr(hears(w, id), "\"type\":\"ack\""));
+    respond_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
     assert_false(edge_handle_media_next(w->core, &other));
-    edge_response_marked(w->core, &named, w->now, w->out); /* nobody waits any more */
-    assert_string_equal(hears(w, id), "");
-    quiet(w);
+    edge_response_marked(w->core, &named, w->now, w->out); /* a duplicate is ignored */
+    assert_string_equal(read_output(w, id), "");
+    assert_mesh_idle(w);
 }
 
-/* Nothing would keep its file: if the client gives up now, the message would be without it after a day. */
-EDGE_TEST(a_message_stays_here_when_its_file_cannot_be_marked)
+/* Otherwise, if the client did not retry, the stored message would lose its file after a day. */
+EDGE_TEST(message_is_rejected_if_its_file_cannot_be_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -224,16 +225,17 @@ EDGE_TEST(a_message_stays_here_when_its_file_cannot_be_marked)
     edge_response_not_marked(w->core, &named, w->now, w->out);
     assert_error(w, id, 6, FAULT_UNAVAILABLE);
     edge_response_marked(w->core, &named, w->now, w->out);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-static void say(world *w, edge_session_id id, const char *text)
+static void send_text(world *w, edge_session_id id, const char *text)
 {
-    says(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"%s\",\"body\":\"%s\"}", text, text);
+    send_json(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"%s\",\"body\":\"%s\"}", text,
+              text);
 }
 
-/* "Look:", a picture, "nice, isn't it?" */
-EDGE_TEST(what_follows_a_file_does_not_overtake_it)
+/* For example, an image followed by a comment on it. */
+EDGE_TEST(later_messages_do_not_overtake_an_attachment)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -242,20 +244,21 @@ EDGE_TEST(what_follows_a_file_does_not_overtake_it)
     edge_session_id id = login(w);
     upload(w, id, ref);
     send_file(w, id, "c1", ref, 9);
-    say(w, id, "nice");
+    send_text(w, id, "nice");
     send_file(w, id, "c1", ref, 9);
-    say(w, id, "last");
+    send_text(w, id, "last");
     (void)mark(w);
     assert_int_equal(edge_collect(w), 2);
     assert_int_equal(w->sent[0].msg->send->n_attachments, 1);
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "nice");
-    assert_true(edge_handle_media_next(w->core, &lost)); /* the disk hangs: the others do not wait for ever */
-    (void)later(w, w->core->ttl_ms);
+    /* the disk stalls; later messages wait only until the timeout */
+    assert_true(edge_handle_media_next(w->core, &lost));
+    (void)advance_clock(w, w->core->ttl_ms);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
 
-/* The disk hangs. What waits for it has a limit, and no message above it leaves. */
-EDGE_TEST(too_many_marks_wait_for_no_memory)
+/* When the disk stalls, the queue of marks is limited, and a message that does not fit is not forwarded. */
+EDGE_TEST(pending_marks_are_limited)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -273,10 +276,10 @@ EDGE_TEST(too_many_marks_wait_for_no_memory)
         n++;
     }
     assert_int_equal(n, EDGE_MEDIA_ASK_NAMED);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-EDGE_TEST(files_of_old_messages_are_marked)
+EDGE_TEST(files_of_imported_messages_are_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -285,25 +288,25 @@ EDGE_TEST(files_of_old_messages_are_marked)
     upload(w, id, ref);
     edge_session_find(w->core, id)->by_key = true;
     edge_session_find(w->core, id)->rights = ~0u;
-    says(w, id,
-         "{\"id\":6,\"type\":\"chat.import\",\"chat\":\"c1\",\"messages\":[{\"sender\":\"alice\",\"ts_ms\":"
-         "1546300800000,"
-         "\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}]}]}",
-         ref);
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"chat.import\",\"chat\":\"c1\",\"messages\":[{\"sender\":\"alice\",\"ts_ms\":"
+              "1546300800000,"
+              "\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"content_type\":\"image/png\",\"size\":9}]}]}",
+              ref);
     const edge_media_named named = mark(w);
     assert_use(&named.use, ref);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MANY);
 }
 
-static void send_on(world *w, edge_session_id id)
+static void send_forward(world *w, edge_session_id id)
 {
-    says(w, id,
-         "{\"id\":6,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"m\","
-         "\"forward\":{\"chat\":\"c2\",\"seq\":9}}");
+    send_json(w, id,
+              "{\"id\":6,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"m\","
+              "\"forward\":{\"chat\":\"c2\",\"seq\":9}}");
 }
 
-/* The message that is sent on has this file. */
-static void store_says_copied(world *w, char *ref)
+/* Responds as the store with the original of a forwarded message, which has this file. */
+static void respond_with_original(world *w, char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT, own = MESH__ATTACHMENT__INIT, *files[] = { &own, &file };
     Mesh__Entry entry = MESH__ENTRY__INIT, *entries[] = { &entry };
@@ -323,46 +326,46 @@ static void store_says_copied(world *w, char *ref)
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-/* Else its edge could die, its client never come back, and the file go with the message that was copied. */
-EDGE_TEST(a_message_that_is_sent_on_leaves_when_its_files_are_marked)
+/* Otherwise, after an edge crash without a client retry, the file would be deleted with the original message. */
+EDGE_TEST(forward_is_sent_after_its_files_are_marked)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
-    send_on(w, id);
-    store_says_copied(w, ref);
-    says(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"n\",\"body\":\"nice\"}");
+    send_forward(w, id);
+    respond_with_original(w, ref);
+    send_json(w, id, "{\"id\":8,\"type\":\"send\",\"chat\":\"c1\",\"client_msg_id\":\"n\",\"body\":\"nice\"}");
     const edge_media_named named = mark(w);
     assert_use(&named.use, ref);
     assert_int_equal(edge_collect(w), 2);
     assert_string_equal(w->sent[0].msg->send_more->forwarded->chat, "default/c2");
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "n");
-    store_says_sent(w, w->sent[0].msg);
-    assert_non_null(strstr(hears(w, id), "\"type\":\"ack\""));
+    respond_sent(w, w->sent[0].msg);
+    assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
 }
 
-/* Its store knows best, and may have stored it when the other message was still there. */
-EDGE_TEST(without_the_message_it_is_sent_on_all_the_same)
+/* The store decides, because it may have stored the forward while the original still existed. */
+EDGE_TEST(forward_is_sent_even_if_the_original_is_not_found)
 {
     world *w = *state;
     begin(w);
     edge_session_id id = login(w);
-    send_on(w, id);
+    send_forward(w, id);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->corr, FAULT_NOT_FOUND);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND_MORE)->corr, FAULT_NOT_FOUND);
     assert_error(w, id, 6, FAULT_NOT_FOUND);
-    send_on(w, id);
+    send_forward(w, id);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->corr, FAULT_BUSY);
-    quiet(w);
+    assert_mesh_idle(w);
     assert_error(w, id, 6, FAULT_BUSY);
-    send_on(w, id);
+    send_forward(w, id);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     assert_error(w, id, 6, FAULT_UNAVAILABLE);
 }
 
-EDGE_TEST(the_store_knows_whether_a_message_names_a_file)
+EDGE_TEST(file_usage_is_checked_at_the_store)
 {
     world *w = *state;
     edge_media_told told;
@@ -389,10 +392,10 @@ EDGE_TEST(the_store_knows_whether_a_message_names_a_file)
     }
 }
 
-/* Ask for the file in message 7, and let the store answer with an entry of this seq that has it. */
+/* Requests the file of message 7. The store responds with entry `seq`, whose attachment is `has`. */
 static void download(world *w, edge_session_id id, const char *ref, uint64_t seq, const char *has)
 {
-    says(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"seq\":7,\"ref\":\"%s\"}", ref);
+    send_json(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"seq\":7,\"ref\":\"%s\"}", ref);
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
     assert_string_equal(ask->history->user, "default/alice");
     assert_true(ask->history->before == 8 && ask->history->limit == 1);
@@ -414,7 +417,7 @@ static void download(world *w, edge_session_id id, const char *ref, uint64_t seq
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-EDGE_TEST(who_may_read_the_message_may_fetch_its_file)
+EDGE_TEST(download_requires_access_to_the_message)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE];
@@ -423,27 +426,27 @@ EDGE_TEST(who_may_read_the_message_may_fetch_its_file)
     edge_session_id id = login(w);
     upload(w, id, ref);
     download(w, id, ref, 7, ref);
-    assert_non_null(strstr(field(hears(w, id), "url", url, sizeof url), "name=cat.png"));
-    download(w, id, ref, 6, ref); /* 7 is not for alice */
+    assert_non_null(strstr(field(read_output(w, id), "url", url, sizeof url), "name=cat.png"));
+    download(w, id, ref, 6, ref); /* alice cannot see message 7 */
     assert_error(w, id, 7, FAULT_NOT_FOUND);
     download(w, id, ref, 7, "parley:6b2c36af9098423e2de53e654019f91f.46893943c1857c268e64dbdc95e5d0ee");
     assert_error(w, id, 7, FAULT_NOT_FOUND);
     static const char *const fields[] = { "\"chat\":\"c1\",\"seq\":7", "\"chat\":\"c1\",\"seq\":7,\"ref\":\"x\"" };
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        says(w, id, "{\"id\":7,\"type\":\"download\",%s}", fields[i]);
+        send_json(w, id, "{\"id\":7,\"type\":\"download\",%s}", fields[i]);
         assert_error(w, id, 7, FAULT_INVALID);
     }
-    says(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"ref\":\"%s\"}", ref);
+    send_json(w, id, "{\"id\":7,\"type\":\"download\",\"chat\":\"c1\",\"ref\":\"%s\"}", ref);
     assert_error(w, id, 7, FAULT_INVALID);
 }
 
-EDGE_TEST(without_a_place_there_are_no_files)
+EDGE_TEST(files_are_unsupported_without_storage)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
+    send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
-    says(w, id, "{\"id\":5,\"type\":\"download\",\"chat\":\"c1\",\"seq\":1}");
+    send_json(w, id, "{\"id\":5,\"type\":\"download\",\"chat\":\"c1\",\"seq\":1}");
     assert_error(w, id, 5, FAULT_UNSUPPORTED);
     send_file(w, id, "c1", "parley:x", 9);
     assert_error(w, id, 6, FAULT_INVALID);
