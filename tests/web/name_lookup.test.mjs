@@ -29,6 +29,30 @@ test('starting a chat with "Bob" suggests the user bob', async () => {
   await done(...people);
 });
 
+test('the draft moves to the suggested user even if it is saved while the new chat is being created', async () => {
+  const people = await Promise.all([login('max', 'Max'), login('ned', 'Ned')]);
+  const [, { page }] = people;
+  await startChat(page, 'Max');
+  await page.locator('.doubt').getByRole('button', { name: 'Max (max)' }).waitFor();
+  await page.evaluate(async () => {
+    const { client } = (await import('/app/model.js')).model;
+    const { createDirect, saveDraft } = client;
+    // Delays the new chat until the debounced save of the draft has finished.
+    const saved = new Promise((done) => {
+      client.saveDraft = (...args) => saveDraft.apply(client, args).finally(() => setTimeout(done));
+    });
+    client.createDirect = (user) => saved.then(() => createDirect.call(client, user));
+    // Types and clicks in one task, so that the save cannot start before the click.
+    const box = document.querySelector('#text');
+    box.value = 'hello';
+    box.dispatchEvent(new Event('input'));
+    document.querySelector('.doubt button').click();
+  });
+  await page.locator('.doubt').waitFor({ state: 'detached' });
+  await until('the draft has moved', async () => (await page.inputValue('#text')) === 'hello');
+  await done(...people);
+});
+
 test('a group can be created from display names, and users with the same name are disambiguated', async () => {
   const people = await Promise.all([
     login('ann', 'Ann Lee'),

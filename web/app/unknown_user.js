@@ -67,7 +67,8 @@ export function unknownUserWarning(words, users, choose) {
 async function turnFrom(chat, user) {
   await openDirectChat(user);
   const right = model.client.directWith(user);
-  if (right) moveDraft(chat, right);
+  // `chat` is a snapshot from before the wait, and lacks a draft that was saved since then.
+  if (right) moveDraft(model.client.chat(chat.id) ?? chat, right);
   await model.client.leave(chat.id);
 }
 
