@@ -10,7 +10,8 @@ import { base, browser, bubble, launching, login, say, startChat, token, until }
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
 test('a failed script load causes one reload, and then shows an error', async () => {
-  const context = await browser.newContext();
+  // The service worker would load the app from its cache if the server is slow.
+  const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
   const address = `${base}/#token=${token('ann', 'Ann')}`;
   await page.route('**/client/codec.js', (route) => route.abort(), { times: 1 });
@@ -18,14 +19,13 @@ test('a failed script load causes one reload, and then shows an error', async ()
   await online(page);
   assert.equal(await page.locator('#late').count(), 0);
 
-  let tries = 0;
-  await page.route('**/client/codec.js', (route) => {
-    tries++;
-    return route.abort();
-  });
+  await page.route('**/client/codec.js', (route) => route.abort());
   await page.goto('about:blank');
+  // Counts page loads. One load can request the script twice: for its preload link, and again for the import.
+  let loads = 0;
+  page.on('framenavigated', () => loads++);
   await page.goto(address);
-  await until('the script was requested twice', () => tries === 2);
+  await until('the page has reloaded', () => loads === 2);
   const button = page.getByRole('button', { name: 'Reload' });
   await page.locator('#late', { hasText: 'Couldn’t load the app.' }).waitFor();
   await page.unroute('**/client/codec.js');
