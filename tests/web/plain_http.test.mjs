@@ -33,9 +33,41 @@ async function openTab(context, user = '') {
   return page;
 }
 
+// Runs in the page. Keeps the number of unfinished IndexedDB transactions in window.openTransactions.
+function countTransactions() {
+  const { transaction } = IDBDatabase.prototype;
+  window.openTransactions = 0;
+  IDBDatabase.prototype.transaction = function (...args) {
+    const started = transaction.apply(this, args);
+    window.openTransactions++;
+    for (const type of ['complete', 'abort']) started.addEventListener(type, () => window.openTransactions--);
+    return started;
+  };
+}
+
+// Freezes a tab, as a phone does in the background, and returns a function that resumes it. The tab stops between
+// IndexedDB transactions, because an unfinished transaction would lock all other tabs out of the database.
+async function freeze(page) {
+  const session = await page.context().newCDPSession(page);
+  await session.send('Debugger.enable');
+  const paused = new Promise((done) => session.once('Debugger.paused', done));
+  // Resolves only after the tab resumes, if it freezes before the result is sent.
+  const scheduled = page.evaluate(() => {
+    const timer = setInterval(() => {
+      if (window.openTransactions > 0) return;
+      clearInterval(timer);
+      // biome-ignore lint/suspicious/noDebugger: this statement freezes the tab
+      debugger;
+    }, 20);
+  });
+  await paused;
+  return () => Promise.all([session.send('Debugger.disable'), scheduled]);
+}
+
 test('tabs share one connection that fails over between them, keeping drafts and sending each message once', async () => {
   const bob = await login('bob', 'Bob');
   const context = await browser.newContext();
+  await context.addInitScript(countTransactions);
   const tabs = [await openTab(context, 'ann'), await openTab(context), await openTab(context)];
   const [one, two, three] = tabs;
   assert.deepEqual(
@@ -47,14 +79,12 @@ test('tabs share one connection that fails over between them, keeping drafts and
   await startChat(two, 'cem');
   await two.fill('#text', 'half a thou');
 
-  const session = await context.newCDPSession(one);
-  await session.send('Debugger.enable');
-  await session.send('Debugger.pause'); // freezes the tab, as a phone does in the background
+  const resume = await freeze(one);
   await openChat(three, 'Bob');
   await say(three, 'from three');
   await openChat(bob.page, 'ann');
   await bubble(bob.page, 'from three').waitFor();
-  await session.send('Debugger.disable');
+  await resume();
   await say(one, 'awake again');
   for (const page of [three, bob.page]) await bubble(page, 'awake again').waitFor();
   assert.equal(await two.inputValue('#text'), 'half a thou');
