@@ -1,19 +1,14 @@
 // Fixtures for the browser tests. Starts one `parley serve` and one Chromium per test file, and provides helpers that
 // log users in and drive the UI. The PARLEY environment variable selects the server binary.
-import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { createHmac } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
-import { freePort, until } from '../lib/cluster.mjs';
+import { parley, tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
-export { until };
+export { parley, until };
 
-export const parley = process.env.PARLEY ?? 'build/release/parley';
-export const data = mkdtempSync(join(tmpdir(), 'parley-web-'));
+export const data = tempDir('web');
 let server;
 export let browser, base;
 const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages twice as fast, but has no notifications
@@ -30,15 +25,10 @@ export const launching = {
 };
 
 /** Pauses or resumes the server. While it is paused, connections are accepted but get no response. */
-export const hang = (isHung) => server.kill(isHung ? 'SIGSTOP' : 'SIGCONT');
+export const hang = (isHung) => server.child.kill(isHung ? 'SIGSTOP' : 'SIGCONT');
 
 /** Signs a JWT as `parley token` does, without starting a process. */
-export function token(user, name) {
-  const part = (object) => Buffer.from(JSON.stringify(object)).toString('base64url');
-  const text = `${part({ alg: 'HS256', typ: 'JWT' })}.${part({ sub: user, name, exp: Math.floor(Date.now() / 1000) + 3600 })}`;
-  const key = readFileSync(join(data, 'token.key'), 'utf8').trimEnd();
-  return `${text}.${createHmac('sha256', key).update(text).digest('base64url')}`;
-}
+export const token = (user, name) => server.token(user, { name });
 
 /**
  * Logs a user in, in a new browser context, and waits until the app is online. `prepare` runs before the app loads.
@@ -133,18 +123,9 @@ export async function pick(page, ...items) {
 }
 
 before(async () => {
-  const port = await freePort(0);
-  base = `http://127.0.0.1:${port}`;
-  server = spawn('setpriv', ['--pdeathsig', 'TERM', parley, 'serve', '--data', data, '--port', String(port)], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-  });
-  await until('the server responds', async () => {
-    assert.equal(server.exitCode, null, 'parley serve exited');
-    return fetch(base).then(
-      (r) => r.ok,
-      () => false,
-    );
-  });
+  server = await startServer({ data });
+  server.child.stderr.pipe(process.stderr); // puts the server's log next to a failure in the test output
+  base = server.url;
   browser = await chromium.launch({
     ...launching,
     executablePath: process.env.CHROMIUM ?? (existsSync(SHELL) ? SHELL : launching.executablePath),
@@ -153,8 +134,5 @@ before(async () => {
 
 after(async () => {
   await browser?.close();
-  const ended = new Promise((done) => server?.on('exit', done) ?? done());
-  server?.kill('SIGTERM');
-  await ended;
-  rmSync(data, { recursive: true, force: true });
+  await server?.stop();
 });
