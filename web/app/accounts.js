@@ -30,8 +30,7 @@ async function post(type, fields, token) {
  * Sends an account request, and retries if the server is busy, unavailable or rate limiting.
  * @param {string} type
  * @param {Record<string, unknown>} fields
- * @param {{token?: string, waits?: (seconds: number, why: ApiError) => void}} [options] `waits` is called every second
- *   with the time left until the next attempt.
+ * @param {import('./types.js').AccountRequestOptions} [options]
  * @returns {Promise<Account>} Only login requests return the account's fields. Rejects with an ApiError.
  */
 export async function request(type, fields, { token, waits = () => {} } = {}) {

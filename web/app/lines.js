@@ -36,8 +36,7 @@ export function firstUnread(messages, atStart, seen, me) {
 const keyOf = ({ sender, clientMsgId, seq }, me) => (sender === me && clientMsgId ? `own ${clientMsgId}` : `at ${seq}`);
 
 /**
- * @param {{messages: Message[], atStart: boolean, atEnd: boolean, pending: Pending[], seen: number, me: string,
- *   readBy: number}} chat
+ * @param {import('./types.js').LinesInput} chat
  * @returns {Line[]}
  */
 export function linesOf({ messages, atStart, atEnd, pending, seen, me, readBy }) {

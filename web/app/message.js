@@ -99,9 +99,7 @@ const tick = (mark) =>
 /**
  * Renders a message bubble. Pending and stored messages share this template, so the DOM node and any text selection in
  * it survive the server's confirmation.
- * @param {{classes: (string | false | undefined)[], text: unknown, time: string, seq?: number, sender?: unknown,
- *   forwarded?: unknown, quote?: unknown, attachments?: unknown, reactions?: unknown, mark?: keyof typeof MARKS | '',
- *   after?: unknown}} parts The `unknown` parts are anything that lit-html can render.
+ * @param {import('./types.js').BubbleParts} parts
  */
 const bubble = ({
   classes,

@@ -34,7 +34,7 @@ async function answer({ id, kind, peer }, accept, block = false) {
 /**
  * Returns the text and buttons that replace the composer, or undefined if the user can post.
  * @param {Chat} chat
- * @returns {{words: string, actions: Record<string, () => Promise<unknown>>} | undefined}
+ * @returns {import('./types.js').PostingRestriction | undefined}
  */
 export function postingRestriction(chat) {
   const { client } = model;
@@ -42,7 +42,7 @@ export function postingRestriction(chat) {
   if (chat.request) {
     const isDirect = chat.kind === 'direct';
     const who = isDirect ? t.wouldLikeToTalk(name) : t.strangerAdded;
-    /** @type {Record<string, () => Promise<unknown>>} */
+    /** @type {import('./types.js').Actions} */
     const actions = { [t.accept]: () => answer(chat, true), [t.decline]: () => answer(chat, false) };
     if (isDirect) actions[t.block] = () => answer(chat, false, true);
     return { words: `${who} ${t.readUnseen}`, actions };

@@ -13,10 +13,7 @@ export class PeopleBox {
   #isOpen = false;
   #o;
 
-  /**
-   * @param {{id: string, list: string, label: string, placeholder: string, title: string,
-   *   take: (user: string) => void, isLeftOut: (user: string) => boolean}} options `id` and `list` are element IDs.
-   */
+  /** @param {import('./types.js').PeopleBoxOptions} options */
   constructor(options) {
     this.#o = options;
   }

@@ -9,14 +9,13 @@ const GAP = 4; // px between the popup and its anchor
 const LONG = 15; // a menu with more items than this gets a search box
 
 /**
- * A menu item, and the options of a popup. If `isOn` is set, the item is a checkbox. `words` replaces the label for
- * screen readers. `user` adds that user's presence dot.
- * @typedef {{label: string, run: () => void, isOn?: boolean, isDanger?: boolean, words?: string, user?: string}} Item
- * @typedef {{at: Element, title?: string, byFinger?: boolean}} Options
+ * @typedef {import('./types.js').MenuItem} Item
+ * @typedef {import('./types.js').PopupOptions} Options
+ * @typedef {import('./types.js').OnText} OnText
  */
 
 let awaitsPress = false; // the long press that opened the popup is still held; ignore its click
-/** @type {() => unknown} */
+/** @type {import('./types.js').View} */
 let content = () => nothing;
 const draw = () => render(content(), $('popup'));
 const menuButtons = () => /** @type {HTMLElement[]} */ ([...$('popup').querySelectorAll('.menu button')]);
@@ -36,7 +35,7 @@ function place(popup, at) {
 
 /**
  * @param {Options} options
- * @param {() => unknown} inside
+ * @param {import('./types.js').View} inside
  */
 function open({ at, title, byFinger = false }, inside) {
   const popup = $('popup');
@@ -73,7 +72,7 @@ const button = ({
 /**
  * Renders the search box of a long menu. Enter activates the first match.
  * @param {string} text
- * @param {(text: string) => void} look
+ * @param {OnText} look
  */
 const searchBox = (
   text,
@@ -123,10 +122,10 @@ export function openList(options, lines) {
 }
 
 /**
- * Prompts for one line of text. `isId` disables autocapitalization. `note` renders content above the input.
+ * Prompts for one line of text.
  * @param {Options} options
- * @param {{label: string, action: string, max: number, value?: string, isId?: boolean, note?: () => unknown}} question
- * @param {(text: string) => void} run
+ * @param {import('./types.js').Prompt} question
+ * @param {OnText} run
  */
 export function openPrompt(options, { label, action, max, value = '', isId = false, note = () => nothing }, run) {
   const submit = (/** @type {Event} */ e) => {
@@ -147,7 +146,7 @@ export function openPrompt(options, { label, action, max, value = '', isId = fal
  * and shows the error if it fails.
  * @param {Options} options
  * @param {{id: string, label: string, isNew?: boolean}[]} fields
- * @param {{action: string, isDanger?: boolean, run: (values: string[]) => Promise<void>}} what
+ * @param {import('./types.js').PasswordAction} what
  */
 export function openPasswordPrompt(options, fields, { action, isDanger = false, run }) {
   let problem = '';

@@ -97,7 +97,7 @@ const groupPhoto = (chat, { seq, ref }) =>
 /**
  * Renders an avatar: the photo, over an initial that shows until it loads. The color is derived from `id`, so it
  * survives a rename. Group avatars are not round, so that a group cannot pose as a user.
- * @param {{id: string, name: string, isGroup?: boolean, state?: string, picture?: {seq: number, ref: string}}} who
+ * @param {import('./types.js').AvatarOptions} who
  */
 export function avatar({ id, name, isGroup = false, state, picture }) {
   const letter = [...name.replace(/^[^\p{L}\p{N}]+/u, '')][0] ?? [...name][0] ?? '?';

@@ -17,11 +17,9 @@ import { withEdges } from './transport/edges.js';
  * @typedef {import('./index.js').Pending} Pending
  * @typedef {import('./protocol.js').Sent} Sent
  * @typedef {import('./protocol.js').Message} Message
- * @typedef {{newId: () => string, idle?: () => Promise<void>, open: import('./internal.js').OpenTransport, put:
- *   import('./files.js').Put, rows: (name: string, options: Options) => Promise<import('./internal.js').Rows>,
- *   sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox}} Platform The functions that differ between
- *   browsers and Node. `newId` creates IDs for requests, devices and tabs. `idle` resolves when the page is idle.
+ * @typedef {import('./internal.js').Platform} Platform
  */
+/** @template {keyof Events} E @typedef {import('./internal.js').Listener<E>} Listener */
 
 const CLOCK = {
   now: () => performance.now(),
@@ -150,7 +148,7 @@ export class BaseClient {
   async live() {
     if (!this.#link) throw new ParleyError({ name: 'closed', message: 'call connect() first' });
     await this.#started;
-    await new Promise((/** @type {(value: void) => void} */ done, fail) => {
+    await new Promise((/** @type {import('./internal.js').Resolve} */ done, fail) => {
       const check = (
         /** @type {import('./index.js').Connection} */ {
           live,
@@ -291,11 +289,11 @@ export class BaseClient {
 
   // ---- events ----
 
-  /** @template {keyof Events} E @param {E} event @param {(detail: Events[E]) => unknown} listener */
+  /** @template {keyof Events} E @param {E} event @param {Listener<E>} listener */
   on(event, listener) {
     return this.#listeners.add(event, listener);
   }
-  /** @template {keyof Events} E @param {E} event @param {(detail: Events[E]) => unknown} listener */
+  /** @template {keyof Events} E @param {E} event @param {Listener<E>} listener */
   off(event, listener) {
     this.#listeners.delete(event, listener);
   }

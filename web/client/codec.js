@@ -8,7 +8,9 @@ const camel = new Map();
 /** @type {Map<string, string>} */
 const snake = new Map();
 
-/** @param {Map<string, string>} known @param {string} name @param {(name: string) => string} convert */
+/** @typedef {import('./internal.js').Convert} Convert */
+
+/** @param {Map<string, string>} known @param {string} name @param {Convert} convert */
 function cached(known, name, convert) {
   let other = known.get(name);
   if (other === undefined) {
@@ -23,7 +25,7 @@ const toCamel = (name) => cached(camel, name, () => name.replace(/_([a-z])/g, (_
 /** @param {string} name */
 const toSnake = (name) => cached(snake, name, () => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
 
-/** @param {any} value @param {(name: string) => string} rename @param {(text: string) => string} text @returns {any} */
+/** @param {any} value @param {Convert} rename @param {Convert} text @returns {any} */
 function renamed(value, rename, text) {
   if (typeof value === 'string') return text(value);
   if (Array.isArray(value)) return value.map((one) => renamed(one, rename, text));

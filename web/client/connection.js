@@ -23,9 +23,7 @@ export class ConnectionDriver {
 
   /**
    * @param {Session} session
-   * @param {{url: string, token: () => string | Promise<string>, open: import('./internal.js').OpenTransport, clock:
-   *   import('./internal.js').Clock, act: (action: Action) => void}} options `act` receives the actions that this
-   *   class does not handle itself.
+   * @param {import('./internal.js').DriverOptions} options
    */
   constructor(session, options) {
     this.#session = session;
@@ -41,7 +39,7 @@ export class ConnectionDriver {
 
   /**
    * Runs a function on the session, then executes the actions that the session has queued.
-   * @param {(session: Session, now: number) => void} change
+   * @param {import('./internal.js').SessionUpdate} change
    */
   update(change) {
     const { clock } = this.#options;

@@ -18,6 +18,7 @@ import { Mutations } from './mutations.js';
 
 /**
  * @typedef {import('./internal.js').Frame} Frame
+ * @typedef {import('./internal.js').OnResponse} OnResponse
  * @typedef {import('./protocol.js').Message} Message
  * @typedef {import('./index.js').ErrorData} ErrorData
  */
@@ -50,7 +51,7 @@ export class Engine {
   /** @type {Frame[]} */
   #inbox = [];
   #isDraining = false;
-  /** @type {Map<number, (frame: Frame) => void>} */
+  /** @type {Map<number, OnResponse>} */
   #callbacks = new Map();
   /** @type {Map<number, number>} Request key -> time at which the query times out. */
   #deadlines = new Map();
@@ -68,13 +69,7 @@ export class Engine {
   #failures = 0;
   #cancelWait = () => {}; // ends the wait in finish()
 
-  /**
-   * @param {{user: string, name?: string, keep: number, url: string, token: () => string | Promise<string>, rows:
-   *   import('./internal.js').Rows, open: import('./internal.js').OpenTransport, clock: import('./internal.js').Clock,
-   *   random: () => number, newId: () => string, emit: import('./internal.js').Emit, broken: (error: Error) => void,
-   *   idle?: () => Promise<void>, isProgram?: boolean}} options `broken` is called when the storage fails. `idle`
-   *   resolves when the page is idle. `isProgram` is true outside browsers, where no user sees the connection state.
-   */
+  /** @param {import('./internal.js').EngineOptions} options */
   constructor(options) {
     this.#options = options;
     this.#messages = new Messages(options.rows, this.#cache, options.user, options.keep);
@@ -213,7 +208,7 @@ export class Engine {
 
   // ---- the session ----
 
-  /** @param {(session: Session, now: number) => void} what */
+  /** @param {import('./internal.js').SessionUpdate} what */
   #update(what) {
     this.#driver?.update(what);
   }
@@ -537,7 +532,7 @@ export class Engine {
 
   /**
    * @param {Frame} frame
-   * @param {(frame: Frame) => void} answer
+   * @param {OnResponse} answer
    * @returns {number} The request key.
    */
   #request(frame, answer) {

@@ -4,9 +4,7 @@ import { jitteredBackoff } from './backoff.js';
 import { ParleyError } from './errors.js';
 
 /**
- * @typedef {(url: string, file: Blob | Uint8Array, options: {headers: Record<string, string>, signal: AbortSignal,
- *   onSent: (bytes: number) => void}) => Promise<{status: number, text: string}>} Put Uploads a file with PUT.
- *   Resolves with the response, whatever its status, and rejects if there is no response.
+ * @typedef {import('./internal.js').PutFile} Put
  * @typedef {import('./protocol.js').Link} Link
  */
 
@@ -51,7 +49,7 @@ export class Files {
 
   /**
    * @param {string} url The server's WebSocket URL.
-   * @param {(type: string, fields: Record<string, any>) => Promise<any>} ask
+   * @param {import('./internal.js').Ask} ask
    * @param {Put} put
    */
   constructor(url, ask, put) {
@@ -104,8 +102,7 @@ export class Files {
    * Uploads to one signed URL, and retries until there is a final response or the deadline has passed.
    * @param {string} url
    * @param {Blob | Uint8Array} file
-   * @param {{headers: Record<string, string>, end: number, signal?: AbortSignal, onProgress: (sent: number) =>
-   *   void}} options
+   * @param {import('./internal.js').UploadOptions} options
    */
   async #send(url, file, { headers, end, signal, onProgress }) {
     for (let n = 0; ; n++) {
@@ -129,7 +126,7 @@ export class Files {
    * @param {Blob | Uint8Array} file
    * @param {Record<string, string>} headers
    * @param {AbortSignal | undefined} signal
-   * @param {(sent: number) => void} onProgress
+   * @param {import('./internal.js').OnProgress} onProgress
    */
   async #try(url, file, headers, signal, onProgress) {
     const own = new AbortController();

@@ -23,11 +23,7 @@ export class Hints {
   /** @type {Map<string, number>} Chat ID -> time when our last typing indicator was sent. */
   #typed = new Map();
 
-  /**
-   * @param {{update: (change: (session: Session, now: number) => void) => void, ask: (type: string, fields:
-   *   Record<string, any>) => Promise<any>, emit: import('./internal.js').Emit, clock:
-   *   import('./internal.js').Clock}} options
-   */
+  /** @param {import('./internal.js').HintsOptions} options */
   constructor(options) {
     this.#options = options;
   }

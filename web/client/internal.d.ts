@@ -1,6 +1,11 @@
 // Types shared by the modules of the client. They are not part of the public API.
 import type { Attachment, ChatRules, ChatState, Message, Picture, Quote, Summary } from './protocol.js';
-import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Pending } from './index.js';
+import type { Chat, Connection, ConnectionState, ErrorData, Events, Me, Options, Pending } from './index.js';
+import type { ChatCache } from './chat_cache.js';
+import type { Engine } from './engine.js';
+import type { Messages } from './messages.js';
+import type { OptimisticUpdates } from './optimistic.js';
+import type { Session } from './session.js';
 
 /** A JSON value that the client does not type further. */
 // biome-ignore lint/suspicious/noExplicitAny: its shape depends on the key or request type, and callers need no casts
@@ -146,3 +151,142 @@ export interface InnerEvents extends Omit<Events, 'reset'> {
 }
 export type Emit = <E extends keyof InnerEvents>(event: E, detail: InnerEvents[E]) => unknown;
 export type { Attachment, ErrorData, Quote, Summary };
+
+// ---- callbacks ----
+
+export type Listener<E extends keyof Events> = (detail: Events[E]) => unknown;
+/** Resolves a promise that has no value. */
+// biome-ignore lint/suspicious/noConfusingVoidType: this is the signature that Promise<void> passes to its executor
+export type Resolve = (value: void) => void;
+/** Releases a lock. */
+export type Release = () => Promise<void>;
+/** Converts a field name or a text between its wire form and its JavaScript form. */
+export type Convert = (text: string) => string;
+export type GetToken = () => string | Promise<string>;
+export type Act = (action: Action) => void;
+/** A function to run on the session. `now` is the monotonic time in ms. */
+export type SessionUpdate = (session: Session, now: number) => void;
+/** Sends a query and resolves with the fields of its response. */
+export type Ask = (type: string, fields: Record<string, Json>) => Promise<Json>;
+/** Receives the final response to a request. */
+export type OnResponse = (frame: Frame) => void;
+export type OnError = (error: Error) => void;
+/** Receives the number of bytes uploaded so far. */
+export type OnProgress = (sent: number) => void;
+/** Uploads a file with PUT. Resolves with the response, whatever its status, and rejects if there is no response. */
+export type PutFile = (
+  url: string,
+  file: Blob | Uint8Array,
+  options: { headers: Record<string, string>; signal: AbortSignal; onSent: OnProgress },
+) => Promise<{ status: number; text: string }>;
+
+/** The functions that settle a promise. */
+export interface Promised {
+  done: (value: Json) => void;
+  fail: OnError;
+}
+/** A call of an engine method that has no result yet. */
+export interface Call extends Promised {
+  method: string;
+  args: Json[];
+}
+/** The callbacks that client.js gives to tabs.js. */
+export interface EngineOwner {
+  /** Creates an engine, which calls `broken` when it must be replaced. */
+  start: (emit: Emit, broken: OnError) => Promise<Engine>;
+  /** Receives a full snapshot. */
+  begin: (snapshot: Snapshot) => void;
+  /** Receives each event. */
+  take: Emit;
+}
+/** The functions that differ between browsers and Node. */
+export interface Platform {
+  /** Creates IDs for requests, devices and tabs. */
+  newId: () => string;
+  /** Resolves when the page is idle. */
+  idle?: () => Promise<void>;
+  open: OpenTransport;
+  put: PutFile;
+  rows: (name: string, options: Options) => Promise<Rows>;
+  sendLegacyOutbox?: typeof import('./storage/tab.js').sendLegacyOutbox;
+}
+
+// ---- options ----
+
+export interface EngineOptions {
+  user: string;
+  name?: string;
+  keep: number;
+  url: string;
+  token: GetToken;
+  rows: Rows;
+  open: OpenTransport;
+  clock: Clock;
+  random: () => number;
+  newId: () => string;
+  emit: Emit;
+  /** Called when the storage fails. */
+  broken: OnError;
+  /** Resolves when the page is idle. */
+  idle?: () => Promise<void>;
+  /** True outside browsers, where no user sees the connection state. */
+  isProgram?: boolean;
+}
+export interface SessionOptions {
+  /** If omitted, a token for any user is accepted. */
+  user?: string;
+  device: string;
+  name?: string;
+  random: () => number;
+  wall: () => number;
+  attempt?: number;
+  cursor?: Cursor | null;
+  features?: string[];
+}
+export interface DriverOptions {
+  url: string;
+  token: GetToken;
+  open: OpenTransport;
+  clock: Clock;
+  /** Receives the actions that the driver does not handle itself. */
+  act: Act;
+}
+export interface HintsOptions {
+  update: (change: SessionUpdate) => void;
+  ask: Ask;
+  emit: Emit;
+  clock: Clock;
+}
+export interface ListingOptions {
+  user: string;
+  cache: ChatCache;
+  rows: Rows;
+  clock: Clock;
+  ask: Ask;
+  /** Emits events for changed chats and settings. */
+  show: () => void;
+}
+export interface MutationsOptions {
+  clock: Clock;
+  emit: Emit;
+  cache: ChatCache;
+  messages: Messages;
+  optimistic: OptimisticUpdates;
+  isOnline: () => boolean;
+  /** Writes to storage. */
+  keep: (batch: Batch) => Promise<void>;
+  /** Sends a frame and returns its request key. */
+  request: (frame: Frame, answer: OnResponse) => number;
+  /** Emits events for changed chats and settings. */
+  show: () => void;
+  emitChanged: (messages: Message[]) => void;
+  /** Ends the typing indicator in a chat. */
+  written: (chat: string) => void;
+}
+export interface UploadOptions {
+  headers: Record<string, string>;
+  /** The deadline for retries. */
+  end: number;
+  signal?: AbortSignal;
+  onProgress: OnProgress;
+}

@@ -10,11 +10,7 @@ export class Listing {
   #rest = 0; // the inbox_seq before which the next page starts; 0 if the list is complete
   #isRunning = false;
 
-  /**
-   * @param {{user: string, cache: import('./chat_cache.js').ChatCache, rows: import('./internal.js').Rows, clock:
-   *   import('./internal.js').Clock, ask: (type: string, fields: Record<string, any>) => Promise<any>, show: () =>
-   *   void}} options
-   */
+  /** @param {import('./internal.js').ListingOptions} options */
   constructor(options) {
     this.#options = options;
   }

@@ -12,7 +12,7 @@ import { Outbox } from './outbox.js';
  * @typedef {import('./internal.js').OutboxItem} OutboxItem
  * @typedef {import('./protocol.js').Message} Message
  * @typedef {import('./index.js').ErrorData} ErrorData
- * @typedef {{done: (value: any) => void, fail: (error: Error) => void}} Promised
+ * @typedef {import('./internal.js').Promised} Promised
  */
 
 const OUTBOX_MAX = 10000; // pending mutations
@@ -49,14 +49,7 @@ export class Mutations {
   #whenSettled = () => {};
   #isClosed = false;
 
-  /**
-   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, cache:
-   *   import('./chat_cache.js').ChatCache, messages: import('./messages.js').Messages, optimistic:
-   *   import('./optimistic.js').OptimisticUpdates, isOnline: () => boolean, keep: (batch:
-   *   import('./internal.js').Batch) => Promise<void>, request: (frame: Frame, answer: (frame: Frame) => void) =>
-   *   number, show: () => void, emitChanged: (messages: Message[]) => void, written: (chat: string) => void}} options
-   *   `request` sends a frame and returns its key. `written` ends the typing indicator in a chat.
-   */
+  /** @param {import('./internal.js').MutationsOptions} options */
   constructor(options) {
     this.#options = options;
     this.#outbox = new Outbox((user) => options.cache.directWith(user));

@@ -32,7 +32,7 @@ export class Requests {
   #refilledAt = 0; // time at which the server's token bucket is full again
 
   /**
-   * @param {(action: import('./internal.js').Action) => void} act
+   * @param {import('./internal.js').Act} act
    * @param {(n: number) => number} backoff Returns a random delay that grows with the attempt number n.
    */
   constructor(act, backoff) {

@@ -90,11 +90,7 @@ export class Session {
   /** @type {import('./index.js').ErrorData | undefined} */
   #error;
 
-  /**
-   * @param {{user?: string, device: string, name?: string, random: () => number, wall: () => number, attempt?:
-   *   number, cursor?: Cursor | null, features?: string[]}} options If `user` is omitted, a token for any user is
-   *   accepted.
-   */
+  /** @param {import('./internal.js').SessionOptions} options */
   constructor({
     user = '',
     device,

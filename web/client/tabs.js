@@ -6,11 +6,9 @@ import { locks } from './storage/locks.js';
 
 /**
  * @typedef {import('./engine.js').Engine} Engine
- * @typedef {{method: string, args: any[], done: (value: any) => void, fail: (error: Error) => void}} Call
- * @typedef {{start: (emit: import('./internal.js').Emit, broken: (error: Error) => void) => Promise<Engine>,
- *   begin: (snapshot: import('./internal.js').Snapshot) => void, take: import('./internal.js').Emit}} Owner
- *   Callbacks from client.js. `start` creates an engine, which calls `broken` when it must be replaced. `begin`
- *   receives a full snapshot, and `take` receives each event.
+ * @typedef {import('./internal.js').Call} Call
+ * @typedef {import('./internal.js').EngineOwner} Owner
+ * @typedef {import('./internal.js').Resolve} Resolve
  */
 
 const TICK_MS = 1000; // visible tabs drive the engine's timers, which browsers throttle in hidden tabs
@@ -28,7 +26,7 @@ export class LocalEngine {
   #engine = null;
   #isClosed = false;
   #waiting = 0; // calls waiting for an engine
-  /** @type {() => void} */
+  /** @type {Resolve} */
   #begun = () => {};
   /**
    * Resolves when an engine has started (initially or after a storage failure), or when none will.
@@ -112,7 +110,7 @@ export class SharedEngine {
   #isStealing = false;
   #release = () => {};
   #leave = () => {};
-  /** @type {() => void} */
+  /** @type {Resolve} */
   #begun = () => {};
   /** @type {ReturnType<typeof setInterval> | undefined} */
   #ticker;
@@ -120,7 +118,7 @@ export class SharedEngine {
   /** @type {Promise<void>} Resolves when this tab has received its first snapshot. */
   #ready = Promise.resolve();
   #isAlone = false; // If the browser blocks storage, there are no locks, and each tab runs its own engine.
-  /** @type {(value?: void) => void} */
+  /** @type {Resolve} */
   #arrive = () => {};
   /**
    * Resolves when this tab holds its own lock, which lets the leader detect when the tab closes.
@@ -143,11 +141,11 @@ export class SharedEngine {
   }
 
   start() {
-    const begun = new Promise((/** @type {(value: void) => void} */ done) => (this.#begun = done));
+    const begun = new Promise((/** @type {Resolve} */ done) => (this.#begun = done));
     this.#ready = begun;
     // Not set earlier, because the page's previous client may still have been closing.
     this.#channel.onmessage = ({ data }) => this.#receive(data);
-    const stays = new Promise((/** @type {(value: void) => void} */ done) => (this.#leave = done));
+    const stays = new Promise((/** @type {Resolve} */ done) => (this.#leave = done));
     const stay = () => {
       this.#arrive();
       return stays;
@@ -223,7 +221,7 @@ export class SharedEngine {
    */
   async #lead() {
     if (this.#isClosed) return;
-    const held = new Promise((/** @type {(value: void) => void} */ done) => (this.#release = done));
+    const held = new Promise((/** @type {Resolve} */ done) => (this.#release = done));
     const { start, begin, take } = this.#owner;
     const engine = await start(
       (event, detail) => {

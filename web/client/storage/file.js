@@ -20,10 +20,10 @@ export class FileRows extends MemoryRows {
   #queue = [];
   /** @type {Promise<void> | null} */
   #writing = null;
-  /** @type {() => Promise<void>} Releases the file lock. */
+  /** @type {import('../internal.js').Release} Releases the file lock. */
   #release;
 
-  /** @param {string} path @param {() => Promise<void>} release */
+  /** @param {string} path @param {import('../internal.js').Release} release */
   constructor(path, release) {
     super();
     this.#path = path;
@@ -64,7 +64,7 @@ export class FileRows extends MemoryRows {
     this.apply(batch);
     const put = batch.put?.map(([key, value]) => (value === undefined ? [key] : [key, value]));
     const line = `${JSON.stringify({ clear: batch.clear, put })}\n`;
-    return new Promise((/** @type {(value: void) => void} */ done, fail) => {
+    return new Promise((/** @type {import('../internal.js').Resolve} */ done, fail) => {
       this.#queue.push({ line, done, fail });
       this.#writing ??= this.#drain();
     });

@@ -33,7 +33,7 @@ async function startTimeOf(pid) {
 /**
  * Starts the heartbeat.
  * @param {string} lock
- * @returns {() => Promise<void>} A function that releases the lock.
+ * @returns {import('../internal.js').Release}
  */
 function hold(lock) {
   const timer = setInterval(() => utimes(lock, new Date(), new Date()).catch(() => {}), BEAT_MS);
@@ -49,7 +49,7 @@ function hold(lock) {
  * @param {string} path
  * @param {number} [ms] The maximum time to wait.
  * @param {number} [silentMs] The time without a heartbeat after which the owner counts as dead.
- * @returns {Promise<() => Promise<void>>} A function that releases the lock.
+ * @returns {Promise<import('../internal.js').Release>}
  */
 export async function claim(path, ms = WAIT_MS, silentMs = SILENT_MS) {
   const lock = `${path}.lock`;

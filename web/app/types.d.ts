@@ -1,0 +1,101 @@
+// Callback and options types of the web app, for use in JSDoc comments.
+import type { Message, Pending } from '../client/index.js';
+
+/** Anything that lit-html can render. */
+type Content = unknown;
+export type View = () => Content;
+/** Receives the text of an input. */
+export type OnText = (text: string) => void;
+/** Button label -> the action that the button runs. */
+export type Actions = Record<string, () => Promise<unknown>>;
+
+export interface AccountRequestOptions {
+  token?: string;
+  /** Called every second with the time left until the next attempt. */
+  waits?: (seconds: number, why: import('./accounts.js').ApiError) => void;
+}
+
+export interface AvatarOptions {
+  id: string;
+  name: string;
+  isGroup?: boolean;
+  state?: string;
+  picture?: { seq: number; ref: string };
+}
+
+export interface PeopleBoxOptions {
+  /** The element ID of the input. */
+  id: string;
+  /** The element ID of the suggestion list. */
+  list: string;
+  label: string;
+  placeholder: string;
+  title: string;
+  take: (user: string) => void;
+  isLeftOut: (user: string) => boolean;
+}
+
+// ---- the conversation ----
+
+/** The state of the open chat, from which the rows of the message list are built. */
+export interface LinesInput {
+  messages: Message[];
+  atStart: boolean;
+  atEnd: boolean;
+  pending: Pending[];
+  seen: number;
+  me: string;
+  readBy: number;
+}
+export interface BubbleParts {
+  classes: (string | false | undefined)[];
+  text: Content;
+  time: string;
+  seq?: number;
+  sender?: Content;
+  forwarded?: Content;
+  quote?: Content;
+  attachments?: Content;
+  reactions?: Content;
+  mark?: 'sending' | 'sent' | 'delivered' | 'read' | '';
+  after?: Content;
+}
+/** The text and buttons that replace the composer. */
+export interface PostingRestriction {
+  words: string;
+  actions: Actions;
+}
+
+// ---- popups ----
+
+export interface PopupOptions {
+  at: Element;
+  title?: string;
+  byFinger?: boolean;
+}
+export interface MenuItem {
+  label: string;
+  run: () => void;
+  /** If set, the item is a checkbox. */
+  isOn?: boolean;
+  isDanger?: boolean;
+  /** Replaces the label for screen readers. */
+  words?: string;
+  /** Adds this user's presence dot. */
+  user?: string;
+}
+export interface Prompt {
+  label: string;
+  action: string;
+  max: number;
+  value?: string;
+  /** Disables autocapitalization. */
+  isId?: boolean;
+  /** Renders content above the input. */
+  note?: View;
+}
+export interface PasswordAction {
+  action: string;
+  isDanger?: boolean;
+  run: (values: string[]) => Promise<void>;
+}
