@@ -1,13 +1,13 @@
-/* Contacts, status and last seen of a user, at a store core. */
+/* Tests a user's contacts, status and last seen time. */
 #include "tests/fixtures/store/presence.h"
 
 #define MINUTE 60000
 
 /* ---- contacts ---- */
 
-TEST(contacts_have_names_and_pages)
+TEST(contacts_are_named_and_paginated)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "dan", true), DONE);
     ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE);
     ASSERT_KIND(fixture_contact(r, "ann", "nobody-has-this-id", true), DONE);
@@ -19,8 +19,8 @@ TEST(contacts_have_names_and_pages)
     assert_string_equal(fixture_blocked(r, "ann", ""), "cat");
 
     uint64_t head = fixture_state(r, "ann", 0)->head;
-    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* as it was */
-    ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE);         /* never was one */
+    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* unchanged */
+    ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE);         /* was never a contact */
     assert_int_equal(fixture_state(r, "ann", 0)->head, head);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", false), DONE);
     const Mesh__StatePage *page = fixture_state(r, "ann", head);
@@ -32,9 +32,9 @@ TEST(contacts_have_names_and_pages)
     fixture_destroy(r);
 }
 
-TEST(bad_contacts_are_refused)
+TEST(invalid_contacts_are_rejected)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_FAULT(fixture_contact(r, "ann", "ann", true), FAULT_INVALID);
     ASSERT_FAULT(fixture_contact_named(r, "ann", "bob", "a\nb"), FAULT_INVALID);
     assert_string_equal(fixture_contacts(r, "ann", "", 0), "");
@@ -48,30 +48,31 @@ static const char *person(rig *r, unsigned i)
     return mesh_arena_strdup(r->arena, name);
 }
 
-TEST(there_are_at_most_so_many_contacts)
+TEST(number_of_contacts_is_limited)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_MAX; i++) {
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
-    ASSERT_KIND(fixture_contact_named(r, "ann", person(r, 7), "Seven"), DONE); /* who is one can get a name */
-    assert_string_equal(fixture_may(r, "ann", "more"), "0");
+    /* an existing contact can still be renamed */
+    ASSERT_KIND(fixture_contact_named(r, "ann", person(r, 7), "Seven"), DONE);
+    assert_string_equal(fixture_visibility(r, "ann", "more"), "0");
     ASSERT_KIND(fixture_contact(r, "ann", person(r, 0), false), DONE);
     ASSERT_KIND(fixture_contact(r, "ann", "more", true), DONE);
     ASSERT_FAULT(fixture_contact(r, "ann", person(r, 0), true), FAULT_INVALID);
     fixture_destroy(r);
 }
 
-/* Devices must learn who is no contact any more, so rows stay. */
+/* Rows of removed contacts are kept, because devices must learn of the removal. */
 TEST(rows_of_former_contacts_are_bounded)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_EVER; i++) {
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), false), DONE);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     ASSERT_FAULT(fixture_contact(r, "ann", "more", true), FAULT_INVALID);
     ASSERT_KIND(fixture_contact(r, "ann", person(r, 3), true), DONE);
@@ -85,9 +86,9 @@ static const Mesh__Status *status_for_eve(rig *r, const char *user)
     return fixture_permits(r, user, "eve")->status;
 }
 
-TEST(a_status_is_set_and_ends)
+TEST(status_can_be_set_and_expires)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     assert_null(status_for_eve(r, "ann"));
     uint64_t since = (uint64_t)r->now.wall;
@@ -97,24 +98,24 @@ TEST(a_status_is_set_and_ends)
     assert_string_equal(is->text, "lunch");
     assert_int_equal(is->until_ms, since + MINUTE);
     assert_int_equal(is->since_ms, since);
-    fixture_sleep(r, 1000); /* the lease of the router that gets the news goes on */
+    fixture_sleep(r, 1000); /* short enough to keep the router's lease */
     ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_BUSY, "still", since + 2 * MINUTE), DONE);
     assert_int_equal(status_for_eve(r, "ann")->since_ms, since);
 
-    /* `until` in the past ends it at once, on all devices */
+    /* an `until` in the past clears the status on all devices */
     ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_AWAY, "gone", since), DONE);
     is = status_for_eve(r, "ann");
     assert_int_equal(is->show, MESH__STATUS_SHOW__STATUS_AUTO);
     assert_string_equal(is->text, "");
-    const Mesh__StateNews *news = fixture_news(r, "ann");
+    const Mesh__StateNews *news = fixture_last_state_update(r, "ann");
     assert_int_equal(news->items[0]->status->show, MESH__STATUS_SHOW__STATUS_AUTO);
     fixture_destroy(r);
 }
 
-TEST(bad_statuses_are_refused)
+TEST(invalid_statuses_are_rejected)
 {
     char longest[4 * MESH_STATUS_MAX + 5] = "";
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < MESH_STATUS_MAX; i++) {
         strcat(longest, "\xf0\x9f\x98\x80");
     }
@@ -132,28 +133,28 @@ static uint64_t minute(const rig *r)
     return (uint64_t)r->now.wall - (uint64_t)r->now.wall % MINUTE;
 }
 
-TEST(last_seen_rides_on_rows)
+TEST(last_seen_is_updated_by_active_requests)
 {
-    rig *r = fixture_with_people("ann eve", NULL);
+    rig *r = fixture_with_users("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
-    assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions yet */
+    assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions so far */
     fixture_active(r, "ann", "laptop");
     uint64_t came = minute(r);
     assert_int_equal(fixture_last_seen(r, "ann"), came);
     fixture_sleep(r, 3 * MINUTE);
-    fixture_say(r, "eve", "ann", "one");
-    ASSERT_KIND(fixture_got(r, "ann", "phone", 1), DONE); /* by an inactive session */
+    fixture_send_direct(r, "eve", "ann", "one");
+    ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE); /* by an inactive session */
     assert_int_equal(fixture_last_seen(r, "ann"), came);
 
     Mesh__Read read = MESH__READ__INIT;
-    read.user = fixture_q(r, "ann");
+    read.user = fixture_qualify(r, "ann");
     read.chat = chat;
     read.seq = 1;
     read.receipts = read.active = true;
     MESH_MSG(msg, READ, read, &read);
     msg.key = read.chat;
-    ASSERT_KIND(fixture_ask(r, &msg), DONE);
+    ASSERT_KIND(fixture_call(r, &msg), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), came + 3 * MINUTE);
 
     fixture_sleep(r, 2 * MINUTE);
@@ -164,7 +165,7 @@ TEST(last_seen_rides_on_rows)
     ack.online = true;
     MESH_MSG(more, INBOX_ACK, inbox_ack, &ack);
     more.key = ack.user;
-    ASSERT_KIND(fixture_ask(r, &more), DONE);
+    ASSERT_KIND(fixture_call(r, &more), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), came + 5 * MINUTE);
     fixture_close(r);
     fixture_open(r);
@@ -173,26 +174,27 @@ TEST(last_seen_rides_on_rows)
     fixture_destroy(r);
 }
 
-TEST(routers_say_when_somebody_left)
+TEST(last_seen_is_updated_when_a_router_reports_offline)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     fixture_active(r, "ann", "phone");
     uint64_t came = minute(r);
     fixture_sleep(r, 10 * MINUTE);
     fixture_went_offline(r, "ann", came + 7 * MINUTE + 5);
     assert_int_equal(fixture_last_seen(r, "ann"), came + 7 * MINUTE);
-    fixture_went_offline(r, "ann", came + 2 * MINUTE); /* late */
+    fixture_went_offline(r, "ann", came + 2 * MINUTE); /* arrives out of order */
     assert_int_equal(fixture_last_seen(r, "ann"), came + 7 * MINUTE);
-    fixture_went_offline(r, "ann", (uint64_t)r->now.wall + 99 * MINUTE); /* by a wrong clock */
+    fixture_went_offline(r, "ann", (uint64_t)r->now.wall + 99 * MINUTE); /* from a router with a wrong clock */
     assert_int_equal(fixture_last_seen(r, "ann"), minute(r));
     fixture_destroy(r);
 }
 
-/* Others see the moment at which it began, also when it is over and the user is offline again. */
-TEST(invisible_people_were_not_seen)
+/* Others see the time at which the user became invisible, even after that status has expired and the user is
+ * offline. */
+TEST(last_seen_does_not_advance_while_invisible)
 {
-    rig *r = fixture_with_people("ann", NULL);
+    rig *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     fixture_active(r, "ann", "phone");
     fixture_sleep(r, 5 * MINUTE);
@@ -204,7 +206,7 @@ TEST(invisible_people_were_not_seen)
     uint64_t active = (uint64_t)r->now.wall;
     ASSERT_KIND(fixture_status(r, "ann", MESH__STATUS_SHOW__STATUS_INVISIBLE, "again", until), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), began);
-    fixture_sleep(r, 20 * MINUTE); /* it is over */
+    fixture_sleep(r, 20 * MINUTE); /* the status expires */
     fixture_went_offline(r, "ann", active);
     assert_int_equal(fixture_last_seen(r, "ann"), began);
     fixture_active(r, "ann", "phone");
