@@ -431,8 +431,8 @@ export class Parley extends EventTarget {
     return this.#request({ type: 'status', show, text, until_ms: until });
   }
   /**
-   * Sets who can see the user's online status and last seen time. Each is {to, except}, where `to` is known, contacts
-   * or nobody.
+   * Sets who can see the user's online status and last seen time. Each is {to, except}, where `to` is `known`,
+   * `contacts` or `nobody`.
    * @param {import('./client/protocol.js').Audience} audience
    */
   setAudience({ online, lastSeen }) {

@@ -14,6 +14,7 @@ import { $, avatarOf, showError, showToast } from './text.js';
 import { t } from './texts.js';
 import { presenceText, textOf } from './format.js';
 
+/** @typedef {import('./types.js').Callback} Callback */
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 const NEAR_WINDOWS = 1.5; // load the next page within this many viewport heights of either end
@@ -133,7 +134,7 @@ export function conversation() {
 
 /**
  * Calls `draw` and preserves the scroll position of the message list.
- * @param {() => void} draw
+ * @param {Callback} draw
  */
 export function renderKeepingScroll(draw) {
   const restore = captureScroll();

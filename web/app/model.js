@@ -7,6 +7,7 @@ import { t } from './texts.js';
 import { PAGE, Timeline } from './timeline.js';
 import { Unread } from './unread.js';
 
+/** @typedef {import('./types.js').Callback} Callback */
 /** @typedef {import('../client/index.js').Client} Client */
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
@@ -73,7 +74,7 @@ export class Model {
   #written = [];
   /** @type {Set<string>} IDs of the rejected messages that are saved in localStorage and survive a reload. */
   kept = new Set();
-  /** @type {(() => void)[]} */
+  /** @type {Callback[]} */
   #views = [];
   #isDue = false;
   #isOld = false; // the loaded messages are stale after a resync
@@ -90,7 +91,7 @@ export class Model {
 
   // ---- change notification ----
 
-  /** @param {() => void} view */
+  /** @param {Callback} view */
   onChange(view) {
     this.#views.push(view);
   }

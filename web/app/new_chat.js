@@ -14,6 +14,9 @@ import { $ } from './text.js';
 import { t } from './texts.js';
 import { errorMessage } from './format.js';
 
+/** @typedef {import('./types.js').Callback} Callback */
+/** @typedef {import('./types.js').Task} Task */
+
 let problem = '';
 const box = new PeopleBox({
   id: 'new-who',
@@ -34,7 +37,7 @@ function setProblem(words) {
 // ---- direct chats ----
 
 /**
- * @param {() => Promise<void>} open
+ * @param {Task} open
  * @param {(why: Error) => void} [refused]
  */
 async function begin(open, refused = (why) => setProblem(errorMessage(why))) {

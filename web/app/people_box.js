@@ -5,6 +5,8 @@ import { findUsers } from './names.js';
 import { avatar } from './text.js';
 import { t } from './texts.js';
 
+/** @typedef {import('./types.js').Callback} Callback */
+
 const OFFERED = 6;
 
 export class PeopleBox {
@@ -64,7 +66,7 @@ export class PeopleBox {
     this.#show(true, (Math.max(this.#at, step < 0 ? 0 : -1) + step + n) % n);
   }
 
-  /** @param {() => void} [typed] */
+  /** @param {Callback} [typed] */
   input(typed = () => {}) {
     const { id, list, label, placeholder, title } = this.#o;
     const change = (/** @type {Event} */ e) => {

@@ -5,6 +5,8 @@ import { model } from './model.js';
 import { $, presenceDot, matchesQuery } from './text.js';
 import { direction, t } from './texts.js';
 
+/** @typedef {import('./types.js').Callback} Callback */
+
 const GAP = 4; // px between the popup and its anchor
 const LONG = 15; // a menu with more items than this gets a search box
 
@@ -51,7 +53,7 @@ function open({ at, title, byFinger = false }, inside) {
   model.changed(); // the popup may show users whose presence is not watched yet
 }
 
-/** @param {() => void} run */
+/** @param {Callback} run */
 const closeAnd = (run) => () => {
   $('popup').close();
   run();

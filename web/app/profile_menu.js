@@ -15,6 +15,7 @@ import { avatar, showError } from './text.js';
 import { t } from './texts.js';
 import { errorMessage, unsentText, formatTimestamp } from './format.js';
 
+/** @typedef {import('./types.js').Task} Task */
 /** @typedef {import('../client/index.js').Shown} Shown */
 /** @typedef {import('../client/index.js').Status} Status */
 
@@ -170,7 +171,7 @@ function openAvatarMenu(at) {
 /**
  * Logs out. That erases all local data, so it asks for confirmation if there are unsent messages.
  * @param {Element} at
- * @param {() => Promise<void>} how
+ * @param {Task} how
  */
 function leave(at, how = logOut) {
   const unsent = countUnsent();

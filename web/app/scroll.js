@@ -3,6 +3,8 @@
 import { model } from './model.js';
 import { $ } from './text.js';
 
+/** @typedef {import('./types.js').Callback} Callback */
+
 const NEAR_PX = 80;
 
 let shown = ''; // the chat that was rendered last
@@ -47,7 +49,7 @@ model.inView = () => {
 
 /**
  * Records the scroll position before a render.
- * @returns {() => void} Call it after the render to restore the position.
+ * @returns {Callback} Call it after the render to restore the position.
  */
 export function captureScroll() {
   const old = $('messages');

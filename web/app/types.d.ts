@@ -4,6 +4,10 @@ import type { Message, Pending } from '../client/index.js';
 /** Anything that lit-html can render. */
 type Content = unknown;
 export type View = () => Content;
+/** A function without arguments or result. */
+export type Callback = () => void;
+/** An asynchronous action without a result. */
+export type Task = () => Promise<void>;
 /** Receives the text of an input. */
 export type OnText = (text: string) => void;
 /** Button label -> the action that the button runs. */

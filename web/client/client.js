@@ -10,6 +10,8 @@ import { MemoryRows } from './storage/memory.js';
 import { LocalEngine, SharedEngine } from './tabs.js';
 import { withEdges } from './transport/edges.js';
 
+/** @typedef {import('./internal.js').Callback} Callback */
+
 /**
  * @typedef {import('./index.js').Options} Options
  * @typedef {import('./index.js').Chat} Chat
@@ -24,7 +26,7 @@ import { withEdges } from './transport/edges.js';
 const CLOCK = {
   now: () => performance.now(),
   wall: () => Date.now(),
-  set: (/** @type {() => void} */ call, /** @type {number} */ ms) => setTimeout(call, ms),
+  set: (/** @type {Callback} */ call, /** @type {number} */ ms) => setTimeout(call, ms),
   clear: (/** @type {any} */ timer) => clearTimeout(timer),
 };
 
@@ -369,7 +371,6 @@ export class BaseClient {
    * Sends a mutation whose response carries no data.
    * @param {string} type
    * @param {Record<string, any>} fields
-   * @returns {Promise<void>}
    */
   #set(type, fields) {
     return markHandled(this.#write(type, fields).then(() => {}));

@@ -158,6 +158,8 @@ export type Listener<E extends keyof Events> = (detail: Events[E]) => unknown;
 /** Resolves a promise that has no value. */
 // biome-ignore lint/suspicious/noConfusingVoidType: this is the signature that Promise<void> passes to its executor
 export type Resolve = (value: void) => void;
+/** A function without arguments or result. */
+export type Callback = () => void;
 /** Releases a lock. */
 export type Release = () => Promise<void>;
 /** Converts a field name or a text between its wire form and its JavaScript form. */

@@ -1,6 +1,8 @@
 // Event emitter for client.js. Supports async `message` listeners and reports listener errors.
 import { ParleyError, report } from './errors.js';
 
+/** @typedef {import('./internal.js').Callback} Callback */
+
 /**
  * @typedef {import('./index.js').Events} Events
  * @typedef {(detail: any) => unknown} Listener
@@ -41,7 +43,7 @@ export class Listeners {
    * @param {keyof Events} event
    * @param {Listener} listener
    * @param {boolean} [isOnce]
-   * @returns {() => void} A function that removes the listener.
+   * @returns {Callback} A function that removes the listener.
    */
   add(event, listener, isOnce = false) {
     if (typeof listener !== 'function')

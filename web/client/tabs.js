@@ -215,10 +215,7 @@ export class SharedEngine {
     }
   }
 
-  /**
-   * Runs the engine. The lock is held until the returned promise settles.
-   * @returns {Promise<void>}
-   */
+  /** Runs the engine. The lock is held until the returned promise settles. */
   async #lead() {
     if (this.#isClosed) return;
     const held = new Promise((/** @type {Resolve} */ done) => (this.#release = done));

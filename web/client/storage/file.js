@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { MemoryRows } from './memory.js';
 import { claim } from './pid_file.js';
 
+/** @typedef {import('../internal.js').Callback} Callback */
 /** @typedef {import('../internal.js').Batch} Batch */
 
 const WASTE_BYTES = 4 * 1024 * 1024; // the file is compacted when it exceeds twice its last compacted size by this much
@@ -16,7 +17,7 @@ export class FileRows extends MemoryRows {
   #file = null;
   #bytes = 0; // current file size
   #compactedBytes = 0; // file size after the last compaction
-  /** @type {{line: string, done: () => void, fail: (error: unknown) => void}[]} */
+  /** @type {{line: string, done: Callback, fail: (error: unknown) => void}[]} */
   #queue = [];
   /** @type {Promise<void> | null} */
   #writing = null;

@@ -4,6 +4,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 
+/** @typedef {import('../internal.js').Callback} Callback */
+
 const OP = { more: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
 const MESSAGE_MAX = 16 * 1024 * 1024; // maximum size of an incoming message
 const CLOSE_MS = 2000; // timeout of the closing handshake
@@ -12,7 +14,7 @@ const CLOSE_MS = 2000; // timeout of the closing handshake
 const acceptOf = (key) => createHash('sha1').update(`${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
 
 export class NodeWebSocket {
-  /** @type {(() => void) | null} */ onopen = null;
+  /** @type {Callback | null} */ onopen = null;
   /** @type {((event: {data: string}) => void) | null} */ onmessage = null;
   /** @type {((event: {code: number, reason: string}) => void) | null} */ onclose = null;
   /** @type {import('node:stream').Duplex | null} */
