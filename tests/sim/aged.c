@@ -1,5 +1,6 @@
-/* tests/sim/aged.c: days pass, and store.keep_days has messages deleted. Then nothing that is too old is in any row
- * but in reports, and all that came since is there. What was sent before the days passed, check.c has looked at. */
+/* Retention checks: advances the clock by days so that store.keep_days expires messages. Then verifies that no expired
+ * message remains in any row (except in reports) and that all newer messages are present. check.c verifies the messages
+ * that were sent before the clock advanced. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -13,9 +14,9 @@
 #define DAY_MS (24LL * 3600 * 1000)
 #define HOUR_MS (3600LL * 1000)
 #define LOOK_MS 1000
-#define GONE_MS 120000 /* a new leader waits for some seconds, then goes through all rows */
+#define GONE_MS 120000 /* a new leader waits a few seconds, then scans all rows */
 
-/* Has every shard seen that it is so late? */
+/* Returns true if the retention clock of every shard has caught up with the wall clock. */
 static bool calendars_follow(sim *s)
 {
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
@@ -32,12 +33,12 @@ void sim_age(sim *s, unsigned days)
 {
     s->settling = false;
     for (sim_client *c = s->clients; c; c = c->next) {
-        c->resync_fine = true; /* its inbox may have lost what the device has not got */
+        c->resync_fine = true; /* entries that the device has not received may have expired */
     }
-    for (unsigned i = 0; i < days; i++) { /* a longer leap would not be believed */
+    for (unsigned i = 0; i < days; i++) { /* the retention clock would not trust a larger jump */
         sim_clock_jump(s, DAY_MS);
         if (!SIM_WAIT(s, GONE_MS, calendars_follow(s))) {
-            sim_complain(s, "a day has passed, and a shard does not believe it");
+            sim_complain(s, "the clock advanced by a day, but the retention clock of a shard did not follow");
         }
     }
     s->aged = sim_now(s);
@@ -49,14 +50,14 @@ void sim_say_farewell(sim *s, const char *user)
         if (strcmp(c->user, user) == 0) {
             sim_vanish(c);
             c->stay_away = true;
-            c->replaced++; /* nothing is expected of it any more */
+            c->replaced++; /* excludes the client from all further checks */
         }
     }
 }
 
-/* ---- what is too old ---- */
+/* ---- expired rows ---- */
 
-typedef struct place { /* of a row: key = table, slot, id, 0, number ... */
+typedef struct place { /* a parsed row key: table, slot, ID, 0, number ... */
     char table;
     const char *id;
     uint64_t number;
@@ -66,12 +67,12 @@ static place place_of(mesh_slice key)
 {
     place at = { (char)key.data[0], (const char *)key.data + STORE_KEY_SLOT, 0 };
     size_t size = STORE_KEY_SLOT + strnlen(at.id, key.size - STORE_KEY_SLOT) + 1;
-    bool last = at.table == 't'; /* the thread stands before it */
+    bool last = at.table == 't'; /* the thread precedes the number in this table */
     at.number = key.size >= size + 8 ? mesh_get_u64be(last ? key.data + key.size - 8 : key.data + size) : 0;
     return at;
 }
 
-/* Does the row say something that is too old? */
+/* Returns true if the row holds expired content. */
 static bool is_old(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_arena *arena)
 {
     ProtobufCMessage *message;
@@ -82,7 +83,7 @@ static bool is_old(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_a
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
     if (store_message_retention_stored_ms(entry) >= before || entry->kind == MESH__ENTRY_KIND__ENTRY_NONE) {
-        return false; /* of no kind: only the place where an inbox begins (store/apply/model/placeholder_user.c) */
+        return false; /* ENTRY_NONE only marks the start of an inbox (store/apply/model/placeholder_user.c) */
     }
     mesh_buf_put(&prefix, key.data, key.size - 8);
     store_kv_iter *last = store_kv_iter_new(n->store->fsm->kv, mesh_buf_slice(&prefix));
@@ -93,7 +94,7 @@ static bool is_old(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_a
     return key.data[0] == 'x' || !is_last || store_message_retention_speaks(entry);
 }
 
-/* A row that is still there, as "table id number". */
+/* Looks for an expired row that still exists and describes it in `found` as "table id number". */
 static bool find_old(sim *s, const sim_node *n, char *found, size_t size)
 {
     store_fsm *fsm = n->store->fsm;
@@ -137,7 +138,7 @@ static bool any_old(sim *s, char *found, size_t size)
     return false;
 }
 
-/* ---- what came since ---- */
+/* ---- messages sent after the clock advanced ---- */
 
 static sim_client *reader_of(sim *s, const char *user)
 {
@@ -161,7 +162,7 @@ static void check_sent(sim *s, const sim_op *op)
     const Client__Message *m = page && page->n_messages > 0 ? page->messages[0] : NULL;
     if (!m || m->seq != sent->seq || strcmp(m->client_msg_id, op->request->send->client_msg_id) != 0 ||
         page->oldest_available > m->seq) {
-        sim_complain(s, "%s %" PRIu64 " was acked to %s after the days had passed, and is not there", sent->chat,
+        sim_complain(s, "%s %" PRIu64 " was acked to %s after the clock advanced, but is missing", sent->chat,
                      sent->seq, op->by->name);
     }
 }
@@ -171,7 +172,7 @@ static void check_absent(sim *s)
     for (size_t i = 0; i < s->n_nodes; i++) {
         const sim_node *n = &s->nodes[i];
         if (n->store && mesh_stats_get(store_core_stats(n->store), STORE_M_ABSENT) > 0) {
-            sim_complain(s, "%s misses an entry", n->name);
+            sim_complain(s, "%s is missing an entry", n->name);
         }
     }
 }
@@ -179,19 +180,19 @@ static void check_absent(sim *s)
 void sim_check_aged(sim *s)
 {
     char found[256] = "";
-    sim_clock_jump(s, 2 * STORE_EXPIRY_EVERY_MS); /* old entries may have come to inboxes after the last look at them */
+    sim_clock_jump(s, 2 * STORE_EXPIRY_EVERY_MS); /* expired entries may have reached inboxes since the last scan */
     mesh_ms end = sim_now(s) + GONE_MS;
     while (any_old(s, found, sizeof found) && sim_now(s) < end) {
         sim_run(s, LOOK_MS);
     }
     if (any_old(s, found, sizeof found)) {
-        sim_complain(s, "too old, and still there: %s", found);
+        sim_complain(s, "an expired row still exists: %s", found);
     }
     sim_check_replicas_wait(s);
     sim_check_replicas(s);
     for (sim_op *op = s->ops; op; op = op->next_all) {
         if (op->request->body_case == CLIENT__REQUEST__BODY_SEND && op->asked > s->aged && sim_sent(op) &&
-            !sim_sent(op)->dup) { /* a repeated one may be of before */
+            !sim_sent(op)->dup) { /* a duplicate may refer to an expired message */
             check_sent(s, op);
         }
     }

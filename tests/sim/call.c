@@ -1,5 +1,5 @@
-/* tests/sim/call.c: single HTTP requests to an edge, for tests that make some; clients who poll are in poll.c. The
- * answer comes without a network in between. Passwords are compared at once, and a hash is the password itself. */
+/* Single HTTP requests to a simulated edge (long polling is in poll.c). Responses bypass the simulated network.
+ * Password checks complete immediately, and the hash of a password is the password itself. */
 #include "tests/sim/impl.h"
 
 #include "edge/api/login.h"

@@ -1,5 +1,5 @@
-/* tests/sim/check.c: the promises, judged from outside after the dust has settled. What was asked is in the ledger of
- * the clients, what was told is in their hands, and what is there is read by fresh clients (check_read.c). */
+/* The checker: verifies the delivery guarantees from the outside once the cluster has settled. It compares the clients'
+ * request ledger, the events that they received, and the stored data as fresh clients read it (check_read.c). */
 #include "tests/sim/check.h"
 
 #include "mesh/id.h"
@@ -13,8 +13,8 @@
 
 #define LIVE_MS 30000
 #define WHOLE_MS 60000
-#define QUIET_MS 15000 /* the longest pause before a parcel is sent again, and some */
-#define LAST_MS 11000  /* two rounds of heads: a lost last entry is healed by then */
+#define QUIET_MS 15000 /* the longest delivery retry delay, plus a margin */
+#define LAST_MS 11000  /* two inbox head checks, which recover a lost last entry */
 
 /* ---- settling ---- */
 
@@ -57,7 +57,7 @@ unsigned long long sim_metric(sim *s, mesh_stats *stats, const char *node, const
     return 0;
 }
 
-/* What a node still owes. Of a shard's replicas only the leader delivers. */
+/* Returns the amount of pending work on a node. Among the replicas of a shard, only the leader delivers. */
 static unsigned long long left_at(sim_node *n)
 {
     if (n->store) {
@@ -81,7 +81,7 @@ static bool same_cursors(sim *s)
     return true;
 }
 
-/* Nothing is owed, nothing waits for an answer, and the devices of each user are in step. */
+/* Returns true if no delivery or request is pending and all devices of each user have the same cursor. */
 static bool quiet(sim *s)
 {
     for (size_t i = 0; i < s->n_nodes; i++) {
@@ -99,7 +99,7 @@ static bool quiet(sim *s)
 
 static void heal_everything(sim *s)
 {
-    sim_trace(s, "everything heals");
+    sim_trace(s, "healing all faults");
     s->settling = true;
     sim_disk_free(s);
     sim_disk_slow(s, 1);
@@ -130,7 +130,7 @@ static void heal_everything(sim *s)
     }
 }
 
-/* Whoever was taken out of a group is in it again. */
+/* Waits until every store that was removed from its Raft group has rejoined. */
 static void wait_whole(sim *s)
 {
     mesh_ms end = sim_now(s) + WHOLE_MS;
@@ -139,7 +139,7 @@ static void wait_whole(sim *s)
             sim_run(s, 250);
         }
         if (!sim_whole(s, shard)) {
-            sim_complain(s, "not every store of shard %u is a member again", shard);
+            sim_complain(s, "not every store of shard %u has rejoined", shard);
         }
     }
 }
@@ -151,11 +151,11 @@ void sim_settle(sim *s)
         const sim_client *c = not_live(s);
         const sim_op *op = not_answered(s);
         if (c) {
-            sim_complain(s, "%s is not live %d s after everything healed (state %d at %s)", c->name, LIVE_MS / 1000,
-                         (int)c->state, c->edge);
+            sim_complain(s, "%s is not live %d s after all faults were healed (state %d at %s)", c->name,
+                         LIVE_MS / 1000, (int)c->state, c->edge);
         }
         if (op) {
-            sim_complain(s, "%s has no answer to request %d after %u tries, last error %u", op->by->name,
+            sim_complain(s, "%s has no response to request %d after %u attempts, last error %u", op->by->name,
                          (int)op->request->body_case, op->tries, op->code);
         }
     }
@@ -166,13 +166,13 @@ void sim_settle(sim *s)
     }
     for (size_t i = 0; i < s->n_nodes; i++) {
         if (left_at(&s->nodes[i])) {
-            sim_complain(s, "%s still has something to deliver or to answer", s->nodes[i].name);
+            sim_complain(s, "%s still has pending deliveries or requests", s->nodes[i].name);
         }
     }
     sim_run(s, LAST_MS);
     if (!settled(s)) {
         const sim_client *c = not_live(s);
-        sim_complain(s, "somebody is not live any more though nothing happens: %s", c ? c->name : "");
+        sim_complain(s, "a client is no longer live although the cluster is idle: %s", c ? c->name : "");
     }
 }
 
@@ -189,10 +189,10 @@ static void check_order(check *k, const check_chat *chat)
         }
         count += m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
         if (m->message_id <= id) {
-            sim_complain(k->s, "%s %zu has an id that is not above the one before", chat->id, i + 1);
+            sim_complain(k->s, "%s %zu has a message ID that is not greater than the previous one", chat->id, i + 1);
         }
         if (m->count != count) {
-            sim_complain(k->s, "%s %zu counts %" PRIu64 ", there were %" PRIu64, chat->id, i + 1, m->count, count);
+            sim_complain(k->s, "%s %zu has count %" PRIu64 ", expected %" PRIu64, chat->id, i + 1, m->count, count);
         }
         id = m->message_id;
         for (size_t j = 0; j < i && m->client_msg_id[0]; j++) {
@@ -205,7 +205,7 @@ static void check_order(check *k, const check_chat *chat)
     }
 }
 
-/* The history this user was shown is what the rule of the chat says, no more and no less. */
+/* Checks that the user sees exactly the entries that the chat's history rule allows. */
 static void check_view_of(check *k, const check_chat *chat, const check_view *view)
 {
     const bool *entitled = chat->entitled[view->user];
@@ -223,7 +223,7 @@ static void check_view_of(check *k, const check_chat *chat, const check_view *vi
         }
     }
     if (view->last != last) {
-        sim_complain(k->s, "history of %s says last is %" PRIu64 " to %s, not %zu", chat->id, view->last,
+        sim_complain(k->s, "history of %s reports the last seq as %" PRIu64 " to %s, not %zu", chat->id, view->last,
                      k->users[view->user], last);
     }
 }
@@ -239,7 +239,8 @@ static void check_devices_of(check *k, const check_chat *chat, const check_view 
 
 /* ---- inboxes and devices ---- */
 
-/* A restore ends an inbox: what came after the reader's first hello to the new cluster must be there. */
+/* A restore replaces the inbox, so only messages sent after the reader's first hello to the restored cluster must be in
+ * it. */
 static void check_since(check *k, size_t u)
 {
     const sim_client *c = k->reader[u];
@@ -247,7 +248,7 @@ static void check_since(check *k, size_t u)
         const Client__Sent *sent = op->asked > c->synced ? sim_sent(op) : NULL;
         const check_chat *chat = sent && !sent->dup && !op->undone ? sim_check_chat(k, sent->chat) : NULL;
         if (chat && sent->seq <= chat->n && chat->entitled[u][sent->seq - 1] && !sim_find(c, chat->id, sent->seq)) {
-            sim_complain(k->s, "%s %" PRIu64 " never came to %s's inbox after the restore", chat->id, sent->seq,
+            sim_complain(k->s, "%s %" PRIu64 " never reached %s's inbox after the restore", chat->id, sent->seq,
                          c->user);
         }
     }
@@ -262,7 +263,7 @@ static void check_inbox(check *k, size_t u)
         for (size_t e = 0; e < chat->n; e++) {
             owed += chat->entitled[u][e];
             if (chat->entitled[u][e] && c->first == 0 && !sim_find(c, chat->id, e + 1)) {
-                sim_complain(k->s, "%s %zu never came to %s's inbox", chat->id, e + 1, c->user);
+                sim_complain(k->s, "%s %zu never reached %s's inbox", chat->id, e + 1, c->user);
             }
         }
     }
@@ -270,13 +271,13 @@ static void check_inbox(check *k, size_t u)
         const Client__Message *m = c->got[g].message;
         const check_chat *chat = sim_check_chat(k, m->chat);
         if (!chat->entitled[u][m->seq - 1]) {
-            sim_complain(k->s, "%s has %s %" PRIu64 ", was not a member then", c->user, m->chat, m->seq);
+            sim_complain(k->s, "%s has %s %" PRIu64 ", but was not a member at that time", c->user, m->chat, m->seq);
         }
     }
     if (k->s->restored) {
         check_since(k, u);
     } else if (owed != c->first + c->n_got) {
-        sim_complain(k->s, "%s is owed %zu entries, has %zu after %" PRIu64, c->user, owed, c->n_got, c->first);
+        sim_complain(k->s, "%s should have %zu entries, but has %zu after %" PRIu64, c->user, owed, c->n_got, c->first);
     }
 }
 
@@ -293,8 +294,8 @@ static void check_device(check *k, const sim_client *c)
         const Client__Message *m = all->got[i - all->first].message;
         const sim_got *got = sim_find(c, m->chat, m->seq);
         if (!got || got->inbox_seq != i + 1) {
-            sim_complain(k->s, "%s %s inbox entry %zu, %s %" PRIu64, c->name, got ? "has elsewhere" : "never got",
-                         i + 1, m->chat, m->seq);
+            sim_complain(k->s, "%s %s inbox entry %zu, %s %" PRIu64, c->name,
+                         got ? "has a different position for" : "never received", i + 1, m->chat, m->seq);
         }
     }
     for (size_t g = 0; g < c->n_got; g++) {
@@ -305,9 +306,9 @@ static void check_device(check *k, const sim_client *c)
     }
 }
 
-/* ---- the ledger ---- */
+/* ---- the request ledger ---- */
 
-/* Has the hook that is asked before messages changed this one? */
+/* Returns true if the moderation webhook rewrote this message. */
 static bool was_changed(const sim_op *op)
 {
     return op->by->s->conf.before && strcmp(op->request->send->body, SIM_CHANGED) == 0;
@@ -326,20 +327,20 @@ static void check_acked(check *k, const sim_op *op)
     const check_chat *chat = sim_check_chat(k, sent->chat);
     const Client__Message *m = chat && sent->seq <= chat->n ? chat->entries[sent->seq - 1] : NULL;
     if (!m) {
-        sim_complain(k->s, "acked %s to %s as %s %" PRIu64 ", and it is not there", sent->client_msg_id, op->by->name,
-                     sent->chat, sent->seq);
+        sim_complain(k->s, "acked %s to %s as %s %" PRIu64 ", but the entry is missing", sent->client_msg_id,
+                     op->by->name, sent->chat, sent->seq);
         return;
     }
     if (sent->dup && op->request->body_case != CLIENT__REQUEST__BODY_SEND) {
-        return; /* nothing was to be done: the chat's head stood for it */
+        return; /* the request was a no-op, so the ack refers to the chat's last entry */
     }
     if (m->message_id != sent->message_id || m->ts_ms != sent->ts_ms ||
         strcmp(m->client_msg_id, sent->client_msg_id) != 0 || strcmp(m->sender, op->by->user) != 0) {
-        sim_complain(k->s, "acked %s to %s as %s %" PRIu64 ", there is %s of %s", sent->client_msg_id, op->by->name,
-                     sent->chat, sent->seq, m->client_msg_id, m->sender);
+        sim_complain(k->s, "acked %s to %s as %s %" PRIu64 ", but the entry is %s from %s", sent->client_msg_id,
+                     op->by->name, sent->chat, sent->seq, m->client_msg_id, m->sender);
     }
     if (op->request->body_case == CLIENT__REQUEST__BODY_SEND && !same_send(op, m)) {
-        sim_complain(k->s, "%s %" PRIu64 " has another body than %s sent", sent->chat, sent->seq, op->by->name);
+        sim_complain(k->s, "%s %" PRIu64 " has a different body than %s sent", sent->chat, sent->seq, op->by->name);
     }
 }
 
@@ -355,18 +356,18 @@ static void check_ledger(check *k)
             const Client__Message *m = k->chats[i].entries[e];
             bool asked = !m || m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
             for (const sim_op *op = k->s->ops; op && !asked; op = op->next_all) {
-                /* a refusal says nothing about an earlier try that may still be on its way */
+                /* a rejection does not rule out an earlier attempt that may still be in flight */
                 asked = op->request->body_case == CLIENT__REQUEST__BODY_SEND && op->tries > (op->state == OP_REFUSED) &&
                         same_send(op, m);
             }
             if (!asked) {
-                sim_complain(k->s, "%s %zu was refused, or nobody sent it", k->chats[i].id, e + 1);
+                sim_complain(k->s, "%s %zu is stored although it was rejected or never sent", k->chats[i].id, e + 1);
             }
         }
     }
 }
 
-/* Others do not see what they have read. */
+/* Returns true if the user's read receipts may be hidden from the other members. */
 static bool hides(const check *k, const check_chat *chat, const char *user)
 {
     size_t u = sim_check_user(k, user);
@@ -385,8 +386,8 @@ static void check_marker(check *k, const check_chat *chat, const Client__Member 
         if (r->body_case == CLIENT__REQUEST__BODY_READ && op->state == OP_DONE && !op->undone &&
             strcmp(r->read->chat, chat->id) == 0 && strcmp(op->by->user, member->user) == 0 &&
             r->read->seq > member->read_seq) {
-            sim_complain(k->s, "%s read %s up to %" PRIu64 ", the marker is at %" PRIu64, member->user, chat->id,
-                         r->read->seq, member->read_seq);
+            sim_complain(k->s, "%s read %s up to %" PRIu64 ", but the read marker is at %" PRIu64, member->user,
+                         chat->id, r->read->seq, member->read_seq);
         }
     }
 }
@@ -407,7 +408,7 @@ static void check_members(check *k, const check_chat *chat)
     }
     const Client__MemberList *list = op->answer->members;
     if (list->n_members != n) {
-        sim_complain(k->s, "%s has %zu members, says %zu", chat->id, n, list->n_members);
+        sim_complain(k->s, "%s has %zu members, but lists %zu", chat->id, n, list->n_members);
     }
     for (size_t i = 0; i < list->n_members; i++) {
         check_marker(k, chat, list->members[i]);

@@ -1,5 +1,5 @@
-/* tests/sim/check.h: what the checker has found out from outside: each user's whole inbox, each user's view of each
- * chat's history, and the chats put together from these. */
+/* The checker's model, built from client requests only: each user's whole inbox, each user's view of each chat's
+ * history, and the chats reconstructed from these. */
 #ifndef TESTS_SIM_CHECK_H
 #define TESTS_SIM_CHECK_H
 
@@ -17,15 +17,15 @@ typedef struct check_view { /* one user's history of one chat */
 typedef struct check_chat {
     char id[72];
     bool from_join;
-    const Client__Message **entries; /* entries[seq - 1]; NULL: nobody could read it */
+    const Client__Message **entries; /* entries[seq - 1]; NULL if no user could read it */
     size_t n;
     bool *entitled[SIM_CHECK_USERS];        /* [user][seq - 1] */
-    bool member[SIM_CHECK_USERS];           /* at the end */
-    Client__Role role[SIM_CHECK_USERS + 1]; /* likewise; of a group */
+    bool member[SIM_CHECK_USERS];           /* membership at the end of the run */
+    Client__Role role[SIM_CHECK_USERS + 1]; /* role at the end of the run; groups only */
     bool direct;
-    size_t people[2], n_people; /* of a direct chat; of notes to oneself: one, and twice the same */
-    /* They have perhaps blocked the other of this direct chat, or left it, for a while. No entry says since when: so
-     * `entitled` is what history shows them, within what is certain. */
+    size_t people[2], n_people; /* users of a direct chat; a chat with oneself has one user, stored twice */
+    /* Set if the user may have blocked the other user of this direct chat, or left it, for some time. No entry records
+     * when, so `entitled` is taken from the user's history and only checked against known bounds. */
     bool unsure[SIM_CHECK_USERS + 1];
     check_view *views;
     size_t n_views;
@@ -34,37 +34,37 @@ typedef struct check_chat {
 typedef struct check {
     sim *s;
     const char *users[SIM_CHECK_USERS];
-    /* A device that has read the inbox from its first entry. Of somebody who came late it begins behind `first`: what
-     * was before is in the list of chats and in their history. */
+    /* Per user, a device that has read the inbox from its first entry. For a user who connected late, the inbox starts
+     * after `first`; earlier entries appear only in the chat list and in history. */
     sim_client *reader[SIM_CHECK_USERS];
     size_t n_users;
     check_chat *chats;
     size_t n_chats;
 } check;
 
-check_chat *sim_check_chat(check *k, const char *id);    /* NULL: nobody knows it */
-size_t sim_check_user(const check *k, const char *user); /* k->n_users: nobody speaks of them */
-/* The user's history of the chat; NULL: it was not read. */
+check_chat *sim_check_chat(check *k, const char *id);    /* NULL if the chat is unknown */
+size_t sim_check_user(const check *k, const char *user); /* k->n_users if the user is unknown */
+/* Returns the user's history of the chat, or NULL if it was not read. */
 const check_view *sim_check_view(const check_chat *chat, size_t user);
-/* check_read.c: gather all of it through fresh clients. False: could not. */
+/* check_read.c: builds the model through fresh clients. Returns false on failure. */
 bool sim_check_read(check *k);
 void sim_check_fini(check *k);
-bool sim_check_named(const Client__Message *m, const char *user); /* is among the entry's users */
+bool sim_check_named(const Client__Message *m, const char *user); /* whether the entry lists the user */
 
-/* check_people.c: find out who is in the chat, and who had to get which of its entries. */
+/* check_people.c: determines the chat's members and the entries that each of them must receive. */
 void sim_check_people(check *k, check_chat *chat);
-size_t sim_check_present(const check *k, const check_chat *chat); /* how many members it shows */
-/* check_roles.c: play the group's entries by the rules of who may do what. Complains of what nobody was allowed to do;
- * finds out the roles. */
+size_t sim_check_present(const check *k, const check_chat *chat); /* the member count that the chat should report */
+/* check_roles.c: replays a group's entries against the permission rules. Reports every entry that was not permitted and
+ * computes the final roles. */
 void sim_check_roles(check *k, check_chat *chat);
-void sim_check_role(check *k, const check_chat *chat, size_t user, Client__Role role); /* is it that one? */
-/* fold.c: is what this device makes of its entries what history says? */
+void sim_check_role(check *k, const check_chat *chat, size_t user, Client__Role role); /* checks the user's role */
+/* fold.c: checks that applying the device's entries in order gives the same messages as history. */
 void sim_check_fold(check *k, const sim_client *c, const check_chat *chat, const check_view *view);
-void sim_check_list(check *k, size_t user); /* check_list.c: what `chats` says to this user */
-void sim_check_state(check *k);             /* check_state.c: what devices keep of it */
-void sim_check_erased(check *k);            /* check_erased.c: texts that are gone */
-void sim_check_reports(check *k);           /* check_erased.c: and those that were reported */
-void sim_check_push(check *k);              /* check_push.c: who was rung */
-void sim_check_hooks(check *k);             /* webhook.c: the app's backend was told everything */
+void sim_check_list(check *k, size_t user); /* check_list.c: the user's `chats` response */
+void sim_check_state(check *k);             /* check_state.c: per-user state on each device */
+void sim_check_erased(check *k);            /* check_erased.c: deleted and edited texts */
+void sim_check_reports(check *k);           /* check_erased.c: reported messages */
+void sim_check_push(check *k);              /* check_push.c: push notifications */
+void sim_check_hooks(check *k);             /* webhook.c: the backend received every event */
 
 #endif

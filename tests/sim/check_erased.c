@@ -1,4 +1,4 @@
-/* tests/sim/check_erased.c: what became of texts that people wanted gone, and of those that they reported. */
+/* Checks that deleted, edited and erased texts are gone from storage, and that reported messages reach the operator. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>
@@ -10,12 +10,12 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
 
-#define TEXT_MIN 8 /* shorter ones may stand anywhere */
+#define TEXT_MIN 8 /* shorter texts could match by accident */
 #define TEXT_KEPT 64
 
 /* ---- texts that were deleted or edited ---- */
 
-/* A text as a row has it: its length, then its beginning. */
+/* Encodes a text as it appears in a row: its varint length, then its first bytes. */
 static void text_in_row(const char *text, size_t size, mesh_buf *out)
 {
     size_t rest = size;
@@ -33,7 +33,8 @@ static bool is_change_of(const Client__Message *m, uint64_t seq)
            (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED);
 }
 
-/* Who has left may keep what they had, and nobody knows who was away from a direct chat. */
+/* Returns true if a member may have left the chat. Former members may keep their copies, and absences from a direct
+ * chat are not recorded. */
 static bool somebody_left(const check_chat *chat)
 {
     bool left = chat->unsure[chat->people[0]] || chat->unsure[chat->people[1]];
@@ -44,7 +45,7 @@ static bool somebody_left(const check_chat *chat)
     return left;
 }
 
-/* Has somebody a right to the text all the same, because it was sent on, reported, or written again? */
+/* Returns true if the text may legitimately remain because it was forwarded, reported or sent again. */
 static bool lives_on(const check *k, const sim_op *send)
 {
     const Client__Sent *sent = sim_sent(send);
@@ -62,7 +63,7 @@ static bool lives_on(const check *k, const sim_op *send)
     return false;
 }
 
-/* Is the text that was sent so not the message's text any more? */
+/* Returns true if the text of this send was later edited or deleted and must be gone from storage. */
 static bool is_gone(check *k, const sim_op *op)
 {
     const Client__Sent *sent = op->request->body_case == CLIENT__REQUEST__BODY_SEND ? sim_sent(op) : NULL;
@@ -77,11 +78,12 @@ static bool is_gone(check *k, const sim_op *op)
     return gone && !somebody_left(chat) && !lives_on(k, op);
 }
 
-/* Copies for inboxes ('x') may stay behind when all members have moved to other shards. */
+/* Skips table 'x': its copies for inboxes may remain after all members have moved to other shards. */
 #define TABLES "abcdefghijklmnopqrstuvwyz"
-#define TABLES_OF_CHATS "abcdefghjklmnopqrstuvwyz" /* former members in another shard may keep what they had, too */
+/* also skips inboxes, which former members on other shards may keep */
+#define TABLES_OF_CHATS "abcdefghjklmnopqrstuvwyz"
 
-/* The key of a row that has the text. NULL: there is none. */
+/* Returns the table of a row that contains the text, or NULL if no row does. */
 static const char *find_text(const sim_node *store, mesh_slice text, const char *all, char key[2])
 {
     const uint8_t *tables = (const uint8_t *)all;
@@ -113,7 +115,7 @@ void sim_check_erased(check *k)
         for (uint32_t shard = 0; shard < k->s->conf.shards; shard++) {
             const char *leader = sim_leader(k->s, shard);
             if (leader && find_text(sim_node_find(k->s, leader), mesh_buf_slice(&text), TABLES, table)) {
-                sim_complain(k->s, "%s still has the first text of %s %" PRIu64 ", in table %s", leader,
+                sim_complain(k->s, "%s still has the original text of %s %" PRIu64 ", in table %s", leader,
                              sim_sent(op)->chat, sim_sent(op)->seq, table);
             }
         }
@@ -150,8 +152,8 @@ static const store_core *running(const sim_node *node)
     return store && store->cons ? store : NULL;
 }
 
-/* The rows lose such a text at once, the log in its time. What is deleted while that passes may stay for longer: a
- * store deletes old messages by itself. */
+/* A deleted text leaves the rows immediately and the Raft log after a delay. Texts deleted during the wait are not
+ * checked, because a store also expires old messages on its own. */
 void sim_check_logs(sim *s, mesh_ms ms)
 {
     uint64_t *forgot = mesh_alloc(s->n_nodes * sizeof *forgot);
@@ -163,7 +165,7 @@ void sim_check_logs(sim *s, mesh_ms ms)
     for (size_t i = 0; i < s->n_nodes; i++) {
         const store_core *store = running(&s->nodes[i]);
         if (store && forgot[i] >= store_consensus_first(store->cons)) {
-            sim_complain(s, "%s deleted a text in entry %" PRIu64 ", and its log still begins with %" PRIu64,
+            sim_complain(s, "%s deleted a text in entry %" PRIu64 ", but its log still begins at %" PRIu64,
                          s->nodes[i].name, forgot[i], store_consensus_first(store->cons));
         }
     }
@@ -201,7 +203,7 @@ static bool is_listed_at(sim *s, const char *leader, const sim_op *op)
     return found;
 }
 
-/* Is it in the operator's list? */
+/* Returns true if the report is in the operator's list. */
 static bool is_listed(sim *s, const sim_op *op)
 {
     bool found = false;
@@ -217,8 +219,8 @@ void sim_check_reports(check *k)
     for (const sim_op *op = k->s->ops; op; op = op->next_all) {
         if (op->request->body_case == CLIENT__REQUEST__BODY_REPORT && op->state == OP_DONE && !op->undone &&
             !is_listed(k->s, op)) {
-            sim_complain(k->s, "%s has reported %s %" PRIu64 ", and the operator does not see it", op->by->name,
-                         op->request->report->chat, op->request->report->seq);
+            sim_complain(k->s, "%s has reported %s %" PRIu64 ", but the operator's list does not include it",
+                         op->by->name, op->request->report->chat, op->request->report->seq);
         }
     }
 }

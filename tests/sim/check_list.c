@@ -1,4 +1,4 @@
-/* tests/sim/check_list.c: the list of chats says of each what the chat itself says. */
+/* Checks that each summary in a user's chat list agrees with the entries of that chat. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>
@@ -14,9 +14,9 @@ bool sim_check_named(const Client__Message *m, const char *user)
     return false;
 }
 
-/* Countable entries this user has not seen: after the read marker, their own last word, and the last time they came in.
- * Who comes back to a direct chat has nothing unread of what was written meanwhile. *least_p: if they came back at its
- * end and left again, of which no entry tells. */
+/* Returns the user's unread count: the countable entries after the read marker, the user's own last entry and the
+ * user's last join. Messages sent while the user was away from a direct chat are not unread. *least_p is the count if
+ * the user rejoined at the end of the chat and left again, which no entry records. */
 static uint64_t unread(const check *k, const check_chat *chat, size_t u, uint64_t read_seq, uint64_t *least_p)
 {
     const char *user = k->users[u];
@@ -51,7 +51,7 @@ static bool is_mentioned(const Client__Message *m, const char *user)
     return is && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !m->deleted && strcmp(m->sender, user) != 0;
 }
 
-/* The user's own last entry, or the one by which they came: nothing before it is unread. */
+/* Returns the seq of the user's last own entry or last join. No earlier entry is unread. */
 static uint64_t caught_up(const check *k, const check_chat *chat, size_t u)
 {
     uint64_t seq = 0;
@@ -73,7 +73,8 @@ static bool was_edited_after(const check_chat *chat, uint64_t seq, uint64_t afte
     return i < chat->n;
 }
 
-/* Who is named in an old message by a later edit may have it counted, or not: they have written since. */
+/* A mention that an edit adds to an old message may or may not be counted if the user has written since that
+ * message. */
 static void check_mentions(check *k, const check_chat *chat, size_t u, uint64_t counted)
 {
     const check_view *view = sim_check_view(chat, u);
@@ -92,7 +93,7 @@ static void check_mentions(check *k, const check_chat *chat, size_t u, uint64_t 
     }
 }
 
-/* ---- strangers' requests ---- */
+/* ---- message requests ---- */
 
 static bool wanted_requests(const check *k, const char *user)
 {
@@ -105,7 +106,7 @@ static bool wanted_requests(const check *k, const char *user)
     return false;
 }
 
-/* A request is one only for who wants such, and until the user does something in the chat. */
+/* A chat is a message request only if the user enabled requests, and only until the user acts in that chat. */
 static void check_request(check *k, const check_chat *chat, size_t u, bool request)
 {
     const sim_client *c = k->reader[u];
@@ -116,14 +117,14 @@ static void check_request(check *k, const check_chat *chat, size_t u, bool reque
         came = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, k->users[u]) ? i + 1 : came;
     }
     if (request != (bool)sim_state(c, chat->id)->request) {
-        sim_complain(k->s, "%s is %s request to %s by the list, and not by its state", chat->id, request ? "a" : "no",
-                     c->user);
+        sim_complain(k->s, "%s is %s message request for %s in the chat list, but the user's state disagrees", chat->id,
+                     request ? "a" : "no", c->user);
     } else if (request && (!wanted_requests(k, c->user) || own > came)) {
-        sim_complain(k->s, "%s is still a request to %s", chat->id, c->user);
+        sim_complain(k->s, "%s is still a message request for %s", chat->id, c->user);
     }
 }
 
-/* ---- the list ---- */
+/* ---- the chat list ---- */
 
 static void check_summary(check *k, size_t u, const Client__Summary *sum)
 {
@@ -132,7 +133,7 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     size_t last = 0, shown = 0;
     uint64_t least, most;
     if (!chat) {
-        sim_complain(k->s, "%s lists %s, has nothing of it", k->users[u], sum->chat);
+        sim_complain(k->s, "%s lists %s, but has no entry of it", k->users[u], sum->chat);
         return;
     }
     size_t members = sim_check_present(k, chat);
@@ -142,7 +143,8 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     }
     for (size_t i = 0; i < last; i++) {
         const Client__Message *m = chat->entries[i];
-        shown = m->kind < CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED ? i + 1 : shown; /* the list shows no changes */
+        /* the list ignores changes to messages */
+        shown = m->kind < CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED ? i + 1 : shown;
         bool names =
             m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RENAMED;
         name = names ? m->name : name;
@@ -150,7 +152,7 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     bool in = sum->role != CLIENT__ROLE__ROLE_NONE;
     if (!sum->last || sum->last->seq != shown || in != chat->member[u] || strcmp(sum->name, name) != 0 ||
         sum->member_count != (in ? members : 0) || sum->read_seq > last) {
-        sim_complain(k->s, "%s lists %s '%s' with %u members, last %" PRIu64 "; it is '%s', %zu, %zu", k->users[u],
+        sim_complain(k->s, "%s lists %s '%s' with %u members, last %" PRIu64 "; expected '%s', %zu, %zu", k->users[u],
                      chat->id, sum->name, sum->member_count, sum->last ? sum->last->seq : 0, name, members, shown);
     } else if (sum->unread != most && sum->unread != least) {
         sim_complain(k->s, "%s has %" PRIu64 " unread in %s, not %" PRIu64, k->users[u], sum->unread, chat->id, most);

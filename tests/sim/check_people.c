@@ -1,7 +1,7 @@
-/* tests/sim/check_people.c: who is in a chat, and who had to get which of its entries. Of a group its entries say it.
- * Of a direct chat somebody may be away for a while, who blocks the other or has left: that is judged by what they
- * asked.
- */
+/* Determines the members of a chat and the entries that each of them must receive.
+ *
+ * A group's entries record its membership. In a direct chat, a user who blocks the other or leaves is absent without an
+ * entry, so absences are derived from the user's requests. */
 #include "tests/sim/check.h"
 
 #include "mesh/id.h"
@@ -27,7 +27,7 @@ static bool plays(const Client__Message *m, const char *user, bool member)
     }
 }
 
-/* Play the chat's entries through one user's eyes. */
+/* Replays the chat's entries to find those that one user is entitled to. */
 static void find_entitled(const check *k, check_chat *chat, size_t u)
 {
     bool member = chat->direct && chat->n_people > 0 && (chat->people[0] == u || chat->people[1] == u);
@@ -62,7 +62,7 @@ static void find_pair(const check *k, check_chat *chat)
     }
 }
 
-/* Does the request take its user out of the direct chat with the other? */
+/* Returns true if the request removes its user from the direct chat with `other`. */
 static bool takes_out(const sim_op *op, const char *chat, const char *other)
 {
     const Client__Request *r = op->request;
@@ -79,7 +79,7 @@ static bool takes_out(const sim_op *op, const char *chat, const char *other)
     }
 }
 
-/* When the user asked for that first. MESH_NEVER: never. */
+/* Returns the time of the user's first such request, or MESH_NEVER. */
 static mesh_ms first_out(const check *k, const check_chat *chat, const char *user, const char *other)
 {
     for (const sim_op *op = k->s->ops; op; op = op->next_all) {
@@ -96,7 +96,7 @@ static bool is_block(const sim_op *op, const char *user, const char *other)
            strcmp(op->request->block->user, other) == 0;
 }
 
-/* Did the user block the other, beyond doubt, all the time from `from` to `to`? */
+/* Returns true if the user certainly blocked `other` during the whole interval from `from` to `to`. */
 static bool surely_blocks(const check *k, const char *user, const char *other, mesh_ms from, mesh_ms to)
 {
     const sim_op *on = NULL;
@@ -115,9 +115,9 @@ static bool surely_blocks(const check *k, const char *user, const char *other, m
     return on != NULL;
 }
 
-/* What the other has written must come, if it was stored before the user ever wanted to be out. It must not while the
- * user blocks the other. A chat in another shard than the user learns of a block a little later: there, nobody can say
- * when. */
+/* A message from the other user must arrive if it was stored before this user first left or blocked. It must not arrive
+ * while the block is in effect. The second rule is checked with one shard only, because a chat on another shard learns
+ * of a block after an unknown delay. */
 static void check_bounds(check *k, const check_chat *chat, size_t u, const char *other, mesh_ms out)
 {
     const char *user = k->users[u];
@@ -128,10 +128,10 @@ static void check_bounds(check *k, const check_chat *chat, size_t u, const char 
         }
         bool has = chat->entitled[u][sent->seq - 1], own = strcmp(op->by->user, user) == 0;
         if (!has && (own || op->answered < out)) {
-            sim_complain(k->s, "%s does not see %s %" PRIu64 ", of before they left or blocked anybody", user, chat->id,
-                         sent->seq);
+            sim_complain(k->s, "%s does not see %s %" PRIu64 ", which was sent before the user left or blocked anyone",
+                         user, chat->id, sent->seq);
         } else if (has && !own && k->s->conf.shards == 1 && surely_blocks(k, user, other, op->asked, op->answered)) {
-            sim_complain(k->s, "%s sees %s %" PRIu64 " of %s, whom they block", user, chat->id, sent->seq, other);
+            sim_complain(k->s, "%s sees %s %" PRIu64 " from the blocked user %s", user, chat->id, sent->seq, other);
         }
     }
 }
@@ -149,7 +149,7 @@ static void find_shown(check *k, check_chat *chat, size_t u, const char *other, 
     check_bounds(k, chat, u, other, out);
 }
 
-/* ---- both ---- */
+/* ---- all chats ---- */
 
 void sim_check_people(check *k, check_chat *chat)
 {
@@ -173,5 +173,5 @@ size_t sim_check_present(const check *k, const check_chat *chat)
     for (size_t u = 0; u < k->n_users; u++) {
         n += chat->member[u];
     }
-    return chat->direct ? chat->n_people : n; /* who is away is shown all the same */
+    return chat->direct ? chat->n_people : n; /* an absent user is still listed */
 }

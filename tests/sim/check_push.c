@@ -1,25 +1,27 @@
-/* tests/sim/check_push.c: who was to be rung by push notifications, counted again from what people asked and were told.
- * sim_check calls it last.
+/* Checks push notifications against an independent count based on the clients' requests and responses. sim_check runs
+ * it at the end.
  *
- *   - A message that surely nobody has seen has rung each of the receiver's devices that had registered before.
- *   - A ring counts no message that was surely read.
+ * - A message that the user certainly has not seen triggered a notification on each device that was registered before
+ *   it.
+ * - A notification counts no message that was certainly read.
  *
- * What is not sure is judged neither way: a message that was read at last may have rung before. */
+ * Uncertain cases are not checked: a message that was eventually read may have triggered a notification first. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#define RUNG_MS 80000 /* a job whose answer was lost goes out again within this */
-#define SURE_MS 15000 /* who reads a message so long before a ring must not find it there */
-#define DEATHS_MAX 2  /* with more, the store may have put a job aside for a day */
+#define RUNG_MS 80000 /* a job whose response was lost is retried within this time */
+#define SURE_MS 15000 /* a message read this long before a notification must not be counted in it */
+#define DEATHS_MAX 2  /* after more push node crashes, the store may have deferred a job for a day */
 
 static bool is_of(const sim_op *op, Client__Request__BodyCase kind, const char *user)
 {
     return op->request->body_case == kind && strcmp(op->by->user, user) == 0;
 }
 
-/* Has the user asked to read so far, before `by`, and was told that it is done? by MESH_NEVER: asked at all. */
+/* Returns true if the user's read receipt up to `seq` was confirmed before `by`. If `by` is MESH_NEVER, returns true if
+ * the user sent such a request at all. */
 static bool has_read(const check *k, const char *user, const char *chat, uint64_t seq, mesh_ms by)
 {
     for (const sim_op *op = k->s->ops; op; op = op->next_all) {
@@ -33,7 +35,7 @@ static bool has_read(const check *k, const char *user, const char *chat, uint64_
     return false;
 }
 
-/* Has the user perhaps looked at a device that had so much of the inbox? */
+/* Returns true if the user may have been active on a device that had received `inbox_seq`. */
 static bool has_looked(const check *k, const char *user, uint64_t inbox_seq)
 {
     for (const sim_client *c = k->s->clients; c; c = c->next) {
@@ -44,7 +46,7 @@ static bool has_looked(const check *k, const char *user, uint64_t inbox_seq)
     return false;
 }
 
-/* Does a later entry of the chat come from the user, or name them? */
+/* Returns true if a later entry of the chat is from the user or lists the user. */
 static bool comes_up(const check_chat *chat, const char *user, uint64_t seq)
 {
     for (size_t i = seq; i < chat->n; i++) {
@@ -56,7 +58,7 @@ static bool comes_up(const check_chat *chat, const char *user, uint64_t seq)
     return false;
 }
 
-/* ---- whoever is owed a ring has had it ---- */
+/* ---- every required notification was sent ---- */
 
 static bool has_rung(const sim *s, const sim_client *phone, uint64_t inbox_seq)
 {
@@ -70,7 +72,7 @@ static bool has_rung(const sim *s, const sim_client *phone, uint64_t inbox_seq)
     return false;
 }
 
-/* The inbox entry of a message that must ring this user; 0: none must. */
+/* Returns the inbox_seq of the message if it requires a notification for this user, otherwise 0. */
 static uint64_t owed(check *k, size_t u, const Client__Sent *sent)
 {
     const check_chat *chat = sim_check_chat(k, sent->chat);
@@ -86,8 +88,8 @@ static uint64_t owed(check *k, size_t u, const Client__Sent *sent)
     return got->inbox_seq;
 }
 
-/* When the device was told that it is registered. MESH_NEVER: it is not, or has given that up, or its token was
- * registered by another one, too. */
+/* Returns the time at which the device's registration was confirmed. Returns MESH_NEVER if it never registered, has
+ * unregistered, or shares its token with another device. */
 static mesh_ms registered_at(const sim *s, const sim_client *phone)
 {
     const char *token = NULL;
@@ -109,7 +111,7 @@ static mesh_ms registered_at(const sim *s, const sim_client *phone)
     return at;
 }
 
-/* Complains of the first one that has not rung, unless `say` is false. */
+/* Returns true if all required notifications were sent. If `say` is set, reports the first missing one. */
 static bool all_rung(check *k, bool say)
 {
     for (const sim_client *phone = k->s->clients; phone; phone = phone->next) {
@@ -123,7 +125,9 @@ static bool all_rung(check *k, bool say)
             uint64_t inbox_seq = owed(k, u, sent);
             if (inbox_seq > 0 && !has_rung(k->s, phone, inbox_seq)) {
                 if (say) {
-                    sim_complain(k->s, "%s was never rung for %" PRIu64 " of %s, which is %" PRIu64 " in the inbox",
+                    sim_complain(k->s,
+                                 "%s got no push notification for %" PRIu64 " of %s, which is entry %" PRIu64
+                                 " in the inbox",
                                  phone->name, sent->seq, sent->chat, inbox_seq);
                 }
                 return false;
@@ -133,7 +137,7 @@ static bool all_rung(check *k, bool say)
     return true;
 }
 
-/* ---- nobody is rung for what was read ---- */
+/* ---- no notification counts a message that was read ---- */
 
 static void check_ring(check *k, const sim_ring *ring)
 {
@@ -145,10 +149,10 @@ static void check_ring(check *k, const sim_ring *ring)
         unread += got->inbox_seq <= ring->upto && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT &&
                   strcmp(m->sender, ring->user) != 0 && !has_read(k, ring->user, m->chat, m->seq, ring->at - SURE_MS);
     }
-    bool whole = u < k->n_users && k->reader[u]->first == 0; /* it has the inbox from its first entry */
+    bool whole = u < k->n_users && k->reader[u]->first == 0; /* the reader has the inbox from its first entry */
     if (whole && ring->messages > unread) {
-        sim_complain(k->s, "%s/%s rang for %u messages up to %" PRIu64 ", and had %u unread", ring->user, ring->device,
-                     ring->messages, ring->upto, unread);
+        sim_complain(k->s, "%s/%s was notified of %u messages up to %" PRIu64 ", but had %u unread", ring->user,
+                     ring->device, ring->messages, ring->upto, unread);
     }
 }
 

@@ -1,5 +1,5 @@
-/* tests/sim/check_read.c: find out what the mesh holds, the way any client could: a fresh device for every user reads
- * the whole inbox, then the whole history of every chat it heard of. */
+/* Reads the cluster's data through the client protocol. For each user, a fresh device reads the whole inbox and then
+ * the whole history of every chat that it learned of. */
 #include "tests/sim/check.h"
 
 #include <assert.h>
@@ -19,7 +19,7 @@ static void add_user(check *k, const char *user)
     }
 }
 
-/* Everybody with a client, and everybody somebody spoke of. */
+/* Collects every user who has a client or appears in a request. */
 static void find_users(check *k)
 {
     for (sim_client *c = k->s->clients; c; c = c->next) {
@@ -49,7 +49,7 @@ static bool all_live(const check *k)
     return true;
 }
 
-/* Readers have been there from the start, or else nobody had come as this user before them. */
+/* Connects a reader device for each user. A reader has existed from the start unless the user never had a client. */
 static bool read_inboxes(check *k)
 {
     for (sim_client *c = k->s->clients; c; c = c->next) {
@@ -73,7 +73,8 @@ static bool read_inboxes(check *k)
         const sim_client *c = k->reader[i];
         for (size_t g = 0; g < c->n_got; g++) {
             if (c->got[g].inbox_seq != c->first + g + 1) {
-                sim_complain(k->s, "%s has inbox entry %" PRIu64 " in place %zu", c->name, c->got[g].inbox_seq, g + 1);
+                sim_complain(k->s, "%s has inbox entry %" PRIu64 " at position %zu", c->name, c->got[g].inbox_seq,
+                             g + 1);
                 return false;
             }
         }
@@ -145,7 +146,7 @@ static bool read_history(check *k, check_chat *chat, size_t user)
         const Client__Page *page = op->answer->page;
         for (size_t i = 0; i < page->n_messages; i++) {
             if (page->messages[i]->seq <= after || strcmp(page->messages[i]->chat, chat->id) != 0) {
-                sim_complain(k->s, "%s asked for %s after %" PRIu64 ", got %s %" PRIu64, c->name, chat->id, after,
+                sim_complain(k->s, "%s requested %s after %" PRIu64 ", got %s %" PRIu64, c->name, chat->id, after,
                              page->messages[i]->chat, page->messages[i]->seq);
                 return false;
             }
@@ -158,7 +159,7 @@ static bool read_history(check *k, check_chat *chat, size_t user)
             return true;
         }
         if (!page->n_messages) {
-            sim_complain(k->s, "%s: an empty page of %s says there is more", c->name, chat->id);
+            sim_complain(k->s, "%s: an empty page of %s has has_more set", c->name, chat->id);
             return false;
         }
     }
@@ -177,14 +178,14 @@ static void put_together(check *k, check_chat *chat, const Client__Message *m, c
     }
     const Client__Message **at = &chat->entries[m->seq - 1];
     if (*at && !sim_same_entry(*at, m, false)) {
-        sim_complain(k->s, "%s %" PRIu64 " is another entry for %s", chat->id, m->seq, who);
+        sim_complain(k->s, "%s %" PRIu64 " is a different entry for %s", chat->id, m->seq, who);
     } else if (!*at || (*at)->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
-        *at = m; /* what members did for themselves, nobody else can see */
+        *at = m; /* private entries are opaque to other members, so prefer the full one */
     }
 }
 
-/* Is the chat in the list of somebody who came late? chat NULL: take note of all that are there. Some may be in nobody
- * else's inbox: notes to oneself. */
+/* Returns true if the chat is in the chat list of a user who connected late. If `chat` is NULL, adds all listed chats
+ * to the model instead, because a chat with oneself is in no other inbox. */
 static bool is_listed(check *k, size_t user, const char *chat)
 {
     for (uint64_t before = 0;;) {

@@ -1,5 +1,5 @@
-/* tests/sim/check_replica.c: the replicas of a shard are one machine: what has applied the same log holds the same
- * rows. Only Raft's own rows, which begin with a zero byte, are each replica's. */
+/* Checks that the replicas of a shard are identical: replicas that have applied the same log hold the same rows. Only
+ * Raft's own rows, whose keys begin with a zero byte, may differ. */
 #include "tests/sim/impl.h"
 
 #include <inttypes.h>
@@ -11,7 +11,7 @@
 
 #define CATCH_UP_MS 10000
 
-/* 0: nothing yet, or not open. */
+/* Returns the applied index, or 0 if nothing was applied or the store is not open. */
 static uint64_t applied_of(sim_node *n)
 {
     store_key key;
@@ -29,7 +29,7 @@ static uint64_t applied_of(sim_node *n)
         if (err == MESH_OK) {
             index = ((const Store__AppliedRow *)row)->index;
         } else {
-            sim_complain(n->s, "%s: its applied index does not read back", n->name);
+            sim_complain(n->s, "%s: cannot decode its applied index", n->name);
         }
     }
     mesh_buf_fini(&value);
@@ -55,7 +55,7 @@ static int compare_slices(mesh_slice a, mesh_slice b)
     return c ? c : (a.size > b.size) - (a.size < b.size);
 }
 
-/* A key with what cannot be read shown as dots. */
+/* Reports a row that differs. Unprintable bytes of the key are shown as dots. */
 static void complain_of(sim *s, const sim_node *a, const sim_node *b, mesh_slice key, const char *what)
 {
     char text[96];
@@ -64,7 +64,7 @@ static void complain_of(sim *s, const sim_node *a, const sim_node *b, mesh_slice
         text[i] = key.data[i] > ' ' && key.data[i] < 127 ? (char)key.data[i] : '.';
     }
     text[n] = 0;
-    sim_complain(s, "%s and %s have applied the same, and row %s %s", a->name, b->name, text, what);
+    sim_complain(s, "%s and %s have the same applied index, but row %s %s", a->name, b->name, text, what);
 }
 
 static void compare_rows(sim_node *a, sim_node *b)
@@ -83,7 +83,7 @@ static void compare_rows(sim_node *a, sim_node *b)
         int c = !more_y ? -1 : !more_x ? 1 : compare_slices(store_kv_iter_key(x), store_kv_iter_key(y));
         if (c != 0) {
             complain_of(a->s, a, b, store_kv_iter_key(c < 0 ? x : y),
-                        c < 0 ? "is not in the second" : "not in the first");
+                        c < 0 ? "is missing from the second" : "is missing from the first");
             break;
         }
         if (compare_slices(store_kv_iter_value(x), store_kv_iter_value(y)) != 0) {
@@ -95,7 +95,7 @@ static void compare_rows(sim_node *a, sim_node *b)
     store_kv_iter_destroy(&y);
 }
 
-/* The next store of n's shard, or NULL. */
+/* Returns the next store of n's shard, or NULL. */
 static sim_node *next_replica(sim_node *n)
 {
     sim *s = n->s;
@@ -157,7 +157,7 @@ static sim_node *behind(sim *s)
 void sim_check_replicas_wait(sim *s)
 {
     if (!SIM_WAIT(s, CATCH_UP_MS, !behind(s))) {
-        sim_complain(s, "%s has applied only up to %" PRIu64 ", not all its shard has", behind(s)->name,
+        sim_complain(s, "%s has applied only up to %" PRIu64 ", and is behind its shard", behind(s)->name,
                      applied_of(behind(s)));
     }
 }

@@ -1,6 +1,5 @@
-/* tests/sim/check_roles.c: who may do what in a group, written down once more, and shorter than in the store
- * (store/apply/model/permissions.h). Each entry must have been allowed when it was made, and the roles that come of it
- * are those that the lists show. */
+/* A short, independent model of the group permissions in store/apply/model/permissions.h. Every entry must have been
+ * permitted when it was created, and the resulting roles must match those in the member and chat lists. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>
@@ -15,10 +14,10 @@ typedef struct game {
     check *k;
     check_chat *chat;
     Client__Role *role;
-    uint64_t since[SIM_CHECK_USERS + 1]; /* seq of the entry by which they came */
+    uint64_t since[SIM_CHECK_USERS + 1]; /* seq of the entry that added each user */
     Client__ChatRules rules;
-    size_t heir;       /* who owns it since the owner left, */
-    uint64_t left_seq; /* with this entry */
+    size_t heir;       /* the new owner after the owner left */
+    uint64_t left_seq; /* the entry in which the owner left */
 } game;
 
 static bool may(Client__Role role, Client__Role least)
@@ -31,7 +30,7 @@ static bool manages(Client__Role role)
     return may(role, ADMIN);
 }
 
-/* The admin who came first, or else the member; of those who came together the lowest id. */
+/* Passes ownership to the longest-standing admin, or else member. The lowest user ID wins a tie. */
 static void pass_on(game *g)
 {
     const check *k = g->k;
@@ -75,7 +74,7 @@ static bool remove_all(game *g, const Client__Message *m, Client__Role by)
 static bool change_role(game *g, const Client__Message *m, size_t by)
 {
     size_t u = m->n_users == 1 ? sim_check_user(g->k, m->users[0]) : g->k->n_users;
-    if (g->left_seq > 0 && m->seq == g->left_seq + 1) { /* the owner's last word */
+    if (g->left_seq > 0 && m->seq == g->left_seq + 1) { /* the ownership transfer that follows the owner's leave */
         return u == g->heir && m->role == OWNER;
     }
     bool fine = u < g->k->n_users && g->role[u] != NONE && m->role != NONE &&
@@ -87,7 +86,7 @@ static bool change_role(game *g, const Client__Message *m, size_t by)
     return fine;
 }
 
-/* Only the owner changes what is left to the owner. */
+/* Only the owner may change a rule from or to owner-only. */
 static bool change_rules(game *g, const Client__ChatRules *next, Client__Role by)
 {
     const Client__Role was[] = { g->rules.add, g->rules.rename, g->rules.pin, g->rules.post };
@@ -111,7 +110,7 @@ static bool play(game *g, const Client__Message *m)
     size_t by = sim_check_user(g->k, m->sender);
     Client__Role role = by < g->k->n_users ? g->role[by] : NONE;
     switch (m->kind) {
-    case CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN: /* what somebody deleted for themselves */
+    case CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN: /* a private entry: a member deleted a message for themselves */
         return true;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED:
         come(g, m);
@@ -157,8 +156,8 @@ void sim_check_roles(check *k, check_chat *chat)
     for (size_t i = 0; i < chat->n && !chat->direct; i++) {
         const Client__Message *m = chat->entries[i];
         if (m && !play(&g, m)) {
-            sim_complain(k->s, "%s was not allowed to do %s %" PRIu64 ", an entry of kind %d", m->sender, chat->id,
-                         m->seq, (int)m->kind);
+            sim_complain(k->s, "%s was not permitted to create %s %" PRIu64 ", an entry of kind %d", m->sender,
+                         chat->id, m->seq, (int)m->kind);
         }
     }
 }

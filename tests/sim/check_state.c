@@ -1,19 +1,19 @@
-/* tests/sim/check_state.c: every device of a user has the state that the store has, and its marks are those of the list
- * of chats. sim_check calls it last. */
+/* Checks that every device of a user has the same per-user state as the store, and that its delivery and read receipts
+ * agree with the chats. sim_check runs it at the end. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#define STATE_MS 12000 /* two rounds of heads, and some */
+#define STATE_MS 12000 /* two inbox head checks, plus a margin */
 
-/* A device that comes for the first time: it gets all from the store. */
+/* Connects a new device, which loads the whole state from the store. */
 static sim_client *newcomer(sim *s, const char *user)
 {
     sim_client *c = sim_client_new(s, user, "newcomer");
     sim_hello(c, NULL);
     if (!SIM_WAIT(s, 10000, sim_live(c))) {
-        sim_complain(s, "%s cannot come with a new device", user);
+        sim_complain(s, "%s cannot connect a new device", user);
     }
     sim_run(s, 1000);
     return c;
@@ -24,14 +24,14 @@ static void check_devices(sim *s, const char *user, const sim_client *fresh)
     for (const sim_client *c = s->clients; c; c = c->next) {
         if (strcmp(c->user, user) == 0 && !c->plain && !c->replaced && c->has_cursor &&
             !SIM_WAIT(s, STATE_MS, sim_same_state(c, fresh))) {
-            sim_complain(s, "%s has another state at %" PRIu64 " than the store at %" PRIu64, c->name, c->state_seq,
+            sim_complain(s, "%s has a different state at %" PRIu64 " than the store at %" PRIu64, c->name, c->state_seq,
                          fresh->state_seq);
         }
     }
 }
 
-/* `count` of the last entry by which the user became a member: earlier messages are not unread. Who was away from a
- * direct chat came back with any entry. */
+/* Returns the `count` of the entry in which the user last joined; earlier messages are not unread. A user who was
+ * absent from a direct chat may have rejoined at any entry. */
 static uint64_t joined_at(const check_chat *chat, size_t u, const char *user)
 {
     uint64_t count = chat->unsure[u] && chat->n > 0 ? chat->entries[chat->n - 1]->count : 0;
@@ -42,7 +42,7 @@ static uint64_t joined_at(const check_chat *chat, size_t u, const char *user)
     return count;
 }
 
-/* What a device counts by its map is what the chat's entries say. */
+/* Checks the read counts in a device's state against the chat's entries. */
 static void check_marks(check *k, const sim_client *fresh)
 {
     for (size_t i = 0; i < k->n_chats; i++) {
@@ -54,8 +54,8 @@ static void check_marks(check *k, const sim_client *fresh)
         uint64_t joined = joined_at(chat, sim_check_user(k, fresh->user), fresh->user);
         if (is->read_seq > chat->n || is->others_read_seq > chat->n || is->others_delivered_seq > chat->n ||
             is->read_count < count || is->read_count > (count > joined ? count : joined)) {
-            sim_complain(k->s, "%s has read %s up to %" PRIu64 ", which counts %" PRIu64 ", not %" PRIu64, fresh->user,
-                         chat->id, is->read_seq, count, is->read_count);
+            sim_complain(k->s, "%s has read %s up to %" PRIu64 ", whose count is %" PRIu64 ", not %" PRIu64,
+                         fresh->user, chat->id, is->read_seq, count, is->read_count);
         }
     }
 }
@@ -82,13 +82,15 @@ static uint64_t joined_seq(const check_chat *chat, const char *user)
     return seq;
 }
 
-/* Who has not answered a stranger shows nothing, and neither do two people of whom one blocks the other. */
+/* Returns true if the user's read receipts are visible. They are hidden by the setting, by a pending message request,
+ * and by a block in either direction. */
 static bool shows_read(const check_chat *chat, size_t u, const sim_client *fresh)
 {
     return !sim_settings(fresh)->hide_read && !sim_state(fresh, chat->id)->request && !chat->unsure[u];
 }
 
-/* Have all others who show it read the message? They say so themselves. */
+/* Returns true if every other member with visible receipts has read the message, according to that member's own
+ * state. */
 static bool all_read(const check *k, const check_chat *chat, size_t author, uint64_t seq, sim_client *const *fresh)
 {
     size_t readers = 0;
@@ -104,7 +106,7 @@ static bool all_read(const check *k, const check_chat *chat, size_t author, uint
     return readers > 0;
 }
 
-/* Authors know which of their messages all others have read. */
+/* Checks that an author has a read receipt for each message that all other members have read. */
 static void check_authors(check *k, const check_chat *chat, sim_client *const *fresh)
 {
     for (size_t i = 0; i < chat->n && all_known(k, chat); i++) {
@@ -113,20 +115,22 @@ static void check_authors(check *k, const check_chat *chat, sim_client *const *f
         if (m && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && u < k->n_users && chat->member[u] &&
             !chat->unsure[u] && all_read(k, chat, u, m->seq, fresh) &&
             !SIM_WAIT(k->s, STATE_MS, sim_state(fresh[u], chat->id)->others_read_seq >= m->seq)) {
-            sim_complain(k->s, "%s does not know that all have read %" PRIu64 " of %s", k->users[u], m->seq, chat->id);
+            sim_complain(k->s, "%s has no receipt although all members have read %" PRIu64 " of %s", k->users[u],
+                         m->seq, chat->id);
         }
     }
 }
 
-/* A stranger who has not been answered learns nothing of what became of their words. */
+/* Checks that the sender of a pending message request gets no delivery or read receipts. */
 static void check_silence(check *k, const check_chat *chat, sim_client *const *fresh)
 {
     for (size_t i = 0; i < chat->n_people; i++) {
         size_t silent = chat->people[i], other = chat->people[1 - i];
         const Client__ChatState *is = sim_state(fresh[other], chat->id);
         if (sim_state(fresh[silent], chat->id)->request && (is->others_read_seq || is->others_delivered_seq)) {
-            sim_complain(k->s, "%s knows that %s has %" PRIu64 " of %s, who has not answered", k->users[other],
-                         k->users[silent], is->others_delivered_seq, chat->id);
+            sim_complain(k->s,
+                         "%s has a receipt from %s for %" PRIu64 " of %s, although the message request is pending",
+                         k->users[other], k->users[silent], is->others_delivered_seq, chat->id);
         }
     }
 }

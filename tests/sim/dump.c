@@ -1,4 +1,4 @@
-/* tests/sim/dump.c: any protobuf message on one line, for the trace. */
+/* Formats any protobuf message on one line for the trace. */
 #include "tests/sim/impl.h"
 
 #include <inttypes.h>

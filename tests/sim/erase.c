@@ -1,4 +1,4 @@
-/* tests/sim/erase.c: an operator has a person erased, as `parley user erase` does, and looks for what is left. */
+/* Erases a user as `parley user erase` does, and searches the rows for remaining data. */
 #include <string.h>
 
 #include "store/apply/user/erase.h"
@@ -19,7 +19,7 @@ bool sim_erase(sim *s, const char *qid)
     msg.key = erase.user;
     mesh_buf packed = { 0 };
     mesh_wire_pack(&msg, &packed);
-    sim_trace(s, "%s: %s is to be erased", leader, qid);
+    sim_trace(s, "%s: erasing %s", leader, qid);
     store_core_message(n->store, mesh_conf_find(n->store->conf, router), &msg, mesh_buf_slice(&packed), sim_time(s),
                        n->out);
     mesh_buf_fini(&packed);

@@ -1,6 +1,6 @@
-/* tests/sim/fold.c: what a device makes of the entries it got: each message as it is after all changes that came later.
- * check.c asks whether that is what history says, so that a device that was away for a while, and got some messages in
- * their new form, has the same chat as one that saw every change. */
+/* Computes a device's view of each message by applying all later changes that the device received. check.c compares the
+ * result with history. A device that was offline and received some messages in their changed form must end up with the
+ * same chat as a device that saw every change. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>
@@ -10,11 +10,11 @@
 #define REACTED_MAX 64
 
 typedef struct folded {
-    const Client__Message *message; /* as it came last */
+    const Client__Message *message; /* the last copy received */
     const char *body;
     uint64_t edited_ms;
     bool deleted;
-    bool unsure; /* an edit without its text came: the device would have to ask */
+    bool unsure; /* an edit arrived without its text, so the device would have to fetch it */
     size_t n;
     struct {
         const char *user, *reaction;
@@ -64,7 +64,7 @@ static folded fold(const sim_client *c, const char *chat, uint64_t seq)
         if (strcmp(m->chat, chat) != 0) {
             continue;
         }
-        if (m->seq == seq) { /* again, if the device had forgotten it: what followed comes again, too */
+        if (m->seq == seq) { /* may repeat if the device lost it; its later changes are then redelivered too */
             f.message = m;
             f.body = m->body;
             f.edited_ms = m->edited_ms;
@@ -99,7 +99,7 @@ static bool same_reactions(const folded *f, const Client__Message *m, const char
     return all == f->n;
 }
 
-/* Was the user out of the chat for a while after this entry? What was changed then, the device was not told. */
+/* Returns true if the user was out of the chat at some time after this entry, and so may have missed changes. */
 static bool was_away(const check_chat *chat, size_t user, uint64_t seq)
 {
     size_t i = seq;
@@ -109,7 +109,8 @@ static bool was_away(const check_chat *chat, size_t user, uint64_t seq)
     return i < chat->n;
 }
 
-/* Has the user deleted it for themselves while they were no member? Then no entry told their devices. */
+/* Returns true if the user deleted the message for themselves while not a member. No entry reports that to the user's
+ * devices. */
 static bool hid_from_outside(const check *k, const check_chat *chat, const char *user, uint64_t seq)
 {
     bool asked = false;
@@ -142,15 +143,15 @@ void sim_check_fold(check *k, const sim_client *c, const check_chat *chat, const
             continue;
         }
         if (f.deleted != m->deleted || (!m->deleted && (strcmp(f.body, m->body) != 0 || f.edited_ms != m->edited_ms))) {
-            sim_complain(k->s, "%s has %s %" PRIu64 " as \"%.20s\"%s, history says \"%.20s\"%s", c->name, chat->id,
+            sim_complain(k->s, "%s has %s %" PRIu64 " as \"%.20s\"%s, but history has \"%.20s\"%s", c->name, chat->id,
                          m->seq, f.body, f.deleted ? " (deleted)" : "", m->body, m->deleted ? " (deleted)" : "");
         } else if (!m->deleted && chat->member[view->user] && !same_reactions(&f, m, c->user)) {
-            sim_complain(k->s, "%s has other reactions to %s %" PRIu64 " than history", c->name, chat->id, m->seq);
+            sim_complain(k->s, "%s has different reactions to %s %" PRIu64 " than history", c->name, chat->id, m->seq);
         }
     }
 }
 
-/* ---- what cannot change ---- */
+/* ---- immutable fields ---- */
 
 static void drop_text(Client__Message *m)
 {
@@ -178,9 +179,9 @@ bool sim_same_entry(const Client__Message *a, const Client__Message *b, bool pla
     }
     x.inbox_seq = y.inbox_seq = x.era = y.era = 0;
     x.n_reactions = y.n_reactions = x.replies = y.replies = 0;
-    x.n_user_names = y.n_user_names = 0; /* people are called otherwise later */
+    x.n_user_names = y.n_user_names = 0; /* display names can change */
     x.quote = y.quote = NULL;
-    if (x.sender_name[0] == '\0' || y.sender_name[0] == '\0') { /* who had no name yet is called as of now */
+    if (x.sender_name[0] == '\0' || y.sender_name[0] == '\0') { /* a sender who had no name gets the current one */
         x.sender_name = y.sender_name = (char *)(uintptr_t) "";
     }
     if (plain || may_differ(&x) || may_differ(&y)) {

@@ -1,5 +1,5 @@
-/* tests/sim/kv_mem.c: one map holds all rows as reads see them. Each queued batch keeps what its rows replaced, so that
- * a crash can take batches back, newest first; a flush forgets what would be needed for that. */
+/* In-memory implementation of store/kv/kv.h. One ordered map holds all rows as reads see them. Each queued batch keeps
+ * undo records, so that a crash can roll batches back, newest first. A flush discards the undo records. */
 #include "tests/sim/kv_mem.h"
 
 #include <assert.h>
@@ -18,13 +18,13 @@
 
 typedef struct row { /* one block: key, then value */
     size_t key_size, value_size;
-    uint64_t hash; /* of both */
+    uint64_t hash; /* of key and value */
     uint8_t bytes[];
 } row;
 
 typedef struct undo {
-    row *now; /* what the batch put, or NULL: it deleted */
-    row *old; /* what was there before, or NULL */
+    row *now; /* the row that the batch wrote, or NULL for a delete */
+    row *old; /* the previous row, or NULL */
 } undo;
 
 typedef struct queued {
@@ -37,48 +37,48 @@ typedef struct queued {
 } queued;
 
 typedef struct incoming_rows { /* <path>.incoming */
-    store_omap *rows;          /* NULL: it is not there */
+    store_omap *rows;          /* NULL if it does not exist */
     mesh_buf note;
     bool finished;
     store_kv_incoming *open;
 } incoming_rows;
 
-#define SWITCH_STEPS 3 /* out, in, delete */
+#define SWITCH_STEPS 3 /* move the old database out, move the new one in, delete the old one */
 
 struct sim_disk {
     sim_disk *next; /* in the registry */
     char *path;
     mesh_rand rand;
-    store_omap *rows; /* node->value.data - offsetof(row, bytes) - key size is its row */
+    store_omap *rows; /* each node's tag points to its `row` */
     queued *oldest, *newest;
     store_kv *open;
     mesh_err fail, refuse;
     uint64_t free_bytes;
-    uint64_t deletes; /* so that iterators know when to look again */
+    uint64_t deletes; /* lets iterators detect that their node may be gone */
     bool there;       /* the path holds a database; otherwise rows is empty */
     store_omap *old;  /* <path>.old, or NULL */
-    store_omap *kept; /* by sim_disk_keep, or NULL */
-    uint64_t digest;  /* sum of the hashes of rows, but for keys that begin with a zero byte */
-    mesh_buf watched; /* a key */
+    store_omap *kept; /* image saved by sim_disk_keep, or NULL */
+    uint64_t digest;  /* sum of the row hashes, except for keys that begin with a zero byte */
+    mesh_buf watched; /* the key given to sim_disk_watch */
     sim_disk_wrote *wrote;
     void *wrote_arg;
-    mesh_buf flipped; /* key of the bad row; empty: none */
+    mesh_buf flipped; /* key of the corrupt row; empty if there is none */
     bool flipped_at_open, lost;
     unsigned quarantines, reads;
     incoming_rows incoming;
-    unsigned switch_steps; /* the next switch does no more than this */
+    unsigned switch_steps; /* the next switch crashes after this many steps */
 };
 
 struct store_kv {
-    sim_disk *disk; /* NULL: dead */
+    sim_disk *disk; /* NULL after a crash */
     uint64_t next_ticket, logged, durable;
-    uint64_t wanted; /* as store_kv_want was told */
+    uint64_t wanted; /* highest ticket passed to store_kv_want */
     mesh_err error;
     unsigned iterators, views;
     store_kv_counts counts;
 };
 
-static sim_disk *registry; /* a path is all that store_kv_open gets */
+static sim_disk *registry; /* all disks, because store_kv_open receives only a path */
 
 static sim_disk *find_disk(const char *path)
 {
@@ -116,7 +116,7 @@ static queued *queue_take(sim_disk *disk, queued *q)
     return q;
 }
 
-/* The oldest batch is on disk for good. */
+/* Makes the oldest batch durable. */
 static void settle_oldest(sim_disk *disk)
 {
     queued *q = queue_take(disk, disk->oldest);
@@ -131,7 +131,7 @@ static void settle_oldest(sim_disk *disk)
     free(q);
 }
 
-/* The batch never was, and none after it that wrote the same rows. */
+/* Rolls back a batch. Later batches that wrote the same rows must already be rolled back. */
 static void undo_batch(sim_disk *disk, queued *q)
 {
     (void)queue_take(disk, q);
@@ -217,7 +217,7 @@ bool sim_disk_flush_all(sim_disk *disk)
     return flush_to(disk, UINT64_MAX);
 }
 
-/* The last batch that somebody waits for with all its rows; 0: there is none. */
+/* Returns the ticket of the last sync batch that has rows outside the Raft log, or 0. */
 static uint64_t last_wanted(const sim_disk *disk)
 {
     const queued *q = disk->newest;
@@ -257,7 +257,8 @@ bool sim_disk_has_pending(const sim_disk *disk)
            (last_synced(disk) > disk->open->logged || last_wanted(disk) > 0);
 }
 
-/* Keep a random prefix of what is queued, and of the Raft log a longer one, with all that is known to be there. */
+/* Keeps a random prefix of the queued batches and rolls back the rest. Raft log batches keep a prefix that is at least
+ * as long and includes everything up to `logged`. */
 static void lose_tail(sim_disk *disk, mesh_rand *rand, uint64_t logged)
 {
     uint64_t n = 0, known = 0;
@@ -302,7 +303,7 @@ mesh_err store_kv_open(const char *path, const store_kv_options *options, store_
     (void)options;
     sim_disk *disk = find_disk(path);
     if (disk == NULL || disk->open != NULL) {
-        snprintf(why, why_size, "%s: %s", path, disk == NULL ? "no such disk" : "held by another handle");
+        snprintf(why, why_size, "%s: %s", path, disk == NULL ? "no such disk" : "already open in another handle");
         return MESH_IO;
     }
     mesh_err err = disk->refuse != MESH_OK ? disk->refuse : disk->fail;
@@ -311,7 +312,7 @@ mesh_err store_kv_open(const char *path, const store_kv_options *options, store_
         err = MESH_CORRUPT;
     }
     if (err != MESH_OK) {
-        snprintf(why, why_size, "%s: the disk refuses: %s", path, mesh_err_name(err));
+        snprintf(why, why_size, "%s: simulated disk error: %s", path, mesh_err_name(err));
         return err;
     }
     store_kv *kv = mesh_alloc(sizeof *kv);
@@ -334,7 +335,7 @@ void store_kv_close(store_kv **kv_p)
     if (disk != NULL) {
         (void)sim_disk_flush_all(disk);
         disk->open = NULL;
-        lose_tail(disk, &disk->rand, kv->logged); /* nothing is left unless the disk failed */
+        lose_tail(disk, &disk->rand, kv->logged); /* nothing is queued unless the disk failed */
     }
     free(kv);
     *kv_p = NULL;
@@ -357,7 +358,7 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     return MESH_OK;
 }
 
-static const mesh_slice begun = { (const uint8_t *)"\0F", 2 }; /* the row is there once the log can be written */
+static const mesh_slice begun = { (const uint8_t *)"\0F", 2 }; /* this row exists once the log is writable */
 
 bool store_kv_log_begun(const store_kv *kv)
 {
@@ -378,7 +379,7 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
         size_t at = 0;
         store_kv_row r;
         bool begins = !store_kv_log_begun(kv);
-        size_t entries = 0; /* of the log, that are put */
+        size_t entries = 0; /* log entries written */
         mesh_slice watched = { NULL, 0 };
         for (size_t i = 0; store_kv_batch_next(&batch->rows, &at, &r); i++) {
             q->log = q->log && kv_log_index(r.key) != 0;
@@ -450,7 +451,7 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes)
     (void)kv, (void)key, (void)bytes;
 }
 
-/* There are no files here that could keep anything. */
+/* Does nothing: there are no files that could retain deleted data. */
 void store_kv_log_next_file(store_kv *kv)
 {
     (void)kv;

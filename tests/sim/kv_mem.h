@@ -1,11 +1,11 @@
-/* tests/sim/kv_mem.h: store/kv/kv.h in memory, on a fake disk that outlives the handle.
+/* An in-memory store/kv/kv.h on a simulated disk that outlives the handle.
  *
- * store_kv_open(path) finds the disk that was made for this path. A write is seen by reads at once and is durable when
- * the simulator says so (sim_disk_flush). A crash keeps everything durable and a random prefix of what was queued after
- * it, in order, all of a batch or nothing. No threads, no clock, no fd.
+ * store_kv_open(path) finds the disk that was created for that path. A write is visible to reads immediately and
+ * becomes durable when the simulator calls sim_disk_flush. A crash keeps all durable data and a random prefix of the
+ * queued batches; each batch is atomic. It uses no threads, clock or file descriptors.
  *
- * What stands beside the database (store_kv_incoming_*, store_kv_switch) is on the same disk; what was put there is
- * durable when the call returns. */
+ * The incoming database (store_kv_incoming_*, store_kv_switch) is on the same disk. Writes to it are durable when the
+ * call returns. */
 #ifndef SIM_KV_MEM_H
 #define SIM_KV_MEM_H
 
@@ -14,53 +14,55 @@
 
 typedef struct sim_disk sim_disk;
 
-/* An empty disk for path (not used by another disk); the seed only shapes trees and what a failed disk keeps. */
+/* Creates an empty disk. No other disk may use `path`. The seed affects only the shape of the trees and what a failed
+ * disk keeps. */
 sim_disk *sim_disk_new(const char *path, uint64_t seed);
-void sim_disk_destroy(sim_disk **disk_p); /* no open handle */
+void sim_disk_destroy(sim_disk **disk_p); /* the disk must have no open handle */
 
-/* Write what is queued, up to and with the last batch that asked for sync; those are durable now. With sim_disk_fail
- * set nothing becomes durable and the handle is finished. Returns whether anything moved. */
+/* Makes the queued batches durable, up to and including the last one that requested a sync. After sim_disk_fail,
+ * nothing becomes durable and the handle fails permanently. Returns true if any state changed. */
 bool sim_disk_flush(sim_disk *disk);
-/* As the real one does while nobody waits for other rows: entries of the Raft log are on disk up to the last batch that
- * asked for sync, and all else stays queued. Returns whether anything moved. */
+/* Flushes as the real database does when no caller waits for other rows: Raft log entries become durable up to the last
+ * batch that requested a sync, and everything else stays queued. Returns true if any state changed. */
 bool sim_disk_flush_log(sim_disk *disk);
-/* The same for everything queued, whether it asked for sync or not. */
+/* Like sim_disk_flush, but for all queued batches, whether or not they requested a sync. */
 bool sim_disk_flush_all(sim_disk *disk);
-bool sim_disk_is_queued(const sim_disk *disk); /* whether anything is not on disk */
-/* Whether a flush has something to do. */
+bool sim_disk_is_queued(const sim_disk *disk); /* whether any batch is not yet durable */
+/* Returns true if a flush has work to do. */
 bool sim_disk_has_pending(const sim_disk *disk);
-/* Power cut: the open handle (if any) is dead, only store_kv_close may be called on it (its reads find nothing, its
- * writes go nowhere). */
+/* Simulates a power failure. An open handle becomes unusable and must be closed with store_kv_close: its reads find
+ * nothing and its writes are discarded. */
 void sim_disk_crash(sim_disk *disk, mesh_rand *rand);
-/* The next flush fails with err, and so does every one until sim_disk_fail(disk, MESH_OK) and a new open. So do puts to
- * an incoming database, and with MESH_CORRUPT reads of a view. */
+/* Makes flushes fail with `err` until sim_disk_fail(disk, MESH_OK) is called and the database is reopened. Writes to an
+ * incoming database fail too. With MESH_CORRUPT, so do reads from a view. */
 void sim_disk_fail(sim_disk *disk, mesh_err err);
-/* The next store_kv_switch is killed when it has done n of its steps (out, in, delete): it says MESH_IO, and the next
- * open finds what it left. */
+/* Makes the next store_kv_switch crash after n of its steps (move out, move in, delete). The call returns MESH_IO, and
+ * the next open finds the intermediate state. */
 void sim_disk_kill_switch(sim_disk *disk, unsigned n);
-/* A bit of some row that is on disk flips: at_open, the next open refuses the data; otherwise reads of the row give
- * MESH_CORRUPT and end the handle, also by scans that come to it. Over when the row is written anew or the disk is put
- * in quarantine. False: there is no row. */
+/* Corrupts a random durable row. With `at_open`, the next open rejects the data. Otherwise, a read or scan that reaches
+ * the row returns MESH_CORRUPT and fails the handle. The corruption ends when the row is overwritten or the disk is
+ * quarantined. Returns false if no row was corrupted. */
 bool sim_disk_flip(sim_disk *disk, mesh_rand *rand, bool at_open);
-void sim_disk_flip_row(sim_disk *disk, mesh_slice key); /* this one, when it is read */
+void sim_disk_flip_row(sim_disk *disk, mesh_slice key); /* corrupts this row; detected on read */
 bool sim_disk_is_flipped(const sim_disk *disk);
-/* Remember what is durable now; put that back in the place of what is there (no open handle). False: nothing was
- * remembered. */
+/* sim_disk_keep saves an image of the durable data. sim_disk_put_back replaces the contents with that image and
+ * requires that no handle is open; it returns false if no image was saved. */
 void sim_disk_keep(sim_disk *disk);
 bool sim_disk_put_back(sim_disk *disk);
-unsigned sim_disk_quarantines(const sim_disk *disk); /* how often; none is kept, and there is no limit */
-/* The next opens fail with err until MESH_OK is set. */
+unsigned sim_disk_quarantines(const sim_disk *disk); /* a count; the data is discarded and there is no limit */
+/* Makes opens fail with `err` until it is reset to MESH_OK. */
 void sim_disk_refuse(sim_disk *disk, mesh_err err);
-void sim_disk_set_free(sim_disk *disk, uint64_t bytes); /* what store_kv_free_bytes says; a terabyte until set */
+void sim_disk_set_free(sim_disk *disk, uint64_t bytes); /* sets the result of store_kv_free_bytes (default 1 TiB) */
 bool sim_disk_is_open(const sim_disk *disk);
-unsigned sim_disk_reads(const sim_disk *disk); /* rows looked up, found or not, and scans begun */
+unsigned sim_disk_reads(const sim_disk *disk); /* counts lookups (including misses) and scans */
 size_t sim_disk_rows(const sim_disk *disk);
-uint64_t sim_disk_hash(const sim_disk *disk); /* of all rows in order: equal rows, equal hash */
-/* The same of all rows whose keys do not begin with a zero byte, kept up to date with each write. */
+uint64_t sim_disk_hash(const sim_disk *disk); /* hash of all rows in key order */
+/* Returns a hash of all rows whose keys do not begin with a zero byte. It is updated with each write. */
 uint64_t sim_disk_digest(const sim_disk *disk);
-/* Hash of the row with this key, 0: there is none. */
+/* Returns the hash of the row with this key, or 0 if it does not exist. */
 uint64_t sim_disk_row_hash(const sim_disk *disk, mesh_slice key);
-/* Call fn after each batch that wrote a row with this key (copied; "" ends it). It must not use the handle. */
+/* sim_disk_watch calls `fn` after each batch that writes `key`. The key is copied, and an empty key stops watching.
+ * `fn` must not use the handle. */
 typedef void sim_disk_wrote(void *arg, mesh_slice value);
 void sim_disk_watch(sim_disk *disk, mesh_slice key, sim_disk_wrote *fn, void *arg);
 

@@ -1,5 +1,4 @@
-/* tests/sim/kv_mem_beside.h: the last part of kv_mem.c, which alone includes it: views, and the database that is filled
- * beside the live one. */
+/* Read views, the incoming database that receives a snapshot, and the switch to it. Included only by kv_mem.c. */
 #ifndef SIM_KV_MEM_BESIDE_H
 #define SIM_KV_MEM_BESIDE_H
 
@@ -7,7 +6,7 @@
 
 struct store_kv_view {
     store_kv *kv;
-    store_omap *rows; /* copies */
+    store_omap *rows; /* a copy of the durable rows */
 };
 
 store_kv_view *store_kv_view_new(store_kv *kv)
@@ -82,7 +81,7 @@ mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_by
 /* ---- the incoming database ---- */
 
 struct store_kv_incoming {
-    sim_disk *disk; /* NULL: dead */
+    sim_disk *disk; /* NULL after a crash */
     mesh_buf last_key;
 };
 
@@ -145,7 +144,8 @@ mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slic
         return MESH_MALFORMED;
     }
     while (store_kv_rows_next(&rest, &key, &value) == MESH_OK) {
-        if (key.size == 2 && memcmp(key.data, "\0I", 2) == 0) { /* where LevelDB's keeps its note */
+        /* reserved for the note in the LevelDB implementation */
+        if (key.size == 2 && memcmp(key.data, "\0I", 2) == 0) {
             return MESH_MALFORMED;
         }
     }
@@ -225,7 +225,8 @@ static void bring_in(sim_disk *disk, store_omap **rows_p)
     sum_up(disk);
 }
 
-/* What stands where decides, as with directories; at most disk->switch_steps are taken. */
+/* Completes or rolls back a switch based on which databases exist, as the real code does with directories. Performs at
+ * most disk->switch_steps steps. */
 static mesh_err settle(sim_disk *disk)
 {
     for (;;) {
@@ -259,7 +260,7 @@ mesh_err store_kv_switch(const char *path, char *why, size_t why_size)
     sim_disk *disk = find_disk(path);
     assert(disk != NULL && disk->open == NULL && disk->incoming.open == NULL);
     if (disk->incoming.rows == NULL || !disk->incoming.finished) {
-        snprintf(why, why_size, "%s.incoming is not there, or not finished", path);
+        snprintf(why, why_size, "%s.incoming is missing or not finished", path);
         return MESH_NOT_FOUND;
     }
     mesh_err err = MESH_OK;

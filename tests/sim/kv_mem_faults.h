@@ -1,5 +1,5 @@
-/* tests/sim/kv_mem_faults.h: a part of kv_mem.c, which alone includes it: what a test does to a disk (errors, flipped
- * bits, old copies, quarantine) and what it asks of one. */
+/* Disk fault injection (errors, corrupt rows, stale images, quarantine) and disk inspection. Included only by
+ * kv_mem.c. */
 #ifndef SIM_KV_MEM_FAULTS_H
 #define SIM_KV_MEM_FAULTS_H
 
@@ -42,13 +42,13 @@ bool sim_disk_is_flipped(const sim_disk *disk)
     return disk->flipped.size > 0;
 }
 
-/* Is this batch on disk, though older rows are not? */
+/* Returns true if this is a Raft log batch that is durable although older batches are not. */
 static bool is_logged(const sim_disk *disk, const queued *q)
 {
     return q->log && disk->open != NULL && q->ticket <= disk->open->logged;
 }
 
-/* As of the last sync: what is queued is taken back in the copy, newest first. */
+/* Returns a copy of the rows as of the last sync, by undoing the queued batches in the copy, newest first. */
 static store_omap *durable_rows(const sim_disk *disk)
 {
     store_omap *rows = store_omap_new(1);

@@ -1,13 +1,13 @@
-/* tests/sim/kv_mem_iter.h: a part of kv_mem.c, which alone includes it: iterators. */
+/* Iterators of the in-memory database. Included only by kv_mem.c. */
 #ifndef SIM_KV_MEM_ITER_H
 #define SIM_KV_MEM_ITER_H
 
 struct store_kv_iter {
     store_kv *kv;
-    const store_omap_node *node; /* in the prefix, or NULL */
-    uint64_t deletes;            /* of the disk when node was found */
-    bool bad;                    /* it came to the row that is flipped */
-    mesh_buf prefix, key;        /* key: of node, to find the place again when rows went away */
+    const store_omap_node *node; /* the current row, or NULL outside the prefix */
+    uint64_t deletes;            /* the disk's delete count when `node` was found */
+    bool bad;                    /* the iterator reached the corrupt row */
+    mesh_buf prefix, key;        /* `key` is the key of `node`, used to reposition after deletes */
 };
 
 store_kv_iter *store_kv_iter_new(store_kv *kv, mesh_slice prefix)
@@ -105,7 +105,7 @@ void store_kv_iter_seek_back(store_kv_iter *it, mesh_slice key)
     stand(it, rows == NULL ? NULL : store_omap_last_le(rows, key));
 }
 
-/* The node under the cursor, or NULL when rows went away since: then the key tells where it was. */
+/* Returns the current node, or NULL if its row was deleted. The caller then repositions by key. */
 static const store_omap_node *still(const store_kv_iter *it)
 {
     assert(it->node != NULL);

@@ -1,5 +1,4 @@
-/* tests/sim/kv_mem_rows.h: a part of kv_mem.c, which alone includes it: rows, the map that holds them, and the sum of
- * their hashes. */
+/* Rows of the in-memory database, the map that holds them, and their digest. Included only by kv_mem.c. */
 #ifndef SIM_KV_MEM_ROWS_H
 #define SIM_KV_MEM_ROWS_H
 
@@ -40,7 +39,7 @@ static row *row_new(mesh_slice key, mesh_slice value)
     return r;
 }
 
-static uint64_t share(const row *r) /* in the digest */
+static uint64_t share(const row *r) /* the row's contribution to the digest */
 {
     return r != NULL && r->key_size > 0 && r->bytes[0] != 0 ? r->hash : 0;
 }
@@ -50,7 +49,7 @@ static row *row_copy(const row *r)
     return r != NULL ? row_new(row_key(r), (mesh_slice){ r->bytes + r->key_size, r->value_size }) : NULL;
 }
 
-/* Make r (or, with NULL, nothing) the row of key; returns what was there. */
+/* Stores `r` under `key`, or deletes the key if `r` is NULL. Returns the previous row. */
 static row *map_set(store_omap *rows, mesh_slice key, row *r)
 {
     if (r == NULL) {
@@ -96,7 +95,7 @@ static void map_destroy(store_omap **rows_p)
     }
 }
 
-/* Rows came or went as a whole. */
+/* Recomputes the digest after all rows were replaced. */
 static void sum_up(sim_disk *disk)
 {
     disk->digest = 0;

@@ -1,5 +1,5 @@
-/* tests/sim/moderation.c: a backend that edges ask before each message. It changes "damn" into something else each
- * time, refuses "spam", and sometimes says nothing. */
+/* A simulated moderation webhook backend that edges call before each message. It rewrites "damn" to a different text
+ * each time, rejects "spam", and sometimes does not respond. */
 #include "tests/sim/impl.h"
 
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "edge/handler/moderation.h"
 
-#define CALL_MS 80 /* there and back */
+#define CALL_MS 80 /* maximum round-trip time */
 
 typedef struct question {
     sim_node *edge;
@@ -51,7 +51,7 @@ void sim_before_work(sim_node *edge)
             (void)snprintf(q->text, sizeof q->text, "no spam");
         }
         if (sim_random(s, 100) < s->hook.silent) {
-            free(q); /* the edge must do without */
+            free(q); /* no response: the edge times out */
         } else {
             sim_at(s, s->now + sim_between(s, 0, CALL_MS * 1000), answer, q, edge->boot);
         }

@@ -1,10 +1,12 @@
-/* tests/sim/net.c: the links between nodes, as mesh/link/link.h promises them and no better.
+/* Simulated links between nodes, with exactly the guarantees of mesh/link/link.h.
  *
- * A link has a dialer and a listener, each with its own opinion of whether it is up. The dialer tries: a try opens a
- * new span with a hello; the listener is up when it has that hello and answers with its own; the dialer is up when it
- * has the answer. Frames carry their span and count only within it. A cut holds frames back, as TCP does; when it heals
- * before anybody has given up, they go on late and in order. A side that hears nothing (its peer dead, paused, cut off,
- * or down itself) is down after a while of at most LINK_DEAD_MS, and then what it had queued is lost. */
+ * A link has a dialer and a listener, and each tracks separately whether the link is up. Each connection attempt starts
+ * a new span with a hello. The listener is up when it receives the hello and replies; the dialer is up when it receives
+ * the reply. A frame is valid only within its span.
+ *
+ * A cut holds frames back, as TCP does. If it heals before a timeout, they arrive late but in order. A side that
+ * receives nothing (because its peer has crashed, is paused, is cut off or considers the link down) goes down within
+ * LINK_DEAD_MS and loses its queued frames. */
 #include "tests/sim/impl.h"
 
 #include "mesh/link/link.h"
@@ -13,14 +15,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SLOWEST_US 1500000 /* a frame that takes longer is one of a dead link: pings tell (mesh/link/link.h) */
+#define SLOWEST_US 1500000 /* maximum latency; beyond it, pings would declare the link dead (mesh/link/link.h) */
 
 enum { HELLO = 1, DATA = 2 };
 
 static void review(sim_link *l);
 static void dialer_try(sim *s, void *arg, uint64_t tag);
 
-/* Of two stores of a shard the earlier one dials. */
+/* Returns true if a dials b. Between two stores of a shard, the one listed first dials. */
 static bool dials(const sim_node *a, const sim_node *b)
 {
     return (a->role == MESH_EDGE && b->role == MESH_ROUTER) || (a->role == MESH_ROUTER && b->role == MESH_STORE) ||
@@ -79,7 +81,7 @@ static void go_up(sim_link *l, int i, uint64_t span, uint64_t boot)
 {
     sim_side *side = &l->side[i];
     sim_node *n = l->end[i];
-    if (side->up) { /* reborn on the other side: what was there is over */
+    if (side->up) { /* the peer reconnected, which ends the previous span */
         sim_node_input(n, IN_DOWN)->peer = l->end[!i]->self;
     }
     *side = (sim_side){ .up = true, .span = span, .tag = side->tag + 1 };
@@ -161,7 +163,7 @@ static bool hears(const sim_link *l, int i)
     if (!peer->alive || peer->paused_until > l->s->now || l->cut[!i]) {
         return false;
     }
-    if (i == 1) { /* the dialer's socket is there from the try on */
+    if (i == 1) { /* the dialer's socket exists from the start of the attempt */
         return l->span == l->side[1].span && (l->side[0].up || l->trying);
     }
     return l->side[1].up && l->side[1].span == l->side[0].span;
@@ -179,7 +181,7 @@ static void silent(sim *s, void *arg, uint64_t tag)
     }
 }
 
-/* Start or stop the wait for a sign of life on both sides, whenever something changed. */
+/* Starts or cancels the liveness timeout on both sides. Called after every change to the link. */
 static void review(sim_link *l)
 {
     sim *s = l->s;
@@ -218,7 +220,7 @@ void sim_net_send(sim_node *from, mesh_peer to, mesh_buf *frame)
             continue;
         }
         if (!l->side[d].up) {
-            sim_trace(s, "%s: frame for %s dropped, not up", from->name, l->end[!d]->name);
+            sim_trace(s, "%s: frame for %s dropped, link is down", from->name, l->end[!d]->name);
             break;
         }
         sim_us latency = sim_latency(s);
@@ -226,7 +228,7 @@ void sim_net_send(sim_node *from, mesh_peer to, mesh_buf *frame)
             sim_us slow = latency * (sim_us)l->times;
             latency = slow < SLOWEST_US ? slow : SLOWEST_US;
         }
-        latency += from->busy_until > s->now ? from->busy_until - s->now : 0; /* it leaves at the end of the turn */
+        latency += from->busy_until > s->now ? from->busy_until - s->now : 0; /* sent at the end of the turn */
         sim_item *item = sim_pipe_put(s, &l->pipe[d], DATA, latency, deliver, l, (uint64_t)d);
         item->span = l->side[d].span;
         item->bytes = *frame;
@@ -298,7 +300,7 @@ void sim_net_died(sim_node *n)
                 l->trying = false;
                 l->try_tag++;
             }
-            sim_pipe_lose_tail(s, &l->pipe[e]); /* what the kernel had taken still goes out */
+            sim_pipe_lose_tail(s, &l->pipe[e]); /* data that the kernel had accepted is still sent */
             sim_pipe_clear(&l->pipe[!e]);
             review(l);
         }
@@ -359,7 +361,7 @@ void sim_link_slow(sim *s, const char *a, const char *b, unsigned times)
             }
         }
     }
-    sim_trace(s, "%s and %s are %u times as far", a, b, times);
+    sim_trace(s, "latency between %s and %s is multiplied by %u", a, b, times);
 }
 
 bool sim_linked(sim *s, const char *a, const char *b)

@@ -1,7 +1,7 @@
-/* tests/sim/node.c: the nodes' shells on fake time: what the *_serve files do on a real clock, in as few lines.
+/* The event loop of a simulated node: a minimal equivalent of the serve.c files on simulated time.
  *
- * A turn takes what came in, hands it to the core as a link does, control messages first, gives the core its turn,
- * sends what it wants sent, and plans the next turn for the time the core asked for. */
+ * A turn passes the received inputs to the core (control messages first, as a real link does), runs the core, sends its
+ * output, and schedules the next turn for the time that the core requested. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SPINS_MAX 2000 /* turns in a row that a core asks for at once without anything coming in */
+#define SPINS_MAX 2000 /* consecutive immediate turns without input that count as a busy loop */
 #define REOPEN_MS 1000
 
 sim_node *sim_node_find(sim *s, const char *name)
@@ -90,23 +90,23 @@ static bool store_open(sim_node *n)
     }
     bool broke = err == MESH_IO && n->disk_broke;
     if (err && err != MESH_NO_SPACE && !broke) {
-        sim_complain(s, "%s does not open: %s, %s", n->name, mesh_err_name(err), why);
+        sim_complain(s, "%s cannot open its database: %s, %s", n->name, mesh_err_name(err), why);
     }
     return !err;
 }
 
-/* A write or a read failed: the process ends. */
+/* Terminates the node after a failed read or write. */
 static void die_of_disk(sim_node *n, const char *what)
 {
     sim_trace(n->s, "%s: %s", n->name, what);
     sim_node_die(n);
-    if (!n->disk_broken) { /* mended before it noticed: whoever starts nodes again has been here */
+    if (!n->disk_broken) { /* the disk was already repaired, so nothing else would restart the node */
         sim_node_boot(n);
     }
 }
 
-/* The disk is full: this core is finished. Closed, and opened again when there is space, with the links kept. Any other
- * failure ends the process. */
+/* Handles a failed core. After a full disk, the database is closed and reopened once there is space, and the links stay
+ * up. A corrupt replica is quarantined. An I/O error terminates the node. */
 static void store_failed(sim_node *n)
 {
     sim *s = n->s;
@@ -115,17 +115,17 @@ static void store_failed(sim_node *n)
         die_of_disk(n, "a write failed");
         return;
     }
-    bool read_it = store_kv_error(n->kv) == MESH_CORRUPT; /* and may have written over the row since */
+    bool read_it = store_kv_error(n->kv) == MESH_CORRUPT; /* the row may have been overwritten since */
     bool flipped = err == MESH_CORRUPT && s->conf.replicas > 1 && (read_it || sim_disk_is_flipped(n->disk));
     if (err != MESH_NO_SPACE && !flipped) {
         sim_complain(s, "%s failed: %s", n->name, mesh_err_name(err));
     }
-    sim_trace(s, "%s: %s, closed", n->name, flipped ? "a row does not read back" : "out of space");
+    sim_trace(s, "%s: %s, closed", n->name, flipped ? "corrupt row" : "out of space");
     store_core_destroy(&n->store);
     store_kv_close(&n->kv);
     n->reopening = true;
     if (flipped) {
-        quarantine(n, "found while it ran");
+        quarantine(n, "corruption detected at run time");
         sim_at(s, s->now, reopen, n, n->boot);
         return;
     }
@@ -140,13 +140,13 @@ static void reopen(sim *s, void *arg, uint64_t boot)
     }
     if (!store_open(n)) {
         if (n->disk_broke && !n->disk_full) {
-            die_of_disk(n, "it cannot be opened");
+            die_of_disk(n, "cannot reopen the database");
         } else {
             sim_at(s, s->now + REOPEN_MS * 1000, reopen, n, boot);
         }
         return;
     }
-    sim_trace(s, "%s: open again", n->name);
+    sim_trace(s, "%s: reopened", n->name);
     n->reopening = false;
     for (mesh_peer p = 0; p < s->n_nodes; p++) {
         if (n->peer_boot[p]) {
@@ -156,7 +156,7 @@ static void reopen(sim *s, void *arg, uint64_t boot)
     sim_node_wake(n, s->now);
 }
 
-/* A copy of another replica's rows is ready, or could not be taken. */
+/* Reopens the store after a snapshot from another replica was completed or abandoned, or after a quarantine verdict. */
 static void store_replaced(sim_node *n, store_verdict verdict)
 {
     sim *s = n->s;
@@ -167,13 +167,13 @@ static void store_replaced(sim_node *n, store_verdict verdict)
         n->switches++;
         mesh_err err = store_kv_switch(n->disk_path, why, sizeof why);
         if (err) {
-            sim_complain(s, "%s does not switch: %s, %s", n->name, mesh_err_name(err), why);
+            sim_complain(s, "%s cannot switch to the snapshot: %s, %s", n->name, mesh_err_name(err), why);
         }
     }
     if (verdict == STORE_QUARANTINE) {
-        quarantine(n, "another replica says it is out of date");
+        quarantine(n, "another replica reports that the data is stale");
     } else {
-        sim_trace(s, "%s: %s", n->name, verdict == STORE_SWITCH ? "switched to a copy" : "gave up a copy");
+        sim_trace(s, "%s: %s", n->name, verdict == STORE_SWITCH ? "switched to a snapshot" : "abandoned a snapshot");
     }
     n->reopening = true;
     sim_at(s, s->now + (verdict == STORE_REOPEN_LATER ? REOPEN_MS * 1000 : 0), reopen, n, n->boot);
@@ -194,7 +194,7 @@ static void synced(sim *s, void *arg, uint64_t boot)
     sim_node_wake(n, s->now);
 }
 
-/* Rows that nobody waits for go to disk, too. */
+/* Flushes the rows that no caller waits for. */
 static void held_enough(sim *s, void *arg, uint64_t boot)
 {
     sim_node *n = arg;
@@ -285,7 +285,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
         sim_socket_flush(n, sim_time(s));
     }
     if (n->store && (store_core_error(n->store) || store_core_verdict(n->store) == STORE_QUARANTINE)) {
-        mesh_out_destroy(&n->out); /* it may rest on what could not be read */
+        mesh_out_destroy(&n->out); /* the output may depend on data that could not be read */
         n->out = mesh_out_new(s->n_nodes);
     }
     send_out(n);
@@ -301,7 +301,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
         if (store_core_votes(n->store) && store_kv_is_lost(n->disk_path)) {
             mesh_err err = store_kv_regained(n->disk_path);
             assert(!err);
-            sim_trace(s, "%s: has its data again", n->name);
+            sim_trace(s, "%s: has recovered its data", n->name);
         }
         store_verdict verdict = store_core_verdict(n->store);
         if (verdict != STORE_GO_ON) {
@@ -316,7 +316,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
     if (next != MESH_NEVER) {
         if (next <= sim_now(s)) {
             if (++n->spins == SPINS_MAX) {
-                sim_complain(s, "%s asks for turn after turn with nothing to do", n->name);
+                sim_complain(s, "%s is in a busy loop: it keeps requesting turns without input", n->name);
             }
             sim_node_wake(n, s->now + 100);
         } else {
@@ -327,7 +327,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
     maybe_stop(n);
 }
 
-/* ---- life and death ---- */
+/* ---- start and crash ---- */
 
 static void boot_store(sim_node *n)
 {

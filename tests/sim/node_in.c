@@ -1,5 +1,5 @@
-/* tests/sim/node_in.c: what came to a node goes into its core: frames, links that come up and go down, sockets. Each
- * turn of node.c begins with this. */
+/* Passes a node's inputs to its core: frames, link up and down events, and socket events. This is the first step of
+ * each turn in node.c. */
 #include "tests/sim/impl.h"
 
 #include "mesh/link/link.h"
@@ -26,7 +26,7 @@ static bool is_lost(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
         sim_loss *l = &s->losses[i];
         if (l->at == n && (!l->from || l->from->self == from) && l->kind == (int)msg->body_case && l->left) {
             l->left--;
-            sim_trace(s, "%s: that was lost", n->name);
+            sim_trace(s, "%s: message dropped", n->name);
             return true;
         }
     }
@@ -129,7 +129,7 @@ static void free_input(sim_input *in)
     free(in);
 }
 
-/* Take *at out of the list. */
+/* Removes *at from the list and returns it. */
 static sim_input *take_input(sim_node *n, sim_input **at)
 {
     sim_input *in = *at;
@@ -147,7 +147,8 @@ void sim_node_drop_inputs(sim_node *n)
     }
 }
 
-/* Control messages go before all but the ups and downs of their own link, as in mesh/link/link_receive.c. */
+/* Processes control messages before all other inputs except up and down events of their own link, as
+ * mesh/link/link_receive.c does. */
 static void take_control(sim_node *n)
 {
     bool *changed = mesh_alloc(n->s->n_nodes * sizeof *changed);

@@ -1,6 +1,7 @@
-/* tests/sim/noise.c: single messages that are lost, come twice or late, on links that are up. mesh/link/link.h promises
- * that this does not happen within a span; what the parts promise each other is more than they need, and this is how
- * that is known. What each kind bears, and why not the rest, stands in the table. */
+/* Drops, duplicates and delays individual messages on links that are up.
+ *
+ * mesh/link/link.h guarantees that this never happens within a span. Most message types do not depend on that
+ * guarantee, and this fault injection verifies it. The table below lists the faults that each type tolerates. */
 #include "tests/sim/impl.h"
 
 #include <stdlib.h>
@@ -9,9 +10,9 @@
 
 enum {
     LOST = 1,
-    TWICE = 2, /* two, one right behind the other */
-    AGAIN = 4, /* the second one may come later: others are in between */
-    LATE = 8,  /* others overtake it */
+    TWICE = 2, /* duplicated, back to back */
+    AGAIN = 4, /* duplicated, with other messages in between */
+    LATE = 8,  /* delayed, so that other messages overtake it */
     ALL = LOST | TWICE | AGAIN | LATE
 };
 
@@ -26,24 +27,23 @@ typedef struct rule {
         MESH_##from, MESH_##to, MESH__MSG__BODY_##kind, bears                                                          \
     }
 
-/* What bears less than all, and why:
- *   - send, chat_create, chat_edit, profile, state_set, push_set: one person's own requests take effect in the order
- *     they were made in. Nor do they come again later: the first copy may have been refused, and the answer was
- *     believed. Between edge and router not even twice, because each copy is a request of its own there, and the second
- *     may wait where the first was answered.
- *   - attach: each one the store takes may raise the device's generation, and only the answer to the last one says
- * which it holds (router/retry.c). A second one at the router begins the attaching anew for a session that the edge
- * takes for attached. Lost ones are asked again.
- *   - state_news from a store: a lost one is missed only when its link goes down (router/state_feed.h).
- *   - focus: said once, when a client opens or closes a chat, and in this order.
- *   - watch, activity: the same.
- *   - detach: said once, and whoever is not known to have left stays online.
- *   - replica: says how long a log is, and is compared with what was confirmed (store/replica/group.h): no Raft message
- *     that was sent later may be there first.
- *   - ring from a router to an edge: said once, when it changes or the link comes up, so it may not be lost. A store
- *     that acts on an old one is told again. Old ones are known by their epoch.
+/* Message types that do not tolerate every fault, and why:
+ * - send, chat_create, chat_edit, profile, state_set, push_set: a user's requests must take effect in order. A delayed
+ *   duplicate is not allowed either, because the client may have acted on a rejection of the first copy. Between edge
+ *   and router even an immediate duplicate is unsafe: each copy is a separate request, and the second may still wait
+ *   after the first has its response.
+ * - attach: each attach may raise the device's generation, and only the last response has the current one
+ *   (router/retry.c). A duplicate at the router restarts the attach for a session that the edge considers attached.
+ *   Lost ones are retried.
+ * - state_news from a store: a loss is detected only when the link goes down (router/state_feed.h).
+ * - focus, watch, activity: sent once per change, and the order matters.
+ * - detach: sent once; if it is lost, the user stays online.
+ * - replica: reports the log length, which is compared with the confirmed length (store/replica/group.h), so no later
+ *   Raft message may overtake it.
+ * - ring from a router to an edge: sent once, when the ring changes or the link comes up, so it must not be lost. A
+ *   store that uses an outdated ring is sent the current one again. Outdated rings are recognized by their epoch.
  *
- * Hellos and pings are the link's own and not here at all. */
+ * Hellos and pings belong to the link layer and are not affected. */
 static const rule rules[] = {
     RULE(STORE, STORE, RAFT, ALL),
     RULE(STORE, STORE, REPLICA, LOST | TWICE),
@@ -149,7 +149,7 @@ static const rule rules[] = {
 void sim_noise_set(sim *s, sim_noise noise)
 {
     s->noise = noise;
-    sim_trace(s, "of %d messages %u are lost, %u come twice, %u late", CHANCES, noise.lost, noise.twice, noise.late);
+    sim_trace(s, "per %d messages: %u lost, %u duplicated, %u delayed", CHANCES, noise.lost, noise.twice, noise.late);
 }
 
 sim_noise_counts sim_noise_counted(const sim *s)
@@ -183,7 +183,7 @@ static void arrive(sim *s, void *arg, uint64_t tag)
     sim_late *late = arg;
     sim_node *n = late->to;
     if (n && n->alive && n->boot == late->boot) {
-        sim_trace(s, "%s: now comes what is late", n->name);
+        sim_trace(s, "%s: delayed message arrives", n->name);
         sim_input *in = sim_node_input(n, IN_FRAME);
         in->peer = late->from;
         in->bytes = late->frame;
@@ -192,7 +192,7 @@ static void arrive(sim *s, void *arg, uint64_t tag)
     free_late(late);
 }
 
-/* Mostly a little, so that it is a question of order; now and then long after everybody gave it up. */
+/* Returns a delay: usually short, to reorder messages, and occasionally long enough to exceed timeouts. */
 static sim_us lateness(sim *s)
 {
     mesh_ms most = s->noise.late_ms > 1 ? s->noise.late_ms : 1;
@@ -230,22 +230,22 @@ unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mes
     unsigned may = bears(s->nodes[from].role, to->role, msg->body_case);
     if (chance < noise->lost) {
         if (may & LOST) {
-            sim_trace(s, "%s: that was lost", to->name);
+            sim_trace(s, "%s: message dropped", to->name);
             s->noise_counts.lost++;
             return 0;
         }
     } else if (chance < noise->lost + noise->twice) {
         if ((may & AGAIN) && sim_random(s, 2)) {
-            sim_trace(s, "%s: that comes once more", to->name);
+            sim_trace(s, "%s: message will be repeated later", to->name);
             s->noise_counts.twice++;
             put_off(to, from, msg, packed);
         } else if (may & TWICE) {
-            sim_trace(s, "%s: that came twice", to->name);
+            sim_trace(s, "%s: message duplicated", to->name);
             s->noise_counts.twice++;
             return 2;
         }
     } else if (may & LATE) {
-        sim_trace(s, "%s: that is late", to->name);
+        sim_trace(s, "%s: message delayed", to->name);
         s->noise_counts.late++;
         put_off(to, from, msg, packed);
         return 0;
@@ -253,7 +253,7 @@ unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mes
     return 1;
 }
 
-/* The events that would bring them stay; they find nobody to bring them to. */
+/* The delivery events stay scheduled, but no longer have a receiver. */
 void sim_noise_down(sim_node *to, mesh_peer from)
 {
     for (sim_late *late = to->s->lates; late; late = late->next) {

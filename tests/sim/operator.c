@@ -1,6 +1,6 @@
-/* tests/sim/operator.c: who changes the members of groups and moves leaders, as `parley cluster` does it: a look at
- * what the stores say of themselves, an order to whoever leads, and the same again every AGAIN_MS until it is so. The
- * commands are messages on links like any others, so they are cut off, lost, doubled and late; the looks are not. */
+/* A simulated operator that changes Raft group membership and transfers leadership as `parley cluster` does. It polls
+ * the status of the stores and sends a command to the leader, every AGAIN_MS until the change is complete. Commands
+ * travel over ordinary links and can be cut off, lost, duplicated or delayed. Status polls cannot. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -14,12 +14,12 @@
 
 typedef enum job_state { IDLE, HAND_OVER, TAKE_OUT, OUT, BRING_IN } job_state;
 
-typedef struct job { /* of a shard */
+typedef struct job { /* at most one per shard */
     job_state state;
-    sim_node *store;  /* NULL when leadership goes to whoever is furthest */
-    sim_node *before; /* who led */
-    mesh_ms until;    /* of this state */
-    uint64_t change;  /* the leader's last entry when the store was first seen out: it counts when that is committed */
+    sim_node *store;  /* NULL to transfer leadership to the most up-to-date replica */
+    sim_node *before; /* the previous leader */
+    mesh_ms until;    /* deadline of the current state */
+    uint64_t change;  /* the leader's last index when the change was first seen; it is final once that is committed */
     mesh_ms stay_out;
     bool wipe;
 } job;
@@ -50,15 +50,15 @@ void sim_operator_fini(sim *s)
 void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
 {
     (void)n;
-    (void)from; /* whether an order came to be is seen with the next look */
+    (void)from; /* the next poll shows whether the command took effect */
     if (msg->body_case != MESH__MSG__BODY_DONE && msg->body_case != MESH__MSG__BODY_FAULT) {
-        sim_complain(n->s, "the operator was told %s", mesh_msg_kind_name(msg));
+        sim_complain(n->s, "the operator received an unexpected %s", mesh_msg_kind_name(msg));
     }
 }
 
-/* ---- looks ---- */
+/* ---- status ---- */
 
-typedef struct roles { /* that a store has in its group, for the leader: its old replica may still be there, too */
+typedef struct roles { /* a store's roles as the leader sees them; its previous replica may still be listed too */
     bool voter, standby, spare;
 } roles;
 
@@ -136,7 +136,7 @@ static void hand_over(sim *s, job *j, sim_node *leader)
     }
 }
 
-/* Is what this leader has in its log committed by now? */
+/* Returns true once the leader has committed what its log held at the first call. */
 static bool is_committed(sim *s, job *j, sim_node *leader)
 {
     mesh_stats *stats = store_core_stats(leader->store);
@@ -166,7 +166,7 @@ static void take_out(sim *s, job *j, sim_node *leader)
     if (!is_committed(s, j, leader)) {
         return;
     }
-    sim_trace(s, "operator: %s is out", j->store->name);
+    sim_trace(s, "operator: %s was removed", j->store->name);
     j->state = OUT;
     j->change = 0;
     j->until = sim_now(s) + j->stay_out;
@@ -187,7 +187,7 @@ static bool from_operator(const sim *s, const sim_node *n)
     return false;
 }
 
-/* An order that somebody may yet obey, however late. */
+/* Returns true if a command is in flight and may still be executed. */
 static bool on_its_way(const sim *s)
 {
     bool some = false;
@@ -208,7 +208,7 @@ static void bring_in(sim *s, job *j, sim_node *leader)
     roles r = leader ? roles_of(leader, j->store->name) : (roles){ 0 };
     if (leader && is_in(r)) {
         if (is_committed(s, j, leader) && !on_its_way(s)) {
-            sim_trace(s, "operator: %s is in", j->store->name);
+            sim_trace(s, "operator: %s was added", j->store->name);
             j->state = IDLE;
         }
         return;
@@ -261,7 +261,7 @@ static bool begin(sim *s, uint32_t shard, job j)
 
 bool sim_transfer_leader(sim *s, uint32_t shard, const char *to)
 {
-    sim_trace(s, "operator: shard %u is to be led by %s", shard, *to ? to : "another one");
+    sim_trace(s, "operator: transferring leadership of shard %u to %s", shard, *to ? to : "any other store");
     return begin(
         s, shard,
         (job){ .state = HAND_OVER, .store = *to ? sim_node_find(s, to) : NULL, .until = sim_now(s) + TRANSFER_MS });
@@ -273,7 +273,7 @@ bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe)
     if (!sim_whole(s, n->shard) || sim_disk_sound(s, store) < s->conf.replicas) {
         return false;
     }
-    sim_trace(s, "operator: %s is to go%s", store, wipe ? " and lose its data" : "");
+    sim_trace(s, "operator: removing %s%s", store, wipe ? " and wiping its disk" : "");
     return begin(
         s, n->shard,
         (job){ .state = TAKE_OUT, .store = n, .until = sim_now(s) + CHANGE_MS, .stay_out = stay_out, .wipe = wipe });

@@ -1,4 +1,4 @@
-/* tests/sim/people.c: what a simulated client asks of other people: blocks, answers, reports, contacts, who may know, a
+/* Simulated client requests about other users: blocking, message requests, reports, contacts, presence visibility and
  * status. */
 #include "tests/sim/impl.h"
 

@@ -1,6 +1,5 @@
-/* tests/sim/permit.c: what others may be told of a user, by the rows of the store that leads the user's shard. Those
- * rows have everything that was acked. The rules are written down here once more, and shorter than in the store, which
- * answers routers by its own (store/apply/user/presence.h). */
+/* A short, independent model of the presence visibility rules in store/apply/user/presence.h. It reads the rows of the
+ * leader of the user's shard, which contain every acknowledged change. */
 #include "tests/sim/impl.h"
 
 #include <inttypes.h>
@@ -11,14 +10,13 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 
-#define LATE_MS 300 /* what left before an ack may arrive so much after it */
-#define OTHERS_LATE_MS                                                                                                 \
-    15000 /* news of a block that another user has set, or of another device, may be lost for so long */
+#define LATE_MS 300          /* an update sent before an ack may arrive this long after it */
+#define OTHERS_LATE_MS 15000 /* maximum delay of a change made by another user or device */
 #define MINUTE_MS 60000
 
 /* ---- rows ---- */
 
-/* NULL: nobody has the user's rows for certain. */
+/* Returns the state machine that owns the user's rows, or NULL if no leader is certain to own them. */
 static store_fsm *rows_of(sim *s, const char *qid)
 {
     const char *leader = sim_leader(s, sim_shard(s, qid));
@@ -26,20 +24,20 @@ static store_fsm *rows_of(sim *s, const char *qid)
     return n && store_fsm_owns_id(n->store->fsm, qid) ? n->store->fsm : NULL;
 }
 
-/* NULL: there is no such row. Borrows from s->event_arena, as what the client was told does. */
+/* Returns the decoded row, or NULL if it does not exist. It is allocated in s->event_arena, like the client's event. */
 static const void *row(sim *s, store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *type)
 {
     mesh_buf value = { 0 };
     ProtobufCMessage *message = NULL;
     if (store_kv_get(fsm->kv, store_key_slice(key), &value) == MESH_OK &&
         mesh_wire_unpack(type, mesh_buf_slice(&value), s->event_arena, &message) != MESH_OK) {
-        sim_complain(s, "a row of somebody's presence does not read back");
+        sim_complain(s, "cannot decode a presence row");
     }
     mesh_buf_fini(&value);
     return message;
 }
 
-/* Of the state feed; name: with the id of a person behind it. */
+/* Returns the item of the user's state feed whose key is `name` followed by `person`. */
 static const Mesh__StateItem *item(sim *s, store_fsm *fsm, const char *user, const char *name, const char *person)
 {
     static const Mesh__StateItem none = MESH__STATE_ITEM__INIT;
@@ -126,9 +124,9 @@ uint64_t sim_invisible_since(sim *s, const char *user)
     return status && !over && status->show == MESH__STATUS_SHOW__STATUS_INVISIBLE ? status->since_ms : 0;
 }
 
-/* ---- what a client was told ---- */
+/* ---- presence events received by a client ---- */
 
-/* Can this request take something away from those who look at the user? */
+/* Returns true if this request can reduce what watchers may see of the user. */
 static bool may_hide(const Client__Request *request)
 {
     switch (request->body_case) {
@@ -142,7 +140,7 @@ static bool may_hide(const Client__Request *request)
     }
 }
 
-/* Was such a request of the user answered only just now, or not yet? Then what is told may be from before. */
+/* Returns true if such a request by the user is pending or has just completed, so that an event may predate it. */
 static bool just_changed(sim *s, const char *user, mesh_ms late)
 {
     for (const sim_op *op = s->ops; op; op = op->next_all) {
@@ -155,7 +153,7 @@ static bool just_changed(sim *s, const char *user, mesh_ms late)
     return false;
 }
 
-/* Has the way to the client held something up? */
+/* Returns true if delivery to the client may have been delayed. */
 static bool was_held_up(const sim_client *c)
 {
     const sim_node *edge = c->socket ? c->socket->edge : NULL;
@@ -173,12 +171,13 @@ void sim_check_told(sim_client *c, const char *user, bool online, uint64_t last_
     }
     uint64_t hidden = strcmp(user, c->user) != 0 ? sim_invisible_since(s, user) : 0;
     if (online && (!(may & SIM_MAY_ONLINE) || hidden)) {
-        sim_complain(s, "%s is told that %s is there%s", c->name, user, hidden ? ", who is invisible" : "");
+        sim_complain(s, "%s was shown that %s is online%s", c->name, user,
+                     hidden ? ", although that user is invisible" : "");
     }
     if (last_seen_ms && (!(may & SIM_MAY_LAST_SEEN) || sim_hides_last_seen(s, c->user))) {
-        sim_complain(s, "%s is told when %s was last seen", c->name, user);
+        sim_complain(s, "%s was shown the hidden last-seen time of %s", c->name, user);
     }
     if (last_seen_ms % MINUTE_MS || (hidden && last_seen_ms > hidden && !s->went_back)) {
-        sim_complain(s, "%s is told that %s was last seen at %" PRIu64, c->name, user, last_seen_ms);
+        sim_complain(s, "%s was shown an invalid last-seen time of %s: %" PRIu64, c->name, user, last_seen_ms);
     }
 }

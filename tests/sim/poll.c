@@ -1,9 +1,8 @@
-/* tests/sim/poll.c: clients without a WebSocket. To sim_client.c it is a socket like any other; here it is made of
- * polls, one after the other, as a client library would do it. Now and then an answer is lost on its way, and the
- * client only learns that there is none.
+/* Long polling for simulated clients. To sim_client.c this is an ordinary socket; here it is a sequence of poll
+ * requests, as in a client library. Some responses are lost, and the client then sees only that the request failed.
  *
- * sim_poll_say -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer -> the next poll
- */
+ * sim_poll_say -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer -> the next
+ * poll */
 #include "tests/sim/impl.h"
 
 #include "edge/codec/codec.h"
@@ -15,15 +14,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALLERS_EACH (UINT64_C(1) << 32) /* requests of one socket */
+#define CALLERS_EACH (UINT64_C(1) << 32) /* caller IDs reserved for each socket */
 #define LOST_ONE_IN 20
 
 struct sim_polls {
-    uint64_t caller; /* of its latest request; callers / CALLERS_EACH is the socket's number */
-    mesh_buf hello;  /* the client's, packed */
+    uint64_t caller; /* ID of the latest request; caller / CALLERS_EACH is the socket's number */
+    mesh_buf hello;  /* the client's hello, serialized */
     mesh_buf said;   /* frames for the next poll */
     bool planned;
-    char session[17]; /* of the last answer, and its number */
+    char session[17]; /* session and number of the last response */
     uint64_t answer;
 };
 
@@ -177,7 +176,7 @@ void sim_poll_flush(sim_node *edge, mesh_time now)
 
 /* ---- back at the client ---- */
 
-/* Where the last frame, `polled`, begins; *polled_p: what it says, borrowed from arena. */
+/* Returns the offset of the final `polled` frame. *polled_p is that frame, allocated in `arena`. */
 static size_t find_end(const sim_socket *k, mesh_slice bytes, mesh_arena *arena, Client__Polled **polled_p)
 {
     edge_codec_reader r;
@@ -206,7 +205,7 @@ static void take(sim_socket *k, mesh_slice bytes)
     Client__Polled *polled = NULL;
     size_t end = find_end(k, bytes, arena, &polled);
     if (p->answer && strcmp(polled->session, p->session) != 0) {
-        cut(k, EDGE_CLOSE_DRAINING); /* the session that this connection was is gone */
+        cut(k, EDGE_CLOSE_DRAINING); /* the edge no longer has this connection's session */
     } else if (polled->answer > p->answer) {
         p->answer = polled->answer;
         snprintf(p->session, sizeof p->session, "%s", polled->session);

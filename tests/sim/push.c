@@ -1,5 +1,5 @@
-/* tests/sim/push.c: a simple push node: it rings, remembers whom, and answers with a verdict that the test has chosen.
- * It may die between the two. */
+/* A simulated push node. It records each push notification and then responds with the result that the test has chosen.
+ * It may crash between these two steps. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -100,7 +100,7 @@ static void die(sim *s, void *arg, uint64_t boot)
 {
     sim_node *n = arg;
     if (n->alive && n->boot == boot) {
-        sim_trace(s, "%s: dies of a job", n->name);
+        sim_trace(s, "%s: crashes on a poison job", n->name);
         sim_node_die(n);
         sim_node_boot(n);
     }

@@ -1,6 +1,6 @@
-/* tests/sim/request.c: the requests of a simulated client, and the ledger of them that check.c judges by. A request
- * that is kept is put again with the same client_msg_id, after an error that allows it and after every reconnect, until
- * it has a final answer; one that is not kept is lost with its connection. */
+/* Requests of a simulated client, and the request ledger that check.c verifies. A request with `keep` is retried with
+ * the same client_msg_id after each retryable error and each reconnect, until it has a final response. Other requests
+ * are lost with their connection. */
 #include "tests/sim/impl.h"
 
 #include "edge/codec/codec.h"
@@ -116,7 +116,7 @@ static void check_sent(const sim_op *op, const Client__Sent *sent)
 {
     sim *s = op->by->s;
     if (sent->state != CLIENT__SENT_STATE__SENT_STATE_SENT || !sent->seq || !sent->message_id) {
-        sim_complain(s, "%s got an ack without seq or id", op->by->name);
+        sim_complain(s, "%s got an ack without a seq or message ID", op->by->name);
     }
     const Client__Request *r = op->request;
     const char *id = r->body_case == CLIENT__REQUEST__BODY_SEND          ? r->send->client_msg_id
@@ -139,7 +139,7 @@ void sim_op_answer(sim_client *c, const Client__Event *e)
     }
     if (!op || !e->id) {
         if (e->body_case != CLIENT__EVENT__BODY_ERROR) {
-            sim_complain(c->s, "%s got an answer to nothing: %" PRIu64, c->name, e->id);
+            sim_complain(c->s, "%s got a response to an unknown request: %" PRIu64, c->name, e->id);
         }
         return;
     }
@@ -151,7 +151,7 @@ void sim_op_answer(sim_client *c, const Client__Event *e)
     mesh_buf_fini(&bytes);
     op->answer = (Client__Event *)copy;
     op->answered = sim_now(c->s);
-    op->undone = c->connected <= c->s->restored; /* the last words of a cluster that is gone */
+    op->undone = c->connected <= c->s->restored; /* the response came from the cluster before the restore */
     if (e->body_case == CLIENT__EVENT__BODY_ERROR) {
         on_fault(op, e->error);
         return;
@@ -173,7 +173,7 @@ const char *sim_chat(const sim_op *op)
     return sent ? sent->chat : "";
 }
 
-/* ---- one function per kind ---- */
+/* ---- one function per request type ---- */
 
 static char *new_id(sim_client *c, char out[32])
 {
@@ -205,7 +205,7 @@ sim_op *sim_post(sim_client *c, const char *chat, const char *body)
     return text(c, chat, "", body);
 }
 
-/* Space separated words into list, in buf (both of the caller). */
+/* Splits space-separated words into `list`, whose items point into `buf`. Returns their number. */
 static size_t split(const char *words, char *buf, size_t size, char *list[MEMBERS_MAX])
 {
     size_t n = 0;

@@ -1,5 +1,4 @@
-/* tests/sim/request_edit.c: the requests of a simulated client that change messages and roles; request.c has the
- * others, and what becomes of them. */
+/* Simulated client requests that change messages and roles. request.c has the other requests and the retry logic. */
 #include "tests/sim/impl.h"
 
 #include <inttypes.h>

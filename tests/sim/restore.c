@@ -1,5 +1,5 @@
-/* tests/sim/restore.c: `parley backup` and `parley restore` on fake disks. The shards are copied when all is quiet:
- * how copies of different moments are made to fit is tested with store/recovery/restore_repair.c. */
+/* Simulates `parley backup` and `parley restore`. Shards are copied while the cluster is idle; the tests of
+ * store/recovery/restore_repair.c cover shards copied at different times. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -43,12 +43,12 @@ static store_kv *open_disk(sim *s, const char *path)
     store_kv *kv = NULL;
     char why[256] = "";
     if (store_kv_open(path, &options, &kv, why, sizeof why)) {
-        sim_complain(s, "a new disk does not open: %s", why);
+        sim_complain(s, "cannot open a new disk: %s", why);
     }
     return kv;
 }
 
-/* Add the rows that a replica gives away to the batch. Errors: MESH_CORRUPT one does not read back. */
+/* Adds the rows that a snapshot would contain to the batch. Returns MESH_CORRUPT if a row is unreadable. */
 static mesh_err take_rows(store_kv *kv, store_kv_batch *batch)
 {
     store_kv_view *view = store_kv_view_new(kv);
@@ -75,7 +75,7 @@ static mesh_err take_rows(store_kv *kv, store_kv_batch *batch)
 static void write_out(sim *s, store_kv *kv, store_kv_batch **batch_p)
 {
     if (store_kv_wait(kv, store_kv_write(kv, *batch_p, true))) {
-        sim_complain(s, "a new disk cannot be written");
+        sim_complain(s, "cannot write to a new disk");
     }
     store_kv_batch_destroy(batch_p);
     store_kv_close(&kv);
@@ -108,7 +108,7 @@ static void close_backup(restore *r)
     free(r->shards);
 }
 
-/* As the command does when it has all copies. */
+/* Checks that the shard copies are consistent, as `parley backup` does at the end. */
 static bool fits(sim *s)
 {
     store_restore_counts counts = { 0 };
@@ -117,7 +117,7 @@ static bool fits(sim *s)
     restore r = open_backup(s, &counts, why, sizeof why);
     mesh_err err = restore_rows_check(&r, &epoch);
     if (err && err != MESH_CONFLICT) {
-        sim_complain(s, "a backup is no good: %s, %s", mesh_err_name(err), why);
+        sim_complain(s, "invalid backup: %s, %s", mesh_err_name(err), why);
     }
     close_backup(&r);
     return err == MESH_OK;
@@ -155,7 +155,7 @@ bool sim_backup_make(sim *s)
 
 /* ---- restore ---- */
 
-/* New disks for all stores; the first one of each shard has the backup. */
+/* Gives every store a new disk and writes the backup to the first store of each shard. */
 static void fill_disks(sim *s, const restore *r)
 {
     for (size_t i = 0; i < s->n_nodes; i++) {
@@ -206,7 +206,7 @@ bool sim_restore(sim *s)
             return false;
         }
     }
-    sim_trace(s, "all of it is restored from the backup");
+    sim_trace(s, "restoring the cluster from the backup");
     for (size_t i = 0; i < s->n_nodes; i++) {
         sim_node_die(&s->nodes[i]);
     }

@@ -1,5 +1,5 @@
-/* tests/sim/sched.c: fake time. Events leave a heap by time; what is due at the same moment goes in an order drawn from
- * the seed, so that no test leans on an order that nobody promised. */
+/* The discrete-event scheduler and simulated clock. Events run in time order. Simultaneous events run in a random order
+ * derived from the seed, so that no test can depend on an order that is not guaranteed. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -97,7 +97,7 @@ sim_us sim_between(sim *s, sim_us low, sim_us high)
     return low + (sim_us)mesh_rand_below(&s->rand, (uint64_t)(high - low) + 1);
 }
 
-/* Mostly quick, now and then slow: what reorders things in practice is the odd one out. */
+/* Returns a latency that is usually short and occasionally long, because outliers cause reordering in practice. */
 sim_us sim_latency(sim *s)
 {
     sim_us us = sim_random(s, 16) == 0 ? sim_between(s, 1000, 8000) : sim_between(s, 50, 900);
@@ -180,7 +180,7 @@ const char *sim_complaints(const sim *s)
     if (!s->complaints.size) {
         return "";
     }
-    mesh_buf *b = (mesh_buf *)&s->complaints; /* only the NUL behind the text */
+    mesh_buf *b = (mesh_buf *)&s->complaints; /* only appends the terminating NUL */
     *mesh_buf_grow(b, 1) = 0;
     b->size--;
     return (const char *)b->data;

@@ -1,25 +1,26 @@
-/* tests/sim/sim.h: a whole mesh in one thread on a fake clock, network and disk, from a seed.
+/* Deterministic simulation of a whole cluster in one thread, with a simulated clock, network and disk.
  *
- * The cores are the shipped ones (edge, router, store with its consensus); only the shells are replaced. Time moves
- * from event to event, so a minute costs milliseconds; every random choice (latency, fsync time, order of what happens
- * at the same moment, what a crash loses) comes from one seed, so a run repeats. Frames between nodes are real bytes.
+ * The edge, router and store cores (including Raft) are the production code; only their I/O is replaced. Time jumps
+ * from event to event, so a simulated minute takes milliseconds. One seed determines every random choice (latency,
+ * fsync time, the order of simultaneous events, what a crash loses), so runs are reproducible. Frames between nodes use
+ * the real wire format.
  *
- * The network keeps what mesh/link/link.h promises and nothing more: per directed pair first in, first out; a cut holds
- * frames back and they go on when it heals in time; silence for LINK_DEAD_MS is `down`, and what was queued then is
- * lost. On top of that single messages may be lost, doubled and late (sim_noise_set), of the kinds that can bear it.
+ * The network gives only the guarantees of mesh/link/link.h. Each direction is FIFO. A cut holds frames back, and they
+ * arrive if it heals in time. After LINK_DEAD_MS of silence a link is down and its queued frames are lost. In addition,
+ * sim_noise_set drops, duplicates and delays messages of the types that tolerate it.
  *
- * Two judges watch all the time: what each replica applied (push_policy.c) and who leads (push_policy.c). What breaks a
- * promise there is complained of at once.
+ * invariants.c continuously checks leadership and the entries that each replica applies, and reports violations
+ * immediately.
  *
  *   sim *s = sim_new((sim_conf){.edges = 2, .routers = 1, .seed = 7});
  *   sim_client *ann = sim_client_new(s, "ann", "phone");
  *   sim_hello(ann, "edge1");
  *   sim_op *hi = sim_send(ann, "bob", "hi");
- *   SIM_UNTIL(s, 1000, hi->state == OP_DONE);
+ *   SIM_WAIT(s, 1000, hi->state == OP_DONE);
  *   sim_destroy(&s);
  *
- * Clients (sim_client.c) are simple and suspicious: they keep all that they were told, and whatever breaks a promise is
- * written down at once (sim_complain). The ledger of their requests is what check.c judges the stores by. */
+ * Clients (sim_client.c) keep every event that they receive and report protocol violations with sim_complain. check.c
+ * verifies the stores against the ledger of all client requests. */
 #ifndef TESTS_SIM_SIM_H
 #define TESTS_SIM_SIM_H
 
@@ -37,41 +38,41 @@ typedef struct sim sim;
 typedef struct sim_client sim_client;
 
 typedef struct sim_conf {
-    unsigned edges, routers;   /* edge1.., router1.. */
-    unsigned shards, replicas; /* 0 = 1; store1.., shard-major: of 2 shards with 3 replicas store4 to 6 are shard 1 */
-    unsigned log_trail_kib;    /* 0 = the default */
+    unsigned edges, routers;           /* edge1.., router1.. */
+    unsigned shards, replicas;         /* 0 means 1; named store1.. by shard: with 2 x 3, shard 1 is store4 to store6 */
+    unsigned log_trail_kib;            /* 0 = the default */
     unsigned copy_mib_s, log_hold_mib; /* 0 = the default */
     unsigned keep_days;                /* store.keep_days */
     unsigned forget_s;                 /* 0 = the default */
-    unsigned new_chats, invitations;   /* of a user in a day; 0: any number */
+    unsigned new_chats, invitations;   /* daily quotas per user; 0 means unlimited */
     uint64_t seed;
-    bool trace;      /* keep the readable trace (it costs; the hash is always there) */
-    bool echo;       /* and print it as it comes */
-    bool warm_later; /* do not wait for the ring in sim_new */
-    bool no_readers; /* no device of the checker's that keeps inboxes from being trimmed: sim_check cannot be used */
-    unsigned pushes; /* push1..: simple push nodes, see sim_rings */
-    bool hook;       /* the app's backend has one, which push nodes call; see sim_hook_find */
-    unsigned undelivered_s; /* the same hook is told of who has not got a message for so long; 0: it is not */
-    bool before;            /* another one is asked before each message; see sim_before_silent */
-    bool known;             /* cluster.users */
-    bool has_operator;      /* a node "operator1" with links to the stores: sim_remove_store, sim_transfer_leader */
+    bool trace;             /* record a readable trace (slow); the hash is always computed */
+    bool echo;              /* also print the trace as it is recorded */
+    bool warm_later;        /* sim_new returns without waiting for the ring */
+    bool no_readers;        /* omit the checker's devices, which prevent inbox trimming; rules out sim_check */
+    unsigned pushes;        /* simulated push nodes push1..; see sim_rings */
+    bool hook;              /* configure an event webhook, called by the push nodes; see sim_hook_find */
+    unsigned undelivered_s; /* the webhook also reports messages undelivered for this long; 0 disables that */
+    bool before;            /* configure a moderation webhook; see sim_before_silent */
+    bool known;             /* set cluster.users to "known" */
+    bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
 } sim_conf;
 
-/* ---- the mesh ---- */
-sim *sim_new(sim_conf conf); /* all nodes started; returns when every edge has a ring with every router */
+/* ---- the cluster ---- */
+sim *sim_new(sim_conf conf); /* starts all nodes; returns when every edge's ring contains every router */
 void sim_destroy(sim **s_p);
 mesh_ms sim_now(const sim *s); /* monotonic ms; starts at SIM_EPOCH_MS */
 uint64_t sim_random(sim *s, uint64_t below);
 void sim_run(sim *s, mesh_ms ms);
-bool sim_step(sim *s, mesh_ms until); /* one event, if it is due by then; false: none, and the clock stands at until */
-uint64_t sim_hash(const sim *s);      /* of everything that happened: two runs of one seed have the same */
+bool sim_step(sim *s, mesh_ms until); /* runs one event due by `until`, or advances the clock and returns false */
+uint64_t sim_hash(const sim *s);      /* hash of all events; equal for two runs of the same seed */
 const char *sim_trace_text(sim *s);   /* borrowed until the next event */
 void sim_trace(sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* A promise was broken. Kept, up to a limit; sim_complaints is empty when all is well. */
+/* Records a violated guarantee, up to a size limit. sim_complaints returns all of them, or "" if there are none. */
 void sim_complain(sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 const char *sim_complaints(const sim *s);
 
-/* Run until cond holds, for at most ms. Evaluates to whether it came to hold. */
+/* Runs until `cond` is true, for at most `ms`. Evaluates to the final value of `cond`. */
 #define SIM_WAIT(s, ms, cond)                                                                                          \
     __extension__({                                                                                                    \
         mesh_ms sim_until_ = sim_now(s) + (ms);                                                                        \
@@ -80,28 +81,28 @@ const char *sim_complaints(const sim *s);
         (cond);                                                                                                        \
     })
 
-/* ---- faults; nodes by name ---- */
-void sim_kill(sim *s, const char *node);  /* kill -9: a store also loses a random part of what was not synced */
-void sim_start(sim *s, const char *node); /* again, with a new boot, on the same disk */
+/* ---- fault injection; nodes are identified by name ---- */
+void sim_kill(sim *s, const char *node);  /* like kill -9; a store also loses a random part of its unsynced writes */
+void sim_start(sim *s, const char *node); /* restarts the node with a new boot ID and the same disk */
 bool sim_alive(sim *s, const char *node);
-void sim_pause(sim *s, const char *node, mesh_ms ms); /* the process gets no turn for so long */
-void sim_busy(sim *s, const char *node, mesh_ms ms);  /* each message costs so much time there; 0 = none */
-void sim_cut(sim *s, const char *a, const char *b);   /* both ways */
+void sim_pause(sim *s, const char *node, mesh_ms ms); /* the node gets no turn for `ms` */
+void sim_busy(sim *s, const char *node, mesh_ms ms);  /* each message takes `ms` to process; 0 turns this off */
+void sim_cut(sim *s, const char *a, const char *b);   /* both directions */
 void sim_cut_one(sim *s, const char *from, const char *to);
 void sim_heal(sim *s, const char *a, const char *b);
 void sim_heal_all(sim *s);
 bool sim_linked(sim *s, const char *a, const char *b); /* up on both sides */
-/* Messages of this kind (Mesh__Msg body case) that `from` (NULL: anybody) sends to node vanish, n of them: what a link
- * never does, to make what only a fault elsewhere could cause. sim_lose_none ends it. */
+/* Drops the next n messages of this kind (a Mesh__Msg body case) from `from` (NULL for any sender) to `node`. A real
+ * link never does this; it produces states that only other faults could cause. sim_lose_none cancels it. */
 void sim_lose(sim *s, const char *node, const char *from, int kind, unsigned n);
 void sim_lose_none(sim *s);
-/* The wall clock of every node and client jumps by so much, forward or back; time itself goes on. */
+/* Moves the wall clock of all nodes and clients forward or back. Monotonic time is not affected. */
 void sim_clock_jump(sim *s, mesh_ms by);
-void sim_net_slow(sim *s, unsigned times); /* latencies are so many times longer; 1 = normal */
-/* Between these two frames take so many times longer, both ways. 1 = normal. */
+void sim_net_slow(sim *s, unsigned times); /* multiplies all latencies; 1 is normal */
+/* Multiplies the latency between two nodes in both directions; 1 is normal. */
 void sim_link_slow(sim *s, const char *a, const char *b, unsigned times);
-/* Of 10,000 messages so many are lost, come twice, or late by up to late_ms, so that others overtake them: where the
- * kind of message can bear that (noise.c says which, and why not the others). All zero: none. */
+/* How many of every 10,000 messages are lost, duplicated, or delayed by up to late_ms (and thereby reordered). Applies
+ * only to the message types that tolerate it; see noise.c. All zero turns it off. */
 typedef struct sim_noise {
     unsigned lost, twice, late;
     mesh_ms late_ms;
@@ -111,92 +112,97 @@ typedef struct sim_noise_counts {
 } sim_noise_counts;
 void sim_noise_set(sim *s, sim_noise noise);
 sim_noise_counts sim_noise_counted(const sim *s); /* since sim_new */
-/* Disks: of one store, or of all when store is NULL. */
-void sim_disk_slow_at(sim *s, const char *store, unsigned times); /* each sync takes so many times longer; 1 = normal */
-void sim_disk_fill_at(sim *s, const char *store); /* the next write fails with MESH_NO_SPACE, and opening too ... */
-void sim_disk_free_at(sim *s, const char *store); /* ... until there is space again; also mends a broken disk */
+/* Disk faults. They apply to one store, or to all stores if `store` is NULL. */
+void sim_disk_slow_at(sim *s, const char *store, unsigned times); /* multiplies the sync time; 1 is normal */
+void sim_disk_fill_at(sim *s, const char *store);                 /* writes and opens fail with MESH_NO_SPACE */
+void sim_disk_free_at(sim *s, const char *store);                 /* ends sim_disk_fill_at and sim_disk_break_at */
 void sim_disk_break_at(sim *s,
-                       const char *store); /* the next write fails with MESH_IO: the process ends; a start mends */
-void sim_disk_wipe_at(sim *s, const char *store); /* of a dead store: it has a new one */
-/* A bit of some row flips, see sim_disk_flip. False: there is no row. */
+                       /* the next write fails with MESH_IO and the node exits; a restart repairs the disk */
+                       const char *store);
+void sim_disk_wipe_at(sim *s, const char *store); /* gives a stopped store an empty disk */
+/* Corrupts a random row; see sim_disk_flip. Returns false if no row was corrupted. */
 bool sim_disk_flip_at(sim *s, const char *store, bool at_open);
-void sim_disk_keep_at(sim *s, const char *store);  /* remember the disk as it is now ... */
-bool sim_disk_stale_at(sim *s, const char *store); /* ... a dead store has it again. False: nothing was kept */
-/* It dies and starts again on the disk that was kept. When all the others run and know that it has had more since, it
- * must be found and put aside; otherwise nothing happens (false), unless they have all there is. */
+void sim_disk_keep_at(sim *s, const char *store);  /* saves an image of the disk */
+bool sim_disk_stale_at(sim *s, const char *store); /* restores that image on a stopped store; false if there is none */
+/* Restarts the store on its saved disk image. If all other replicas are running and know that the store's log was
+ * longer, the stale disk must be detected and quarantined. Otherwise it returns false without restarting, unless all
+ * replicas are in sync. */
 bool sim_disk_old_at(sim *s, const char *store);
-/* Replicas of this store's shard whose data is whole, as far as anybody can know: neither flipped nor in quarantine and
- * not yet a voter again. */
+/* Returns how many replicas of this store's shard have intact data: not corrupt, not stale, and not still recovering
+ * from a quarantine. */
 unsigned sim_disk_sound(sim *s, const char *store);
-bool sim_replicas_even(sim *s, const char *store);           /* all of its shard run, and have the same log and rows */
-unsigned sim_disk_quarantines_at(sim *s, const char *store); /* how often */
-unsigned sim_switches_at(sim *s, const char *store);         /* to a copy of another replica's rows: how often */
+bool sim_replicas_even(sim *s, const char *store);           /* all replicas of its shard are running and in sync */
+unsigned sim_disk_quarantines_at(sim *s, const char *store); /* number of quarantines */
+unsigned sim_switches_at(sim *s, const char *store);         /* number of snapshots installed */
 void sim_disk_hold_at(sim *s, const char *store, bool hold); /* nothing becomes durable while held */
-void sim_space_at(sim *s, const char *store, bool enough);   /* the watermark, as the shell judges it */
-void sim_disk_slow(sim *s, unsigned times);                  /* the same for all stores */
+void sim_space_at(sim *s, const char *store, bool enough);   /* sets the result of the free space check */
+void sim_disk_slow(sim *s, unsigned times);                  /* these apply to all stores */
 void sim_disk_fill(sim *s);
 void sim_disk_free(sim *s);
 void sim_disk_hold(sim *s, bool hold);
 void sim_space(sim *s, bool enough);
-void sim_drain(sim *s, const char *node); /* SIGTERM of an edge or a router: goes when it is quiet */
+void sim_drain(sim *s, const char *node); /* like SIGTERM for an edge or router, which exits once idle */
 
-edge_core *sim_edge(sim *s, const char *node); /* NULL when dead */
+edge_core *sim_edge(sim *s, const char *node); /* NULL if the node is down */
 router_core *sim_router(sim *s, const char *node);
-store_core *sim_store(sim *s);                      /* store1's */
-store_core *sim_store_at(sim *s, const char *node); /* NULL when dead or its disk is full */
-unsigned sim_stores(const sim *s);                  /* store1 .. storeN */
-const char *sim_leader(sim *s, uint32_t shard);     /* the store that leads it and serves, or NULL */
-uint64_t sim_epoch(sim *s, const char *edge);       /* of the ring this edge acts on; 0 when dead */
+store_core *sim_store(sim *s);                      /* the core of store1 */
+store_core *sim_store_at(sim *s, const char *node); /* NULL if the node is down or its disk is full */
+unsigned sim_stores(const sim *s);                  /* number of stores */
+const char *sim_leader(sim *s, uint32_t shard);     /* the shard's serving leader, or NULL */
+uint64_t sim_epoch(sim *s, const char *edge);       /* epoch of the edge's ring; 0 if it is down */
 bool sim_ring_has(sim *s, const char *edge, const char *router);
-uint32_t sim_shard(sim *s, const char *qid); /* that stores this id, by the same ring */
+uint32_t sim_shard(sim *s, const char *qid); /* the shard that stores this ID, by the newest ring */
 unsigned sim_slot(sim *s, const char *qid);
-/* As an operator would: tell the leader of the shard that has the slot to give it to another one. False: nobody leads
- * there. Whether it is done, sim_moving and the ring say. */
+/* Asks the leader of the slot's current shard to move the slot to `shard`, as an operator would. Returns false if there
+ * is no leader. sim_moving and the ring show when the move is complete. */
 bool sim_move_slot(sim *s, unsigned slot, uint32_t shard);
-/* As `parley user erase` does. False: nobody leads the user's shard. sim_erased: it is done. */
+/* Starts erasing a user, as `parley user erase` does. Returns false if the user's shard has no leader. sim_erased
+ * returns true once the erasure is complete. */
 bool sim_erase(sim *s, const char *qid);
 bool sim_erased(sim *s, const char *qid);
-/* So many days pass at once, and tokens end after four. From now on nobody complains that a device begins anew. */
+/* Advances the wall clock by `days`. Client tokens expire after four days. From now on a resync is not a violation. */
 void sim_age(sim *s, unsigned days);
-void sim_check_aged(sim *s);                        /* after sim_age and sim_settle, in the place of sim_check */
-void sim_say_farewell(sim *s, const char *user);    /* their devices are gone for good */
-void sim_check_logs(sim *s, mesh_ms ms);            /* so much later no log goes back to a text that is deleted now */
-void sim_check_forgotten(sim *s, const char *user); /* sim_erased: nothing that they wrote is left */
-size_t sim_rows_with(sim *s, const char *text);     /* of all stores that run, without their logs */
-/* As `parley cluster` does, by messages of the operator's: an order to whoever leads, again every 200 ms until it is
- * so. One at a time for a shard. False: another one is under way there, or a disk of the shard is not sound, or not all
- * of its stores vote: then a store less could be one too many. */
-bool sim_transfer_leader(sim *s, uint32_t shard, const char *to); /* "": whoever is furthest; given up after 5 s */
-/* Out of its group, for so long, then in again; when that cannot be done in 10 s it is in again at once. wipe: its
- * disk is another one when it comes back. */
+void sim_check_aged(sim *s);                        /* replaces sim_check after sim_age and sim_settle */
+void sim_say_farewell(sim *s, const char *user);    /* permanently disconnects the user's devices */
+void sim_check_logs(sim *s, mesh_ms ms);            /* checks that texts deleted so far leave all logs within `ms` */
+void sim_check_forgotten(sim *s, const char *user); /* after sim_erased: checks that the user's texts are gone */
+size_t sim_rows_with(sim *s, const char *text);     /* counts matching rows on running stores, excluding logs */
+/* Membership operations, as in `parley cluster`: the operator sends a command to the leader every 200 ms until it has
+ * taken effect. They return false if another operation is in progress on the shard. sim_remove_store also returns false
+ * if a disk of the shard is damaged or not all stores are voters, because the removal could then lose the quorum. */
+/* "" picks the most up-to-date replica; times out after 5 s */
+bool sim_transfer_leader(sim *s, uint32_t shard, const char *to);
+/* Removes a store from its Raft group for `stay_out` and then adds it back. If the removal takes more than 10 s, the
+ * store is added back immediately. With `wipe`, it returns with an empty disk. */
 bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe);
-bool sim_operated(sim *s, uint32_t shard); /* such an order is under way */
-bool sim_whole(sim *s, uint32_t shard);    /* it has a leader for which each of its stores votes, and nobody else */
-bool sim_moving(sim *s); /* a slot is on its way, as far as leaders know, or a shard has no leader that could */
-const char *sim_owner(sim *s, const char *qid); /* router that owns this id by the newest ring of any edge, or NULL */
+bool sim_operated(sim *s, uint32_t shard); /* a membership operation is in progress */
+/* the shard has a leader, and its members are exactly its stores, all voters */
+bool sim_whole(sim *s, uint32_t shard);
+bool sim_moving(sim *s);                        /* a slot move is in progress, or a shard has no leader */
+const char *sim_owner(sim *s, const char *qid); /* the router that owns this ID in the newest ring, or NULL */
 
 /* ---- clients ---- */
 typedef enum sim_op_state {
-    OP_WAITING, /* not answered yet */
-    OP_DONE,    /* answered with what it asked for */
-    OP_REFUSED, /* a final error: code */
-    OP_LOST     /* the connection went, or an error that leaves the outcome open, and it is not tried again */
+    OP_WAITING, /* no response yet */
+    OP_DONE,    /* succeeded */
+    OP_REFUSED, /* failed with the final error in `code` */
+    OP_LOST     /* outcome unknown after a disconnect or retryable error; not retried */
 } sim_op_state;
 
-/* A request, and what became of it. Lives as long as the simulation. */
+/* A request and its outcome. Valid until the simulation is destroyed. */
 typedef struct sim_op {
     sim_client *by;
-    Client__Request *request; /* as first given; borrowed */
-    uint64_t id;              /* of the last try */
+    Client__Request *request; /* the original request; borrowed */
+    uint64_t id;              /* request ID of the last attempt */
     unsigned tries;
-    bool keep;   /* try again until there is a final answer */
-    bool undone; /* a restore may have taken back what it did */
+    bool keep;   /* retry until there is a final response */
+    bool undone; /* a restore may have rolled back its effect */
     sim_op_state state;
     uint32_t code; /* last error */
     mesh_ms asked, answered;
-    Client__Event *answer;   /* the last answer, NULL before; borrowed */
-    struct sim_op *next;     /* of this client, in order */
-    struct sim_op *next_all; /* of all clients, in order */
+    Client__Event *answer;   /* the last response, or NULL; borrowed */
+    struct sim_op *next;     /* this client's next request */
+    struct sim_op *next_all; /* the next request of any client */
 } sim_op;
 
 typedef struct sim_got { /* one inbox entry as received */
@@ -208,43 +214,43 @@ typedef struct sim_got { /* one inbox entry as received */
 
 typedef enum sim_client_state { SIM_OFFLINE, SIM_CONNECTING, SIM_HELLO, SIM_WELCOME, SIM_LIVE } sim_client_state;
 
-struct sim_client { /* for tests to look at; changed through the functions below, except the settings */
+struct sim_client { /* tests may read all fields, but write only the settings */
     sim *s;
     char user[72], device[72];
     edge_codec_kind codec; /* setting */
     sim_client_state state;
     char edge[MESH_NODE_NAME_MAX + 1]; /* connected to, or last connected to */
     /* settings */
-    bool sticky;                     /* reconnect to the same edge only; otherwise to any that lives */
+    bool sticky;                     /* reconnect only to the same edge, instead of any running edge */
     bool stay_away;                  /* do not reconnect */
     bool mute;                       /* does not ack */
-    bool uncounted;                  /* its hellos have no number */
-    mesh_ms ack_ms;                  /* acks after up to so long; 0 = at once */
-    bool polls;                      /* it has no WebSocket: POST /v1/poll */
-    bool plain;                      /* an old client: it names no feature */
-    bool resync_fine;                /* a resync in answer to a cursor is no broken promise */
+    bool uncounted;                  /* hellos carry no attempt number */
+    mesh_ms ack_ms;                  /* maximum delay before an ack; 0 acks immediately */
+    bool polls;                      /* uses long polling (POST /v1/poll) instead of a WebSocket */
+    bool plain;                      /* a legacy client that requests no features */
+    bool resync_fine;                /* a resync despite a cursor is not a violation */
     Client__Activity activity;       /* changed by sim_activity */
-    Client__Activity hello_activity; /* what the last hello has said of it */
-    /* what it knows */
+    Client__Activity hello_activity; /* the activity sent in the last hello */
+    /* client state */
     bool has_cursor;
-    uint64_t era, cursor; /* received and kept up to here */
+    uint64_t era, cursor; /* inbox position received so far */
     uint64_t acked;
-    bool active;                /* it has told this edge that somebody looks at it */
-    uint64_t looked;            /* what it had at most when that ended */
-    uint64_t state_seq;         /* received and kept up to here */
-    struct sim_state *state_of; /* its map of the user's state, see state.c */
-    uint64_t first;             /* inbox_seq of its last resync: nothing before is owed to this device */
-    mesh_ms synced;             /* when that was */
-    mesh_ms connected;          /* since then, or until now */
-    struct sim_screen *screen;  /* the people that it shows, see watch.c */
-    unsigned sights;            /* how often it was told that somebody is not offline */
+    bool active;                /* has reported to the current edge that the user is active */
+    uint64_t looked;            /* highest cursor reached while active */
+    uint64_t state_seq;         /* state feed position received so far */
+    struct sim_state *state_of; /* local copy of the user's state; see state.c */
+    uint64_t first;             /* inbox_seq of the last resync; earlier entries need not arrive */
+    mesh_ms synced;             /* time of the last resync */
+    mesh_ms connected;          /* start time of the current or last connection */
+    struct sim_screen *screen;  /* presence of the watched users; see watch.c */
+    unsigned sights;            /* number of presence updates other than offline */
     unsigned resyncs, hellos, lives, replaced, reconnects;
     uint16_t close_code; /* of the last close by the server */
     sim_got *got;
     size_t n_got;
     Client__Resync *resync; /* the last one; borrowed */
     uint64_t pong_head;
-    /* the rest is sim_client.c's */
+    /* private to sim_client.c */
     struct sim_socket *socket;
     struct mesh_arena *arena;
     sim_op *ops, **ops_end;
@@ -252,23 +258,22 @@ struct sim_client { /* for tests to look at; changed through the functions below
     uint64_t next_id, ack_timer, retry_timer;
     size_t got_cap, n_seen;
     bool ack_due, has_hello_cursor, said_hello;
-    uint64_t attempt; /* number of its last hello */
+    uint64_t attempt; /* attempt number of the last hello */
     char name[160];
     struct mesh_buf *log;
 };
 
-sim_client *sim_client_new(sim *s, const char *user, const char *device); /* offline */
-sim_client *sim_clients(sim *s);                                          /* first; go on with ->next */
-void sim_hello(sim_client *c, const char *edge); /* connect (NULL: to any) and stay connected */
-void sim_bye(sim_client *c);                     /* close, and stay offline */
-void sim_vanish(sim_client *c);                  /* gone without a close: the edge does not know */
-void sim_forget(sim_client *c, uint64_t back);   /* its disk lost the last `back` entries it had */
-void sim_mute(sim_client *c, bool mute);         /* does not ack until told to */
-void sim_stall(sim_client *c, mesh_ms ms);       /* does not read from its socket for so long */
+sim_client *sim_client_new(sim *s, const char *user, const char *device); /* the client starts offline */
+sim_client *sim_clients(sim *s);                                          /* the first client; iterate with ->next */
+void sim_hello(sim_client *c, const char *edge); /* connects (to any edge if NULL) and keeps reconnecting */
+void sim_bye(sim_client *c);                     /* closes the connection and stays offline */
+void sim_vanish(sim_client *c);                  /* drops the connection without the edge noticing */
+void sim_forget(sim_client *c, uint64_t back);   /* simulates losing the last `back` entries from local storage */
+void sim_mute(sim_client *c, bool mute);         /* suspends or resumes acks */
+void sim_stall(sim_client *c, mesh_ms ms);       /* stops reading from the socket for `ms` */
 bool sim_live(const sim_client *c);
 
-/* Requests. Those that change something are kept (tried again) until there is a final answer. All strings are copied.
- */
+/* Requests. Those that change something are retried until there is a final response. All strings are copied. */
 sim_op *sim_send(sim_client *c, const char *to_user, const char *text);
 sim_op *sim_post(sim_client *c, const char *chat, const char *text);
 sim_op *sim_create(sim_client *c, const char *name, const char *members, bool from_join); /* members: space separated */
@@ -279,14 +284,16 @@ sim_op *sim_rename(sim_client *c, const char *chat, const char *name);
 sim_op *sim_read(sim_client *c, const char *chat, uint64_t seq);
 sim_op *sim_history(sim_client *c, const char *chat, uint64_t before, uint64_t after, bool from_start, unsigned limit);
 sim_op *sim_members(sim_client *c, const char *chat);
-/* Changes of messages: `more` is the new text, or the reaction. */
+/* Changes to a message. `more` is the new text or the reaction. */
 typedef enum sim_change { SIM_EDIT, SIM_DELETE, SIM_HIDE, SIM_REACT, SIM_REACT_OFF, SIM_PIN, SIM_CHANGES } sim_change;
 sim_op *sim_change_message(sim_client *c, sim_change change, const char *chat, uint64_t seq, const char *more);
 sim_op *sim_reply(sim_client *c, const char *chat, uint64_t to, const char *text);
 sim_op *sim_forward(sim_client *c, const char *to_user, const char *chat, uint64_t seq);
-sim_op *sim_mention(sim_client *c, const char *chat, const char *users, const char *text); /* users: "": everybody */
+/* `users` is space separated; "" mentions everyone */
+sim_op *sim_mention(sim_client *c, const char *chat, const char *users, const char *text);
 sim_op *sim_role(sim_client *c, const char *chat, const char *user, Client__Role role);
-sim_op *sim_rules(sim_client *c, const char *chat, Client__ChatRules rules); /* who may; ROLE_NONE: as it is */
+/* sets permissions; ROLE_NONE leaves one unchanged */
+sim_op *sim_rules(sim_client *c, const char *chat, Client__ChatRules rules);
 sim_op *sim_chats(sim_client *c, uint64_t before);
 sim_op *sim_profile(sim_client *c, const char *name);
 sim_op *sim_chat_mute(sim_client *c, const char *chat, uint64_t until_ms);
@@ -296,113 +303,116 @@ sim_op *sim_chat_unread(sim_client *c, const char *chat, bool off);
 sim_op *sim_draft(sim_client *c, const char *chat, const char *body);
 sim_op *sim_read_all(sim_client *c);
 sim_op *sim_hide_read(sim_client *c, bool hide);
-sim_op *sim_want_requests(sim_client *c, bool on); /* what strangers begin arrives as a request */
+sim_op *sim_want_requests(sim_client *c, bool on); /* chats from non-contacts arrive as message requests */
 sim_op *sim_chat_answer(sim_client *c, const char *chat, bool accept);
 sim_op *sim_report(sim_client *c, const char *chat, uint64_t seq, const char *reason);
 sim_op *sim_who(sim_client *c, const char *chat, uint64_t seq);
 sim_op *sim_block(sim_client *c, const char *user, bool on);
 sim_op *sim_contact(sim_client *c, const char *user, bool on);
-/* except: a user, for `online`; NULL: nobody */
+/* Sets presence visibility. `except` is a user who is an exception to `online`, or NULL. */
 sim_op *sim_audience(sim_client *c, Client__Circle online, Client__Circle last_seen, const char *except);
 sim_op *sim_status(sim_client *c, Client__StatusShow show, const char *text, uint64_t until_ms);
-void sim_focus(sim_client *c, const char *chat, bool on); /* these two are said once, to the edge of the moment */
+void sim_focus(sim_client *c, const char *chat, bool on); /* these two go to the current edge and are not retried */
 void sim_typing(sim_client *c, const char *chat, bool on);
 void sim_activity(sim_client *c, Client__Activity activity);
-/* Look at these people, space separated, from now on; also after a reconnect. */
+/* Subscribes to the presence of these space-separated users, replacing the previous list. Survives reconnects. */
 void sim_watch(sim_client *c, const char *users);
-typedef struct sim_shown { /* what the client shows of a person */
+typedef struct sim_shown { /* a user's presence as the client displays it */
     char user[72], text[404];
-    Client__PresenceState state; /* UNKNOWN: nothing */
+    Client__PresenceState state; /* UNKNOWN until the first update */
     uint64_t last_seen_ms;
     mesh_ms told_at;
-    unsigned times; /* that it was told */
+    unsigned times; /* number of updates received */
 } sim_shown;
 const sim_shown *sim_shows(const sim_client *c, const char *user);         /* never NULL */
-sim_op *sim_ask(sim_client *c, const Client__Request *request, bool keep); /* anything; id is put in */
-sim_op *sim_again(sim_client *c, const sim_op *op); /* the same request, client_msg_id and all, as a new operation */
-sim_op *sim_ops(sim *s);                            /* the ledger: every operation, go on with ->next_all */
+sim_op *sim_ask(sim_client *c, const Client__Request *request, bool keep); /* sends any request and assigns its ID */
+/* repeats a request, with the same client_msg_id, as a new operation */
+sim_op *sim_again(sim_client *c, const sim_op *op);
+sim_op *sim_ops(sim *s); /* the ledger of all operations; iterate with ->next_all */
 
-/* The user's own state, as this device has it: never NULL, all 0 for a chat without any. */
+/* The device's copy of the per-user state. Never returns NULL; a chat without state has all fields zero. */
 const Client__ChatState *sim_state(const sim_client *c, const char *chat);
 const Client__Settings *sim_settings(const sim_client *c);
 bool sim_blocks(const sim_client *c, const char *user);
 bool sim_same_state(const sim_client *a, const sim_client *b);
 
-const Client__Sent *sim_sent(const sim_op *op); /* of an op that is DONE with an ack, else NULL */
-const char *sim_chat(const sim_op *op);         /* its chat */
-const sim_got *sim_find(const sim_client *c, const char *chat, uint64_t seq); /* first received, or NULL */
-/* What c was told since the last call, one line each without times: "message d:.. 1 ann hi". */
+const Client__Sent *sim_sent(const sim_op *op); /* the ack of a successful operation, or NULL */
+const char *sim_chat(const sim_op *op);         /* the chat in that ack, or "" */
+const sim_got *sim_find(const sim_client *c, const char *chat, uint64_t seq); /* the first copy received, or NULL */
+/* Returns the events that `c` received since the last call, one per line, such as "message d:.. 1 ann hi". */
 const char *sim_saw(sim_client *c);
 
-/* ---- who may know what of whom: permit.c ---- */
-/* What `watcher` may know of `user`, by what the stores have now. UNSURE: nobody can say, because a shard has no leader
- * or the user's slot is on its way. */
+/* ---- presence visibility (permit.c) ---- */
+/* sim_may returns what `watcher` may see of `user` according to the stores. The result is SIM_MAY_UNSURE if a shard has
+ * no leader or the user's slot is being moved. */
 enum { SIM_MAY_ONLINE = 1, SIM_MAY_LAST_SEEN = 2, SIM_MAY_UNSURE = 4 };
 unsigned sim_may(sim *s, const char *user, const char *watcher);
-bool sim_hides_last_seen(sim *s, const char *user);     /* and must not be told it of others */
-uint64_t sim_invisible_since(sim *s, const char *user); /* wall time; 0: the user is not invisible */
-/* Call it for each user in each frame of presence that a client gets; complains about what the client may not know.
- * online: the frame shows anything but somebody offline without a status. last_seen_ms: 0: the frame has none. */
+bool sim_hides_last_seen(sim *s, const char *user);     /* if so, the user must not see it for others */
+uint64_t sim_invisible_since(sim *s, const char *user); /* wall time, or 0 if the user is not invisible */
+/* Reports a violation if the client received presence that it may not see. Call it for each user in each presence
+ * frame. `online` is set if the frame shows anything but offline without a status. last_seen_ms is 0 if it is
+ * absent. */
 void sim_check_told(sim_client *c, const char *user, bool online, uint64_t last_seen_ms);
 
 /* ---- push notifications ----
- * A push node of the simulation rings a device some time after the job came, and answers some time later. */
+ * A simulated push node notifies a device some time after it receives the job, and responds some time after that. */
 typedef struct sim_ring {
-    char user[72], device[72]; /* bare ids */
+    char user[72], device[72]; /* IDs without the tenant */
     mesh_ms at;
     uint64_t number, upto;
     unsigned messages, chats, badge, unseen;
     bool test;
 } sim_ring;
-size_t sim_rings(const sim *s, const sim_ring **rings_p);                          /* all so far */
-unsigned sim_rang(const sim *s, const char *user, const char *device);             /* how often */
-const sim_ring *sim_last_ring(const sim *s, const char *user, const char *device); /* NULL: never */
-/* From now on push nodes give each job this verdict. until_ms: wall time, of PUSH_HELD. PUSH_SENT: ring. */
+size_t sim_rings(const sim *s, const sim_ring **rings_p);                          /* all notifications so far */
+unsigned sim_rang(const sim *s, const char *user, const char *device);             /* number of notifications */
+const sim_ring *sim_last_ring(const sim *s, const char *user, const char *device); /* NULL if there is none */
+/* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. until_ms is the wall time for
+ * PUSH_HELD. */
 void sim_push_verdict(sim *s, Mesh__PushVerdict verdict, const char *reason, uint64_t until_ms);
-void sim_push_slow(sim *s, mesh_ms ring_ms, mesh_ms answer_ms); /* each up to so long; MESH_NEVER: never */
-void sim_push_poison(sim *s, const char *user); /* a push node that gets a job of this user dies; NULL: none does */
-sim_op *sim_register(sim_client *c, const char *token); /* NULL: give it up */
+void sim_push_slow(sim *s, mesh_ms ring_ms, mesh_ms answer_ms); /* maximum delays; MESH_NEVER skips the step */
+void sim_push_poison(sim *s, const char *user); /* jobs for this user crash the push node; NULL turns this off */
+sim_op *sim_register(sim_client *c, const char *token); /* a NULL token unregisters */
 
-/* ---- hooks ----
- * The backend of the simulation wants every event, and complains if one is missing before another one. */
-typedef struct sim_hook_chat { /* what it was told of a chat */
-    char id[100];              /* bare */
-    uint64_t seq;              /* all up to here */
+/* ---- webhooks ----
+ * The simulated backend subscribes to all events and reports a violation if it sees a gap. */
+typedef struct sim_hook_chat { /* what the backend received for one chat */
+    char id[100];              /* without the tenant */
+    uint64_t seq;              /* all entries up to this seq */
     unsigned reads, reports, missed;
 } sim_hook_chat;
 sim_hook_chat *sim_hook_find(sim *s, const char *chat); /* borrowed until the next call */
-void sim_hook_refuse(sim *s, unsigned of_100);          /* so many calls are answered 500 from now on */
+void sim_hook_refuse(sim *s, unsigned of_100);          /* percentage of calls that fail with status 500 */
 unsigned sim_hook_calls(const sim *s);
-unsigned sim_hook_repeats(const sim *s); /* events that came again */
-/* The backend that is asked before a message changes the first of these, and refuses the second. */
+unsigned sim_hook_repeats(const sim *s); /* number of duplicate events */
+/* The moderation backend rewrites the first of these texts and rejects the second. */
 #define SIM_CHANGED "damn"
 #define SIM_REFUSED "spam"
-void sim_before_silent(sim *s, unsigned of_100); /* so many questions get no answer from now on */
+void sim_before_silent(sim *s, unsigned of_100); /* percentage of moderation calls without a response */
 unsigned sim_before_asked(const sim *s);
 
 /* ---- single HTTP requests ---- */
 typedef struct sim_call {
     uint64_t number;
-    unsigned status; /* of HTTP; 0: no answer yet. An edge that dies gives none */
-    char *text;      /* the answer's frame */
+    unsigned status; /* HTTP status; 0 until the response, or forever if the edge crashes */
+    char *text;      /* the response body */
     struct sim_call *next;
 } sim_call;
-/* POST /v1/<type>. token: "": none. Borrowed until the end of the simulation. */
+/* Sends POST /v1/<type>. Pass "" for no token. The result is valid until the simulation is destroyed. */
 const sim_call *sim_call_post(sim *s, const char *edge, const char *type, const char *body, const char *token);
 
 /* ---- backup and restore ---- */
-/* Settles first, and keeps a copy of all shards in the place of an earlier one. False: a slot is on its way between
- * them, or a row is bad. */
+/* Settles the cluster and backs up all shards, replacing any earlier backup. Returns false if a slot is being moved or
+ * a row is corrupt. */
 bool sim_backup_make(sim *s);
-/* All nodes die and start again, on stores that are made from the backup: what was done since is undone, and every
- * client starts anew. False: there is no backup, or an operator changes a group right now. */
+/* Restarts all nodes on data restored from the backup. Later changes are lost, and every client resyncs. Returns false
+ * if there is no backup or a membership operation is in progress. */
 bool sim_restore(sim *s);
 
-/* ---- the end ---- */
+/* ---- final checks ---- */
 void sim_settle(
-    sim *s); /* heal all, start all, everybody online, wait until all is delivered; complains if it never is */
-void sim_check(sim *s); /* after sim_settle: every promise, from outside; complains */
-/* At any time: replicas of a shard that have applied as much hold the same rows, but for Raft's own; complains. */
+    sim *s); /* Heals all faults, starts all nodes, connects all clients and waits until everything is delivered. */
+void sim_check(sim *s); /* after sim_settle: verifies all guarantees as a client and reports violations */
+/* Checks that replicas with the same applied index hold the same non-Raft rows. May be called at any time. */
 void sim_check_replicas(sim *s);
 
 #define SIM_EPOCH_MS 1000000

@@ -1,7 +1,6 @@
-/* tests/sim/sim_client.c: a client that trusts nobody. It speaks the real codec, keeps every entry it is given, and
- * complains at once about what no client should ever see: a hole or a repeat in its inbox numbers, an entry whose
- * content differs from the same entry seen before, a resync it did not ask for, an answer to a question it did not put.
- */
+/* A simulated client that validates everything it receives. It uses the real codec and keeps every entry. It
+ * immediately reports a gap or duplicate in its inbox sequence, an entry that differs from an earlier copy, an
+ * unexpected resync, and a response to an unknown request. */
 #include "tests/sim/impl.h"
 
 #include "edge/codec/codec.h"
@@ -63,8 +62,8 @@ static void leave_when_live(sim *s, void *arg, uint64_t tag)
     }
 }
 
-/* Every user has one more device, which shows itself once, before anything is in the inbox, and then stays away until
- * the end: so nothing is trimmed, and the checker can read all of it. */
+/* Creates the checker's device for a user. It connects once while the inbox is empty and then stays offline until the
+ * end. That prevents inbox trimming, so the checker can read the whole inbox. */
 static void make_reader(sim *s, const char *user)
 {
     for (sim_client *c = s->clients; c; c = c->next) {
@@ -133,7 +132,7 @@ void sim_client_put(sim_client *c, const Client__Request *request)
     mesh_buf_fini(&bytes);
 }
 
-/* The wall clock, but always higher than the last one: as a client does that keeps nothing. */
+/* Returns a strictly increasing attempt number based on the wall clock, as a client without storage would. */
 static uint64_t next_attempt(const sim_client *c)
 {
     uint64_t wall = (uint64_t)(SIM_WALL_MS + sim_now(c->s) - SIM_EPOCH_MS);
@@ -165,7 +164,7 @@ static void say_hello(sim_client *c)
     request.body_case = CLIENT__REQUEST__BODY_HELLO;
     request.hello = &hello;
     c->has_hello_cursor = c->has_cursor;
-    c->acked = c->cursor > c->acked ? c->cursor : c->acked; /* a cursor says: all of this is kept */
+    c->acked = c->cursor > c->acked ? c->cursor : c->acked; /* sending a cursor acks all entries up to it */
     c->said_hello = true;
     c->hellos++;
     c->state = SIM_HELLO;
@@ -230,7 +229,7 @@ void sim_client_offline(sim_client *c)
     sim_op_disconnected(c);
 }
 
-/* Another client with the name of this device. */
+/* Returns true if another client has the same user and device ID. */
 static bool has_rival(const sim_client *c)
 {
     for (const sim_client *other = c->s->clients; other; other = other->next) {
@@ -246,8 +245,8 @@ void sim_client_cut(sim_client *c, uint16_t code)
     sim_trace(c->s, "%s: closed by %s with %u", c->name, c->edge, code);
     sim_client_offline(c);
     c->close_code = code;
-    if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) { /* all its earlier connections have lower numbers */
-        sim_complain(c->s, "%s was replaced by nobody", c->name);
+    if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) { /* its own earlier connections have lower attempt numbers */
+        sim_complain(c->s, "%s was closed as replaced, but no other client uses its device ID", c->name);
     }
     c->replaced += code == EDGE_CLOSE_REPLACED;
     if (!c->stay_away && !CLOSE_FINAL(code)) {

@@ -1,5 +1,5 @@
-/* tests/sim/sim_client_in.c: what a client does with each event it is told: sim_client.c connects it, the simulated
- * socket brings the events here. A hole, a repeat or another content in its inbox is complained about at once. */
+/* Event handling of the simulated client (sim_client.c manages the connection). Gaps, duplicates and changed entries in
+ * the inbox are reported immediately. */
 #include "tests/sim/impl.h"
 
 #include "edge/codec/codec.h"
@@ -76,7 +76,7 @@ static void on_message(sim_client *c, const Client__Message *m)
 static void on_resync(sim_client *c, const Client__Resync *r)
 {
     if (c->has_hello_cursor && !c->resync_fine && c->s->restored <= c->synced) {
-        sim_complain(c->s, "%s got a resync though it had cursor %" PRIu64, c->name, c->cursor);
+        sim_complain(c->s, "%s got a resync although it had cursor %" PRIu64, c->name, c->cursor);
     }
     c->n_got = r->era == c->era ? c->n_got : 0;
     c->synced = sim_now(c->s);
@@ -98,7 +98,7 @@ static void on_resync(sim_client *c, const Client__Resync *r)
 static void on_live(sim_client *c, const Client__Live *l)
 {
     if (l->era != c->era || l->inbox_seq > c->cursor) {
-        sim_complain(c->s, "%s was called live at %" PRIu64 ", has %" PRIu64, c->name, l->inbox_seq, c->cursor);
+        sim_complain(c->s, "%s got `live` at %" PRIu64 ", has %" PRIu64, c->name, l->inbox_seq, c->cursor);
     }
     c->state = SIM_LIVE;
     c->lives++;
@@ -122,7 +122,7 @@ static void take_event(sim_client *c, const Client__Event *e)
         mesh_buf_puts(c->log, "welcome\n");
         sim_op_issue_all(c);
         sim_watch_say(c);
-        if (c->activity != c->hello_activity) { /* it has changed meanwhile */
+        if (c->activity != c->hello_activity) { /* changed since the hello */
             sim_activity(c, c->activity);
         }
         break;

@@ -1,6 +1,6 @@
-/* tests/sim/socket.c: the WebSockets between clients and edges, and the edge's shell around them (what edge/ws/ws.c
- * does). Messages arrive whole, in order, with latency. A dead edge closes its sockets a little later, and what was on
- * its way is partly lost. A socket that its client has let go of silently stays open at the edge. */
+/* Simulated WebSockets between clients and edges, including the edge's I/O that edge/ws/ws.c does in production.
+ * Messages arrive whole and in order, with latency. When an edge crashes, its sockets close shortly afterwards and some
+ * messages in flight are lost. A socket that its client drops silently stays open at the edge. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -10,7 +10,7 @@
 #include "mesh/table.h"
 
 enum { OPEN = 1, BYTES, CLOSE };
-#define FLUSH_MAX 100000 /* writes of one turn: more means that the core never runs dry */
+#define FLUSH_MAX 100000 /* more writes in one turn mean that the core is looping */
 
 void sim_socket_arrive_up(sim *s, void *arg, uint64_t tag)
 {
@@ -166,7 +166,7 @@ void sim_socket_input(sim_node *edge, sim_input *in, mesh_time now)
         }
         break;
     default:
-        assert(!"not a socket's input");
+        assert(!"not a socket input");
     }
 }
 
@@ -176,7 +176,7 @@ static sim_socket *find(sim_node *edge, edge_session_id session)
     return k && k->opened && k->edge_boot == edge->boot ? k : NULL;
 }
 
-/* One write of the shell: all that is shown, or now and then only a piece of it. */
+/* Performs one write: usually all pending output, occasionally only a part of it. */
 static void write_one(sim_node *edge, sim_socket *k, mesh_time now)
 {
     sim *s = edge->s;
@@ -209,7 +209,7 @@ void sim_socket_flush(sim_node *edge, mesh_time now)
     while (edge_core_next_ready(edge->edge, &id)) {
         sim_socket *k = find(edge, id);
         if (++writes > FLUSH_MAX || !k) {
-            sim_complain(s, "%s %s", edge->name, k ? "is ready for ever" : "is ready for a socket that is closed");
+            sim_complain(s, "%s %s", edge->name, k ? "never runs out of output" : "has output for a closed socket");
             return;
         }
         if (k->stalled_until > s->now) {

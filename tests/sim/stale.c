@@ -1,5 +1,5 @@
-/* tests/sim/stale.c: a disk that somebody puts back. What store/replica/group.h promises: the store is found out as
- * soon as it hears one that knows that it had more. */
+/* Restarts a store on an old image of its disk. store/replica/group.h guarantees that the store detects this as soon as
+ * it hears from a replica that knows that its log was longer. */
 #include "store/core_state.h"
 #include "tests/sim/impl.h"
 
@@ -11,10 +11,11 @@ void sim_disk_keep_at(sim *s, const char *store)
     bool runs = n->store && n->store->cons;
     sim_disk_keep(n->disk);
     n->kept_id = runs ? store_consensus_id(n->store->cons) : 0;
-    n->kept_last = runs ? store_consensus_last_index(n->store->cons) : 0; /* and some of it may not be on disk */
+    /* an upper bound: some entries may not be durable */
+    n->kept_last = runs ? store_consensus_last_index(n->store->cons) : 0;
 }
 
-/* Everybody else of the shard runs and knows that it has had more than what was kept. */
+/* Returns true if all other replicas are running and have seen this store confirm entries beyond the saved image. */
 static bool all_know(const sim *s, const sim_node *old)
 {
     for (size_t i = 0; i < s->n_nodes; i++) {
@@ -46,7 +47,7 @@ bool sim_disk_old_at(sim *s, const char *store)
     }
     sim_start(s, store);
     if (known && done && !SIM_WAIT(s, FOUND_MS, sim_disk_quarantines_at(s, store) > before)) {
-        sim_complain(s, "%s runs on an old disk, and nobody has found it", store);
+        sim_complain(s, "%s runs on a stale disk that was not detected", store);
     }
     return done;
 }

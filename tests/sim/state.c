@@ -1,5 +1,5 @@
-/* tests/sim/state.c: the map of the user's state that a simulated device keeps. sim_client_in.c brings the frames; what
- * breaks a promise is complained about at once. */
+/* A simulated device's copy of the per-user state. sim_client_in.c passes in the state frames, and violations are
+ * reported immediately. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -8,16 +8,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A value that is kept as text: of a person, or one of the user's own. */
+/* A state item stored as text: a block, a contact, or the user's audience or status. */
 typedef struct note {
     char *key, *text;
 } note;
 
 struct sim_state {
-    Client__ChatState **chats; /* by chat */
+    Client__ChatState **chats; /* sorted by chat */
     size_t n;
     Client__Settings settings;
-    note *notes; /* by key */
+    note *notes; /* sorted by key */
     size_t n_notes;
 };
 
@@ -32,7 +32,7 @@ static void *copy_of(const void *message, const ProtobufCMessageDescriptor *type
     return copy;
 }
 
-/* Where the chat stands, or would stand. */
+/* Returns the index of the chat, or the index at which to insert it. */
 static size_t place(const struct sim_state *state, const char *chat)
 {
     size_t i = 0;
@@ -58,7 +58,7 @@ static void put(struct sim_state *state, Client__ChatState *chat)
     state->chats[i] = chat;
 }
 
-/* ---- what is kept as text ---- */
+/* ---- items stored as text ---- */
 
 static void put_note(sim_client *c, const char *kind, const char *user, const void *value)
 {
@@ -123,17 +123,19 @@ static void check_forward(const sim_client *c, const Client__ChatState *was, con
 {
     if (was && (is->read_seq < was->read_seq || is->read_count < was->read_count ||
                 is->others_delivered_seq < was->others_delivered_seq || is->others_read_seq < was->others_read_seq)) {
-        sim_complain(
-            c->s, "%s: marks of %s went back: %" PRIu64 " %" PRIu64 " %" PRIu64 " to %" PRIu64 " %" PRIu64 " %" PRIu64,
-            c->name, is->chat, was->read_seq, was->others_delivered_seq, was->others_read_seq, is->read_seq,
-            is->others_delivered_seq, is->others_read_seq);
+        sim_complain(c->s,
+                     "%s: receipts of %s moved backwards: %" PRIu64 " %" PRIu64 " %" PRIu64 " to %" PRIu64 " %" PRIu64
+                     " %" PRIu64,
+                     c->name, is->chat, was->read_seq, was->others_delivered_seq, was->others_read_seq, is->read_seq,
+                     is->others_delivered_seq, is->others_read_seq);
     }
 }
 
 void sim_state_take(sim_client *c, const Client__StateChanges *changes)
 {
     if (c->plain || c->state < SIM_WELCOME) {
-        sim_complain(c->s, "%s got state %s", c->name, c->plain ? "though it names no feature" : "before welcome");
+        sim_complain(c->s, "%s got state %s", c->name,
+                     c->plain ? "although it requested no features" : "before welcome");
     }
     if (changes->era != c->era || changes->state_seq <= c->state_seq) {
         sim_complain(c->s, "%s got state %" PRIu64 " of %" PRIx64 " after %" PRIu64 " of %" PRIx64, c->name,
@@ -275,7 +277,7 @@ sim_op *sim_read_all(sim_client *c)
     return sim_ask(c, &request, true);
 }
 
-/* A request replaces all settings. */
+/* A settings request replaces all settings. */
 static sim_op *set(sim_client *c, bool hide, bool requests)
 {
     Client__Settings settings = CLIENT__SETTINGS__INIT;

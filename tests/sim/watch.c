@@ -1,5 +1,5 @@
-/* tests/sim/watch.c: the people at whom a simulated client looks, and what its screen shows of them. Like a real client
- * it says its list again on every new connection, and keeps what it shows until it is told otherwise. */
+/* Presence subscriptions of a simulated client. Like a real client, it resends its watch list on every new connection
+ * and displays each user's last known presence until an update arrives. */
 #include "tests/sim/impl.h"
 
 #include <inttypes.h>
@@ -84,7 +84,7 @@ void sim_watch_told(sim_client *c, const Client__Presence *presence)
         const Client__PersonNow *now = presence->users[i];
         sim_shown *person = find(c, now->user);
         if (now->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_UNKNOWN) {
-            sim_complain(c->s, "%s is told nothing of %s", c->name, now->user);
+            sim_complain(c->s, "%s got an unknown presence state for %s", c->name, now->user);
         }
         c->sights += now->state != CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE;
         sim_check_told(c, now->user,
@@ -92,7 +92,7 @@ void sim_watch_told(sim_client *c, const Client__Presence *presence)
                            now->text[0] != '\0',
                        now->last_seen_ms);
         mesh_buf_printf(c->log, "%s %s\n", now->user, states[now->state]);
-        if (person != NULL) { /* else the list has just been replaced */
+        if (person != NULL) { /* NULL if the watch list was just replaced */
             person->state = now->state;
             person->last_seen_ms = now->last_seen_ms;
             person->told_at = sim_now(c->s);

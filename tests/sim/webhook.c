@@ -1,5 +1,5 @@
-/* tests/sim/webhook.c: a simple backend of an app, which push nodes call for its hook. It remembers how far it was told
- * of each chat, and complains about holes. It may refuse a call, and the push node may die before its answer is out. */
+/* A simulated application backend that receives webhooks from the push nodes. It tracks the last seq of each chat and
+ * reports gaps. It may reject a call, and the push node may crash before it forwards the response. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -9,8 +9,8 @@
 
 #include "tests/sim/check.h"
 
-#define CALL_MS 40     /* the way to the backend takes up to so long, and so does the way back */
-#define TOLD_MS 900000 /* when all is healed, the backend has everything within this: pauses end after 5 min */
+#define CALL_MS 40     /* maximum one-way latency to the backend */
+#define TOLD_MS 900000 /* time for all events to arrive after healing; the retry backoff is at most 5 min */
 
 typedef struct call {
     sim_node *node;
@@ -44,7 +44,7 @@ sim_hook_chat *sim_hook_find(sim *s, const char *chat)
     return &hooks->chats[hooks->n++];
 }
 
-/* The hook of the simulation wants all kinds: so it gets each entry, and the first time in order. */
+/* The webhook subscribes to all event types, so it must get every entry, in order except for duplicates. */
 static void take(sim *s, const Mesh__HookJob *job)
 {
     sim_hook_chat *chat = sim_hook_find(s, mesh_qid_bare(job->chat));
@@ -52,7 +52,7 @@ static void take(sim *s, const Mesh__HookJob *job)
         uint64_t seq = job->entries[i]->seq;
         s->hook.repeats += seq <= chat->seq ? 1 : 0;
         if (seq > chat->seq + 1 && !s->restored) {
-            sim_complain(s, "the hook gets %s %llu after %llu", chat->id, (unsigned long long)seq,
+            sim_complain(s, "the webhook received %s %llu after %llu", chat->id, (unsigned long long)seq,
                          (unsigned long long)chat->seq);
         }
         chat->seq = seq > chat->seq ? seq : chat->seq;
@@ -62,8 +62,8 @@ static void take(sim *s, const Mesh__HookJob *job)
         chat->missed += job->news[i]->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED ? 1 : 0;
         chat->reports += job->news[i]->kind == MESH__HOOK_KIND__HOOK_REPORTED ? 1 : 0;
     }
-    sim_trace(s, "the backend takes %zu and %zu of %s, up to %llu", job->n_entries, job->n_news, chat->id,
-              (unsigned long long)chat->seq);
+    sim_trace(s, "the backend accepts %zu entries and %zu other events of %s, up to %llu", job->n_entries, job->n_news,
+              chat->id, (unsigned long long)chat->seq);
 }
 
 static void answer(sim *s, void *arg, uint64_t boot)
@@ -90,7 +90,7 @@ static void arrive(sim *s, void *arg, uint64_t boot)
     c->ok = sim_random(s, 100) >= s->hook.refuses;
     s->hook.calls++;
     if (c->ok) {
-        take(s, c->job); /* also when the push node is dead by now: the request was out */
+        take(s, c->job); /* even if the push node has crashed, because the request was already sent */
     }
     sim_at(s, s->now + sim_between(s, 0, CALL_MS * 1000), answer, c, boot);
 }
@@ -141,7 +141,7 @@ unsigned sim_hook_repeats(const sim *s)
     return s->hook.repeats;
 }
 
-/* ---- the end ---- */
+/* ---- final check ---- */
 
 static bool has_all(const check *k)
 {
@@ -161,8 +161,8 @@ void sim_check_hooks(check *k)
     for (size_t i = 0; i < k->n_chats; i++) {
         uint64_t seq = sim_hook_find(k->s, k->chats[i].id)->seq;
         if (seq < k->chats[i].n) {
-            sim_complain(k->s, "the hook was told of %s up to %llu of %zu", k->chats[i].id, (unsigned long long)seq,
-                         (size_t)k->chats[i].n);
+            sim_complain(k->s, "the webhook received %s only up to %llu of %zu", k->chats[i].id,
+                         (unsigned long long)seq, (size_t)k->chats[i].n);
         }
     }
 }

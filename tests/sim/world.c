@@ -1,4 +1,4 @@
-/* tests/sim/world.c: the mesh as a whole: its making and its end, faults by the names of nodes, and looks inside. */
+/* Creates and destroys the simulated cluster, injects node faults, and inspects the nodes. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -28,7 +28,7 @@ static void unpaused(sim *s, void *arg, uint64_t boot)
 {
     sim_node *n = arg;
     if (n->alive && n->boot == boot) {
-        sim_trace(s, "%s: goes on", n->name);
+        sim_trace(s, "%s: resumed", n->name);
         sim_net_review(s);
         sim_node_wake(n, s->now);
     }
@@ -38,7 +38,7 @@ void sim_pause(sim *s, const char *node, mesh_ms ms)
 {
     sim_node *n = sim_node_find(s, node);
     n->paused_until = s->now + ms * 1000;
-    sim_trace(s, "%s: stopped for %lld ms", n->name, (long long)ms);
+    sim_trace(s, "%s: paused for %lld ms", n->name, (long long)ms);
     sim_net_review(s);
     sim_at(s, n->paused_until, unpaused, n, n->boot);
 }
@@ -70,7 +70,7 @@ void sim_lose_none(sim *s)
     s->n_losses = 0;
 }
 
-/* ---- looking inside ---- */
+/* ---- inspection ---- */
 
 edge_core *sim_edge(sim *s, const char *node)
 {
@@ -173,7 +173,7 @@ bool sim_move_slot(sim *s, unsigned slot, uint32_t shard)
     MESH_MSG(msg, SLOT_MOVE, slot_move, &move);
     mesh_buf packed = { 0 };
     mesh_wire_pack(&msg, &packed);
-    sim_trace(s, "%s: slot %u is to go to shard %u", leader, slot, shard);
+    sim_trace(s, "%s: moving slot %u to shard %u", leader, slot, shard);
     store_core_message(n->store, any_router(s), &msg, mesh_buf_slice(&packed), sim_time(s), n->out);
     mesh_buf_fini(&packed);
     sim_node_wake(n, s->now);
@@ -191,7 +191,7 @@ bool sim_moving(sim *s)
     return false;
 }
 
-/* ---- the whole ---- */
+/* ---- setup and teardown ---- */
 
 static void add_node(sim *s, mesh_role role, unsigned n, uint32_t shard)
 {
@@ -285,7 +285,7 @@ static bool warm(sim *s)
 
 static void make_disk(sim_node *n, uint32_t shard)
 {
-    static unsigned disks; /* only makes the name another one; nothing depends on it */
+    static unsigned disks; /* only makes the path unique; does not affect determinism */
     n->shard = shard;
     n->disk_times = 1;
     snprintf(n->disk_path, sizeof n->disk_path, "sim-disk-%u", ++disks);
@@ -304,7 +304,7 @@ void sim_disk_wipe_at(sim *s, const char *store)
 
 sim *sim_new(sim_conf conf)
 {
-    mesh_log_level(MESH_WARN); /* the trace tells the story; sessions that come and go would drown it */
+    mesh_log_level(MESH_WARN); /* session log lines would drown out the trace */
     sim *s = mesh_alloc(sizeof *s);
     s->conf = conf;
     s->conf.shards = conf.shards ? conf.shards : 1;
@@ -339,7 +339,7 @@ sim *sim_new(sim_conf conf)
         sim_node_boot(&s->nodes[i]);
     }
     if (!conf.warm_later && !SIM_WAIT(s, 10000, warm(s))) {
-        sim_complain(s, "no ring with every router within 10 s");
+        sim_complain(s, "the ring does not contain every router after 10 s");
     }
     return s;
 }

@@ -1,4 +1,4 @@
-/* tests/sim/world_disk.c: the disks of stores, as tests make them slow, full or bad. */
+/* Injects disk faults into simulated stores: slow, full, failing, corrupt and stale disks. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -6,7 +6,7 @@
 
 #include "store/apply/model/metrics.h"
 
-/* Each store, or the one of that name. */
+/* Returns true if `n` is the named store, or any store if `store` is NULL. */
 static bool is_meant(const sim_node *n, const char *store)
 {
     return n->role == MESH_STORE && (!store || strcmp(n->name, store) == 0);
@@ -62,7 +62,7 @@ void sim_disk_free_at(sim *s, const char *store)
 
 void sim_disk_break_at(sim *s, const char *store)
 {
-    sim_trace(s, "the disk of %s breaks", store ? store : "every store");
+    sim_trace(s, "the disk of %s fails", store ? store : "every store");
     for (size_t i = 0; i < s->n_nodes; i++) {
         sim_node *n = &s->nodes[i];
         if (is_meant(n, store) && n->store) {
@@ -76,7 +76,7 @@ bool sim_disk_flip_at(sim *s, const char *store, bool at_open)
 {
     sim_node *n = sim_node_find(s, store);
     bool done = sim_disk_flip(n->disk, &s->rand, at_open);
-    sim_trace(s, "%s: a bit of a row flips%s", store, done ? "" : ": there is none");
+    sim_trace(s, "%s: corrupting a row%s", store, done ? "" : ": no durable row found");
     return done;
 }
 
@@ -86,7 +86,7 @@ bool sim_disk_stale_at(sim *s, const char *store)
     assert(!n->alive);
     bool done = sim_disk_put_back(n->disk);
     n->disk_old = n->disk_old || done;
-    sim_trace(s, "%s: has an old disk%s", store, done ? "" : ": none was kept");
+    sim_trace(s, "%s: restoring an old disk image%s", store, done ? "" : ": none was saved");
     return done;
 }
 

@@ -1,11 +1,12 @@
-/* tests/sim/push_policy.c: what may never be, watched from outside while it happens.
+/* Monitors Raft safety invariants during the whole simulation.
  *
- * Leaders: whoever sends what only a leader sends names his term; for a shard and a term there is one.
+ * Election safety: every message that only a leader sends carries its term, and a shard has at most one leader per
+ * term.
  *
- * What is applied: every batch that moves a replica's applied index is looked at. The log entries it has moved over are
- * committed, so their rows must be what whichever replica came there first had: on every replica, after every restart,
- * copy and change of members. And as applying is deterministic, the sum of all rows that are not Raft's own must be
- * what it was for the first replica at this index. */
+ * State machine safety: every batch that advances a replica's applied index is inspected. The entries up to that index
+ * are committed, so they must equal those of the first replica that got there, across restarts, snapshots and
+ * membership changes. Applying is deterministic, so the digest of all non-Raft rows must also equal that of the first
+ * replica at the same index. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -17,11 +18,11 @@
 #include "store/kv/key.h"
 
 typedef struct leadership {
-    uint64_t term, raft_id; /* raft_id 0: not known yet */
+    uint64_t term, raft_id; /* raft_id is 0 until it is known */
     const sim_node *leader;
 } leadership;
 
-typedef struct seen { /* of an index; 0: nothing yet */
+typedef struct seen { /* hashes first seen at a log index; 0 if none yet */
     uint64_t entry, digest;
     const sim_node *entry_by, *digest_by;
 } seen;
@@ -35,9 +36,9 @@ typedef struct shard_judge {
 
 struct sim_judge {
     shard_judge *shards;
-    uint64_t *looked; /* by node: index up to which its log was looked at */
+    uint64_t *looked; /* by node: the last log index that was checked */
     mesh_arena *arena;
-    bool complained; /* one change makes everything after it another one */
+    bool complained; /* only the first divergence is reported, because all later ones follow from it */
 };
 
 void sim_judge_init(sim *s)
@@ -103,7 +104,7 @@ void sim_judge_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg)
     }
 }
 
-/* ---- what is applied ---- */
+/* ---- applied entries ---- */
 
 static seen *seen_at(shard_judge *j, uint64_t index)
 {
@@ -128,7 +129,7 @@ static void log_key(uint64_t index, uint8_t key[10])
     }
 }
 
-/* Trimmed ones are not there any more. */
+/* Compares a committed entry with the first copy seen. Entries that were already trimmed are skipped. */
 static void judge_entry(sim_node *n, uint64_t index)
 {
     uint8_t key[10];
@@ -137,8 +138,8 @@ static void judge_entry(sim_node *n, uint64_t index)
     seen *was = seen_at(&n->s->judge->shards[n->shard], index);
     if (hash && was->entry && was->entry != hash && !n->s->judge->complained) {
         n->s->judge->complained = true;
-        sim_complain(n->s, "committed entry %" PRIu64 " of shard %u is another one for %s than it was for %s", index,
-                     n->shard, n->name, was->entry_by->name);
+        sim_complain(n->s, "committed entry %" PRIu64 " of shard %u differs between %s and %s", index, n->shard,
+                     n->name, was->entry_by->name);
     }
     if (hash && !was->entry) {
         was->entry = hash;
@@ -152,7 +153,7 @@ static void judge_rows(sim_node *n, uint64_t index)
     seen *was = seen_at(&n->s->judge->shards[n->shard], index);
     if (was->digest && was->digest != digest && !n->s->judge->complained) {
         n->s->judge->complained = true;
-        sim_complain(n->s, "%s has other rows than %s had when it had applied entry %" PRIu64 " of shard %u", n->name,
+        sim_complain(n->s, "%s has different rows than %s after applying entry %" PRIu64 " of shard %u", n->name,
                      was->digest_by->name, index, n->shard);
     }
     if (!was->digest) {
