@@ -1,5 +1,5 @@
-/* tests/simulation/scenario.h: what every story does first and last. A story ends with everything healed and the
- * checker: each of them also proves that nothing was lost, doubled or reordered. */
+/* Setup and teardown helpers for simulation tests. scenario_end heals all faults and runs the checker, so each test
+ * also verifies that no message was lost, duplicated or reordered. */
 #ifndef TESTS_SCENARIO_H
 #define TESTS_SCENARIO_H
 
@@ -13,7 +13,7 @@
 #include "tests/fixtures/test.h"
 #include "tests/sim/sim.h"
 
-/* cond comes to hold within ms of fake time, or the story fails. */
+/* Fails the test unless `cond` becomes true within `ms` of simulated time. */
 #define WITHIN(s, ms, cond) assert_true(SIM_WAIT(s, ms, cond))
 
 static inline sim *scenario_new(unsigned edges, unsigned routers, uint64_t seed)
@@ -21,7 +21,7 @@ static inline sim *scenario_new(unsigned edges, unsigned routers, uint64_t seed)
     return sim_new((sim_conf){ .edges = edges, .routers = routers, .seed = seed });
 }
 
-/* A device, on this edge and live. */
+/* Connects a new device to `edge` and waits until it is live. */
 static inline sim_client *scenario_person(sim *s, const char *user, const char *device, const char *edge)
 {
     sim_client *c = sim_client_new(s, user, device);
@@ -52,27 +52,27 @@ static inline unsigned long long scenario_metric(const mesh_stats *stats, const 
     return value;
 }
 
-/* A metric of an edge, by its whole name. */
+/* Returns an edge metric by its full name. */
 static inline unsigned long long scenario_edge_metric(sim *s, const char *edge, const char *name)
 {
     return scenario_metric(edge_core_stats(sim_edge(s, edge)), edge, name);
 }
 
-/* The same of a store; 0 while it is dead, or its database is just being replaced. */
+/* Returns a store metric by its full name, or 0 while the store is down or replacing its database. */
 static inline unsigned long long scenario_store_metric(sim *s, const char *store, const char *name)
 {
     store_core *core = sim_store_at(s, store);
     return core != NULL ? scenario_metric(store_core_stats(core), store, name) : 0;
 }
 
-/* Who leads the shard, as a copy of the name: nodes come and go. */
+/* Waits until the shard has a leader and copies its name. */
 static inline void scenario_leader(sim *s, uint32_t shard, char name[32])
 {
     WITHIN(s, 5000, sim_leader(s, shard));
     snprintf(name, 32, "%s", sim_leader(s, shard));
 }
 
-/* Done, and as what. */
+/* Waits for the operation to succeed and returns its ack. */
 static inline const Client__Sent *scenario_acked(sim *s, sim_op *op, mesh_ms ms)
 {
     WITHIN(s, ms, op->state != OP_WAITING);
@@ -81,7 +81,7 @@ static inline const Client__Sent *scenario_acked(sim *s, sim_op *op, mesh_ms ms)
     return sim_sent(op);
 }
 
-/* A group that is stored by this shard; what came up elsewhere stays empty. */
+/* Creates groups until one is stored on `shard`, and returns its ID. The other groups stay empty. */
 static inline const char *scenario_group_at(sim *s, sim_client *owner, const char *members, uint32_t shard)
 {
     for (int i = 0; i < 100; i++) {

@@ -1,11 +1,11 @@
-/* Accounts over HTTP, while edges, routers and stores die: an account is there once it was answered, and only once, and
- * what a log-out ended stays ended. */
+/* Accounts over HTTP while edges, routers and stores crash. A confirmed account is durable and unique, and a token that
+ * a logout revoked stays revoked. */
 #include "edge/auth/jwt.h"
 #include "scenario.h"
 
 #define PEOPLE 5
 
-/* POST, as a client does it that repeats what has no clear answer. Returns the last answer. */
+/* Sends a POST and retries it after a timeout or a 503, as a client would. Returns the final response. */
 static const sim_call *post(sim *s, const char *type, const char *body, const char *token)
 {
     for (int tries = 0; tries < 40; tries++) {
@@ -17,7 +17,7 @@ static const sim_call *post(sim *s, const char *type, const char *body, const ch
         }
         sim_run(s, 250);
     }
-    fail_msg("%s has no answer", type);
+    fail_msg("%s got no response", type);
     return NULL;
 }
 
@@ -27,7 +27,7 @@ static const char *body_of(char *to, size_t size, const char *user, const char *
     return to;
 }
 
-/* Sign up or log in; to: the token. */
+/* Signs up or logs in, and stores the token in `to`. */
 static void enter(sim *s, const char *type, const char *user, const char *password, const char *device, char to[1000])
 {
     char body[300];
@@ -56,7 +56,7 @@ static void kill_leaders(sim *s)
     }
 }
 
-TEST(accounts_outlive_whoever_dies)
+TEST(accounts_and_revocations_survive_node_crashes)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .known = true, .seed = 911 });
     char token[PEOPLE][1000], laptop[1000], user[16], body[300];
@@ -64,7 +64,7 @@ TEST(accounts_outlive_whoever_dies)
         snprintf(user, sizeof user, "user%d", i);
         (void)sim_call_post(s, "edge2", "account.create", body_of(body, sizeof body, user, "the password", "phone"),
                             "");
-        sim_run(s, (mesh_ms)sim_random(s, 30)); /* it may be done, or not */
+        sim_run(s, (mesh_ms)sim_random(s, 30)); /* the request may or may not have been committed */
         kill_leaders(s);
         enter(s, "account.create", user, "the password", "phone", token[i]);
         expect(s, "account.create", body_of(body, sizeof body, user, "another one", "phone"), "", 409);
@@ -76,7 +76,7 @@ TEST(accounts_outlive_whoever_dies)
     enter(s, "account.login", "user0", "the password", "laptop", laptop);
     expect(s, "account.logout", "{\"device\":\"laptop\"}", token[0], 200);
     kill_leaders(s);
-    sim_kill(s, "edge1"); /* with what it knew of tokens */
+    sim_kill(s, "edge1"); /* discards its token cache */
     expect(s, "chats", "{}", laptop, 401);
     expect(s, "chats", "{}", token[0], 200);
     enter(s, "account.login", "user0", "the password", "laptop", laptop);
@@ -101,8 +101,8 @@ TEST(accounts_outlive_whoever_dies)
     sim_destroy(&s);
 }
 
-/* Every edge can exchange the code of a link, and whoever dies meanwhile: one request gets in by it. */
-TEST(a_code_is_good_once_in_the_whole_mesh)
+/* Any edge can redeem a login code, but only one request succeeds, even across crashes. */
+TEST(login_code_is_single_use_across_the_cluster)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 912 });
     const mesh_slice key = { (const uint8_t *)SIM_TOKEN_KEY, strlen(SIM_TOKEN_KEY) };
@@ -111,7 +111,7 @@ TEST(a_code_is_good_once_in_the_whole_mesh)
     snprintf(first, sizeof first, "{\"code\":\"%s\",\"client_msg_id\":\"first\"}", code);
     snprintf(second, sizeof second, "{\"code\":\"%s\",\"client_msg_id\":\"second\"}", code);
     (void)sim_call_post(s, "edge2", "account.code", first, "");
-    sim_run(s, (mesh_ms)sim_random(s, 30)); /* it may be used, or not */
+    sim_run(s, (mesh_ms)sim_random(s, 30)); /* the code may or may not have been redeemed */
     kill_leaders(s);
     expect(s, "account.code", first, "", 200);
     expect(s, "account.code", second, "", 409);

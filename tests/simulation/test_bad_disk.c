@@ -1,5 +1,5 @@
-/* Disks that flip bits, come back with old data, break and fill up: of three replicas the one with the bad disk goes
- * out, begins anew and has everything again, and nobody sees it. */
+/* Corrupt, stale, failing and full disks in a shard of three replicas. The affected replica leaves the group and is
+ * rebuilt from the others, and clients notice nothing. */
 #include "scenario.h"
 #include "store/apply/model/metrics.h"
 #include "store/core.h"
@@ -31,7 +31,7 @@ static void talk(sim *s, sim_client *from, const char *to, int n)
     }
 }
 
-/* While it runs: rows that are still queued are on no disk. */
+/* Corrupts a row of a running store. Retries, because rows that are still queued cannot be corrupted. */
 static void flip(sim *s, const char *store)
 {
     bool done = false;
@@ -42,13 +42,13 @@ static void flip(sim *s, const char *store)
     assert_true(done);
 }
 
-/* It was put aside once more, and has all again. */
+/* Waits until the store has been quarantined `times` times and all three replicas are intact again. */
 static void rebuilt(sim *s, const char *store, unsigned times)
 {
     WITHIN(s, 20000, sim_disk_quarantines_at(s, store) == times && sim_disk_sound(s, store) == 3);
 }
 
-TEST(a_flipped_bit_found_at_start)
+TEST(replica_is_rebuilt_after_corruption_found_at_startup)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1100 + seed);
@@ -64,7 +64,7 @@ TEST(a_flipped_bit_found_at_start)
         rebuilt(s, store, 1);
         talk(s, ann, "bob", 5);
         WITHIN(s, 5000, bob->n_got == 20);
-        sim_kill(s, store); /* what it has now is good */
+        sim_kill(s, store); /* the rebuilt data must open without another quarantine */
         sim_start(s, store);
         sim_run(s, 3000);
         rebuilt(s, store, 1);
@@ -72,7 +72,7 @@ TEST(a_flipped_bit_found_at_start)
     }
 }
 
-/* A page is whole, or it is no page: never less because of what cannot be read. */
+/* Checks that a history request either fails or returns all n messages, never a page without the unreadable rows. */
 static void read_all(sim *s, sim_client *c, const char *chat, unsigned n)
 {
     for (int i = 0; i < 3; i++) {
@@ -84,7 +84,7 @@ static void read_all(sim *s, sim_client *c, const char *chat, unsigned n)
     }
 }
 
-TEST(a_flipped_bit_found_when_it_is_read)
+TEST(replica_is_rebuilt_after_corruption_found_on_read)
 {
     unsigned found = 0;
     for (uint64_t seed = 0; seed < 12; seed++) {
@@ -97,7 +97,7 @@ TEST(a_flipped_bit_found_when_it_is_read)
         bool seen = false;
         for (unsigned flips = 0; flips < 6 && !seen; flips++) {
             leader_of(s, store);
-            sim_kill(s, store); /* so that it has to read at all */
+            sim_kill(s, store); /* empties its caches, so that it must read from disk */
             sim_start(s, store);
             if (seed % 2) {
                 leader_of(s, store);
@@ -112,12 +112,13 @@ TEST(a_flipped_bit_found_when_it_is_read)
                 sim_run(s, 1000);
                 seen = sim_disk_quarantines_at(s, store) > 0;
             }
-            if (!seen) { /* nobody has read it */
+            if (!seen) { /* the corrupt row was never read */
                 sim_kill(s, store);
                 sim_disk_wipe_at(s, store);
                 sim_start(s, store);
             }
-            /* never two at a time: a member whose disk was wiped counts until it is out of the group */
+            /* Damage one replica at a time: a wiped member counts towards the quorum until it is removed from the
+             * group. */
             WITHIN(s, 20000,
                    sim_disk_sound(s, store) == 3 && sim_replicas_even(s, store) &&
                        scenario_store_metric(s, store, "parley_store_voters") == 3);
@@ -128,7 +129,7 @@ TEST(a_flipped_bit_found_when_it_is_read)
     assert_true(found > 0);
 }
 
-TEST(an_old_copy_of_a_member)
+TEST(stale_disk_of_a_member_is_quarantined)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(1150 + seed);
@@ -149,7 +150,7 @@ TEST(an_old_copy_of_a_member)
     }
 }
 
-TEST(an_old_copy_of_one_that_was_replaced)
+TEST(stale_disk_of_a_replaced_member_is_quarantined)
 {
     sim *s = replicas_new(1160);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -164,15 +165,15 @@ TEST(an_old_copy_of_one_that_was_replaced)
     talk(s, ann, "bob", 3);
     sim_run(s, 1000);
     sim_kill(s, store);
-    assert_true(sim_disk_stale_at(s, store)); /* under the id that was taken out */
+    assert_true(sim_disk_stale_at(s, store)); /* this image has the Raft ID that was removed */
     sim_start(s, store);
     rebuilt(s, store, 2);
     talk(s, ann, "bob", 3);
     scenario_end(&s);
 }
 
-/* Restarts and changes of leaders, with what was not synced lost each time, are no reason to put anything aside. */
-TEST(nobody_is_called_stale_for_nothing)
+/* Restarts and leader changes lose unsynced writes, which must not be mistaken for a stale disk. */
+TEST(crashes_do_not_cause_a_false_quarantine)
 {
     for (uint64_t seed = 0; seed < 8; seed++) {
         sim *s = replicas_new(1170 + seed);
@@ -198,7 +199,7 @@ TEST(nobody_is_called_stale_for_nothing)
     }
 }
 
-TEST(all_are_lost_and_nobody_begins_anew)
+TEST(shard_does_not_bootstrap_after_all_replicas_lose_their_data)
 {
     for (unsigned wiped = 0; wiped < 2; wiped++) {
         sim *s = replicas_new(1180 + wiped);
@@ -208,7 +209,7 @@ TEST(all_are_lost_and_nobody_begins_anew)
             char store[32];
             snprintf(store, sizeof store, "store%u", i);
             sim_kill(s, store);
-            if (i <= wiped) { /* the first of the config, which would found */
+            if (i <= wiped) { /* the first store in the config, which would bootstrap the group */
                 sim_disk_wipe_at(s, store);
             } else {
                 assert_true(sim_disk_flip_at(s, store, true));
@@ -222,7 +223,7 @@ TEST(all_are_lost_and_nobody_begins_anew)
         assert_null(sim_leader(s, 0));
         assert_int_equal(op->state, OP_WAITING);
         sim_kill(s, "store1");
-        sim_start(s, "store1"); /* it still knows */
+        sim_start(s, "store1"); /* it still remembers that the shard had data */
         sim_run(s, 20000);
         assert_null(sim_leader(s, 0));
         assert_int_equal(sim_disk_sound(s, "store1"), wiped);
@@ -230,7 +231,7 @@ TEST(all_are_lost_and_nobody_begins_anew)
     }
 }
 
-TEST(a_write_fails_at_the_leader)
+TEST(write_error_at_the_leader_causes_failover)
 {
     for (uint64_t seed = 0; seed < 8; seed++) {
         sim *s = replicas_new(1190 + seed);
@@ -251,7 +252,7 @@ TEST(a_write_fails_at_the_leader)
     }
 }
 
-TEST(no_space_at_one)
+TEST(full_disk_on_one_replica_does_not_stop_the_shard)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1200 + seed);
@@ -262,7 +263,7 @@ TEST(no_space_at_one)
         seed % 2 ? leader_of(s, full) : follower_of(s, full);
         sim_disk_fill_at(s, full);
         talk(s, ann, "bob", 10);
-        WITHIN(s, 5000, !sim_store_at(s, full)); /* closed, and waits */
+        WITHIN(s, 5000, !sim_store_at(s, full)); /* closed until there is space */
         assert_string_not_equal(leader_of(s, now), full);
         sim_disk_free_at(s, full);
         WITHIN(s, 10000, sim_store_at(s, full));
@@ -272,7 +273,7 @@ TEST(no_space_at_one)
     }
 }
 
-/* How often somebody of shard 0 became the leader since these processes began. */
+/* Returns how often a running store has become leader since its process started. */
 static uint64_t reigns(sim *s)
 {
     uint64_t n = 0;
@@ -285,7 +286,7 @@ static uint64_t reigns(sim *s)
     return n;
 }
 
-TEST(the_leader_is_short_of_space)
+TEST(leader_low_on_space_hands_over_to_a_replica_with_space)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1210 + seed);
@@ -295,7 +296,7 @@ TEST(the_leader_is_short_of_space)
         leader_of(s, leader);
         follower_of(s, follower);
         sim_space_at(s, follower, false);
-        sim_run(s, 100); /* the leader hears of it */
+        sim_run(s, 100); /* lets the leader learn of it */
         sim_space_at(s, leader, false);
         scenario_acked(s, sim_send(ann, "bob", "somebody else has room"), 8000);
         leader_of(s, now);
@@ -308,7 +309,7 @@ TEST(the_leader_is_short_of_space)
     }
 }
 
-TEST(a_replica_with_space_is_down)
+TEST(leader_low_on_space_stays_until_a_replica_with_space_is_up)
 {
     sim *s = replicas_new(1220);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -324,28 +325,28 @@ TEST(a_replica_with_space_is_down)
             sim_space_at(s, name, false);
         }
     }
-    sim_run(s, 1000); /* one may pass it on before it hears that the other is short, too */
+    sim_run(s, 1000); /* leadership may move once before the other store's shortage is known */
     leader_of(s, leader);
     uint64_t before = reigns(s);
     sim_op *send = sim_send(ann, "bob", "no room");
     sim_run(s, 3 * STORE_SPACE_HANDOVER_MS);
     assert_string_equal(sim_leader(s, 0), leader);
     assert_int_equal(reigns(s), before);
-    sim_start(s, dead); /* it has room, catches up, and is asked next */
+    sim_start(s, dead); /* this replica has space, catches up and takes over */
     scenario_acked(s, send, 3 * STORE_SPACE_HANDOVER_MS);
     assert_string_equal(sim_leader(s, 0), dead);
     sim_space(s, true);
     scenario_end(&s);
 }
 
-TEST(all_replicas_are_short_of_space)
+TEST(writes_are_rejected_while_all_replicas_are_low_on_space)
 {
     sim *s = replicas_new(1230);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     char leader[32], follower[32];
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 5000)->chat;
     sim_space(s, false);
-    sim_run(s, 1000); /* one may pass it on before it hears that the others are short, too */
+    sim_run(s, 1000); /* leadership may move once before the other stores' shortage is known */
     leader_of(s, leader);
     uint64_t before = reigns(s);
     sim_op *send = sim_send(ann, "bob", "no room");
@@ -353,7 +354,7 @@ TEST(all_replicas_are_short_of_space)
     assert_int_equal(send->state, OP_WAITING);
     assert_int_equal(send->code, FAULT_DISK_FULL);
     assert_string_equal(sim_leader(s, 0), leader);
-    assert_int_equal(reigns(s), before); /* nobody passes it on */
+    assert_int_equal(reigns(s), before); /* no further handover */
     sim_op *history = sim_history(ann, chat, 0, 0, false, 10);
     WITHIN(s, 1000, history->state == OP_DONE);
     follower_of(s, follower);

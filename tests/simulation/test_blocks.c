@@ -1,5 +1,5 @@
-/* What people want of each other: blocks, strangers' requests, reports, names. Chats and people are in three shards, so
- * that some of it is decided in one log entry and some of it has to travel. */
+/* Blocking, message requests, reports and display names. Chats and users are spread over three shards, so that some
+ * changes take one log entry and others need a notice between shards. */
 #include "scenario.h"
 
 #include "store/apply/chat/reports.h"
@@ -30,11 +30,11 @@ static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
 
 /* ---- blocks ---- */
 
-/* Pairs whose chat and inboxes are stored together, apart, and in all other ways. */
+/* User pairs that cover the ways to place a chat and its two inboxes on shards. */
 static const char *const pairs[][2] = { { "ann", "bob" }, { "cat", "dan" }, { "eve", "fay" }, { "gil", "hal" } };
 #define PAIRS (sizeof pairs / sizeof *pairs)
 
-TEST(a_block_ends_what_comes_and_goes)
+TEST(block_stops_messages_typing_and_receipts)
 {
     sim *s = three_shards(501);
     for (size_t i = 0; i < PAIRS; i++) {
@@ -42,7 +42,7 @@ TEST(a_block_ends_what_comes_and_goes)
         sim_client *laptop = scenario_person(s, pairs[i][0], "laptop", "edge2");
         sim_client *bob = scenario_person(s, pairs[i][1], "phone", "edge2");
         sim_client *bot = sim_client_new(s, pairs[i][1], "bot");
-        bot->plain = true; /* it does not ask for the state, in which bob's blocks are */
+        bot->plain = true; /* does not subscribe to the state that holds the user's blocks */
         sim_hello(bot, "edge1");
         WITHIN(s, 1000, sim_live(bot));
         const char *chat = first_words(s, ann, bob->user);
@@ -74,12 +74,12 @@ TEST(a_block_ends_what_comes_and_goes)
         assert_int_equal(sim_state(ann, chat)->others_delivered_seq, 1);
         sim_op *list = sim_members(ann, chat);
         WITHIN(s, 1000, list->state == OP_DONE);
-        assert_int_equal(list->answer->members->n_members, 2); /* nothing tells her */
+        assert_int_equal(list->answer->members->n_members, 2); /* the member list does not reveal the block */
 
         sim_block(bob, ann->user, false);
         WITHIN(s, 1000, !sim_blocks(bob, ann->user));
         sim_run(s, 500);
-        assert_int_equal(listed(s, bob, chat)->last->seq, 1); /* the list does not tell it either */
+        assert_int_equal(listed(s, bob, chat)->last->seq, 1); /* the chat list does not reveal the blocked message */
         uint64_t seen = scenario_acked(s, sim_post(ann, chat, "and now?"), 1000)->seq;
         WITHIN(s, 1000, sim_find(bob, chat, seen));
         assert_null(sim_find(bob, chat, unseen));
@@ -88,8 +88,8 @@ TEST(a_block_ends_what_comes_and_goes)
     scenario_end(&s);
 }
 
-/* Whoever is blocked before the first word finds nobody who hears it. */
-TEST(a_block_before_there_is_a_chat)
+/* A user who is blocked in advance gets an ack, but the message is not delivered. */
+TEST(block_applies_to_a_chat_created_later)
 {
     sim *s = three_shards(502);
     sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
@@ -104,9 +104,9 @@ TEST(a_block_before_there_is_a_chat)
     scenario_end(&s);
 }
 
-/* ---- strangers ---- */
+/* ---- message requests ---- */
 
-TEST(a_stranger_waits_for_an_answer)
+TEST(message_request_hides_receipts_until_accepted)
 {
     sim *s = three_shards(503);
     for (size_t i = 0; i < PAIRS; i++) {
@@ -133,8 +133,8 @@ TEST(a_stranger_waits_for_an_answer)
     scenario_end(&s);
 }
 
-/* Declined: as if the chat were not there, until one writes in it oneself. The other is not told. */
-TEST(a_declined_stranger)
+/* After declining, the user receives nothing from the chat until they write in it. The sender is not notified. */
+TEST(declined_message_request_stops_delivery_until_the_user_writes)
 {
     sim *s = three_shards(504);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -156,7 +156,7 @@ TEST(a_declined_stranger)
     scenario_end(&s);
 }
 
-TEST(an_invitation_by_a_stranger)
+TEST(group_invitation_from_a_non_contact_is_a_message_request)
 {
     sim *s = three_shards(505);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -176,8 +176,9 @@ TEST(an_invitation_by_a_stranger)
     scenario_end(&s);
 }
 
-/* Groups in all shards count, wherever the user is stored. The user can still begin chats, and others can write. */
-TEST(nobody_fills_up_somebody_elses_chats)
+/* The invitation limit counts groups on all shards. At the limit, the user can still create chats and receive direct
+ * messages. */
+TEST(invitations_cannot_exhaust_a_users_chat_limit)
 {
     sim *s = three_shards(508);
     sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
@@ -199,7 +200,7 @@ TEST(nobody_fills_up_somebody_elses_chats)
         WITHIN(s, 20000, asked[i]->state == OP_DONE);
     }
     sim_run(s, 2000);
-    for (int i = 0; i < 10; i++) { /* they would be in other shards each */
+    for (int i = 0; i < 10; i++) { /* these groups would be on different shards */
         sim_op *more = sim_create(bots[i], "buy more", "bob", false);
         WITHIN(s, 20000, more->state != OP_WAITING);
         assert_int_equal(more->state, OP_REFUSED);
@@ -207,16 +208,16 @@ TEST(nobody_fills_up_somebody_elses_chats)
     }
     const char *own = scenario_acked(s, sim_create(bob, "my own", "bot1", false), 5000)->chat;
     scenario_acked(s, sim_send(bots[2], "bob", "but I can write"), 5000);
-    sim_op *add = sim_add(bob, own, "bot3"); /* whoever has room is added */
+    sim_op *add = sim_add(bob, own, "bot3"); /* a user below the limit can be added */
     scenario_acked(s, add, 5000);
-    sim_settle(s); /* the checker would read 4,000 histories */
+    sim_settle(s); /* skips the checker, which would read 4,000 histories */
     assert_string_equal(sim_complaints(s), "");
     sim_destroy(&s);
 }
 
 /* ---- reports ---- */
 
-/* The text of the only reported message. */
+/* Checks the text of the only reported message. */
 static void expect_report(sim *s, const char *chat, const char *text)
 {
     char qid[100];
@@ -232,8 +233,8 @@ static void expect_report(sim *s, const char *chat, const char *text)
     mesh_arena_destroy(&arena);
 }
 
-/* The operator sees what was said, whatever becomes of it and wherever the chat goes. */
-TEST(a_reported_message_stays_as_it_was)
+/* The operator sees the reported text even after it is edited or deleted, or the chat moves to another shard. */
+TEST(report_keeps_the_original_message_text)
 {
     sim *s = three_shards(506);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -256,7 +257,7 @@ TEST(a_reported_message_stays_as_it_was)
 
 /* ---- names ---- */
 
-TEST(names_are_those_of_now)
+TEST(lists_and_entries_show_current_display_names)
 {
     sim *s = three_shards(507);
     for (size_t i = 0; i < PAIRS; i++) {
@@ -277,7 +278,8 @@ TEST(names_are_those_of_now)
         }
         uint64_t role = scenario_acked(s, sim_role(bob, group, ann->user, CLIENT__ROLE__ROLE_ADMIN), 1000)->seq;
         WITHIN(s, 1000, sim_find(bob, group, role));
-        const Client__Message *entry = sim_find(bob, group, role)->message; /* entries about people name them */
+        /* entries about users include their names */
+        const Client__Message *entry = sim_find(bob, group, role)->message;
         assert_int_equal(entry->n_user_names, 1);
         assert_string_equal(entry->user_names[0], names[1]);
         sim_op *history = sim_history(bob, group, 0, 0, true, 50);

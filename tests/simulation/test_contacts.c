@@ -1,4 +1,4 @@
-/* Who may know whether somebody is there: by the whole mesh, with stores that die and slots that move. */
+/* Presence visibility across the whole cluster, with store crashes and slot moves. */
 #include "store/apply/read/read.h"
 #include "store/apply/user/presence.h"
 #include "store/core_state.h"
@@ -8,7 +8,7 @@
 
 static const char *const names[PEOPLE] = { "ann", "bob", "cat", "dan" };
 
-/* What the store would answer a router. */
+/* Returns the permissions that the store would report to a router. */
 static unsigned permitted(sim *s, const char *user, const char *watcher)
 {
     char t[100], w[100];
@@ -30,7 +30,7 @@ static unsigned permitted(sim *s, const char *user, const char *watcher)
     return may;
 }
 
-TEST(blocks_and_writing_reach_whom_they_concern)
+TEST(messages_contacts_and_blocks_update_presence_visibility)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 3, .seed = 91 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -48,7 +48,7 @@ TEST(blocks_and_writing_reach_whom_they_concern)
     scenario_end(&s);
 }
 
-TEST(what_a_client_must_not_be_told_is_noticed)
+TEST(checker_detects_leaked_presence)
 {
     sim *s = scenario_new(1, 1, 92);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -60,23 +60,24 @@ TEST(what_a_client_must_not_be_told_is_noticed)
     sim_check_told(bob, "ann", true, 60000);
     assert_string_equal(sim_complaints(s), "");
     sim_check_told(bob, "ann", false, 60001);
-    assert_non_null(strstr(sim_complaints(s), "was last seen at 60001"));
+    assert_non_null(strstr(sim_complaints(s), "invalid last-seen time of ann: 60001"));
     op = sim_status(ann, CLIENT__STATUS_SHOW__STATUS_SHOW_INVISIBLE, "", 0);
     WITHIN(s, 1000, op->state == OP_DONE);
-    sim_check_told(bob, "ann", true, 0); /* it may have been on its way */
+    sim_check_told(bob, "ann", true, 0); /* the update may already have been in flight */
     assert_null(strstr(sim_complaints(s), "invisible"));
     sim_run(s, 1000);
     sim_check_told(bob, "ann", true, 0);
-    assert_non_null(strstr(sim_complaints(s), "bob/phone is told that ann is there, who is invisible"));
+    assert_non_null(
+        strstr(sim_complaints(s), "bob/phone was shown that ann is online, although that user is invisible"));
     op = sim_contact(ann, "bob", false);
     WITHIN(s, 1000, op->state == OP_DONE);
     sim_run(s, 1000);
     sim_check_told(bob, "ann", false, 60000);
-    assert_non_null(strstr(sim_complaints(s), "bob/phone is told when ann was last seen"));
+    assert_non_null(strstr(sim_complaints(s), "bob/phone was shown the hidden last-seen time of ann"));
     sim_destroy(&s);
 }
 
-/* ---- a random story ---- */
+/* ---- randomized test ---- */
 
 static void some_change(sim *s, sim_client *const *people)
 {
@@ -127,25 +128,25 @@ static bool is_quiet(sim *s)
     return quiet;
 }
 
-/* The checker has read the rows for itself. */
+/* Compares the store's permissions with those that the checker derives from the rows. */
 static void compare(sim *s)
 {
     WITHIN(s, 30000, is_quiet(s));
-    sim_run(s, 3000); /* blocks are on their way to other shards */
+    sim_run(s, 3000); /* lets blocks reach the other shards */
     for (int user = 0; user < PEOPLE; user++) {
         for (int watcher = 0; watcher < PEOPLE; watcher++) {
             unsigned may;
             WITHIN(s, 10000, !(sim_may(s, names[user], names[watcher]) & SIM_MAY_UNSURE));
             may = sim_may(s, names[user], names[watcher]);
             if (may != permitted(s, names[user], names[watcher])) {
-                fail_msg("%s may know %u of %s, and the store says %u", names[watcher], may, names[user],
-                         permitted(s, names[user], names[watcher]));
+                fail_msg("%s should have permissions %u for %s, but the store reports %u", names[watcher], may,
+                         names[user], permitted(s, names[user], names[watcher]));
             }
         }
     }
 }
 
-TEST(the_stores_answer_is_what_the_rows_say)
+TEST(store_presence_permissions_match_the_model)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 93 });
     sim_client *people[2 * PEOPLE];

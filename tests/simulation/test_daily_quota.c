@@ -1,17 +1,18 @@
-/* What a user may begin in a day is counted by the user's store: at all edges together, and while leaders go. */
+/* Daily quotas for new chats and invitations. The user's store counts them, so they apply across all edges and survive
+ * failovers. */
 #include "scenario.h"
 
 #include "mesh/id.h"
 
 static void expect_limited(sim *s, sim_op *op)
 {
-    op->keep = false; /* it would come again tomorrow */
+    op->keep = false; /* otherwise the client would retry it a day later */
     WITHIN(s, 5000, op->code == FAULT_RATE_LIMITED);
     assert_int_equal(op->answer->error->retry, CLIENT__RETRY__RETRY_SAME);
     assert_in_range(op->answer->error->after_ms, 23 * 3600 * 1000, 24 * 3600 * 1000);
 }
 
-/* With one shard its store does all in one entry, with three others are asked. */
+/* With one shard, the store does everything in one log entry. With three, it must query other shards. */
 static void play(unsigned shards)
 {
     sim *s = sim_new((sim_conf){
@@ -33,7 +34,7 @@ static void play(unsigned shards)
     scenario_acked(s, sim_create(laptop, "nobody yet", "", false), 5000);
     expect_limited(s, sim_send(phone, "gil", "the eighth"));
     expect_limited(s, sim_create(laptop, "the eighth, too", "", false));
-    for (int i = 0; i < 5; i++) { /* what has begun goes on */
+    for (int i = 0; i < 5; i++) { /* existing chats are not limited */
         scenario_acked(s, sim_send(phone, people[i], "how are you?"), 5000);
     }
     scenario_acked(s, sim_add(laptop, group, "eve fay"), 5000);
@@ -43,7 +44,7 @@ static void play(unsigned shards)
     scenario_end(&s);
 }
 
-TEST(a_day_has_so_many_new_chats_at_all_edges)
+TEST(daily_quotas_are_shared_by_all_edges)
 {
     play(1);
     play(3);
@@ -56,8 +57,9 @@ static uint32_t shard_of(sim *s, const char *user)
     return sim_shard(s, qid.s);
 }
 
-/* While a shard is down, its people cannot be asked, and the client repeats: seven people are seven in the end. */
-TEST(an_outage_uses_up_nothing)
+/* While a shard is down, inviting its users fails and the client retries. Each invitation must still count only
+ * once. */
+TEST(retries_during_an_outage_use_no_quota)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 3, .replicas = 1, .invitations = 7, .seed = 912 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");

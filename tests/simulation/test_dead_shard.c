@@ -1,14 +1,14 @@
-/* A shard of three without its majority: it hurts whom and what it stores, and nobody else. It is shard 0, which also
- * keeps the ring. */
+/* One of three shards loses its quorum. Only the users and chats stored on it are affected, even though it is shard 0,
+ * which also stores the ring. */
 #include "scenario.h"
 
 #include "mesh/id.h"
 
 #define OUTAGE_MS 60000
-#define TALK_MS 250        /* from one word to the next */
-#define LATENCY_MS 300     /* of an ack, and of a delivery: with three replicas and two shards on the way */
-#define WELCOME_MS 3000    /* of a new device: it waits 1.5 s for the chats of the dead shard */
-#define RECOVERED_MS 20000 /* after the stores are there again */
+#define TALK_MS 250        /* interval between messages */
+#define LATENCY_MS 300     /* limit for an ack and a delivery, with three replicas and across two shards */
+#define WELCOME_MS 3000    /* limit for a new device, which waits 1.5 s for the unavailable shard */
+#define RECOVERED_MS 20000 /* limit after the stores have restarted */
 
 static sim *three_by_three(uint64_t seed)
 {
@@ -29,7 +29,7 @@ static bool owned_by(sim *s, const char *id, const char *router)
     return router == NULL || strcmp(sim_owner(s, qid.s), router) == 0;
 }
 
-/* Somebody stored by this shard, whose sessions this router has (NULL: any). */
+/* Connects a user who is stored on `shard` and owned by `router` (NULL for any router). */
 static sim_client *person_at(sim *s, const char *prefix, uint32_t shard, const char *router, const char *edge)
 {
     for (int i = 0; i < 1000; i++) {
@@ -39,7 +39,7 @@ static sim_client *person_at(sim *s, const char *prefix, uint32_t shard, const c
             return scenario_person(s, id, "phone", edge);
         }
     }
-    fail_msg("nobody is stored by shard %u", shard);
+    fail_msg("no user is stored by shard %u", shard);
     return NULL;
 }
 
@@ -55,7 +55,7 @@ static const char *group_at(sim *s, sim_client *owner, const char *members, uint
     return NULL;
 }
 
-/* Two of the three of shard 0. */
+/* Kills two of the three replicas of shard 0. */
 static void kill_majority(sim *s)
 {
     sim_kill(s, "store1");
@@ -68,7 +68,7 @@ static void heal(sim *s)
     sim_start(s, "store2");
 }
 
-/* One word, and how long ack and delivery took: as short as ever. */
+/* Posts one message and checks that the ack and the delivery have normal latency. */
 static void talk(sim *s, sim_client *from, sim_client *to, const char *chat)
 {
     mesh_ms begun = sim_now(s);
@@ -88,7 +88,7 @@ static const Client__Summary *listed(Client__Summary *const *chats, size_t n, co
     return NULL;
 }
 
-/* The list has this chat, with or without what its own shard knows. */
+/* Checks that the list has the chat, and that it lacks the details from the chat's shard if that is unavailable. */
 static void expect_listed(Client__Summary *const *chats, size_t n, const char *chat, bool unavailable)
 {
     const Client__Summary *summary = listed(chats, n, chat);
@@ -111,7 +111,7 @@ static void list_chats(sim *s, sim_client *c, const char *chat, bool unavailable
     expect_listed(op->answer->chats->chats, op->answer->chats->n_chats, chat, unavailable);
 }
 
-TEST(others_talk_on_and_new_devices_are_welcomed)
+TEST(other_shards_keep_serving_messages_and_new_devices)
 {
     for (uint64_t seed = 0; seed < 3; seed++) {
         sim *s = three_by_three(1700 + seed);
@@ -121,7 +121,7 @@ TEST(others_talk_on_and_new_devices_are_welcomed)
         char members[160];
         snprintf(members, sizeof members, "%s %s", dan->user, hal->user);
         const char *dead = group_at(s, eve, members, 0, NULL);
-        const char *mixed = group_at(s, eve, members, 1, NULL); /* hal's inbox cannot have what is said here */
+        const char *mixed = group_at(s, eve, members, 1, NULL); /* hal's inbox will be unavailable */
         const char *other = group_at(s, eve, dan->user, 2, NULL);
         talk(s, eve, dan, dead);
         talk(s, eve, hal, mixed);
@@ -158,8 +158,8 @@ TEST(others_talk_on_and_new_devices_are_welcomed)
     }
 }
 
-/* Who is stored by the dead shard cannot come in, and is not told anything wrong; the old ring stays in force. */
-TEST(a_router_that_dies_meanwhile_is_missed_until_it_heals)
+/* Users of the unavailable shard cannot connect, but get no incorrect response. The ring cannot change. */
+TEST(crashed_router_stays_in_the_ring_until_shard_0_recovers)
 {
     for (uint64_t seed = 0; seed < 3; seed++) {
         sim *s = three_by_three(1720 + seed);
@@ -181,13 +181,13 @@ TEST(a_router_that_dies_meanwhile_is_missed_until_it_heals)
         }
         sim_kill(s, "router2");
         size_t had = fay->n_got;
-        for (int i = 0; i < 60; i++) { /* long after its lease is over */
+        for (int i = 0; i < 60; i++) { /* until long after its lease has expired */
             talk(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }
         assert_true(sim_ring_has(s, "edge1", "router2") && sim_ring_has(s, "edge2", "router2"));
         assert_int_equal(fay->n_got, had);
         assert_false(sim_live(hal));
-        sim_start(s, "router2"); /* another life of it: nobody can take that into the ring */
+        sim_start(s, "router2"); /* its new boot ID cannot be added to the ring yet */
         for (int i = 0; i < 20; i++) {
             talk(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }

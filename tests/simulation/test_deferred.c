@@ -1,21 +1,21 @@
-/* One of three shards has no majority for a minute, under load: those who are stored elsewhere do not notice, and when
- * it is back everybody gets everything. */
+/* Deferred delivery: one of three shards has no quorum for a minute, under load. Users on other shards are not
+ * affected, and everything is delivered after the shard recovers. */
 #include "scenario.h"
 
 #define SICK_MS 60000
 #define POST_MS 200
-#define LATENCY_MS 100 /* from a request to the other person's screen; a quarter of it without any trouble */
+#define LATENCY_MS 100 /* limit from request to delivery, about four times the normal latency */
 
 typedef struct party {
     sim *s;
-    sim_client *hal, *dan, *eve; /* of shards 0, 2 and 1 */
-    const char *chats[2];        /* all three are in them; of shards 0 and 2 */
+    sim_client *hal, *dan, *eve; /* on shards 0, 2 and 1 */
+    const char *chats[2];        /* groups of all three users, on shards 0 and 2 */
     unsigned posts;
     mesh_ms slowest;
     const char *text;
 } party;
 
-/* One of hal and dan posts to one of the groups; the other one has it soon. */
+/* hal or dan posts to one of the groups, and the other must receive it promptly. */
 static void post(party *p)
 {
     sim_client *from = p->posts % 2 == 0 ? p->hal : p->dan;
@@ -74,7 +74,7 @@ static void a_minute_without(party *p)
     print_message("%u posts, the slowest took %lld ms\n", p->posts, (long long)p->slowest);
 }
 
-TEST(a_shard_without_majority_holds_up_nobody_else)
+TEST(shard_without_quorum_does_not_delay_other_shards)
 {
     party p = { .text = "hello" };
     begin(&p, 2, 960);
@@ -82,7 +82,7 @@ TEST(a_shard_without_majority_holds_up_nobody_else)
     scenario_end(&p.s);
 }
 
-TEST(thousands_of_entries_are_owed_to_a_dead_shard)
+TEST(backlog_of_thousands_of_entries_is_delivered_after_recovery)
 {
     enum { BURST = 20, ENTRIES = 4600 };
     party p = { .text = "hello" };
@@ -101,8 +101,8 @@ TEST(thousands_of_entries_are_owed_to_a_dead_shard)
     scenario_end(&p.s);
 }
 
-/* Routers come and go meanwhile, and so do the leaders of the outboxes. */
-TEST(everything_else_changes_while_a_shard_is_dead)
+/* Routers and the leaders that hold the outboxes crash and restart during the outage. */
+TEST(deferred_deliveries_survive_router_and_leader_crashes)
 {
     party p = { .text = "hello" };
     begin(&p, 3, 962);

@@ -1,7 +1,7 @@
-/* A full disk, a slow disk, and going away in good order. */
+/* Full, slow and stalled disks, and graceful shutdown of edges and routers. */
 #include "scenario.h"
 
-TEST(disk_full)
+TEST(sends_complete_after_a_full_disk_is_freed)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = scenario_new(1, 1, 100 + seed);
@@ -30,7 +30,7 @@ TEST(disk_full)
     }
 }
 
-TEST(watermark_refuses_writes_and_reads_go_on)
+TEST(low_disk_space_rejects_writes_but_serves_reads)
 {
     sim *s = scenario_new(1, 1, 110);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -49,7 +49,7 @@ TEST(watermark_refuses_writes_and_reads_go_on)
     scenario_end(&s);
 }
 
-TEST(slow_disk)
+TEST(slow_disk_delivers_all_messages)
 {
     sim *s = scenario_new(1, 1, 111);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -62,7 +62,7 @@ TEST(slow_disk)
     scenario_end(&s);
 }
 
-TEST(disk_stands_still)
+TEST(stalled_disk_delays_acks_without_changing_the_ring)
 {
     sim *s = scenario_new(2, 2, 114);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -84,11 +84,11 @@ TEST(disk_stands_still)
         scenario_acked(s, ops[i], 6000);
     }
     WITHIN(s, 10000, bob->n_got == 10 && ann->n_got == 10);
-    assert_true(sim_epoch(s, "edge1") == epoch); /* nobody was declared dead for it */
+    assert_true(sim_epoch(s, "edge1") == epoch); /* no router was declared dead */
     scenario_end(&s);
 }
 
-TEST(edge_drains)
+TEST(draining_edge_moves_its_clients_gradually)
 {
     sim *s = scenario_new(2, 2, 112);
     sim_client *c[12];
@@ -116,7 +116,7 @@ TEST(edge_drains)
         }
     }
     assert_false(sim_alive(s, "edge1"));
-    assert_true(last - first > 2000); /* spread, not a stampede */
+    assert_true(last - first > 2000); /* reconnects are spread out */
     WITHIN(s, 5000, sim_live(c[0]) && sim_live(c[11]));
     for (unsigned i = 0; i < n; i++) {
         scenario_acked(s, ops[i], 5000);
@@ -124,7 +124,7 @@ TEST(edge_drains)
     scenario_end(&s);
 }
 
-TEST(router_drains)
+TEST(draining_router_causes_no_reconnects)
 {
     sim *s = scenario_new(2, 2, 113);
     sim_client *c[8];

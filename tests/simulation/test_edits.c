@@ -1,5 +1,5 @@
-/* Messages that are edited, deleted and get reactions, while some devices are away and nodes die. At the end of each
- * story the checker asks whether every device has made the same chat of it as history has (tests/sim/fold.c). */
+/* Edits, deletions, replies and reactions while devices are offline and nodes crash. After each test, the checker
+ * compares every device's view of the chat with history (tests/sim/fold.c). */
 #include "scenario.h"
 
 static bool heard(const sim_client *c, const char *text)
@@ -12,7 +12,7 @@ static bool heard(const sim_client *c, const char *text)
     return false;
 }
 
-TEST(who_was_away_has_the_same_chat)
+TEST(offline_device_converges_after_edits_and_deletes)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 81 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -23,7 +23,7 @@ TEST(who_was_away_has_the_same_chat)
     old->plain = true;
     sim_hello(old, "edge2");
     WITHIN(s, 1000, sim_live(old));
-    for (uint32_t shard = 0; shard < 2; shard++) { /* once bob's inbox is elsewhere, once it is with the chat */
+    for (uint32_t shard = 0; shard < 2; shard++) { /* bob's inbox is on the chat's shard in one of the two rounds */
         const char *g = scenario_group_at(s, ann, "bob cyd", shard);
         WITHIN(s, 2000, sim_find(away, g, 1));
         sim_bye(away);
@@ -53,8 +53,8 @@ TEST(who_was_away_has_the_same_chat)
     scenario_end(&s);
 }
 
-/* Nothing that came after the removal, by no path: also not the new text of an old message. */
-TEST(who_was_removed_sees_no_later_text)
+/* A removed member must not see any later content, including the new text of an old message. */
+TEST(removed_member_does_not_see_later_edits)
 {
     sim *s = scenario_new(1, 1, 82);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -71,8 +71,8 @@ TEST(who_was_removed_sees_no_later_text)
     scenario_end(&s);
 }
 
-/* The server copies the message; sent again after its deletion, the request still has its first answer. */
-TEST(a_forwarded_message)
+/* The server copies the message. A retry returns the original ack even after the source is deleted. */
+TEST(forward_copies_the_message_and_is_idempotent)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 83 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -111,8 +111,8 @@ static const Client__Page *page_of(sim *s, sim_client *c, const char *chat, uint
     return asked->answer->page;
 }
 
-/* A quote says what its message says now, in history and for who was away. */
-TEST(an_answer_follows_its_message)
+/* A quote shows the current text of its message, both in history and for a device that was offline. */
+TEST(reply_quote_follows_edits_and_deletes)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 84 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -145,8 +145,9 @@ TEST(an_answer_follows_its_message)
     scenario_end(&s);
 }
 
-/* Each counts once for each reaction, and may have three; what one deletes for oneself the others keep. */
-TEST(reactions_and_what_one_hides)
+/* A user counts once per reaction and may add three reactions. Deleting a message for oneself does not affect
+ * others. */
+TEST(reactions_and_private_deletes_apply_per_user)
 {
     static const char *const kinds[] = { "+1", "ha", "no", "oh" };
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 85 });

@@ -1,4 +1,5 @@
-/* A person is erased while stores die and slots move: it is done all the same, and no replica has a text left. */
+/* User erasure while stores crash and slots move. The erasure completes, and no replica keeps any of the user's
+ * texts. */
 #include "scenario.h"
 
 #define CANARY "the quick brown canary"
@@ -11,7 +12,7 @@ static void move(sim *s, const char *qid)
            sim_move_slot(s, sim_slot(s, qid), to) && (sim_run(s, 50), sim_moving(s) || sim_shard(s, qid) == to));
 }
 
-/* Not scenario_end: the checker wants every acked text in history, and these are gone. */
+/* Replaces scenario_end, whose checker expects every acked text in history. */
 static void end(sim **s_p)
 {
     assert_string_equal(sim_complaints(*s_p), "");
@@ -48,7 +49,7 @@ static void erase_while(uint64_t seed, bool dies, bool moves)
         move(s, group);
         move(s, "default/ann");
     }
-    /* A leader may have died with the request: the command asks again until it hears how far it is. */
+    /* The request may be lost with a leader, so repeat it, as the command does. */
     WITHIN(s, 60000, sim_erased(s, "default/ann") || (sim_erase(s, "default/ann"), sim_run(s, 500), false));
     WITHIN(s, 60000, sim_rows_with(s, CANARY) == 0);
     assert_true(sim_rows_with(s, "of bob's") >= 3);
@@ -56,21 +57,21 @@ static void erase_while(uint64_t seed, bool dies, bool moves)
     end(&s);
 }
 
-TEST(stores_and_routers_die)
+TEST(erasure_completes_despite_store_and_router_crashes)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         erase_while(3000 + seed * 7, true, false);
     }
 }
 
-TEST(slots_move)
+TEST(erasure_completes_while_slots_move)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         erase_while(3100 + seed * 7, false, true);
     }
 }
 
-TEST(both)
+TEST(erasure_completes_despite_crashes_and_slot_moves)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         erase_while(3200 + seed * 7, true, true);

@@ -1,9 +1,9 @@
-/* Nodes die, are cut off, come back. */
+/* Failover: nodes crash, are partitioned and recover. */
 #include "scenario.h"
 
-#define SEEDS 8 /* of the stories about a crash: what it loses is drawn from the seed */
+#define SEEDS 8 /* runs per crash test; the seed determines what a crash loses */
 
-/* A user whose slot this router owns. */
+/* Finds a user whose slot this router owns. */
 static void user_of(sim *s, const char *router, char out[16])
 {
     for (unsigned i = 0; i < 1000; i++) {
@@ -17,7 +17,7 @@ static void user_of(sim *s, const char *router, char out[16])
     fail();
 }
 
-TEST(router_dies)
+TEST(router_crash_is_invisible_to_clients)
 {
     sim *s = scenario_new(2, 2, 31);
     char here[16], there[16];
@@ -36,7 +36,7 @@ TEST(router_dies)
     sim_op *op = sim_send(bob, here, "after");
     scenario_acked(s, op, 3000);
     WITHIN(s, 3000, ann->n_got == 21 && bob->n_got == 21);
-    assert_int_equal(ann->reconnects + bob->reconnects, 0); /* sockets never noticed */
+    assert_int_equal(ann->reconnects + bob->reconnects, 0); /* the connections stayed open */
     epoch = sim_epoch(s, "edge1");
     sim_start(s, "router1");
     WITHIN(s, 5000, sim_epoch(s, "edge1") > epoch && sim_ring_has(s, "edge1", "router1"));
@@ -45,7 +45,7 @@ TEST(router_dies)
     scenario_end(&s);
 }
 
-TEST(router_reborn_before_its_lease_ends)
+TEST(router_restart_within_its_lease_loses_nothing)
 {
     sim *s = scenario_new(2, 1, 32);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -60,7 +60,7 @@ TEST(router_reborn_before_its_lease_ends)
     scenario_end(&s);
 }
 
-TEST(edge_dies)
+TEST(edge_crash_moves_clients_to_another_edge)
 {
     sim *s = scenario_new(2, 2, 33);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -75,7 +75,7 @@ TEST(edge_dies)
     scenario_end(&s);
 }
 
-TEST(store_dies_before_the_sync)
+TEST(send_is_retried_after_a_store_crash_before_sync)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sim *s = scenario_new(1, 1, 40 + seed);
@@ -97,7 +97,7 @@ TEST(store_dies_before_the_sync)
     }
 }
 
-TEST(store_dies_between_commit_and_ack)
+TEST(send_is_deduplicated_after_a_store_crash_between_commit_and_ack)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sim *s = scenario_new(1, 1, 60 + seed);
@@ -116,7 +116,7 @@ TEST(store_dies_between_commit_and_ack)
     }
 }
 
-TEST(store_dies_under_load)
+TEST(store_crashes_under_load_lose_nothing)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sim *s = scenario_new(2, 2, 80 + seed);
@@ -135,7 +135,7 @@ TEST(store_dies_under_load)
     }
 }
 
-TEST(store_cut_off_for_a_while)
+TEST(send_completes_after_a_store_partition_heals)
 {
     sim *s = scenario_new(1, 1, 34);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -152,21 +152,21 @@ TEST(store_cut_off_for_a_while)
     scenario_end(&s);
 }
 
-TEST(deposed_router_can_do_nothing)
+TEST(deposed_router_is_fenced_off)
 {
     sim *s = scenario_new(2, 2, 35);
     char bob_id[16];
     user_of(s, "router1", bob_id);
     sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
     uint64_t epoch = sim_epoch(s, "edge1");
-    /* router1 and edge2 do not hear of the new ring, and the store does not hear that router1 lives */
+    /* router1 and edge2 miss the new ring, and the store misses router1's lease renewals. */
     sim_lose(s, "store1", "router1", MESH__MSG__BODY_LEASE, UINT32_MAX);
     sim_lose(s, "router1", NULL, MESH__MSG__BODY_RING, UINT32_MAX);
     sim_lose(s, "edge2", NULL, MESH__MSG__BODY_RING, UINT32_MAX);
     WITHIN(s, 5000, sim_epoch(s, "edge1") > epoch);
     assert_true(sim_ring_has(s, "edge2", "router1"));
     assert_false(sim_ring_has(s, "edge1", "router1"));
-    sim_run(s, 1500); /* bob's session moves to router2: the fence of his slot is up */
+    sim_run(s, 1500); /* bob's session moves to router2, which raises the fence of his slot */
     sim_client *other = sim_client_new(s, bob_id, "laptop");
     other->sticky = true;
     sim_hello(other, "edge2");
@@ -183,7 +183,7 @@ TEST(deposed_router_can_do_nothing)
     scenario_end(&s);
 }
 
-TEST(router_cut_off_from_the_store)
+TEST(router_partitioned_from_the_store_leaves_the_ring)
 {
     sim *s = scenario_new(2, 2, 38);
     char bob_id[16];
@@ -208,7 +208,7 @@ TEST(router_cut_off_from_the_store)
     scenario_end(&s);
 }
 
-TEST(edge_cut_off_from_one_router)
+TEST(edge_partitioned_from_a_router_catches_up_after_healing)
 {
     sim *s = scenario_new(2, 2, 39);
     char bob_id[16];
@@ -220,7 +220,7 @@ TEST(edge_cut_off_from_one_router)
         scenario_acked(s, sim_send(ann, bob_id, "into the dark"), 6000);
     }
     sim_run(s, 8000);
-    assert_true(sim_ring_has(s, "edge1", "router1")); /* it lives: only this edge cannot see it */
+    assert_true(sim_ring_has(s, "edge1", "router1")); /* the router is up; only this edge cannot reach it */
     assert_int_equal(bob->n_got, 0);
     sim_heal(s, "edge1", "router1");
     WITHIN(s, 5000, bob->n_got == 5);
@@ -228,7 +228,7 @@ TEST(edge_cut_off_from_one_router)
     scenario_end(&s);
 }
 
-TEST(one_destination_down_does_not_hold_up_others)
+TEST(crashed_router_does_not_delay_other_recipients)
 {
     sim *s = scenario_new(1, 2, 36);
     char down[16], up[16];
@@ -237,7 +237,7 @@ TEST(one_destination_down_does_not_hold_up_others)
     sim_client *here = scenario_person(s, up, "phone", "edge1");
     sim_client *there = scenario_person(s, down, "phone", "edge1");
     const char *chat = NULL;
-    while (!chat) { /* until its own slot is on router2 */
+    while (!chat) { /* until router2 owns the group's slot */
         char qid[128];
         const char *made = scenario_acked(s, sim_create(here, "group", down, false), 1000)->chat;
         snprintf(qid, sizeof qid, "default/%s", made);
@@ -249,13 +249,13 @@ TEST(one_destination_down_does_not_hold_up_others)
     for (int i = 0; i < 10; i++) {
         sim_post(here, chat, "still here");
     }
-    WITHIN(s, 300, here->n_got == before + 10); /* long before anybody knows that router1 is dead */
+    WITHIN(s, 300, here->n_got == before + 10); /* long before router1's crash is detected */
     assert_int_equal(there->n_got, owed);
     WITHIN(s, 12000, there->n_got == owed + 10);
     scenario_end(&s);
 }
 
-TEST(stopped_router_is_a_dead_router)
+TEST(paused_router_is_treated_as_crashed)
 {
     sim *s = scenario_new(2, 2, 37);
     char bob_id[16];
@@ -267,14 +267,14 @@ TEST(stopped_router_is_a_dead_router)
     WITHIN(s, 5000, !sim_ring_has(s, "edge1", "router1"));
     scenario_acked(s, op, 6000);
     WITHIN(s, 10000, bob->n_got == 1);
-    sim_run(s, 8000); /* it wakes up, and finds out */
+    sim_run(s, 8000); /* it resumes and learns that it was removed */
     scenario_acked(s, sim_send(ann, bob_id, "again"), 3000);
     WITHIN(s, 3000, bob->n_got == 2);
     scenario_end(&s);
 }
 
-/* A router that hears nothing of the store is as good as dead, though all that it says arrives. */
-TEST(a_router_that_hears_nothing_leaves_the_ring)
+/* A router that receives nothing from the store is useless, even though its own messages arrive. */
+TEST(router_with_a_one_way_partition_leaves_the_ring)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = scenario_new(2, 2, 240 + seed);

@@ -1,7 +1,7 @@
-/* Groups: who is in, and who sees what. */
+/* Groups: membership, and which entries each member sees. */
 #include "scenario.h"
 
-TEST(life_of_a_group)
+TEST(group_members_receive_only_entries_from_their_membership)
 {
     sim *s = scenario_new(2, 2, 51);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -76,14 +76,15 @@ TEST(removed_member_sees_nothing_after)
     }
     sim_run(s, 1000);
     assert_int_equal(bob->n_got, 3);
-    scenario_acked(s, sim_add(ann, g, "bob"), 500); /* and back: what was said meanwhile never comes to the inbox */
+    /* after rejoining, the missed messages do not arrive in the inbox */
+    scenario_acked(s, sim_add(ann, g, "bob"), 500);
     WITHIN(s, 500, bob->n_got == 4 && away->n_got == 4);
     assert_int_equal(bob->got[3].message->seq, 6);
     assert_string_equal(bob->got[3].message->name, "a name that is not his to know");
     scenario_end(&s);
 }
 
-TEST(newcomer_sees_history_by_the_rule)
+TEST(new_member_sees_history_according_to_the_history_rule)
 {
     sim *s = scenario_new(1, 1, 53);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -103,7 +104,7 @@ TEST(newcomer_sees_history_by_the_rule)
     scenario_end(&s);
 }
 
-TEST(only_who_may_changes_a_group)
+TEST(group_changes_require_permission)
 {
     sim *s = scenario_new(1, 1, 54);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -115,7 +116,7 @@ TEST(only_who_may_changes_a_group)
         WITHIN(s, 500, asked[i]->state == OP_REFUSED);
         assert_int_equal(asked[i]->code, FAULT_DENIED);
     }
-    scenario_acked(s, sim_leave(ann, g), 500); /* the owner goes: somebody else owns it */
+    scenario_acked(s, sim_leave(ann, g), 500); /* ownership passes to another member */
     scenario_acked(s, sim_post(bob, g, "still working"), 500);
     sim_op *list = sim_members(bob, g);
     WITHIN(s, 500, list->state == OP_DONE);
@@ -127,7 +128,7 @@ TEST(only_who_may_changes_a_group)
     scenario_end(&s);
 }
 
-TEST(create_twice_is_one_group)
+TEST(repeated_create_returns_the_same_group)
 {
     sim *s = scenario_new(2, 2, 55);
     sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
@@ -139,8 +140,8 @@ TEST(create_twice_is_one_group)
     scenario_end(&s);
 }
 
-/* A request that had nothing to do was answered so, and is not done later. */
-TEST(add_of_a_member_twice)
+/* A request that was acked as a no-op must not take effect when it is retried later. */
+TEST(retried_no_op_add_does_not_restore_a_removed_member)
 {
     sim *s = scenario_new(2, 2, 57);
     sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
@@ -159,7 +160,7 @@ TEST(add_of_a_member_twice)
     scenario_end(&s);
 }
 
-TEST(twenty_talk_at_once)
+TEST(concurrent_posts_reach_all_twenty_members)
 {
     sim *s = scenario_new(2, 2, 56);
     sim_client *c[20];

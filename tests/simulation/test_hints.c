@@ -1,11 +1,11 @@
-/* What may be lost: who is typing, and how many have read. It comes where the chat is open, heals after any loss, and
- * ends by itself. */
+/* Hints: typing indicators and read counts, which may be lost. They reach only devices that have the chat open, recover
+ * after any loss, and expire by themselves. */
 #include "router/hints.h"
 
 #include "edge/presence/hints.h"
 #include "scenario.h"
 
-typedef struct room { /* a group of ann, bob and cyd, open at ann's phone and at bob's */
+typedef struct room { /* a group of ann, bob and cyd; ann and bob have it open */
     sim *s;
     sim_client *ann, *bob, *cyd;
     const char *chat;
@@ -30,7 +30,7 @@ static room open_room(sim *s)
     return r;
 }
 
-/* Was c told this since the last sim_saw? */
+/* Returns true if `c` received this line since the last sim_saw, without consuming it. */
 static bool saw(sim_client *c, const char *line)
 {
     size_t seen = c->n_seen;
@@ -41,14 +41,14 @@ static bool saw(sim_client *c, const char *line)
     return found;
 }
 
-/* c is told this within ms. All that c was told until then counts as seen. */
+/* Expects `c` to receive this line within `ms`, and consumes all events up to then. */
 #define HEARS(s, ms, c, line)                                                                                          \
     do {                                                                                                               \
         WITHIN(s, ms, saw(c, line));                                                                                   \
         sim_saw(c);                                                                                                    \
     } while (0)
 
-TEST(typing_is_seen_where_the_chat_is_open)
+TEST(typing_reaches_only_devices_with_the_chat_open)
 {
     room r = open_room(scenario_new(2, 2, 301));
     sim_client *laptop = scenario_person(r.s, "ann", "laptop", "edge2");
@@ -59,8 +59,8 @@ TEST(typing_is_seen_where_the_chat_is_open)
     HEARS(r.s, ROUTER_HINTS_MS + 50, r.bob, r.ann_types);
     sim_run(r.s, 200);
     assert_string_equal(sim_saw(laptop), r.ann_types);
-    assert_string_equal(sim_saw(r.ann), ""); /* she knows */
-    assert_string_equal(sim_saw(r.cyd), ""); /* a member who looks at something else */
+    assert_string_equal(sim_saw(r.ann), ""); /* not echoed to the typing device */
+    assert_string_equal(sim_saw(r.cyd), ""); /* a member who does not have the chat open */
     sim_typing(r.ann, r.chat, false);
     HEARS(r.s, ROUTER_HINTS_MS + 50, r.bob, r.nobody_types);
     scenario_end(&r.s);
@@ -71,7 +71,7 @@ TEST(typing_ends_with_the_message)
     room r = open_room(scenario_new(2, 2, 302));
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 500, r.bob, r.ann_types);
-    sim_typing(r.ann, r.chat, true); /* at the same moment: what is said before the message does not come after it */
+    sim_typing(r.ann, r.chat, true); /* sent just before the message, so it must not arrive after it */
     scenario_acked(r.s, sim_post(r.ann, r.chat, "done"), 500);
     HEARS(r.s, 500, r.bob, r.nobody_types);
     sim_run(r.s, 1000);
@@ -79,7 +79,7 @@ TEST(typing_ends_with_the_message)
     scenario_end(&r.s);
 }
 
-TEST(typing_of_somebody_who_died_ends_after_5_s)
+TEST(typing_expires_after_5_s_without_renewal)
 {
     room r = open_room(scenario_new(2, 2, 303));
     sim_typing(r.ann, r.chat, true);
@@ -91,18 +91,18 @@ TEST(typing_of_somebody_who_died_ends_after_5_s)
     scenario_end(&r.s);
 }
 
-TEST(typing_goes_on_while_it_is_said_again)
+TEST(typing_continues_while_it_is_renewed)
 {
     room r = open_room(scenario_new(2, 2, 304));
     for (int i = 0; i < 4; i++) {
         sim_typing(r.ann, r.chat, true);
         sim_run(r.s, 3000);
     }
-    assert_string_equal(sim_saw(r.bob), r.ann_types); /* told once */
+    assert_string_equal(sim_saw(r.bob), r.ann_types); /* reported only once */
     scenario_end(&r.s);
 }
 
-TEST(removed_member_is_told_nothing_more)
+TEST(removed_member_gets_no_hints)
 {
     room r = open_room(scenario_new(2, 2, 305));
     sim_focus(r.cyd, r.chat, true);
@@ -110,26 +110,26 @@ TEST(removed_member_is_told_nothing_more)
     sim_typing(r.cyd, r.chat, true);
     HEARS(r.s, 500, r.bob, "cyd");
     scenario_acked(r.s, sim_remove(r.ann, r.chat, "cyd"), 500);
-    HEARS(r.s, 500, r.bob, r.nobody_types); /* nor does he type there any more */
+    HEARS(r.s, 500, r.bob, r.nobody_types); /* his typing indicator ends too */
     sim_run(r.s, 500);
     sim_saw(r.cyd);
     sim_typing(r.ann, r.chat, true);
     sim_typing(r.cyd, r.chat, true);
-    sim_focus(r.cyd, r.chat, true); /* saying it again does not help */
+    sim_focus(r.cyd, r.chat, true); /* focusing again has no effect */
     HEARS(r.s, 500, r.bob, r.ann_types);
     sim_run(r.s, 2000);
     assert_string_equal(sim_saw(r.cyd), "");
     assert_string_equal(sim_saw(r.bob), "");
-    scenario_acked(r.s, sim_add(r.ann, r.chat, "cyd"), 500); /* in again: the chat is still open at him */
+    scenario_acked(r.s, sim_add(r.ann, r.chat, "cyd"), 500); /* he rejoins and still has the chat open */
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 1000, r.cyd, r.ann_types);
     scenario_end(&r.s);
 }
 
-TEST(stranger_learns_nothing)
+TEST(non_member_gets_no_hints)
 {
     room r = open_room(scenario_new(2, 2, 306));
-    sim_client *eve = scenario_person(r.s, "eve", "phone", "edge2"); /* at bob's edge, which gets the frames */
+    sim_client *eve = scenario_person(r.s, "eve", "phone", "edge2"); /* on bob's edge, which receives the hints */
     sim_saw(eve);
     sim_focus(eve, r.chat, true);
     sim_typing(eve, r.chat, true);
@@ -141,12 +141,12 @@ TEST(stranger_learns_nothing)
     scenario_end(&r.s);
 }
 
-TEST(how_many_have_read)
+TEST(read_count_reaches_devices_with_the_chat_open)
 {
     char want[2][200];
     room r = open_room(scenario_new(2, 2, 307));
     uint64_t seq = scenario_acked(r.s, sim_post(r.ann, r.chat, "read this"), 500)->seq;
-    sim_read(r.ann, r.chat, seq); /* her own does not count */
+    sim_read(r.ann, r.chat, seq); /* the author does not count */
     sim_run(r.s, 1000);
     sim_saw(r.ann);
     sim_op *read[] = { sim_read(r.bob, r.chat, seq), sim_read(r.cyd, r.chat, seq) };
@@ -158,26 +158,26 @@ TEST(how_many_have_read)
     const char *heard = sim_saw(r.ann);
     assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]); /* one or two ticks */
     sim_client *laptop = scenario_person(r.s, "ann", "laptop", "edge1");
-    sim_focus(laptop, r.chat, true); /* who comes later is told, too */
+    sim_focus(laptop, r.chat, true); /* a device that opens the chat later gets the count too */
     HEARS(r.s, 1000, laptop, want[0]);
     scenario_end(&r.s);
 }
 
-/* ---- what goes wrong ---- */
+/* ---- failures ---- */
 
-TEST(lost_frame_heals)
+TEST(lost_hint_frame_is_detected_and_repaired)
 {
     room r = open_room(scenario_new(2, 1, 308));
     sim_typing(r.ann, r.chat, true);
     HEARS(r.s, 500, r.bob, r.ann_types);
     sim_lose(r.s, "edge2", NULL, MESH__MSG__BODY_HINTS, 1);
-    sim_typing(r.ann, r.chat, false); /* the frame with this news is lost, and the next one shows it */
+    sim_typing(r.ann, r.chat, false); /* this update is lost, and the next frame reveals the gap */
     HEARS(r.s, ROUTER_HINTS_BEAT_MS + EDGE_HINTS_AGAIN_MS + 1000, r.bob, r.nobody_types);
     assert_int_equal(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total"), 1);
     scenario_end(&r.s);
 }
 
-TEST(frames_lost_doubled_and_late_do_no_harm)
+TEST(typing_converges_after_lost_duplicated_and_delayed_frames)
 {
     room r = open_room(scenario_new(2, 2, 309));
     sim_noise_set(r.s, (sim_noise){ .lost = 2000, .twice = 2000, .late = 2000, .late_ms = 3000 });
@@ -188,14 +188,14 @@ TEST(frames_lost_doubled_and_late_do_no_harm)
     assert_true(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total") > 0);
     assert_true(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_late_total") > 0);
     sim_noise_set(r.s, (sim_noise){ 0 });
-    sim_run(r.s, 10000); /* nobody types any more, and that is what bob's screen shows */
+    sim_run(r.s, 10000); /* typing has stopped, and bob must see that */
     const char *heard = sim_saw(r.bob);
     assert_true(strlen(heard) > strlen(r.nobody_types));
     assert_string_equal(heard + strlen(heard) - strlen(r.nobody_types), r.nobody_types);
     scenario_end(&r.s);
 }
 
-TEST(dead_router_does_not_leave_people_typing)
+TEST(router_crash_clears_typing_indicators)
 {
     room r = open_room(scenario_new(2, 2, 310));
     char qid[100], owner[32];
@@ -207,11 +207,11 @@ TEST(dead_router_does_not_leave_people_typing)
     HEARS(r.s, 5000, r.bob, r.nobody_types);
     WITHIN(r.s, 5000, strcmp(sim_owner(r.s, qid), owner) != 0);
     sim_run(r.s, 500);
-    sim_typing(r.ann, r.chat, true); /* the next owner knows who looks, without the clients' doing */
+    sim_typing(r.ann, r.chat, true); /* the new owner learns the focus without help from the clients */
     HEARS(r.s, 1000, r.bob, r.ann_types);
     sim_typing(r.ann, r.chat, false);
     HEARS(r.s, 1000, r.bob, r.nobody_types);
-    sim_start(r.s, owner); /* and back */
+    sim_start(r.s, owner); /* the chat moves back */
     WITHIN(r.s, 5000, strcmp(sim_owner(r.s, qid), owner) == 0);
     sim_run(r.s, 500);
     sim_typing(r.ann, r.chat, true);
@@ -219,7 +219,7 @@ TEST(dead_router_does_not_leave_people_typing)
     scenario_end(&r.s);
 }
 
-TEST(stopped_edge_costs_nobody_else_anything)
+TEST(paused_edge_does_not_delay_hints_to_other_edges)
 {
     room r = open_room(scenario_new(3, 2, 311));
     sim_client *dan = scenario_person(r.s, "cyd", "laptop", "edge3");
@@ -234,7 +234,7 @@ TEST(stopped_edge_costs_nobody_else_anything)
     scenario_end(&r.s);
 }
 
-TEST(no_frame_where_nobody_looks)
+TEST(edge_without_focused_devices_gets_no_hint_frames)
 {
     room r = open_room(sim_new((sim_conf){ .edges = 3, .routers = 1, .seed = 312, .trace = true }));
     scenario_person(r.s, "dan", "phone", "edge3");

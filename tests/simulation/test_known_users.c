@@ -1,5 +1,5 @@
-/* With `cluster.users = known` only people who have come can be written to. Chats and people are in three shards, so
- * the chat's store asks others, and each shard loses its leader in between. */
+/* With `cluster.users = known`, only registered users can be messaged. Chats and users are spread over three shards, so
+ * the chat's store must query other shards. Each shard fails over during the test. */
 #include "scenario.h"
 
 #define PEOPLE 6
@@ -12,7 +12,7 @@ static void expect_nobody(sim *s, sim_op *op)
     assert_int_equal(op->code, FAULT_NO_SUCH_USER);
 }
 
-TEST(who_never_came_cannot_be_written_to)
+TEST(unregistered_user_cannot_be_messaged_or_added)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 3, .replicas = 3, .known = true, .seed = 901 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -42,7 +42,7 @@ TEST(who_never_came_cannot_be_written_to)
     scenario_end(&s);
 }
 
-TEST(otherwise_any_id_is_a_user)
+TEST(any_id_can_be_messaged_without_known_users)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 902 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");

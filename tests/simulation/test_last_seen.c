@@ -1,9 +1,8 @@
-/* What stores keep of people for others who look at them: when very many leave at once, and when everything is
- * restarted. */
+/* Stored presence data (last seen, status, visibility) under a mass disconnect and across a full restart. */
 #include "tests/simulation/scenario.h"
 
 #define MINUTE 60000
-#define OFFLINE_MS 20000 /* after an edge has died */
+#define OFFLINE_MS 20000 /* time for users to appear offline after an edge crash */
 #define BUSY CLIENT__PRESENCE_STATE__PRESENCE_STATE_BUSY
 #define OFFLINE CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE
 
@@ -12,13 +11,13 @@ static uint64_t wall(const sim *s)
     return (uint64_t)(SIM_WALL_MS + sim_now(s) - SIM_EPOCH_MS);
 }
 
-/* Into the middle of the next minute: what happens now and what happens then is told apart. */
+/* Advances to the middle of the next minute, so that last-seen times before and after differ. */
 static void next_minute(sim *s)
 {
     sim_run(s, MINUTE + MINUTE / 2 - (mesh_ms)(wall(s) % MINUTE));
 }
 
-/* All nodes die at the same moment, and come back with what is on their disks. */
+/* Kills all nodes at once and restarts them from their disks. */
 static void restart(sim *s)
 {
     static const char *const nodes[] = { "edge1",  "edge2",  "router1", "router2", "store1",
@@ -33,10 +32,10 @@ static void restart(sim *s)
     WITHIN(s, 10000, sim_leader(s, 0) != NULL);
 }
 
-/* ---- very many leave at once ---- */
+/* ---- mass disconnect ---- */
 
 #define MANY 50000
-/* Routers bring a tenth of a second's 1,000 at a time, and eleven tenths may begin in one second. */
+/* Routers write 1,000 per second in batches of a tenth, and eleven batches can start within one second. */
 #define MOST_PER_S 1100
 
 static void come_all(sim *s)
@@ -61,7 +60,8 @@ static void kill_their_edge(sim *s)
     sim_kill(s, "edge1");
 }
 
-/* The rows of these users that were written in the next second. Meanwhile a message comes through as always. */
+/* Returns the number of last-seen rows written in the next second. A message sent meanwhile must have normal
+ * latency. */
 static unsigned written_in_a_second(sim *s, sim_client *ann)
 {
     mesh_ms end = sim_now(s) + 1000;
@@ -71,7 +71,7 @@ static unsigned written_in_a_second(sim *s, sim_client *ann)
     return (unsigned)(scenario_store_metric(s, "store1", "parley_store_last_seen_total") - before);
 }
 
-TEST(fifty_thousand_leave_in_one_second)
+TEST(last_seen_writes_are_paced_after_a_mass_disconnect)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 801, .no_readers = true });
     come_all(s);
@@ -102,9 +102,9 @@ TEST(fifty_thousand_leave_in_one_second)
     sim_destroy(&s);
 }
 
-/* ---- everything is restarted ---- */
+/* ---- full restart ---- */
 
-TEST(what_people_have_set_survives)
+TEST(presence_settings_survive_a_full_restart)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 802 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1"), *bob = scenario_person(s, "bob", "phone", "edge2");
@@ -133,7 +133,7 @@ TEST(what_people_have_set_survives)
     WITHIN(s, OFFLINE_MS, sim_shows(bob, "ann")->state == OFFLINE && sim_shows(cat, "ann")->state == OFFLINE);
     assert_int_equal(sim_shows(bob, "ann")->last_seen_ms, left);
     assert_int_equal(sim_shows(cat, "ann")->last_seen_ms, 0);
-    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* offline, as of a stranger */
+    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* the blocked user only ever sees offline */
     assert_string_equal(sim_complaints(s), "");
     sim_destroy(&s);
 }

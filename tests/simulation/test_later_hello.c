@@ -1,10 +1,10 @@
-/* Of two hellos of a device the later one wins, even when the earlier one's attach is still on its way to the store. */
+/* Of two hellos from one device the later one wins, even if the earlier one's attach is still in flight to the
+ * store. */
 #include "edge/core/core.h"
 #include "scenario.h"
 
-/* The phone's first attach is lost on the way to the leader, and its router would send it to the next one. By then the
- * phone has said hello again, and the clock has jumped: the store cannot tell any more which hello is the earlier one.
- */
+/* The phone's first attach is lost on its way to the leader, and the router could resend it to the next leader. By then
+ * the phone has sent another hello and the clock has jumped, so the store could not tell which hello came first. */
 static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
 {
     char leader[32];
@@ -30,24 +30,24 @@ static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
     scenario_end(&s);
 }
 
-TEST(earlier_attach_is_not_sent_again)
+TEST(superseded_attach_is_not_resent)
 {
     lost_attach_meets_the_next_leader(0, 90);
 }
 
-TEST(earlier_attach_is_not_sent_again_after_the_clock_went_back)
+TEST(superseded_attach_is_not_resent_after_a_backward_clock_jump)
 {
     lost_attach_meets_the_next_leader(-300000, 91);
 }
 
-TEST(earlier_attach_is_not_sent_again_after_the_clock_went_on)
+TEST(superseded_attach_is_not_resent_after_a_forward_clock_jump)
 {
     lost_attach_meets_the_next_leader(300000, 92);
 }
 
-/* An attach waits in a link while its store loses the leadership and leads again. Meanwhile another leader has answered
- * it, and the phone has said hello once more. The phone does not number its hellos: only the order tells them apart. */
-TEST(earlier_attach_does_not_wait_for_the_next_leadership)
+/* An attach is stuck in a link while its store loses and regains leadership. Meanwhile another leader has handled it,
+ * and the phone has sent a second hello. The hellos are not numbered, so only their order distinguishes them. */
+TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
 {
     char leader[32];
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 1, .replicas = 3, .has_operator = true, .seed = 93 });
@@ -69,7 +69,7 @@ TEST(earlier_attach_does_not_wait_for_the_next_leadership)
     sim_run(s, 100);
     sim_heal(s, "router1", leader);
     sim_run(s, 500);
-    sim_kill(s, "router1"); /* so the phone's session is attached anew */
+    sim_kill(s, "router1"); /* forces the phone's session to attach again */
     sim_start(s, "router1");
     sim_run(s, 10000);
     assert_true(sim_live(bob));
@@ -77,9 +77,9 @@ TEST(earlier_attach_does_not_wait_for_the_next_leadership)
     scenario_end(&s);
 }
 
-/* A router stands still while the phone says hello twice, and then gets both attaches at once. The phone does not
- * number its hellos, and the second socket was open for longer before its hello: by their ages the first one is the
- * later one. slow: the link of the first edge, so that the first hello comes last. */
+/* A router is paused while the phone sends two hellos, and then receives both attaches at once. The hellos are not
+ * numbered, and the second socket was open for longer before its hello, so their ages suggest the wrong order. `slow`
+ * delays the first edge's link, so that the first hello arrives last. */
 static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint64_t seed)
 {
     sim *s = scenario_new(2, 1, seed);
@@ -107,17 +107,17 @@ static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint
     scenario_end(&s);
 }
 
-TEST(the_later_of_two_hellos_in_a_paused_router_wins)
+TEST(later_hello_wins_in_a_paused_router)
 {
     two_hellos_wait_in_a_paused_router(1, 0, 94);
 }
 
-TEST(it_wins_also_when_it_is_read_first)
+TEST(later_hello_wins_in_a_paused_router_when_it_arrives_first)
 {
     two_hellos_wait_in_a_paused_router(5000, 0, 95);
 }
 
-TEST(it_wins_also_when_clocks_jump)
+TEST(later_hello_wins_in_a_paused_router_despite_clock_jumps)
 {
     two_hellos_wait_in_a_paused_router(1, 300000, 96);
     two_hellos_wait_in_a_paused_router(5000, -300000, 97);

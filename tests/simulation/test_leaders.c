@@ -1,4 +1,4 @@
-/* Three replicas of a shard: who leads, what a leader of yesterday may say, and how a replica comes back. */
+/* A shard with three replicas: leader election, reads on a deposed leader, and replica recovery. */
 #include "scenario.h"
 
 #include "store/core.h"
@@ -15,7 +15,7 @@ static sim *three(unsigned routers, uint64_t seed)
                                .trace = getenv("ECHO") != NULL });
 }
 
-/* A replica that follows, the `nth` of them. */
+/* Copies the name of the nth follower. */
 static void follower_of(sim *s, unsigned nth, char name[40])
 {
     char leader[40];
@@ -29,7 +29,7 @@ static void follower_of(sim *s, unsigned nth, char name[40])
     fail_msg("no such follower");
 }
 
-TEST(two_of_three_dead_is_a_stop_and_no_loss)
+TEST(shard_without_quorum_stalls_but_loses_nothing)
 {
     char leader[40], follower[40];
     sim *s = three(1, 1040);
@@ -48,7 +48,7 @@ TEST(two_of_three_dead_is_a_stop_and_no_loss)
     scenario_end(&s);
 }
 
-TEST(a_leader_that_stops_hands_over)
+TEST(stopping_leader_transfers_leadership)
 {
     char leader[40];
     sim *s = three(1, 1050);
@@ -62,7 +62,8 @@ TEST(a_leader_that_stops_hands_over)
     scenario_end(&s);
 }
 
-/* What the store `name` answers to a history request, asked as router1 asks, before it knows what time it is. */
+/* Passes a history request from router1 directly to the store `name`, without giving the store a turn first. Returns
+ * the response, or NULL. */
 static const Mesh__Msg *ask_history(sim *s, const char *name, const char *chat, mesh_arena *arena)
 {
     mesh_out *out = mesh_out_new(8);
@@ -78,7 +79,7 @@ static const Mesh__Msg *ask_history(sim *s, const char *name, const char *chat, 
     msg.key = qid;
     mesh_wire_pack(&msg, &packed);
     mesh_time now = { sim_now(s), SIM_WALL_MS };
-    store_core_message(sim_store_at(s, name), 2, &msg, mesh_buf_slice(&packed), now, out); /* after two edges */
+    store_core_message(sim_store_at(s, name), 2, &msg, mesh_buf_slice(&packed), now, out); /* peer 2 is router1 */
     mesh_buf_fini(&packed);
     const Mesh__Msg *answer = NULL;
     mesh_peer peer;
@@ -98,9 +99,9 @@ static const Mesh__Msg *ask_history(sim *s, const char *name, const char *chat, 
     return answer;
 }
 
-/* The leader stood still for a second, and there is another one by now. It wakes, still thinks that it leads, and the
- * first thing it finds is a request to read. */
-TEST(a_leader_of_yesterday_reads_nothing_out)
+/* The leader was paused for a second, and another one was elected. It resumes, still considers itself the leader, and
+ * its first input is a read. */
+TEST(deposed_leader_serves_no_stale_reads)
 {
     for (uint64_t seed = 0; seed < 5; seed++) {
         char old[40];
@@ -109,9 +110,9 @@ TEST(a_leader_of_yesterday_reads_nothing_out)
         sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
         const char *chat = scenario_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
         scenario_leader(s, 0, old);
-        sim_pause(s, old, 1900); /* shorter than its links need to be given up */
+        sim_pause(s, old, 1900); /* shorter than the link timeout */
         scenario_acked(s, sim_send(ann, "bob", "two"), 1850);
-        assert_int_equal(scenario_store_metric(s, old, "parley_store_leader"), 1); /* as far as it knows */
+        assert_int_equal(scenario_store_metric(s, old, "parley_store_leader"), 1); /* its own outdated view */
         const Mesh__Msg *answer = ask_history(s, old, chat, arena);
         assert_true(answer == NULL || answer->body_case == MESH__MSG__BODY_FAULT);
         sim_run(s, 2000);
@@ -121,7 +122,7 @@ TEST(a_leader_of_yesterday_reads_nothing_out)
     }
 }
 
-TEST(reads_that_wait_for_proof_are_bounded)
+TEST(reads_waiting_for_leadership_confirmation_are_bounded)
 {
     char old[40];
     mesh_arena *arena = mesh_arena_new();
@@ -129,7 +130,7 @@ TEST(reads_that_wait_for_proof_are_bounded)
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
     scenario_leader(s, 0, old);
-    sim_pause(s, old, 1900); /* it can prove nothing */
+    sim_pause(s, old, 1900); /* it cannot confirm its leadership */
     const Mesh__Msg *answer = NULL;
     unsigned waiting = 0;
     while (answer == NULL && waiting < STORE_READS_MAX) {
@@ -147,7 +148,7 @@ TEST(reads_that_wait_for_proof_are_bounded)
     scenario_end(&s);
 }
 
-TEST(a_replica_that_lost_its_disk_comes_back_as_another)
+TEST(wiped_replica_rejoins_as_a_new_voter)
 {
     char follower[40], leader[40];
     sim *s = three(1, 1070);
@@ -164,15 +165,15 @@ TEST(a_replica_that_lost_its_disk_comes_back_as_another)
     WITHIN(s, 10000,
            scenario_store_metric(s, follower, "parley_store_votes") == 1 &&
                scenario_store_metric(s, leader, "parley_store_voters") == 3);
-    sim_run(s, 500); /* the others know it too */
-    /* It counts: with it and one other alive there is a majority. */
+    sim_run(s, 500); /* lets the other replicas learn of it */
+    /* The new voter and one other replica form a quorum. */
     sim_kill(s, leader);
     scenario_acked(s, sim_send(ann, "bob", "after"), FAILOVER_MS);
     sim_start(s, leader);
     scenario_end(&s);
 }
 
-TEST(a_replica_that_was_away_for_long_gets_a_copy)
+TEST(replica_behind_the_trimmed_log_gets_a_snapshot)
 {
     static char text[2000];
     memset(text, 'x', sizeof text - 1);
@@ -191,7 +192,7 @@ TEST(a_replica_that_was_away_for_long_gets_a_copy)
         WITHIN(s, 20000,
                scenario_store_metric(s, follower, "parley_store_applied_index") + 5 >
                    scenario_store_metric(s, leader, "parley_store_applied_index"));
-        assert_non_null(strstr(sim_trace_text(s), "switched to a copy"));
+        assert_non_null(strstr(sim_trace_text(s), "switched to a snapshot"));
         scenario_acked(s, sim_send(ann, "bob", "after"), 1000);
         sim_kill(s, leader);
         scenario_acked(s, sim_send(ann, "bob", "after"), FAILOVER_MS);

@@ -1,4 +1,4 @@
-/* People without a WebSocket: they have the same guarantees over POST /v1/poll, whatever dies between two polls. */
+/* Long polling (POST /v1/poll) gives the same guarantees as a WebSocket, even if nodes crash between polls. */
 #include "edge/core/core.h"
 #include "scenario.h"
 
@@ -11,7 +11,7 @@ static sim_client *poller(sim *s, const char *user, const char *edge)
     return c;
 }
 
-TEST(polls_carry_what_a_websocket_does)
+TEST(long_polling_delivers_like_a_websocket)
 {
     sim *s = scenario_new(2, 1, 300);
     sim_client *ann = poller(s, "ann", "edge1");
@@ -21,15 +21,15 @@ TEST(polls_carry_what_a_websocket_does)
         scenario_acked(s, sim_send(bob, "ann", "pong"), 2000);
     }
     WITHIN(s, 2000, ann->n_got == 100 && bob->n_got == 100);
-    assert_int_equal(ann->hellos, 1); /* one session, though answers were lost */
-    sim_run(s, 60000);                /* nothing happens: polls come back empty */
+    assert_int_equal(ann->hellos, 1); /* still one session, although responses were lost */
+    sim_run(s, 60000);                /* idle polls return empty */
     assert_int_equal(ann->hellos, 1);
     scenario_acked(s, sim_send(bob, "ann", "still there?"), 2000);
     WITHIN(s, 1000, ann->n_got == 101);
     scenario_end(&s);
 }
 
-TEST(nothing_is_lost_whatever_dies_between_polls)
+TEST(crashes_between_polls_lose_nothing)
 {
     static const char *const nodes[] = { "edge1", "router1", "store1", "edge2", "router2" };
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 301 });
@@ -52,8 +52,8 @@ TEST(nothing_is_lost_whatever_dies_between_polls)
     scenario_end(&s);
 }
 
-/* A session that nobody polls is kept for a moment, and its user is seen to leave like any other. */
-TEST(who_stops_polling_is_gone)
+/* A session without polls is kept briefly and then closed like any other. */
+TEST(session_expires_when_polling_stops)
 {
     sim *s = scenario_new(1, 1, 302);
     sim_client *ann = poller(s, "ann", "edge1");
@@ -63,8 +63,8 @@ TEST(who_stops_polling_is_gone)
     scenario_end(&s);
 }
 
-/* Between two polls there is no connection, and nobody sees it. */
-TEST(who_polls_is_online_all_the_time)
+/* The gaps between polls are not visible in presence. */
+TEST(polling_user_stays_online_between_polls)
 {
     sim *s = scenario_new(2, 1, 303);
     sim_client *ann = poller(s, "ann", "edge1");
@@ -75,7 +75,7 @@ TEST(who_polls_is_online_all_the_time)
     WITHIN(s, 1500, sim_shows(bob, "ann")->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE);
     for (int i = 0; i < 10; i++) {
         sim_run(s, 20000);
-        sim_hello(ann, i % 2 == 0 ? "edge2" : "edge1"); /* another edge, without a word to the one before */
+        sim_hello(ann, i % 2 == 0 ? "edge2" : "edge1"); /* switches edges without notifying the previous one */
     }
     assert_int_equal(sim_shows(bob, "ann")->times, 1);
     sim_vanish(ann);

@@ -1,7 +1,7 @@
-/* A message travels, and what its sender and its readers see. */
+/* Basic message delivery, as the sender and the recipients see it. */
 #include "scenario.h"
 
-TEST(end_to_end)
+TEST(message_is_acked_and_delivered_to_both_users)
 {
     sim *s = scenario_new(2, 2, 1);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -25,7 +25,7 @@ TEST(end_to_end)
     scenario_end(&s);
 }
 
-TEST(two_devices_in_step)
+TEST(devices_of_one_user_get_the_same_inbox)
 {
     sim *s = scenario_new(3, 2, 2);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -47,13 +47,13 @@ TEST(two_devices_in_step)
     scenario_end(&s);
 }
 
-TEST(same_request_is_stored_once)
+TEST(duplicate_send_is_stored_once)
 {
     sim *s = scenario_new(2, 1, 3);
     sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
     sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
     sim_op *first = sim_send(phone, "bob", "once");
-    sim_op *second = sim_again(laptop, first); /* the same moment, another socket */
+    sim_op *second = sim_again(laptop, first); /* at the same time, on another connection */
     const Client__Sent *a = scenario_acked(s, first, 500);
     const Client__Sent *b = scenario_acked(s, second, 500);
     assert_int_equal(a->seq, b->seq);
@@ -70,7 +70,7 @@ TEST(same_request_is_stored_once)
     scenario_end(&s);
 }
 
-TEST(strangers_and_nothing_look_the_same)
+TEST(non_member_cannot_tell_whether_a_chat_exists)
 {
     sim *s = scenario_new(1, 1, 4);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -93,7 +93,7 @@ TEST(strangers_and_nothing_look_the_same)
     scenario_end(&s);
 }
 
-TEST(notes_to_oneself)
+TEST(message_to_oneself_is_delivered_once)
 {
     sim *s = scenario_new(1, 1, 5);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -104,7 +104,7 @@ TEST(notes_to_oneself)
     scenario_end(&s);
 }
 
-TEST(chat_list_counts_what_is_unread)
+TEST(chat_list_counts_unread_messages)
 {
     sim *s = scenario_new(1, 1, 6);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -124,7 +124,7 @@ TEST(chat_list_counts_what_is_unread)
     assert_int_equal(sum->last->seq, 5);
     sim_op *read = sim_read(bob, chat, 3);
     WITHIN(s, 500, read->state == OP_DONE);
-    sim_op *back = sim_read(bob, chat, 1); /* markers move forward only: this is done, and moves nothing */
+    sim_op *back = sim_read(bob, chat, 1); /* succeeds without effect, because the read marker only moves forward */
     WITHIN(s, 500, back->state == OP_DONE);
     list = sim_chats(bob, 0);
     WITHIN(s, 500, list->state == OP_DONE);
@@ -136,7 +136,7 @@ TEST(chat_list_counts_what_is_unread)
     scenario_end(&s);
 }
 
-TEST(history_in_pages)
+TEST(history_paginates_in_both_directions)
 {
     sim *s = scenario_new(1, 1, 7);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -171,7 +171,7 @@ TEST(history_in_pages)
     scenario_end(&s);
 }
 
-TEST(a_run_repeats_from_its_seed)
+TEST(simulation_is_deterministic_for_a_seed)
 {
     uint64_t hash[2];
     char text[2][4000];

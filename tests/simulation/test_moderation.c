@@ -1,5 +1,5 @@
-/* A hook that is asked before each message: what it has changed stays as it was stored, however often the client sends
- * it again, and whatever dies in between. Its backend is that of tests/sim/moderation.c. */
+/* The moderation webhook, with the backend in tests/sim/moderation.c. A rewritten message keeps its stored text across
+ * client retries and crashes. */
 #include "scenario.h"
 
 #include "edge/handler/moderation.h"
@@ -20,7 +20,7 @@ static unsigned count(const sim_client *c, const char *body)
     return n;
 }
 
-TEST(it_changes_refuses_and_lets_through)
+TEST(moderation_allows_rewrites_and_rejects_messages)
 {
     sim *s = new_mesh(1, 951);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -37,8 +37,8 @@ TEST(it_changes_refuses_and_lets_through)
     scenario_end(&s);
 }
 
-/* While one message waits, the next ones keep their places. */
-TEST(messages_stay_in_order)
+/* Later messages do not overtake one that waits for the webhook. */
+TEST(moderated_messages_stay_in_order)
 {
     sim *s = new_mesh(1, 952);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -55,7 +55,7 @@ TEST(messages_stay_in_order)
     scenario_end(&s);
 }
 
-/* The hook says something else each time. The client has no ack, and sends the same again. */
+/* The webhook returns a different text each time, and a client without an ack retries the same request. */
 static void while_dying(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, seed);
@@ -82,23 +82,23 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
     scenario_end(&s);
 }
 
-TEST(edges_that_die)
+TEST(rewritten_message_is_stored_once_despite_edge_crashes)
 {
     while_dying("edge1", 1, 953);
 }
 
-TEST(a_store_that_dies)
+TEST(rewritten_message_is_stored_once_despite_store_crashes)
 {
     while_dying("store1", 1, 954);
 }
 
-TEST(leaders_that_die)
+TEST(rewritten_message_is_stored_once_despite_leader_crashes)
 {
     while_dying(NULL, 3, 955);
 }
 
-/* Nobody waits for it: five messages find out that it is dead. */
-TEST(a_dead_hook_costs_a_moment)
+/* After five timeouts the edge suspends the webhook, and messages no longer wait for it. */
+TEST(unresponsive_moderation_webhook_is_suspended)
 {
     sim *s = new_mesh(1, 956);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");

@@ -1,8 +1,8 @@
-/* Somebody puts an old copy of one replica's disk back: whoever leads by then, it is put aside and built anew from the
- * others, and nothing that was acked is missing. */
+/* One replica restarts on an old image of its disk. Regardless of which replica leads, it is quarantined and rebuilt
+ * from the others, and no acked message is lost. */
 #include "scenario.h"
 
-#define TOLD_MS 1500 /* until all know, and on disk, what each has confirmed */
+#define TOLD_MS 1500 /* time until all replicas have persisted what each has confirmed */
 
 typedef struct trio {
     sim *s;
@@ -19,7 +19,7 @@ static void talk(trio *t, unsigned n)
     t->sent += n;
 }
 
-/* The disk of `old` is remembered; then it gets more. */
+/* Saves an image of the disk of `old` and then writes more messages. */
 static trio trio_new(uint64_t seed)
 {
     trio t = { .s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = seed }) };
@@ -55,8 +55,8 @@ static void trio_end(trio *t)
     scenario_end(&t->s);
 }
 
-/* Whoever leads has never had a confirmation of it. */
-TEST(in_another_reign)
+/* The current leader has never received a confirmation from the stale replica in its term. */
+TEST(stale_disk_is_detected_in_a_later_term)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         trio t = trio_new(1300 + seed);
@@ -71,7 +71,7 @@ TEST(in_another_reign)
     }
 }
 
-TEST(when_all_begin_again)
+TEST(stale_disk_is_detected_after_all_replicas_restart)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         trio t = trio_new(1310 + seed);
@@ -86,7 +86,7 @@ TEST(when_all_begin_again)
     }
 }
 
-TEST(while_the_leader_is_down)
+TEST(stale_disk_is_detected_while_the_leader_is_down)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         trio t = trio_new(1320 + seed);
@@ -94,7 +94,7 @@ TEST(while_the_leader_is_down)
         put_back(&t);
         WITHIN(t.s, 2000, sim_disk_quarantines_at(t.s, t.old) == 1);
         sim_run(t.s, 5000);
-        assert_null(sim_leader(t.s, 0)); /* one of three alone knows not what was acked */
+        assert_null(sim_leader(t.s, 0)); /* one of three replicas cannot know what was acked */
         sim_start(t.s, t.lead);
         trio_end(&t);
     }

@@ -1,5 +1,5 @@
-/* An operator changes the members of a group while it serves: stores go and come back, with their data or without, and
- * the leadership is handed over. */
+/* Raft membership changes while the shard serves requests: removing a store, adding it back with or without its data,
+ * and transferring leadership. */
 #include "tests/simulation/scenario.h"
 
 static sim *three(void)
@@ -13,7 +13,7 @@ static void go_on(sim *s, sim_client *ann, const char *text)
     assert_true(SIM_WAIT(s, 5000, op->state == OP_DONE));
 }
 
-/* Removed, left behind by what happens meanwhile, and a member again. */
+/* Removes a store, writes while it is out, and waits until it has rejoined. */
 static void go_and_come(bool wipe)
 {
     sim *s = three();
@@ -32,17 +32,17 @@ static void go_and_come(bool wipe)
     sim_destroy(&s);
 }
 
-TEST(a_store_goes_and_comes_back)
+TEST(removed_store_rejoins_with_its_data)
 {
     go_and_come(false);
 }
 
-TEST(a_store_goes_and_comes_back_empty)
+TEST(removed_store_rejoins_with_an_empty_disk)
 {
     go_and_come(true);
 }
 
-TEST(the_leader_goes)
+TEST(leader_can_be_removed_and_added_back)
 {
     sim *s = three();
     char leader[32];
@@ -55,19 +55,20 @@ TEST(the_leader_goes)
     sim_destroy(&s);
 }
 
-TEST(leadership_is_handed_over)
+TEST(leadership_is_transferred_to_the_named_store)
 {
     sim *s = three();
     assert_true(sim_transfer_leader(s, 0, "store3"));
     assert_true(SIM_WAIT(s, 5000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), "store3") == 0));
-    assert_false(sim_remove_store(s, "store1", 0, false)); /* one thing after the other */
+    assert_false(sim_remove_store(s, "store1", 0, false)); /* only one operation at a time */
     assert_true(SIM_WAIT(s, 5000, !sim_operated(s, 0)));
     assert_string_equal(sim_complaints(s), "");
     sim_destroy(&s);
 }
 
-/* Its links stay up while it is closed for want of space, so nobody has news for it. Whoever leads brings stores in. */
-TEST(a_leader_that_was_closed_brings_stores_in)
+/* A store's links stay up while it is closed for lack of space, so its peers do not announce themselves again. As the
+ * leader it must still be able to add stores. */
+TEST(leader_can_add_stores_after_reopening_its_database)
 {
     sim *s = three();
     assert_true(sim_transfer_leader(s, 0, "store3"));

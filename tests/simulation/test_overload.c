@@ -1,5 +1,5 @@
-/* A store gets three times as much as its disk takes. Who is answered is mostly answered soon; the others are told
- * `busy` at once, and nothing of theirs is stored. */
+/* Load shedding: a store receives three times the load that its disk can handle. Most accepted requests are acked
+ * promptly. The others fail immediately with `busy` and are not stored. */
 #include "scenario.h"
 
 #define PEOPLE 30
@@ -48,7 +48,7 @@ static tally count(sim *s, mesh_ms since)
     return t;
 }
 
-/* A disk 1,800 times as slow as usual: the log of one store takes some 130 of the messages a second. */
+/* With a disk 1,800 times slower than usual, one store logs about 130 of these messages per second. */
 static void flood_slow_disk(uint64_t seed, tally *sum)
 {
     sim *s = scenario_new(1, 1, seed);
@@ -78,7 +78,7 @@ static void flood_slow_disk(uint64_t seed, tally *sum)
     scenario_end(&s);
 }
 
-TEST(three_times_too_much_is_answered_in_time_or_refused)
+TEST(overloaded_store_acks_promptly_or_rejects)
 {
     tally sum = { 0 };
     for (uint64_t seed = 90; seed < 98; seed++) {
@@ -87,15 +87,15 @@ TEST(three_times_too_much_is_answered_in_time_or_refused)
     assert_true(sum.in_time >= 4 * sum.late); /* a single sync may take a second on such a disk */
 }
 
-/* ---- more messages than a store and a router can read ---- */
+/* ---- more messages than a store and a router can process ---- */
 
 #define EDGES 4
 #define CROWD 24
-#define WORK_MS 10 /* for each message: 100 of them a second, and each chat message is several */
+#define WORK_MS 10 /* per node message (100 a second); a chat message needs several */
 
-/* The leader and a router have seconds of work waiting. The leases of both routers are renewed all the same, and the
- * followers hear their leader. */
-TEST(who_is_busy_is_not_taken_for_dead)
+/* The leader and a router have a backlog of several seconds. Both routers still renew their leases, and the followers
+ * still receive heartbeats. */
+TEST(overloaded_nodes_are_not_declared_dead)
 {
     char leader[32];
     sim *s = sim_new((sim_conf){ .edges = EDGES, .routers = 2, .replicas = 3, .seed = 96 });

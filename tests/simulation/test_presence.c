@@ -1,5 +1,5 @@
-/* Who is online, away or offline, as others see it: by the whole mesh, on the fake clock, also while parts of it die.
- * ann is the one at whom bob looks. She has written to him, so he may know how she is. */
+/* Presence (online, away, offline) as watchers see it across the cluster, including during failures. bob watches ann.
+ * She has written to him, so he may see her presence. */
 #include "edge/presence/watch.h"
 #include "presence/core.h"
 #include "router/presence.h"
@@ -13,7 +13,7 @@
 #define ASLEEP CLIENT__ACTIVITY__ACTIVITY_INACTIVE
 #define MINUTE 60000
 
-/* So long after somebody has gone others see it, at most. */
+/* Maximum time until watchers see a user go offline, by cause. */
 #define CLOSED_MS 17000
 #define SILENT_MS 77000
 #define EDGE_DEAD_MS 20000
@@ -21,7 +21,7 @@
 
 typedef struct cast {
     sim *s;
-    sim_client *ann, *bob; /* ann is at edge1, bob at edge2, and cyd, at whom he looks too, at edge3 */
+    sim_client *ann, *bob; /* ann is on edge1, bob on edge2, and cyd, whom bob also watches, on edge3 */
     sim_client *cyd;
 } cast;
 
@@ -43,7 +43,7 @@ static cast meet_at(uint64_t seed, unsigned routers)
     return meet(sim_new((sim_conf){ .edges = 4, .routers = routers, .replicas = 3, .seed = seed }));
 }
 
-/* bob sees it when ann has gone, and cyd, who is there, never seems to have gone. */
+/* Checks that bob sees ann go offline within `ms`, and that cyd never appears offline. */
 static void gone_within(const cast *c, mesh_ms ms)
 {
     WITHIN(c->s, ms, sim_shows(c->bob, "ann")->state == OFFLINE);
@@ -51,7 +51,7 @@ static void gone_within(const cast *c, mesh_ms ms)
     assert_int_equal(sim_shows(c->bob, "cyd")->state, ONLINE);
 }
 
-TEST(online_away_offline)
+TEST(presence_goes_from_online_to_away_to_offline)
 {
     cast c = meet_at(701, 2);
     sim_activity(c.ann, HIDDEN);
@@ -66,19 +66,19 @@ TEST(online_away_offline)
     assert_int_equal(sim_shows(c.bob, "ann")->state, ONLINE);
     WITHIN(c.s, CLOSED_MS - PRESENCE_GRACE_MS + 500, sim_shows(c.bob, "ann")->state == OFFLINE);
     assert_int_equal(sim_shows(c.bob, "ann")->last_seen_ms, left - left % MINUTE);
-    sim_client *dan = scenario_person(c.s, "dan", "phone", "edge2"); /* to whom she has not written */
+    sim_client *dan = scenario_person(c.s, "dan", "phone", "edge2"); /* ann has not written to him */
     sim_watch(dan, "ann nobody");
     WITHIN(c.s, 1500, sim_shows(dan, "ann")->state == OFFLINE && sim_shows(dan, "nobody")->state == OFFLINE);
     sim_hello(c.ann, "edge4");
     WITHIN(c.s, 1500, sim_shows(c.bob, "ann")->state == ONLINE);
     sim_run(c.s, 5000);
     assert_int_equal(sim_shows(dan, "ann")->state, OFFLINE);
-    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* not even that something has happened */
+    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* he gets no update at all */
     scenario_end(&c.s);
 }
 
-/* He looks at them before they have ever written to him, and does nothing when they do. To ann he wrote first. */
-TEST(who_writes_for_the_first_time_is_seen)
+/* bob watches both users before they first write to him, and does not subscribe again. He wrote to ann first. */
+TEST(first_message_makes_its_sender_visible_to_a_watcher)
 {
     for (unsigned shards = 1; shards <= 2; shards++) {
         sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = shards, .seed = 712 });
@@ -95,7 +95,7 @@ TEST(who_writes_for_the_first_time_is_seen)
     }
 }
 
-TEST(reconnects_and_phones_in_pockets_are_not_seen)
+TEST(reconnects_and_background_connections_do_not_change_presence)
 {
     cast c = meet_at(702, 2);
     for (int i = 0; i < 5; i++) {
@@ -106,15 +106,15 @@ TEST(reconnects_and_phones_in_pockets_are_not_seen)
     sim_bye(c.ann);
     gone_within(&c, CLOSED_MS);
     c.ann->activity = ASLEEP;
-    sim_hello(c.ann, "edge1"); /* a push wakes it up */
+    sim_hello(c.ann, "edge1"); /* as if woken by a push notification */
     sim_run(c.s, MINUTE);
     assert_int_equal(sim_shows(c.bob, "ann")->times, 2);
-    sim_activity(c.ann, HIDDEN); /* open, but she has not touched it since it is there */
+    sim_activity(c.ann, HIDDEN); /* the app is open, but she has not used it since it connected */
     WITHIN(c.s, 1500, sim_shows(c.bob, "ann")->state == AWAY);
     scenario_end(&c.s);
 }
 
-TEST(whoever_vanishes_is_offline_in_time)
+TEST(silently_disconnected_user_goes_offline_in_time)
 {
     cast c = meet_at(703, 2);
     sim_vanish(c.ann);
@@ -122,7 +122,7 @@ TEST(whoever_vanishes_is_offline_in_time)
     scenario_end(&c.s);
 }
 
-TEST(one_user_on_two_edges)
+TEST(user_on_two_edges_stays_online_when_one_crashes)
 {
     cast c = meet_at(704, 2);
     sim_client *laptop = scenario_person(c.s, "ann", "laptop", "edge4");
@@ -135,7 +135,7 @@ TEST(one_user_on_two_edges)
     scenario_end(&c.s);
 }
 
-TEST(dead_edge)
+TEST(users_of_a_crashed_edge_go_offline)
 {
     cast c = meet_at(705, 2);
     c.ann->stay_away = true;
@@ -147,22 +147,22 @@ TEST(dead_edge)
     scenario_end(&c.s);
 }
 
-TEST(stopped_edge_that_goes_on)
+TEST(users_of_a_paused_edge_return_online_when_it_resumes)
 {
     cast c = meet_at(706, 2);
     sim_pause(c.s, "edge1", 30000);
     gone_within(&c, EDGE_DEAD_MS);
     sim_run(c.s, 10000);
     WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
-    sim_pause(c.s, "edge1", 5000); /* so short that nobody sees it */
+    sim_pause(c.s, "edge1", 5000); /* too short to be visible */
     sim_saw(c.bob);
     sim_run(c.s, MINUTE);
     assert_null(strstr(sim_saw(c.bob), "offline"));
     scenario_end(&c.s);
 }
 
-/* Everybody's router dies in turn: who is there stays online. */
-TEST(dead_routers)
+/* Each router crashes in turn, and connected users stay online. */
+TEST(router_crashes_do_not_change_presence)
 {
     cast c = meet_at(707, 3);
     for (int i = 1; i <= 3; i++) {
@@ -177,7 +177,7 @@ TEST(dead_routers)
     scenario_end(&c.s);
 }
 
-TEST(dead_router_and_dead_edge)
+TEST(user_goes_offline_when_edge_and_router_both_crash)
 {
     cast c = meet_at(708, 3);
     char owner[32];
@@ -189,22 +189,22 @@ TEST(dead_router_and_dead_edge)
     scenario_end(&c.s);
 }
 
-TEST(link_cut_one_way)
+TEST(user_is_offline_during_a_one_way_partition)
 {
     for (int way = 0; way < 2; way++) {
         cast c = meet_at(709 + (uint64_t)way, 1);
         c.ann->sticky = true;
         sim_cut_one(c.s, way == 0 ? "edge1" : "router1", way == 0 ? "router1" : "edge1");
         sim_run(c.s, 10000);
-        assert_int_equal(sim_shows(c.bob, "ann")->state, ONLINE); /* in the grace */
-        gone_within(&c, EDGE_DEAD_MS - 10000);                    /* nobody can tell whether she is there */
+        assert_int_equal(sim_shows(c.bob, "ann")->state, ONLINE); /* within the grace period */
+        gone_within(&c, EDGE_DEAD_MS - 10000);                    /* her presence can no longer be confirmed */
         sim_heal_all(c.s);
         WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
         scenario_end(&c.s);
     }
 }
 
-TEST(clocks_that_jump)
+TEST(clock_jumps_do_not_change_presence)
 {
     cast c = meet_at(711, 2);
     sim_clock_jump(c.s, 3600000);
@@ -218,7 +218,7 @@ TEST(clocks_that_jump)
     scenario_end(&c.s);
 }
 
-TEST(leaders_that_change)
+TEST(presence_updates_continue_during_failover)
 {
     cast c = meet_at(712, 2);
     for (int i = 0; i < 3; i++) {
@@ -235,7 +235,7 @@ TEST(leaders_that_change)
     scenario_end(&c.s);
 }
 
-TEST(last_seen_survives_a_restart_of_everything)
+TEST(last_seen_survives_a_full_restart)
 {
     cast c = meet_at(713, 2);
     sim_bye(c.ann);
@@ -257,7 +257,7 @@ TEST(last_seen_survives_a_restart_of_everything)
     scenario_end(&c.s);
 }
 
-TEST(frames_lost_doubled_and_late)
+TEST(presence_converges_after_lost_duplicated_and_delayed_frames)
 {
     cast c = meet_at(714, 2);
     sim_noise_set(c.s, (sim_noise){ .lost = 2000, .twice = 2000, .late = 2000, .late_ms = 3000 });
@@ -268,12 +268,12 @@ TEST(frames_lost_doubled_and_late)
     }
     sim_bye(c.ann);
     sim_noise_set(c.s, (sim_noise){ 0 });
-    gone_within(&c, CLOSED_MS + 5000); /* the last frame may have been lost: the next one shows it */
+    gone_within(&c, CLOSED_MS + 5000); /* if the last frame was lost, the next one reveals the gap */
     scenario_end(&c.s);
 }
 
-/* A stopped edge costs nobody else a late frame, and the mesh nothing where nobody looks. */
-TEST(a_stopped_edge_holds_nobody_up)
+/* A paused edge does not delay presence frames to other edges. */
+TEST(paused_edge_does_not_delay_presence_on_other_edges)
 {
     cast c = meet_at(715, 2);
     sim_client *dan = scenario_person(c.s, "bob", "laptop", "edge4");
@@ -287,7 +287,7 @@ TEST(a_stopped_edge_holds_nobody_up)
     scenario_end(&c.s);
 }
 
-/* ---- a random story ---- */
+/* ---- randomized test ---- */
 
 #define PEOPLE 6
 
@@ -357,7 +357,7 @@ static void some_trouble(sim *s, unsigned i)
     sim_start(s, node);
 }
 
-/* Is the user there for others? */
+/* Returns true if the user is connected, not in the background and not invisible. */
 static bool is_there(sim *s, const char *user)
 {
     bool there = false;
@@ -367,7 +367,7 @@ static bool is_there(sim *s, const char *user)
     return there && sim_invisible_since(s, user) == 0;
 }
 
-/* Does everybody who is connected see what is so? complain: say what is not. */
+/* Returns true if every connected client shows the correct presence. With `complain`, reports each mismatch. */
 static bool all_see(sim *s, const char *const *names, bool complain)
 {
     bool all = true;
@@ -379,8 +379,8 @@ static bool all_see(sim *s, const char *const *names, bool complain)
             bool right = shown->user[0] == '\0' || (shown->state != CLIENT__PRESENCE_STATE__PRESENCE_STATE_UNKNOWN &&
                                                     (shown->state != OFFLINE) == visible);
             if (!right && complain) {
-                sim_complain(s, "%s shows %s as %d, who is%s there; may know %u", c->name, names[i], (int)shown->state,
-                             is_there(s, names[i]) ? "" : " not", may);
+                sim_complain(s, "%s shows %s in state %d, but that user is%s online; permissions %u", c->name, names[i],
+                             (int)shown->state, is_there(s, names[i]) ? "" : " not", may);
             }
             all = all && right;
         }
@@ -388,8 +388,8 @@ static bool all_see(sim *s, const char *const *names, bool complain)
     return all;
 }
 
-/* sim_check_told judges each frame that anybody gets by the rows of the stores. */
-TEST(nobody_is_told_what_they_may_not_know)
+/* sim_check_told validates every presence frame against the stores' rows. */
+TEST(presence_is_never_sent_to_unauthorized_watchers)
 {
     static const char *const names[PEOPLE] = { "ann", "bob", "cat", "dan", "eve", "fay" };
     for (uint64_t seed = 720; seed < 723; seed++) {
@@ -425,7 +425,7 @@ TEST(nobody_is_told_what_they_may_not_know)
         sim_run(s, CLOSED_MS + 10000);
         (void)all_see(s, names, true);
         assert_string_equal(sim_complaints(s), "");
-        sim_settle(s); /* without sim_check, which does not know that people block each other */
+        sim_settle(s); /* skips sim_check, which does not model these blocks */
         assert_string_equal(sim_complaints(s), "");
         sim_destroy(&s);
     }

@@ -1,27 +1,27 @@
-/* Push notifications: a phone rings for what nobody has seen, and for nothing else. */
+/* Push notifications: a device is notified of messages that its user has not seen, and of nothing else. */
 #include "scenario.h"
 
 #include "store/push/pusher.h"
 
-#define NIGHT (STORE_PUSH_ACTIVE_MS + 3000) /* whoever is to be rung has been by then */
+#define NIGHT (STORE_PUSH_ACTIVE_MS + 3000) /* all due notifications are sent within this time */
 
 static sim *new_mesh(uint64_t seed)
 {
     return sim_new((sim_conf){ .edges = 2, .routers = 2, .pushes = 1, .seed = seed });
 }
 
-/* A phone with a registration, asleep. */
+/* Registers a phone for push notifications and disconnects it. */
 static sim_client *sleeping_phone(sim *s, const char *user, const char *token)
 {
     sim_client *phone = scenario_person(s, user, "phone", "edge1");
     sim_op *op = sim_register(phone, token);
     WITHIN(s, 2000, op->state == OP_DONE);
     sim_bye(phone);
-    sim_run(s, 5000); /* the routers have known their ring for a while */
+    sim_run(s, 5000); /* lets the routers' ring become stable */
     return phone;
 }
 
-TEST(a_phone_that_sleeps_rings_once)
+TEST(offline_device_is_notified_once_per_message)
 {
     sim *s = new_mesh(801);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -39,14 +39,14 @@ TEST(a_phone_that_sleeps_rings_once)
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 2);
     ring = sim_last_ring(s, "bob", "phone");
-    assert_int_equal(ring->messages, 2); /* a phone that was off has only the last notification: it says all */
+    assert_int_equal(ring->messages, 2); /* cumulative, because a phone that was off gets only the last one */
     assert_int_equal(ring->chats, 1);
     assert_int_equal(ring->unseen, 1);
     scenario_end(&s);
 }
 
-/* The laptop has every message, but nobody looks at it. */
-TEST(a_laptop_that_nobody_looks_at_silences_nothing)
+/* The laptop receives every message, but the user is not active on it. */
+TEST(inactive_connected_device_does_not_suppress_notifications)
 {
     sim *s = new_mesh(802);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -58,7 +58,7 @@ TEST(a_laptop_that_nobody_looks_at_silences_nothing)
     scenario_end(&s);
 }
 
-TEST(what_somebody_looks_at_does_not_ring)
+TEST(active_device_suppresses_notifications)
 {
     sim *s = new_mesh(803);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -69,7 +69,7 @@ TEST(what_somebody_looks_at_does_not_ring)
     sim_send(ann, "bob", "hi");
     sim_run(s, NIGHT);
     assert_int_equal(sim_rang(s, "bob", "phone"), 0);
-    sim_activity(laptop, CLIENT__ACTIVITY__ACTIVITY_INACTIVE); /* he has left the room */
+    sim_activity(laptop, CLIENT__ACTIVITY__ACTIVITY_INACTIVE); /* he stops using the laptop */
     sim_run(s, 500);
     sim_send(ann, "bob", "lunch?");
     sim_run(s, NIGHT);
@@ -78,8 +78,8 @@ TEST(what_somebody_looks_at_does_not_ring)
     scenario_end(&s);
 }
 
-/* It was stored in the background, and then he opens the laptop. */
-TEST(who_comes_back_in_time_is_not_rung)
+/* The laptop receives the message in the background, and then bob becomes active on it. */
+TEST(becoming_active_in_time_cancels_the_notification)
 {
     sim *s = new_mesh(804);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -94,7 +94,7 @@ TEST(who_comes_back_in_time_is_not_rung)
     scenario_end(&s);
 }
 
-TEST(what_was_read_or_answered_does_not_ring)
+TEST(reading_or_replying_cancels_the_notification)
 {
     sim *s = new_mesh(805);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -111,7 +111,7 @@ TEST(what_was_read_or_answered_does_not_ring)
     scenario_end(&s);
 }
 
-TEST(a_muted_chat_does_not_ring)
+TEST(muted_chat_sends_no_notification)
 {
     sim *s = new_mesh(806);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -133,8 +133,8 @@ TEST(a_muted_chat_does_not_ring)
     scenario_end(&s);
 }
 
-/* A phone changes hands, and the app forgot to log out. */
-TEST(a_token_rings_for_one_user_only)
+/* A phone changes hands, and the app did not log out. */
+TEST(push_token_belongs_to_its_latest_user_only)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .pushes = 1, .seed = 807 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -148,7 +148,7 @@ TEST(a_token_rings_for_one_user_only)
     scenario_end(&s);
 }
 
-TEST(who_gives_the_registration_up_is_not_rung)
+TEST(unregistered_device_is_not_notified)
 {
     sim *s = new_mesh(808);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -163,8 +163,8 @@ TEST(who_gives_the_registration_up_is_not_rung)
     scenario_end(&s);
 }
 
-/* Nobody is there to ring: messages go on, and all is rung later, once. */
-TEST(without_push_nodes_it_rings_later)
+/* While no push node is running, messages are still delivered. One notification later covers all of them. */
+TEST(notifications_wait_for_a_push_node)
 {
     sim *s = new_mesh(809);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");

@@ -1,10 +1,11 @@
-/* Push notifications while nodes die or stand still at every step between a message and the ring: whoever is owed a
- * ring gets it, at most twice, and nobody rings for what was read. */
+/* Push notifications while nodes crash or stall at each step between a message and its notification. A required
+ * notification is sent once or twice, and none is sent for a message that was read. */
 #include "scenario.h"
 
 #include "store/push/pusher.h"
 
-#define MORNING (STORE_PUSH_ANSWER_MS + STORE_PUSH_ACTIVE_MS + 10000) /* whatever went wrong is over by then */
+#define MORNING (STORE_PUSH_ANSWER_MS + STORE_PUSH_ACTIVE_MS + 10000) /* every failure is recovered within this time   \
+                                                                       */
 
 static sim_client *sleeping_phone(sim *s, const char *user, const char *token)
 {
@@ -16,8 +17,8 @@ static sim_client *sleeping_phone(sim *s, const char *user, const char *token)
 }
 
 typedef struct fault {
-    const char *node; /* NULL: the store that leads */
-    mesh_ms away;     /* dead, or without a turn */
+    const char *node; /* NULL for the current leader */
+    mesh_ms away;     /* how long it is down or paused */
     bool stops;
 } fault;
 
@@ -38,7 +39,8 @@ static void strike(sim *s, const fault *f)
     sim_start(s, node);
 }
 
-/* bob's phone is owed a ring; cat has read hers on the laptop. The fault comes `at` ms after the messages. */
+/* bob's phone must be notified, while cat has read her message on the laptop. The fault occurs `at` ms after the
+ * messages. */
 static void one_night(const fault *f, mesh_ms at, uint64_t seed)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .replicas = 3, .pushes = 2, .seed = seed });
@@ -56,7 +58,7 @@ static void one_night(const fault *f, mesh_ms at, uint64_t seed)
     sim_run(s, MORNING);
     unsigned rang = sim_rang(s, "bob", "phone");
     if (rang < 1 || rang > 2 || sim_rang(s, "cat", "phone") > 0) {
-        fail_msg("%s %s after %lld ms, seed %llu: bob rang %u times, cat %u", f->node ? f->node : "the leader",
+        fail_msg("%s %s after %lld ms, seed %llu: bob was notified %u times, cat %u", f->node ? f->node : "the leader",
                  f->stops ? "stops" : "dies", (long long)at, (unsigned long long)seed, rang,
                  sim_rang(s, "cat", "phone"));
     }
@@ -70,43 +72,44 @@ static void every_step(const fault *f)
     for (size_t i = 0; i < sizeof early / sizeof *early; i++) {
         one_night(f, early[i], 820 + i);
     }
-    for (mesh_ms at = STORE_PUSH_WAIT_MS - 20; at < STORE_PUSH_WAIT_MS + 120; at += 10) { /* job, ring, answer, log */
+    /* covers the job, the notification, the response and its commit */
+    for (mesh_ms at = STORE_PUSH_WAIT_MS - 20; at < STORE_PUSH_WAIT_MS + 120; at += 10) {
         one_night(f, at, 830 + (uint64_t)at);
     }
 }
 
-TEST(a_push_node_dies)
+TEST(notification_survives_a_push_node_crash)
 {
     every_step(&(fault){ .node = "push1", .away = 1000 });
 }
 
-TEST(a_push_node_stands_still)
+TEST(notification_survives_a_push_node_stall)
 {
     every_step(&(fault){ .node = "push1", .away = 20000, .stops = true });
 }
 
-TEST(the_leader_dies)
+TEST(notification_survives_a_leader_crash)
 {
     every_step(&(fault){ .away = 3000 });
 }
 
-TEST(the_leader_stands_still)
+TEST(notification_survives_a_leader_stall)
 {
     every_step(&(fault){ .away = 5000, .stops = true });
 }
 
-TEST(a_router_dies)
+TEST(notification_survives_a_router_crash)
 {
     every_step(&(fault){ .node = "router1", .away = 3000 });
 }
 
-TEST(a_router_stands_still)
+TEST(notification_survives_a_router_stall)
 {
     every_step(&(fault){ .node = "router1", .away = 5000, .stops = true });
 }
 
-/* The user's slot goes to another shard while the phone is to be rung. */
-TEST(the_slot_moves)
+/* The user's slot moves to another shard while a notification is pending. */
+TEST(notification_survives_a_slot_move)
 {
     for (mesh_ms at = 0; at < STORE_PUSH_WAIT_MS + 200; at += at < 1800 ? 600 : 40) {
         sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .pushes = 1, .seed = 860 + (uint64_t)at });
@@ -129,8 +132,8 @@ TEST(the_slot_moves)
     }
 }
 
-/* Something in bob's job kills whatever push node gets it. All others are rung, and bob's phone is left alone. */
-TEST(a_poisonous_job)
+/* bob's job crashes every push node that receives it. It is deferred, and all other users are still notified. */
+TEST(poison_job_is_deferred_without_blocking_others)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .pushes = 2, .seed = 870 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -150,6 +153,6 @@ TEST(a_poisonous_job)
     assert_int_equal(sim_rang(s, "bob", "phone"), 0);
     sim_push_poison(s, NULL);
     sim_run(s, STORE_PUSH_ASIDE_MS);
-    assert_int_equal(sim_rang(s, "bob", "phone"), 1); /* a day later it is tried again */
+    assert_int_equal(sim_rang(s, "bob", "phone"), 1); /* retried a day later */
     scenario_end(&s);
 }

@@ -1,4 +1,4 @@
-/* Three stores per shard: any one of them may go, and what was acked stays. */
+/* Replication with three stores per shard: any one of them may fail without losing an acked message. */
 #include "scenario.h"
 
 static sim *replicas_new(unsigned shards, uint64_t seed)
@@ -6,14 +6,14 @@ static sim *replicas_new(unsigned shards, uint64_t seed)
     return sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = shards, .replicas = 3, .seed = seed });
 }
 
-/* Somebody else leads the shard. */
+/* Returns true if a store other than `old` leads the shard. */
 static bool succeeded(sim *s, uint32_t shard, const char *old)
 {
     const char *leader = sim_leader(s, shard);
     return leader && strcmp(leader, old) != 0;
 }
 
-TEST(acked_by_a_majority)
+TEST(send_is_acked_only_after_a_quorum_has_synced)
 {
     sim *s = replicas_new(1, 1000);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -21,7 +21,7 @@ TEST(acked_by_a_majority)
     assert_string_equal(scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->durable, "quorum");
     char leader[32];
     scenario_leader(s, 0, leader);
-    for (unsigned i = 1; i <= 3; i++) { /* nobody else can write: there is no majority */
+    for (unsigned i = 1; i <= 3; i++) { /* stalls the followers' disks, so there is no quorum */
         char store[32];
         snprintf(store, sizeof store, "store%u", i);
         if (strcmp(store, leader) != 0) {
@@ -37,7 +37,7 @@ TEST(acked_by_a_majority)
     scenario_end(&s);
 }
 
-TEST(the_leader_dies)
+TEST(leader_crash_loses_no_message)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(2, 1010 + seed);
@@ -61,7 +61,7 @@ TEST(the_leader_dies)
     }
 }
 
-TEST(a_leader_that_nobody_hears)
+TEST(leader_that_cannot_reach_its_followers_is_replaced)
 {
     sim *s = replicas_new(1, 1020);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -73,7 +73,7 @@ TEST(a_leader_that_nobody_hears)
         char store[32];
         snprintf(store, sizeof store, "store%u", i);
         if (strcmp(store, old) != 0) {
-            sim_cut_one(s, old, store); /* it still hears them */
+            sim_cut_one(s, old, store); /* it still receives from them */
         }
     }
     sim_op *op = sim_send(ann, "bob", "while it is alone");
@@ -83,10 +83,10 @@ TEST(a_leader_that_nobody_hears)
     scenario_end(&s);
 }
 
-/* A leader does not know whether there is another one by now. What was on its way when a read came proves nothing: that
- * may have been confirmed before the next leader was elected. So the read waits for an entry that is newer than itself.
- */
-TEST(a_read_waits_for_a_newer_commit)
+/* A leader cannot know whether it has been replaced. An entry that was already in flight when a read arrived proves
+ * nothing, because followers may have confirmed it before they elected a new leader. A read therefore waits for the
+ * commit of a newer entry. */
+TEST(read_waits_for_a_newer_commit)
 {
     sim *s = replicas_new(1, 1025);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -103,7 +103,7 @@ TEST(a_read_waits_for_a_newer_commit)
     sim_disk_hold_at(s, others[1], true);
     sim_op *write = sim_send(ann, "bob", "received by all, and on one disk");
     sim_run(s, 30);
-    sim_cut_one(s, leader, others[0]); /* it still hears them */
+    sim_cut_one(s, leader, others[0]); /* it still receives from them */
     sim_cut_one(s, leader, others[1]);
     sim_op *read = sim_history(ann, sim_chat(first), 0, 0, true, 10);
     sim_run(s, 30);
@@ -117,7 +117,7 @@ TEST(a_read_waits_for_a_newer_commit)
     scenario_end(&s);
 }
 
-TEST(one_disk_breaks_and_one_is_full)
+TEST(shard_survives_a_failed_and_then_a_full_leader_disk)
 {
     sim *s = replicas_new(1, 1030);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -141,7 +141,7 @@ TEST(one_disk_breaks_and_one_is_full)
     scenario_end(&s);
 }
 
-TEST(all_lose_power_at_once)
+TEST(power_loss_on_all_replicas_loses_no_message)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(1, 1040 + seed);

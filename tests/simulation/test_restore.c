@@ -1,8 +1,8 @@
-/* All is restored from a backup: what came since is undone, and every device begins anew, with the same map as a device
- * that never was away. */
+/* Restore from a backup: later changes are undone, and every device resyncs to the same state, whether or not it was
+ * online. */
 #include "scenario.h"
 
-TEST(a_cluster_begins_again_from_its_backup)
+TEST(restore_undoes_later_changes_and_resyncs_all_devices)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 561 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -25,7 +25,7 @@ TEST(a_cluster_begins_again_from_its_backup)
     assert_int_equal(sim_state(ann, chat)->read_seq, 0);
     assert_string_equal(sim_state(laptop, chat)->draft, "not yet");
     uint64_t again = scenario_acked(s, sim_post(bob, chat, "and again"), 10000)->seq;
-    assert_int_equal(again, lost); /* what had this place is gone */
+    assert_int_equal(again, lost); /* the lost message's seq is reused */
     sim_hello(away, "edge1");
     WITHIN(s, 5000, sim_live(away) && sim_find(ann, chat, again));
     WITHIN(s, 12000, sim_same_state(ann, away) && sim_same_state(ann, laptop));

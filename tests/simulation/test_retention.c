@@ -1,11 +1,11 @@
-/* What is deleted does not come back. So a wrong clock and a mistyped rule delete nothing that somebody sets right in
- * time, whoever leads the shard meanwhile. */
+/* Retention safeguards. Deletion is permanent, so a wrong clock or a mistyped rule must delete nothing if it is
+ * corrected in time, even across failovers. */
 #include "scenario.h"
 
 #define DAY_MS (24LL * 3600 * 1000)
 #define TEXTS 5
 
-/* A group with some messages, which are some days old. */
+/* Creates a group with TEXTS messages and advances the clock by `days`. */
 static const char *old_group(sim *s, sim_client *owner, unsigned days)
 {
     const char *g = scenario_acked(s, sim_create(owner, "family", "bob", false), 1000)->chat;
@@ -35,7 +35,7 @@ static void keep(sim *s, sim_client *owner, const char *chat, uint32_t days)
     scenario_acked(s, sim_rules(owner, chat, rules), 5000);
 }
 
-/* The leader was in the middle of it when the last day passed, so it needs another hour. */
+/* Triggers another retention scan. One was running when the last day passed, and the next is due an hour later. */
 static void look_again(sim *s)
 {
     sim_run(s, 5000);
@@ -50,16 +50,16 @@ static void another_leader(sim *s)
     sim_kill(s, name);
     WITHIN(s, 10000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), name) != 0);
     sim_start(s, name);
-    sim_run(s, 11000); /* it looks for what is too old */
+    sim_run(s, 11000); /* lets the new leader scan for expired messages */
 }
 
-TEST(an_owner_mistypes_a_rule_and_takes_it_back)
+TEST(mistyped_retention_rule_deletes_nothing_if_reverted_in_time)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 901 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
     sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     const char *g = old_group(s, ann, 5);
-    keep(s, ann, g, 1); /* and not 10 years */
+    keep(s, ann, g, 1); /* a typo for 10 years */
     sim_age(s, 2);
     another_leader(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
@@ -67,14 +67,14 @@ TEST(an_owner_mistypes_a_rule_and_takes_it_back)
     sim_age(s, 4);
     another_leader(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
-    keep(s, ann, g, 1); /* this time it is meant */
+    keep(s, ann, g, 1); /* intended this time */
     sim_age(s, 4);
     look_again(s);
     assert_int_equal(texts(s, bob, g), 0);
     sim_destroy(&s);
 }
 
-TEST(the_clock_leaps_by_a_month_and_is_set_right)
+TEST(corrected_clock_jump_deletes_nothing)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .keep_days = 7, .seed = 902 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -89,7 +89,7 @@ TEST(the_clock_leaps_by_a_month_and_is_set_right)
     sim_run(s, 5000);
     another_leader(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
-    sim_age(s, 5); /* now they are 8 days old */
+    sim_age(s, 5); /* the messages are now 8 days old */
     look_again(s);
     assert_int_equal(texts(s, bob, g), 0);
     sim_destroy(&s);

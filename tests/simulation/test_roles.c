@@ -1,5 +1,5 @@
-/* Roles and rules: who may do what in a group, while stores die and the group moves. At the end of each story the
- * checker plays all entries by the rules once more (tests/sim/check_roles.c). */
+/* Group roles and permissions, with store crashes and slot moves. After each test, the checker replays all entries
+ * against its own model of the rules (tests/sim/check_roles.c). */
 #include "scenario.h"
 
 static void refused(sim *s, sim_op *op, mesh_fault code)
@@ -20,7 +20,7 @@ static Client__Role role_of(sim *s, sim_client *asker, const char *chat, const c
     return CLIENT__ROLE__ROLE_NONE;
 }
 
-TEST(an_admin_is_made_and_the_ownership_passed_on)
+TEST(owner_can_appoint_an_admin_and_transfer_ownership)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .seed = 521 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -38,15 +38,16 @@ TEST(an_admin_is_made_and_the_ownership_passed_on)
     assert_int_equal(role_of(s, ann, g, "ann"), CLIENT__ROLE__ROLE_ADMIN);
     assert_int_equal(role_of(s, ann, g, "bob"), CLIENT__ROLE__ROLE_OWNER);
     uint64_t left = scenario_acked(s, sim_leave(bob, g), 1000)->seq;
-    assert_int_equal(role_of(s, ann, g, "ann"), CLIENT__ROLE__ROLE_OWNER); /* the admin, not whoever came first */
+    /* an admin takes precedence over longer-standing members */
+    assert_int_equal(role_of(s, ann, g, "ann"), CLIENT__ROLE__ROLE_OWNER);
     WITHIN(s, 1000, sim_find(ann, g, left + 1));
     assert_int_equal(sim_find(ann, g, left + 1)->message->role, CLIENT__ROLE__ROLE_OWNER);
     assert_string_equal(sim_find(ann, g, left + 1)->message->users[0], "ann");
     scenario_end(&s);
 }
 
-/* A group in which only admins write, add or pin; the rules go along with the group. */
-TEST(the_rules_of_a_group)
+/* Only admins may post, but all members may add and pin. The rules move with the group. */
+TEST(group_rules_survive_a_slot_move_and_failover)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 522 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");

@@ -1,4 +1,4 @@
-/* Sessions: coming back, falling behind, losing an entry on the way, being replaced. */
+/* Sessions: reconnecting, flow control, recovery of lost entries, resync, and replacement by a later hello. */
 #include "scenario.h"
 
 #include "edge/common/close_codes.h"
@@ -35,7 +35,7 @@ TEST(offline_device_catches_up_on_another_edge)
     scenario_end(&s);
 }
 
-TEST(lost_last_entry_is_healed_by_heads)
+TEST(lost_last_entry_is_recovered_by_the_head_check)
 {
     sim *s = scenario_new(1, 1, 12);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -50,7 +50,7 @@ TEST(lost_last_entry_is_healed_by_heads)
     scenario_end(&s);
 }
 
-TEST(gap_at_the_edge_attaches_again)
+TEST(gap_at_the_edge_triggers_a_new_attach)
 {
     sim *s = scenario_new(1, 1, 13);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -67,7 +67,7 @@ TEST(gap_at_the_edge_attaches_again)
     scenario_end(&s);
 }
 
-TEST(slow_device_is_paused_and_then_fed)
+TEST(delivery_pauses_without_acks_and_resumes_with_them)
 {
     sim *s = scenario_new(2, 2, 14);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -84,8 +84,8 @@ TEST(slow_device_is_paused_and_then_fed)
     scenario_end(&s);
 }
 
-/* More than its queue takes: what does not fit waits at the router, and comes when there is room. */
-TEST(reader_that_stalls_gets_all_of_it)
+/* The messages exceed the send queue. The rest waits at the router until the queue has space. */
+TEST(stalled_reader_eventually_receives_everything)
 {
     sim *s = scenario_new(1, 1, 25);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -139,7 +139,7 @@ TEST(later_hello_wins_on_the_same_edge)
     scenario_end(&s);
 }
 
-TEST(resync_without_a_cursor)
+TEST(hello_without_a_cursor_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 17);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -160,7 +160,7 @@ TEST(resync_without_a_cursor)
     scenario_end(&s);
 }
 
-TEST(resync_for_a_cursor_of_another_era)
+TEST(cursor_of_another_era_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 18);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -179,7 +179,7 @@ TEST(resync_for_a_cursor_of_another_era)
     scenario_end(&s);
 }
 
-TEST(resync_for_a_cursor_beyond_the_head)
+TEST(cursor_beyond_the_head_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 19);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -212,7 +212,7 @@ TEST(device_that_lost_its_last_entries_gets_them_again)
     scenario_end(&s);
 }
 
-TEST(ack_beyond_what_was_sent_moves_nothing)
+TEST(ack_beyond_the_last_sent_entry_is_rejected)
 {
     sim *s = scenario_new(1, 1, 21);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -232,8 +232,8 @@ TEST(ack_beyond_what_was_sent_moves_nothing)
     scenario_end(&s);
 }
 
-/* The first socket is half open: nobody is there any more, but its edge keeps trying to attach it. */
-TEST(hello_that_waited_does_not_push_out_a_later_one)
+/* The first socket is half-open: the client is gone, but its edge keeps trying to attach it. */
+TEST(hello_delayed_by_a_partition_does_not_replace_a_later_one)
 {
     sim *s = scenario_new(2, 1, 22);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -255,8 +255,8 @@ TEST(hello_that_waited_does_not_push_out_a_later_one)
     scenario_end(&s);
 }
 
-/* The first socket reaches its edge after the second one reached another: that was stuck. */
-TEST(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one)
+/* The first edge is stalled, so it sees the first hello after another edge has seen the second. */
+TEST(hello_delayed_by_a_stalled_edge_does_not_replace_a_later_one)
 {
     sim *s = scenario_new(2, 1, 26);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
@@ -278,8 +278,8 @@ TEST(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one)
     scenario_end(&s);
 }
 
-/* The same, while no router knows of the later one: the store does. */
-TEST(hello_that_a_stuck_edge_sees_late_does_not_take_the_device)
+/* As above, but only the store still knows of the later hello; the router does not. */
+TEST(store_rejects_a_delayed_hello_that_the_router_cannot_detect)
 {
     sim *s = scenario_new(2, 1, 27);
     scenario_person(s, "ann", "phone", "edge2");
@@ -304,9 +304,9 @@ TEST(hello_that_a_stuck_edge_sees_late_does_not_take_the_device)
     scenario_end(&s);
 }
 
-/* What every device has acked is trimmed. A device that lags keeps what it needs; a cursor from before that is told so.
- */
-TEST(trimmed_inbox)
+/* Entries that every device has acked are trimmed. A lagging device keeps the entries that it needs, and a cursor
+ * before the trimmed position gets a resync. */
+TEST(inbox_is_trimmed_only_up_to_the_slowest_device)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 24, .no_readers = true });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -323,7 +323,7 @@ TEST(trimmed_inbox)
     WITHIN(s, 2000, sim_live(lags) && lags->n_got == 500);
     assert_int_equal(lags->resyncs, 1);
     sim_run(s, 500);
-    talk(s, ann, "bob", 10); /* now both have acked nearly all of it */
+    talk(s, ann, "bob", 10); /* both devices have now acked nearly everything */
     WITHIN(s, 2000, lags->n_got == 510 && bob->n_got == 510);
     sim_client *old = sim_client_new(s, "bob", "tablet");
     old->has_cursor = true;
@@ -339,11 +339,11 @@ TEST(trimmed_inbox)
     sim_destroy(&s);
 }
 
-TEST(heads_are_repeated_and_not_more_often)
+TEST(session_heads_are_sent_at_the_configured_interval)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 23, .trace = true });
     scenario_person(s, "ann", "phone", "edge1");
-    sim_run(s, 100); /* the reader has left */
+    sim_run(s, 100); /* lets the checker's device disconnect */
     const char *text = sim_trace_text(s);
     size_t before = strlen(text);
     sim_run(s, 4 * ROUTER_HEADS_MS);

@@ -1,11 +1,12 @@
-/* A router that gave its sessions up and owns their users again, before their edge saw a ring without it. */
+/* A router drops its sessions and then owns their users again, before their edge has seen a ring without that
+ * router. */
 #include "scenario.h"
 
 #include "edge/session/core_state.h"
 
 #define LEASE_OVER_MS 4000
 
-/* The router is out of the ring for a while. Of that ring the edge hears nothing, only of the next one. */
+/* Takes the router out of the ring for a while. The edge misses that ring and receives only the next one. */
 static sim *router_gone_and_back(sim_client **ann, sim_client **bob, unsigned lost, uint64_t seed)
 {
     sim *s = scenario_new(1, 1, seed);
@@ -24,7 +25,7 @@ static sim *router_gone_and_back(sim_client **ann, sim_client **bob, unsigned lo
     return s;
 }
 
-TEST(an_edge_that_missed_a_ring_hears_that_its_sessions_are_gone)
+TEST(edge_that_missed_a_ring_is_notified_of_dropped_sessions)
 {
     sim_client *ann, *bob;
     sim *s = router_gone_and_back(&ann, &bob, 0, 41);
@@ -37,7 +38,7 @@ TEST(an_edge_that_missed_a_ring_hears_that_its_sessions_are_gone)
     scenario_end(&s);
 }
 
-TEST(an_edge_that_hears_nothing_of_its_sessions_attaches_them_again)
+TEST(edge_reattaches_sessions_that_the_router_no_longer_reports)
 {
     sim_client *ann, *bob;
     sim *s = router_gone_and_back(&ann, &bob, 100, 42);

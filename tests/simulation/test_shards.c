@@ -1,4 +1,4 @@
-/* Several shards: chats and people are stored apart, and nobody notices. */
+/* Sharding: chats and users are stored on different shards, transparently to clients. */
 #include "scenario.h"
 
 static sim *shards_new(unsigned shards, unsigned routers, uint64_t seed)
@@ -6,8 +6,8 @@ static sim *shards_new(unsigned shards, unsigned routers, uint64_t seed)
     return sim_new((sim_conf){ .edges = 2, .routers = routers, .shards = shards, .seed = seed });
 }
 
-/* ann, bob, cyd and dan are stored by two shards, their groups by all three; the checker reads each one's list. */
-TEST(people_and_chats_of_three_shards)
+/* The users and their groups are spread over three shards. The checker verifies each user's chat list. */
+TEST(messages_are_delivered_across_three_shards)
 {
     for (uint64_t seed = 0; seed < 5; seed++) {
         sim *s = shards_new(3, 2, 900 + seed);
@@ -32,7 +32,7 @@ TEST(people_and_chats_of_three_shards)
     }
 }
 
-TEST(a_dead_shard_hurts_only_what_it_stores)
+TEST(unavailable_shard_affects_only_its_own_data)
 {
     sim *s = shards_new(2, 2, 910);
     sim_client *eve = scenario_person(s, "eve", "phone", "edge1");
@@ -41,7 +41,7 @@ TEST(a_dead_shard_hurts_only_what_it_stores)
     const char *chat = scenario_group_at(s, hal, "eve ann", 0);
     scenario_acked(s, sim_post(eve, chat, "before"), 500);
     sim_run(s, 500);
-    sim_kill(s, "store2"); /* ann's */
+    sim_kill(s, "store2"); /* ann's shard */
     size_t had = hal->n_got;
     scenario_acked(s, sim_post(eve, chat, "while it is dead"), 500);
     WITHIN(s, 500, hal->n_got == had + 1);
@@ -52,8 +52,8 @@ TEST(a_dead_shard_hurts_only_what_it_stores)
     scenario_end(&s);
 }
 
-/* A long text is not repeated in each inbox where the chat is at hand; elsewhere it has to be. */
-TEST(long_texts_for_who_was_away)
+/* An inbox references a long text if the chat is on the same shard, and needs a copy otherwise. */
+TEST(offline_users_receive_long_texts_from_any_shard)
 {
     static char text[3000];
     memset(text, 'x', sizeof text - 1);
@@ -78,8 +78,8 @@ TEST(long_texts_for_who_was_away)
     scenario_end(&s);
 }
 
-/* Its links stay up while its disk is full, so nobody comes up who would tell it. */
-TEST(a_store_that_opens_again_learns_the_ring)
+/* The store's links stay up while its disk is full, so no new connection sends it the ring. */
+TEST(reopened_store_learns_the_ring)
 {
     sim *s = shards_new(2, 1, 930);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -95,7 +95,7 @@ TEST(a_store_that_opens_again_learns_the_ring)
     scenario_end(&s);
 }
 
-TEST(a_broken_disk_ends_one_store)
+TEST(disk_failure_stops_only_the_affected_store)
 {
     sim *s = shards_new(2, 1, 940);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");

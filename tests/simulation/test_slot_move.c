@@ -1,4 +1,4 @@
-/* Slots move from shard to shard while people talk: nobody notices. */
+/* Resharding: slots move between shards under traffic, transparently to clients. */
 #include "scenario.h"
 
 static sim *move_new(unsigned shards, unsigned replicas, unsigned routers, uint64_t seed)
@@ -25,7 +25,8 @@ static const char *group_of(sim *s, sim_client *owner, const char *members)
     return scenario_acked(s, sim_create(owner, "a group", members, false), 1000)->chat;
 }
 
-/* Asked until the leader is there to hear it; done when the ring says so and nothing of it is left. */
+/* Moves the slot of `id`, retrying until a leader accepts the request. Returns when the ring has changed and the old
+ * shard has cleaned up. */
 static void move(sim *s, const char *id, uint32_t to)
 {
     if (shard_of(s, id) == to) {
@@ -35,7 +36,7 @@ static void move(sim *s, const char *id, uint32_t to)
     WITHIN(s, 20000, shard_of(s, id) == to && !sim_moving(s));
 }
 
-TEST(a_chat_moves_while_people_talk_in_it)
+TEST(chat_moves_under_traffic_without_loss)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = move_new(3, 1, 2, 1000 + seed);
@@ -64,12 +65,12 @@ TEST(a_chat_moves_while_people_talk_in_it)
             seq++;
             WITHIN(s, 3000, sim_find(ann, chat, seq) && sim_find(hal, chat, seq) && sim_find(dan, chat, seq));
         }
-        assert_int_equal(ann->resyncs + hal->resyncs + dan->resyncs, 3); /* each one's first hello */
+        assert_int_equal(ann->resyncs + hal->resyncs + dan->resyncs, 3); /* one per device, from its first hello */
         scenario_end(&s);
     }
 }
 
-TEST(a_request_made_twice_is_one_on_both_sides_of_a_move)
+TEST(send_is_deduplicated_across_a_slot_move)
 {
     sim *s = move_new(2, 1, 1, 1010);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -87,8 +88,8 @@ TEST(a_request_made_twice_is_one_on_both_sides_of_a_move)
     scenario_end(&s);
 }
 
-/* Live, and nothing but the way to the store changes. */
-TEST(a_live_user_moves)
+/* The sessions stay live; only the route to the store changes. */
+TEST(connected_user_moves_without_a_reconnect)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = move_new(3, 1, 2, 1020 + seed);
@@ -114,7 +115,7 @@ TEST(a_live_user_moves)
     }
 }
 
-TEST(a_user_who_is_away_moves)
+TEST(offline_user_moves_without_a_resync)
 {
     sim *s = move_new(2, 1, 1, 1030);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -139,7 +140,7 @@ TEST(a_user_who_is_away_moves)
     scenario_end(&s);
 }
 
-/* Long texts stand in the chat alone, where chat and inbox are of one shard: until one of them goes. */
+/* When a chat and an inbox share a shard, only the chat stores a long text. That must change when either one moves. */
 TEST(long_texts_stay_readable_when_chat_or_user_moves)
 {
     static char text[3000];
@@ -172,8 +173,9 @@ TEST(long_texts_stay_readable_when_chat_or_user_moves)
     }
 }
 
-/* An inbox only names what was long when it came. Short or deleted by now, it is no less the inbox's. */
-TEST(once_long_texts_stay_readable_when_the_chat_moves)
+/* An inbox references a text that was long on arrival. The reference must resolve even if the text was later shortened
+ * or deleted. */
+TEST(edited_or_deleted_long_texts_stay_readable_when_the_chat_moves)
 {
     static char text[3000];
     memset(text, 'z', sizeof text - 1);
@@ -202,7 +204,7 @@ TEST(once_long_texts_stay_readable_when_the_chat_moves)
     scenario_end(&s);
 }
 
-TEST(back_and_forth)
+TEST(slots_can_move_back_and_forth_repeatedly)
 {
     sim *s = move_new(2, 1, 2, 1050);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -218,8 +220,8 @@ TEST(back_and_forth)
     scenario_end(&s);
 }
 
-/* The router of the recipients does not hear the chat's store: what is owed goes along. */
-TEST(what_is_owed_moves_along)
+/* The recipients' routers receive no deliveries from the chat's store, so the outbox must move with the chat. */
+TEST(pending_deliveries_move_with_the_slot)
 {
     sim *s = move_new(2, 1, 2, 1060);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -240,8 +242,8 @@ TEST(what_is_owed_moves_along)
     scenario_end(&s);
 }
 
-/* Its inboxes are in the shard to which the chat moves, and hear of the change only there. */
-TEST(a_text_that_is_deleted_as_its_chat_moves_leaves_the_inboxes)
+/* The inboxes are on the destination shard and learn of the deletion only after the move. */
+TEST(text_deleted_during_a_slot_move_is_removed_from_inboxes)
 {
     sim *s = move_new(2, 1, 2, 1070);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -264,8 +266,9 @@ TEST(a_text_that_is_deleted_as_its_chat_moves_leaves_the_inboxes)
     scenario_end(&s);
 }
 
-/* More than fits one part, so the other shard has some of it when a leader dies; and again when it goes back. */
-TEST(a_large_slot_goes_in_parts)
+/* The slot needs several chunks, so the destination has some of them when a leader crashes. The same happens on the way
+ * back. */
+TEST(multi_chunk_slot_move_survives_a_leader_crash)
 {
     static char text[60000];
     memset(text, 'y', sizeof text - 1);
@@ -288,15 +291,15 @@ TEST(a_large_slot_goes_in_parts)
             sim_start(s, dead);
             WITHIN(s, 20000, sim_leader(s, 0) && sim_leader(s, 1));
             WITHIN(s, 20000, !sim_moving(s));
-            move(s, chat, 1 - from); /* unless the leader died before it was written down */
+            move(s, chat, 1 - from); /* in case the leader crashed before it committed the request */
         }
         scenario_acked(s, sim_post(ann, chat, "small"), 5000);
         scenario_end(&s);
     }
 }
 
-/* The leader of any of the shards dies at any moment of a move; it goes on and comes out once. */
-TEST(leaders_die_in_every_phase)
+/* The leader of any shard crashes at any point of a move. The move resumes and takes effect once. */
+TEST(slot_move_survives_a_leader_crash_in_every_phase)
 {
     for (unsigned ms = 0; ms < 60; ms += 2) {
         for (uint32_t victim = 0; victim < 3; victim++) {

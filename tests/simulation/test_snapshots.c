@@ -1,4 +1,4 @@
-/* A replica gets a copy of its shard's rows while the shard is written to: one copy is enough. */
+/* Snapshot transfer to a lagging replica while the shard accepts writes. One snapshot must be enough to catch up. */
 #include "scenario.h"
 
 #include <limits.h>
@@ -8,10 +8,10 @@
 #include "store/replica/retain.h"
 #include "store/replica/transfer.h"
 
-#define BIG 12000   /* bytes of a text that is there before */
-#define BIGS 150    /* 1.8 MB of rows in the chat alone: about two seconds at 1 MiB/s */
-#define SMALL 1500  /* bytes of one that comes meanwhile */
-#define EVERY_MS 20 /* how often: some trails of 16 KiB while the copy is under way */
+#define BIG 12000   /* size of a text written before the transfer */
+#define BIGS 150    /* 1.8 MB of rows in the chat alone, about two seconds at 1 MiB/s */
+#define SMALL 1500  /* size of a text written during the transfer */
+#define EVERY_MS 20 /* write interval; fills the 16 KiB log trail several times during the transfer */
 
 static void follower_of(sim *s, unsigned nth, char name[32])
 {
@@ -34,7 +34,7 @@ static const char *text_of(size_t size)
     return text;
 }
 
-/* Stores with a short log, and one of them so far behind that it needs a copy. */
+/* Creates stores with a short log trail, one of which is so far behind that it needs a snapshot. */
 static sim *one_is_behind(sim_conf conf, char behind[32], sim_client **ann_p)
 {
     uint64_t seed = conf.seed;
@@ -62,7 +62,7 @@ static bool is_level(sim *s, const char *store)
            scenario_store_metric(s, leader, "parley_store_applied_index");
 }
 
-/* Writes go on for so long, and until the replica is level. */
+/* Keeps writing for at least `at_least` ms and until the replica has caught up. */
 static void write_on(sim *s, sim_client *ann, const char *behind, mesh_ms at_least, mesh_ms at_most)
 {
     mesh_ms begun = sim_now(s);
@@ -70,12 +70,12 @@ static void write_on(sim *s, sim_client *ann, const char *behind, mesh_ms at_lea
         sim_send(ann, "bob", text_of(SMALL));
         sim_run(s, EVERY_MS);
         if (sim_now(s) - begun > at_most) {
-            fail_msg("%s is not level after %u copies", behind, sim_switches_at(s, behind));
+            fail_msg("%s has not caught up after %u snapshots", behind, sim_switches_at(s, behind));
         }
     }
 }
 
-/* Writes go on until so many bytes of the copy are there. */
+/* Keeps writing until the replica has received `bytes` of the snapshot. */
 static void write_until_copied(sim *s, sim_client *ann, const char *behind, unsigned long long bytes)
 {
     mesh_ms begun = sim_now(s);
@@ -86,7 +86,7 @@ static void write_until_copied(sim *s, sim_client *ann, const char *behind, unsi
     }
 }
 
-/* Of all stores but the one that gets the copy. */
+/* Sums a metric over all stores except `but`. */
 static unsigned long long sum(sim *s, const char *but, const char *name)
 {
     unsigned long long all = 0;
@@ -98,8 +98,8 @@ static unsigned long long sum(sim *s, const char *but, const char *name)
     return all;
 }
 
-/* The receiver knows of one that gives, and that one loses its disk. Without the copy there is no majority. */
-TEST(one_that_comes_up_later_gives_too)
+/* The receiver knows only one source, which then loses its disk. Without a snapshot there is no quorum. */
+TEST(snapshot_can_come_from_a_replica_that_connects_later)
 {
     char behind[32], leader[32], other[32];
     sim_client *ann;
@@ -124,7 +124,7 @@ TEST(one_that_comes_up_later_gives_too)
     scenario_end(&s);
 }
 
-TEST(one_copy_is_enough_under_load)
+TEST(one_snapshot_is_enough_under_load)
 {
     for (uint64_t seed = 2000; seed < 2002; seed++) {
         char behind[32];
@@ -137,14 +137,14 @@ TEST(one_copy_is_enough_under_load)
         assert_true(sum(s, behind, "parley_store_copy_given_bytes_total") >= 1000000);
         write_on(s, ann, behind, 6000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
-        sim_run(s, STORE_TRANSFER_GRACE_MS); /* whoever gave it holds a while without being told */
+        sim_run(s, STORE_TRANSFER_GRACE_MS); /* the source keeps its log for a grace period */
         assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
         assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 0);
         scenario_end(&s);
     }
 }
 
-/* The copy is in its place, but for a while the replica hears nothing more of the leader. */
+/* Waits until the snapshot is installed and then drops the replica's Raft messages for `ms`. */
 static void keep_in_the_dark(sim *s, sim_client *ann, const char *behind, mesh_ms ms)
 {
     mesh_ms begun = sim_now(s);
@@ -163,7 +163,7 @@ static void keep_in_the_dark(sim *s, sim_client *ann, const char *behind, mesh_m
     sim_lose_none(s);
 }
 
-TEST(the_log_is_kept_until_it_follows)
+TEST(log_is_retained_until_the_receiver_has_caught_up)
 {
     for (uint64_t seed = 2070; seed < 2072; seed++) {
         char behind[32];
@@ -178,8 +178,8 @@ TEST(the_log_is_kept_until_it_follows)
     }
 }
 
-/* Its disk is new, so it comes under another id, and is in no configuration that is as old as the copy. */
-TEST(a_new_replica_needs_one_copy)
+/* With an empty disk the replica has a new Raft ID, which the snapshot's configuration does not contain. */
+TEST(new_replica_needs_only_one_snapshot)
 {
     for (uint64_t seed = 2060; seed < 2061; seed++) {
         char behind[32];
@@ -196,8 +196,8 @@ TEST(a_new_replica_needs_one_copy)
     }
 }
 
-/* So long that what was said at the beginning counts no more. */
-TEST(one_long_copy_is_enough)
+/* The transfer takes longer than the grace period that began with it. */
+TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
 {
     char behind[32];
     sim_client *ann;
@@ -216,9 +216,9 @@ TEST(one_long_copy_is_enough)
 
 #define DEATHS 24
 
-/* Whoever leads next has the log, too. Seldom it has not yet begun to keep it, and another copy is needed: in one of
- * six stories at most. */
-TEST(the_leader_dies_while_a_copy_is_made)
+/* The next leader normally retains the log too. If it has not started to yet, a second snapshot is needed; that may
+ * happen in at most one run of six. */
+TEST(leader_crash_during_a_snapshot_rarely_needs_a_second_one)
 {
     unsigned switches = 0;
     for (uint64_t seed = 2020; seed < 2020 + DEATHS; seed++) {
@@ -237,7 +237,7 @@ TEST(the_leader_dies_while_a_copy_is_made)
     assert_in_range(switches, DEATHS, DEATHS + DEATHS / 6);
 }
 
-TEST(the_receiver_is_started_again)
+TEST(snapshot_completes_after_the_receiver_restarts)
 {
     for (uint64_t seed = 2030; seed < 2032; seed++) {
         char behind[32];
@@ -246,7 +246,7 @@ TEST(the_receiver_is_started_again)
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 700000);
         sim_kill(s, behind);
-        write_on(s, ann, "store1", 1000, 5000); /* more than the trail */
+        write_on(s, ann, "store1", 1000, 5000); /* writes more than the log trail */
         sim_start(s, behind);
         write_on(s, ann, behind, 4000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
@@ -254,13 +254,13 @@ TEST(the_receiver_is_started_again)
     }
 }
 
-/* Log is not kept where there is no room for it. The receiver begins again, when there is. */
-TEST(too_little_space_for_the_log)
+/* Stores that are low on space stop retaining the log. The receiver then needs a second snapshot. */
+TEST(low_disk_space_releases_the_retained_log)
 {
     char behind[32];
     sim_client *ann;
     sim *s = one_is_behind((sim_conf){ .seed = 2040 }, behind, &ann);
-    for (int i = 0; i < 2 * BIGS; i++) { /* so that the copy takes longer than all that happens here */
+    for (int i = 0; i < 2 * BIGS; i++) { /* makes the transfer outlast the following steps */
         scenario_acked(s, sim_send(ann, "bob", text_of(BIG)), 5000);
     }
     sim_start(s, behind);
@@ -274,7 +274,7 @@ TEST(too_little_space_for_the_log)
             sim_space_at(s, store, false);
         }
     }
-    sim_run(s, 2 * STORE_KV_HOLD_MS); /* until then the stores may need the log themselves */
+    sim_run(s, 2 * STORE_KV_HOLD_MS); /* until then, the stores may need the log for their own recovery */
     assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
     sim_space(s, true);
@@ -284,7 +284,7 @@ TEST(too_little_space_for_the_log)
     scenario_end(&s);
 }
 
-TEST(too_much_log)
+TEST(retained_log_is_released_beyond_log_hold_mib)
 {
     char behind[32];
     sim_client *ann;

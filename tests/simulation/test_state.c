@@ -1,14 +1,13 @@
-/* State: what only its last value counts of reaches every device of a user, and what others have got and read reaches
- * the writer. */
+/* Per-user state (last write wins) reaches all of a user's devices, and delivery and read receipts reach the sender. */
 #include "scenario.h"
 
-/* The id of the chat between ann and bob, which her first word makes. */
+/* Sends a first message from ann to bob and returns the ID of their chat. */
 static const char *first_word(sim *s, sim_client *ann)
 {
     return scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;
 }
 
-TEST(sent_then_delivered_then_read)
+TEST(sender_gets_delivery_and_then_read_receipts)
 {
     sim *s = scenario_new(2, 2, 71);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -21,8 +20,8 @@ TEST(sent_then_delivered_then_read)
     scenario_end(&s);
 }
 
-/* The writer is away while it happens. */
-TEST(the_writer_learns_it_after_coming_back)
+/* The message is delivered and read while the sender is offline. */
+TEST(offline_sender_gets_receipts_after_reconnecting)
 {
     sim *s = scenario_new(2, 2, 72);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -37,7 +36,7 @@ TEST(the_writer_learns_it_after_coming_back)
     scenario_end(&s);
 }
 
-TEST(badges_clear_on_the_other_device)
+TEST(read_marker_syncs_to_other_devices)
 {
     sim *s = scenario_new(2, 2, 73);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -55,7 +54,7 @@ TEST(badges_clear_on_the_other_device)
     scenario_end(&s);
 }
 
-TEST(what_one_device_sets_the_others_have)
+TEST(chat_settings_sync_to_other_devices)
 {
     sim *s = scenario_new(2, 2, 74);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -78,8 +77,9 @@ TEST(what_one_device_sets_the_others_have)
     scenario_end(&s);
 }
 
-/* Nobody confirms news. The last of them are lost between router and edge, and the heads bring it out. */
-TEST(lost_last_news_are_healed_by_heads)
+/* State updates are not acked. The last one is lost between router and edge, and the periodic head check detects
+ * that. */
+TEST(lost_state_update_is_recovered_by_the_head_check)
 {
     sim *s = scenario_new(1, 1, 75);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -94,8 +94,8 @@ TEST(lost_last_news_are_healed_by_heads)
     scenario_end(&s);
 }
 
-/* The leader commits, and dies before it tells anybody. */
-TEST(news_that_died_with_their_store_are_read)
+/* The leader commits the change and crashes before it sends the update. */
+TEST(state_update_lost_in_a_leader_crash_is_recovered)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 76 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -167,9 +167,9 @@ static void some_trouble(sim *s, int i)
     }
 }
 
-/* Two devices come and go while stores and routers die, slots move and news are lost. In the end both have what the one
- * has that always was there, and what the store has: the checker compares. */
-TEST(devices_that_were_away_have_the_same)
+/* Two devices connect and disconnect while stores and routers crash, slots move and updates are lost. Both must end
+ * with the same state as a device that stayed online, and the checker compares that with the store. */
+TEST(state_converges_on_devices_that_were_offline)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 77 });
     sim_client *always = scenario_person(s, "ann", "always", "edge1");

@@ -1,5 +1,5 @@
-/* What is unread, who is mentioned, and who has got and read what: on every device, after crashes and for who was away.
- * At the end of each story the checker counts all of it again from the entries (tests/sim/check_list.c). */
+/* Unread counts, mentions, and delivery and read receipts across devices, crashes and offline periods. After each test,
+ * the checker recounts them from the entries (tests/sim/check_list.c). */
 #include "scenario.h"
 
 static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
@@ -21,7 +21,7 @@ static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
     return NULL;
 }
 
-TEST(counts_and_mentions_on_every_device)
+TEST(unread_and_mention_counts_agree_on_all_devices)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 541 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -45,17 +45,17 @@ TEST(counts_and_mentions_on_every_device)
         WITHIN(s, 5000, sim_state(bob, g)->mentions == 1);
         char device[16];
         snprintf(device, sizeof device, "new%u", shard);
-        sim_client *fresh = scenario_person(s, "bob", device, "edge1"); /* it begins with a resync */
+        sim_client *fresh = scenario_person(s, "bob", device, "edge1"); /* starts with a resync */
         WITHIN(s, 1000, sim_state(fresh, g)->mentions == 1);
         assert_int_equal(listed(s, fresh, g)->unread, 2);
-        scenario_acked(s, sim_post(bob, g, "yes?"), 2000); /* whoever writes has read what stands before */
+        scenario_acked(s, sim_post(bob, g, "yes?"), 2000); /* posting marks all earlier messages as read */
         WITHIN(s, 1000, sim_state(bob, g)->mentions == 0 && sim_state(fresh, g)->mentions == 0);
         assert_int_equal(listed(s, fresh, g)->unread, 0);
     }
     scenario_end(&s);
 }
 
-TEST(an_archived_chat_comes_back_unless_it_is_muted)
+TEST(new_message_unarchives_a_chat_unless_it_is_muted)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 542 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -78,7 +78,7 @@ TEST(an_archived_chat_comes_back_unless_it_is_muted)
     scenario_end(&s);
 }
 
-TEST(marked_as_unread_until_all_is_read)
+TEST(read_all_clears_unread_counts_and_marks_on_all_shards)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 3, .seed = 543 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -101,7 +101,7 @@ TEST(marked_as_unread_until_all_is_read)
     scenario_end(&s);
 }
 
-/* ---- groups: who has got and read it ---- */
+/* ---- receipts in groups ---- */
 
 static unsigned readers(sim *s, sim_client *c, const char *chat, uint64_t seq)
 {
@@ -114,7 +114,7 @@ static unsigned readers(sim *s, sim_client *c, const char *chat, uint64_t seq)
     return n;
 }
 
-TEST(read_by_all_in_a_group)
+TEST(group_receipts_wait_for_all_members)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .seed = 544 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -139,7 +139,8 @@ TEST(read_by_all_in_a_group)
         WITHIN(s, 1000, sim_state(ann, g)->others_read_seq == seq);
         assert_int_equal(readers(s, ann, g, seq), 2);
 
-        /* Who hides what they read is not waited for, and still has it on all their devices. */
+        /* A member who hides read receipts is not waited for, but the read marker still syncs across that member's
+         * devices. */
         sim_hello(laptop, "edge2");
         sim_hide_read(cat, true);
         WITHIN(s, 2000, sim_live(laptop) && sim_settings(laptop)->hide_read);
@@ -155,8 +156,8 @@ TEST(read_by_all_in_a_group)
     scenario_end(&s);
 }
 
-/* The ack dies with the router that had it. */
-TEST(a_lost_ack_is_made_good_at_the_next_attach)
+/* The inbox ack is lost when its router crashes. */
+TEST(lost_inbox_ack_is_recovered_at_the_next_attach)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 545 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");

@@ -1,7 +1,5 @@
-/* Hooks: the app's backend is told everything it asked for, in order, whatever breaks on the way; and nobody waits for
- * it. The backend of the simulation (tests/sim/webhook.c) complains about each hole, and scenario_end about what never
- * came.
- */
+/* Webhooks: the backend receives every subscribed event in order despite failures, and never delays messages. The
+ * simulated backend (tests/sim/webhook.c) reports gaps, and scenario_end reports events that never arrived. */
 #include "scenario.h"
 
 #include "store/webhooks/webhooks.h"
@@ -22,7 +20,7 @@ static const char *say(sim *s, sim_client *from, const char *to, const char *tex
     return scenario_acked(s, sim_send(from, to, text), 5000)->chat;
 }
 
-TEST(the_backend_is_told_of_a_message)
+TEST(webhook_reports_each_message_once)
 {
     sim *s = new_mesh(1, 1, 901);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -37,7 +35,7 @@ TEST(the_backend_is_told_of_a_message)
     scenario_end(&s);
 }
 
-TEST(and_of_who_has_read_it)
+TEST(webhook_reports_read_receipts)
 {
     sim *s = new_mesh(1, 1, 902);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -49,8 +47,8 @@ TEST(and_of_who_has_read_it)
     scenario_end(&s);
 }
 
-/* While it is dead, messages go on, and it costs one row for each chat. */
-TEST(a_dead_backend_holds_up_nobody_and_misses_nothing)
+/* While the backend is down, messages are delivered normally and the backlog costs one row per chat. */
+TEST(failing_backend_is_retried_with_backoff_and_misses_nothing)
 {
     sim *s = new_mesh(1, 1, 903);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -61,7 +59,7 @@ TEST(a_dead_backend_holds_up_nobody_and_misses_nothing)
     }
     say(s, ann, "cat", "and you?");
     sim_run(s, 3600 * 1000);
-    assert_true(sim_hook_calls(s) < 60); /* in an hour: the pauses grow */
+    assert_true(sim_hook_calls(s) < 60); /* in one hour, because of the backoff */
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_owed"), 2);
     assert_true(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms") > 3500 * 1000);
     sim_hook_refuse(s, 0);
@@ -72,7 +70,7 @@ TEST(a_dead_backend_holds_up_nobody_and_misses_nothing)
     scenario_end(&s);
 }
 
-TEST(without_a_push_node_it_waits)
+TEST(webhook_events_wait_for_a_push_node)
 {
     sim *s = new_mesh(1, 1, 904);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -85,7 +83,7 @@ TEST(without_a_push_node_it_waits)
     scenario_end(&s);
 }
 
-/* Each of them dies again and again, while messages go on: holes would be complained about. */
+/* Crashes a node repeatedly while messages are sent. The backend reports any gap. */
 static void while_dying(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, 2, seed);
@@ -106,23 +104,23 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
     scenario_end(&s);
 }
 
-TEST(push_nodes_that_die_lose_nothing)
+TEST(webhook_events_survive_push_node_crashes)
 {
     while_dying("push1", 1, 905);
 }
 
-TEST(a_store_that_dies_loses_nothing)
+TEST(webhook_events_survive_store_crashes)
 {
     while_dying("store1", 1, 906);
 }
 
-TEST(leaders_that_die_lose_nothing)
+TEST(webhook_events_survive_leader_crashes)
 {
     while_dying(NULL, 3, 907);
 }
 
-/* What is owed moves with the chat. */
-TEST(a_chat_that_moves_to_another_shard)
+/* The backlog moves with the chat. */
+TEST(webhook_backlog_survives_a_slot_move)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .pushes = 1, .hook = true, .seed = 908 });
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -131,7 +129,7 @@ TEST(a_chat_that_moves_to_another_shard)
     char qid[128];
     (void)snprintf(qid, sizeof qid, "default/%s", chat);
     sim_run(s, 1000);
-    assert_true(sim_hook_calls(s) > 0); /* refused: it is still owed when the chat moves */
+    assert_true(sim_hook_calls(s) > 0); /* the call failed, so the event is still pending */
     uint32_t from = sim_shard(s, qid);
     assert_true(sim_move_slot(s, sim_slot(s, qid), 1 - from));
     WITHIN(s, 10000, sim_shard(s, qid) == 1 - from && !sim_moving(s));
@@ -154,8 +152,8 @@ static sim *new_watching(unsigned replicas, uint64_t seed)
                                .seed = seed });
 }
 
-/* Bob never came: the app may send him an e-mail, one. Cat has everything. */
-TEST(who_gets_nothing_is_told_of_once)
+/* bob has never connected, so the backend gets one event (to send an email, for example). cat receives everything. */
+TEST(undelivered_event_is_sent_once_per_absence)
 {
     sim *s = new_watching(1, 911);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
@@ -172,7 +170,7 @@ TEST(who_gets_nothing_is_told_of_once)
     sim_run(s, 100000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
     assert_int_equal(sim_hook_find(s, to_cat)->missed, 0);
-    /* He comes, and goes again. */
+    /* bob connects, reads and disconnects. */
     sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
     sim_run(s, 2000);
     sim_read(bob, to_bob, 6);
@@ -186,8 +184,8 @@ TEST(who_gets_nothing_is_told_of_once)
     scenario_end(&s);
 }
 
-/* The time does not begin anew with another leader, and none of them tells it again. */
-TEST(leaders_that_die_tell_it_once)
+/* A new leader neither restarts the timer nor repeats the event. */
+TEST(undelivered_event_is_sent_once_despite_leader_crashes)
 {
     sim *s = new_watching(3, 912);
     sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
