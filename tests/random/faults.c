@@ -1,13 +1,13 @@
-/* tests/random/faults.c: what breaks, at random. Each kind has a weight; one that cannot happen now (nothing to flip,
- * no other replica) happens not at all, and another one is drawn. */
+/* Random fault injection. Each fault type has a weight. If the chosen fault is impossible at the moment (no row to
+ * corrupt, no other replica), another one is drawn. */
 #include "tests/random/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define DRAWS 4       /* before nothing breaks */
-#define EVEN_TRIES 20 /* looks whether all replicas have the same */
+#define DRAWS 4       /* attempts to find a possible fault */
+#define EVEN_TRIES 20 /* attempts to find all replicas in sync */
 
 static void any_node(plan *p, char out[32])
 {
@@ -214,8 +214,8 @@ static bool better_disk(plan *p)
     return true;
 }
 
-/* Of a shard only a minority is ever bad at a time, and none while a store is out of the group, or has no data yet
- * after a restore: beyond that nothing is promised. */
+/* Picks a store and returns true if its data may be damaged. The guarantees hold only while a minority of a shard is
+ * damaged, and not while a store is out of the group or still empty after a restore. */
 static bool may_rot(plan *p, char store[32])
 {
     any_store(p, store);
@@ -236,7 +236,7 @@ static bool flip_in_use(plan *p)
     return may_rot(p, store) && sim_disk_flip_at(p->s, store, false);
 }
 
-/* All of a shard: which one comes back, and when, is drawn later. */
+/* Saves disk images of all stores of a shard. old_disk later picks one to restore. */
 static bool copy_disks(plan *p)
 {
     char store[32];
@@ -248,14 +248,15 @@ static bool copy_disks(plan *p)
     return p->replicas >= 3;
 }
 
-/* An old copy comes back when the others can know that it is old, and then they must find out (tests/sim/stale.c). */
+/* Restores an old disk image when the other replicas can tell that it is stale; they must then detect it
+ * (tests/sim/stale.c). */
 static bool old_disk(plan *p)
 {
     char store[32];
     if (!may_rot(p, store)) {
         return false;
     }
-    sim_noise_set(p->s, (sim_noise){ 0 }); /* words may be lost, but not for longer than a store waits for them */
+    sim_noise_set(p->s, (sim_noise){ 0 }); /* message loss could delay detection beyond the store's timeout */
     bool done = sim_disk_old_at(p->s, store);
     for (unsigned i = 0; i < EVEN_TRIES && !done; i++) {
         sim_run(p->s, 1 + plan_pick(p, 20));
@@ -264,9 +265,9 @@ static bool old_disk(plan *p)
     return done;
 }
 
-/* ---- members ---- */
+/* ---- membership ---- */
 
-/* While all the others have their data: of those who are left no majority may be lost. */
+/* A store may be removed only while all replicas are intact, so that the remaining ones keep a quorum. */
 static bool may_remove(const plan *p, const char *store)
 {
     return p->replicas > 1 && sim_disk_sound(p->s, store) == p->replicas;
@@ -294,12 +295,12 @@ static bool transfer_leader(plan *p)
     return p->replicas > 1 && sim_transfer_leader(p->s, shard, plan_pick(p, 4) ? store : "");
 }
 
-/* ---- all of them ---- */
+/* ---- the fault table ---- */
 
 static const struct {
     const char *name;
     unsigned weight;
-    bool (*make)(plan *p); /* false: it cannot be now */
+    bool (*make)(plan *p); /* returns false if the fault is impossible now */
 } kinds[PLAN_FAULTS] = {
     { "kill", 260, kill_one },
     { "restart", 100, restart },
@@ -358,7 +359,7 @@ void plan_fault(plan *p)
     }
 }
 
-/* Not a fault at all: nobody may notice. Somebody's slot as often as any other one. */
+/* Moves a slot, which clients must not notice. Usually picks the slot of an active user or chat. */
 void plan_move_slot(plan *p)
 {
     unsigned slot = plan_pick(p, 4096);
@@ -373,7 +374,7 @@ void plan_move_slot(plan *p)
     sim_move_slot(p->s, slot, plan_pick(p, p->shards));
 }
 
-/* One thing gets better: a mesh that is dead most of the time shows little. */
+/* Repairs one fault, because a cluster that is mostly down exercises little code. */
 void plan_repair(plan *p)
 {
     char node[32];

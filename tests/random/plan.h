@@ -1,4 +1,4 @@
-/* tests/random/plan.h: one run of a random mesh: what it is made of, and the two halves of what happens to it. */
+/* The state of one randomized run, shared by the workload (use.c) and the fault injection (faults.c). */
 #ifndef TESTS_RANDOM_PLAN_H
 #define TESTS_RANDOM_PLAN_H
 
@@ -6,34 +6,35 @@
 
 #define USERS_MAX 5
 #define DEVICES_MAX 3
-#define PLAN_FAULTS 23 /* kinds of faults, in faults.c */
+#define PLAN_FAULTS 23 /* number of fault types in faults.c */
 
 typedef struct plan {
     sim *s;
     unsigned edges, routers, shards, replicas, pushes, users, devices;
     sim_client *client[USERS_MAX * DEVICES_MAX + 1];
-    bool late_came; /* the one whom others write to before there is a device of theirs; many never come */
+    bool late_came; /* the user who receives messages before having a device has connected (in many runs never) */
     unsigned rough; /* faults per thousand steps */
     unsigned texts;
-    bool keeps;                   /* for a day: see grow_old */
-    unsigned aged, erased;        /* how often that was, and somebody was erased */
-    unsigned restored;            /* how often all began anew from a backup */
-    uint64_t faults[PLAN_FAULTS]; /* that happened, by kind */
+    bool keeps;                   /* messages expire after a day; see grow_old */
+    unsigned aged, erased;        /* number of retention phases and of erased users */
+    unsigned restored;            /* number of restores from a backup */
+    uint64_t faults[PLAN_FAULTS]; /* faults injected, by type */
 } plan;
 
 unsigned plan_pick(plan *p, unsigned below);
 
 /* ---- use.c ---- */
-sim_client *plan_client(plan *p);                                     /* any */
-const char *plan_chat(plan *p, const sim_client *c, uint64_t *seq_p); /* that it has got something of, or NULL */
+sim_client *plan_client(plan *p); /* a random client */
+/* a random chat that `c` has an entry of, or NULL */
+const char *plan_chat(plan *p, const sim_client *c, uint64_t *seq_p);
 void plan_send(plan *p);
-void plan_use(plan *p); /* somebody does something */
+void plan_use(plan *p); /* performs one random user action */
 
 /* ---- faults.c ---- */
-void plan_fault(plan *p); /* something breaks */
+void plan_fault(plan *p); /* injects one random fault */
 void plan_repair(plan *p);
 void plan_move_slot(plan *p);
-void plan_noise(plan *p); /* so many messages are lost, doubled and late from now on */
+void plan_noise(plan *p); /* picks new rates of lost, duplicated and delayed messages */
 const char *plan_fault_name(unsigned kind);
 
 #endif

@@ -1,47 +1,52 @@
-/* tests/random/random.c: random meshes, random use, random faults, each run from one seed, then the checker.
+/* Randomized simulation tests. One seed determines the cluster, the workload and the faults of a run, and the checker
+ * verifies the result.
  *
- *   random [--seeds N] [--first S] [--seconds T]   run seeds S, S+1 ... until N are done or T seconds have gone
- *   random --seed S [--trace]                      run one, and print all that happened
+ *   random [--seeds N] [--first S] [--seconds T]   run seeds S, S+1 ... until N are done or T seconds have passed
+ *   random --seed S [--trace]                      run one seed and optionally print its trace
  *
- * and with each [--shards N] [--replicas N]: a mesh of that shape; without, the seed chooses among the shapes below,
- * one to three edges and routers, and a short or long log trail.
+ * Both forms accept [--shards N] [--replicas N]. By default the seed picks one of the shapes below, one to three edges
+ * and routers, and a short or long log trail.
  *
- * People use it (use.c) while faults come between any two steps of any node (faults.c; the table `kinds` there has the
- * weight of each). In one of 8 runs nothing breaks; else `rough` says how many faults come in a thousand steps of use,
- * up to 150, and a burst of sends has up to 3 more of its own. In a mesh of several shards slots move in every run.
+ * Users act at random (use.c) while faults occur between any two steps of any node (faults.c, whose `kinds` table has
+ * the weights). One run in 8 has no faults. In the others, `rough` is the number of faults per thousand steps, up to
+ * 150, and a burst of sends adds up to 3 more. With several shards, slots move in every run.
  *
- *   crash            kill, restart: kill -9 of any node; a store loses a random tail of what was not synced
- *   slow or gone     stop: no turn for up to 300 ms, or up to 5 s; drain: SIGTERM of an edge or a router
- *   clock            clock-jump: the wall clocks of all, by up to 10 minutes, back or forth
- *   network          cut, one-way, heal: between two nodes that have a link; slow-link: 2 to 150 times as far; in a
- *                    third of the runs everything is up to 30 times as far
- *   messages         noise: of 10,000 up to 150 are lost, 200 come twice, 400 late by up to 30 ms, 100 ms or 4 s, in
- *                    one of 8 runs 5 times as many: of the kinds that bear it (tests/sim/noise.c). None in a third
- *   disk             slow-disk: a sync takes 2 to 41 times as long; stuck-disk: none ends; failed-write: the next one
- *                    is an error, and the process ends; disk-full, low-space; mended-disk ends these
- *   rot              flip-at-open, flip-in-use: a bit; copy-disk and old-disk: an old copy comes back. Only in shards
- *                    of 3 or 5, of a minority, and while no store of the shard is out of its group
- *   members          remove-store: an operator takes a store out of its group, for up to 6 s, then it is in again with
- *                    its data; remove-wipe: without; transfer: the leadership, to any store of the shard
+ *   crash        kill, restart: kill -9 of any node; a store loses a random tail of its unsynced writes
+ *   pause        stop: no turn for up to 300 ms or up to 5 s; drain: SIGTERM to an edge or a router
+ *   clock        clock-jump: all wall clocks move forward or back by up to 10 minutes
+ *   network      cut, one-way, heal: between two linked nodes; slow-link: 2 to 150 times the latency; in a third
+ *                of the runs all links have up to 30 times the latency
+ *   messages     noise: per 10,000 messages, up to 150 are lost, 200 duplicated and 400 delayed by up to 30 ms,
+ *                100 ms or 4 s (tests/sim/noise.c); 5 times as many in one run of 8, and none in a third
+ *   disk         slow-disk: syncs take 2 to 41 times as long; stuck-disk: syncs never finish; failed-write: the
+ *                next write fails and the node exits; disk-full, low-space; mended-disk ends all of these
+ *   corruption   flip-at-open, flip-in-use: a corrupt row; copy-disk, old-disk: an old disk image is restored.
+ *                Only a minority of 3 or 5 replicas is affected, and only while no store is out of the group
+ *   membership   remove-store: a store leaves its Raft group for up to 6 s and rejoins with its data;
+ *                remove-wipe: it rejoins without data; transfer: leadership moves to any store of the shard
  *
- * In one of RESTORE_ONE_IN runs there is a backup, and later all is restored from it: what came in between is undone.
+ * One run in RESTORE_ONE_IN takes a backup and later restores it, which undoes everything in between.
  *
- * With --keep messages are kept for a day. When the checker has looked at everything, three days pass at
- * once, people go on, things break, and in half of these runs somebody is erased. Then nothing that is too old or was
- * theirs is left, and all that came since is there (tests/sim/aged.c).
+ * With --keep, the retention period is one day. After the first check, the clock advances by three days, the workload
+ * and the faults continue, and half of the runs erase a user. Expired and erased data must then be gone, and all newer
+ * messages must be present (tests/sim/aged.c).
  *
- * In two thirds of the runs some devices are registered for push notifications, and people look at them now and then.
+ * In two thirds of the runs, some devices register for push notifications and are active from time to time.
  *
- * Then all heals, whoever was taken out is a member again, all is delivered, and the checker looks at everything
- * (tests/sim/check.c): what was acked is in the history, seqs have no holes, each device's list is the chat's. All the
- * time it is watched that a term has one leader, that a committed entry stays what it is, and that replicas which have
- * applied as much have the same rows (tests/sim/push_policy.c).
- * Each entry was allowed to whoever made it (check_roles.c), unread messages and mentions are counted again
- * (check_list.c), nobody sees what somebody wrote whom they block (check_people.c), and deleted texts are in no row
- * (check_erased.c). All devices of a user have the same map of state (check_state.c).
- * Who was owed a notification has had it, and nobody has had one for what was read (tests/sim/check_push.c).
+ * At the end all faults heal, removed stores rejoin and everything is delivered. The checker (tests/sim/) verifies
+ * that:
+ * - acked messages are in history, seqs have no gaps, and every device agrees with the chat (check.c)
+ * - the sender of each entry had permission to create it (check_roles.c)
+ * - unread and mention counts match a recount (check_list.c)
+ * - no user sees messages from a blocked user (check_people.c)
+ * - no row contains a deleted text (check_erased.c)
+ * - all devices of a user have the same state (check_state.c)
+ * - all required push notifications were sent, and none for messages that were read (check_push.c)
  *
- * A run is the same every time: some seeds are run twice, and the hashes of all that happened must agree. */
+ * Throughout the run, invariants.c checks that a term has one leader, that committed entries never change, and that
+ * replicas with the same applied index have the same rows.
+ *
+ * Runs are deterministic: some seeds run twice, and the hashes of the two runs must match. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -59,30 +64,31 @@
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;
-static unsigned asked_shards, asked_replicas; /* 0: the seed chooses */
+static unsigned asked_shards, asked_replicas; /* 0 lets the seed choose */
 static bool asked_keep;
 
 typedef struct shape {
     unsigned shards, replicas;
 } shape;
 
-/* What the seed chooses from: mostly several replicas, and three shards of three as often as any. */
+/* Cluster shapes that the seed chooses from. Most have several replicas. */
 static const shape shapes[] = {
     { 3, 3 }, { 1, 3 }, { 3, 3 }, { 1, 1 }, { 2, 3 }, { 1, 3 }, { 3, 3 }, { 1, 5 },
     { 1, 3 }, { 1, 1 }, { 2, 3 }, { 3, 1 }, { 3, 3 }, { 1, 3 }, { 2, 1 }, { 2, 5 },
 };
 #define SHAPES (sizeof shapes / sizeof *shapes)
-#define COUNTED_MAX 9 /* shards and replicas in the summary: higher ones count as this */
+#define COUNTED_MAX 9 /* the summary counts higher shard and replica numbers as this value */
 
-static bool again; /* a run that was counted already */
+static bool again; /* this run repeats one that was already counted */
 static struct {
     uint64_t acked, received, restored, aged, erased, faults[PLAN_FAULTS];
     sim_noise_counts noise;
-    uint64_t done[ASKS_MAX];                          /* requests, by the number of their field in Client__Request */
+    uint64_t done[ASKS_MAX];                          /* successful requests, by field number in Client__Request */
     uint64_t seeds[COUNTED_MAX + 1][COUNTED_MAX + 1]; /* by shards and replicas */
 } total;
 
-/* Short stacks and a small quarantine: more seeds in the same time. A failing seed can be run again with others. */
+/* Short stack traces and a small ASan quarantine run more seeds in the same time. To debug a failing seed, override
+ * them with ASAN_OPTIONS. */
 const char *__asan_default_options(void);
 const char *__asan_default_options(void)
 {
@@ -92,7 +98,7 @@ const char *__asan_default_options(void)
 static void say_seed(void)
 {
     char line[64];
-    int n = snprintf(line, sizeof line, "\nrandom: died in seed %" PRIu64 "\n", current_seed);
+    int n = snprintf(line, sizeof line, "\nrandom: crashed in seed %" PRIu64 "\n", current_seed);
     if (write(2, line, (size_t)n) < 0) {
         _exit(1);
     }
@@ -119,7 +125,7 @@ static void populate(plan *p)
             sim_client *c = sim_client_new(p->s, names[u], devices[d]);
             c->ack_ms = ack_ms[plan_pick(p, 4)];
             c->plain = plan_pick(p, 4) == 0;
-            c->polls = d == 2; /* every tab is behind a proxy that lets no WebSocket through */
+            c->polls = d == 2; /* every "tab" device uses long polling */
             p->client[p->devices++] = c;
             if (d == 0 && plan_pick(p, 4) == 0) {
                 sim_want_requests(c, true);
@@ -133,7 +139,7 @@ static void populate(plan *p)
     }
 }
 
-/* Many at once, and something breaks while they are on their way. */
+/* Sends many messages at once and injects faults while they are in flight. */
 static void burst(plan *p)
 {
     unsigned n = 3 + plan_pick(p, 12);
@@ -162,7 +168,7 @@ static void live_through(plan *p)
     }
     for (unsigned i = 0; i < steps; i++) {
         if (i == backup_at) {
-            (void)sim_backup_make(p->s); /* else nothing is restored */
+            (void)sim_backup_make(p->s); /* if it fails, the run has no restore */
         }
         if (i >= restore_at && p->restored == 0) {
             p->restored += sim_restore(p->s);
@@ -192,7 +198,7 @@ static void live_through(plan *p)
     }
 }
 
-/* All devices of somebody are gone, and an operator has the person erased. */
+/* Disconnects all devices of a random user and erases that user. Returns NULL if no other user would remain. */
 static const char *erase_somebody(plan *p)
 {
     const char *user = plan_client(p)->user;
@@ -209,12 +215,12 @@ static const char *erase_somebody(plan *p)
     }
     p->devices = left;
     sim_say_farewell(p->s, user);
-    (void)sim_erase(p->s, qid); /* it is asked for again until it is done */
+    (void)sim_erase(p->s, qid); /* grow_old retries until it completes */
     return user;
 }
 
-/* Days pass, so messages are deleted; somebody is erased; and people go on, and things break. The checker has looked at
- * all that was before. */
+/* The retention phase, which follows the first check. Advances the clock so that messages expire, may erase a user, and
+ * continues the workload and the faults. */
 static void grow_old(plan *p)
 {
     unsigned steps = 20 + plan_pick(p, 60);
@@ -280,7 +286,7 @@ static void count_up(const plan *p)
 static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **why)
 {
     plan p = { 0 };
-    uint64_t mixed = seed * 0x9e3779b97f4a7c15u >> 32; /* so that neighbours have little in common */
+    uint64_t mixed = seed * 0x9e3779b97f4a7c15u >> 32; /* decorrelates consecutive seeds */
     shape chosen = shapes[mixed % SHAPES];
     p.edges = 1 + (unsigned)(mixed / SHAPES % 3);
     p.routers = 1 + (unsigned)(mixed / SHAPES / 3 % 3);
@@ -288,7 +294,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.replicas = asked_replicas ? asked_replicas : chosen.replicas;
     p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* none in a third of the runs */
     p.keeps = asked_keep;
-    unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0; /* in half of the runs, logs are cut all the time */
+    unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0; /* half of the runs truncate their logs constantly */
     current_seed = seed;
     p.s = sim_new((sim_conf){ .edges = p.edges,
                               .routers = p.routers,
@@ -301,7 +307,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .log_trail_kib = mixed / SHAPES / 9 % 3 == 0 ? 16 : 0,
                               .keep_days = p.keeps ? 1 : 0,
                               .forget_s = forget_s,
-                              .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0, /* counted, and never reached */
+                              /* the quota is tracked but never reached */
+                              .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .has_operator = p.replicas > 1,
                               .seed = seed,
@@ -341,7 +348,7 @@ static void print_last_lines(const char *text, unsigned lines)
     puts(at);
 }
 
-/* Run it again with the trace on: the run is the same, only slower. */
+/* Reruns a failed seed with tracing, which does not change the run, and prints the lines before the first violation. */
 static void report(uint64_t seed, const char *complaints)
 {
     char *text = NULL;
@@ -380,7 +387,8 @@ static bool run_checked(uint64_t seed)
         uint64_t second = run(seed, false, false, &ignored, NULL);
         again = false;
         if (second != hash) {
-            printf("random: seed %" PRIu64 " does not repeat: %016" PRIx64 " and %016" PRIx64 "\n", seed, hash, second);
+            printf("random: seed %" PRIu64 " is not deterministic: %016" PRIx64 " and %016" PRIx64 "\n", seed, hash,
+                   second);
             failed = true;
         }
     }
@@ -442,7 +450,7 @@ int main(int argc, char **argv)
             asked_replicas = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
             fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
-                            "       and with each [--shards N] [--replicas N]\n");
+                            "       both forms accept [--shards N] [--replicas N]\n");
             return 2;
         }
     }

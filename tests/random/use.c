@@ -1,4 +1,4 @@
-/* tests/random/use.c: what people do, at random. */
+/* The workload of the randomized tests: random user actions. */
 #include "tests/random/plan.h"
 
 #include <stdio.h>
@@ -32,7 +32,7 @@ static void act_late(plan *p)
     }
 }
 
-/* A group some create was acked for, or NULL. */
+/* Returns a random group whose creation was acked, or NULL. */
 static const char *any_group(plan *p)
 {
     const char *found = NULL;
@@ -92,7 +92,7 @@ static sim_op *any_send(plan *p)
     return found;
 }
 
-/* The same request over another socket, now and then with another body under the same id. */
+/* Repeats a send from any device of the same user, sometimes with a different body under the same client_msg_id. */
 static void act_again(plan *p)
 {
     sim_op *old = any_send(p);
@@ -111,7 +111,7 @@ static void act_again(plan *p)
     sim_ask(c, &request, true);
 }
 
-/* Somebody, but mostly a device of who made the group: others are refused most of what they ask. */
+/* Picks a client, usually the group's creator, because most requests from other users would be rejected. */
 static sim_client *group_client(plan *p, const char *chat)
 {
     sim_client *c = plan_client(p);
@@ -196,8 +196,8 @@ static void act_read(plan *p)
     }
 }
 
-/* Change a message that this device has, or answer it, or send it on. Some of it is refused: others may have deleted
- * the message, or it is not the user's own. */
+/* Changes, replies to or forwards a message that the device has received. Some requests are rejected because the
+ * message was deleted or belongs to another user. */
 static void act_change(plan *p)
 {
     static const char *const reactions[] = { "+1", "ha", "no", "\xf0\x9f\x98\x80" };
@@ -223,7 +223,7 @@ static void act_change(plan *p)
     }
 }
 
-/* What only its last value counts of. */
+/* Changes per-user state (last write wins) or presence. */
 static void act_state(plan *p)
 {
     sim_client *c = plan_client(p);
@@ -281,7 +281,7 @@ static void act_state(plan *p)
     }
 }
 
-/* What people want of each other. Nobody stays blocked or away for long, or the mesh would have nothing to do. */
+/* Blocks, reports and message requests. Blocks and absences are kept short so that messages keep flowing. */
 static void act_people(plan *p)
 {
     sim_client *c = plan_client(p);
@@ -301,7 +301,7 @@ static void act_people(plan *p)
     }
 }
 
-/* Register for push notifications, or look at a device, or away. */
+/* Registers a device for push notifications, or marks it active or inactive. */
 static void act_push(plan *p)
 {
     sim_client *c = plan_client(p);
