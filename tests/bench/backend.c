@@ -1,4 +1,4 @@
-/* The backend of backend.h; libmicrohttpd speaks HTTP. */
+/* The benchmark's webhook receiver, built on libmicrohttpd. */
 #include "tests/bench/backend.h"
 
 #include <arpa/inet.h>
@@ -12,7 +12,7 @@
 #include "mesh/alloc.h"
 #include "mesh/buf.h"
 
-/* Texts of a measurement have no quotes, so this is nothing that somebody has written. */
+/* Counts message events by substring. Benchmark texts contain no quotes, so they cannot match. */
 static uint64_t count_events(const mesh_buf *body)
 {
     static const char event[] = "\"type\":\"message\"";
@@ -74,7 +74,7 @@ void backend_start(backend *b, bool dead)
     *b = (backend){ .fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0) };
     if (b->fd < 0 || bind(b->fd, (struct sockaddr *)&a, sizeof a) != 0 || listen(b->fd, 128) != 0 ||
         getsockname(b->fd, (struct sockaddr *)&a, &size) != 0) {
-        die("no port for the backend");
+        die("cannot open a port for the webhook backend");
     }
     b->port = ntohs(a.sin_port);
     if (!dead) {
@@ -82,7 +82,7 @@ void backend_start(backend *b, bool dead)
                                      MHD_OPTION_LISTEN_SOCKET, b->fd, MHD_OPTION_NOTIFY_COMPLETED, on_end, NULL,
                                      MHD_OPTION_END);
         if (b->daemon == NULL) {
-            die("no backend");
+            die("cannot start the webhook backend");
         }
     }
 }
@@ -90,7 +90,7 @@ void backend_start(backend *b, bool dead)
 void backend_stop(backend *b)
 {
     if (b->daemon != NULL) {
-        MHD_stop_daemon(b->daemon); /* and closes the socket */
+        MHD_stop_daemon(b->daemon); /* also closes the socket */
     } else {
         close(b->fd);
     }

@@ -1,5 +1,5 @@
-/* tests/bench/backend.h: the app's backend of a measurement, whom hooks tell what happens (docs/hooks.md). It has a
- * thread of its own, counts events, and stores nothing. */
+/* An application backend that receives webhooks during a benchmark (docs/guides/webhooks.md). It runs in its own thread
+ * and only counts events. */
 #ifndef TESTS_BENCH_BACKEND_H
 #define TESTS_BENCH_BACKEND_H
 
@@ -8,13 +8,14 @@
 #include <stdint.h>
 
 typedef struct backend {
-    uint16_t port; /* of 127.0.0.1 */
+    uint16_t port; /* on 127.0.0.1 */
     int fd;
-    struct MHD_Daemon *daemon; /* NULL: a dead one */
+    struct MHD_Daemon *daemon; /* NULL for an unresponsive backend */
     atomic_uint_fast64_t events, calls;
 } backend;
 
-/* dead: it takes connections, and never says anything. Nothing costs its callers more. Exits when it does not start. */
+/* Starts the backend, or exits on failure. With `dead`, it accepts connections but never responds, which is the worst
+ * case for its callers. */
 void backend_start(backend *b, bool dead);
 void backend_stop(backend *b);
 

@@ -1,5 +1,5 @@
-/* tests/bench/bare.c: starts the bare parts and drives them: at saturation, so many messages of each pair on their way,
- * or with so many messages a second, one at a time. Prints one line of JSON. */
+/* Starts and drives the baseline processes (bare.h), either at saturation with a window of in-flight messages per pair,
+ * or at a fixed rate. Prints the results as one line of JSON. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -31,7 +31,7 @@ typedef struct conn {
 
 typedef struct driver {
     const bare_conf *conf;
-    conn *conns; /* 2 * pair: the sender; 2 * pair + 1: the receiver */
+    conn *conns; /* the sender is at 2 * pair, the receiver at 2 * pair + 1 */
     uint32_t *sent, *got, *acked, *next_due;
     uint32_t *dirty; /* pairs that may send */
     unsigned n_dirty;
@@ -39,7 +39,7 @@ typedef struct driver {
     mesh_buf out;
     uint64_t delivered, last_us, longest_us;
     uint64_t next_us; /* when the next message is due, with conf->per_s */
-    uint32_t turn;    /* whose it is */
+    uint32_t turn;    /* selects the pair that sends next */
     int epoll;
 } driver;
 
@@ -99,7 +99,7 @@ static void receive(driver *d, conn *c)
     uint8_t *p = mesh_buf_grow(&c->in, 65536);
     ssize_t got = recv(c->fd, p, 65536, 0);
     c->in.size -= 65536 - (size_t)(got > 0 ? got : 0);
-    bare_check(got > 0 || errno == EAGAIN, "an edge is gone");
+    bare_check(got > 0 || errno == EAGAIN, "an edge disconnected");
     size_t at = 0;
     const bare_record *r;
     while ((r = bare_next(&c->in, &at)) != NULL) {
@@ -133,7 +133,7 @@ static void send_marked(driver *d)
     d->n_dirty = 0;
 }
 
-/* Those that are due; returns how long to wait for the next one. */
+/* Sends the messages that are due and returns the time until the next one. */
 static struct timespec send_due(driver *d, uint64_t now)
 {
     for (; d->next_us <= now; d->next_us += 1000000 / d->conf->per_s) {
@@ -168,7 +168,7 @@ static void run_until(driver *d, uint64_t end_us)
     }
 }
 
-/* CPU seconds that the bare parts have used. */
+/* Returns the CPU seconds that the baseline processes have used. */
 static double cpu_of(const pid_t *pids)
 {
     double sum = 0;

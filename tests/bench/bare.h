@@ -1,14 +1,15 @@
-/* tests/bench/bare.h: the bare parts of the 1:1 path, to compare the system with: tiny processes with the same sockets
- * (CURVE, DEALER to ROUTER), two commits, the same rows and bytes, one delivered frame. No protocol logic: a message is
- * a record of the right size whose filler nobody reads.
+/* A baseline for 1:1 throughput: minimal processes with the same sockets as parley (CURVE, DEALER to ROUTER), two
+ * commits, the same rows and bytes, and one delivered frame. There is no protocol logic. A message is a record of the
+ * right size, padded with filler.
  *
  *   driver ══ TCP ══ edge 0, edge 1 ──DEALER→ROUTER── router ──DEALER→ROUTER── store
  *
- * SEND goes in at one edge; the store commits it (log row, then entry and dedupe rows) and answers SENT and DELIVER;
- * the router makes DELIVER an APPEND; the store commits that (log row, then two inbox and two position rows) and
- * answers APPENDED; the router makes that LIVE for the other edge, which writes it to the receiver's socket, and
- * DELIVERED for the store. Everything is batched per turn of a loop: one frame per peer, one write per socket, one sync
- * per group. */
+ * 1. SEND arrives at one edge. The store commits it (a log row, then entry and dedupe rows) and emits SENT and DELIVER.
+ * 2. The router turns DELIVER into APPEND. The store commits it (a log row, then two inbox and two position rows) and
+ * emits APPENDED.
+ * 3. The router sends DELIVERED to the store and LIVE to the other edge, which writes it to the receiver's socket.
+ *
+ * Work is batched per loop iteration: one frame per peer, one write per socket and one sync per group commit. */
 #ifndef TESTS_BENCH_BARE_H
 #define TESTS_BENCH_BARE_H
 
@@ -36,7 +37,7 @@ typedef enum bare_kind {
     BARE_KINDS
 } bare_kind;
 
-typedef struct bare_record { /* the head of every record; filler follows up to size */
+typedef struct bare_record { /* header of every record, followed by filler up to `size` */
     uint32_t size;
     uint32_t kind;
     uint32_t pair;
@@ -53,7 +54,7 @@ typedef struct bare_shared { /* mapped into all processes */
 
 typedef struct bare_conf {
     unsigned pairs, window;
-    unsigned per_s; /* messages, instead of window */
+    unsigned per_s; /* fixed message rate; replaces `window` */
     double warm_s, seconds;
     char dir[128];
     char router[64], store[64]; /* endpoints */
@@ -61,23 +62,23 @@ typedef struct bare_conf {
     int listener[BARE_EDGES];
     uint16_t port[BARE_EDGES];
     bare_shared *shared;
-    unsigned commits; /* 2, or 1: the inbox rows join the first, and APPEND and APPENDED fall away */
+    unsigned commits; /* 2, or 1 to write the inbox rows in the first commit, without APPEND and APPENDED */
 } bare_conf;
 
-/* A receiver is not on its sender's edge. */
+/* Returns the edge of a client. The sender and the receiver of a pair use different edges. */
 static inline unsigned bare_edge_of(unsigned pair, unsigned receiver)
 {
     return (pair + receiver) % BARE_EDGES;
 }
 
-/* Append one record with filler. */
+/* Appends one record with filler. */
 void bare_put(mesh_buf *out, bare_kind kind, uint32_t pair, uint32_t n);
-/* The next whole record of bytes at *at, NULL when there is none. */
+/* Returns the complete record at offset *at and advances *at, or returns NULL if there is none. */
 const bare_record *bare_next(const mesh_buf *bytes, size_t *at);
-const char *bare_filler(void);             /* 4 KiB that do not compress to nothing */
-void bare_check(int ok, const char *what); /* or print and exit */
+const char *bare_filler(void);             /* 4 KiB of poorly compressible data */
+void bare_check(int ok, const char *what); /* prints `what` and exits unless `ok` */
 
-/* Processes: none of these returns. */
+/* The main functions of the processes. They never return. */
 void bare_edge(const bare_conf *conf, unsigned self);
 void bare_router(const bare_conf *conf);
 void bare_store(const bare_conf *conf);
@@ -85,8 +86,8 @@ void bare_store(const bare_conf *conf);
 /* ---- sockets ---- */
 void *bare_listen(void *context, const char *endpoint, const bare_keys *keys);
 void *bare_dial(void *context, const char *endpoint, const bare_keys *to, const bare_keys *own, const char *name);
-void bare_send(void *socket, const char *to, mesh_buf *frame); /* to NULL: a dialer; empties frame */
-/* False: nothing there. from (size 8, may be NULL) gets the sender's name. */
+void bare_send(void *socket, const char *to, mesh_buf *frame); /* `to` is NULL for a dialer; empties `frame` */
+/* Receives a frame without blocking, or returns false. `from` (8 bytes, may be NULL) gets the sender's name. */
 int bare_receive(void *socket, char *from, mesh_buf *frame);
 
 #endif

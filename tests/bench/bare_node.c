@@ -1,4 +1,4 @@
-/* The edge and the router of the bare parts. */
+/* The edge and the router of the baseline (bare.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -18,13 +18,13 @@
 
 typedef struct client {
     int fd;
-    int dirty; /* is in the list of those to be written to */
+    int dirty; /* is in the list of clients with pending output */
     mesh_buf in, out;
 } client;
 
 typedef struct edge {
     unsigned n;
-    client *clients; /* by pair and side: 2 * pair + receiver; those of the other edge have no fd */
+    client *clients; /* indexed by 2 * pair + receiver; clients of the other edge have no fd */
     client **dirty;
     size_t n_dirty;
     void *router;
@@ -94,7 +94,8 @@ static void flush_clients(edge *e)
         if (n < 0 && errno != EAGAIN) {
             exit(0);
         }
-        bare_check(n == (ssize_t)c->out.size, "a client's socket is full"); /* the window is far below its buffer */
+        /* the window is much smaller than the socket buffer */
+        bare_check(n == (ssize_t)c->out.size, "a client's socket is full");
         mesh_buf_clear(&c->out);
         c->dirty = 0;
     }
@@ -115,7 +116,7 @@ void bare_edge(const bare_conf *conf, unsigned self)
     bare_check(zmq_getsockopt(e.router, ZMQ_FD, &fd, &size) == 0, "ZMQ_FD");
     struct epoll_event event = { .events = EPOLLIN, .data.ptr = NULL };
     bare_check(epoll_ctl(e.epoll, EPOLL_CTL_ADD, fd, &event) == 0, "epoll_ctl");
-    bare_send(e.router, NULL, &e.up); /* empty: the router knows us now */
+    bare_send(e.router, NULL, &e.up); /* an empty frame announces this edge to the router */
     accept_clients(&e, conf, conf->listener[self]);
     for (;;) {
         int events = 0;
@@ -177,7 +178,7 @@ void bare_router(const bare_conf *conf)
     r.listener = bare_listen(context, conf->router, &conf->router_key);
     r.store = bare_dial(context, conf->store, &conf->store_key, &conf->client_key, "r0");
     char from[8];
-    for (unsigned known = 0; known != 3;) { /* nothing can be sent to an edge before it was heard */
+    for (unsigned known = 0; known != 3;) { /* a ROUTER socket cannot send to a peer before receiving from it */
         zmq_pollitem_t item = { .socket = r.listener, .events = ZMQ_POLLIN };
         bare_check(zmq_poll(&item, 1, -1) >= 0 || errno == EINTR, "poll");
         if (bare_receive(r.listener, from, &r.frame)) {

@@ -1,5 +1,5 @@
-/* The store of the bare parts: a loop, a writer thread, LevelDB. What the loop gathered in a turn is one log row,
- * synced; the rows it means are written with the next synced batch. */
+/* The store of the baseline (bare.h): an event loop, a writer thread and LevelDB. The records of one loop iteration
+ * become one synced log row. The rows that result from applying it are written with the next synced batch. */
 #include <errno.h>
 #include <leveldb/c.h>
 #include <pthread.h>
@@ -15,12 +15,12 @@
 
 #define DRAIN_FRAMES 256
 #define TRIM_EVERY 128
-#define APPLIED_SIZE 16 /* of the value of the applied row */
+#define APPLIED_SIZE 16 /* size of the applied-index row's value */
 
-typedef struct group { /* one log entry, or the rows of one */
+typedef struct group { /* a log entry, or the rows that result from one */
     struct group *next;
     leveldb_writebatch_t *batch;
-    mesh_buf records; /* of a log entry: what to apply when it is on disk */
+    mesh_buf records; /* a log entry's records, applied once it is durable */
     int sync;
 } group;
 
@@ -159,7 +159,7 @@ typedef struct names {
 static names names_of(uint32_t pair, uint32_t n)
 {
     names out;
-    uint32_t spread = pair * 2654435761u; /* chats' ids are hashes */
+    uint32_t spread = pair * 2654435761u; /* chat IDs are hashes */
     (void)snprintf(out.chat, sizeof out.chat, "default/d:%08xabcdefghijklmnopqrstuvwx", spread);
     for (unsigned i = 0; i < 2; i++) {
         (void)snprintf(out.user[i], sizeof out.user[i], "default/u%05u", 2 * pair + i);
@@ -207,7 +207,7 @@ static void apply_ack(store *s, group *g, const bare_record *r, mesh_buf *k)
 {
     names id = names_of(r->pair, r->n);
     put(s, g, key(k, 'v', id.user[1], "device1", 0), bare_filler(), 16);
-    /* what every device has goes, in portions */
+    /* Trim acked inbox entries in batches. */
     for (; s->trimmed[r->pair] + TRIM_EVERY <= r->n; s->trimmed[r->pair] += TRIM_EVERY) {
         for (unsigned i = 0; i < 2; i++) {
             for (uint64_t seq = 1; seq <= TRIM_EVERY; seq++) {
@@ -244,7 +244,7 @@ static void apply(store *s, const mesh_buf *records)
     }
     if (owed > 0) {
         char value[64 * 1024];
-        size_t n = owed * 50 < sizeof value ? owed * 50 : sizeof value; /* chat and seq of each */
+        size_t n = owed * 50 < sizeof value ? owed * 50 : sizeof value; /* chat and seq of each outbox item */
         memset(value, 'o', n);
         put(s, g, key(&k, 'o', "", NULL, s->applied), value, n);
     }
@@ -293,7 +293,7 @@ static void take_done(store *s)
 
 static leveldb_t *open_database(const char *path)
 {
-    leveldb_options_t *options = leveldb_options_create(); /* as the store's: store/kv/kv.c */
+    leveldb_options_t *options = leveldb_options_create(); /* same options as store/kv/kv.c */
     leveldb_options_set_create_if_missing(options, 1);
     leveldb_options_set_paranoid_checks(options, 1);
     leveldb_options_set_write_buffer_size(options, 64u << 20);

@@ -1,4 +1,4 @@
-/* Records and sockets of the bare parts. */
+/* Records and sockets of the baseline (bare.h). */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,8 +7,8 @@
 
 #include "tests/bench/bare.h"
 
-/* Bytes of each kind as the system has them for a body of 64 bytes, measured from its encodings. An APPEND has no
- * counterpart where chat and inboxes are of one shard: its size makes the bytes in the database the same. */
+/* Record sizes in bytes, measured from parley's encodings for a 64-byte body. parley needs no APPEND when the chat and
+ * the inboxes share a shard, so its size is chosen to make the bytes written to the database equal. */
 static const uint32_t sizes[BARE_KINDS] = {
     [BARE_SEND] = 119,      [BARE_SENT] = 105,      [BARE_MESSAGE] = 184, [BARE_ACK] = 16,
     [BARE_MESH_SEND] = 252, [BARE_MESH_SENT] = 132, [BARE_DELIVER] = 258, [BARE_APPEND] = 28,

@@ -1,4 +1,4 @@
-/* tests/bench/bench.c: starts real clusters, measures them, and writes build/bench.json: {name: {value, unit,
+/* The benchmark runner. Starts real clusters, measures them and writes build/bench.json as {name: {value, unit,
  * command}}. */
 #include <getopt.h>
 #include <stdio.h>
@@ -46,7 +46,8 @@ static const struct {
 };
 #define FIGURES (sizeof figures / sizeof *figures)
 
-/* Of a list with commas; NULL: everything. A longer name is the group's whose name it begins with. */
+/* Returns true if the comma-separated list selects this benchmark. NULL selects all. A list item also matches if it
+ * only starts with the benchmark's name, so result names work too. */
 static bool is_wanted(const char *list, const char *figure)
 {
     size_t size = strlen(figure);

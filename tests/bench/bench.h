@@ -1,4 +1,4 @@
-/* tests/bench/bench.h: what the figures share: a cluster to measure, and where results go. */
+/* Shared by all benchmarks: cluster management, metrics and result output. */
 #ifndef TESTS_BENCH_H
 #define TESTS_BENCH_H
 
@@ -10,27 +10,27 @@
 #define BENCH_NODES 16
 
 typedef struct bench_options {
-    const char *build; /* directory of the programs */
-    const char *dir;   /* clusters are made in here */
-    double seconds;    /* of the sustained run */
+    const char *build; /* directory with the binaries */
+    const char *dir;   /* parent directory for cluster data */
+    double seconds;    /* duration of the sustained run */
     bool quick;
-    unsigned pairs, window; /* of 1:1 at saturation */
-    const char *command;    /* that was given, for the results */
+    unsigned pairs, window; /* for the 1:1 saturation load */
+    const char *command;    /* the command line, recorded with the results */
 } bench_options;
 
 /* ---- cluster.c ---- */
 
 typedef struct cluster_plan {
     unsigned edges, routers, shards, replicas, push;
-    uint16_t hook_port;   /* the app's backend is told of messages at this port of 127.0.0.1; 0: there is none */
-    uint16_t before_port; /* it is asked before each message there; 0: there is none. Not both */
-    bool api_key;         /* api.key in the cluster's directory is one, for the rights send and as */
+    uint16_t hook_port;   /* port of the event webhook on 127.0.0.1; 0 for none */
+    uint16_t before_port; /* port of the moderation webhook; 0 for none. Excludes hook_port */
+    bool api_key;         /* create api.key in the cluster directory, with the permissions send and as */
 } cluster_plan;
 
 typedef struct cluster_node {
     char name[33], role[16];
-    unsigned shard; /* of a store */
-    pid_t pid;      /* 0: it does not run */
+    unsigned shard; /* stores only */
+    pid_t pid;      /* 0 if the node is not running */
 } cluster_node;
 
 typedef struct cluster {
@@ -43,70 +43,70 @@ typedef struct cluster {
     unsigned n;
 } cluster;
 
-/* Make keys and config in a fresh directory, start every node, wait for a real message, and until the cluster is whole.
- * Exits when that fails. cluster_start: with one router and one store. */
+/* Creates keys and a config in a new directory and starts all nodes. Waits until a message has been delivered and the
+ * cluster is healthy, or exits on failure. cluster_start uses one router and one store. */
 void cluster_start(cluster *c, const bench_options *options, unsigned edges);
 void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan);
-void cluster_start_stores(cluster *c, const bench_options *options, const cluster_plan *plan); /* and nothing else */
-void cluster_stop(cluster *c); /* SIGTERM, wait, remove the directory */
+void cluster_start_stores(cluster *c, const bench_options *options, const cluster_plan *plan); /* only the stores */
+void cluster_stop(cluster *c); /* stops all nodes and removes the directory */
 driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients);
-void cluster_kill(cluster *c, unsigned node); /* kill -9; it is gone when this returns */
-void cluster_wipe(cluster *c, unsigned node); /* remove a store's directory; it must not run */
-void cluster_run(cluster *c, unsigned node);  /* start one that does not run */
+void cluster_kill(cluster *c, unsigned node); /* kill -9; waits for the process to exit */
+void cluster_wipe(cluster *c, unsigned node); /* removes the directory of a stopped store */
+void cluster_run(cluster *c, unsigned node);  /* starts a stopped node */
 
 /* ---- cluster_stats.c ---- */
 
-/* Each of these asks every node for its metrics, over node links with the operator's key: within a tenth of a second
- * when all are up, and about two where one is not. */
+/* These functions query the metrics of every node over node links, with the operator's key. That takes under 0.1 s if
+ * all nodes are up, and about 2 s otherwise. */
 
-/* The node that leads a shard; BENCH_NODES: nobody says so. */
+/* Returns the index of the shard's leader, or BENCH_NODES if it has none. */
 unsigned cluster_leader(const cluster *c, unsigned shard);
 
-typedef struct cluster_progress { /* {0} at first */
-    uint64_t commit[BENCH_NODES]; /* by shard: the leader's, at the last look */
+typedef struct cluster_progress { /* initialize with {0} */
+    uint64_t commit[BENCH_NODES]; /* by shard: the leader's commit index at the last check */
 } cluster_progress;
 
-/* One look: is all as the config says (command/operator/view.h), has every store applied what its leader had committed
- * at the look before, and does it know the newest ring? */
+/* Returns true if the cluster matches its config (command/operator/view.h), and every store has the newest ring and has
+ * applied everything that its leader had committed at the previous call. */
 bool cluster_is_whole(const cluster *c, cluster_progress *progress);
 
 typedef struct cluster_store_counts {
     uint64_t messages, rows, row_bytes, syncs, entries, appends, append_dups, left, acks, trimmed, resent;
 } cluster_store_counts;
 
-/* What the leaders of all shards have counted, summed. */
+/* Returns the counters of all shard leaders, summed. */
 cluster_store_counts cluster_store_counted(const cluster *c);
 uint64_t cluster_counted(const cluster *c, const char *metric); /* the sum over all nodes */
-void cluster_print_stores(const cluster *c);              /* log entries, batches and syncs of each, since its start */
-uint64_t cluster_reigns(const cluster *c);                /* times that a store became leader, of all shards */
-uint64_t cluster_rss(const cluster *c, const char *role); /* bytes, sum over the role's processes */
-double cluster_cpu(const cluster *c, const char *role);   /* seconds of CPU so far */
+void cluster_print_stores(const cluster *c);                    /* prints each store's log entries, batches and syncs */
+uint64_t cluster_reigns(const cluster *c);                      /* number of elections won, over all shards */
+uint64_t cluster_rss(const cluster *c, const char *role);       /* bytes, sum over the role's processes */
+double cluster_cpu(const cluster *c, const char *role);         /* CPU seconds used so far */
 
 /* ---- cluster_threads.c ---- */
 
 typedef enum cluster_thread {
-    CLUSTER_LOOP, /* of the role */
+    CLUSTER_LOOP, /* the role's event loop */
     CLUSTER_ZMQ,
-    CLUSTER_OTHER, /* a store's writer, and LevelDB's own */
+    CLUSTER_OTHER, /* the store's writer and LevelDB's threads */
     CLUSTER_THREADS
 } cluster_thread;
 
 typedef struct cluster_threads {
     double cpu[CLUSTER_THREADS];      /* seconds so far */
-    double switches[CLUSTER_THREADS]; /* times that a thread went to sleep and was woken */
+    double switches[CLUSTER_THREADS]; /* voluntary context switches */
 } cluster_threads;
 
 cluster_threads cluster_threads_counted(const cluster *c, const char *role); /* sum over the role's processes */
 
 /* ---- result.c ---- */
 
-void result_load(const char *path); /* what an earlier run wrote is kept for figures that are not measured now */
+void result_load(const char *path); /* loads earlier results, so that a partial run keeps the others */
 void result_put(const char *name, double value, const char *unit);
 void result_save(const char *path);
-double result_median(const double *values, size_t n); /* at most 16 */
+double result_median(const double *values, size_t n); /* n is at most 16 */
 void result_command(const char *command);
 
-/* ---- the figures ---- */
+/* ---- benchmarks ---- */
 
 void figure_one_to_one(const bench_options *options); /* run_pairs.c */
 void figure_latency(const bench_options *options);

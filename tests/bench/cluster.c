@@ -1,4 +1,4 @@
-/* A cluster to measure: real processes, as scripts/cluster.sh starts them, in a directory of their own. */
+/* Runs a cluster for a benchmark: real processes, started as scripts/cluster.sh does, in a temporary directory. */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -15,7 +15,7 @@
 #include "mesh/rand.h"
 #include "tests/bench/bench.h"
 
-#define PORT_OF_ROUTERS 1000 /* `parley init` puts the nodes' ports this far above the edges' */
+#define PORT_OF_ROUTERS 1000 /* offset of the node ports from the edge port in `parley init` */
 
 static void die(const char *what)
 {
@@ -129,13 +129,13 @@ static void wait_until_whole(const cluster *c)
     cluster_progress progress = { 0 };
     for (int tries = 0; !cluster_is_whole(c, &progress); tries++) {
         if (tries == 100) {
-            die("the cluster does not become whole");
+            die("the cluster did not become healthy");
         }
         (void)usleep(100000);
     }
 }
 
-/* job: the setting that says what the hook is for. */
+/* Adds a webhook to the config. `job` is the setting that selects its purpose. */
 static void add_hook(const cluster *c, uint16_t port, const char *job)
 {
     char command[512];
@@ -163,7 +163,7 @@ static void init(cluster *c)
     size_t room = sizeof c->dir - strlen("/d");
     int n = snprintf(c->dir, room, "%s/parley-bench-XXXXXX", c->options->dir);
     if (n >= (int)room || mkdtemp(c->dir) == NULL) {
-        die("no directory for the cluster");
+        die("cannot create the cluster directory");
     }
     (void)snprintf(command, sizeof command,
                    "%s/parley init --data %s/d --edges %u --routers %u --shards %u --replicas %u --push %u --port %u "
@@ -197,7 +197,7 @@ void cluster_start_stores(cluster *c, const bench_options *options, const cluste
 {
     *c = (cluster){ .options = options, .port = free_port(), .plan = *plan };
     init(c);
-    /* one session may send as much as it can: what is measured is not the limit */
+    /* Lift the rate limits and quotas, which would otherwise be what is measured. */
     setenv("PARLEY_EDGE_RATE", "1000000", 1);
     setenv("PARLEY_EDGE_BURST", "1000000", 1);
     setenv("PARLEY_EDGE_NEW_CHATS", "0", 1);
@@ -207,7 +207,7 @@ void cluster_start_stores(cluster *c, const bench_options *options, const cluste
 
 void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan)
 {
-    (void)setenv("PARLEY_EDGE_NEW_CHATS", "0", 1); /* few users do here what many would */
+    (void)setenv("PARLEY_EDGE_NEW_CHATS", "0", 1); /* a few users generate the load of many */
     (void)setenv("PARLEY_EDGE_INVITATIONS", "0", 1);
     cluster_start_stores(c, options, plan);
     run_role(c, "push");
@@ -216,7 +216,7 @@ void cluster_start_as(cluster *c, const bench_options *options, const cluster_pl
     char key[160], command[512];
     (void)snprintf(key, sizeof key, "%s/token.key", c->dir);
     if (edge_jwt_read_key(key, &c->token_key) != MESH_OK) {
-        die("no token key");
+        die("cannot read the token key");
     }
     (void)snprintf(command, sizeof command, "%s/parley wait --data %s --port %u >/dev/null", options->build, c->dir,
                    c->port);
@@ -237,7 +237,7 @@ void cluster_stop(cluster *c)
         for (unsigned i = 0; i < c->n; i++) {
             if (strcmp(c->nodes[i].role, order[r]) == 0 && c->nodes[i].pid > 0) {
                 int status;
-                kill(c->nodes[i].pid, r == 0 ? SIGKILL : SIGTERM); /* an edge would wait for its clients to go */
+                kill(c->nodes[i].pid, r == 0 ? SIGKILL : SIGTERM); /* an edge would wait for its clients to drain */
                 waitpid(c->nodes[i].pid, &status, 0);
             }
         }
@@ -256,7 +256,7 @@ driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients)
     return driver_new(c->port, mesh_buf_slice(&c->token_key), prefix, clients);
 }
 
-/* ---- what the kernel counts ---- */
+/* ---- process statistics from /proc ---- */
 
 uint64_t cluster_rss(const cluster *c, const char *role)
 {

@@ -1,4 +1,4 @@
-/* What the nodes of a cluster say about themselves: their metrics, asked for as `parley cluster status` does. */
+/* Queries the metrics of a cluster's nodes, as `parley cluster status` does. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 typedef struct look {
     cmd_operator *op;
     const mesh_conf *conf;
-    const char *const *texts; /* by node of the config */
+    const char *const *texts; /* metrics text, by node index in the config */
     cmd_view *view;
 } look;
 
@@ -25,7 +25,7 @@ static look look_at(const cluster *c)
 {
     look l = { .op = cmd_operator_open(c->dir) };
     if (l.op == NULL) {
-        die("cannot ask the nodes");
+        die("cannot query the nodes");
     }
     l.conf = cmd_operator_conf(l.op);
     l.texts = cmd_operator_look(l.op);
@@ -51,7 +51,7 @@ unsigned cluster_leader(const cluster *c, unsigned shard)
     return found;
 }
 
-/* ---- is it whole? ---- */
+/* ---- health ---- */
 
 bool cluster_is_whole(const cluster *c, cluster_progress *progress)
 {
@@ -110,7 +110,7 @@ cluster_store_counts cluster_store_counted(const cluster *c)
     cluster_store_counts sum;
     for (int tries = 0; !count_once(c, &sum); tries++) {
         if (tries == 10) {
-            die("a shard has no leader that answers");
+            die("a shard has no reachable leader");
         }
     }
     return sum;

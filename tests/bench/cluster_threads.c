@@ -1,4 +1,4 @@
-/* What the kernel counts for the threads of a cluster's nodes: CPU time, and how often each slept and was woken. */
+/* Per-thread CPU time and voluntary context switches of a cluster's nodes, read from /proc. */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +19,7 @@ static bool read_line(const char *path, const char *begin, char line[256])
     return found;
 }
 
-/* The main thread runs the loop of the role. The writer of a store has no name of its own. */
+/* Classifies a thread. The main thread runs the event loop. A store's writer is unnamed and counts as other. */
 static cluster_thread kind_of(pid_t pid, int thread, const char *name)
 {
     if (thread == (int)pid) {

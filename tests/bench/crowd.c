@@ -1,4 +1,4 @@
-/* The cluster of crowd.h: its nodes take turns, and their frames travel between them. */
+/* The simulated cluster of crowd.h: schedules the nodes' turns and passes frames between them. */
 #include "tests/bench/crowd.h"
 
 #include <assert.h>
@@ -19,8 +19,8 @@
 #define BEGIN_US 100000000u
 #define WALL_MS 1795305600000
 #define PING_US 30000000u
-#define TURN_NS 20000000u /* for messages, in one turn */
-#define BACK_US 10000000u /* clients of a dead edge come back within so long */
+#define TURN_NS 20000000u /* time budget for messages in one turn */
+#define BACK_US 10000000u /* clients of a crashed edge reconnect within this time */
 
 mesh_slice crowd_key(void)
 {
@@ -64,7 +64,7 @@ static void count(crowd *c, const Mesh__Msg *msg, size_t size)
     c->bytes[msg->body_case] += size;
 }
 
-/* What a store would answer; false: nothing. */
+/* Responds as a store would. Returns false if the message needs no response. */
 static bool answer(crowd *c, const Mesh__Msg *msg, mesh_out *out, mesh_peer to)
 {
     static uint32_t yes[MESH_NODES_MAX];
@@ -150,7 +150,7 @@ static void send_frames(crowd *c, mesh_peer self, mesh_out *out, uint64_t at)
 
 /* ---- sockets ---- */
 
-/* The sockets take all that waits for them. */
+/* Writes all pending output; the simulated sockets never block. */
 static void write_out(crowd *c, crowd_node *n, uint64_t at)
 {
     edge_session_id id;
@@ -159,7 +159,7 @@ static void write_out(crowd *c, crowd_node *n, uint64_t at)
         const char *reason;
         mesh_slice pending = edge_core_pending(n->edge, id, &code, &reason);
         assert(code == 0);
-        if (pending.size > 0 && pending.size < 400) { /* no answer is longer */
+        if (pending.size > 0 && pending.size < 400) { /* an ack is always shorter than this */
             crowd_note_ack(c, id, at);
         }
         edge_core_wrote(n->edge, id, pending.size, crowd_time(c->now), n->out);
@@ -188,7 +188,7 @@ static void run(crowd *c, mesh_peer self)
     uint64_t begin = crowd_cpu_ns();
     for (unsigned i = 1; n->first != NULL && n->first->at <= c->now; i++) {
         if (i % 64 == 0 && crowd_cpu_ns() - begin >= TURN_NS) {
-            break; /* a loop has other things to do as well */
+            break; /* a real loop also limits its time per turn */
         }
         crowd_frame *frame = n->first;
         n->first = frame->next;
@@ -227,7 +227,7 @@ void crowd_step(crowd *c)
     for (size_t i = 0; i < c->n_nodes; i++) {
         run(c, (mesh_peer)i);
     }
-    unsigned part = c->plan.users / 100; /* everybody is looked at every 100 ms */
+    unsigned part = c->plan.users / 100; /* each user is checked every 100 ms */
     for (unsigned i = (unsigned)(ms % 100) * part, end = i + part; i < end; i++) {
         if (c->users[i].back_at != 0 && c->users[i].back_at <= c->now) {
             crowd_come(c, i);
@@ -235,7 +235,7 @@ void crowd_step(crowd *c)
     }
 }
 
-/* ---- the whole ---- */
+/* ---- setup and statistics ---- */
 
 static void add_node(crowd *c, const char *kind, unsigned number, mesh_role role)
 {
@@ -271,7 +271,7 @@ static void start(crowd *c, mesh_peer self)
     }
 }
 
-/* The stores make the ring. Routers pass it on to the edges. */
+/* Sends the ring from the store to the routers, which forward it to the edges. */
 static void give_ring(crowd *c)
 {
     Mesh__RingNode nodes[MESH_NODES_MAX];
@@ -373,7 +373,7 @@ void crowd_bury_edge(crowd *c, unsigned edge)
             uint64_t begin = crowd_cpu_ns();
             router_core_down(n->router, (mesh_peer)edge, crowd_time(c->now), n->out);
             n->busy_until = c->now + (crowd_cpu_ns() - begin) / 1000;
-            printf("    a router hears of it: %.1f ms\n", (double)(crowd_cpu_ns() - begin) / 1e6);
+            printf("    a router handles the edge failure in %.1f ms\n", (double)(crowd_cpu_ns() - begin) / 1e6);
         }
     }
 }
@@ -387,7 +387,7 @@ size_t crowd_watched(const crowd *c)
     return n;
 }
 
-/* With the size that the allocator keeps before each piece. */
+/* Returns the size of an allocation, including the allocator's header. */
 static size_t bytes_of(void *piece)
 {
     return piece != NULL ? malloc_usable_size(piece) + sizeof(size_t) : 0;

@@ -1,4 +1,4 @@
-/* The people of crowd.h: they come with a list of whom they look at, go, and write messages to one another. */
+/* The clients of crowd.h: they connect with a watch list, disconnect, and send messages to each other. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@ static void say(crowd *c, crowd_node *n, edge_session_id id, const Client__Reque
     mesh_buf_fini(&bytes);
 }
 
-/* Some of the user's contacts, the same ones each time. */
+/* Watches a fixed subset of the user's contacts. */
 static void say_watch(crowd *c, crowd_node *n, edge_session_id id, unsigned user)
 {
     char names[CROWD_LOOKS][16];

@@ -1,5 +1,5 @@
-/* Serves the sockets of all clients of a measurement in one epoll loop. The run_*.c files, load.c and trickle.c say
- * what the clients send, and are called with what they get; driver_out.c and driver_in.c translate. */
+/* The epoll loop that serves all client sockets of a benchmark. The run_*.c files, load.c and trickle.c generate the
+ * requests and handle the events; driver_out.c and driver_in.c encode and decode them. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
@@ -19,7 +19,7 @@
 #include "tests/bench/driver_state.h"
 
 #define READ_BYTES 65536
-#define ADDRESSES 16 /* 127.0.0.2 and on */
+#define ADDRESSES 16 /* source addresses, starting at 127.0.0.2 */
 
 void driver_give_up(const driver_conn *c, const char *what)
 {
@@ -75,7 +75,7 @@ void driver_destroy(driver **d_p)
 
 void driver_also(driver *d, int fd)
 {
-    struct epoll_event event = { .events = EPOLLIN, .data.ptr = NULL }; /* as the timer */
+    struct epoll_event event = { .events = EPOLLIN, .data.ptr = NULL }; /* handled like the timer */
     epoll_ctl(d->epoll, EPOLL_CTL_ADD, fd, &event);
 }
 
@@ -122,10 +122,10 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
     ssize_t got = c->ssl != NULL ? driver_tls_recv(c, p, READ_BYTES) : recv(c->fd, p, READ_BYTES, 0);
     c->in.size -= READ_BYTES - (size_t)(got > 0 ? got : 0);
     if (got == 0 || (got < 0 && errno != EAGAIN)) {
-        driver_give_up(c, "the connection is gone");
+        driver_give_up(c, "the connection was closed");
     }
     if (c->ssl != NULL && c->out.size > 0) {
-        driver_mark(d, c); /* it waited for the handshake */
+        driver_mark(d, c); /* output was waiting for the handshake */
     }
     if (c->state == DRIVER_UPGRADING) {
         const uint8_t *end = memmem(c->in.data, c->in.size, "\r\n\r\n", 4);
@@ -141,7 +141,7 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
     }
     mesh_buf_shift(&c->in, driver_read(d, c, now));
     if (c->in.size == 0 && c->in.cap >= READ_BYTES && d->n > 2000) {
-        mesh_buf_fini(&c->in); /* thousands of clients: their buffers would not fit */
+        mesh_buf_fini(&c->in); /* with thousands of clients, idle buffers use too much memory */
         mesh_buf_init(&c->in);
     }
 }

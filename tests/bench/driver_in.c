@@ -1,4 +1,4 @@
-/* Reads what the edges send to a measurement's clients, and tells the measurement. driver.c calls it. */
+/* Decodes the events that edges send to the benchmark's clients and calls the handler. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 static void on_message(driver *d, driver_conn *c, const Client__Message *message, uint64_t now)
 {
     if (message->inbox_seq != c->cursor + 1) {
-        driver_give_up(c, "an inbox entry is missing or came twice");
+        driver_give_up(c, "an inbox entry is missing or duplicated");
     }
     c->cursor = message->inbox_seq;
     c->waiting_us = c->waiting_us != 0 ? c->waiting_us : now;
@@ -96,14 +96,14 @@ static void on_events(driver *d, driver_conn *c, mesh_slice rest, uint64_t now)
         mesh_arena_reset(d->arena);
         const Client__Event *event = driver_take_event(&rest, d->arena);
         if (event == NULL) {
-            driver_give_up(c, "an event that cannot be read");
+            driver_give_up(c, "malformed event");
         } else {
             on_event(d, c, event, now);
         }
     }
 }
 
-/* Messages of a server: not masked, not fragmented by parley. */
+/* Frames from a server are never masked, and parley does not fragment them. */
 size_t driver_read(driver *d, driver_conn *c, uint64_t now)
 {
     size_t at = 0;

@@ -1,4 +1,4 @@
-/* Makes the requests of a measurement's clients; driver.c writes them to the sockets. */
+/* Encodes the requests of the benchmark's clients. driver.c writes them to the sockets. */
 #include <stdio.h>
 
 #include "tests/bench/driver_state.h"
@@ -11,7 +11,7 @@ void driver_mark(driver *d, driver_conn *c)
     }
 }
 
-/* A whole binary message. The mask is zero: legal, and nothing has to be computed. */
+/* Appends a binary WebSocket message. A zero mask is valid and avoids the masking work. */
 static void put_websocket(mesh_buf *out, const mesh_buf *payload)
 {
     uint8_t head[8] = { 0x82 };
@@ -29,7 +29,7 @@ static void put_websocket(mesh_buf *out, const mesh_buf *payload)
     mesh_buf_put(out, payload->data, n);
 }
 
-/* With id 0 there is no answer, or it is known by its kind. */
+/* Returns false for requests that have no response, or whose response is recognized by its type. */
 static bool needs_id(Client__Request__BodyCase kind)
 {
     return kind != CLIENT__REQUEST__BODY_ACK && kind != CLIENT__REQUEST__BODY_PING &&

@@ -1,4 +1,4 @@
-/* tests/bench/driver_state.h: what the driver_*.c files share. */
+/* Internal declarations shared by the driver*.c files. */
 #ifndef TESTS_BENCH_DRIVER_STATE_H
 #define TESTS_BENCH_DRIVER_STATE_H
 
@@ -18,30 +18,30 @@ struct driver {
     driver_counts counts;
     uint64_t swept_us;
     bool wants_state;
-    struct ssl_ctx_st *tls; /* NULL: none */
+    struct ssl_ctx_st *tls; /* NULL without TLS */
 };
 
-void driver_give_up(const driver_conn *c, const char *what); /* ends the process */
+void driver_give_up(const driver_conn *c, const char *what); /* prints the error and exits */
 
 /* ---- driver_out.c ---- */
 
-void driver_mark(driver *d, driver_conn *c); /* its socket may be written to */
+void driver_mark(driver *d, driver_conn *c); /* schedules a write to its socket */
 void driver_hello(driver *d, driver_conn *c);
 void driver_ack(driver *d, driver_conn *c);
 void driver_ping(driver *d, driver_conn *c);
 
 /* ---- driver_in.c ---- */
 
-/* Handle the whole WebSocket messages that have come. Returns how many bytes they had. */
+/* Handles all complete WebSocket messages in the input buffer. Returns the number of bytes consumed. */
 size_t driver_read(driver *d, driver_conn *c, uint64_t now);
 
 /* ---- driver_tls.c ---- */
 
-void driver_tls_open(const driver *d, driver_conn *c); /* c->fd is connected */
+void driver_tls_open(const driver *d, driver_conn *c); /* c->fd must be connected */
 void driver_tls_close(driver_conn *c);
 void driver_tls_end(driver *d);
-ssize_t driver_tls_send(driver_conn *c); /* these two: as send of c->out, and recv */
+ssize_t driver_tls_send(driver_conn *c); /* TLS equivalents of send(c->out) and recv */
 ssize_t driver_tls_recv(driver_conn *c, void *to, size_t size);
-bool driver_tls_is_full(const driver_conn *c); /* the socket takes no more; else what was not sent waits for the peer */
+bool driver_tls_is_full(const driver_conn *c); /* true if output waits for the socket, not for the handshake */
 
 #endif

@@ -1,5 +1,5 @@
-/* TLS of a measurement's clients: what send and recv are for driver.c without it. Handshakes happen by the way, in the
- * first calls. The certificate is not checked: the edge's part is what is measured. */
+/* TLS for the benchmark's clients, replacing send and recv in driver.c. The handshake happens during the first calls.
+ * The certificate is not verified, because only the edge's cost is measured. */
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -12,8 +12,8 @@
 void driver_want_tls(driver *d)
 {
     d->tls = SSL_CTX_new(TLS_client_method());
-    if (d->tls == NULL || SSL_CTX_set1_groups_list(d->tls, "X25519:P-256") != 1) { /* as browsers begin */
-        fprintf(stderr, "bench: no TLS\n");
+    if (d->tls == NULL || SSL_CTX_set1_groups_list(d->tls, "X25519:P-256") != 1) { /* the groups that browsers prefer */
+        fprintf(stderr, "bench: cannot create a TLS context\n");
         exit(1);
     }
     SSL_CTX_set_mode(d->tls, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
@@ -24,7 +24,7 @@ void driver_tls_open(const driver *d, driver_conn *c)
 {
     c->ssl = SSL_new(d->tls);
     if (c->ssl == NULL || SSL_set_fd(c->ssl, c->fd) != 1) {
-        driver_give_up(c, "no TLS");
+        driver_give_up(c, "cannot create a TLS connection");
     }
     SSL_set_connect_state(c->ssl);
 }
@@ -49,7 +49,7 @@ static ssize_t judge(const driver_conn *c, int rc)
     if (why == SSL_ERROR_SSL) {
         driver_give_up(c, ERR_reason_error_string(ERR_peek_error()));
     }
-    return rc > 0 ? rc : 0; /* 0: the connection is gone */
+    return rc > 0 ? rc : 0; /* 0 means that the connection was closed */
 }
 
 ssize_t driver_tls_send(driver_conn *c)

@@ -1,4 +1,4 @@
-/* The push service of gateway.h: run_push.c and run_outage.c measure with it. */
+/* The mock push service of gateway.h. */
 #include "tests/bench/gateway.h"
 
 #include <arpa/inet.h>
@@ -28,7 +28,7 @@ static void make_keys(const gateway *g)
                    "openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out apns.p8",
                    g->dir);
     if (system(command) != 0) {
-        die("openssl makes no keys");
+        die("openssl could not generate the keys");
     }
 }
 
@@ -46,7 +46,7 @@ static uint16_t free_port(void)
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0 || bind(fd, (struct sockaddr *)&a, sizeof a) != 0 ||
         getsockname(fd, (struct sockaddr *)&a, &size) != 0) {
-        die("no port for the push service");
+        die("cannot find a port for the push service");
     }
     close(fd);
     return ntohs(a.sin_port);
@@ -82,13 +82,13 @@ static void wait_for(const gateway *g)
             return;
         }
         if (tries == 100 || waitpid(g->pid, NULL, WNOHANG) != 0) {
-            die("nghttpd does not run: scripts/deps.sh test installs it");
+            die("nghttpd did not start; install it with scripts/deps.sh test");
         }
         (void)usleep(50000);
     }
 }
 
-/* Of the section push. */
+/* Sets a push.* setting through the environment. */
 static void set(const char *name, const char *format, const char *dir, unsigned port)
 {
     char variable[64], value[96];
@@ -102,7 +102,7 @@ void gateway_start(gateway *g, unsigned streams)
 {
     *g = (gateway){ .dir = "/tmp/parley-push-XXXXXX", .port = free_port() };
     if (mkdtemp(g->dir) == NULL) {
-        die("no directory in /tmp");
+        die("cannot create a directory in /tmp");
     }
     make_keys(g);
     run(g, streams);

@@ -1,5 +1,5 @@
-/* tests/bench/gateway.h: a push service on loopback for the nodes of a measurement: nghttpd, which takes every
- * notification. No other address is ever named to them. */
+/* A mock push service on loopback: nghttpd, which accepts every notification. The benchmark's nodes are configured with
+ * no other push address. */
 #ifndef TESTS_BENCH_GATEWAY_H
 #define TESTS_BENCH_GATEWAY_H
 
@@ -7,15 +7,15 @@
 #include <sys/types.h>
 
 typedef struct gateway {
-    char dir[32]; /* of its certificate, and of the key with which notifications are signed */
+    char dir[32]; /* holds its certificate and the APNs signing key */
     uint16_t port;
     pid_t pid;
 } gateway;
 
-/* Make the keys, start the service and set PARLEY_PUSH_... for this process and its children. streams: requests that it
- * takes at a time on one connection. Exits when that fails. */
+/* Generates keys, starts the service and sets PARLEY_PUSH_... for this process and its children. `streams` is the
+ * maximum number of concurrent requests per connection. Exits on failure. */
 void gateway_start(gateway *g, unsigned streams);
-void gateway_stall(const gateway *g, int stalled); /* it takes connections and answers nothing */
+void gateway_stall(const gateway *g, int stalled); /* while stalled, it accepts connections but never responds */
 void gateway_stop(gateway *g);
 
 #endif

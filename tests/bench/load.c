@@ -1,5 +1,4 @@
-/* Keeps pairs of clients writing, checks what arrives, and counts and times it for the run_*.c files. The sockets are
- * driver.c's. */
+/* Generates 1:1 load for the run_*.c files, verifies the messages that arrive, and measures throughput and latency. */
 #include "tests/bench/load.h"
 
 #include <inttypes.h>
@@ -49,7 +48,8 @@ static void send_one(load *l, unsigned i, uint64_t now)
     int n = snprintf(body, sizeof body, "%016" PRIx64 " %016" PRIx64 " ", now, ++l->pairs[i].sent);
     l->pairs[i].sent_us[l->pairs[i].sent % LOAD_TIMES] = now;
     memset(body + n, 'x', (size_t)((int)l->body - n));
-    for (unsigned k = (unsigned)n; k < l->body && l->body > LOAD_BODY; k++) { /* nothing a disk could compress */
+    /* random text, so that it does not compress */
+    for (unsigned k = (unsigned)n; k < l->body && l->body > LOAD_BODY; k++) {
         body[k] = (char)('#' + (int)mesh_rand_below(&l->rand, 90));
     }
     body[l->body] = '\0';
@@ -62,7 +62,7 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     (void)sent;
     load *l = arg;
     if (c->index >= 2 * l->n) {
-        return; /* somebody else writes, too */
+        return; /* not a client of this load */
     }
     pair *p = &l->pairs[c->index / 2];
     note(&l->answers, p->sent_us[++p->answered % LOAD_TIMES]);
@@ -71,13 +71,14 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     }
 }
 
-/* An edge has no room for it. As clients do, send it again later; with one message on its way none has overtaken it. */
+/* Retries a message later if the edge rejected it as busy. That requires a window of 1, so that no later message can
+ * have overtaken it. */
 static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error *error)
 {
     (void)id;
     load *l = arg;
     if (c->index >= 2 * l->n && error->code == FAULT_BUSY) {
-        return; /* somebody else's */
+        return; /* not a client of this load */
     }
     pair *p = &l->pairs[c->index / 2];
     if (error->code != FAULT_BUSY || l->window != 1 || !l->by_answer) {
@@ -113,7 +114,7 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
         load_read(l->d, c, message, now);
     }
     if (c->index % 2 == 0) {
-        return; /* one's own message, seen on one's own device */
+        return; /* the sender's own copy */
     }
     if (sscanf(message->body, "%16" SCNx64 " %16" SCNx64, &sent_us, &number) != 2 || number != p->arrived + 1) {
         fprintf(stderr, "bench: %s: message out of order\n", c->user);
@@ -188,7 +189,7 @@ static bool not_all_arrived(void *arg, uint64_t now)
     return !all_arrived(arg, now);
 }
 
-/* Everything sent must have arrived and been answered. */
+/* Waits until every message has been acked and delivered. */
 void load_settle(load *l)
 {
     driver_handler quiet = handler;
@@ -199,7 +200,7 @@ void load_settle(load *l)
         l->pairs[i].marked = false;
     }
     if (!all_arrived(l, 0)) {
-        fprintf(stderr, "bench: messages have not arrived\n");
+        fprintf(stderr, "bench: some messages were not acked or delivered\n");
         exit(1);
     }
 }

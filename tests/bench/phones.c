@@ -1,4 +1,4 @@
-/* The phones of phones.h. Each is registered as its app would do it: by a session that then ends. */
+/* Registers devices for push notifications as an app would: through a session that then disconnects. */
 #include "tests/bench/phones.h"
 
 #include <stdio.h>
@@ -10,9 +10,9 @@
 #include "mesh/num.h"
 
 #define AT_ONCE 5000
-#define WINDOW 500 /* registrations without an answer */
+#define WINDOW 500 /* maximum registrations in flight */
 
-/* A driver numbers its clients, so each batch has a prefix of its own. */
+/* Each driver numbers its clients from 0, so each batch needs its own prefix. */
 phone_name phones_name(unsigned i)
 {
     phone_name name;
@@ -23,9 +23,9 @@ phone_name phones_name(unsigned i)
 typedef struct batch {
     driver *d;
     unsigned number;
-    unsigned *left, n; /* clients that are to ask, or to ask again */
+    unsigned *left, n; /* clients that still have to send or retry their registration */
     unsigned asking;
-    uint64_t pause_us; /* until then the cluster has much to do */
+    uint64_t pause_us; /* backoff deadline after a busy error */
 } batch;
 
 static void ask(batch *b, unsigned i)
@@ -62,7 +62,7 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
     b->pause_us = mesh_clock_us() + 1000u * error->after_ms;
 }
 
-/* False: all are registered. */
+/* Sends more registrations. Returns false when all are done. */
 static bool ask_on(void *arg, uint64_t now)
 {
     batch *b = arg;

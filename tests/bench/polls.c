@@ -1,4 +1,4 @@
-/* The people of polls.h. web.c has their connections; driver.c reads and writes frames. */
+/* The long polling clients of polls.h. They use web.c for HTTP and the driver's frame encoding. */
 #include "tests/bench/polls.h"
 
 #include <poll.h>
@@ -16,8 +16,8 @@ typedef struct person {
     char user[24];
     char *token;
     bool live;
-    uint64_t era, inbox_seq, attempt; /* era 0: no cursor yet */
-    char session[24];                 /* of the last answer */
+    uint64_t era, inbox_seq, attempt; /* era is 0 until there is a cursor */
+    char session[24];                 /* from the last response */
     uint64_t answer;
 } person;
 
@@ -34,7 +34,7 @@ struct polls {
 
 static void give_up(const person *who, const char *what)
 {
-    fprintf(stderr, "bench: %s, who polls: %s\n", who->user, what);
+    fprintf(stderr, "bench: long polling client %s: %s\n", who->user, what);
     exit(1);
 }
 
@@ -63,7 +63,7 @@ static void ask(polls *p, unsigned i)
 static void on_polled(person *who, const Client__Polled *polled)
 {
     if (who->answer != 0 && (strcmp(polled->session, who->session) != 0 || polled->answer != who->answer + 1)) {
-        give_up(who, "another session began, or an answer is missing");
+        give_up(who, "the session changed, or a response is missing");
     }
     (void)snprintf(who->session, sizeof who->session, "%s", polled->session);
     who->answer = polled->answer;
@@ -83,7 +83,7 @@ static void on_event(polls *p, unsigned i, const Client__Event *event)
         break;
     case CLIENT__EVENT__BODY_MESSAGE:
         if (event->message->inbox_seq != who->inbox_seq + 1) {
-            give_up(who, "an inbox entry is missing or came twice");
+            give_up(who, "an inbox entry is missing or duplicated");
         }
         who->inbox_seq++;
         p->message(p->arg, i, event->message);
@@ -103,14 +103,14 @@ static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
 {
     polls *p = arg;
     if (status != 200) {
-        give_up(&p->people[i], "a poll was refused");
+        give_up(&p->people[i], "a poll was rejected");
     }
     p->answered++;
     while (body.size > 0) {
         mesh_arena_reset(p->arena);
         const Client__Event *event = driver_take_event(&body, p->arena);
         if (event == NULL) {
-            give_up(&p->people[i], "an event that cannot be read");
+            give_up(&p->people[i], "malformed event");
         }
         on_event(p, i, event);
     }
@@ -135,7 +135,7 @@ polls *polls_new(const cluster *c, const char *prefix, unsigned n, polls_message
         (void)poll(&ready, 1, 100);
         web_turn(p->w);
         if (mesh_clock_us() - begin > 60u * 1000000) {
-            fprintf(stderr, "bench: only %u of %u people who poll are live after a minute\n", p->live, n);
+            fprintf(stderr, "bench: only %u of %u long polling clients are live after a minute\n", p->live, n);
             exit(1);
         }
     }

@@ -1,5 +1,5 @@
-/* tests/bench/polls.h: people who get their messages by long polls (docs/http-api.md), and keep the client's rules:
- * every inbox entry is cursor + 1, an answer counts once, and the next poll goes out at once, with the cursor. */
+/* Clients that receive messages by long polling (docs/reference/long-polling.md). They follow the protocol: each inbox
+ * entry must be cursor + 1, each response is processed once, and the next poll is sent immediately with the cursor. */
 #ifndef TESTS_BENCH_POLLS_H
 #define TESTS_BENCH_POLLS_H
 
@@ -10,12 +10,12 @@ typedef struct polls polls;
 
 typedef void polls_message(void *arg, unsigned i, const Client__Message *message);
 
-/* n people named <prefix>0.. whose sessions are live when this returns; exits when that takes a minute. */
+/* Creates n clients named <prefix>0.. and waits until all are live. Exits after a minute. */
 polls *polls_new(const cluster *c, const char *prefix, unsigned n, polls_message *message, void *arg);
 void polls_destroy(polls **p_p);
-int polls_fd(const polls *p); /* readable: polls_turn has something to do */
+int polls_fd(const polls *p); /* readable when polls_turn has work to do */
 void polls_turn(polls *p);
 const char *polls_user(const polls *p, unsigned i);
-uint64_t polls_answered(const polls *p); /* so many polls */
+uint64_t polls_answered(const polls *p); /* number of completed polls */
 
 #endif

@@ -1,4 +1,4 @@
-/* build/bench.json: {name: {value, unit, command}}. */
+/* Collects benchmark results and writes them to build/bench.json as {name: {value, unit, command}}. */
 #include <assert.h>
 #include <jansson.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* The same people write the same messages by frames on their WebSockets and by POST /v1/send, in turns. Each waits for
- * the answer to one before the next. Whoever gets them is connected by WebSocket both times. */
+/* Compares sending over WebSocket with POST /v1/send, alternating between them with the same users and messages. Each
+ * sender waits for the response before it sends again. Recipients use a WebSocket in both cases. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +11,8 @@
 #define ROUNDS 3
 
 typedef struct writers {
-    driver *d; /* 2i writes to 2i + 1 */
-    web *w;    /* one connection for each who writes */
+    driver *d; /* client 2i sends to client 2i + 1 */
+    web *w;    /* one connection per sender */
     unsigned pairs, waiting;
     bool by_http, over;
     uint64_t answered;
@@ -53,13 +53,13 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
 static void on_http(void *arg, unsigned i, unsigned status, mesh_slice body)
 {
     if (status != 200 || memmem(body.data, body.size, "\"dup\"", 5) != NULL) {
-        fprintf(stderr, "bench: a message was answered %u %.*s\n", status, (int)body.size, (const char *)body.data);
+        fprintf(stderr, "bench: a send failed with %u %.*s\n", status, (int)body.size, (const char *)body.data);
         exit(1);
     }
     on_answer(arg, i);
 }
 
-/* False: all are answered, and no more are to be written. */
+/* Returns false once sending has stopped and all responses have arrived. */
 static bool on_turn(void *arg, uint64_t now)
 {
     (void)now;
@@ -68,7 +68,7 @@ static bool on_turn(void *arg, uint64_t now)
     return !w->over || w->waiting > 0;
 }
 
-/* Messages answered per second. */
+/* Returns the acked messages per second. */
 static double measure(writers *w, bool by_http, double seconds)
 {
     static const driver_handler handler = { .sent = on_sent, .turn = on_turn };
@@ -90,7 +90,7 @@ static bool not_all_arrived(void *arg, uint64_t now)
 {
     (void)now;
     const writers *w = arg;
-    return driver_counted(w->d)->messages < 2 * w->answered; /* who writes gets them, too */
+    return driver_counted(w->d)->messages < 2 * w->answered; /* senders receive their own messages too */
 }
 
 void figure_http(const bench_options *options)
@@ -103,7 +103,7 @@ void figure_http(const bench_options *options)
     w.w = web_new(c.port, w.pairs, on_http, &w);
     driver_connect(w.d, 0, 2 * w.pairs);
     driver_also(w.d, web_fd(w.w));
-    (void)measure(&w, false, 1); /* the first message makes a chat */
+    (void)measure(&w, false, 1); /* warm-up: creates the chats */
     for (int i = 0; i < ROUNDS; i++) {
         for (int by_http = 0; by_http < 2; by_http++) {
             uint64_t answered = w.answered;
@@ -121,9 +121,9 @@ void figure_http(const bench_options *options)
         exit(1);
     }
     result_put("http_sends", result_median(rates[1], ROUNDS), "messages/s by POST /v1/send");
-    result_put("http_sends_of_frames", result_median(of, ROUNDS), "of those by frames on WebSockets");
-    result_put("http_edge_cpu", cpu[1] / n[1] * 1e6, "us of the edges' CPU per message");
-    result_put("http_edge_cpu_frames", cpu[0] / n[0] * 1e6, "us, by frames");
+    result_put("http_sends_of_frames", result_median(of, ROUNDS), "of the WebSocket rate");
+    result_put("http_edge_cpu", cpu[1] / n[1] * 1e6, "us of edge CPU per message");
+    result_put("http_edge_cpu_frames", cpu[0] / n[0] * 1e6, "us, over WebSocket");
     web_destroy(&w.w);
     driver_destroy(&w.d);
     cluster_stop(&c);

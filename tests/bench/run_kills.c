@@ -1,4 +1,5 @@
-/* kill -9 of a leader and of a router under a steady trickle of messages: how long until people are served again. */
+/* Failover time: how long until users are served again after kill -9 of a leader or a router, under a light, steady
+ * load. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,14 +12,14 @@
 #define PAIRS 24
 #define PAUSE_MS 50
 #define KILLS_MAX 64
-#define WHOLE_US (60u * 1000000) /* a node that was started again must be back within */
+#define WHOLE_US (60u * 1000000) /* time limit for a restarted node to recover */
 
 typedef struct run {
     cluster c;
     driver *d;
     trickle *t;
     mesh_rand rand;
-    double s[KILLS_MAX]; /* what each kill took */
+    double s[KILLS_MAX]; /* failover time of each kill */
     unsigned n;
 } run;
 
@@ -45,14 +46,14 @@ static void end(run *r, const char *p50, const char *max)
     qsort(r->s, r->n, sizeof *r->s, by_size);
     result_put(p50, r->s[r->n / 2], "s");
     result_put(max, r->s[r->n - 1], "s");
-    printf("    %u kills, fastest %.2f s; %llu messages, each acked and delivered once; %llu tries more\n", r->n,
-           r->s[0], (unsigned long long)messages, (unsigned long long)retries);
+    printf("    %u kills, fastest %.2f s; %llu messages, each acked and delivered once; %llu retries\n", r->n, r->s[0],
+           (unsigned long long)messages, (unsigned long long)retries);
     trickle_destroy(&r->t);
     driver_destroy(&r->d);
     cluster_stop(&r->c);
 }
 
-/* Start the node again, and go on until it is as before. */
+/* Restarts the node and keeps up the load until the cluster is healthy. */
 static void restore(run *r, unsigned node)
 {
     cluster_progress progress = { 0 };
@@ -60,7 +61,7 @@ static void restore(run *r, unsigned node)
     cluster_run(&r->c, node);
     while (!cluster_is_whole(&r->c, &progress)) {
         if (mesh_clock_us() - begun > WHOLE_US) {
-            fprintf(stderr, "bench: %s is not back\n", r->c.nodes[node].name);
+            fprintf(stderr, "bench: %s did not recover\n", r->c.nodes[node].name);
             exit(1);
         }
         trickle_run(r->t, 0.2);
@@ -88,7 +89,7 @@ void figure_leader_kill(const bench_options *options)
     end(&r, "leader_kill_p50", "leader_kill_max");
 }
 
-/* Not only those whose slots it owned: everybody must be served again. */
+/* Measures until all users are served again, not only those whose slots the router owned. */
 void figure_router_kill(const bench_options *options)
 {
     const cluster_plan plan = { .edges = 2, .routers = 3, .shards = 1, .replicas = 1 };

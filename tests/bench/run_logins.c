@@ -1,5 +1,5 @@
-/* People log in with their passwords, without a pause, while others write: how many log in, and what it does to the
- * messages. Each log-in is a hash of argon2id, which takes a processor and 64 MiB on purpose. */
+/* Password login throughput, and its effect on message latency. Each login computes an argon2id hash, which
+ * deliberately takes a whole core and 64 MiB. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,10 +10,10 @@
 
 #define ROUNDS 3
 #define PAIRS 100
-#define PER_S 300        /* messages whose time is taken */
-#define PER_S_QUICK 100  /* a machine that has other things to do takes these, too */
-#define AT_ONCE 16       /* people who log in */
-#define PEOPLE_PER_S 2.0 /* accounts for each second of log-ins: nobody may try more than EDGE_LOGIN_TRIES times */
+#define PER_S 300        /* rate of the timed messages */
+#define PER_S_QUICK 100  /* low enough for a busy machine */
+#define AT_ONCE 16       /* concurrent logins */
+#define PEOPLE_PER_S 2.0 /* accounts per second of the run, to stay below EDGE_LOGIN_TRIES each */
 
 typedef struct door {
     web *w;
@@ -40,7 +40,7 @@ static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
     door *d = arg;
     d->waiting--;
     if (status != 200) {
-        fprintf(stderr, "bench: a log-in was answered %u %.*s\n", status, (int)body.size, (const char *)body.data);
+        fprintf(stderr, "bench: a login failed with %u %.*s\n", status, (int)body.size, (const char *)body.data);
         exit(1);
     }
     d->entered++;
@@ -49,7 +49,7 @@ static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
     }
 }
 
-/* Called by the load after each round of events. Never the end of it. */
+/* The load's `done` callback, used to serve the HTTP connections. Never ends the run. */
 static bool look(void *arg)
 {
     door *d = arg;
@@ -65,13 +65,13 @@ static bool not_all_answered(void *arg, uint64_t now)
     return d->waiting > 0;
 }
 
-/* Everybody has an account, and nobody waits for an answer. */
+/* Waits until all accounts exist and no request is in flight. */
 static void wait_for_answers(door *d, driver *people, double seconds)
 {
     static const driver_handler handler = { .turn = not_all_answered };
     driver_run(people, &handler, d, mesh_clock_us() + (uint64_t)(seconds * 1e6), 1000);
     if (d->waiting > 0) {
-        fprintf(stderr, "bench: %u log-ins have no answer\n", d->waiting);
+        fprintf(stderr, "bench: %u logins got no response\n", d->waiting);
         exit(1);
     }
 }
@@ -84,7 +84,7 @@ static void open_door(door *d)
     }
 }
 
-/* The p99 of messages between people who are there, ms. */
+/* Returns the p99 delivery latency between online users, in ms. */
 static double measure(load *l, double seconds)
 {
     load_run(l, 1);
@@ -108,14 +108,14 @@ void figure_logins(const bench_options *options)
     at.w = web_new(c.port, AT_ONCE, on_answer, &at);
     driver_also(d, web_fd(at.w));
     open_door(&at);
-    at.open = false; /* they sign up, and no more */
+    at.open = false; /* only create the accounts */
     wait_for_answers(&at, d, 120);
     load_init(&l, d, PAIRS, 0);
     load_warm_up(&l, 1);
     l.per_s = options->quick ? PER_S_QUICK : PER_S;
     l.done = look;
     l.done_arg = &at;
-    for (int i = 0; i < ROUNDS; i++) { /* in turns: what else happens on the machine hits both */
+    for (int i = 0; i < ROUNDS; i++) { /* alternate, so that background noise affects both */
         alone[i] = measure(&l, seconds);
         load_settle(&l);
         uint64_t entered = at.entered, begin = mesh_clock_us();
@@ -127,10 +127,10 @@ void figure_logins(const bench_options *options)
         wait_for_answers(&at, d, 30);
         ratio[i] = busy[i] / alone[i];
     }
-    result_put("logins", result_median(rate, ROUNDS), "log-ins/s by password");
-    result_put("logins_p99_without", result_median(alone, ROUNDS), "ms until messages arrive");
-    result_put("logins_p99", result_median(busy, ROUNDS), "ms, while people log in");
-    result_put("logins_p99_of_without", result_median(ratio, ROUNDS), "of the p99 without log-ins");
+    result_put("logins", result_median(rate, ROUNDS), "password logins/s");
+    result_put("logins_p99_without", result_median(alone, ROUNDS), "ms delivery latency");
+    result_put("logins_p99", result_median(busy, ROUNDS), "ms, during logins");
+    result_put("logins_p99_of_without", result_median(ratio, ROUNDS), "of the p99 without logins");
     load_fini(&l);
     web_destroy(&at.w);
     driver_destroy(&d);

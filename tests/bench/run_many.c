@@ -1,4 +1,4 @@
-/* Many clients: idle ones, all at once, and all in one group. */
+/* Benchmarks with many clients: idle connections, a connection storm, and group fan-out. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,13 +10,13 @@
 #include "tests/bench/load.h"
 
 #define IDLE_CLIENTS 19000
-#define IDLE_WARM 200 /* connected before the first look, so that what is made once is there */
+#define IDLE_WARM 200 /* connected before the first sample, to exclude one-time allocations */
 #define STORM_CLIENTS 5000
 #define GROUP_MEMBERS 100
 #define GROUP_SENDERS 10
 #define HEARTBEAT_MS 30000 /* the default of edge.heartbeat_ms */
 
-/* One edge: all connections are one process's. */
+/* Uses one edge, so that all connections belong to one process. */
 void figure_idle(const bench_options *options)
 {
     struct rlimit files;
@@ -70,7 +70,7 @@ typedef struct group {
     uint64_t sent, deliveries;
     uint64_t *seq; /* per member: the last seq of the chat */
     bool made;
-    bool reads; /* everybody tells what they have read */
+    bool reads; /* clients send read receipts */
 } group;
 
 static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *sent)
@@ -131,7 +131,7 @@ static void make_group(group *g)
     driver_request(g->d, driver_get(g->d, 0), &request);
 }
 
-/* Deliveries a second in a group of 100. */
+/* Returns the deliveries per second in a group of 100. */
 static double measure_group(const bench_options *options, bool reads, double seconds)
 {
     static const driver_handler handler = { .sent = on_sent, .message = on_message, .turn = on_turn };
@@ -155,7 +155,7 @@ static double measure_group(const bench_options *options, bool reads, double sec
            (cluster_cpu(&c, "router") - cpu[1]) / took, (cluster_cpu(&c, "store") - cpu[2]) / took);
     cluster_store_counts after = cluster_store_counted(&c);
     double n = (double)(after.messages - counted.messages);
-    printf("    %.0f messages, of 100: %.1f log entries, %.1f left to the outbox, %.1f appends repeated\n", n,
+    printf("    %.0f messages, per 100: %.1f log entries, %.1f left to the outbox, %.1f appends repeated\n", n,
            (double)(after.entries - counted.entries) * 100 / n, (double)(after.left - counted.left) * 100 / n,
            (double)(after.append_dups - counted.append_dups) * 100 / n);
     free(g.seq);
@@ -178,6 +178,6 @@ void figure_group_receipts(const bench_options *options)
         rates[i % 2] += measure_group(options, true, options->quick ? 4 : 15) / 2;
     }
     unsetenv("PARLEY_EDGE_RECEIPTS");
-    result_put("receipts_group", rates[1], "deliveries/s in a group of 100 where everybody reads");
-    result_put("receipts_group_of_none", rates[1] / rates[0], "of the same without receipts");
+    result_put("receipts_group", rates[1], "deliveries/s in a group of 100 with read receipts");
+    result_put("receipts_group_of_none", rates[1] / rates[0], "of the rate without receipts");
 }

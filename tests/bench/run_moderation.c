@@ -1,6 +1,6 @@
-/* What a hook before a message costs: the time from send to ack with a backend that allows everything at once, and
- * without such a hook. And whether those wait about whom the hook is not asked: the backend itself writes with an API
- * key meanwhile. Two clusters take turns, so that both have the same machine. */
+/* Cost of the moderation webhook: the ack latency with a backend that allows every message immediately, and without the
+ * webhook. Also checks that unmoderated messages, which the backend sends with an API key, are not delayed. Two
+ * clusters alternate, so that both see the same machine conditions. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,10 +13,10 @@
 
 #define ROUNDS 5
 #define PAIRS 100
-#define PER_S 300 /* messages of people */
+#define PER_S 300 /* rate of user messages */
 #define PER_S_QUICK 100
-#define KEY_US 20000     /* the backend writes a message so long after the last one was answered */
-#define KEY_TIMES 100000 /* of these whose time is kept */
+#define KEY_US 20000     /* delay between an ack and the backend's next message */
+#define KEY_TIMES 100000 /* latency samples kept for the backend's messages */
 
 typedef struct stage {
     cluster c;
@@ -24,12 +24,12 @@ typedef struct stage {
     load l;
     web *w;
     mesh_buf key;
-    uint64_t asked_us, next_us, number; /* of the backend's own messages; asked_us 0: none is under way */
+    uint64_t asked_us, next_us, number; /* for the backend's messages; asked_us is 0 if none is in flight */
     double times[KEY_TIMES];            /* ms */
     size_t n;
 } stage;
 
-typedef struct figures { /* of one round, ms */
+typedef struct figures { /* results of one round, ms */
     double ack, ack_99, key;
 } figures;
 
@@ -39,7 +39,7 @@ static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
     uint64_t now = mesh_clock_us();
     (void)i;
     if (status != 200) {
-        fprintf(stderr, "bench: a message was answered %u %.*s\n", status, (int)body.size, (const char *)body.data);
+        fprintf(stderr, "bench: a send failed with %u %.*s\n", status, (int)body.size, (const char *)body.data);
         exit(1);
     }
     if (s->n < KEY_TIMES) {
@@ -49,7 +49,7 @@ static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
     s->next_us = now + KEY_US;
 }
 
-/* The backend writes, while people do. */
+/* Sends the backend's own messages during the user load. */
 static bool on_turn(void *arg)
 {
     stage *s = arg;
@@ -76,10 +76,10 @@ static void start(stage *s, const bench_options *options, uint16_t port)
             .edges = 2, .routers = 1, .shards = 1, .replicas = 1, .push = 1, .before_port = port, .api_key = true });
     (void)snprintf(path, sizeof path, "%s/api.key", s->c.dir);
     if (mesh_file_read(path, 256, &s->key) != MESH_OK || s->key.size < 2) {
-        fprintf(stderr, "bench: no API key\n");
+        fprintf(stderr, "bench: cannot read the API key\n");
         exit(1);
     }
-    s->key.data[s->key.size - 1] = '\0'; /* the line's end */
+    s->key.data[s->key.size - 1] = '\0'; /* strips the newline */
     s->d = cluster_driver(&s->c, "b", 2 * PAIRS);
     driver_connect(s->d, 0, 2 * PAIRS);
     s->w = web_new(s->c.port, 1, on_answer, s);
@@ -116,7 +116,7 @@ static figures measure(stage *s, double per_s, double seconds)
     load_run(&s->l, seconds);
     load_settle(&s->l);
     if (s->n == 0) {
-        fprintf(stderr, "bench: the backend's messages were not answered\n");
+        fprintf(stderr, "bench: the backend's messages were not acked\n");
         exit(1);
     }
     qsort(s->times, s->n, sizeof *s->times, by_size);
@@ -145,15 +145,15 @@ void figure_before(const bench_options *options)
         others[i] = held.key / plain.key;
     }
     if (atomic_load(&b.calls) - questions != asked->l.arrived - sent) {
-        fprintf(stderr, "bench: the hook was not asked once about each message of people, and about no other one\n");
+        fprintf(stderr, "bench: the webhook was not called exactly once per user message\n");
         exit(1);
     }
-    result_put("before_ack", result_median(with, ROUNDS), "ms from send to ack, with a hook before");
-    result_put("before_ack_none", result_median(without, ROUNDS), "ms, without one");
-    result_put("before_adds", result_median(adds, ROUNDS), "ms that it adds, median");
-    result_put("before_adds_p99", result_median(adds_99, ROUNDS), "ms that it adds, p99");
+    result_put("before_ack", result_median(with, ROUNDS), "ms from send to ack, with the moderation webhook");
+    result_put("before_ack_none", result_median(without, ROUNDS), "ms, without the webhook");
+    result_put("before_adds", result_median(adds, ROUNDS), "ms added, median");
+    result_put("before_adds_p99", result_median(adds_99, ROUNDS), "ms added, p99");
     result_put("before_others_of_none", result_median(others, ROUNDS),
-               "time to ack of messages that it is not asked about, of the same without a hook");
+               "ack latency of unmoderated messages, relative to no webhook");
     stop(asked);
     stop(none);
     free(asked);

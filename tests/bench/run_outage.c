@@ -1,5 +1,5 @@
-/* A million phones are owed a notification after an outage: how long it takes until all have rung, what that takes of
- * memory, and what it writes. */
+/* Recovery from a push outage with a million pending notifications: the time to send them all, the memory used, and the
+ * log bytes written. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,15 +11,15 @@
 
 #define PHONES 1000000
 #define PHONES_QUICK 20000
-#define MEMBERS 1000 /* of a group, with the one who writes */
+#define MEMBERS 1000 /* group size, including the sender */
 #define STREAMS 1000
-#define WINDOW 4 /* groups that are made at a time */
+#define WINDOW 4 /* groups being created concurrently */
 #define LIMIT_US (3600u * UINT64_C(1000000))
 #define HEARTBEAT_MS 5000
 
-/* ---- what is owed ---- */
+/* ---- building the backlog ---- */
 
-typedef struct caller { /* makes groups of all phones, and writes one message to each */
+typedef struct caller { /* puts all phones into groups and sends one message to each group */
     driver *d;
     unsigned groups, phones, made, answered, written;
 } caller;
@@ -45,7 +45,7 @@ static void make_group(caller *w)
     driver_request(w->d, driver_get(w->d, 0), &request);
 }
 
-/* To a group that was made, and to what was written there. */
+/* Handles the ack of a group creation or of the message to that group. */
 static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *sent)
 {
     (void)id;
@@ -83,10 +83,10 @@ static void write_to_all(const cluster *c, unsigned phones)
     }
 }
 
-/* ---- and is sent ---- */
+/* ---- draining the backlog ---- */
 
 typedef struct drain {
-    uint64_t store, push; /* bytes of memory, at most */
+    uint64_t store, push; /* peak memory in bytes */
     double seconds;
 } drain;
 
@@ -96,7 +96,7 @@ static drain ring_all(const cluster *c, unsigned phones)
     uint64_t begin = mesh_clock_us(), sent = 0;
     for (uint64_t now = begin; sent < phones; now = mesh_clock_us()) {
         if (now - begin > LIMIT_US) {
-            fprintf(stderr, "bench: only %llu phones have rung\n", (unsigned long long)sent);
+            fprintf(stderr, "bench: only %llu notifications were sent\n", (unsigned long long)sent);
             exit(1);
         }
         sent = cluster_counted(c, "parley_store_push_sent_total");
@@ -128,12 +128,12 @@ void figure_push_outage(const bench_options *options)
     phones_register(&c, phones);
     write_to_all(&c, phones);
     uint64_t owed = cluster_rss(&c, "store"), log = cluster_counted(&c, "parley_store_log_bytes_total");
-    printf("    %u phones are owed something after %.0f s; store: %.0f MiB\n", phones,
+    printf("    %u notifications are pending after %.0f s; store: %.0f MiB\n", phones,
            (double)(mesh_clock_us() - begin) / 1e6, (double)owed / (1 << 20));
     cluster_run(&c, node_of(&c, "push"));
     drain d = ring_all(&c, phones);
     log = cluster_counted(&c, "parley_store_log_bytes_total") - log;
-    result_put("push_outage_drain", d.seconds, "s until all phones have rung");
+    result_put("push_outage_drain", d.seconds, "s until all notifications are sent");
     result_put("push_outage_per_s", phones / d.seconds, "notifications/s");
     result_put("push_outage_store_growth", ((double)d.store - (double)owed) / (1 << 20), "MiB of store memory");
     result_put("push_outage_node_memory", (double)d.push / (1 << 20), "MiB of push node memory");

@@ -1,6 +1,6 @@
-/* Three times as much as the cluster carries: how many of the answers come in time, does anybody lose the leadership,
- * and how soon is all as before? Three replicas, because a leader that is busy must still be heard. Each client sends
- * at its time, whatever became of the message before, and tries nothing again. */
+/* Overload at three times the peak throughput: how many acks arrive in time, whether leadership changes, and how soon
+ * latency recovers. It uses three replicas, because a busy leader must still send heartbeats. The load is open-loop:
+ * clients send on schedule regardless of earlier results and never retry. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,22 +13,22 @@
 #include "tests/bench/load.h"
 
 #define SENDERS 1000
-#define TIMES 3             /* the peak */
-#define FIRST_PER_S 4000.0  /* the peak is looked for from here on, */
-#define STEP 1.25           /* with so much more each time, */
-#define WORSE_MAX 2         /* until so many steps in a row brought no more */
-#define STEP_OF_FLOOD 3     /* a step is so many times shorter than the flood */
-#define REST_S 2            /* after each step */
-#define IN_TIME_US 1000000u /* an answer that took longer is too late */
-#define SLOW_US 250000u     /* afterwards, at half the peak: an answer that took longer is not normal */
-#define CALM_US 1000000u    /* so long without one, and all is as before */
-#define AFTER_S 15          /* of watching, afterwards */
+#define TIMES 3             /* overload as a multiple of the peak */
+#define FIRST_PER_S 4000.0  /* first rate in the search for the peak */
+#define STEP 1.25           /* rate increase per step */
+#define WORSE_MAX 2         /* the search ends after this many steps without a gain */
+#define STEP_OF_FLOOD 3     /* duration of the overload divided by that of a step */
+#define REST_S 2            /* pause after each step */
+#define IN_TIME_US 1000000u /* a slower ack counts as late */
+#define SLOW_US 250000u     /* during recovery, at half the peak, a slower ack is abnormal */
+#define CALM_US 1000000u    /* this long without an abnormal response counts as recovered */
+#define AFTER_S 15          /* duration of the recovery phase */
 
 typedef struct flood {
     driver *d;
     uint64_t begin_us, sent, in_time, late, busy, unavailable, other;
-    uint64_t odd_us;  /* when something was last not normal */
-    uint64_t calm_us; /* since then, nothing was for CALM_US; 0: that has not been yet */
+    uint64_t odd_us;  /* time of the last abnormal response */
+    uint64_t calm_us; /* start of the first normal period of CALM_US; 0 if none yet */
     double per_s;
 } flood;
 
@@ -72,23 +72,23 @@ static bool on_turn(void *arg, uint64_t now)
     return true;
 }
 
-/* Offer so much for so long. Answers that come later are not counted. */
+/* Offers `per_s` messages per second for `seconds`. Later responses are not counted. */
 static flood offer(driver *d, double per_s, double seconds)
 {
     static const driver_handler handler = { .sent = on_sent, .fault = on_fault, .turn = on_turn };
     uint64_t now = mesh_clock_us();
     flood f = { .d = d, .per_s = per_s, .begin_us = now, .odd_us = now };
     driver_run(d, &handler, &f, f.begin_us + (uint64_t)(seconds * 1e6), 500);
-    printf("    %.0f/s offered for %.0f s: %.0f/s answered in time, %.0f/s late, %.0f/s busy, %.0f/s unavailable, "
-           "%.0f/s other\n",
+    printf("    %.0f/s offered for %.0f s: %.0f/s acked in time, %.0f/s late, %.0f/s busy, %.0f/s unavailable, %.0f/s "
+           "other\n",
            per_s, seconds, (double)f.in_time / seconds, (double)f.late / seconds, (double)f.busy / seconds,
            (double)f.unavailable / seconds, (double)f.other / seconds);
     return f;
 }
 
-/* The most that is answered in time, whatever is offered. The same clients write in the same way as afterwards, so
- * what the peak and the flood cost them is the same. What brought most in a short step is then offered for as long as
- * the flood will be: the best of several short steps would be luck. */
+/* Returns the highest rate of timely acks at any offered load. It uses the same clients and sending pattern as the
+ * overload phase, so their own cost is equal. The best rate of the short steps is measured again for the full duration,
+ * because the maximum of several short samples would be biased upwards. */
 static double find_peak(driver *d, double seconds)
 {
     double peak = 0, best_per_s = 0;
@@ -129,7 +129,7 @@ void figure_overload(const bench_options *options)
     result_put("overload_leader_changes", (double)(cluster_reigns(&c) - leaders), "changes");
     double recovery = after.calm_us != 0 ? (double)(after.calm_us - after.begin_us) / 1e6 : AFTER_S;
     result_put("overload_recovery", recovery, "s");
-    printf("    stored: %" PRIu64 ", answered in time: %" PRIu64 "\n", stored.messages - before.messages,
+    printf("    stored: %" PRIu64 ", acked in time: %" PRIu64 "\n", stored.messages - before.messages,
            f.in_time + after.in_time);
     load_fini(&l);
     driver_destroy(&d);

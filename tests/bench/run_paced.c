@@ -1,4 +1,4 @@
-/* What a message costs while there is little to do: 1,000 of them a second, one at a time. */
+/* Cost per message under light load: 1,000 messages per second, sent one at a time. */
 #include <stdio.h>
 
 #include "tests/bench/bench.h"
@@ -22,8 +22,8 @@ static counted count(const cluster *c)
     return now;
 }
 
-/* Print each kind of thread, and return the sums: CPU seconds per 1,000 messages, and how often a thread went to sleep
- * per message. */
+/* Prints the cost of each kind of thread. Returns the totals: CPU seconds per 1,000 messages in *cpu_p, and voluntary
+ * context switches per message in *switches_p. */
 static void compare(const counted *before, const counted *after, double n, double *cpu_p, double *switches_p)
 {
     static const char *const threads[CLUSTER_THREADS] = { "loop", "ZeroMQ", "others" };

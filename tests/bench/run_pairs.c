@@ -1,5 +1,5 @@
-/* One person writes to one other: throughput at saturation, latency at a fixed rate, the same against the bare parts,
- * and how many messages share an fsync. */
+/* 1:1 benchmarks: throughput at saturation, latency at a fixed rate, throughput relative to the baseline (bare.h), and
+ * messages per fsync. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -60,7 +60,7 @@ void figure_one_to_one(const bench_options *options)
     printf("    ack p50 %.1f p99 %.1f ms, delivery p50 %.1f p99 %.1f ms, %.1f%% of the appends repeated\n",
            load_answer_latency(&l, 50), load_answer_latency(&l, 99), load_latency(&l, 50), load_latency(&l, 99),
            (double)(after.append_dups - before.append_dups) * 100 / n);
-    printf("    %.0f messages, %.1f acks of clients per 100, %.1f cursor moves, %.2f log entries, %.2f sent again\n", n,
+    printf("    %.0f messages, per 100: %.1f client acks, %.1f cursor moves, %.2f log entries, %.2f redeliveries\n", n,
            (double)(driver_counted(d)->acks - acks) * 100 / n, (double)(after.acks - before.acks) * 100 / n,
            (double)(after.entries - before.entries) * 100 / n, (double)(after.resent - before.resent) * 100 / n);
     load_fini(&l);
@@ -117,7 +117,7 @@ static bare_result run_bare(const bench_options *options, unsigned commits, doub
     return r;
 }
 
-/* Bare with two commits and with one, real, and again: what else happens on the machine hits both. */
+/* Alternates between the baseline (one and two commits) and parley, so that background noise affects both. */
 void figure_ratio(const bench_options *options)
 {
     cluster c;
@@ -141,7 +141,7 @@ void figure_ratio(const bench_options *options)
     result_put("one_to_one_of_bare", real / bare, "ratio");
     result_put("bare_one_commit_throughput", once, "messages/s");
     result_put("one_to_one_of_bare_one_commit", real / once, "ratio");
-    printf("    real in the same run: %.0f messages/s\n", real);
+    printf("    parley in the same run: %.0f messages/s\n", real);
     load_fini(&l);
     driver_destroy(&d);
     cluster_stop(&c);

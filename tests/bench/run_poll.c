@@ -1,5 +1,5 @@
-/* 1,000 people get their messages by long polls, and 1,000 others by WebSocket, in turns. The same people write to both
- * of them by WebSocket, so what differs is the way to those who get them. */
+/* Compares delivery to 1,000 long polling clients with delivery to 1,000 WebSocket clients, alternating between them.
+ * The same WebSocket clients send to both, so only the recipients' transport differs. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,10 +11,10 @@
 
 #define ROUNDS 3
 #define READERS 1000
-#define ON_THEIR_WAY 200 /* messages, at saturation */
-#define WRITERS 100      /* the driver's first clients; each writes to READERS / WRITERS of each kind */
-#define PER_S 1000       /* messages whose time is taken */
-#define PER_S_QUICK 300  /* a machine that has other things to do takes these, too */
+#define ON_THEIR_WAY 200 /* messages in flight at saturation */
+#define WRITERS 100      /* the driver's first clients; each sends to READERS / WRITERS of each kind */
+#define PER_S 1000       /* rate of the timed messages */
+#define PER_S_QUICK 300  /* low enough for a busy machine */
 #define TIMES_MAX 65536
 
 enum { BY_WEBSOCKET, BY_POLL, WAYS };
@@ -22,18 +22,18 @@ enum { BY_WEBSOCKET, BY_POLL, WAYS };
 typedef struct stage {
     driver *d;
     polls *p;
-    int way;      /* whom people write to now */
-    double per_s; /* 0: as soon as one message has arrived, the next one goes out */
+    int way;      /* transport of the current recipients */
+    double per_s; /* 0 sends a new message whenever one arrives */
     bool over;
-    unsigned next;     /* who gets it */
-    unsigned refused;  /* messages for which the cluster had no room */
-    uint64_t pause_us; /* until then it has none */
+    unsigned next;     /* the next recipient */
+    unsigned refused;  /* messages rejected as busy */
+    uint64_t pause_us; /* backoff deadline after a busy error */
     uint64_t begin_us, paced, sent, arrived;
-    uint32_t us[TIMES_MAX]; /* until they arrived */
+    uint32_t us[TIMES_MAX]; /* delivery latencies */
     size_t n;
 } stage;
 
-typedef struct measured { /* of one turn */
+typedef struct measured { /* results of one run */
     double rate, p99, cpu;
 } measured;
 
@@ -68,7 +68,7 @@ static void on_poll(void *arg, unsigned i, const Client__Message *message)
 static void on_message(void *arg, driver_conn *c, const Client__Message *message, uint64_t now)
 {
     (void)now;
-    if (c->index >= WRITERS) { /* who writes gets it, too */
+    if (c->index >= WRITERS) { /* ignores the sender's own copy */
         on_arrival(arg, message);
     }
 }
@@ -86,7 +86,7 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
     s->pause_us = mesh_clock_us() + 1000u * error->after_ms;
 }
 
-/* False: all has arrived, and no more is to be written. */
+/* Returns false once sending has stopped and all messages have arrived. */
 static bool on_turn(void *arg, uint64_t now)
 {
     stage *s = arg;
@@ -123,7 +123,7 @@ static int by_size(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* per_s 0: as many as there is room for, ON_THEIR_WAY at a time. */
+/* With per_s 0, runs at saturation with IN_FLIGHT messages outstanding. */
 static measured measure(stage *s, const cluster *c, int way, double per_s, double seconds)
 {
     s->way = way;
@@ -161,7 +161,7 @@ void figure_poll(const bench_options *options)
     s->p = polls_new(&c, "p", READERS, on_poll, s);
     driver_also(s->d, polls_fd(s->p));
     for (int way = 0; way < WAYS; way++) {
-        (void)measure(s, &c, way, 0, 2); /* the first message makes a chat */
+        (void)measure(s, &c, way, 0, 2); /* warm-up: creates the chats */
     }
     for (int i = 0; i < ROUNDS; i++) {
         for (int way = 0; way < WAYS; way++) {
@@ -172,11 +172,11 @@ void figure_poll(const bench_options *options)
         }
         of[i] = rate[BY_POLL][i] / rate[BY_WEBSOCKET][i];
     }
-    result_put("poll_messages", result_median(rate[BY_POLL], ROUNDS), "messages/s to 1,000 who poll");
-    result_put("poll_messages_of_websocket", result_median(of, ROUNDS), "of those to 1,000 with WebSockets");
-    result_put("poll_p99", result_median(p99[BY_POLL], ROUNDS), "ms until they arrive");
+    result_put("poll_messages", result_median(rate[BY_POLL], ROUNDS), "messages/s to 1,000 long polling clients");
+    result_put("poll_messages_of_websocket", result_median(of, ROUNDS), "of the rate to 1,000 WebSocket clients");
+    result_put("poll_p99", result_median(p99[BY_POLL], ROUNDS), "ms delivery latency");
     result_put("poll_p99_websocket", result_median(p99[BY_WEBSOCKET], ROUNDS), "ms, by WebSocket");
-    result_put("poll_edge_cpu", result_median(cpu[BY_POLL], ROUNDS), "us of the edges' CPU per message");
+    result_put("poll_edge_cpu", result_median(cpu[BY_POLL], ROUNDS), "us of edge CPU per message");
     result_put("poll_edge_cpu_websocket", result_median(cpu[BY_WEBSOCKET], ROUNDS), "us, by WebSocket");
     printf("    %" PRIu64 " polls, %" PRIu64 " messages\n", polls_answered(s->p), s->arrived);
     polls_destroy(&s->p);

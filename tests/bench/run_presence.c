@@ -1,4 +1,4 @@
-/* What presence costs when everybody is online and looks at people: in the simulated cluster of crowd.h. */
+/* Cost of presence when all users are online and watch other users, measured in the simulated cluster of crowd.h. */
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,9 +9,9 @@
 #include "tests/bench/bench.h"
 #include "tests/bench/crowd.h"
 
-#define USERS 1000000    /* that there are: so many are looked at */
-#define SESSIONS 50000   /* of an edge */
-#define OF_ROUTER 125000 /* people: each looks at 30 others, and presence/permit.h has to remember who may */
+#define USERS 1000000    /* total population, from which watched users are drawn */
+#define SESSIONS 50000   /* per edge */
+#define OF_ROUTER 125000 /* users per router; presence/permit.h caches permissions for 30 watches each */
 #define COME_PER_MS 20
 #define SETTLE_MS 120000
 #define HEARTBEAT_S 30
@@ -24,7 +24,7 @@ static void pass(crowd *c, unsigned ms)
     }
 }
 
-/* ms until every question is answered. */
+/* Runs until no request is pending and returns the elapsed ms. */
 static unsigned settle(crowd *c)
 {
     unsigned ms = 0;
@@ -32,7 +32,7 @@ static unsigned settle(crowd *c)
         crowd_step(c);
         quiet = crowd_is_settled(c) ? quiet + 1 : 0;
         if (ms == SETTLE_MS) {
-            fprintf(stderr, "bench: the crowd does not settle\n");
+            fprintf(stderr, "bench: the simulated cluster did not settle\n");
             exit(1);
         }
     }
@@ -51,7 +51,7 @@ static void fill(crowd *c)
 
 /* ---- memory ---- */
 
-/* Without larger blocks than M_MMAP_THRESHOLD. */
+/* Returns the heap bytes in use, excluding blocks larger than M_MMAP_THRESHOLD. */
 static size_t heap(void)
 {
     return mallinfo2().uordblks;
@@ -71,13 +71,14 @@ static size_t heap_of_crowd(crowd_plan plan)
 
 static void measure_memory(void)
 {
-    (void)mallopt(M_MMAP_THRESHOLD, 16 * 1024 * 1024); /* all is counted but the permits, of which few pages are used */
+    /* excludes only the permit cache, whose pages are mostly untouched */
+    (void)mallopt(M_MMAP_THRESHOLD, 16 * 1024 * 1024);
     crowd_plan plan = { .users = SESSIONS, .edges = 1, .routers = 1 };
     size_t without = heap_of_crowd(plan);
     plan.presence = true;
     result_put("presence_user_bytes", (double)(heap_of_crowd(plan) - without) / SESSIONS, "bytes/online user");
 
-    crowd c; /* the same again, and then they look at people, of whom no router hears */
+    crowd c; /* adds watches with the router disconnected, to measure only the edge's memory */
     crowd_init(&c, &plan);
     fill(&c);
     (void)settle(&c);
@@ -94,14 +95,14 @@ static void measure_memory(void)
     pass(&c, 2000);
     size_t bytes = heap() - before;
     size_t looks = (size_t)(plan.users - CROWD_PROBES) * CROWD_LOOKS;
-    result_put("presence_look_bytes", (double)bytes / (double)looks, "bytes/person on a screen");
-    printf("    %zu people on %u screens, %.1f bytes for each of the %zu different ones\n", looks,
+    result_put("presence_look_bytes", (double)bytes / (double)looks, "bytes/watch");
+    printf("    %zu watches by %u clients, %.1f bytes for each of the %zu distinct users\n", looks,
            plan.users - CROWD_PROBES, (double)bytes / (double)crowd_watched(&c), crowd_watched(&c));
     c.nodes[1].dead = false;
     crowd_fini(&c);
 }
 
-/* ---- a minute of everyday life ---- */
+/* ---- steady state ---- */
 
 static const unsigned kinds[] = { MESH__MSG__BODY_ACTIVITY, MESH__MSG__BODY_WATCH,     MESH__MSG__BODY_PERMIT,
                                   MESH__MSG__BODY_PERMITS,  MESH__MSG__BODY_LAST_SEEN, MESH__MSG__BODY_HINTS };
@@ -120,7 +121,7 @@ static traffic traffic_of(const crowd *c)
     return t;
 }
 
-/* In a minute every tenth user leaves, and is back within 5 s. */
+/* Simulates churn: every minute, a tenth of the users disconnect and return within 5 s. */
 static void live(crowd *c, unsigned seconds)
 {
     uint64_t due = 0;
@@ -136,8 +137,8 @@ static void live(crowd *c, unsigned seconds)
     }
 }
 
-typedef struct day { /* what has happened in some seconds */
-    traffic told;    /* about presence */
+typedef struct day { /* results of one interval */
+    traffic told;    /* presence traffic */
     uint64_t frames;
     double p99;
 } day;
@@ -157,7 +158,8 @@ static day everyday(crowd *c, unsigned seconds)
     return d;
 }
 
-/* off: the same people without presence. They take turns: what else happens on the machine hits both. */
+/* Compares `on` with `off`, the same cluster without presence. They alternate, so that background noise affects
+ * both. */
 static void compare(crowd *on, crowd *off, unsigned seconds)
 {
     double with[ROUNDS], without[ROUNDS], ratio[ROUNDS];
@@ -175,10 +177,10 @@ static void compare(crowd *on, crowd *off, unsigned seconds)
     double plain = users / HEARTBEAT_S + users / 10 / 60 * 2 * CROWD_CONTACTS;
     double messages = (double)sum.told.messages / all;
     result_put("presence_users", users, "users");
-    result_put("presence_watched_bytes", crowd_user_bytes(on), "bytes/online user at whom others look");
+    result_put("presence_watched_bytes", crowd_user_bytes(on), "bytes/watched online user");
     result_put("presence_messages", messages, "messages/s in the mesh");
     result_put("presence_bytes", (double)sum.told.bytes / all, "bytes/s in the mesh");
-    result_put("presence_of_plain", plain / messages, "times fewer than the plain design");
+    result_put("presence_of_plain", plain / messages, "times fewer than broadcasting to all contacts");
     result_put("presence_frames",
                (double)sum.frames / all / (1000.0 / ROUTER_HINTS_MS) / on->plan.edges / on->plan.routers,
                "frames of hints per tick, edge and router");
@@ -187,7 +189,7 @@ static void compare(crowd *on, crowd *off, unsigned seconds)
     result_put("presence_p99_of_none", result_median(ratio, ROUNDS), "of the p99 without presence");
 }
 
-/* ---- an edge dies; many leave at once ---- */
+/* ---- edge crash and mass disconnect ---- */
 
 static void lose_edge(crowd *c)
 {
@@ -195,12 +197,12 @@ static void lose_edge(crowd *c)
     crowd_kill_edge(c, 0);
     pass(c, 2000);
     crowd_bury_edge(c, 0);
-    pass(c, 8000); /* all have come back */
-    result_put("presence_settle", (10000 + settle(c)) / 1000.0, "s after an edge died");
+    pass(c, 8000); /* all clients have reconnected */
+    result_put("presence_settle", (10000 + settle(c)) / 1000.0, "s after an edge crash");
     result_put("presence_settle_p99", crowd_p99(c), "ms");
 }
 
-/* Of whom edges are told, by the CPU time of the routers. */
+/* Measures how many users a router can report as offline per CPU second. */
 static void leave_at_once(crowd *c)
 {
     unsigned left = 0;
@@ -215,7 +217,7 @@ static void leave_at_once(crowd *c)
     double before = crowd_cpu(c, MESH_ROUTER);
     pass(c, 6000);
     result_put("presence_changes", left / (crowd_cpu(c, MESH_ROUTER) - before), "users gone offline/s and core");
-    printf("    %u users left, and edges were told %llu times\n", left, (unsigned long long)(crowd_told(c) - told));
+    printf("    %u users disconnected, and edges got %llu updates\n", left, (unsigned long long)(crowd_told(c) - told));
 }
 
 static void begin(crowd *c, unsigned users, bool presence)
@@ -226,7 +228,7 @@ static void begin(crowd *c, unsigned users, bool presence)
     crowd_init(c, &plan);
     c->looks = presence;
     fill(c);
-    printf("    %u users are there; settled after %u ms\n", users, settle(c));
+    printf("    %u users connected; settled after %u ms\n", users, settle(c));
     (void)fflush(stdout);
 }
 

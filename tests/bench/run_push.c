@@ -1,5 +1,5 @@
-/* What notifications cost the messages: when the push service answers nothing, and when everybody to whom people write
- * is asleep. */
+/* Effect of push notifications on messages: latency while the push service is unresponsive, and throughput when all
+ * recipients are offline. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,8 +12,8 @@
 
 #define ROUNDS 3
 #define PAIRS 100
-#define STREAMS 1000      /* as Apple takes them */
-#define HEARTBEAT_MS 5000 /* of clients with nothing to say */
+#define STREAMS 1000      /* concurrent streams that APNs allows */
+#define HEARTBEAT_MS 5000 /* for idle clients */
 
 static cluster start(const bench_options *options, gateway *g)
 {
@@ -23,19 +23,19 @@ static cluster start(const bench_options *options, gateway *g)
     return c;
 }
 
-/* ---- a push service that answers nothing ---- */
+/* ---- an unresponsive push service ---- */
 
 #define PHONES 5000
-#define PER_S 300       /* messages whose time is taken, and as many more to phones */
-#define PER_S_QUICK 100 /* a machine that has other things to do takes these, too */
+#define PER_S 300       /* rate of the timed messages, and of messages to offline users */
+#define PER_S_QUICK 100 /* low enough for a busy machine */
 
-typedef struct caller { /* one more client, who writes to all phones in turn */
+typedef struct caller { /* an extra client that sends to each offline user in turn */
     driver *d;
     uint64_t begin_us, said;
     unsigned per_s;
 } caller;
 
-/* Called by the load after each round of events. Never the end of it. */
+/* The load's `done` callback, used to send to the offline users. Never ends the run. */
 static bool call_on(void *arg)
 {
     caller *w = arg;
@@ -45,7 +45,7 @@ static bool call_on(void *arg)
     return false;
 }
 
-/* The p99 of messages between people who are there, ms. */
+/* Returns the p99 delivery latency between online users, in ms. */
 static double measure(load *l, double seconds)
 {
     load_run(l, 2);
@@ -55,13 +55,13 @@ static double measure(load *l, double seconds)
     return load_latency(l, 99);
 }
 
-/* After a time without answers the push node pauses. */
+/* Waits until a notification is sent, because the push node backs off after timeouts. */
 static void wait_for_a_ring(const cluster *c, driver *d)
 {
     uint64_t before = cluster_counted(c, "parley_store_push_sent_total");
     for (uint64_t begin = mesh_clock_us(); cluster_counted(c, "parley_store_push_sent_total") == before;) {
         if (mesh_clock_us() - begin > 180u * 1000000) {
-            fprintf(stderr, "bench: no phone rings\n");
+            fprintf(stderr, "bench: no push notification was sent\n");
             exit(1);
         }
         driver_rest(d, 0.5, HEARTBEAT_MS);
@@ -83,11 +83,12 @@ void figure_push_p99(const bench_options *options)
     l.per_s = w.per_s;
     l.done = call_on;
     l.done_arg = &w;
-    for (int i = 0; i < ROUNDS; i++) { /* in turns: what else happens on the machine hits both */
+    for (int i = 0; i < ROUNDS; i++) { /* alternate, so that background noise affects both */
         load_run(&l, 3);
-        load_settle(&l); /* nobody counts what arrives in the next line */
+        load_settle(&l); /* deliveries during the following wait would not be counted */
         wait_for_a_ring(&c, d);
-        w.said = (mesh_clock_us() - w.begin_us) * w.per_s / 1000000; /* and nothing is made up for */
+        /* skips the messages that were due during the wait */
+        w.said = (mesh_clock_us() - w.begin_us) * w.per_s / 1000000;
         healthy[i] = measure(&l, seconds);
         gateway_stall(&g, 1);
         dead[i] = measure(&l, seconds);
@@ -105,16 +106,16 @@ void figure_push_p99(const bench_options *options)
     gateway_stop(&g);
 }
 
-/* ---- everybody is asleep ---- */
+/* ---- offline recipients ---- */
 
-enum { AWAKE, ASLEEP, ABSENT, KINDS }; /* connected; with a phone; neither */
+enum { AWAKE, ASLEEP, ABSENT, KINDS }; /* online; offline with a push token; offline without one */
 
 typedef struct writers {
-    driver *d; /* PAIRS who write, and PAIRS who are awake */
+    driver *d; /* PAIRS senders and PAIRS online recipients */
     int to;
     unsigned window, waiting[PAIRS];
     uint64_t answered, refused;
-    uint64_t pause_us; /* until then the cluster has much to do */
+    uint64_t pause_us; /* backoff deadline after a busy error */
 } writers;
 
 static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *sent)
@@ -181,11 +182,11 @@ void figure_push_asleep(const bench_options *options)
         }
     }
     double awake = result_median(rates[AWAKE], ROUNDS), asleep = result_median(rates[ASLEEP], ROUNDS);
-    result_put("push_asleep", asleep, "messages/s to people whose phones ring");
-    result_put("push_asleep_of_awake", asleep / awake, "of those to people who are connected");
+    result_put("push_asleep", asleep, "messages/s to users who get push notifications");
+    result_put("push_asleep_of_awake", asleep / awake, "of the rate to online users");
     result_put("push_asleep_of_absent", asleep / result_median(rates[ABSENT], ROUNDS),
-               "of those to people without a phone");
-    printf("    %llu messages answered, %llu refused\n", (unsigned long long)w.answered, (unsigned long long)w.refused);
+               "of the rate to offline users without a push token");
+    printf("    %llu messages acked, %llu rejected\n", (unsigned long long)w.answered, (unsigned long long)w.refused);
     driver_destroy(&w.d);
     cluster_stop(&c);
     gateway_stop(&g);

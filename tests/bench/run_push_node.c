@@ -1,5 +1,5 @@
-/* How many notifications a push node sends in a second, over one connection and over ten: its own code, without links
- * to stores, in this process. This file hands out the jobs and counts the fates. */
+/* Notifications per second that a push node sends over one and over ten connections. The node's code runs in this
+ * process without links to stores; this file submits the jobs and counts the results. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 
 #define ROUNDS 3
 #define WARM_MS 2000
-#define FILES 200 /* more than this process has open */
+#define FILES 200 /* upper bound of this process's file descriptors */
 
 typedef struct node {
     mesh_loop *loop;
@@ -30,7 +30,7 @@ static void die(const char *what)
     exit(1);
 }
 
-/* A phone that has got one message, as a store would hand it out. */
+/* Submits a job for one device with one new message, as a store would. */
 static void hand_out(node *n, mesh_time now)
 {
     char user[32], token[24];
@@ -111,7 +111,7 @@ static unsigned connections_to(const gateway *g)
     return n;
 }
 
-/* Notifications per second, with PUSH_WINDOW_MAX requests under way. */
+/* Returns the notifications per second with PUSH_WINDOW_MAX requests in flight. */
 static double measure(const char *connections, unsigned streams, mesh_ms ms)
 {
     gateway g;
@@ -131,7 +131,7 @@ static double measure(const char *connections, unsigned streams, mesh_ms ms)
         die("gateway");
     }
     mesh_loop_run(n.loop);
-    printf("    %u connections, %llu sent, %llu not\n", connections_to(&g), (unsigned long long)n.sent,
+    printf("    %u connections, %llu sent, %llu failed\n", connections_to(&g), (unsigned long long)n.sent,
            (unsigned long long)(n.answered - n.sent));
     push_gateway_destroy(&n.gateway);
     mesh_loop_destroy(&n.loop);

@@ -1,5 +1,5 @@
-/* One person writes to one other, both get and read it all: with receipts and without, in turns, because whatever else
- * happens on the machine then hits both. */
+/* Cost of delivery and read receipts in 1:1 chats where both users read everything. Runs with and without receipts
+ * alternate, so that background noise affects both. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -50,6 +50,6 @@ void figure_receipts(const bench_options *options)
     for (int i = 0; i < 4; i++) {
         rates[i % 2] += measure(options, i % 2 == 1, options->quick ? 5 : 15) / 2;
     }
-    result_put("receipts_one_to_one", rates[1], "messages/s that both sides get and read");
-    result_put("receipts_one_to_one_of_none", rates[1] / rates[0], "of the same without receipts");
+    result_put("receipts_one_to_one", rates[1], "messages/s that both users receive and read");
+    result_put("receipts_one_to_one_of_none", rates[1] / rates[0], "of the rate without receipts");
 }

@@ -1,5 +1,5 @@
-/* What replication costs: one replica and three take turns within a run; and what it costs when the chat and an inbox
- * are of different shards. */
+/* Cost of replication (one replica and three, alternating), and of delivery when a chat and an inbox are on different
+ * shards. */
 #include <stdio.h>
 
 #include "tests/bench/bench.h"
@@ -11,7 +11,7 @@ typedef struct measured {
     double rate, p50, p99;
 } measured;
 
-/* A cluster of its own: nothing of the other one runs meanwhile. Adds a share of what it measures. */
+/* Measures a new cluster while no other one runs, and adds the results to `sum`, weighted by `share`. */
 static void measure(const bench_options *options, const cluster_plan *plan, double share, measured *sum)
 {
     cluster c;
@@ -37,12 +37,11 @@ static void measure(const bench_options *options, const cluster_plan *plan, doub
     load_run(&l, seconds);
     load_settle(&l);
     double p50 = load_latency(&l, 50), p99 = load_latency(&l, 99);
-    printf(
-        "    %u of %u: %.0f messages/s, %.1f messages per log entry; p50 %.2f ms, p99 %.2f ms; cores used: edges %.2f "
-        "router %.2f stores %.2f\n",
-        plan->shards, plan->replicas, rate,
-        (double)(after.messages - before.messages) / (double)(after.entries - before.entries), p50, p99,
-        cpu[0] / seconds, cpu[1] / seconds, cpu[2] / seconds);
+    printf("    %u shards x %u replicas: %.0f messages/s, %.1f messages per log entry; p50 %.2f ms, p99 %.2f ms; cores "
+           "used: edges %.2f router %.2f stores %.2f\n",
+           plan->shards, plan->replicas, rate,
+           (double)(after.messages - before.messages) / (double)(after.entries - before.entries), p50, p99,
+           cpu[0] / seconds, cpu[1] / seconds, cpu[2] / seconds);
     sum->rate += share * rate;
     sum->p50 += share * p50;
     sum->p99 += share * p99;
@@ -69,7 +68,7 @@ void figure_replicas(const bench_options *options)
     result_put("three_replicas_latency_p99", of_three.p99, "ms");
 }
 
-/* The hash decides: a chat and its two inboxes are of the same shard in a quarter of the cases. */
+/* Placement is by hash, so a chat shares a shard with both of its inboxes in a quarter of the cases. */
 void figure_cross_shard(const bench_options *options)
 {
     static const cluster_plan plan = { .edges = 2, .routers = 1, .shards = 2, .replicas = 1 };

@@ -1,4 +1,4 @@
-/* Slots move from one shard to another, one after the other, while people write. */
+/* Resharding: moves slots to another shard one at a time under load, and measures the effect on latency. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +47,7 @@ static void run_until_moved(trickle *t, pid_t mover)
         trickle_run(t, 0.1);
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        fprintf(stderr, "bench: slots have not moved\n");
+        fprintf(stderr, "bench: moving the slots failed or timed out\n");
         exit(1);
     }
 }
@@ -75,8 +75,8 @@ void figure_slots_move(const bench_options *options)
     double worst = trickle_latency(t, 100);
     uint64_t retries;
     uint64_t messages = trickle_settle(t, &retries);
-    printf("    %u slots in %.1f s; worst %.0f ms; %llu messages, each acked and delivered once; %llu tries more\n",
-           slots, seconds, worst, (unsigned long long)messages, (unsigned long long)retries);
+    printf("    %u slots in %.1f s; worst %.0f ms; %llu messages, each acked and delivered once; %llu retries\n", slots,
+           seconds, worst, (unsigned long long)messages, (unsigned long long)retries);
     trickle_destroy(&t);
     driver_destroy(&d);
     cluster_stop(&c);

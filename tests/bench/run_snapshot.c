@@ -1,4 +1,5 @@
-/* A replica is wiped and gets everything again while its shard serves. */
+/* Snapshot transfer: wipes a replica and measures its recovery, and the effect on latency, while the shard serves
+ * requests. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,7 @@
 #define PER_S 300
 #define LIMIT_S 600
 
-/* Write texts until there are so many bytes of them. Returns how many GB there are. */
+/* Sends `bytes` of message text. Returns the amount actually sent, in GB. */
 static double fill(const cluster *c, double bytes)
 {
     load l;
@@ -35,7 +36,7 @@ static double fill(const cluster *c, double bytes)
     return gb;
 }
 
-/* Asks until the wiped replica is as good as the others; a process of its own, so that the load has no pauses. */
+/* Forks a process that exits when the cluster is healthy again. Polling from this process would stall the load. */
 static pid_t watch(const cluster *c)
 {
     (void)fflush(stdout);
@@ -69,7 +70,7 @@ static bool is_over(void *arg)
     int status;
     if (!w->over && waitpid(w->watcher, &status, WNOHANG) == w->watcher) {
         if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-            fprintf(stderr, "bench: the wiped replica is not back\n");
+            fprintf(stderr, "bench: the wiped replica did not recover\n");
             exit(1);
         }
         w->over = true;
@@ -90,13 +91,13 @@ static unsigned a_follower(const cluster *c)
     exit(1);
 }
 
-/* Below 128 MiB of log the log alone may be what it gets. */
+/* Checks that a snapshot was used. With less than 128 MiB of log, the replica may catch up from the log alone. */
 static void must_have_copied(const cluster *c, unsigned node)
 {
     char command[256];
     (void)snprintf(command, sizeof command, "grep -q event=copy_ended %s/%s.log", c->dir, c->nodes[node].name);
     if (system(command) != 0) {
-        fprintf(stderr, "bench: there was no copy: the log was all it needed\n");
+        fprintf(stderr, "bench: the replica caught up from the log, without a snapshot\n");
         exit(1);
     }
 }
@@ -112,7 +113,7 @@ void figure_copy(const bench_options *options)
     load_init(&l, d, PAIRS, 0);
     load_warm_up(&l, 1);
     l.per_s = PER_S;
-    load_run(&l, 5); /* what is left of filling is compacted */
+    load_run(&l, 5); /* lets compaction of the initial data finish */
     load_take_latency(&l, LIMIT_S * PER_S);
     load_run(&l, options->quick ? 5 : 20);
     double before = load_latency(&l, 99);
@@ -133,7 +134,7 @@ void figure_copy(const bench_options *options)
     result_put("copy_p99", load_latency(&l, 99), "ms");
     result_put("catch_up_s_per_gb", seconds / gb, "s per GB of texts");
     must_have_copied(&c, node);
-    printf("    the copy took %.1f s; worst %.0f ms\n", seconds, load_latency(&l, 100));
+    printf("    the snapshot took %.1f s; worst %.0f ms\n", seconds, load_latency(&l, 100));
     load_settle(&l);
     load_fini(&l);
     driver_destroy(&d);

@@ -1,5 +1,5 @@
-/* The store alone: this process is the cluster's only router, without people behind it. It holds a lease, sends 1:1
- * messages to the leader as fast as a window allows, and takes what the outbox gives it. */
+/* Store throughput without edges or clients. This process acts as the cluster's only router: it holds a lease, sends
+ * 1:1 messages to the leader as fast as a window allows, and confirms the deliveries from the outbox. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 #define PAIRS_MAX 512
 #define LEASE_MS 500
 #define LEASE_CORR 1
-#define SEND_CORR 2 /* and above */
+#define SEND_CORR 2 /* first correlation ID of sends */
 #define LIMIT_MS 30000
 #define WARM_MS 2000
 
@@ -26,13 +26,13 @@ typedef struct alone {
     unsigned pairs, window, waiting;
     mesh_qid users[2 * PAIRS_MAX], chats[PAIRS_MAX];
     uint64_t sent, answered, delivered, counted_from;
-    mesh_ms next_lease, begun, counting, end; /* 0: not yet */
+    mesh_ms next_lease, begun, counting, end; /* 0 until that phase starts */
     mesh_ms counted_ms;
 } alone;
 
 static void die(const char *what)
 {
-    fprintf(stderr, "bench: the store alone: %s\n", what);
+    fprintf(stderr, "bench: store_alone: %s\n", what);
     exit(1);
 }
 
@@ -72,7 +72,7 @@ static void put_send(alone *a)
     a->waiting++;
 }
 
-/* Everybody's inbox is of the leader's shard, so it was written with the message. */
+/* All inboxes are on the leader's shard, so they were written together with the message. */
 static void on_deliver(alone *a, mesh_peer from, const Mesh__Deliver *deliver)
 {
     Mesh__Delivered done = MESH__DELIVERED__INIT;
@@ -132,7 +132,7 @@ static void on_down(void *arg, mesh_peer peer, mesh_time now)
     (void)now;
 }
 
-/* Every chat once, then warm, then counted. */
+/* Keeps the window full through the warm-up and the measurement, then waits for the remaining acks. */
 static void drive(alone *a, mesh_ms now, mesh_ms seconds_ms)
 {
     if (a->begun == 0) {
@@ -164,7 +164,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     alone *a = &t->a;
     bool more = mesh_link_receive(a->link, now);
     if (now.mono >= t->limit) {
-        die("time is over");
+        die("timed out");
     }
     if (a->leader != MESH_NO_PEER && now.mono >= a->next_lease) {
         put_lease(a, now);
@@ -202,12 +202,12 @@ static double run(const cluster *c, const bench_options *options, mesh_ms second
     (void)snprintf(keys, sizeof keys, "%s/keys", c->dir);
     mesh_conf *conf = cmd_data_conf(path);
     if (conf == NULL || mesh_link_setup(conf, keys) != MESH_OK) {
-        die("no link");
+        die("cannot set up the link");
     }
     a->out = mesh_out_new(mesh_conf_nodes(conf));
     a->loop = mesh_loop_new(turn, &t);
     if (mesh_link_new(a->loop, conf, mesh_conf_find(conf, "router1"), a->boot, &handler, a, &a->link) != MESH_OK) {
-        die("no link");
+        die("cannot set up the link");
     }
     for (unsigned i = 0; i < c->n; i++) {
         if (strcmp(c->nodes[i].role, "store") == 0) {
@@ -220,12 +220,12 @@ static double run(const cluster *c, const bench_options *options, mesh_ms second
     mesh_out_destroy(&a->out);
     mesh_link_teardown();
     mesh_conf_destroy(&conf);
-    printf("    %u replicas: %llu messages answered, %llu delivered\n", c->plan.replicas,
-           (unsigned long long)a->answered, (unsigned long long)a->delivered);
+    printf("    %u replicas: %llu messages acked, %llu delivered\n", c->plan.replicas, (unsigned long long)a->answered,
+           (unsigned long long)a->delivered);
     return (double)a->counted_from / ((double)a->counted_ms / 1e3);
 }
 
-/* Since the start. */
+/* Prints the stores' totals since they started. */
 static void print_counts(const cluster *c)
 {
     cluster_print_stores(c);

@@ -1,5 +1,5 @@
-/* Clients of the edge's own TLS against clients without, in turns, each time in a new cluster. The clients shake hands
- * on the same cores, so log-ins per second are of both sides. */
+/* Cost of TLS termination at the edge. Runs with and without TLS alternate, each in a new cluster. The clients'
+ * handshakes use the same cores, so the connection rate includes the cost of both sides. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #define ROUNDS 3
 #define CLIENTS 5000
 #define CLIENTS_QUICK 1000
-#define WARM 200 /* connected before the first look, so that what is made once is there; they write afterwards */
+#define WARM 200 /* connected before the first sample, to exclude one-time allocations; they send the messages */
 #define HEARTBEAT_MS 30000
 
 enum { PLAIN, TLS, WAYS };
@@ -18,7 +18,7 @@ typedef struct measured {
     double logins, login_cpu, rss, rate, message_cpu;
 } measured;
 
-/* The clients that were there first write to each other, while the others are idle. */
+/* Measures messages between the first WARM clients while the others are idle. */
 static void take_messages(const bench_options *options, const cluster *c, driver *d, measured *m)
 {
     load l;
@@ -51,7 +51,7 @@ static measured measure(const bench_options *options, bool tls)
     driver_rest(d, 2, HEARTBEAT_MS);
     m.rss = (double)(cluster_rss(&c, "edge") - rss) / n;
     if (tls && cluster_counted(&c, "parley_edge_tls_handshakes_total") < WARM + n) {
-        fprintf(stderr, "bench: not everybody speaks TLS\n");
+        fprintf(stderr, "bench: not all clients used TLS\n");
         exit(1);
     }
     take_messages(options, &c, d, &m);
@@ -68,7 +68,7 @@ static void make_certificate(const char *dir)
                    "-out %s/cert.pem -days 2 -subj /CN=localhost 2>/dev/null",
                    dir, dir);
     if (system(command) != 0) {
-        fprintf(stderr, "bench: openssl makes no certificate\n");
+        fprintf(stderr, "bench: openssl could not generate a certificate\n");
         exit(1);
     }
 }
@@ -88,7 +88,7 @@ void figure_tls(const bench_options *options)
     measured m[WAYS][ROUNDS], middle[WAYS];
     double values[ROUNDS];
     if (mkdtemp(dir) == NULL) {
-        fprintf(stderr, "bench: no directory in /tmp\n");
+        fprintf(stderr, "bench: cannot create a directory in /tmp\n");
         exit(1);
     }
     make_certificate(dir);
@@ -109,13 +109,13 @@ void figure_tls(const bench_options *options)
     }
     result_put("tls_logins", middle[TLS].logins, "clients/s connected, authenticated, attached");
     result_put("tls_logins_plain", middle[PLAIN].logins, "clients/s, without TLS");
-    result_put("tls_login_cpu", middle[TLS].login_cpu, "us of the edges' CPU per log-in");
+    result_put("tls_login_cpu", middle[TLS].login_cpu, "us of edge CPU per login");
     result_put("tls_login_cpu_plain", middle[PLAIN].login_cpu, "us, without TLS");
-    result_put("tls_connection_rss", middle[TLS].rss, "bytes of the edges' RSS per idle connection");
+    result_put("tls_connection_rss", middle[TLS].rss, "bytes of edge RSS per idle connection");
     result_put("tls_connection_rss_plain", middle[PLAIN].rss, "bytes, without TLS");
     result_put("tls_messages", middle[TLS].rate, "messages/s");
-    result_put("tls_messages_of_plain", middle[TLS].rate / middle[PLAIN].rate, "of those without TLS");
-    result_put("tls_message_cpu", middle[TLS].message_cpu, "us of the edges' CPU per message");
+    result_put("tls_messages_of_plain", middle[TLS].rate / middle[PLAIN].rate, "of the rate without TLS");
+    result_put("tls_message_cpu", middle[TLS].message_cpu, "us of edge CPU per message");
     result_put("tls_message_cpu_plain", middle[PLAIN].message_cpu, "us, without TLS");
     (void)snprintf(command, sizeof command, "rm -r %s", dir);
     if (system(command) != 0) {

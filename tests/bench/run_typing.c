@@ -1,5 +1,5 @@
-/* 10,000 people type: how many frames of hints the routers send, and what that does to messages that others write
- * meanwhile. */
+/* Typing indicators from 10,000 users: the number of hint frames that the routers send, and the effect on message
+ * latency for other users. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,15 +9,15 @@
 #include "tests/bench/load.h"
 
 #define PEOPLE 10000
-#define PAIRS 100       /* who write messages: the driver's first clients */
-#define SAY_US 3000000  /* everybody says that they type, or do not any more, once in this time */
-#define PER_S 300       /* messages */
-#define PER_S_QUICK 100 /* a machine that has other things to do takes these, too */
-#define ASKS 100        /* first messages on their way */
+#define PAIRS 100       /* pairs that send messages; the driver's first clients */
+#define SAY_US 3000000  /* each user starts or stops typing once per interval */
+#define PER_S 300       /* rate of the timed messages */
+#define PER_S_QUICK 100 /* low enough for a busy machine */
+#define ASKS 100        /* first messages in flight */
 
 typedef struct typists {
     driver *d;
-    char (*chats)[80]; /* by pair: the direct chat of two people */
+    char (*chats)[80]; /* the direct chat of each pair */
     unsigned asked, known;
     uint64_t begin_us, said;
 } typists;
@@ -35,7 +35,7 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     t->known++;
 }
 
-/* The first message makes a chat. False: there are all. */
+/* Creates the chats by sending their first messages. Returns false when all exist. */
 static bool ask_on(void *arg, uint64_t now)
 {
     (void)now;
@@ -46,14 +46,14 @@ static bool ask_on(void *arg, uint64_t now)
     return t->known < PEOPLE / 2;
 }
 
-/* Each two of them have a chat, and both have it open. */
+/* Creates a direct chat for each pair of users and focuses it on both sides. */
 static void make_chats(typists *t)
 {
     static const driver_handler handler = { .sent = on_sent, .turn = ask_on };
     static const driver_handler nothing;
     driver_run(t->d, &handler, t, mesh_clock_us() + 30u * 1000000, 1000);
     if (t->known < PEOPLE / 2) {
-        fprintf(stderr, "bench: only %u chats were made\n", t->known);
+        fprintf(stderr, "bench: only %u chats were created\n", t->known);
         exit(1);
     }
     for (unsigned i = 0; i < PEOPLE; i++) {
@@ -67,7 +67,7 @@ static void make_chats(typists *t)
     driver_run(t->d, &nothing, NULL, mesh_clock_us() + 3u * 1000000, 0);
 }
 
-/* Called by the load after each round of events. Never the end of it. */
+/* The load's `done` callback, used to send typing indicators. Never ends the run. */
 static bool type_on(void *arg)
 {
     typists *t = arg;
@@ -90,7 +90,7 @@ static double cpu(const cluster *c)
     return cluster_cpu(c, "edge") + cluster_cpu(c, "router") + cluster_cpu(c, "store");
 }
 
-/* The p99 of messages, ms, with or without people who type. */
+/* Returns the p99 delivery latency in ms, with or without typing. */
 static double measure(load *l, typists *t, bool typing, double seconds)
 {
     l->done = typing ? type_on : NULL;
@@ -118,7 +118,7 @@ void figure_typing(const bench_options *options)
     load_init(&l, d, PAIRS, 0);
     load_warm_up(&l, 1);
     l.per_s = options->quick ? PER_S_QUICK : PER_S;
-    enum { ROUNDS = 7 }; /* in turns: what else happens on the machine hits both */
+    enum { ROUNDS = 7 }; /* alternate, so that background noise affects both */
     double without[ROUNDS], with[ROUNDS], ratio[ROUNDS];
     double frames = 0;
     double told = 0;
@@ -143,8 +143,8 @@ void figure_typing(const bench_options *options)
     result_put("typing_told", told, "hints to clients/s");
     result_put("typing_latency_p99", result_median(with, ROUNDS), "ms");
     result_put("typing_latency_p99_without", result_median(without, ROUNDS), "ms");
-    result_put("typing_latency_of_none", result_median(ratio, ROUNDS), "of the p99 without people who type");
-    printf("    cores used by the nodes: %.2f, without people who type %.2f; %llu frames dropped\n", cores[1], cores[0],
+    result_put("typing_latency_of_none", result_median(ratio, ROUNDS), "of the p99 without typing");
+    printf("    cores used by the nodes: %.2f, without typing %.2f; %llu frames dropped\n", cores[1], cores[0],
            (unsigned long long)cluster_counted(&c, "parley_hints_dropped_total"));
     load_fini(&l);
     free(t.chats);

@@ -1,5 +1,5 @@
-/* The app's backend is told of every message: how many events a second it gets, and what a backend that answers nothing
- * does to the messages. */
+/* Webhooks for every message: the events per second that the backend receives, and the effect of an unresponsive
+ * backend on message latency. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,10 +10,10 @@
 
 #define ROUNDS 3
 #define PAIRS 100
-#define PER_S 300       /* messages whose time is taken */
-#define PER_S_QUICK 100 /* a machine that has other things to do takes these, too */
+#define PER_S 300       /* rate of the timed messages */
+#define PER_S_QUICK 100 /* low enough for a busy machine */
 #define HEARTBEAT_MS 5000
-#define BEHIND_S 120 /* at most, until the backend has everything */
+#define BEHIND_S 120 /* time limit for the backend to catch up */
 
 typedef struct stage {
     cluster c;
@@ -21,7 +21,7 @@ typedef struct stage {
     load l;
 } stage;
 
-/* port: of the backend; 0: there is no hook. */
+/* `port` is the backend's port, or 0 for no webhook. */
 static void start(stage *s, const bench_options *options, uint16_t port)
 {
     cluster_start_as(
@@ -41,7 +41,7 @@ static void stop(stage *s)
     cluster_stop(&s->c);
 }
 
-/* People write as fast as they can. */
+/* Measures the event rate while users send at saturation. */
 static void take_events(const bench_options *options)
 {
     backend b;
@@ -66,15 +66,15 @@ static void take_events(const bench_options *options)
                 s.l.arrived);
         exit(1);
     }
-    result_put("hooks_events", (double)events / took, "events/s, while people write as fast as they can");
-    result_put("hooks_events_of_messages", (double)events / took / messages, "of the messages meanwhile");
-    printf("    %.1f events a call; afterwards it had the other %" PRIu64 " within %.1f s\n",
+    result_put("hooks_events", (double)events / took, "events/s at saturation");
+    result_put("hooks_events_of_messages", (double)events / took / messages, "of the message rate");
+    printf("    %.1f events per call; the remaining %" PRIu64 " within %.1f s\n",
            (double)events / (double)(calls > 0 ? calls : 1), behind, rest);
     stop(&s);
     backend_stop(&b);
 }
 
-/* The p99 of the messages, ms. */
+/* Returns the p99 delivery latency in ms. */
 static double measure(stage *s, double per_s, double seconds)
 {
     s->l.window = 0;
@@ -86,7 +86,7 @@ static double measure(stage *s, double per_s, double seconds)
     return load_latency(&s->l, 99);
 }
 
-/* Two clusters, one without a hook, and one whose backend answers nothing: one rests while the other is measured. */
+/* Compares a cluster without a webhook with one whose backend never responds. One idles while the other is measured. */
 static void take_p99(const bench_options *options)
 {
     backend b;
@@ -101,8 +101,8 @@ static void take_p99(const bench_options *options)
         with[i] = measure(&dead, per_s, seconds);
         ratio[i] = with[i] / without[i];
     }
-    result_put("hooks_p99_none", result_median(without, ROUNDS), "ms until messages arrive, without a hook");
-    result_put("hooks_p99_dead", result_median(with, ROUNDS), "ms, with a backend that answers nothing");
+    result_put("hooks_p99_none", result_median(without, ROUNDS), "ms delivery latency, without a webhook");
+    result_put("hooks_p99_dead", result_median(with, ROUNDS), "ms, with an unresponsive backend");
     result_put("hooks_p99_dead_of_none", result_median(ratio, ROUNDS), "ratio");
     stop(&dead);
     stop(&none);

@@ -1,5 +1,5 @@
-/* Lets pairs of clients write message by message while run_kills.c kills nodes or run_slots.c moves slots, and
- * measures how long they wait. The sockets are driver.c's. */
+/* A light 1:1 load with retries. It measures how long clients wait while run_kills.c kills nodes or run_slots.c moves
+ * slots. */
 #include "tests/bench/trickle.h"
 
 #include <inttypes.h>
@@ -11,24 +11,24 @@
 #include "mesh/clock.h"
 
 #define LIMIT_US (30u * 1000000)
-#define RETRY_US 20000 /* when the error does not say when */
+#define RETRY_US 20000 /* retry delay if the error specifies none */
 
 typedef struct sender {
-    uint64_t number, arrived;    /* of the last message sent; of the last that arrived */
-    uint64_t first_id;           /* of the request that sent it first: a late answer to an earlier one has a lower id */
-    uint64_t issued_us;          /* first */
-    uint64_t tried_us, due_us;   /* last; when it is due again, or the next */
-    bool waiting;                /* for its ack */
-    bool acked_new, arrived_new; /* one that was sent after the mark */
+    uint64_t number, arrived;    /* numbers of the last message sent and the last one delivered */
+    uint64_t first_id;           /* request ID of the first attempt; lower IDs belong to earlier messages */
+    uint64_t issued_us;          /* time of the first attempt */
+    uint64_t tried_us, due_us;   /* time of the last attempt, and of the next retry or message */
+    bool waiting;                /* waiting for an ack */
+    bool acked_new, arrived_new; /* a message sent after trickle_mark was acked or delivered */
 } sender;
 
 struct trickle {
     driver *d;
     unsigned n, pause_us;
     sender *senders;
-    bool closing; /* nothing new is sent */
+    bool closing; /* no new messages are sent */
     uint64_t mark_us, first_acked_us, all_us;
-    unsigned whole; /* senders with both */
+    unsigned whole; /* senders with both acked_new and arrived_new */
     uint64_t retries;
     bool taking;
     uint32_t *latency_us;
@@ -43,7 +43,7 @@ trickle *trickle_new(driver *d, unsigned pairs, unsigned pause_ms)
     t->n = pairs;
     t->pause_us = pause_ms * 1000;
     t->senders = mesh_alloc(pairs * sizeof *t->senders);
-    for (unsigned i = 0; i < pairs; i++) { /* not all at once */
+    for (unsigned i = 0; i < pairs; i++) { /* staggers the senders */
         t->senders[i].due_us = mesh_clock_us() + (uint64_t)t->pause_us * i / pairs;
     }
     return t;
@@ -96,7 +96,7 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     trickle *t = arg;
     sender *s = &t->senders[c->index / 2];
     if (!s->waiting || id < s->first_id) {
-        return; /* the answer to an earlier try of what was acked meanwhile */
+        return; /* a late ack for a message that was already acked */
     }
     uint64_t now = mesh_clock_us();
     s->waiting = false;
@@ -137,10 +137,10 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
     sender *s = &t->senders[c->index / 2];
     uint64_t issued_us, number;
     if (c->index % 2 == 0) {
-        return; /* one's own message, seen on one's own device */
+        return; /* the sender's own copy */
     }
     if (sscanf(message->body, "%16" SCNx64 " %16" SCNx64, &issued_us, &number) != 2 || number != s->arrived + 1) {
-        give_up(c, "a message is lost or doubled");
+        give_up(c, "a message was lost or duplicated");
     }
     s->arrived = number;
     if (t->taking) {
@@ -220,13 +220,13 @@ static bool is_settled(const trickle *t)
 
 uint64_t trickle_until_acked(trickle *t)
 {
-    must(run(t, LIMIT_US, is_acked), "nothing is acked");
+    must(run(t, LIMIT_US, is_acked), "no message was acked");
     return t->first_acked_us;
 }
 
 uint64_t trickle_until_all(trickle *t)
 {
-    must(run(t, LIMIT_US, is_all), "not everybody's messages are acked and arrive");
+    must(run(t, LIMIT_US, is_all), "not all senders' messages were acked and delivered");
     return t->all_us;
 }
 
@@ -244,7 +244,7 @@ static int by_size(const void *a, const void *b)
 
 double trickle_latency(trickle *t, unsigned percent)
 {
-    must(t->n_latency > 0, "nothing has arrived");
+    must(t->n_latency > 0, "no message was delivered");
     qsort(t->latency_us, t->n_latency, sizeof *t->latency_us, by_size);
     size_t at = t->n_latency * percent / 100;
     return t->latency_us[at < t->n_latency ? at : t->n_latency - 1] / 1e3;

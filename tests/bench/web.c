@@ -1,5 +1,5 @@
-/* The HTTP client of web.h. Answers of an edge to requests to /v1 always have a Content-Length, and a connection that
- * is to be kept says nothing else of interest; edge/http/http_static.c writes them. */
+/* The HTTP client of web.h. It parses only the status and Content-Length, which every /v1 response of an edge has
+ * (edge/http/http_static.c). */
 #include "tests/bench/web.h"
 
 #include <arpa/inet.h>
@@ -18,7 +18,7 @@
 #define EVENTS 256
 
 typedef struct web_conn {
-    int fd; /* -1: the edge has closed it, because nobody asked for long */
+    int fd; /* -1 after the edge has closed the idle connection */
     bool asking;
     mesh_buf in;
 } web_conn;
@@ -90,7 +90,7 @@ void web_post(web *w, unsigned i, const char *path, const char *token, const cha
 {
     web_conn *c = &w->conns[i];
     if (c->asking) {
-        give_up("a connection has two requests");
+        give_up("the connection already has a request in flight");
     }
     if (c->fd < 0) {
         dial(w, i);
@@ -104,12 +104,12 @@ void web_post(web *w, unsigned i, const char *path, const char *token, const cha
     }
     mesh_buf_puts(&w->out, "\r\n");
     mesh_buf_put(&w->out, body.data, body.size);
-    if (send(c->fd, w->out.data, w->out.size, MSG_NOSIGNAL) != (ssize_t)w->out.size) { /* the socket blocks */
+    if (send(c->fd, w->out.data, w->out.size, MSG_NOSIGNAL) != (ssize_t)w->out.size) { /* a blocking socket */
         give_up("send");
     }
 }
 
-/* False: the answer is not there as a whole. */
+/* Parses a response. Returns false if it is incomplete. */
 static bool read_answer(const mesh_buf *in, unsigned *status, mesh_slice *body)
 {
     static const char field[] = "\r\nContent-Length: ";
@@ -120,7 +120,7 @@ static bool read_answer(const mesh_buf *in, unsigned *status, mesh_slice *body)
     size_t head = (size_t)(end + 4 - in->data);
     const char *length = memmem(in->data, head, field, sizeof field - 1);
     if (strncmp((const char *)in->data, "HTTP/1.1 ", 9) != 0 || length == NULL) {
-        give_up("an answer without a status or a length");
+        give_up("the response has no status or Content-Length");
     }
     *status = (unsigned)strtoul((const char *)in->data + 9, NULL, 10);
     *body = (mesh_slice){ in->data + head, strtoul(length + sizeof field - 1, NULL, 10) };
@@ -145,7 +145,7 @@ static void on_readable(web *w, unsigned i)
     }
     if (read_answer(&c->in, &status, &body)) {
         c->asking = false;
-        w->answered(w->arg, i, status, body); /* who may ask again: that only writes */
+        w->answered(w->arg, i, status, body); /* may send the next request, which does not touch c->in */
         mesh_buf_clear(&c->in);
     }
 }

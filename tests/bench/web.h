@@ -1,7 +1,6 @@
-/* tests/bench/web.h: HTTP/1.1 requests over connections that are kept, with as little work for each as possible: plain
- * sockets under epoll, a fixed head, an answer with its length. A connection has one request at a time. One that the
- * edge closes while it has none is opened again for the next. Whatever else goes wrong ends the process: what was
- * measured would be something else. */
+/* A minimal HTTP/1.1 client with keep-alive connections: plain sockets with epoll, fixed headers, and responses with a
+ * Content-Length. Each connection has one request in flight. If the edge closes an idle connection, it is reopened for
+ * the next request. Any other failure ends the process, because it would invalidate the measurement. */
 #ifndef TESTS_BENCH_WEB_H
 #define TESTS_BENCH_WEB_H
 
@@ -12,15 +11,15 @@
 
 typedef struct web web;
 
-/* The answer to the request of connection i, which is free again. body: borrowed for the call. */
+/* Called with the response on connection i, which is then free again. `body` is valid only during the call. */
 typedef void web_answered(void *arg, unsigned i, unsigned status, mesh_slice body);
 
-web *web_new(uint16_t port, unsigned n, web_answered *answered, void *arg); /* n connections to 127.0.0.1, all open */
+web *web_new(uint16_t port, unsigned n, web_answered *answered, void *arg); /* opens n connections to 127.0.0.1 */
 void web_destroy(web **w_p);
-int web_fd(const web *w); /* readable: web_turn has something to do */
+int web_fd(const web *w); /* readable when web_turn has work to do */
 
-/* type: of the body. token: who asks; NULL: nobody. */
+/* Sends a POST on connection i. `type` is the content type; `token` is the bearer token, or NULL. */
 void web_post(web *w, unsigned i, const char *path, const char *token, const char *type, mesh_slice body);
-void web_turn(web *w); /* read what is there, without waiting */
+void web_turn(web *w); /* reads the available responses without blocking */
 
 #endif
