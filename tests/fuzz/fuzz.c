@@ -1,4 +1,4 @@
-/* What several fuzz targets (fuzz_*.c) do with their bytes; libFuzzer calls the targets. */
+/* Helpers shared by the libFuzzer targets (fuzz_*.c). */
 #include "tests/fuzz/fuzz.h"
 
 #include <dirent.h>
@@ -13,14 +13,14 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 
-#define GROWN_MAX (1040u * 1000) /* of a body: with the rest, the message is just small enough */
+#define GROWN_MAX (1040u * 1000) /* largest body that keeps the message below its size limit */
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
     (void)argc;
     (void)argv;
     mesh_log_level(MESH_ERROR);
-    return freopen("/dev/null", "w", stdout) != NULL ? 0 : 1; /* zconfig prints what it does not like */
+    return freopen("/dev/null", "w", stdout) != NULL ? 0 : 1; /* zconfig prints parse errors to stdout */
 }
 
 void fuzz_round_trip(const ProtobufCMessage *message, mesh_arena *arena)
@@ -34,7 +34,7 @@ void fuzz_round_trip(const ProtobufCMessage *message, mesh_arena *arena)
             abort();
         }
     } else if (message->n_unknown_fields == 0) {
-        abort(); /* what we read we must be able to write */
+        abort(); /* a message that was decoded must survive a round trip */
     }
     mesh_buf_fini(&once);
     mesh_buf_fini(&twice);
@@ -173,7 +173,7 @@ void fuzz_drain(mesh_out *out, mesh_arena *arena)
             err = mesh_frame_next(&reader, arena, &msg, NULL);
         }
         if (err != MESH_AGAIN) {
-            abort(); /* a core has written what nobody can read */
+            abort(); /* the core produced a malformed frame */
         }
         mesh_buf_fini(&frame);
     }

@@ -1,4 +1,5 @@
-/* Manifests of backups. First byte: bit 0, the digest in the last line is put right first. */
+/* Fuzzes the backup manifest parser. If bit 0 of the first byte is set, the digest in the last line is corrected
+ * first. */
 #include <assert.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -43,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     assert(backup->n_shards > 0 && backup->cluster != NULL && backup->hash_key != NULL);
-    store_backup *again = NULL; /* what was read can be written, and is the same then */
+    store_backup *again = NULL; /* a loaded manifest must survive a round trip */
     if (store_backup_save(backup, fuzz_dir(), why, sizeof why) != MESH_OK ||
         store_backup_load(fuzz_dir(), &again, why, sizeof why) != MESH_OK) {
         abort();

@@ -1,4 +1,4 @@
-/* What clients send, in JSON. */
+/* Fuzzes the decoder of JSON client requests. */
 #include "edge/codec/codec.h"
 #include "tests/fuzz/fuzz.h"
 

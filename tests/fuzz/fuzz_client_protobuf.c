@@ -1,4 +1,4 @@
-/* What clients send, in protobuf. */
+/* Fuzzes the decoder of protobuf client requests. */
 #include "edge/codec/codec.h"
 #include "tests/fuzz/fuzz.h"
 

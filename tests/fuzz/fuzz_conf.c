@@ -1,4 +1,4 @@
-/* A cluster's config file. */
+/* Fuzzes the parser of the cluster config file. */
 #include <stdio.h>
 
 #include "tests/fuzz/fuzz.h"

@@ -33,7 +33,7 @@ enum {
 #define LATER_MS 100000 /* beyond all socket deadlines */
 
 typedef struct trace {
-    mesh_buf requests;  /* what the handler was given */
+    mesh_buf requests;  /* requests passed to the handler */
     mesh_buf responses; /* what the client received */
 } trace;
 
@@ -52,7 +52,7 @@ static struct {
     mesh_arena *arena;
     uint8_t flags;
     bool open;       /* the edge holds the socket */
-    uint64_t caller; /* of the unanswered request; 0: none */
+    uint64_t caller; /* ID of the pending request; 0 if none */
     trace *trace;
 } edge;
 

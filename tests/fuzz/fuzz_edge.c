@@ -1,5 +1,5 @@
-/* An edge's core, told anything a client or a router could say: chunks are one byte and a message; the byte's low bits
- * say who speaks: 0 the router, 1 a JSON client, 2 a protobuf client, 3 the next client comes. */
+/* Fuzzes the edge core with client and router messages. Each chunk is a selector byte and a message. The low two bits
+ * select the sender: 0 the router, 1 a JSON client, 2 a protobuf client; 3 opens new client sessions. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* What the server sends, as the clients' library reads it: chunks are WebSocket messages to one session. */
+/* Fuzzes the client library with server events. Each chunk is a WebSocket message to one session. */
 #include "client/session.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,4 +1,4 @@
-/* Frames between nodes, and what is in them. */
+/* Fuzzes the decoder of frames and messages between nodes. */
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -13,7 +13,7 @@ static void interpret(const push_reply *reply, const push_facts *facts)
     push_meaning meaning;
     push_response_read(reply, facts, &meaning);
     for (const char *c = meaning.reason; *c != '\0'; c++) {
-        assert(*c >= ' ' && *c < 0x7f); /* it is logged */
+        assert(*c >= ' ' && *c < 0x7f); /* the reason is logged */
     }
     assert(meaning.wait_min >= 0 && meaning.wait_min <= meaning.wait_max);
     assert(meaning.outcome != PUSH_RETRY || facts->credentials || meaning.wait_min < facts->ttl);

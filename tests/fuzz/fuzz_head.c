@@ -1,4 +1,4 @@
-/* Heads of HTTP requests. */
+/* Fuzzes the parser of HTTP request lines and headers. */
 #include <assert.h>
 #include <string.h>
 

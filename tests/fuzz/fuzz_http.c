@@ -1,5 +1,5 @@
-/* A connection to the edge's port, up to the core: a request's head, its body in two pieces, and what /v1 makes of it.
- * The user's token is always good: fuzz_token.c is about tokens. */
+/* Fuzzes the HTTP API: parses a request head, reads the body in two pieces and passes the request to the core. The
+ * token is always valid; fuzz_token.c covers tokens. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +41,7 @@ static void ask(edge_under_test *e, const edge_http_head *head, mesh_slice body)
     }
 }
 
-/* Returns how much of bytes was the request; 0: no more requests follow. */
+/* Handles one request. Returns its size in bytes, or 0 if no further request can follow. */
 static size_t take_request(edge_under_test *e, mesh_slice bytes)
 {
     edge_http_head head;

@@ -1,4 +1,4 @@
-/* IRC logs, their lines, and nicks as ids. */
+/* Fuzzes the IRC log parser and the conversion between nicks and user IDs. */
 #include <assert.h>
 #include <string.h>
 

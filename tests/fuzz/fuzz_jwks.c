@@ -1,5 +1,5 @@
-/* Sets of keys: whatever is taken for a key must stand a token of each algorithm, and let none in that it has not
- * signed. */
+/* Fuzzes the JWKS parser. Every accepted key must handle a token of each algorithm safely and reject forged
+ * signatures. */
 #include <assert.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
-/* A router's link, over sockets of this process. Chunks are one byte and a frame. The byte: bit 0 says who speaks, an
- * edge that has dialed or the store that was dialed; bit 1, the frame comes after a good hello. */
+/* Fuzzes a router's link layer over in-process sockets. Each chunk is a selector byte and a frame. Bit 0 selects the
+ * sender: an edge that dialed the router (0) or the store that the router dialed (1). Bit 1 sends a valid hello
+ * first. */
 #include <stdlib.h>
 #include <string.h>
 #include <zmq.h>
@@ -16,7 +17,7 @@
 typedef struct link_under_test {
     mesh_link *link;
     mesh_out *out;
-    void *store;       /* a bare socket, as all that is not the link */
+    void *store;       /* a raw ZeroMQ socket, like the edge's */
     zmq_msg_t link_id; /* the link's identity at the store */
     mesh_time now;
     uint64_t connections;
@@ -46,7 +47,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     }
 }
 
-/* What the link has sent to the store; its identity there is new after each dial. */
+/* Drains the store's socket and records the link's identity, which changes with each dial. */
 static void hear(link_under_test *t)
 {
     zmq_msg_t part;
@@ -149,6 +150,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     }
     zmq_close(edge);
-    turns(t, 4 * LINK_DEAD_MS); /* whoever is up goes down, and the next input begins as this one */
+    turns(t, 4 * LINK_DEAD_MS); /* times out all peers, so that the next input starts clean */
     return 0;
 }

@@ -1,5 +1,5 @@
-/* Log entries as the store applies them, on a database in memory: chunks are stamp and frame. Anything may be in them:
- * a broken leader may have written the log. */
+/* Fuzzes the store's state machine on an in-memory database. Each chunk is a log entry: a stamp and a frame. Entries
+ * may contain anything, because a faulty leader may have written them. */
 #include <stdlib.h>
 
 #include "mesh/msg/content_check.h"
@@ -19,7 +19,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     mesh_wire_pack(answer, out);
 }
 
-/* The entry with its messages grown. */
+/* Copies the entry to `out`, expanding its messages with fuzz_grow. */
 static void grown(mesh_slice entry, mesh_buf *out)
 {
     static mesh_arena *arena;
@@ -41,12 +41,12 @@ static void grown(mesh_slice entry, mesh_buf *out)
     mesh_buf_fini(&frame);
 }
 
-/* What the outbox and readers make of the rows must be small enough to be sent. */
+/* Checks that the outbox items and history responses built from the rows are small enough to send. */
 static void read_all(store_fsm *fsm, mesh_arena *arena)
 {
     for (size_t i = 0; i < fsm->n_owed; i++) {
         const Mesh__Entry *entry = fsm->owed[i].entry;
-        if (mesh_wire_size(entry) > MESH_MSG_MAX - 256u * 1024 || /* a thousand receivers must fit beside it */
+        if (mesh_wire_size(entry) > MESH_MSG_MAX - 256u * 1024 || /* leaves space for a thousand recipients */
             mesh_content_text((mesh_slice){ entry->body.data, entry->body.len }) != MESH_TEXT_GOOD) {
             abort();
         }

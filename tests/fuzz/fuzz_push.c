@@ -1,5 +1,5 @@
-/* What a push node reads besides its links: zone files (z), their rules (r), and answers of push services (1 to 3, by
- * platform). */
+/* Fuzzes the push node's other inputs. The first byte selects time zone files (z), time zone rules (r), or push service
+ * responses (1 to 3, by platform). */
 #include <assert.h>
 #include <string.h>
 

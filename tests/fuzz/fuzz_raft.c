@@ -1,9 +1,11 @@
-/* What a replica of a group of three takes from the others, and what comes after it. First byte: bit 0, a joiner with
- * an empty log; bit 3, it starts again, and the first chunk is its row of what replicas have confirmed. Chunks: one
- * byte what happens (time goes by, the disk writes, something is submitted, the log is trimmed, a peer says what was
- * confirmed), or, from 8 on, a message. Sender, receiver and terms are made such that it is not refused for these
- * alone.
- */
+/* Fuzzes one Raft replica of a group of three.
+ *
+ * First byte: bit 0 starts it as a joiner with an empty log; bit 3 restarts it with the first chunk as its stored row
+ * of confirmed indexes.
+ *
+ * The first byte of each chunk selects an event: time passes, the disk syncs, an entry is submitted, the log is
+ * trimmed, leadership is transferred, or a peer reports confirmed indexes. From 7 on, the rest of the chunk is a Raft
+ * message, whose sender, receiver and term are adjusted so that they alone do not get it rejected. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,7 +62,7 @@ static void take(fuzzed *f, mesh_slice bytes)
     (void)err;
 }
 
-/* A peer's word. No raft id may come to stand twice. */
+/* Applies a peer's report of confirmed indexes. No Raft ID may be listed twice afterwards. */
 static void learn(fuzzed *f, mesh_slice bytes)
 {
     store_confirmed list[STORE_MEMBERS_MAX];
@@ -136,7 +138,7 @@ static void stop(fuzzed *f)
     store_kv_close(&f->kv);
 }
 
-/* Only nonsense in the row may keep it from starting. */
+/* Restarts with `row` as the row of confirmed indexes. The only allowed failure is MESH_CORRUPT. */
 static bool start_again(fuzzed *f, bool joins, mesh_slice row)
 {
     static const uint8_t key[] = { 0, 'C' };

@@ -1,5 +1,6 @@
-/* A router's core, told anything an edge or the stores of two shards could say: chunks are one byte and a message. The
- * byte's low bits say who speaks: 1 the store of shard 0, 3 that of shard 1, else the edge. */
+/* Fuzzes the router core with messages from an edge and from the stores of two shards. Each chunk is a selector byte
+ * and a message. The low two bits select the sender: 1 the store of shard 0, 3 the store of shard 1, otherwise the
+ * edge. */
 #include "router/core.h"
 #include "tests/fuzz/fuzz.h"
 

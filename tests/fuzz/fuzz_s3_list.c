@@ -19,7 +19,7 @@ static void decide(const edge_media_facts *file)
     if (edge_media_judge(file, 0, WALL) != EDGE_MEDIA_LOOK) {
         return;
     }
-    for (size_t i = 0; i < file->n_uses; i++) { /* these are sent to stores, and name where the next listing starts */
+    for (size_t i = 0; i < file->n_uses; i++) { /* these are sent to stores and used as the listing cursor */
         const edge_media_use *use = &file->uses[i];
         char name[EDGE_MEDIA_OBJECT_SIZE];
         assert(mesh_qid_valid(use->chat.s));

@@ -1,5 +1,5 @@
-/* A client's socket at an edge: from the first byte of HTTP to the last frame of a WebSocket, with libwebsockets
- * between. Chunks are one byte, made of the flags below, and what the client sends. */
+/* Fuzzes a client socket at the edge, from the first HTTP byte to the last WebSocket frame, through libwebsockets. Each
+ * chunk is a byte of the flags below, followed by the client's data. */
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,10 +16,10 @@
 static const mesh_allow NO_PROXIES = { .n = 0 };
 
 enum {
-    UPGRADE = 1,  /* before the bytes comes a good upgrade, if there was none */
-    PROTOBUF = 2, /* with UPGRADE: to protobuf. Without: the bytes are repeated until they are too long for a message */
-    HELLO = 4,    /* before the bytes comes a good hello */
-    FRAME = 8,    /* the bytes are the payload of a frame: bits 4 to 6 are its opcode, bit 7 says that it is final */
+    UPGRADE = 1,  /* send a valid upgrade first, unless one was already sent */
+    PROTOBUF = 2, /* with UPGRADE, selects protobuf; otherwise repeats the data into an oversized message */
+    HELLO = 4,    /* send a valid hello first */
+    FRAME = 8,    /* wrap the data in a frame; bits 4 to 6 are the opcode, and bit 7 is FIN */
     REPEAT = PROTOBUF
 };
 
@@ -38,9 +38,9 @@ typedef struct edge_under_test {
     edge_conn_limit_table *addresses;
     mesh_out *out;
     mesh_arena *arena;
-    size_t open; /* sockets */
+    size_t open; /* number of open sockets */
     bool upgraded;
-    size_t longest; /* of the next repeated chunk */
+    size_t longest; /* size of the next repeated chunk */
 } edge_under_test;
 
 static mesh_err on_open(void *arg, const edge_http_head *head, edge_session_id *session_p)
@@ -125,7 +125,7 @@ static int connect_client(edge_under_test *e)
     return fds[1];
 }
 
-/* Send all of it, or as much as the edge takes. What the edge answers is read and forgotten. */
+/* Sends as much of `bytes` as the edge accepts, and discards the responses. */
 static void put(edge_under_test *e, int fd, mesh_slice bytes)
 {
     char answer[65536];
@@ -142,7 +142,7 @@ static void put(edge_under_test *e, int fd, mesh_slice bytes)
     }
 }
 
-/* A masked frame; the mask is zero. */
+/* Sends a WebSocket frame with a zero mask. */
 static void put_frame(edge_under_test *e, int fd, uint8_t first, mesh_slice payload)
 {
     uint8_t head[14] = { first, 0x80 | 127 };
@@ -150,7 +150,7 @@ static void put_frame(edge_under_test *e, int fd, uint8_t first, mesh_slice payl
         head[2 + i] = (uint8_t)((uint64_t)payload.size >> (56 - 8 * i));
     }
     size_t n = sizeof head;
-    if (payload.size < 126) { /* the shortest form; libwebsockets takes no other */
+    if (payload.size < 126) { /* libwebsockets accepts only the shortest length encoding */
         head[1] = (uint8_t)(0x80 | payload.size);
         memset(head + 2, 0, 4);
         n = 6;
@@ -223,7 +223,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
     }
     close(fd);
-    for (unsigned i = 0; e->open > 0; i++) { /* no client can leave a socket behind */
+    for (unsigned i = 0; e->open > 0; i++) { /* no input may leak a socket */
         if (i > 1000) {
             abort();
         }

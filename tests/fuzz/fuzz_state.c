@@ -1,5 +1,5 @@
-/* A replica's rows from outside: chunks of input are rows to put (0), messages to the giving side (1), messages to the
- * receiving side as they are (2) or with checksums and correlation put right (3), and time (4). */
+/* Fuzzes snapshot transfer. The first byte of each chunk selects: 0 rows to write, 1 a message to the sender, 2 a raw
+ * message to the receiver, 3 the same with corrected checksums and correlation ID, 4 a time step. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +21,7 @@ typedef struct world {
     mesh_out *out;
     mesh_arena *arena, *answers;
     mesh_time now;
-    uint64_t corr; /* of the taker's last ask */
+    uint64_t corr; /* correlation ID of the receiver's last request */
     uint64_t chunks, begun;
     uint8_t digest[STORE_TRANSFER_SUM], next_digest[STORE_TRANSFER_SUM];
 } world;
@@ -59,7 +59,7 @@ static void put_rows(world *w, mesh_slice rows)
     mesh_buf_fini(&before);
 }
 
-/* Read what was sent; keep what the taker asks for. */
+/* Decodes all outgoing frames and records the correlation ID of the receiver's request. */
 static void drain(world *w)
 {
     mesh_peer to;
@@ -114,7 +114,7 @@ static void tell_taker(world *w, Mesh__Msg *msg, bool right)
     w->chunks = counts.chunks;
 }
 
-/* The log begins with 3. */
+/* Passes a log retention request to a store whose log starts at index 3. */
 static void tell_hold(world *w, const Mesh__Msg *msg)
 {
     uint64_t words[MESH_REPLICAS_MAX], index = msg->state_hold->index;

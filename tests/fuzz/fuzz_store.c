@@ -1,6 +1,6 @@
-/* A core of one of three stores, told anything the others could say. Chunks are one byte and a message. The byte: bits
- * 0 and 1 say who speaks, the rest how much time has passed, in steps of STEP_MS. Where a message names raft id 1, this
- * store's own is put: it could not be guessed. */
+/* Fuzzes the core of one of three stores with messages from its peers. Each chunk is a selector byte and a message.
+ * Bits 0 and 1 select the sender, and the other bits give the elapsed time in steps of STEP_MS. Raft ID 1 in a message
+ * is replaced with the store's real ID, which the fuzzer could not guess. */
 #include <stdlib.h>
 
 #include "store/core.h"

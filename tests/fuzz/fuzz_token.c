@@ -1,5 +1,5 @@
-/* Tokens: '1' and then header, newline and claims, which are signed here with the right key, so that what is behind the
- * signature is reached; anything else is the token itself. */
+/* Fuzzes JWT validation. An input that starts with '1' holds a header, a newline and claims, and is signed with the
+ * correct key to reach the code after the signature check. Any other input is used as the token itself. */
 #include <assert.h>
 #include <sodium.h>
 #include <string.h>

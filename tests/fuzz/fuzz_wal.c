@@ -1,4 +1,5 @@
-/* LevelDB's log files and manifests. First byte: bit 0, checksums are put right first; bit 1, it is a manifest. */
+/* Fuzzes the scanner of LevelDB log files and manifests. First byte: bit 0 corrects the checksums first; bit 1 also
+ * reads the input as a manifest. */
 #include <assert.h>
 #include <fcntl.h>
 #include <stdio.h>

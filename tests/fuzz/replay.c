@@ -1,5 +1,7 @@
-/* Stands in for libFuzzer in `make check`: gives a fuzz target each file of its corpus, and then the same with some
- * bytes changed, always the same ones. usage: replay_TARGET CORPUS_DIR */
+/* Replaces libFuzzer in `make check`. Runs a fuzz target on each file of its corpus, and on deterministic mutations of
+ * each file.
+ *
+ * Usage: replay_TARGET CORPUS_DIR */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,8 +14,8 @@
 #include "mesh/rand.h"
 #include "tests/fuzz/fuzz.h"
 
-#define CHANGED 100           /* variants of each file */
-#define SIZE_MAX_READ 262144u /* bytes of a file, as in tests/fuzz/run.sh */
+#define CHANGED 100           /* mutations per file */
+#define SIZE_MAX_READ 262144u /* maximum input size, as in tests/fuzz/run.sh */
 
 static void read_all(const char *path, mesh_buf *out)
 {
@@ -28,7 +30,7 @@ static void read_all(const char *path, mesh_buf *out)
     (void)fclose(f);
 }
 
-/* The target gets memory of its own, of exactly this size: the sanitizer sees a read beyond it. */
+/* Runs the target on a copy of exactly this size, so that the sanitizer detects reads past the end. */
 static void give(const uint8_t *data, size_t size)
 {
     uint8_t *copy = mesh_alloc(size + 1);
@@ -40,7 +42,7 @@ static void give(const uint8_t *data, size_t size)
     free(exact);
 }
 
-/* Change, take out or repeat some bytes. */
+/* Changes, removes or duplicates a few bytes. */
 static void change(mesh_rand *r, const mesh_buf *from, mesh_buf *to)
 {
     size_t at = (size_t)mesh_rand_below(r, from->size), n = 1 + (size_t)mesh_rand_below(r, 8);
@@ -48,21 +50,21 @@ static void change(mesh_rand *r, const mesh_buf *from, mesh_buf *to)
     mesh_buf_clear(to);
     mesh_buf_put(to, from->data, at);
     switch (mesh_rand_below(r, 4)) {
-    case 0: /* other bytes */
+    case 0: /* replace with random bytes */
         for (size_t i = 0; i < n; i++) {
             uint8_t byte = (uint8_t)mesh_rand_next(r);
             mesh_buf_put(to, &byte, 1);
         }
         break;
-    case 1: /* one bit */
+    case 1: /* flip one bit */
         mesh_buf_put(to, from->data + at, n);
         to->data[at] ^= (uint8_t)(1u << mesh_rand_below(r, 8));
         break;
-    case 2: /* twice */
+    case 2: /* duplicate */
         mesh_buf_put(to, from->data + at, n);
         mesh_buf_put(to, from->data + at, n);
         break;
-    default: /* gone */
+    default: /* remove */
         break;
     }
     mesh_buf_put(to, from->data + at + n, from->size - at - n);
@@ -95,6 +97,6 @@ int main(int argc, char **argv)
     free(names);
     mesh_buf_fini(&file);
     mesh_buf_fini(&changed);
-    fprintf(stderr, "  %s: %d inputs, each also changed\n", argv[1], given);
+    fprintf(stderr, "  %s: %d inputs and their mutations\n", argv[1], given);
     return given > 0 ? 0 : 1;
 }

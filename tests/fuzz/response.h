@@ -1,4 +1,4 @@
-/* tests/fuzz/response.h: delivers fuzz input as the raw HTTP response to a request of push/http/http.h. */
+/* Delivers fuzz input as the raw HTTP response to a request of push/http/http.h. */
 #ifndef TESTS_FUZZ_RESPONSE_H
 #define TESTS_FUZZ_RESPONSE_H
 

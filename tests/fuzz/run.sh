@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# usage: tests/fuzz/run.sh BUILD SECONDS TARGET...
-# Runs each fuzz target for SECONDS from its corpus, two at a time, with a fixed seed. What is found goes to BUILD/found.
+# Usage: tests/fuzz/run.sh BUILD SECONDS TARGET...
+# Runs each fuzz target for SECONDS from its corpus, two at a time, with a fixed seed. Failing inputs are saved in
+# BUILD/found.
 set -u
 build=$1 seconds=$2
 shift 2

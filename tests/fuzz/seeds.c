@@ -1,5 +1,5 @@
-/* Writes tests/fuzz/corpus/<target>/: a few good inputs of each kind and some that are nearly good. `make fuzz-seeds`.
- */
+/* Generates the seed corpora in tests/fuzz/corpus/<target>/: a few valid and nearly valid inputs for each target. Run
+ * it with `make fuzz-seeds`. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,7 +48,7 @@ void seeds_put_buf(mesh_buf *b)
     mesh_buf_clear(b);
 }
 
-/* ---- requests of clients ---- */
+/* ---- client requests ---- */
 
 #define REQUEST(name, number_, KIND, field, value)                                                                     \
     Client__Request name = CLIENT__REQUEST__INIT;                                                                      \
@@ -206,7 +206,7 @@ static void put_events(mesh_buf *out)
         chunk_event(out, all[i]);
     }
     seeds_put_buf(out);
-    message.inbox_seq = 5; /* a hole */
+    message.inbox_seq = 5; /* a gap in the inbox */
     const Client__Event *hole[] = { &e1, &e2, &e3, &e1, &e2 };
     for (size_t i = 0; i < sizeof hole / sizeof *hole; i++) {
         chunk_event(out, hole[i]);

@@ -1,4 +1,4 @@
-/* Seeds of the targets that read raw HTTP: client connections, and responses of webhooks, push gateways and S3. */
+/* Seeds for the targets that read raw HTTP: client connections, and responses of webhooks, push gateways and S3. */
 #include <string.h>
 
 #include "tests/fuzz/seeds.h"

@@ -1,4 +1,4 @@
-/* Seeds of what comes over sockets, of backups, and of messages that grow (fuzz_grow). */
+/* Seeds for the socket, link and backup targets, and log entries that fuzz_grow expands. */
 #include <stdio.h>
 #include <string.h>
 
@@ -41,7 +41,7 @@ static void put_manifests(const char *dir, mesh_buf *out)
     seeds_begin(dir, "backup");
     mesh_buf_printf(out, "\1%send 00\n", text);
     seeds_put_buf(out);
-    mesh_buf_printf(out, " %send ab", text); /* its digest is cut off */
+    mesh_buf_printf(out, " %send ab", text); /* the digest is truncated */
     seeds_put_buf(out);
 }
 
@@ -72,7 +72,7 @@ static void put_links(const char *dir, mesh_buf *out)
     mesh_buf_fini(&frame);
 }
 
-/* A group of a thousand, and a megabyte of text in it that was committed unchecked. */
+/* Log entries for a group of a thousand members and a megabyte of text that was committed without validation. */
 static void put_large(const char *dir, mesh_buf *out)
 {
     static uint8_t body[] = { 0xfe, 0xff, 0xff, 'x', 0xff };

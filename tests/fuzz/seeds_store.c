@@ -1,5 +1,5 @@
-/* Seeds of what stores say to each other and of their rows. In those of fuzz_store.c the first byte of a chunk says who
- * speaks, 1 and 2 are stores, and how late: 4 is 20 ms. */
+/* Seeds for messages between stores and for their rows. In the seeds for fuzz_store.c, the first byte of a chunk
+ * encodes the sender (1 and 2 are stores) plus the elapsed time (4 per 20 ms). */
 #include <string.h>
 
 #include "store.pb-c.h"
@@ -14,7 +14,7 @@ static void chunk_replica(mesh_buf *out, const char *head, Mesh__Replica *word)
     seeds_chunk_msg(out, head, &msg);
 }
 
-/* Both others have no data: this one begins. */
+/* Both peers report that they have no data, so this store bootstraps the group. */
 void seeds_empty_stores(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -32,7 +32,7 @@ static void chunk_hold(mesh_buf *out, const char *head, uint64_t index)
     seeds_chunk_msg(out, head, &msg);
 }
 
-/* One joins, follows, confirms more and more, is short of space, comes back with less than it had. */
+/* A peer joins, follows, confirms entries, runs low on space, and then returns with a shorter log than it confirmed. */
 void seeds_replicas(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -73,12 +73,12 @@ void seeds_replicas(mesh_buf *out)
     word.asks = 0;
     chunk_replica(out, "\101", &word);
     seeds_put(out->data, out->size);
-    of[0].index = 1000; /* this one has forgotten */
+    of[0].index = 1000; /* now this store appears to have lost entries */
     chunk_replica(out, "\101", &word);
     seeds_put_buf(out);
 }
 
-/* It is this one that joins: told that it has no vote, then that it is unfit. */
+/* This store joins a group. It is notified first that it has no vote, and then that its data is unfit. */
 void seeds_followers(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -112,7 +112,7 @@ void seeds_followers(mesh_buf *out)
     seeds_put_buf(out);
 }
 
-/* ---- what replicas have confirmed ---- */
+/* ---- confirmed indexes ---- */
 
 static void put_confirmed_row(mesh_buf *out, size_t n, uint64_t *ids)
 {
@@ -123,7 +123,7 @@ static void put_confirmed_row(mesh_buf *out, size_t n, uint64_t *ids)
     row.raft_ids = ids;
     row.indexes = indexes;
     mesh_wire_pack(&row, &value);
-    mesh_buf_put(out, "\10", 1); /* fuzz_raft.c: start again with this row */
+    mesh_buf_put(out, "\10", 1); /* makes fuzz_raft.c restart with this row */
     seeds_chunk(out, NULL, value.data, value.size);
     seeds_chunk(out, "\6", "\1\2\2\3\4\1\5\1", 8);
     seeds_chunk(out, "\0", "", 0);
@@ -134,14 +134,14 @@ static void put_confirmed_row(mesh_buf *out, size_t n, uint64_t *ids)
 void seeds_confirmed(const char *dir, mesh_buf *out)
 {
     seeds_begin(dir, "raft");
-    seeds_skip_to(50); /* the others were found by fuzzing */
+    seeds_skip_to(50); /* the lower numbers were found by fuzzing */
     put_confirmed_row(out, 3, (uint64_t[]){ 1, 2, 3 });
     put_confirmed_row(out, 4, (uint64_t[]){ 2, 9, 3, 8 });
     put_confirmed_row(out, 4, (uint64_t[]){ 2, 3, 2, 2 });
     put_confirmed_row(out, 0, NULL);
 }
 
-/* ---- a replica's rows ---- */
+/* ---- snapshot transfer ---- */
 
 static void row(mesh_buf *rows, const char *key, size_t key_size, const char *value)
 {

@@ -1,5 +1,5 @@
-/* Seeds that are no messages: configs, heads of HTTP requests, logs of IRC, tokens, and files of LevelDB. seeds.c calls
- * these. */
+/* Seeds that are not protobuf messages: JSON requests, configs, tokens, JWKS, HTTP requests, IRC logs, push inputs and
+ * LevelDB files. */
 #include "client.pb-c.h"
 #include "edge/codec/codec.h"
 #include "tests/fuzz/seeds.h"
@@ -99,7 +99,7 @@ void seeds_texts(const char *dir)
 
 void seeds_wals(const char *dir)
 {
-    /* One byte of mode, then records whose checksums the target puts right. */
+    /* One mode byte, then records whose checksums the target corrects. */
     static const char full[] = "\1\0\0\0\0\5\0\1hello";
     static const char pieces[] = "\1\0\0\0\0\3\0\2abc\0\0\0\0\3\0\3def\0\0\0\0\3\0\4ghi";
     static const char orphan[] = "\1\0\0\0\0\3\0\3def\0\0\0\0\3\0\1ghi";
