@@ -20,14 +20,14 @@ static const struct {
 };
 #define N_WORDS (sizeof words / sizeof *words)
 
-const char *edge_api_right_name(edge_right right)
+const char *edge_permissions_name(edge_right right)
 {
     for (size_t i = 0; i < N_WORDS; i++) {
         if ((words[i].gives & (unsigned)right) != 0) {
             return words[i].name;
         }
     }
-    assert(false); /* NONE needs no name */
+    assert(false); /* EDGE_RIGHT_NONE has no name */
     return "";
 }
 

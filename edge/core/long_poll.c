@@ -1,6 +1,5 @@
-/* Polls: edge/core/api_request.c brings one, its first frame says which session it belongs to, and its other frames go
- * the way of every frame (edge/core/core.c). What the session is sent goes back with the answer, by
- * edge/core/api_request.c. */
+/* Long polling: resumes or creates the session for a poll, and passes its frames to edge_core_input.
+ * edge/core/api_request.c builds the response. */
 #include "edge/core/long_poll.h"
 
 #include <inttypes.h>
@@ -23,47 +22,47 @@ void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s)
         edge_session_close(turn, core, s, EDGE_CLOSE_SILENT);
         return;
     }
-    s->web->over = true;
+    s->web->wait_expired = true;
     s->web->until = MESH_NEVER;
     edge_session_ready(core, s);
 }
 
-void edge_long_poll_sign(const mesh_turn *turn, edge_core *core, edge_session *s)
+void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    edge_web *web = s->web;
+    edge_http_session *web = s->web;
     char session[17];
     snprintf(session, sizeof session, "%016" PRIx64, s->id);
     Client__Polled polled = CLIENT__POLLED__INIT;
     polled.session = session;
-    polled.answer = ++web->answers;
+    polled.answer = ++web->n_responses;
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_POLLED;
     event.polled = &polled;
-    if (!web->events) { /* their id says it */
+    if (!web->sse) { /* server-sent events carry this in their event ID */
         edge_session_put(turn, core, s, &event);
     }
-    web->had[web->answers & 1] = (edge_had){ s->has_cursor, s->era, s->forwarded, s->state_seq };
+    web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq };
 }
 
-/* ---- which session a poll belongs to ---- */
+/* ---- finding the session of a poll ---- */
 
 static bool is_events(const edge_api_request *call)
 {
     return call->get;
 }
 
-/* Did the last answer that the client names come, or the one before? And has the client all of it? */
+/* Whether hello acknowledges the last response or the one before it, with a cursor that matches that response. */
 static bool is_next(const edge_session *s, const Client__Hello *hello)
 {
-    const edge_web *web = s->web;
+    const edge_http_session *web = s->web;
     uint64_t answer = hello->last->answer;
-    if (answer != web->answers && (answer + 1 != web->answers || answer == 0 || web->kept.size == 0)) {
+    if (answer != web->n_responses && (answer + 1 != web->n_responses || answer == 0 || web->last_response.size == 0)) {
         return false;
     }
-    const edge_had *had = &web->had[answer & 1];
+    const edge_poll_cursor *had = &web->cursors[answer & 1];
     const Client__Cursor *cursor = hello->cursor;
     if (cursor == NULL) {
-        return !had->there;
+        return !had->has_cursor;
     }
     bool has_entries = cursor->inbox_seq == had->inbox_seq ||
                        (hello->last->inbox_seq >= had->inbox_seq && cursor->inbox_seq < had->inbox_seq);
@@ -71,8 +70,7 @@ static bool is_next(const edge_session *s, const Client__Hello *hello)
            ((s->features & EDGE_FEATURE_STATE) == 0 || cursor->state_seq == had->state_seq);
 }
 
-/* The session that goes on with this poll; NULL: there is none here, or the client does not have all that it was sent.
- */
+/* Returns the session that this poll resumes, or NULL if it is not on this edge or the client has missed events. */
 static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Client__Hello *hello,
                                const edge_api_request *call)
 {
@@ -82,27 +80,26 @@ static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Cli
         return NULL;
     }
     edge_session *s = edge_session_find(core, id);
-    bool goes_on = s != NULL && s->web != NULL && s->web->polls && s->web->events == is_events(call) &&
-                   s->codec == call->codec && s->state != EDGE_CLOSED && s->device != NULL &&
-                   strcmp(s->device, hello->device) == 0 && is_next(s, hello);
+    bool resumable = s != NULL && s->web != NULL && s->web->long_poll && s->web->sse == is_events(call) &&
+                     s->codec == call->codec && s->state != EDGE_CLOSED && s->device != NULL &&
+                     strcmp(s->device, hello->device) == 0 && is_next(s, hello);
     const char *token = hello->token[0] != '\0' ? hello->token : edge_http_session_token(turn, call);
-    return goes_on && edge_hello_renew(turn, core, s, token) ? s : NULL;
+    return resumable && edge_hello_renew(turn, core, s, token) ? s : NULL;
 }
 
-/* The caller gets a session of its own, which is told of the fault and ends. */
+/* Responds to a poll with an error, using a temporary session. */
 static void refuse(const mesh_turn *turn, edge_core *core, const edge_api_request *call, uint32_t fault,
                    uint32_t after_ms)
 {
     edge_session_error_after(turn, core, edge_http_session_open(turn, core, call), 0, fault, after_ms);
 }
 
-/* False: the poll was refused. */
-static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Hello *hello,
-                  const edge_api_request *call)
+/* Resumes s with this poll. Returns false if the poll was rejected. */
+static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Hello *hello,
+                   const edge_api_request *call)
 {
     uint32_t after_ms;
-    if (hello->attempt != 0 &&
-        hello->attempt < s->web->attempt) { /* the client has given this one up, and sent another */
+    if (hello->attempt != 0 && hello->attempt < s->web->attempt) { /* the client has already sent a newer poll */
         refuse(turn, core, call, FAULT_REPLACED, 0);
         return false;
     }
@@ -117,10 +114,10 @@ static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
-    s->web->attempt = hello->attempt; /* s->attempt stays: routers know the session by it */
-    s->web->again = hello->last->answer != s->web->answers;
-    if (!s->web->again) {
-        mesh_buf_fini(&s->web->kept);
+    s->web->attempt = hello->attempt; /* s->attempt is unchanged: routers identify the session by it */
+    s->web->resend = hello->last->answer != s->web->n_responses;
+    if (!s->web->resend) {
+        mesh_buf_fini(&s->web->last_response);
     }
     if (hello->cursor != NULL && hello->cursor->inbox_seq > s->acked) {
         s->acked = hello->cursor->inbox_seq;
@@ -132,18 +129,18 @@ static bool go_on(const mesh_turn *turn, edge_core *core, edge_session *s, const
 static edge_session *begin(const mesh_turn *turn, edge_core *core, const edge_api_request *call, bool is_patient)
 {
     edge_session *s = edge_http_session_open(turn, core, call);
-    s->web->polls = true;
-    s->web->events = is_events(call);
+    s->web->long_poll = true;
+    s->web->sse = is_events(call);
     s->web->patient = is_patient;
     mesh_stats_add(core->stats, EDGE_METRIC_OPENED, 1);
     return s;
 }
 
-/* Pass the frames on to the core, and wait for what comes of them. */
+/* Handles the frames of a poll and starts waiting for events. */
 static void take_frames(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames)
 {
     edge_core_input(core, s->id, frames, turn->now, turn->out);
-    if (s->state == EDGE_HELLO) { /* the first frame was something else, or there was none */
+    if (s->state == EDGE_HELLO) { /* the poll did not begin with a valid hello */
         if (edge_sendq_size(&s->queue) == 0) {
             edge_session_error(turn, core, s, 0, FAULT_HELLO_FIRST, NULL);
         }
@@ -151,7 +148,7 @@ static void take_frames(const mesh_turn *turn, edge_core *core, edge_session *s,
     }
     s->web->until = turn->now.mono + EDGE_LONG_POLL_WAIT_MS;
     edge_session_schedule(core, s);
-    if (s->web->again || edge_sendq_size(&s->queue) > 0 || s->state == EDGE_CLOSED) {
+    if (s->web->resend || edge_sendq_size(&s->queue) > 0 || s->state == EDGE_CLOSED) {
         edge_session_ready(core, s);
     }
 }
@@ -173,12 +170,12 @@ mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_
         s = find_last(turn, core, first->hello, call);
     }
     if (s != NULL) {
-        if (go_on(turn, core, s, first->hello, call)) {
+        if (resume(turn, core, s, first->hello, call)) {
             take_frames(turn, core, s, reader.rest);
         }
         return MESH_OK;
     }
-    if (!edge_http_session_has_room(core)) {
+    if (!edge_http_session_has_capacity(core)) {
         return MESH_FULL;
     }
     take_frames(turn, core, begin(turn, core, call, is_patient), call->body);

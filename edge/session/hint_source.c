@@ -1,4 +1,4 @@
-/* What is known of each router before the first hint comes. */
+/* Initializes the per-router state of the hint streams. */
 #include "edge/session/hint_source.h"
 
 #include "edge/session/core_state.h"
@@ -12,6 +12,6 @@ edge_hint_source *edge_hint_source_new(const mesh_conf *conf)
 void edge_hint_source_begin(edge_core *core, mesh_time now)
 {
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
-        core->sources[i].heard_at = core->sources[i].frame_at = now.mono;
+        core->hint_sources[i].heard_at = core->hint_sources[i].frame_at = now.mono;
     }
 }

@@ -1,4 +1,4 @@
-/* Opens sessions for edge/core/api_request.c and edge/core/long_poll.c, and remembers who waits for their answers. */
+/* Creates sessions for single HTTP requests and long polls, and maps each open request to its session. */
 #include "edge/session/http_session.h"
 
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
-bool edge_http_session_has_room(const edge_core *core)
+bool edge_http_session_has_capacity(const edge_core *core)
 {
     return !core->draining && edge_session_count(core) < core->max_sessions;
 }
