@@ -223,13 +223,13 @@ static void apply(store *s, const mesh_buf *records)
     group *g = group_new(0);
     size_t at = 0;
     const bare_record *r;
-    size_t owed = 0, delivered = 0;
+    size_t pending = 0, delivered = 0;
     s->applied++;
     while ((r = bare_next(records, &at)) != NULL) {
         switch (r->kind) {
         case BARE_MESH_SEND:
             apply_send(s, g, r, &k);
-            owed++;
+            pending++;
             break;
         case BARE_APPEND:
             apply_append(s, g, r, &k);
@@ -242,9 +242,9 @@ static void apply(store *s, const mesh_buf *records)
             break;
         }
     }
-    if (owed > 0) {
+    if (pending > 0) {
         char value[64 * 1024];
-        size_t n = owed * 50 < sizeof value ? owed * 50 : sizeof value; /* chat and seq of each outbox item */
+        size_t n = pending * 50 < sizeof value ? pending * 50 : sizeof value; /* chat and seq of each outbox item */
         memset(value, 'o', n);
         put(s, g, key(&k, 'o', "", NULL, s->applied), value, n);
     }

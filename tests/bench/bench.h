@@ -68,7 +68,7 @@ typedef struct cluster_progress { /* initialize with {0} */
 
 /* Returns true if the cluster matches its config (command/operator/view.h), and every store has the newest ring and has
  * applied everything that its leader had committed at the previous call. */
-bool cluster_is_whole(const cluster *c, cluster_progress *progress);
+bool cluster_is_healthy(const cluster *c, cluster_progress *progress);
 
 typedef struct cluster_store_counts {
     uint64_t messages, rows, row_bytes, syncs, entries, appends, append_dups, left, acks, trimmed, resent;
@@ -78,7 +78,7 @@ typedef struct cluster_store_counts {
 cluster_store_counts cluster_store_counted(const cluster *c);
 uint64_t cluster_counted(const cluster *c, const char *metric); /* the sum over all nodes */
 void cluster_print_stores(const cluster *c);                    /* prints each store's log entries, batches and syncs */
-uint64_t cluster_reigns(const cluster *c);                      /* number of elections won, over all shards */
+uint64_t cluster_elections(const cluster *c);                   /* number of elections won, over all shards */
 uint64_t cluster_rss(const cluster *c, const char *role);       /* bytes, sum over the role's processes */
 double cluster_cpu(const cluster *c, const char *role);         /* CPU seconds used so far */
 

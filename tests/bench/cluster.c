@@ -127,7 +127,7 @@ void cluster_run(cluster *c, unsigned node)
 static void wait_until_whole(const cluster *c)
 {
     cluster_progress progress = { 0 };
-    for (int tries = 0; !cluster_is_whole(c, &progress); tries++) {
+    for (int tries = 0; !cluster_is_healthy(c, &progress); tries++) {
         if (tries == 100) {
             die("the cluster did not become healthy");
         }

@@ -8,12 +8,12 @@
 #include "command/operator/view.h"
 #include "tests/bench/bench.h"
 
-typedef struct look {
+typedef struct status {
     cmd_operator *op;
     const mesh_conf *conf;
     const char *const *texts; /* metrics text, by node index in the config */
     cmd_view *view;
-} look;
+} status;
 
 static void die(const char *what)
 {
@@ -21,9 +21,9 @@ static void die(const char *what)
     exit(1);
 }
 
-static look look_at(const cluster *c)
+static status status_query(const cluster *c)
 {
-    look l = { .op = cmd_operator_open(c->dir) };
+    status l = { .op = cmd_operator_open(c->dir) };
     if (l.op == NULL) {
         die("cannot query the nodes");
     }
@@ -33,7 +33,7 @@ static look look_at(const cluster *c)
     return l;
 }
 
-static void look_away(look *l)
+static void status_free(status *l)
 {
     cmd_view_destroy(&l->view);
     cmd_operator_close(&l->op);
@@ -41,21 +41,21 @@ static void look_away(look *l)
 
 unsigned cluster_leader(const cluster *c, unsigned shard)
 {
-    look l = look_at(c);
+    status l = status_query(c);
     mesh_peer leader = cmd_view_shard(l.view, shard)->leader;
     unsigned found = BENCH_NODES;
     for (unsigned i = 0; i < c->n && leader != MESH_NO_PEER; i++) {
         found = strcmp(c->nodes[i].name, mesh_conf_node(l.conf, leader)->name) == 0 ? i : found;
     }
-    look_away(&l);
+    status_free(&l);
     return found;
 }
 
 /* ---- health ---- */
 
-bool cluster_is_whole(const cluster *c, cluster_progress *progress)
+bool cluster_is_healthy(const cluster *c, cluster_progress *progress)
 {
-    look l = look_at(c);
+    status l = status_query(c);
     bool whole = cmd_view_problems(l.view) == 0;
     for (size_t i = 0; i < mesh_conf_nodes(l.conf); i++) {
         const cmd_node_view *n = cmd_view_node(l.view, (mesh_peer)i);
@@ -68,7 +68,7 @@ bool cluster_is_whole(const cluster *c, cluster_progress *progress)
         mesh_peer leader = cmd_view_shard(l.view, s)->leader;
         progress->commit[s] = leader != MESH_NO_PEER ? cmd_view_node(l.view, leader)->commit : 0;
     }
-    look_away(&l);
+    status_free(&l);
     return whole;
 }
 
@@ -91,7 +91,7 @@ static void add_counts(cluster_store_counts *sum, const char *text)
 
 static bool count_once(const cluster *c, cluster_store_counts *sum)
 {
-    look l = look_at(c);
+    status l = status_query(c);
     bool ok = true;
     *sum = (cluster_store_counts){ 0 };
     for (unsigned s = 0; s < c->plan.shards && ok; s++) {
@@ -101,7 +101,7 @@ static bool count_once(const cluster *c, cluster_store_counts *sum)
             add_counts(sum, l.texts[leader]);
         }
     }
-    look_away(&l);
+    status_free(&l);
     return ok;
 }
 
@@ -119,28 +119,28 @@ cluster_store_counts cluster_store_counted(const cluster *c)
 uint64_t cluster_counted(const cluster *c, const char *metric)
 {
     uint64_t sum = 0;
-    look l = look_at(c);
+    status l = status_query(c);
     for (size_t i = 0; i < mesh_conf_nodes(l.conf); i++) {
         sum += l.texts[i] != NULL ? cmd_metrics_sum(l.texts[i], metric, NULL) : 0;
     }
-    look_away(&l);
+    status_free(&l);
     return sum;
 }
 
-uint64_t cluster_reigns(const cluster *c)
+uint64_t cluster_elections(const cluster *c)
 {
-    look l = look_at(c);
+    status l = status_query(c);
     uint64_t sum = 0;
     for (size_t i = 0; i < mesh_conf_nodes(l.conf); i++) {
         sum += l.texts[i] != NULL ? cmd_metrics_sum(l.texts[i], "parley_store_reigns_total", NULL) : 0;
     }
-    look_away(&l);
+    status_free(&l);
     return sum;
 }
 
 void cluster_print_stores(const cluster *c)
 {
-    look l = look_at(c);
+    status l = status_query(c);
     for (size_t i = 0; i < mesh_conf_nodes(l.conf); i++) {
         const mesh_node_conf *node = mesh_conf_node(l.conf, (mesh_peer)i);
         if (node->role == MESH_STORE && l.texts[i] != NULL) {
@@ -150,5 +150,5 @@ void cluster_print_stores(const cluster *c)
                    (unsigned long long)cmd_metrics_sum(l.texts[i], "parley_store_kv_syncs_total", NULL));
         }
     }
-    look_away(&l);
+    status_free(&l);
 }

@@ -230,7 +230,7 @@ void crowd_step(crowd *c)
     unsigned part = c->plan.users / 100; /* each user is checked every 100 ms */
     for (unsigned i = (unsigned)(ms % 100) * part, end = i + part; i < end; i++) {
         if (c->users[i].back_at != 0 && c->users[i].back_at <= c->now) {
-            crowd_come(c, i);
+            crowd_connect(c, i);
         }
     }
 }
@@ -365,7 +365,7 @@ void crowd_kill_edge(crowd *c, unsigned edge)
     }
 }
 
-void crowd_bury_edge(crowd *c, unsigned edge)
+void crowd_report_edge_down(crowd *c, unsigned edge)
 {
     for (size_t i = 0; i < c->n_nodes; i++) {
         crowd_node *n = &c->nodes[i];
@@ -407,7 +407,7 @@ double crowd_user_bytes(const crowd *c)
     return (double)bytes / (double)users;
 }
 
-uint64_t crowd_told(const crowd *c)
+uint64_t crowd_updates(const crowd *c)
 {
     uint64_t n = 0;
     for (size_t i = 0; i < c->n_nodes; i++) {

@@ -16,7 +16,7 @@
 #define CROWD_STEP_US 1000
 #define CROWD_LINK_US 200
 #define CROWD_STORE_US 1000
-#define CROWD_LOOKS 30     /* users that each client watches */
+#define CROWD_WATCHES 30   /* users that each client watches */
 #define CROWD_CONTACTS 500 /* contacts per user, from which the watched users are drawn */
 #define CROWD_KINDS 160    /* upper bound of the Msg.body field numbers */
 #define CROWD_PROBES 200   /* users who send messages to measure latency */
@@ -71,18 +71,18 @@ typedef struct crowd {
 
 void crowd_init(crowd *c, const crowd_plan *plan);
 void crowd_fini(crowd *c);
-void crowd_step(crowd *c);                        /* advances time by CROWD_STEP_US */
-void crowd_come(crowd *c, unsigned user);         /* connects the user to a random edge */
-void crowd_look(crowd *c, unsigned user);         /* sends the user's watch list */
-void crowd_leave(crowd *c, unsigned user);        /* closes the user's socket */
-void crowd_kill_edge(crowd *c, unsigned edge);    /* crashes the edge; its clients reconnect within 10 s */
-void crowd_bury_edge(crowd *c, unsigned edge);    /* reports the crashed edge as down to the routers */
-bool crowd_is_settled(const crowd *c);            /* no attach or presence request is pending */
-size_t crowd_watched(const crowd *c);             /* watched users, summed over all edges */
-double crowd_user_bytes(const crowd *c);          /* router memory per user, including watchers */
-uint64_t crowd_told(const crowd *c);              /* presence updates sent from routers to edges */
-double crowd_cpu(const crowd *c, mesh_role role); /* seconds so far */
-double crowd_p99(crowd *c);                       /* p99 ack latency since the last call, ms */
+void crowd_step(crowd *c);                            /* advances time by CROWD_STEP_US */
+void crowd_connect(crowd *c, unsigned user);          /* connects the user to a random edge */
+void crowd_watch(crowd *c, unsigned user);            /* sends the user's watch list */
+void crowd_leave(crowd *c, unsigned user);            /* closes the user's socket */
+void crowd_kill_edge(crowd *c, unsigned edge);        /* crashes the edge; its clients reconnect within 10 s */
+void crowd_report_edge_down(crowd *c, unsigned edge); /* reports the crashed edge as down to the routers */
+bool crowd_is_settled(const crowd *c);                /* no attach or presence request is pending */
+size_t crowd_watched(const crowd *c);                 /* watched users, summed over all edges */
+double crowd_user_bytes(const crowd *c);              /* router memory per user, including watchers */
+uint64_t crowd_updates(const crowd *c);               /* presence updates sent from routers to edges */
+double crowd_cpu(const crowd *c, mesh_role role);     /* seconds so far */
+double crowd_p99(crowd *c);                           /* p99 ack latency since the last call, ms */
 uint64_t crowd_random(crowd *c, uint64_t below);
 
 /* ---- shared by crowd.c and crowd_people.c ---- */

@@ -9,7 +9,7 @@
 #include "mesh/num.h"
 #include "tests/bench/crowd.h"
 
-static void say(crowd *c, crowd_node *n, edge_session_id id, const Client__Request *request)
+static void send_request(crowd *c, crowd_node *n, edge_session_id id, const Client__Request *request)
 {
     mesh_buf bytes = { 0 };
     edge_codec_put_request(EDGE_PROTOBUF, request, &bytes);
@@ -18,11 +18,11 @@ static void say(crowd *c, crowd_node *n, edge_session_id id, const Client__Reque
 }
 
 /* Watches a fixed subset of the user's contacts. */
-static void say_watch(crowd *c, crowd_node *n, edge_session_id id, unsigned user)
+static void send_watch(crowd *c, crowd_node *n, edge_session_id id, unsigned user)
 {
-    char names[CROWD_LOOKS][16];
-    char *users[CROWD_LOOKS];
-    for (unsigned i = 0; i < CROWD_LOOKS; i++) {
+    char names[CROWD_WATCHES][16];
+    char *users[CROWD_WATCHES];
+    for (unsigned i = 0; i < CROWD_WATCHES; i++) {
         uint64_t mixed = ((uint64_t)user * CROWD_CONTACTS + i) * 0x9e3779b97f4a7c15u;
         (void)snprintf(names[i], sizeof names[i], "u%u", (unsigned)((mixed >> 32) % c->people));
         users[i] = names[i];
@@ -30,14 +30,14 @@ static void say_watch(crowd *c, crowd_node *n, edge_session_id id, unsigned user
     Client__Watch watch = CLIENT__WATCH__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
     watch.users = users;
-    watch.n_users = CROWD_LOOKS;
+    watch.n_users = CROWD_WATCHES;
     request.id = 2;
     request.body_case = CLIENT__REQUEST__BODY_WATCH;
     request.watch = &watch;
-    say(c, n, id, &request);
+    send_request(c, n, id, &request);
 }
 
-void crowd_come(crowd *c, unsigned user)
+void crowd_connect(crowd *c, unsigned user)
 {
     crowd_user *u = &c->users[user];
     do {
@@ -60,9 +60,9 @@ void crowd_come(crowd *c, unsigned user)
     request.id = 1;
     request.body_case = CLIENT__REQUEST__BODY_HELLO;
     request.hello = &hello;
-    say(c, n, u->session, &request);
+    send_request(c, n, u->session, &request);
     if (c->looks && user >= CROWD_PROBES) {
-        say_watch(c, n, u->session, user);
+        send_watch(c, n, u->session, user);
     }
     u->back_at = 0;
     uint64_t took = crowd_cpu_ns() - begin;
@@ -72,10 +72,10 @@ void crowd_come(crowd *c, unsigned user)
     free(token);
 }
 
-void crowd_look(crowd *c, unsigned user)
+void crowd_watch(crowd *c, unsigned user)
 {
     crowd_node *n = &c->nodes[c->users[user].edge];
-    say_watch(c, n, c->users[user].session, user);
+    send_watch(c, n, c->users[user].session, user);
     n->next_turn = 0;
 }
 
@@ -105,7 +105,7 @@ void crowd_probe(crowd *c, unsigned user)
     request.body_case = CLIENT__REQUEST__BODY_SEND;
     request.send = &send;
     c->asked_at[user] = c->now;
-    say(c, &c->nodes[u->edge], u->session, &request);
+    send_request(c, &c->nodes[u->edge], u->session, &request);
     c->nodes[u->edge].next_turn = 0;
 }
 

@@ -21,7 +21,7 @@
 #define READ_BYTES 65536
 #define ADDRESSES 16 /* source addresses, starting at 127.0.0.2 */
 
-void driver_give_up(const driver_conn *c, const char *what)
+void driver_fail(const driver_conn *c, const char *what)
 {
     fprintf(stderr, "bench: client %s: %s (%s)\n", c->user, what, strerror(errno));
     exit(1);
@@ -95,7 +95,7 @@ static void watch(driver *d, driver_conn *c, int op, uint32_t events)
 {
     struct epoll_event event = { .events = events, .data.ptr = c };
     if (epoll_ctl(d->epoll, op, c->fd, &event) != 0) {
-        driver_give_up(c, "epoll_ctl");
+        driver_fail(c, "epoll_ctl");
     }
 }
 
@@ -106,7 +106,7 @@ static void flush(driver *d)
         c->dirty = false;
         ssize_t n = c->ssl != NULL ? driver_tls_send(c) : send(c->fd, c->out.data, c->out.size, MSG_NOSIGNAL);
         if (n < 0 && errno != EAGAIN) {
-            driver_give_up(c, "send");
+            driver_fail(c, "send");
         }
         mesh_buf_shift(&c->out, n > 0 ? (size_t)n : 0);
         if (c->out.size > 0 && (c->ssl == NULL || driver_tls_is_full(c))) {
@@ -122,7 +122,7 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
     ssize_t got = c->ssl != NULL ? driver_tls_recv(c, p, READ_BYTES) : recv(c->fd, p, READ_BYTES, 0);
     c->in.size -= READ_BYTES - (size_t)(got > 0 ? got : 0);
     if (got == 0 || (got < 0 && errno != EAGAIN)) {
-        driver_give_up(c, "the connection was closed");
+        driver_fail(c, "the connection was closed");
     }
     if (c->ssl != NULL && c->out.size > 0) {
         driver_mark(d, c); /* output was waiting for the handshake */
@@ -133,7 +133,7 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
             return;
         }
         if (strncmp((const char *)c->in.data, "HTTP/1.1 101", 12) != 0) {
-            driver_give_up(c, "the upgrade was refused");
+            driver_fail(c, "the upgrade was refused");
         }
         mesh_buf_shift(&c->in, (size_t)(end + 4 - c->in.data));
         c->state = DRIVER_HELLO;
@@ -157,7 +157,7 @@ static void on_writable(driver *d, driver_conn *c)
         getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &size);
         errno = error;
         if (error != 0) {
-            driver_give_up(c, "connect");
+            driver_fail(c, "connect");
         }
         if (d->tls != NULL) {
             driver_tls_open(d, c);
@@ -181,7 +181,7 @@ static void dial(driver *d, driver_conn *c)
         setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes) != 0 ||
         bind(c->fd, (struct sockaddr *)&from, sizeof from) != 0 ||
         (connect(c->fd, (struct sockaddr *)&to, sizeof to) != 0 && errno != EINPROGRESS)) {
-        driver_give_up(c, "connect");
+        driver_fail(c, "connect");
     }
     c->state = DRIVER_CONNECTING_TCP;
     d->handshakes++;

@@ -8,7 +8,7 @@
 static void on_message(driver *d, driver_conn *c, const Client__Message *message, uint64_t now)
 {
     if (message->inbox_seq != c->cursor + 1) {
-        driver_give_up(c, "an inbox entry is missing or duplicated");
+        driver_fail(c, "an inbox entry is missing or duplicated");
     }
     c->cursor = message->inbox_seq;
     c->waiting_us = c->waiting_us != 0 ? c->waiting_us : now;
@@ -96,7 +96,7 @@ static void on_events(driver *d, driver_conn *c, mesh_slice rest, uint64_t now)
         mesh_arena_reset(d->arena);
         const Client__Event *event = driver_take_event(&rest, d->arena);
         if (event == NULL) {
-            driver_give_up(c, "malformed event");
+            driver_fail(c, "malformed event");
         } else {
             on_event(d, c, event, now);
         }
@@ -126,7 +126,7 @@ size_t driver_read(driver *d, driver_conn *c, uint64_t now)
         }
         if ((p[0] & 0x0f) == 0x08) {
             errno = 0;
-            driver_give_up(c, "the edge has closed the connection");
+            driver_fail(c, "the edge has closed the connection");
         }
         if ((p[0] & 0x0f) == 0x02) {
             on_events(d, c, (mesh_slice){ p + head, n }, now);

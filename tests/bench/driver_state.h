@@ -21,7 +21,7 @@ struct driver {
     struct ssl_ctx_st *tls; /* NULL without TLS */
 };
 
-void driver_give_up(const driver_conn *c, const char *what); /* prints the error and exits */
+void driver_fail(const driver_conn *c, const char *what); /* prints the error and exits */
 
 /* ---- driver_out.c ---- */
 

@@ -24,7 +24,7 @@ void driver_tls_open(const driver *d, driver_conn *c)
 {
     c->ssl = SSL_new(d->tls);
     if (c->ssl == NULL || SSL_set_fd(c->ssl, c->fd) != 1) {
-        driver_give_up(c, "cannot create a TLS connection");
+        driver_fail(c, "cannot create a TLS connection");
     }
     SSL_set_connect_state(c->ssl);
 }
@@ -39,7 +39,7 @@ void driver_tls_end(driver *d)
     SSL_CTX_free(d->tls);
 }
 
-static ssize_t judge(const driver_conn *c, int rc)
+static ssize_t map_result(const driver_conn *c, int rc)
 {
     int why = rc > 0 ? SSL_ERROR_NONE : SSL_get_error(c->ssl, rc);
     if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) {
@@ -47,7 +47,7 @@ static ssize_t judge(const driver_conn *c, int rc)
         return -1;
     }
     if (why == SSL_ERROR_SSL) {
-        driver_give_up(c, ERR_reason_error_string(ERR_peek_error()));
+        driver_fail(c, ERR_reason_error_string(ERR_peek_error()));
     }
     return rc > 0 ? rc : 0; /* 0 means that the connection was closed */
 }
@@ -55,13 +55,13 @@ static ssize_t judge(const driver_conn *c, int rc)
 ssize_t driver_tls_send(driver_conn *c)
 {
     ERR_clear_error();
-    return judge(c, SSL_write(c->ssl, c->out.data, (int)c->out.size));
+    return map_result(c, SSL_write(c->ssl, c->out.data, (int)c->out.size));
 }
 
 ssize_t driver_tls_recv(driver_conn *c, void *to, size_t size)
 {
     ERR_clear_error();
-    return judge(c, SSL_read(c->ssl, to, (int)size));
+    return map_result(c, SSL_read(c->ssl, to, (int)size));
 }
 
 bool driver_tls_is_full(const driver_conn *c)

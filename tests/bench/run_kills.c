@@ -59,7 +59,7 @@ static void restore(run *r, unsigned node)
     cluster_progress progress = { 0 };
     uint64_t begun = mesh_clock_us();
     cluster_run(&r->c, node);
-    while (!cluster_is_whole(&r->c, &progress)) {
+    while (!cluster_is_healthy(&r->c, &progress)) {
         if (mesh_clock_us() - begun > WHOLE_US) {
             fprintf(stderr, "bench: %s did not recover\n", r->c.nodes[node].name);
             exit(1);

@@ -15,14 +15,14 @@
 #define AT_ONCE 16       /* concurrent logins */
 #define PEOPLE_PER_S 2.0 /* accounts per second of the run, to stay below EDGE_LOGIN_TRIES each */
 
-typedef struct door {
+typedef struct logins {
     web *w;
     unsigned people, made, next, waiting;
     bool open;
     uint64_t entered, refused;
-} door;
+} logins;
 
-static void knock(door *d, unsigned i)
+static void send_login(logins *d, unsigned i)
 {
     char body[160];
     bool is_new = d->made < d->people;
@@ -37,7 +37,7 @@ static void knock(door *d, unsigned i)
 
 static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
 {
-    door *d = arg;
+    logins *d = arg;
     d->waiting--;
     if (status != 200) {
         fprintf(stderr, "bench: a login failed with %u %.*s\n", status, (int)body.size, (const char *)body.data);
@@ -45,14 +45,14 @@ static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
     }
     d->entered++;
     if (d->open || d->made < d->people) {
-        knock(d, i);
+        send_login(d, i);
     }
 }
 
 /* The load's `done` callback, used to serve the HTTP connections. Never ends the run. */
-static bool look(void *arg)
+static bool serve_logins(void *arg)
 {
-    door *d = arg;
+    logins *d = arg;
     web_turn(d->w);
     return false;
 }
@@ -60,13 +60,13 @@ static bool look(void *arg)
 static bool not_all_answered(void *arg, uint64_t now)
 {
     (void)now;
-    door *d = arg;
+    logins *d = arg;
     web_turn(d->w);
     return d->waiting > 0;
 }
 
 /* Waits until all accounts exist and no request is in flight. */
-static void wait_for_answers(door *d, driver *people, double seconds)
+static void wait_for_answers(logins *d, driver *people, double seconds)
 {
     static const driver_handler handler = { .turn = not_all_answered };
     driver_run(people, &handler, d, mesh_clock_us() + (uint64_t)(seconds * 1e6), 1000);
@@ -76,11 +76,11 @@ static void wait_for_answers(door *d, driver *people, double seconds)
     }
 }
 
-static void open_door(door *d)
+static void start_logins(logins *d)
 {
     d->open = true;
     for (unsigned i = 0; i < AT_ONCE; i++) {
-        knock(d, i);
+        send_login(d, i);
     }
 }
 
@@ -104,22 +104,22 @@ void figure_logins(const bench_options *options)
     unsetenv("PARLEY_CLUSTER_ACCOUNTS");
     driver *d = cluster_driver(&c, "p", 2 * PAIRS);
     driver_connect(d, 0, 2 * PAIRS);
-    door at = { .people = (unsigned)(ROUNDS * seconds * PEOPLE_PER_S) };
+    logins at = { .people = (unsigned)(ROUNDS * seconds * PEOPLE_PER_S) };
     at.w = web_new(c.port, AT_ONCE, on_answer, &at);
     driver_also(d, web_fd(at.w));
-    open_door(&at);
+    start_logins(&at);
     at.open = false; /* only create the accounts */
     wait_for_answers(&at, d, 120);
     load_init(&l, d, PAIRS, 0);
     load_warm_up(&l, 1);
     l.per_s = options->quick ? PER_S_QUICK : PER_S;
-    l.done = look;
+    l.done = serve_logins;
     l.done_arg = &at;
     for (int i = 0; i < ROUNDS; i++) { /* alternate, so that background noise affects both */
         alone[i] = measure(&l, seconds);
         load_settle(&l);
         uint64_t entered = at.entered, begin = mesh_clock_us();
-        open_door(&at);
+        start_logins(&at);
         busy[i] = measure(&l, seconds);
         rate[i] = (double)(at.entered - entered) / ((double)(mesh_clock_us() - begin) / 1e6);
         at.open = false;

@@ -58,7 +58,7 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     }
 }
 
-static bool go_on(void *arg, uint64_t now)
+static bool create_groups(void *arg, uint64_t now)
 {
     (void)now;
     caller *w = arg;
@@ -70,7 +70,7 @@ static bool go_on(void *arg, uint64_t now)
 
 static void write_to_all(const cluster *c, unsigned phones)
 {
-    static const driver_handler handler = { .sent = on_sent, .turn = go_on };
+    static const driver_handler handler = { .sent = on_sent, .turn = create_groups };
     caller w = { .d = cluster_driver(c, "caller", 1),
                  .phones = phones,
                  .groups = (phones + MEMBERS - 2) / (MEMBERS - 1) };
@@ -90,7 +90,7 @@ typedef struct drain {
     double seconds;
 } drain;
 
-static drain ring_all(const cluster *c, unsigned phones)
+static drain drain_backlog(const cluster *c, unsigned phones)
 {
     drain most = { 0 };
     uint64_t begin = mesh_clock_us(), sent = 0;
@@ -127,15 +127,15 @@ void figure_push_outage(const bench_options *options)
     uint64_t begin = mesh_clock_us();
     phones_register(&c, phones);
     write_to_all(&c, phones);
-    uint64_t owed = cluster_rss(&c, "store"), log = cluster_counted(&c, "parley_store_log_bytes_total");
+    uint64_t backlog_rss = cluster_rss(&c, "store"), log = cluster_counted(&c, "parley_store_log_bytes_total");
     printf("    %u notifications are pending after %.0f s; store: %.0f MiB\n", phones,
-           (double)(mesh_clock_us() - begin) / 1e6, (double)owed / (1 << 20));
+           (double)(mesh_clock_us() - begin) / 1e6, (double)backlog_rss / (1 << 20));
     cluster_run(&c, node_of(&c, "push"));
-    drain d = ring_all(&c, phones);
+    drain d = drain_backlog(&c, phones);
     log = cluster_counted(&c, "parley_store_log_bytes_total") - log;
     result_put("push_outage_drain", d.seconds, "s until all notifications are sent");
     result_put("push_outage_per_s", phones / d.seconds, "notifications/s");
-    result_put("push_outage_store_growth", ((double)d.store - (double)owed) / (1 << 20), "MiB of store memory");
+    result_put("push_outage_store_growth", ((double)d.store - (double)backlog_rss) / (1 << 20), "MiB of store memory");
     result_put("push_outage_node_memory", (double)d.push / (1 << 20), "MiB of push node memory");
     result_put("push_log_bytes", (double)log / phones, "bytes of log per notification");
     cluster_stop(&c);

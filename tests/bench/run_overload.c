@@ -120,13 +120,13 @@ void figure_overload(const bench_options *options)
     load_settle(&l);
     double peak = find_peak(d, seconds);
     cluster_store_counts before = cluster_store_counted(&c);
-    uint64_t leaders = cluster_reigns(&c);
+    uint64_t leaders = cluster_elections(&c);
     flood f = offer(d, TIMES * peak, seconds);
     flood after = offer(d, peak / 2, AFTER_S);
     cluster_store_counts stored = cluster_store_counted(&c);
     result_put("overload_peak", peak, "messages/s");
     result_put("overload_in_time", (double)f.in_time / seconds / peak, "of the peak");
-    result_put("overload_leader_changes", (double)(cluster_reigns(&c) - leaders), "changes");
+    result_put("overload_leader_changes", (double)(cluster_elections(&c) - leaders), "changes");
     double recovery = after.calm_us != 0 ? (double)(after.calm_us - after.begin_us) / 1e6 : AFTER_S;
     result_put("overload_recovery", recovery, "s");
     printf("    stored: %" PRIu64 ", acked in time: %" PRIu64 "\n", stored.messages - before.messages,

@@ -11,10 +11,10 @@
 
 #define ROUNDS 3
 #define READERS 1000
-#define ON_THEIR_WAY 200 /* messages in flight at saturation */
-#define WRITERS 100      /* the driver's first clients; each sends to READERS / WRITERS of each kind */
-#define PER_S 1000       /* rate of the timed messages */
-#define PER_S_QUICK 300  /* low enough for a busy machine */
+#define IN_FLIGHT 200   /* messages in flight at saturation */
+#define WRITERS 100     /* the driver's first clients; each sends to READERS / WRITERS of each kind */
+#define PER_S 1000      /* rate of the timed messages */
+#define PER_S_QUICK 300 /* low enough for a busy machine */
 #define TIMES_MAX 65536
 
 enum { BY_WEBSOCKET, BY_POLL, WAYS };
@@ -132,7 +132,7 @@ static measured measure(stage *s, const cluster *c, int way, double per_s, doubl
     s->paced = 0;
     s->refused = 0;
     s->begin_us = mesh_clock_us();
-    for (unsigned i = 0; i < ON_THEIR_WAY && per_s == 0; i++) {
+    for (unsigned i = 0; i < IN_FLIGHT && per_s == 0; i++) {
         write_on(s);
     }
     run(s, 1);

@@ -42,7 +42,7 @@ static unsigned settle(crowd *c)
 static void fill(crowd *c)
 {
     for (unsigned i = 0; i < c->plan.users; i++) {
-        crowd_come(c, i);
+        crowd_connect(c, i);
         if (i % COME_PER_MS == 0) {
             crowd_step(c);
         }
@@ -87,14 +87,14 @@ static void measure_memory(void)
     c.nodes[1].dead = true;
     size_t before = heap();
     for (unsigned i = CROWD_PROBES; i < plan.users; i++) {
-        crowd_look(&c, i);
+        crowd_watch(&c, i);
         if (i % COME_PER_MS == 0) {
             crowd_step(&c);
         }
     }
     pass(&c, 2000);
     size_t bytes = heap() - before;
-    size_t looks = (size_t)(plan.users - CROWD_PROBES) * CROWD_LOOKS;
+    size_t looks = (size_t)(plan.users - CROWD_PROBES) * CROWD_WATCHES;
     result_put("presence_look_bytes", (double)bytes / (double)looks, "bytes/watch");
     printf("    %zu watches by %u clients, %.1f bytes for each of the %zu distinct users\n", looks,
            plan.users - CROWD_PROBES, (double)bytes / (double)crowd_watched(&c), crowd_watched(&c));
@@ -137,13 +137,13 @@ static void live(crowd *c, unsigned seconds)
     }
 }
 
-typedef struct day { /* results of one interval */
-    traffic told;    /* presence traffic */
+typedef struct interval { /* results of one interval */
+    traffic told;         /* presence traffic */
     uint64_t frames;
     double p99;
-} day;
+} interval;
 
-static day everyday(crowd *c, unsigned seconds)
+static interval measure_interval(crowd *c, unsigned seconds)
 {
     live(c, 3);
     (void)crowd_p99(c);
@@ -152,7 +152,9 @@ static day everyday(crowd *c, unsigned seconds)
     double routers = crowd_cpu(c, MESH_ROUTER), edges = crowd_cpu(c, MESH_EDGE);
     live(c, seconds);
     traffic after = traffic_of(c);
-    day d = { { after.messages - before.messages, after.bytes - before.bytes }, c->hint_frames - frames, crowd_p99(c) };
+    interval d = { { after.messages - before.messages, after.bytes - before.bytes },
+                   c->hint_frames - frames,
+                   crowd_p99(c) };
     printf("    presence %s: p99 %.2f ms; cores: routers %.2f, edges %.2f\n", c->plan.presence ? "on" : "off", d.p99,
            (crowd_cpu(c, MESH_ROUTER) - routers) / seconds, (crowd_cpu(c, MESH_EDGE) - edges) / seconds);
     return d;
@@ -163,10 +165,10 @@ static day everyday(crowd *c, unsigned seconds)
 static void compare(crowd *on, crowd *off, unsigned seconds)
 {
     double with[ROUNDS], without[ROUNDS], ratio[ROUNDS];
-    day sum = { 0 };
+    interval sum = { 0 };
     for (int i = 0; i < ROUNDS; i++) {
-        without[i] = everyday(off, seconds).p99;
-        day d = everyday(on, seconds);
+        without[i] = measure_interval(off, seconds).p99;
+        interval d = measure_interval(on, seconds);
         with[i] = d.p99;
         ratio[i] = with[i] / without[i];
         sum.told.messages += d.told.messages;
@@ -196,7 +198,7 @@ static void lose_edge(crowd *c)
     (void)crowd_p99(c);
     crowd_kill_edge(c, 0);
     pass(c, 2000);
-    crowd_bury_edge(c, 0);
+    crowd_report_edge_down(c, 0);
     pass(c, 8000); /* all clients have reconnected */
     result_put("presence_settle", (10000 + settle(c)) / 1000.0, "s after an edge crash");
     result_put("presence_settle_p99", crowd_p99(c), "ms");
@@ -213,11 +215,12 @@ static void leave_at_once(crowd *c)
         }
     }
     pass(c, 14000);
-    uint64_t told = crowd_told(c);
+    uint64_t told = crowd_updates(c);
     double before = crowd_cpu(c, MESH_ROUTER);
     pass(c, 6000);
     result_put("presence_changes", left / (crowd_cpu(c, MESH_ROUTER) - before), "users gone offline/s and core");
-    printf("    %u users disconnected, and edges got %llu updates\n", left, (unsigned long long)(crowd_told(c) - told));
+    printf("    %u users disconnected, and edges got %llu updates\n", left,
+           (unsigned long long)(crowd_updates(c) - told));
 }
 
 static void begin(crowd *c, unsigned users, bool presence)

@@ -36,7 +36,7 @@ typedef struct caller { /* an extra client that sends to each offline user in tu
 } caller;
 
 /* The load's `done` callback, used to send to the offline users. Never ends the run. */
-static bool call_on(void *arg)
+static bool send_to_offline(void *arg)
 {
     caller *w = arg;
     for (uint64_t due = (mesh_clock_us() - w->begin_us) * w->per_s / 1000000; w->said < due; w->said++) {
@@ -56,7 +56,7 @@ static double measure(load *l, double seconds)
 }
 
 /* Waits until a notification is sent, because the push node backs off after timeouts. */
-static void wait_for_a_ring(const cluster *c, driver *d)
+static void wait_for_notification(const cluster *c, driver *d)
 {
     uint64_t before = cluster_counted(c, "parley_store_push_sent_total");
     for (uint64_t begin = mesh_clock_us(); cluster_counted(c, "parley_store_push_sent_total") == before;) {
@@ -81,12 +81,12 @@ void figure_push_p99(const bench_options *options)
     load_warm_up(&l, 1);
     caller w = { .d = d, .begin_us = mesh_clock_us(), .per_s = options->quick ? PER_S_QUICK : PER_S };
     l.per_s = w.per_s;
-    l.done = call_on;
+    l.done = send_to_offline;
     l.done_arg = &w;
     for (int i = 0; i < ROUNDS; i++) { /* alternate, so that background noise affects both */
         load_run(&l, 3);
         load_settle(&l); /* deliveries during the following wait would not be counted */
-        wait_for_a_ring(&c, d);
+        wait_for_notification(&c, d);
         /* skips the messages that were due during the wait */
         w.said = (mesh_clock_us() - w.begin_us) * w.per_s / 1000000;
         healthy[i] = measure(&l, seconds);

@@ -31,7 +31,7 @@ static void die(const char *what)
 }
 
 /* Submits a job for one device with one new message, as a store would. */
-static void hand_out(node *n, mesh_time now)
+static void submit_job(node *n, mesh_time now)
 {
     char user[32], token[24];
     Mesh__PushJob job = MESH__PUSH_JOB__INIT;
@@ -67,7 +67,7 @@ static void hand_out(node *n, mesh_time now)
     mesh_buf_fini(&packed);
 }
 
-static void take_fates(node *n)
+static void collect_results(node *n)
 {
     mesh_peer peer;
     mesh_buf frame;
@@ -88,11 +88,11 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     node *n = arg;
     while (now.mono < n->end && n->asked - n->answered < STORE_PUSH_OUT_MAX) {
-        hand_out(n, now);
+        submit_job(n, now);
     }
     mesh_ms next = push_core_turn(push_gateway_core(n->gateway), now, n->out);
     push_gateway_send(n->gateway, now);
-    take_fates(n);
+    collect_results(n);
     n->before = now.mono < n->begin ? n->sent : n->before;
     if (now.mono >= n->end) {
         mesh_loop_stop(n->loop);

@@ -48,7 +48,7 @@ static pid_t watch(const cluster *c)
     if (pid == 0) {
         cluster_progress progress = { 0 };
         for (int i = 0; i < LIMIT_S * 4; i++) {
-            if (cluster_is_whole(c, &progress)) {
+            if (cluster_is_healthy(c, &progress)) {
                 _exit(0);
             }
             (void)usleep(250000);

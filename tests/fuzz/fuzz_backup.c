@@ -11,7 +11,7 @@
 #include "store/recovery/backup.h"
 #include "tests/fuzz/fuzz.h"
 
-static void put_digest_right(mesh_buf *text)
+static void fix_digest(mesh_buf *text)
 {
     uint8_t sum[STORE_BACKUP_DIGEST];
     char hex[2 * STORE_BACKUP_DIGEST + 1];
@@ -32,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_buf text = { 0 };
     mesh_buf_put(&text, data + (size > 0), size - (size > 0));
     if (size > 0 && (data[0] & 1) != 0) {
-        put_digest_right(&text);
+        fix_digest(&text);
     }
     (void)snprintf(path, sizeof path, "%s/manifest", fuzz_dir());
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);

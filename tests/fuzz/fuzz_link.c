@@ -48,7 +48,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
 }
 
 /* Drains the store's socket and records the link's identity, which changes with each dial. */
-static void hear(link_under_test *t)
+static void drain_store(link_under_test *t)
 {
     zmq_msg_t part;
     zmq_msg_init(&part);
@@ -67,7 +67,7 @@ static void turns(link_under_test *t, mesh_ms ms)
         (void)mesh_link_receive(t->link, t->now);
         (void)mesh_link_tick(t->link, t->now);
         mesh_link_send(t->link, t->out, t->now);
-        hear(t);
+        drain_store(t);
     }
 }
 
@@ -103,7 +103,7 @@ static void *dial(link_under_test *t)
     return edge;
 }
 
-static void say(link_under_test *t, void *edge, bool store, mesh_slice frame)
+static void send_frame(link_under_test *t, void *edge, bool store, mesh_slice frame)
 {
     if (store) {
         zmq_msg_t id;
@@ -117,7 +117,7 @@ static void say(link_under_test *t, void *edge, bool store, mesh_slice frame)
     (void)zmq_send(store ? t->store : edge, frame.data, frame.size, ZMQ_DONTWAIT);
 }
 
-static void say_hello(link_under_test *t, void *edge, bool store)
+static void send_hello(link_under_test *t, void *edge, bool store)
 {
     Mesh__NodeHello hello = MESH__NODE_HELLO__INIT;
     hello.node = (char *)(store ? "store1" : "edge1");
@@ -129,7 +129,7 @@ static void say_hello(link_under_test *t, void *edge, bool store)
     MESH_MSG(msg, NODE_HELLO, node_hello, &hello);
     mesh_buf frame = { 0 };
     mesh_frame_put(&frame, &msg);
-    say(t, edge, store, mesh_buf_slice(&frame));
+    send_frame(t, edge, store, mesh_buf_slice(&frame));
     mesh_buf_fini(&frame);
 }
 
@@ -143,9 +143,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (frame.size > 0) {
             bool store = (frame.data[0] & 1) != 0;
             if ((frame.data[0] & 2) != 0) {
-                say_hello(t, edge, store);
+                send_hello(t, edge, store);
             }
-            say(t, edge, store, (mesh_slice){ frame.data + 1, frame.size - 1 });
+            send_frame(t, edge, store, (mesh_slice){ frame.data + 1, frame.size - 1 });
             turns(t, 100);
         }
     }

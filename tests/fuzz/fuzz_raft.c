@@ -80,7 +80,7 @@ static void learn(fuzzed *f, mesh_slice bytes)
     }
 }
 
-static void happen(fuzzed *f, mesh_slice chunk)
+static void run_event(fuzzed *f, mesh_slice chunk)
 {
     uint64_t index;
     switch (chunk.data[0]) {
@@ -168,7 +168,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool runs = !again || (fuzz_chunk(&rest, &chunk) && start_again(&f, joins, chunk));
     while (runs && fuzz_chunk(&rest, &chunk)) {
         if (chunk.size > 0) {
-            happen(&f, chunk);
+            run_event(&f, chunk);
         }
     }
     stop(&f);

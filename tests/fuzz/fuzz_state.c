@@ -10,7 +10,7 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/sim/kv_mem.h"
 
-enum { GIVER, TAKER, OTHER, PEERS };
+enum { SENDER, RECEIVER, OTHER, PEERS };
 
 typedef struct world {
     store_kv *kv;
@@ -81,7 +81,7 @@ static void drain(world *w)
     }
 }
 
-static void put_right(world *w, Mesh__Msg *msg, uint8_t sum[STORE_TRANSFER_SUM])
+static void fix_checksums(world *w, Mesh__Msg *msg, uint8_t sum[STORE_TRANSFER_SUM])
 {
     Mesh__StateChunk *chunk = msg->state_chunk;
     msg->corr = w->corr;
@@ -92,17 +92,17 @@ static void put_right(world *w, Mesh__Msg *msg, uint8_t sum[STORE_TRANSFER_SUM])
     chunk->digest = (ProtobufCBinaryData){ STORE_TRANSFER_SUM, w->next_digest };
 }
 
-static void tell_taker(world *w, Mesh__Msg *msg, bool right)
+static void send_to_receiver(world *w, Mesh__Msg *msg, bool right)
 {
     uint8_t sum[STORE_TRANSFER_SUM];
     if (right) {
         msg->corr = w->corr;
     }
     if (right && msg->body_case == MESH__MSG__BODY_STATE_CHUNK) {
-        put_right(w, msg, sum);
+        fix_checksums(w, msg, sum);
     }
     if (store_fetch_takes(w->fetch, msg)) {
-        store_fetch_message(w->fetch, GIVER, msg, w->now, w->out);
+        store_fetch_message(w->fetch, SENDER, msg, w->now, w->out);
     }
     store_fetch_counts counts = store_fetch_counted(w->fetch);
     if (counts.begun != w->begun) {
@@ -115,10 +115,10 @@ static void tell_taker(world *w, Mesh__Msg *msg, bool right)
 }
 
 /* Passes a log retention request to a store whose log starts at index 3. */
-static void tell_hold(world *w, const Mesh__Msg *msg)
+static void send_hold(world *w, const Mesh__Msg *msg)
 {
     uint64_t words[MESH_REPLICAS_MAX], index = msg->state_hold->index;
-    mesh_err err = store_retain_receive(w->hold, msg->key[0] == 'x' ? OTHER : TAKER, msg->state_hold, 3, w->now);
+    mesh_err err = store_retain_receive(w->hold, msg->key[0] == 'x' ? OTHER : RECEIVER, msg->state_hold, 3, w->now);
     size_t n = store_retain_indexes(w->hold, 3, w->now, words);
     bool found = false;
     for (size_t i = 0; i < n; i++) {
@@ -143,11 +143,11 @@ static void one(world *w, uint8_t what, mesh_slice bytes)
     } else if (mesh_wire_unpack(&mesh__msg__descriptor, bytes, w->arena, &m) == MESH_OK) {
         Mesh__Msg *msg = (Mesh__Msg *)m;
         if (what != 1) {
-            tell_taker(w, msg, what == 3);
+            send_to_receiver(w, msg, what == 3);
         } else if (msg->body_case == MESH__MSG__BODY_STATE_HOLD) {
-            tell_hold(w, msg);
+            send_hold(w, msg);
         } else if (store_transfer_takes(msg)) {
-            store_transfer_message(w->transfer, msg->key[0] == 'x' ? OTHER : TAKER, msg, w->now, w->out);
+            store_transfer_message(w->transfer, msg->key[0] == 'x' ? OTHER : RECEIVER, msg, w->now, w->out);
         }
     }
     (void)store_transfer_turn(w->transfer, w->now, w->out);
@@ -174,7 +174,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char why[256];
     world w = { .now = { 1000, 1700000000000 } };
     const mesh_conf *conf = conf_stores();
-    mesh_peer peers[] = { GIVER };
+    mesh_peer peers[] = { SENDER };
     sim_disk *disks[PEERS] = { sim_disk_new("giver", 1), sim_disk_new("taker", 1), sim_disk_new("rows", 1) };
     store_kv_options options = { .write_buffer = 1 << 20, .block_cache = 1 << 20, .max_open_files = 100 };
     if (store_kv_open("giver", &options, &w.kv, why, sizeof why) != MESH_OK ||
@@ -183,13 +183,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     fill(w.kv);
     sim_disk_flush_all(disks[0]);
-    store_transfer_conf giver = { .conf = conf, .self = GIVER, .boot = 1, .rate = 0 };
-    store_fetch_conf taker = { .conf = conf, .self = TAKER, .path = "taker", .options = options, .seed = 1 };
+    store_transfer_conf giver = { .conf = conf, .self = SENDER, .boot = 1, .rate = 0 };
+    store_fetch_conf taker = { .conf = conf, .self = RECEIVER, .path = "taker", .options = options, .seed = 1 };
     w.out = mesh_out_new(PEERS);
     w.arena = mesh_arena_new();
     w.answers = mesh_arena_new();
     w.transfer = store_transfer_new(&giver, w.kv);
-    w.hold = store_retain_new(conf, GIVER);
+    w.hold = store_retain_new(conf, SENDER);
     w.fetch = store_fetch_new(&taker, peers, 1, 5, w.now);
     one(&w, 4, (mesh_slice){ NULL, 0 });
     w.begun = 1;

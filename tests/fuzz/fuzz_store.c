@@ -44,7 +44,7 @@ static void turns(store_core *core, sim_disk *disk, mesh_time now, mesh_out *out
     }
 }
 
-static void put_right(const store_core *core, Mesh__Msg *msg)
+static void fix_raft_ids(const store_core *core, Mesh__Msg *msg)
 {
     uint64_t self = core->cons != NULL ? store_consensus_id(core->cons) : 1;
     if (msg->body_case == MESH__MSG__BODY_RAFT) {
@@ -60,7 +60,7 @@ static void put_right(const store_core *core, Mesh__Msg *msg)
     }
 }
 
-static void talk(store_core *core, sim_disk *disk, mesh_time now, mesh_slice rest, mesh_out *out)
+static void run_input(store_core *core, sim_disk *disk, mesh_time now, mesh_slice rest, mesh_out *out)
 {
     static mesh_arena *arena;
     arena = arena == NULL ? mesh_arena_new() : arena;
@@ -82,7 +82,7 @@ static void talk(store_core *core, sim_disk *disk, mesh_time now, mesh_slice res
         now.mono += passed;
         now.wall += passed;
         if (mesh_wire_unpack(&mesh__msg__descriptor, packed, arena, &msg) == MESH_OK) {
-            put_right(core, (Mesh__Msg *)msg);
+            fix_raft_ids(core, (Mesh__Msg *)msg);
             fuzz_grow((Mesh__Msg *)msg, &packed, arena);
             store_core_message(core, from, (const Mesh__Msg *)msg, packed, now, out);
         }
@@ -104,7 +104,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         store_core_new(&conf, kv, now, &core, why, sizeof why) != MESH_OK) {
         abort();
     }
-    talk(core, disk, now, (mesh_slice){ data, size }, out);
+    run_input(core, disk, now, (mesh_slice){ data, size }, out);
     store_core_destroy(&core);
     store_kv_close(&kv);
     sim_disk_destroy(&disk);

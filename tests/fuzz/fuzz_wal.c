@@ -26,7 +26,7 @@ static uint32_t crc32c(const uint8_t *p, size_t n)
     return c ^ 0xffffffffu;
 }
 
-static void put_checksums_right(mesh_buf *file)
+static void fix_checksums(mesh_buf *file)
 {
     size_t at = 0;
     while (at + HEADER <= file->size) {
@@ -73,7 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_buf file = { 0 };
     mesh_buf_put(&file, data + 1, size - 1);
     if ((data[0] & 1) != 0) {
-        put_checksums_right(&file);
+        fix_checksums(&file);
     }
     store_kv_files_found found;
     if (store_kv_files_scan(fuzz_file(mesh_buf_slice(&file)), &found) == MESH_OK) {

@@ -51,7 +51,7 @@ static uint32_t shard_of(const plan *p, const char *store)
     return (uint32_t)((strtoul(store + strlen("store"), NULL, 10) - 1) / p->replicas);
 }
 
-static void mend_disk(plan *p, const char *store)
+static void repair_disk(plan *p, const char *store)
 {
     sim_disk_hold_at(p->s, store, false);
     sim_space_at(p->s, store, true);
@@ -210,30 +210,31 @@ static bool better_disk(plan *p)
 {
     char store[32];
     any_store(p, store);
-    mend_disk(p, store);
+    repair_disk(p, store);
     return true;
 }
 
 /* Picks a store and returns true if its data may be damaged. The guarantees hold only while a minority of a shard is
  * damaged, and not while a store is out of the group or still empty after a restore. */
-static bool may_rot(plan *p, char store[32])
+static bool may_corrupt(plan *p, char store[32])
 {
     any_store(p, store);
     uint32_t shard = shard_of(p, store);
-    return p->replicas >= 3 && !sim_operated(p->s, shard) && (!p->restored || sim_whole(p->s, shard)) &&
+    return p->replicas >= 3 && !sim_operation_pending(p->s, shard) &&
+           (!p->restored || sim_fully_replicated(p->s, shard)) &&
            p->replicas - sim_disk_sound(p->s, store) < (p->replicas - 1) / 2;
 }
 
 static bool flip_at_open(plan *p)
 {
     char store[32];
-    return may_rot(p, store) && sim_disk_flip_at(p->s, store, true);
+    return may_corrupt(p, store) && sim_disk_flip_at(p->s, store, true);
 }
 
 static bool flip_in_use(plan *p)
 {
     char store[32];
-    return may_rot(p, store) && sim_disk_flip_at(p->s, store, false);
+    return may_corrupt(p, store) && sim_disk_flip_at(p->s, store, false);
 }
 
 /* Saves disk images of all stores of a shard. old_disk later picks one to restore. */
@@ -253,14 +254,14 @@ static bool copy_disks(plan *p)
 static bool old_disk(plan *p)
 {
     char store[32];
-    if (!may_rot(p, store)) {
+    if (!may_corrupt(p, store)) {
         return false;
     }
     sim_noise_set(p->s, (sim_noise){ 0 }); /* message loss could delay detection beyond the store's timeout */
     bool done = sim_disk_old_at(p->s, store);
     for (unsigned i = 0; i < EVEN_TRIES && !done; i++) {
         sim_run(p->s, 1 + plan_pick(p, 20));
-        done = !sim_operated(p->s, shard_of(p, store)) && sim_disk_old_at(p->s, store);
+        done = !sim_operation_pending(p->s, shard_of(p, store)) && sim_disk_old_at(p->s, store);
     }
     return done;
 }
@@ -385,6 +386,6 @@ void plan_repair(plan *p)
         sim_heal_all(p->s);
     } else if (plan_pick(p, 3) == 0) {
         any_store(p, node);
-        mend_disk(p, node);
+        repair_disk(p, node);
     }
 }

@@ -15,7 +15,7 @@ typedef struct plan {
     bool late_came; /* the user who receives messages before having a device has connected (in many runs never) */
     unsigned rough; /* faults per thousand steps */
     unsigned texts;
-    bool keeps;                   /* messages expire after a day; see grow_old */
+    bool keeps;                   /* messages expire after a day; see run_retention_phase */
     unsigned aged, erased;        /* number of retention phases and of erased users */
     unsigned restored;            /* number of restores from a backup */
     uint64_t faults[PLAN_FAULTS]; /* faults injected, by type */

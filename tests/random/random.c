@@ -95,7 +95,7 @@ const char *__asan_default_options(void)
     return "malloc_context_size=5:quarantine_size_mb=8";
 }
 
-static void say_seed(void)
+static void print_seed(void)
 {
     char line[64];
     int n = snprintf(line, sizeof line, "\nrandom: crashed in seed %" PRIu64 "\n", current_seed);
@@ -107,7 +107,7 @@ static void say_seed(void)
 static void on_abort(int number)
 {
     (void)number;
-    say_seed();
+    print_seed();
     _exit(1);
 }
 
@@ -152,7 +152,7 @@ static void burst(plan *p)
     }
 }
 
-static void live_through(plan *p)
+static void run_workload(plan *p)
 {
     unsigned steps = 20 + plan_pick(p, 120);
     unsigned long_pause = 10 + plan_pick(p, 80);
@@ -199,7 +199,7 @@ static void live_through(plan *p)
 }
 
 /* Disconnects all devices of a random user and erases that user. Returns NULL if no other user would remain. */
-static const char *erase_somebody(plan *p)
+static const char *erase_random_user(plan *p)
 {
     const char *user = plan_client(p)->user;
     char qid[96];
@@ -214,14 +214,14 @@ static const char *erase_somebody(plan *p)
         return NULL;
     }
     p->devices = left;
-    sim_say_farewell(p->s, user);
-    (void)sim_erase(p->s, qid); /* grow_old retries until it completes */
+    sim_disconnect_user(p->s, user);
+    (void)sim_erase(p->s, qid); /* run_retention_phase retries until it completes */
     return user;
 }
 
 /* The retention phase, which follows the first check. Advances the clock so that messages expire, may erase a user, and
  * continues the workload and the faults. */
-static void grow_old(plan *p)
+static void run_retention_phase(plan *p)
 {
     unsigned steps = 20 + plan_pick(p, 60);
     unsigned erase_at = plan_pick(p, 2 * steps);
@@ -229,7 +229,7 @@ static void grow_old(plan *p)
     char qid[96];
     sim_age(p->s, 3);
     for (unsigned i = 0; i < steps; i++) {
-        erased = i == erase_at ? erase_somebody(p) : erased;
+        erased = i == erase_at ? erase_random_user(p) : erased;
         plan_use(p);
         if (plan_pick(p, 1000) < p->rough) {
             plan_fault(p);
@@ -249,7 +249,7 @@ static void grow_old(plan *p)
         sim_run(p->s, 500);
     }
     if (erased) {
-        sim_check_forgotten(p->s, erased);
+        sim_check_user_erased(p->s, erased);
         p->erased++;
     }
     sim_check_aged(p->s);
@@ -315,24 +315,24 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .trace = trace,
                               .echo = echo });
     sim_hook_refuse(p.s, 10);
-    sim_before_silent(p.s, 5);
+    sim_moderation_silent(p.s, 5);
     populate(&p);
-    live_through(&p);
+    run_workload(&p);
     sim_settle(p.s);
     sim_check(p.s);
-    if (p.keeps && *sim_complaints(p.s) == 0) {
-        grow_old(&p);
+    if (p.keeps && *sim_violations(p.s) == 0) {
+        run_retention_phase(&p);
     }
-    if (forget_s > 0 && *sim_complaints(p.s) == 0) {
+    if (forget_s > 0 && *sim_violations(p.s) == 0) {
         sim_check_logs(p.s, 2000 * (mesh_ms)forget_s);
     }
     uint64_t hash = sim_hash(p.s);
     if (!again) {
         count_up(&p);
     }
-    *failed = *sim_complaints(p.s) != 0;
+    *failed = *sim_violations(p.s) != 0;
     if (*failed && why) {
-        *why = strdup(trace ? sim_trace_text(p.s) : sim_complaints(p.s));
+        *why = strdup(trace ? sim_trace_text(p.s) : sim_violations(p.s));
     }
     sim_destroy(&p.s);
     return hash;
@@ -456,7 +456,7 @@ int main(int argc, char **argv)
     }
     signal(SIGABRT, on_abort);
     if (__sanitizer_set_death_callback) {
-        __sanitizer_set_death_callback(say_seed);
+        __sanitizer_set_death_callback(print_seed);
     }
     if (single) {
         bool failed;

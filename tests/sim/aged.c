@@ -38,13 +38,13 @@ void sim_age(sim *s, unsigned days)
     for (unsigned i = 0; i < days; i++) { /* the retention clock would not trust a larger jump */
         sim_clock_jump(s, DAY_MS);
         if (!SIM_WAIT(s, GONE_MS, calendars_follow(s))) {
-            sim_complain(s, "the clock advanced by a day, but the retention clock of a shard did not follow");
+            sim_violation(s, "the clock advanced by a day, but the retention clock of a shard did not follow");
         }
     }
     s->aged = sim_now(s);
 }
 
-void sim_say_farewell(sim *s, const char *user)
+void sim_disconnect_user(sim *s, const char *user)
 {
     for (sim_client *c = s->clients; c; c = c->next) {
         if (strcmp(c->user, user) == 0) {
@@ -73,7 +73,7 @@ static place place_of(mesh_slice key)
 }
 
 /* Returns true if the row holds expired content. */
-static bool is_old(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_arena *arena)
+static bool is_expired(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_arena *arena)
 {
     ProtobufCMessage *message;
     mesh_buf prefix = { 0 };
@@ -95,7 +95,7 @@ static bool is_old(const sim_node *n, store_kv_iter *it, uint64_t before, mesh_a
 }
 
 /* Looks for an expired row that still exists and describes it in `found` as "table id number". */
-static bool find_old(sim *s, const sim_node *n, char *found, size_t size)
+static bool find_expired(sim *s, const sim_node *n, char *found, size_t size)
 {
     store_fsm *fsm = n->store->fsm;
     uint64_t before = (uint64_t)(sim_time(s).wall - s->conf.keep_days * DAY_MS);
@@ -112,7 +112,7 @@ static bool find_old(sim *s, const sim_node *n, char *found, size_t size)
         mesh_slot slot = (mesh_slot)(key.data[1] << 8 | key.data[2]);
         bool here = table == 'x' || store_fsm_owns(fsm, slot);
         mesh_arena_reset(arena);
-        old = here && (strchr("mix", table) ? is_old(n, it, before, arena)
+        old = here && (strchr("mix", table) ? is_expired(n, it, before, arena)
                                             : at.number > 0 && store_message_retention_took(fsm, at.id, at.number));
         if (old) {
             snprintf(found, size, "%s: %c %s %" PRIu64, n->name, table, at.id, at.number);
@@ -123,7 +123,7 @@ static bool find_old(sim *s, const sim_node *n, char *found, size_t size)
     return old;
 }
 
-static bool any_old(sim *s, char *found, size_t size)
+static bool any_expired(sim *s, char *found, size_t size)
 {
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
         const char *leader = sim_leader(s, shard);
@@ -131,7 +131,7 @@ static bool any_old(sim *s, char *found, size_t size)
             snprintf(found, size, "shard %u has no leader", shard);
             return true;
         }
-        if (find_old(s, sim_node_find(s, leader), found, size)) {
+        if (find_expired(s, sim_node_find(s, leader), found, size)) {
             return true;
         }
     }
@@ -162,8 +162,8 @@ static void check_sent(sim *s, const sim_op *op)
     const Client__Message *m = page && page->n_messages > 0 ? page->messages[0] : NULL;
     if (!m || m->seq != sent->seq || strcmp(m->client_msg_id, op->request->send->client_msg_id) != 0 ||
         page->oldest_available > m->seq) {
-        sim_complain(s, "%s %" PRIu64 " was acked to %s after the clock advanced, but is missing", sent->chat,
-                     sent->seq, op->by->name);
+        sim_violation(s, "%s %" PRIu64 " was acked to %s after the clock advanced, but is missing", sent->chat,
+                      sent->seq, op->by->name);
     }
 }
 
@@ -172,7 +172,7 @@ static void check_absent(sim *s)
     for (size_t i = 0; i < s->n_nodes; i++) {
         const sim_node *n = &s->nodes[i];
         if (n->store && mesh_stats_get(store_core_stats(n->store), STORE_M_ABSENT) > 0) {
-            sim_complain(s, "%s is missing an entry", n->name);
+            sim_violation(s, "%s is missing an entry", n->name);
         }
     }
 }
@@ -182,11 +182,11 @@ void sim_check_aged(sim *s)
     char found[256] = "";
     sim_clock_jump(s, 2 * STORE_EXPIRY_EVERY_MS); /* expired entries may have reached inboxes since the last scan */
     mesh_ms end = sim_now(s) + GONE_MS;
-    while (any_old(s, found, sizeof found) && sim_now(s) < end) {
+    while (any_expired(s, found, sizeof found) && sim_now(s) < end) {
         sim_run(s, LOOK_MS);
     }
-    if (any_old(s, found, sizeof found)) {
-        sim_complain(s, "an expired row still exists: %s", found);
+    if (any_expired(s, found, sizeof found)) {
+        sim_violation(s, "an expired row still exists: %s", found);
     }
     sim_check_replicas_wait(s);
     sim_check_replicas(s);

@@ -28,7 +28,7 @@ static const sim_client *not_live(sim *s)
     return NULL;
 }
 
-static const sim_op *not_answered(sim *s)
+static const sim_op *first_pending(sim *s)
 {
     for (sim_op *op = s->ops; op; op = op->next_all) {
         if (op->state == OP_WAITING && !op->by->replaced) {
@@ -40,7 +40,7 @@ static const sim_op *not_answered(sim *s)
 
 static bool settled(sim *s)
 {
-    return !not_live(s) && !not_answered(s);
+    return !not_live(s) && !first_pending(s);
 }
 
 unsigned long long sim_metric(sim *s, mesh_stats *stats, const char *node, const char *name)
@@ -58,7 +58,7 @@ unsigned long long sim_metric(sim *s, mesh_stats *stats, const char *node, const
 }
 
 /* Returns the amount of pending work on a node. Among the replicas of a shard, only the leader delivers. */
-static unsigned long long left_at(sim_node *n)
+static unsigned long long pending_at(sim_node *n)
 {
     if (n->store) {
         mesh_stats *stats = store_core_stats(n->store);
@@ -82,10 +82,10 @@ static bool same_cursors(sim *s)
 }
 
 /* Returns true if no delivery or request is pending and all devices of each user have the same cursor. */
-static bool quiet(sim *s)
+static bool is_idle(sim *s)
 {
     for (size_t i = 0; i < s->n_nodes; i++) {
-        if (left_at(&s->nodes[i])) {
+        if (pending_at(&s->nodes[i])) {
             return false;
         }
     }
@@ -131,15 +131,15 @@ static void heal_everything(sim *s)
 }
 
 /* Waits until every store that was removed from its Raft group has rejoined. */
-static void wait_whole(sim *s)
+static void wait_rejoined(sim *s)
 {
     mesh_ms end = sim_now(s) + WHOLE_MS;
     for (uint32_t shard = 0; s->op && shard < s->conf.shards; shard++) {
-        while ((sim_operated(s, shard) || !sim_whole(s, shard)) && sim_now(s) < end) {
+        while ((sim_operation_pending(s, shard) || !sim_fully_replicated(s, shard)) && sim_now(s) < end) {
             sim_run(s, 250);
         }
-        if (!sim_whole(s, shard)) {
-            sim_complain(s, "not every store of shard %u has rejoined", shard);
+        if (!sim_fully_replicated(s, shard)) {
+            sim_violation(s, "not every store of shard %u has rejoined", shard);
         }
     }
 }
@@ -149,30 +149,30 @@ void sim_settle(sim *s)
     heal_everything(s);
     if (!SIM_WAIT(s, LIVE_MS, settled(s))) {
         const sim_client *c = not_live(s);
-        const sim_op *op = not_answered(s);
+        const sim_op *op = first_pending(s);
         if (c) {
-            sim_complain(s, "%s is not live %d s after all faults were healed (state %d at %s)", c->name,
-                         LIVE_MS / 1000, (int)c->state, c->edge);
+            sim_violation(s, "%s is not live %d s after all faults were healed (state %d at %s)", c->name,
+                          LIVE_MS / 1000, (int)c->state, c->edge);
         }
         if (op) {
-            sim_complain(s, "%s has no response to request %d after %u attempts, last error %u", op->by->name,
-                         (int)op->request->body_case, op->tries, op->code);
+            sim_violation(s, "%s has no response to request %d after %u attempts, last error %u", op->by->name,
+                          (int)op->request->body_case, op->tries, op->code);
         }
     }
-    wait_whole(s);
+    wait_rejoined(s);
     mesh_ms end = sim_now(s) + QUIET_MS;
-    while (!quiet(s) && sim_now(s) < end) {
+    while (!is_idle(s) && sim_now(s) < end) {
         sim_run(s, 250);
     }
     for (size_t i = 0; i < s->n_nodes; i++) {
-        if (left_at(&s->nodes[i])) {
-            sim_complain(s, "%s still has pending deliveries or requests", s->nodes[i].name);
+        if (pending_at(&s->nodes[i])) {
+            sim_violation(s, "%s still has pending deliveries or requests", s->nodes[i].name);
         }
     }
     sim_run(s, LAST_MS);
     if (!settled(s)) {
         const sim_client *c = not_live(s);
-        sim_complain(s, "a client is no longer live although the cluster is idle: %s", c ? c->name : "");
+        sim_violation(s, "a client is no longer live although the cluster is idle: %s", c ? c->name : "");
     }
 }
 
@@ -184,22 +184,22 @@ static void check_order(check *k, const check_chat *chat)
     for (size_t i = 0; i < chat->n; i++) {
         const Client__Message *m = chat->entries[i];
         if (!m) {
-            sim_complain(k->s, "%s has no entry %zu of %zu", chat->id, i + 1, chat->n);
+            sim_violation(k->s, "%s has no entry %zu of %zu", chat->id, i + 1, chat->n);
             return;
         }
         count += m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
         if (m->message_id <= id) {
-            sim_complain(k->s, "%s %zu has a message ID that is not greater than the previous one", chat->id, i + 1);
+            sim_violation(k->s, "%s %zu has a message ID that is not greater than the previous one", chat->id, i + 1);
         }
         if (m->count != count) {
-            sim_complain(k->s, "%s %zu has count %" PRIu64 ", expected %" PRIu64, chat->id, i + 1, m->count, count);
+            sim_violation(k->s, "%s %zu has count %" PRIu64 ", expected %" PRIu64, chat->id, i + 1, m->count, count);
         }
         id = m->message_id;
         for (size_t j = 0; j < i && m->client_msg_id[0]; j++) {
             if (chat->entries[j] && strcmp(chat->entries[j]->client_msg_id, m->client_msg_id) == 0 &&
                 strcmp(chat->entries[j]->sender, m->sender) == 0) {
-                sim_complain(k->s, "%s holds %s of %s twice: %zu and %zu", chat->id, m->client_msg_id, m->sender, j + 1,
-                             i + 1);
+                sim_violation(k->s, "%s holds %s of %s twice: %zu and %zu", chat->id, m->client_msg_id, m->sender,
+                              j + 1, i + 1);
             }
         }
     }
@@ -218,13 +218,13 @@ static void check_view_of(check *k, const check_chat *chat, const check_view *vi
         bool due = chat->from_join || chat->direct ? entitled[i] : i < last;
         e += shown;
         if (shown != due) {
-            sim_complain(k->s, "history of %s %s %zu to %s", chat->id, shown ? "shows" : "does not show", i + 1,
-                         k->users[view->user]);
+            sim_violation(k->s, "history of %s %s %zu to %s", chat->id, shown ? "shows" : "does not show", i + 1,
+                          k->users[view->user]);
         }
     }
     if (view->last != last) {
-        sim_complain(k->s, "history of %s reports the last seq as %" PRIu64 " to %s, not %zu", chat->id, view->last,
-                     k->users[view->user], last);
+        sim_violation(k->s, "history of %s reports the last seq as %" PRIu64 " to %s, not %zu", chat->id, view->last,
+                      k->users[view->user], last);
     }
 }
 
@@ -248,8 +248,8 @@ static void check_since(check *k, size_t u)
         const Client__Sent *sent = op->asked > c->synced ? sim_sent(op) : NULL;
         const check_chat *chat = sent && !sent->dup && !op->undone ? sim_check_chat(k, sent->chat) : NULL;
         if (chat && sent->seq <= chat->n && chat->entitled[u][sent->seq - 1] && !sim_find(c, chat->id, sent->seq)) {
-            sim_complain(k->s, "%s %" PRIu64 " never reached %s's inbox after the restore", chat->id, sent->seq,
-                         c->user);
+            sim_violation(k->s, "%s %" PRIu64 " never reached %s's inbox after the restore", chat->id, sent->seq,
+                          c->user);
         }
     }
 }
@@ -257,13 +257,13 @@ static void check_since(check *k, size_t u)
 static void check_inbox(check *k, size_t u)
 {
     const sim_client *c = k->reader[u];
-    size_t owed = 0;
+    size_t expected = 0;
     for (size_t i = 0; i < k->n_chats; i++) {
         const check_chat *chat = &k->chats[i];
         for (size_t e = 0; e < chat->n; e++) {
-            owed += chat->entitled[u][e];
+            expected += chat->entitled[u][e];
             if (chat->entitled[u][e] && c->first == 0 && !sim_find(c, chat->id, e + 1)) {
-                sim_complain(k->s, "%s %zu never reached %s's inbox", chat->id, e + 1, c->user);
+                sim_violation(k->s, "%s %zu never reached %s's inbox", chat->id, e + 1, c->user);
             }
         }
     }
@@ -271,13 +271,14 @@ static void check_inbox(check *k, size_t u)
         const Client__Message *m = c->got[g].message;
         const check_chat *chat = sim_check_chat(k, m->chat);
         if (!chat->entitled[u][m->seq - 1]) {
-            sim_complain(k->s, "%s has %s %" PRIu64 ", but was not a member at that time", c->user, m->chat, m->seq);
+            sim_violation(k->s, "%s has %s %" PRIu64 ", but was not a member at that time", c->user, m->chat, m->seq);
         }
     }
     if (k->s->restored) {
         check_since(k, u);
-    } else if (owed != c->first + c->n_got) {
-        sim_complain(k->s, "%s should have %zu entries, but has %zu after %" PRIu64, c->user, owed, c->n_got, c->first);
+    } else if (expected != c->first + c->n_got) {
+        sim_violation(k->s, "%s should have %zu entries, but has %zu after %" PRIu64, c->user, expected, c->n_got,
+                      c->first);
     }
 }
 
@@ -288,20 +289,20 @@ static void check_device(check *k, const sim_client *c)
         return;
     }
     if (c->cursor != all->cursor) {
-        sim_complain(k->s, "%s has its inbox up to %" PRIu64 " of %" PRIu64, c->name, c->cursor, all->cursor);
+        sim_violation(k->s, "%s has its inbox up to %" PRIu64 " of %" PRIu64, c->name, c->cursor, all->cursor);
     }
     for (size_t i = mesh_max(c->first, all->first); i < c->cursor && i - all->first < all->n_got; i++) {
         const Client__Message *m = all->got[i - all->first].message;
         const sim_got *got = sim_find(c, m->chat, m->seq);
         if (!got || got->inbox_seq != i + 1) {
-            sim_complain(k->s, "%s %s inbox entry %zu, %s %" PRIu64, c->name,
-                         got ? "has a different position for" : "never received", i + 1, m->chat, m->seq);
+            sim_violation(k->s, "%s %s inbox entry %zu, %s %" PRIu64, c->name,
+                          got ? "has a different position for" : "never received", i + 1, m->chat, m->seq);
         }
     }
     for (size_t g = 0; g < c->n_got; g++) {
         const Client__Message *m = c->got[g].message;
         if (c->got[g].inbox_seq > all->first && !sim_find(all, m->chat, m->seq)) {
-            sim_complain(k->s, "%s got %s %" PRIu64 ", not in the inbox of %s", c->name, m->chat, m->seq, c->user);
+            sim_violation(k->s, "%s got %s %" PRIu64 ", not in the inbox of %s", c->name, m->chat, m->seq, c->user);
         }
     }
 }
@@ -327,8 +328,8 @@ static void check_acked(check *k, const sim_op *op)
     const check_chat *chat = sim_check_chat(k, sent->chat);
     const Client__Message *m = chat && sent->seq <= chat->n ? chat->entries[sent->seq - 1] : NULL;
     if (!m) {
-        sim_complain(k->s, "acked %s to %s as %s %" PRIu64 ", but the entry is missing", sent->client_msg_id,
-                     op->by->name, sent->chat, sent->seq);
+        sim_violation(k->s, "acked %s to %s as %s %" PRIu64 ", but the entry is missing", sent->client_msg_id,
+                      op->by->name, sent->chat, sent->seq);
         return;
     }
     if (sent->dup && op->request->body_case != CLIENT__REQUEST__BODY_SEND) {
@@ -336,11 +337,11 @@ static void check_acked(check *k, const sim_op *op)
     }
     if (m->message_id != sent->message_id || m->ts_ms != sent->ts_ms ||
         strcmp(m->client_msg_id, sent->client_msg_id) != 0 || strcmp(m->sender, op->by->user) != 0) {
-        sim_complain(k->s, "acked %s to %s as %s %" PRIu64 ", but the entry is %s from %s", sent->client_msg_id,
-                     op->by->name, sent->chat, sent->seq, m->client_msg_id, m->sender);
+        sim_violation(k->s, "acked %s to %s as %s %" PRIu64 ", but the entry is %s from %s", sent->client_msg_id,
+                      op->by->name, sent->chat, sent->seq, m->client_msg_id, m->sender);
     }
     if (op->request->body_case == CLIENT__REQUEST__BODY_SEND && !same_send(op, m)) {
-        sim_complain(k->s, "%s %" PRIu64 " has a different body than %s sent", sent->chat, sent->seq, op->by->name);
+        sim_violation(k->s, "%s %" PRIu64 " has a different body than %s sent", sent->chat, sent->seq, op->by->name);
     }
 }
 
@@ -361,7 +362,7 @@ static void check_ledger(check *k)
                         same_send(op, m);
             }
             if (!asked) {
-                sim_complain(k->s, "%s %zu is stored although it was rejected or never sent", k->chats[i].id, e + 1);
+                sim_violation(k->s, "%s %zu is stored although it was rejected or never sent", k->chats[i].id, e + 1);
             }
         }
     }
@@ -378,16 +379,16 @@ static bool hides(const check *k, const check_chat *chat, const char *user)
 static void check_marker(check *k, const check_chat *chat, const Client__Member *member)
 {
     if (member->read_seq > chat->n) {
-        sim_complain(k->s, "%s has read %s up to %" PRIu64 " of %zu", member->user, chat->id, member->read_seq,
-                     chat->n);
+        sim_violation(k->s, "%s has read %s up to %" PRIu64 " of %zu", member->user, chat->id, member->read_seq,
+                      chat->n);
     }
     for (const sim_op *op = k->s->ops; op && !hides(k, chat, member->user); op = op->next_all) {
         const Client__Request *r = op->request;
         if (r->body_case == CLIENT__REQUEST__BODY_READ && op->state == OP_DONE && !op->undone &&
             strcmp(r->read->chat, chat->id) == 0 && strcmp(op->by->user, member->user) == 0 &&
             r->read->seq > member->read_seq) {
-            sim_complain(k->s, "%s read %s up to %" PRIu64 ", but the read marker is at %" PRIu64, member->user,
-                         chat->id, r->read->seq, member->read_seq);
+            sim_violation(k->s, "%s read %s up to %" PRIu64 ", but the read marker is at %" PRIu64, member->user,
+                          chat->id, r->read->seq, member->read_seq);
         }
     }
 }
@@ -403,12 +404,12 @@ static void check_members(check *k, const check_chat *chat)
     }
     sim_op *op = sim_members(k->reader[u], chat->id);
     if (!SIM_WAIT(k->s, 10000, op->state != OP_WAITING) || op->state != OP_DONE) {
-        sim_complain(k->s, "%s cannot list the members of %s: %u", k->users[u], chat->id, op->code);
+        sim_violation(k->s, "%s cannot list the members of %s: %u", k->users[u], chat->id, op->code);
         return;
     }
     const Client__MemberList *list = op->answer->members;
     if (list->n_members != n) {
-        sim_complain(k->s, "%s has %zu members, but lists %zu", chat->id, n, list->n_members);
+        sim_violation(k->s, "%s has %zu members, but lists %zu", chat->id, n, list->n_members);
     }
     for (size_t i = 0; i < list->n_members; i++) {
         check_marker(k, chat, list->members[i]);

@@ -35,7 +35,7 @@ static bool is_change_of(const Client__Message *m, uint64_t seq)
 
 /* Returns true if a member may have left the chat. Former members may keep their copies, and absences from a direct
  * chat are not recorded. */
-static bool somebody_left(const check_chat *chat)
+static bool has_former_member(const check_chat *chat)
 {
     bool left = chat->unsure[chat->people[0]] || chat->unsure[chat->people[1]];
     for (size_t i = 0; i < chat->n && !left; i++) {
@@ -46,7 +46,7 @@ static bool somebody_left(const check_chat *chat)
 }
 
 /* Returns true if the text may legitimately remain because it was forwarded, reported or sent again. */
-static bool lives_on(const check *k, const sim_op *send)
+static bool may_remain(const check *k, const sim_op *send)
 {
     const Client__Sent *sent = sim_sent(send);
     for (const sim_op *op = k->s->ops; op; op = op->next_all) {
@@ -75,7 +75,7 @@ static bool is_gone(check *k, const sim_op *op)
     for (size_t i = sent->seq; i < chat->n && !gone; i++) {
         gone = is_change_of(chat->entries[i], sent->seq);
     }
-    return gone && !somebody_left(chat) && !lives_on(k, op);
+    return gone && !has_former_member(chat) && !may_remain(k, op);
 }
 
 /* Skips table 'x': its copies for inboxes may remain after all members have moved to other shards. */
@@ -115,15 +115,15 @@ void sim_check_erased(check *k)
         for (uint32_t shard = 0; shard < k->s->conf.shards; shard++) {
             const char *leader = sim_leader(k->s, shard);
             if (leader && find_text(sim_node_find(k->s, leader), mesh_buf_slice(&text), TABLES, table)) {
-                sim_complain(k->s, "%s still has the original text of %s %" PRIu64 ", in table %s", leader,
-                             sim_sent(op)->chat, sim_sent(op)->seq, table);
+                sim_violation(k->s, "%s still has the original text of %s %" PRIu64 ", in table %s", leader,
+                              sim_sent(op)->chat, sim_sent(op)->seq, table);
             }
         }
     }
     mesh_buf_fini(&text);
 }
 
-void sim_check_forgotten(sim *s, const char *user)
+void sim_check_user_erased(sim *s, const char *user)
 {
     check k = { .s = s };
     mesh_buf text = { 0 };
@@ -131,15 +131,15 @@ void sim_check_forgotten(sim *s, const char *user)
     for (const sim_op *op = s->ops; op; op = op->next_all) {
         const Client__Request *r = op->request;
         if (r->body_case != CLIENT__REQUEST__BODY_SEND || strcmp(op->by->user, user) != 0 || !sim_sent(op) ||
-            r->send->forward || strlen(r->send->body) < TEXT_MIN || lives_on(&k, op)) {
+            r->send->forward || strlen(r->send->body) < TEXT_MIN || may_remain(&k, op)) {
             continue;
         }
         text_in_row(r->send->body, strlen(r->send->body), &text);
         for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
             const char *leader = sim_leader(s, shard);
             if (leader && find_text(sim_node_find(s, leader), mesh_buf_slice(&text), TABLES_OF_CHATS, table)) {
-                sim_complain(s, "%s was erased, and %s still has %s %" PRIu64 ", in table %s", user, leader,
-                             sim_sent(op)->chat, sim_sent(op)->seq, table);
+                sim_violation(s, "%s was erased, and %s still has %s %" PRIu64 ", in table %s", user, leader,
+                              sim_sent(op)->chat, sim_sent(op)->seq, table);
             }
         }
     }
@@ -165,8 +165,8 @@ void sim_check_logs(sim *s, mesh_ms ms)
     for (size_t i = 0; i < s->n_nodes; i++) {
         const store_core *store = running(&s->nodes[i]);
         if (store && forgot[i] >= store_consensus_first(store->cons)) {
-            sim_complain(s, "%s deleted a text in entry %" PRIu64 ", but its log still begins at %" PRIu64,
-                         s->nodes[i].name, forgot[i], store_consensus_first(store->cons));
+            sim_violation(s, "%s deleted a text in entry %" PRIu64 ", but its log still begins at %" PRIu64,
+                          s->nodes[i].name, forgot[i], store_consensus_first(store->cons));
         }
     }
     free(forgot);
@@ -219,8 +219,8 @@ void sim_check_reports(check *k)
     for (const sim_op *op = k->s->ops; op; op = op->next_all) {
         if (op->request->body_case == CLIENT__REQUEST__BODY_REPORT && op->state == OP_DONE && !op->undone &&
             !is_listed(k->s, op)) {
-            sim_complain(k->s, "%s has reported %s %" PRIu64 ", but the operator's list does not include it",
-                         op->by->name, op->request->report->chat, op->request->report->seq);
+            sim_violation(k->s, "%s has reported %s %" PRIu64 ", but the operator's list does not include it",
+                          op->by->name, op->request->report->chat, op->request->report->seq);
         }
     }
 }

@@ -88,8 +88,8 @@ static void check_mentions(check *k, const check_chat *chat, size_t u, uint64_t 
         }
     }
     if (chat->member[u] && !chat->unsure[u] && !chat->from_join && (counted < least || counted > most)) {
-        sim_complain(k->s, "%s has %" PRIu64 " unread mentions in %s, not %" PRIu64 " to %" PRIu64, k->users[u],
-                     counted, chat->id, least, most);
+        sim_violation(k->s, "%s has %" PRIu64 " unread mentions in %s, not %" PRIu64 " to %" PRIu64, k->users[u],
+                      counted, chat->id, least, most);
     }
 }
 
@@ -117,10 +117,10 @@ static void check_request(check *k, const check_chat *chat, size_t u, bool reque
         came = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, k->users[u]) ? i + 1 : came;
     }
     if (request != (bool)sim_state(c, chat->id)->request) {
-        sim_complain(k->s, "%s is %s message request for %s in the chat list, but the user's state disagrees", chat->id,
-                     request ? "a" : "no", c->user);
+        sim_violation(k->s, "%s is %s message request for %s in the chat list, but the user's state disagrees",
+                      chat->id, request ? "a" : "no", c->user);
     } else if (request && (!wanted_requests(k, c->user) || own > came)) {
-        sim_complain(k->s, "%s is still a message request for %s", chat->id, c->user);
+        sim_violation(k->s, "%s is still a message request for %s", chat->id, c->user);
     }
 }
 
@@ -133,7 +133,7 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     size_t last = 0, shown = 0;
     uint64_t least, most;
     if (!chat) {
-        sim_complain(k->s, "%s lists %s, but has no entry of it", k->users[u], sum->chat);
+        sim_violation(k->s, "%s lists %s, but has no entry of it", k->users[u], sum->chat);
         return;
     }
     size_t members = sim_check_present(k, chat);
@@ -152,10 +152,10 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     bool in = sum->role != CLIENT__ROLE__ROLE_NONE;
     if (!sum->last || sum->last->seq != shown || in != chat->member[u] || strcmp(sum->name, name) != 0 ||
         sum->member_count != (in ? members : 0) || sum->read_seq > last) {
-        sim_complain(k->s, "%s lists %s '%s' with %u members, last %" PRIu64 "; expected '%s', %zu, %zu", k->users[u],
-                     chat->id, sum->name, sum->member_count, sum->last ? sum->last->seq : 0, name, members, shown);
+        sim_violation(k->s, "%s lists %s '%s' with %u members, last %" PRIu64 "; expected '%s', %zu, %zu", k->users[u],
+                      chat->id, sum->name, sum->member_count, sum->last ? sum->last->seq : 0, name, members, shown);
     } else if (sum->unread != most && sum->unread != least) {
-        sim_complain(k->s, "%s has %" PRIu64 " unread in %s, not %" PRIu64, k->users[u], sum->unread, chat->id, most);
+        sim_violation(k->s, "%s has %" PRIu64 " unread in %s, not %" PRIu64, k->users[u], sum->unread, chat->id, most);
     }
     if (in) {
         sim_check_role(k, chat, u, sum->role);
@@ -173,14 +173,14 @@ void sim_check_list(check *k, size_t u)
     for (uint64_t before = 0;;) {
         sim_op *op = sim_chats(k->reader[u], before);
         if (!SIM_WAIT(k->s, 10000, op->state != OP_WAITING) || op->state != OP_DONE) {
-            sim_complain(k->s, "%s cannot list chats: %u", k->users[u], op->code);
+            sim_violation(k->s, "%s cannot list chats: %u", k->users[u], op->code);
             return;
         }
         const Client__ChatList *list = op->answer->chats;
         for (size_t i = 0; i < list->n_chats; i++) {
             uint64_t at = list->chats[i]->inbox_seq;
             if (before && at >= before) {
-                sim_complain(k->s, "%s lists chats out of order", k->users[u]);
+                sim_violation(k->s, "%s lists chats out of order", k->users[u]);
             }
             before = at;
             check_summary(k, u, list->chats[i]);
@@ -198,6 +198,6 @@ void sim_check_list(check *k, size_t u)
         known += any;
     }
     if (listed != known) {
-        sim_complain(k->s, "%s lists %zu chats of %zu", k->users[u], listed, known);
+        sim_violation(k->s, "%s lists %zu chats of %zu", k->users[u], listed, known);
     }
 }

@@ -11,7 +11,7 @@
 
 /* ---- groups ---- */
 
-static bool plays(const Client__Message *m, const char *user, bool member)
+static bool is_member_after(const Client__Message *m, const char *user, bool member)
 {
     switch (m->kind) {
     case CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED:
@@ -34,7 +34,7 @@ static void find_entitled(const check *k, check_chat *chat, size_t u)
     for (size_t i = 0; i < chat->n; i++) {
         bool was = member;
         if (chat->entries[i]) {
-            member = plays(chat->entries[i], k->users[u], member);
+            member = is_member_after(chat->entries[i], k->users[u], member);
             chat->entitled[u][i] = was || member;
         }
     }
@@ -128,10 +128,10 @@ static void check_bounds(check *k, const check_chat *chat, size_t u, const char 
         }
         bool has = chat->entitled[u][sent->seq - 1], own = strcmp(op->by->user, user) == 0;
         if (!has && (own || op->answered < out)) {
-            sim_complain(k->s, "%s does not see %s %" PRIu64 ", which was sent before the user left or blocked anyone",
-                         user, chat->id, sent->seq);
+            sim_violation(k->s, "%s does not see %s %" PRIu64 ", which was sent before the user left or blocked anyone",
+                          user, chat->id, sent->seq);
         } else if (has && !own && k->s->conf.shards == 1 && surely_blocks(k, user, other, op->asked, op->answered)) {
-            sim_complain(k->s, "%s sees %s %" PRIu64 " from the blocked user %s", user, chat->id, sent->seq, other);
+            sim_violation(k->s, "%s sees %s %" PRIu64 " from the blocked user %s", user, chat->id, sent->seq, other);
         }
     }
 }

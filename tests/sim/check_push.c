@@ -11,9 +11,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define RUNG_MS 80000 /* a job whose response was lost is retried within this time */
-#define SURE_MS 15000 /* a message read this long before a notification must not be counted in it */
-#define DEATHS_MAX 2  /* after more push node crashes, the store may have deferred a job for a day */
+#define NOTIFIED_MS 80000 /* a job whose response was lost is retried within this time */
+#define SURE_MS 15000     /* a message read this long before a notification must not be counted in it */
+#define DEATHS_MAX 2      /* after more push node crashes, the store may have deferred a job for a day */
 
 static bool is_of(const sim_op *op, Client__Request__BodyCase kind, const char *user)
 {
@@ -36,7 +36,7 @@ static bool has_read(const check *k, const char *user, const char *chat, uint64_
 }
 
 /* Returns true if the user may have been active on a device that had received `inbox_seq`. */
-static bool has_looked(const check *k, const char *user, uint64_t inbox_seq)
+static bool was_active(const check *k, const char *user, uint64_t inbox_seq)
 {
     for (const sim_client *c = k->s->clients; c; c = c->next) {
         if (strcmp(c->user, user) == 0 && (c->looked >= inbox_seq || (c->active && c->cursor >= inbox_seq))) {
@@ -47,7 +47,7 @@ static bool has_looked(const check *k, const char *user, uint64_t inbox_seq)
 }
 
 /* Returns true if a later entry of the chat is from the user or lists the user. */
-static bool comes_up(const check_chat *chat, const char *user, uint64_t seq)
+static bool appears_later(const check_chat *chat, const char *user, uint64_t seq)
 {
     for (size_t i = seq; i < chat->n; i++) {
         const Client__Message *m = chat->entries[i];
@@ -60,10 +60,10 @@ static bool comes_up(const check_chat *chat, const char *user, uint64_t seq)
 
 /* ---- every required notification was sent ---- */
 
-static bool has_rung(const sim *s, const sim_client *phone, uint64_t inbox_seq)
+static bool was_notified(const sim *s, const sim_client *phone, uint64_t inbox_seq)
 {
     for (size_t i = 0; i < s->push.n; i++) {
-        const sim_ring *ring = &s->push.rings[i];
+        const sim_notification *ring = &s->push.rings[i];
         if (ring->upto >= inbox_seq && strcmp(ring->user, phone->user) == 0 &&
             strcmp(ring->device, phone->device) == 0) {
             return true;
@@ -73,7 +73,7 @@ static bool has_rung(const sim *s, const sim_client *phone, uint64_t inbox_seq)
 }
 
 /* Returns the inbox_seq of the message if it requires a notification for this user, otherwise 0. */
-static uint64_t owed(check *k, size_t u, const Client__Sent *sent)
+static uint64_t notifiable_seq(check *k, size_t u, const Client__Sent *sent)
 {
     const check_chat *chat = sim_check_chat(k, sent->chat);
     const char *user = k->users[u];
@@ -81,7 +81,7 @@ static uint64_t owed(check *k, size_t u, const Client__Sent *sent)
     const sim_got *got = sim_find(k->reader[u], sent->chat, sent->seq);
     if (!m || !got || m->deleted || m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT || !chat->member[u] ||
         !chat->entitled[u][sent->seq - 1] || chat->unsure[u] || sim_state(k->reader[u], sent->chat)->request ||
-        strcmp(m->sender, user) == 0 || comes_up(chat, user, sent->seq) || has_looked(k, user, got->inbox_seq) ||
+        strcmp(m->sender, user) == 0 || appears_later(chat, user, sent->seq) || was_active(k, user, got->inbox_seq) ||
         has_read(k, user, sent->chat, sent->seq, MESH_NEVER)) {
         return 0;
     }
@@ -112,7 +112,7 @@ static mesh_ms registered_at(const sim *s, const sim_client *phone)
 }
 
 /* Returns true if all required notifications were sent. If `say` is set, reports the first missing one. */
-static bool all_rung(check *k, bool say)
+static bool all_notified(check *k, bool say)
 {
     for (const sim_client *phone = k->s->clients; phone; phone = phone->next) {
         mesh_ms since = registered_at(k->s, phone);
@@ -122,13 +122,13 @@ static bool all_rung(check *k, bool say)
             if (!sent || sent->dup || op->asked <= since || op->request->body_case != CLIENT__REQUEST__BODY_SEND) {
                 continue;
             }
-            uint64_t inbox_seq = owed(k, u, sent);
-            if (inbox_seq > 0 && !has_rung(k->s, phone, inbox_seq)) {
+            uint64_t inbox_seq = notifiable_seq(k, u, sent);
+            if (inbox_seq > 0 && !was_notified(k->s, phone, inbox_seq)) {
                 if (say) {
-                    sim_complain(k->s,
-                                 "%s got no push notification for %" PRIu64 " of %s, which is entry %" PRIu64
-                                 " in the inbox",
-                                 phone->name, sent->seq, sent->chat, inbox_seq);
+                    sim_violation(k->s,
+                                  "%s got no push notification for %" PRIu64 " of %s, which is entry %" PRIu64
+                                  " in the inbox",
+                                  phone->name, sent->seq, sent->chat, inbox_seq);
                 }
                 return false;
             }
@@ -139,7 +139,7 @@ static bool all_rung(check *k, bool say)
 
 /* ---- no notification counts a message that was read ---- */
 
-static void check_ring(check *k, const sim_ring *ring)
+static void check_notification(check *k, const sim_notification *ring)
 {
     size_t u = sim_check_user(k, ring->user);
     unsigned unread = 0;
@@ -151,19 +151,19 @@ static void check_ring(check *k, const sim_ring *ring)
     }
     bool whole = u < k->n_users && k->reader[u]->first == 0; /* the reader has the inbox from its first entry */
     if (whole && ring->messages > unread) {
-        sim_complain(k->s, "%s/%s was notified of %u messages up to %" PRIu64 ", but had %u unread", ring->user,
-                     ring->device, ring->messages, ring->upto, unread);
+        sim_violation(k->s, "%s/%s was notified of %u messages up to %" PRIu64 ", but had %u unread", ring->user,
+                      ring->device, ring->messages, ring->upto, unread);
     }
 }
 
 void sim_check_push(check *k)
 {
     sim *s = k->s;
-    mesh_ms end = sim_now(s) + RUNG_MS;
-    while (s->push.deaths <= DEATHS_MAX && !all_rung(k, sim_now(s) >= end) && sim_now(s) < end) {
+    mesh_ms end = sim_now(s) + NOTIFIED_MS;
+    while (s->push.deaths <= DEATHS_MAX && !all_notified(k, sim_now(s) >= end) && sim_now(s) < end) {
         sim_run(s, 1000);
     }
     for (size_t i = 0; i < s->push.n; i++) {
-        check_ring(k, &s->push.rings[i]);
+        check_notification(k, &s->push.rings[i]);
     }
 }

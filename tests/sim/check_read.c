@@ -66,15 +66,15 @@ static bool read_inboxes(check *k)
         }
     }
     if (!SIM_WAIT(k->s, ANSWER_MS, all_live(k))) {
-        sim_complain(k->s, "a new device does not become live");
+        sim_violation(k->s, "a new device does not become live");
         return false;
     }
     for (size_t i = 0; i < k->n_users; i++) {
         const sim_client *c = k->reader[i];
         for (size_t g = 0; g < c->n_got; g++) {
             if (c->got[g].inbox_seq != c->first + g + 1) {
-                sim_complain(k->s, "%s has inbox entry %" PRIu64 " at position %zu", c->name, c->got[g].inbox_seq,
-                             g + 1);
+                sim_violation(k->s, "%s has inbox entry %" PRIu64 " at position %zu", c->name, c->got[g].inbox_seq,
+                              g + 1);
                 return false;
             }
         }
@@ -140,14 +140,14 @@ static bool read_history(check *k, check_chat *chat, size_t user)
         sim_op *op = sim_history(c, chat->id, 0, after, after == 0, limit);
         bool answered = SIM_WAIT(k->s, ANSWER_MS, op->state != OP_WAITING);
         if (!answered || op->state != OP_DONE || op->answer->body_case != CLIENT__EVENT__BODY_PAGE) {
-            sim_complain(k->s, "%s cannot read %s: state %d code %u", c->name, chat->id, (int)op->state, op->code);
+            sim_violation(k->s, "%s cannot read %s: state %d code %u", c->name, chat->id, (int)op->state, op->code);
             return false;
         }
         const Client__Page *page = op->answer->page;
         for (size_t i = 0; i < page->n_messages; i++) {
             if (page->messages[i]->seq <= after || strcmp(page->messages[i]->chat, chat->id) != 0) {
-                sim_complain(k->s, "%s requested %s after %" PRIu64 ", got %s %" PRIu64, c->name, chat->id, after,
-                             page->messages[i]->chat, page->messages[i]->seq);
+                sim_violation(k->s, "%s requested %s after %" PRIu64 ", got %s %" PRIu64, c->name, chat->id, after,
+                              page->messages[i]->chat, page->messages[i]->seq);
                 return false;
             }
             after = page->messages[i]->seq;
@@ -159,7 +159,7 @@ static bool read_history(check *k, check_chat *chat, size_t user)
             return true;
         }
         if (!page->n_messages) {
-            sim_complain(k->s, "%s: an empty page of %s has has_more set", c->name, chat->id);
+            sim_violation(k->s, "%s: an empty page of %s has has_more set", c->name, chat->id);
             return false;
         }
     }
@@ -168,7 +168,7 @@ static bool read_history(check *k, check_chat *chat, size_t user)
 static void put_together(check *k, check_chat *chat, const Client__Message *m, const char *who)
 {
     if (m->seq == 0) {
-        sim_complain(k->s, "%s has an entry of %s with seq 0", who, chat->id);
+        sim_violation(k->s, "%s has an entry of %s with seq 0", who, chat->id);
         return;
     }
     if (m->seq > chat->n) {
@@ -178,7 +178,7 @@ static void put_together(check *k, check_chat *chat, const Client__Message *m, c
     }
     const Client__Message **at = &chat->entries[m->seq - 1];
     if (*at && !sim_same_entry(*at, m, false)) {
-        sim_complain(k->s, "%s %" PRIu64 " is a different entry for %s", chat->id, m->seq, who);
+        sim_violation(k->s, "%s %" PRIu64 " is a different entry for %s", chat->id, m->seq, who);
     } else if (!*at || (*at)->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
         *at = m; /* private entries are opaque to other members, so prefer the full one */
     }
@@ -191,7 +191,7 @@ static bool is_listed(check *k, size_t user, const char *chat)
     for (uint64_t before = 0;;) {
         sim_op *op = sim_chats(k->reader[user], before);
         if (!SIM_WAIT(k->s, ANSWER_MS, op->state != OP_WAITING) || op->state != OP_DONE) {
-            sim_complain(k->s, "%s cannot list chats: %u", k->users[user], op->code);
+            sim_violation(k->s, "%s cannot list chats: %u", k->users[user], op->code);
             return false;
         }
         const Client__ChatList *list = op->answer->chats;

@@ -29,7 +29,7 @@ static uint64_t applied_of(sim_node *n)
         if (err == MESH_OK) {
             index = ((const Store__AppliedRow *)row)->index;
         } else {
-            sim_complain(n->s, "%s: cannot decode its applied index", n->name);
+            sim_violation(n->s, "%s: cannot decode its applied index", n->name);
         }
     }
     mesh_buf_fini(&value);
@@ -64,7 +64,7 @@ static void complain_of(sim *s, const sim_node *a, const sim_node *b, mesh_slice
         text[i] = key.data[i] > ' ' && key.data[i] < 127 ? (char)key.data[i] : '.';
     }
     text[n] = 0;
-    sim_complain(s, "%s and %s have the same applied index, but row %s %s", a->name, b->name, text, what);
+    sim_violation(s, "%s and %s have the same applied index, but row %s %s", a->name, b->name, text, what);
 }
 
 static void compare_rows(sim_node *a, sim_node *b)
@@ -120,7 +120,7 @@ void sim_check_replicas(sim *s)
     }
 }
 
-bool sim_replicas_even(sim *s, const char *store)
+bool sim_replicas_in_sync(sim *s, const char *store)
 {
     const sim_node *mine = sim_node_find(s, store);
     uint64_t last = 0, applied = 0;
@@ -157,7 +157,7 @@ static sim_node *behind(sim *s)
 void sim_check_replicas_wait(sim *s)
 {
     if (!SIM_WAIT(s, CATCH_UP_MS, !behind(s))) {
-        sim_complain(s, "%s has applied only up to %" PRIu64 ", and is behind its shard", behind(s)->name,
-                     applied_of(behind(s)));
+        sim_violation(s, "%s has applied only up to %" PRIu64 ", and is behind its shard", behind(s)->name,
+                      applied_of(behind(s)));
     }
 }

@@ -10,7 +10,7 @@
 #define MEMBER CLIENT__ROLE__ROLE_MEMBER
 #define NONE CLIENT__ROLE__ROLE_NONE
 
-typedef struct game {
+typedef struct model {
     check *k;
     check_chat *chat;
     Client__Role *role;
@@ -18,7 +18,7 @@ typedef struct game {
     Client__ChatRules rules;
     size_t heir;       /* the new owner after the owner left */
     uint64_t left_seq; /* the entry in which the owner left */
-} game;
+} model;
 
 static bool may(Client__Role role, Client__Role least)
 {
@@ -31,7 +31,7 @@ static bool manages(Client__Role role)
 }
 
 /* Passes ownership to the longest-standing admin, or else member. The lowest user ID wins a tie. */
-static void pass_on(game *g)
+static void transfer_ownership(model *g)
 {
     const check *k = g->k;
     size_t heir = k->n_users;
@@ -51,7 +51,7 @@ static void pass_on(game *g)
     g->heir = heir;
 }
 
-static void come(game *g, const Client__Message *m)
+static void add_members(model *g, const Client__Message *m)
 {
     for (size_t i = 0; i < m->n_users; i++) {
         size_t u = sim_check_user(g->k, m->users[i]);
@@ -60,7 +60,7 @@ static void come(game *g, const Client__Message *m)
     }
 }
 
-static bool remove_all(game *g, const Client__Message *m, Client__Role by)
+static bool remove_all(model *g, const Client__Message *m, Client__Role by)
 {
     bool fine = manages(by);
     for (size_t i = 0; i < m->n_users; i++) {
@@ -71,7 +71,7 @@ static bool remove_all(game *g, const Client__Message *m, Client__Role by)
     return fine;
 }
 
-static bool change_role(game *g, const Client__Message *m, size_t by)
+static bool change_role(model *g, const Client__Message *m, size_t by)
 {
     size_t u = m->n_users == 1 ? sim_check_user(g->k, m->users[0]) : g->k->n_users;
     if (g->left_seq > 0 && m->seq == g->left_seq + 1) { /* the ownership transfer that follows the owner's leave */
@@ -87,7 +87,7 @@ static bool change_role(game *g, const Client__Message *m, size_t by)
 }
 
 /* Only the owner may change a rule from or to owner-only. */
-static bool change_rules(game *g, const Client__ChatRules *next, Client__Role by)
+static bool change_rules(model *g, const Client__ChatRules *next, Client__Role by)
 {
     const Client__Role was[] = { g->rules.add, g->rules.rename, g->rules.pin, g->rules.post };
     const Client__Role is[] = { next->add, next->rename, next->pin, next->post };
@@ -99,13 +99,13 @@ static bool change_rules(game *g, const Client__ChatRules *next, Client__Role by
     return fine;
 }
 
-static bool is_author(const game *g, const Client__Message *m)
+static bool is_author(const model *g, const Client__Message *m)
 {
     const Client__Message *of = m->ref_seq > 0 && m->ref_seq < m->seq ? g->chat->entries[m->ref_seq - 1] : NULL;
     return of && strcmp(of->sender, m->sender) == 0;
 }
 
-static bool play(game *g, const Client__Message *m)
+static bool apply_entry(model *g, const Client__Message *m)
 {
     size_t by = sim_check_user(g->k, m->sender);
     Client__Role role = by < g->k->n_users ? g->role[by] : NONE;
@@ -113,18 +113,18 @@ static bool play(game *g, const Client__Message *m)
     case CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN: /* a private entry: a member deleted a message for themselves */
         return true;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED:
-        come(g, m);
+        add_members(g, m);
         g->role[by] = OWNER;
         return m->seq == 1;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED:
-        come(g, m);
+        add_members(g, m);
         return may(role, g->rules.add);
     case CLIENT__ENTRY_KIND__ENTRY_KIND_REMOVED:
         return remove_all(g, m, role);
     case CLIENT__ENTRY_KIND__ENTRY_KIND_LEFT:
         g->role[by] = NONE;
         if (role == OWNER) {
-            pass_on(g);
+            transfer_ownership(g);
             g->left_seq = m->seq;
         }
         return role != NONE;
@@ -149,15 +149,15 @@ static bool play(game *g, const Client__Message *m)
 
 void sim_check_roles(check *k, check_chat *chat)
 {
-    game g = { .k = k, .chat = chat, .role = chat->role };
+    model g = { .k = k, .chat = chat, .role = chat->role };
     client__chat_rules__init(&g.rules);
     g.rules.add = g.rules.rename = g.rules.pin = ADMIN;
     g.rules.post = MEMBER;
     for (size_t i = 0; i < chat->n && !chat->direct; i++) {
         const Client__Message *m = chat->entries[i];
-        if (m && !play(&g, m)) {
-            sim_complain(k->s, "%s was not permitted to create %s %" PRIu64 ", an entry of kind %d", m->sender,
-                         chat->id, m->seq, (int)m->kind);
+        if (m && !apply_entry(&g, m)) {
+            sim_violation(k->s, "%s was not permitted to create %s %" PRIu64 ", an entry of kind %d", m->sender,
+                          chat->id, m->seq, (int)m->kind);
         }
     }
 }
@@ -166,7 +166,7 @@ void sim_check_role(check *k, const check_chat *chat, size_t u, Client__Role rol
 {
     Client__Role want = chat->direct ? MEMBER : u < k->n_users ? chat->role[u] : NONE;
     if (role != want) {
-        sim_complain(k->s, "%s has role %d in %s, not %d", u < k->n_users ? k->users[u] : "a stranger", (int)role,
-                     chat->id, (int)want);
+        sim_violation(k->s, "%s has role %d in %s, not %d", u < k->n_users ? k->users[u] : "a stranger", (int)role,
+                      chat->id, (int)want);
     }
 }

@@ -13,7 +13,7 @@ static sim_client *newcomer(sim *s, const char *user)
     sim_client *c = sim_client_new(s, user, "newcomer");
     sim_hello(c, NULL);
     if (!SIM_WAIT(s, 10000, sim_live(c))) {
-        sim_complain(s, "%s cannot connect a new device", user);
+        sim_violation(s, "%s cannot connect a new device", user);
     }
     sim_run(s, 1000);
     return c;
@@ -24,8 +24,8 @@ static void check_devices(sim *s, const char *user, const sim_client *fresh)
     for (const sim_client *c = s->clients; c; c = c->next) {
         if (strcmp(c->user, user) == 0 && !c->plain && !c->replaced && c->has_cursor &&
             !SIM_WAIT(s, STATE_MS, sim_same_state(c, fresh))) {
-            sim_complain(s, "%s has a different state at %" PRIu64 " than the store at %" PRIu64, c->name, c->state_seq,
-                         fresh->state_seq);
+            sim_violation(s, "%s has a different state at %" PRIu64 " than the store at %" PRIu64, c->name,
+                          c->state_seq, fresh->state_seq);
         }
     }
 }
@@ -54,8 +54,8 @@ static void check_marks(check *k, const sim_client *fresh)
         uint64_t joined = joined_at(chat, sim_check_user(k, fresh->user), fresh->user);
         if (is->read_seq > chat->n || is->others_read_seq > chat->n || is->others_delivered_seq > chat->n ||
             is->read_count < count || is->read_count > (count > joined ? count : joined)) {
-            sim_complain(k->s, "%s has read %s up to %" PRIu64 ", whose count is %" PRIu64 ", not %" PRIu64,
-                         fresh->user, chat->id, is->read_seq, count, is->read_count);
+            sim_violation(k->s, "%s has read %s up to %" PRIu64 ", whose count is %" PRIu64 ", not %" PRIu64,
+                          fresh->user, chat->id, is->read_seq, count, is->read_count);
         }
     }
 }
@@ -115,8 +115,8 @@ static void check_authors(check *k, const check_chat *chat, sim_client *const *f
         if (m && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && u < k->n_users && chat->member[u] &&
             !chat->unsure[u] && all_read(k, chat, u, m->seq, fresh) &&
             !SIM_WAIT(k->s, STATE_MS, sim_state(fresh[u], chat->id)->others_read_seq >= m->seq)) {
-            sim_complain(k->s, "%s has no receipt although all members have read %" PRIu64 " of %s", k->users[u],
-                         m->seq, chat->id);
+            sim_violation(k->s, "%s has no receipt although all members have read %" PRIu64 " of %s", k->users[u],
+                          m->seq, chat->id);
         }
     }
 }
@@ -128,9 +128,9 @@ static void check_silence(check *k, const check_chat *chat, sim_client *const *f
         size_t silent = chat->people[i], other = chat->people[1 - i];
         const Client__ChatState *is = sim_state(fresh[other], chat->id);
         if (sim_state(fresh[silent], chat->id)->request && (is->others_read_seq || is->others_delivered_seq)) {
-            sim_complain(k->s,
-                         "%s has a receipt from %s for %" PRIu64 " of %s, although the message request is pending",
-                         k->users[other], k->users[silent], is->others_delivered_seq, chat->id);
+            sim_violation(k->s,
+                          "%s has a receipt from %s for %" PRIu64 " of %s, although the message request is pending",
+                          k->users[other], k->users[silent], is->others_delivered_seq, chat->id);
         }
     }
 }

@@ -143,10 +143,10 @@ void sim_check_fold(check *k, const sim_client *c, const check_chat *chat, const
             continue;
         }
         if (f.deleted != m->deleted || (!m->deleted && (strcmp(f.body, m->body) != 0 || f.edited_ms != m->edited_ms))) {
-            sim_complain(k->s, "%s has %s %" PRIu64 " as \"%.20s\"%s, but history has \"%.20s\"%s", c->name, chat->id,
-                         m->seq, f.body, f.deleted ? " (deleted)" : "", m->body, m->deleted ? " (deleted)" : "");
+            sim_violation(k->s, "%s has %s %" PRIu64 " as \"%.20s\"%s, but history has \"%.20s\"%s", c->name, chat->id,
+                          m->seq, f.body, f.deleted ? " (deleted)" : "", m->body, m->deleted ? " (deleted)" : "");
         } else if (!m->deleted && chat->member[view->user] && !same_reactions(&f, m, c->user)) {
-            sim_complain(k->s, "%s has different reactions to %s %" PRIu64 " than history", c->name, chat->id, m->seq);
+            sim_violation(k->s, "%s has different reactions to %s %" PRIu64 " than history", c->name, chat->id, m->seq);
         }
     }
 }

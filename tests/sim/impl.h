@@ -139,7 +139,7 @@ typedef struct sim_late { /* a delayed message */
 } sim_late;
 
 typedef struct sim_pushes { /* push.c */
-    sim_ring *rings;
+    sim_notification *rings;
     size_t n, cap;
     Mesh__PushVerdict verdict;
     char reason[64], poison[72];
@@ -185,7 +185,7 @@ struct sim {
     sim_noise_counts noise_counts;
     sim_late *lates;
     struct sim_operator *op; /* NULL without an operator */
-    struct sim_judge *judge;
+    struct sim_invariants *invariants;
     struct sim_backup *backup; /* NULL without a backup */
     mesh_ms restored;          /* time of the last restore, or 0 */
     sim_pushes push;
@@ -238,7 +238,7 @@ void sim_noise_fini(sim *s);
 
 /* webhook.c */
 void sim_hook_conf(sim *s);
-void sim_before_work(sim_node *edge); /* moderation.c: serves the edge's moderation requests */
+void sim_moderation_work(sim_node *edge); /* moderation.c: serves the edge's moderation requests */
 void sim_hook_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 
 /* push.c */
@@ -251,15 +251,15 @@ void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg);
 void sim_operator_settle(sim *s); /* starts adding all removed stores back */
 
 /* invariants.c */
-void sim_judge_init(sim *s);
-void sim_judge_fini(sim *s);
-void sim_judge_forget(sim *s);                                              /* resets all records after a restore */
-void sim_judge_disk(sim_node *n);                                           /* monitors what this store applies */
-void sim_judge_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg); /* records claims of leadership */
+void sim_invariants_init(sim *s);
+void sim_invariants_fini(sim *s);
+void sim_invariants_reset(sim *s);           /* resets all records after a restore */
+void sim_invariants_watch_disk(sim_node *n); /* monitors what this store applies */
+void sim_invariants_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg); /* records claims of leadership */
 
 /* socket.c */
 sim_socket *sim_socket_open(sim_client *c, sim_node *edge);
-void sim_socket_say(sim_socket *k, mesh_slice bytes);
+void sim_socket_send(sim_socket *k, mesh_slice bytes);
 void sim_socket_close(sim_socket *k);
 void sim_sockets_of_dead(sim_node *edge);
 void sim_sockets_fini(sim *s);
@@ -271,7 +271,7 @@ sim_fn sim_socket_arrive_up, sim_socket_arrive_down;
 #define SIM_POLL 10 /* item kind; span is the request number, boot the HTTP status (0 if the response is lost) */
 void sim_poll_open(sim_socket *k);
 void sim_poll_fini(sim_socket *k);
-void sim_poll_say(sim_socket *k, mesh_slice bytes);
+void sim_poll_send(sim_socket *k, mesh_slice bytes);
 void sim_poll_input(sim_node *edge, sim_input *in, mesh_time now);
 void sim_poll_flush(sim_node *edge, mesh_time now);
 
@@ -307,8 +307,8 @@ void sim_state_take(sim_client *c, const Client__StateChanges *changes);
 void sim_state_forget(sim_client *c);
 
 /* watch.c */
-void sim_watch_say(sim_client *c); /* after welcome */
-void sim_watch_told(sim_client *c, const Client__Presence *presence);
+void sim_watch_send(sim_client *c); /* after welcome */
+void sim_watch_update(sim_client *c, const Client__Presence *presence);
 void sim_watch_end(sim_client *c);
 
 /* check.c */

@@ -27,71 +27,71 @@ typedef struct seen { /* hashes first seen at a log index; 0 if none yet */
     const sim_node *entry_by, *digest_by;
 } seen;
 
-typedef struct shard_judge {
+typedef struct shard_record {
     leadership *leaderships;
-    size_t n_reigns, reigns_cap;
+    size_t n_leaderships, leaderships_cap;
     seen *seen; /* by index */
     size_t n_seen;
-} shard_judge;
+} shard_record;
 
-struct sim_judge {
-    shard_judge *shards;
+struct sim_invariants {
+    shard_record *shards;
     uint64_t *looked; /* by node: the last log index that was checked */
     mesh_arena *arena;
     bool complained; /* only the first divergence is reported, because all later ones follow from it */
 };
 
-void sim_judge_init(sim *s)
+void sim_invariants_init(sim *s)
 {
-    s->judge = mesh_alloc(sizeof *s->judge);
-    s->judge->shards = mesh_alloc(s->conf.shards * sizeof *s->judge->shards);
-    s->judge->looked = mesh_alloc(s->n_nodes * sizeof *s->judge->looked);
-    s->judge->arena = mesh_arena_new();
+    s->invariants = mesh_alloc(sizeof *s->invariants);
+    s->invariants->shards = mesh_alloc(s->conf.shards * sizeof *s->invariants->shards);
+    s->invariants->looked = mesh_alloc(s->n_nodes * sizeof *s->invariants->looked);
+    s->invariants->arena = mesh_arena_new();
 }
 
-void sim_judge_forget(sim *s)
+void sim_invariants_reset(sim *s)
 {
     for (uint32_t i = 0; i < s->conf.shards; i++) {
-        free(s->judge->shards[i].leaderships);
-        free(s->judge->shards[i].seen);
-        s->judge->shards[i] = (shard_judge){ 0 };
+        free(s->invariants->shards[i].leaderships);
+        free(s->invariants->shards[i].seen);
+        s->invariants->shards[i] = (shard_record){ 0 };
     }
 }
 
-void sim_judge_fini(sim *s)
+void sim_invariants_fini(sim *s)
 {
-    sim_judge_forget(s);
-    mesh_arena_destroy(&s->judge->arena);
-    free(s->judge->shards);
-    free(s->judge->looked);
-    free(s->judge);
+    sim_invariants_reset(s);
+    mesh_arena_destroy(&s->invariants->arena);
+    free(s->invariants->shards);
+    free(s->invariants->looked);
+    free(s->invariants);
 }
 
 /* ---- leaders ---- */
 
 static void claim(sim *s, const sim_node *leader, uint64_t term, uint64_t raft_id)
 {
-    shard_judge *j = &s->judge->shards[leader->shard];
-    for (size_t i = j->n_reigns; i-- > 0;) {
+    shard_record *j = &s->invariants->shards[leader->shard];
+    for (size_t i = j->n_leaderships; i-- > 0;) {
         leadership *r = &j->leaderships[i];
         if (r->term != term) {
             continue;
         }
         if (r->leader != leader || (r->raft_id && raft_id && r->raft_id != raft_id)) {
-            sim_complain(s, "shard %u has two leaders in term %" PRIu64 ": %s and %s", leader->shard, term,
-                         r->leader->name, leader->name);
+            sim_violation(s, "shard %u has two leaders in term %" PRIu64 ": %s and %s", leader->shard, term,
+                          r->leader->name, leader->name);
         }
         r->raft_id = r->raft_id ? r->raft_id : raft_id;
         return;
     }
-    if (j->n_reigns == j->reigns_cap) {
-        j->reigns_cap = j->reigns_cap ? j->reigns_cap * 2 : 16;
-        j->leaderships = mesh_realloc(j->leaderships, j->reigns_cap * sizeof *j->leaderships);
+    if (j->n_leaderships == j->leaderships_cap) {
+        j->leaderships_cap = j->leaderships_cap ? j->leaderships_cap * 2 : 16;
+        j->leaderships = mesh_realloc(j->leaderships, j->leaderships_cap * sizeof *j->leaderships);
     }
-    j->leaderships[j->n_reigns++] = (leadership){ term, raft_id, leader };
+    j->leaderships[j->n_leaderships++] = (leadership){ term, raft_id, leader };
 }
 
-void sim_judge_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg)
+void sim_invariants_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg)
 {
     sim *s = to->s;
     const sim_node *by = &s->nodes[from];
@@ -106,7 +106,7 @@ void sim_judge_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg)
 
 /* ---- applied entries ---- */
 
-static seen *seen_at(shard_judge *j, uint64_t index)
+static seen *seen_at(shard_record *j, uint64_t index)
 {
     if (index >= j->n_seen) {
         size_t n = j->n_seen ? j->n_seen : 256;
@@ -130,16 +130,16 @@ static void log_key(uint64_t index, uint8_t key[10])
 }
 
 /* Compares a committed entry with the first copy seen. Entries that were already trimmed are skipped. */
-static void judge_entry(sim_node *n, uint64_t index)
+static void check_entry(sim_node *n, uint64_t index)
 {
     uint8_t key[10];
     log_key(index, key);
     uint64_t hash = sim_disk_row_hash(n->disk, (mesh_slice){ key, sizeof key });
-    seen *was = seen_at(&n->s->judge->shards[n->shard], index);
-    if (hash && was->entry && was->entry != hash && !n->s->judge->complained) {
-        n->s->judge->complained = true;
-        sim_complain(n->s, "committed entry %" PRIu64 " of shard %u differs between %s and %s", index, n->shard,
-                     n->name, was->entry_by->name);
+    seen *was = seen_at(&n->s->invariants->shards[n->shard], index);
+    if (hash && was->entry && was->entry != hash && !n->s->invariants->complained) {
+        n->s->invariants->complained = true;
+        sim_violation(n->s, "committed entry %" PRIu64 " of shard %u differs between %s and %s", index, n->shard,
+                      n->name, was->entry_by->name);
     }
     if (hash && !was->entry) {
         was->entry = hash;
@@ -147,14 +147,14 @@ static void judge_entry(sim_node *n, uint64_t index)
     }
 }
 
-static void judge_rows(sim_node *n, uint64_t index)
+static void check_rows(sim_node *n, uint64_t index)
 {
     uint64_t digest = sim_disk_digest(n->disk);
-    seen *was = seen_at(&n->s->judge->shards[n->shard], index);
-    if (was->digest && was->digest != digest && !n->s->judge->complained) {
-        n->s->judge->complained = true;
-        sim_complain(n->s, "%s has different rows than %s after applying entry %" PRIu64 " of shard %u", n->name,
-                     was->digest_by->name, index, n->shard);
+    seen *was = seen_at(&n->s->invariants->shards[n->shard], index);
+    if (was->digest && was->digest != digest && !n->s->invariants->complained) {
+        n->s->invariants->complained = true;
+        sim_violation(n->s, "%s has different rows than %s after applying entry %" PRIu64 " of shard %u", n->name,
+                      was->digest_by->name, index, n->shard);
     }
     if (!was->digest) {
         was->digest = digest;
@@ -165,24 +165,24 @@ static void judge_rows(sim_node *n, uint64_t index)
 static void applied(void *arg, mesh_slice value)
 {
     sim_node *n = arg;
-    struct sim_judge *judge = n->s->judge;
+    struct sim_invariants *invariants = n->s->invariants;
     ProtobufCMessage *row;
-    mesh_arena_reset(judge->arena);
-    mesh_err err = mesh_wire_unpack(&store__applied_row__descriptor, value, judge->arena, &row);
+    mesh_arena_reset(invariants->arena);
+    mesh_err err = mesh_wire_unpack(&store__applied_row__descriptor, value, invariants->arena, &row);
     assert(!err);
     uint64_t index = ((const Store__AppliedRow *)row)->index;
-    uint64_t from = judge->looked[n->self] < index ? judge->looked[n->self] + 1 : index;
+    uint64_t from = invariants->looked[n->self] < index ? invariants->looked[n->self] + 1 : index;
     for (uint64_t i = from; i <= index; i++) {
-        judge_entry(n, i);
+        check_entry(n, i);
     }
-    judge->looked[n->self] = index;
-    judge_rows(n, index);
+    invariants->looked[n->self] = index;
+    check_rows(n, index);
 }
 
-void sim_judge_disk(sim_node *n)
+void sim_invariants_watch_disk(sim_node *n)
 {
     store_key key;
     store_key_applied(&key);
-    n->s->judge->looked[n->self] = 0;
+    n->s->invariants->looked[n->self] = 0;
     sim_disk_watch(n->disk, store_key_slice(&key), applied, n);
 }

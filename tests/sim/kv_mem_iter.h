@@ -45,7 +45,7 @@ static const store_omap *rows_of(const store_kv_iter *it)
     return it->kv->disk != NULL ? it->kv->disk->rows : NULL;
 }
 
-static void stand(store_kv_iter *it, const store_omap_node *node)
+static void move_to(store_kv_iter *it, const store_omap_node *node)
 {
     it->node = node != NULL && has_prefix(it, node->key) ? node : NULL;
     if (it->node != NULL && is_flipped(it->kv->disk, node->key)) {
@@ -64,7 +64,7 @@ void store_kv_iter_seek(store_kv_iter *it, mesh_slice key)
 {
     mesh_slice prefix = mesh_buf_slice(&it->prefix);
     const store_omap *rows = rows_of(it);
-    stand(it, rows == NULL ? NULL : store_omap_lower_bound(rows, store_omap_compare(key, prefix) < 0 ? prefix : key));
+    move_to(it, rows == NULL ? NULL : store_omap_lower_bound(rows, store_omap_compare(key, prefix) < 0 ? prefix : key));
 }
 
 void store_kv_iter_first(store_kv_iter *it)
@@ -92,7 +92,7 @@ void store_kv_iter_last(store_kv_iter *it)
         }
     }
     mesh_buf_fini(&past);
-    stand(it, node);
+    move_to(it, node);
 }
 
 void store_kv_iter_seek_back(store_kv_iter *it, mesh_slice key)
@@ -102,11 +102,11 @@ void store_kv_iter_seek_back(store_kv_iter *it, mesh_slice key)
         store_kv_iter_last(it);
         return;
     }
-    stand(it, rows == NULL ? NULL : store_omap_last_le(rows, key));
+    move_to(it, rows == NULL ? NULL : store_omap_last_le(rows, key));
 }
 
 /* Returns the current node, or NULL if its row was deleted. The caller then repositions by key. */
-static const store_omap_node *still(const store_kv_iter *it)
+static const store_omap_node *current_node(const store_kv_iter *it)
 {
     assert(it->node != NULL);
     if (rows_of(it) == NULL) {
@@ -117,9 +117,9 @@ static const store_omap_node *still(const store_kv_iter *it)
 
 void store_kv_iter_next(store_kv_iter *it)
 {
-    const store_omap_node *node = still(it);
+    const store_omap_node *node = current_node(it);
     if (node != NULL) {
-        stand(it, store_omap_next(node));
+        move_to(it, store_omap_next(node));
     } else {
         store_kv_iter_seek(it, mesh_buf_slice(&it->key));
     }
@@ -127,9 +127,9 @@ void store_kv_iter_next(store_kv_iter *it)
 
 void store_kv_iter_prev(store_kv_iter *it)
 {
-    const store_omap_node *node = still(it);
+    const store_omap_node *node = current_node(it);
     if (node != NULL) {
-        stand(it, store_omap_prev(node));
+        move_to(it, store_omap_prev(node));
     } else {
         store_kv_iter_seek_back(it, mesh_buf_slice(&it->key));
     }
@@ -148,7 +148,7 @@ mesh_slice store_kv_iter_key(const store_kv_iter *it)
 
 mesh_slice store_kv_iter_value(const store_kv_iter *it)
 {
-    const store_omap_node *node = still(it);
+    const store_omap_node *node = current_node(it);
     return node != NULL ? node->value : (mesh_slice){ NULL, 0 };
 }
 

@@ -33,7 +33,7 @@ static bool is(ProtobufCBinaryData body, const char *word)
     return body.len == strlen(word) && memcmp(body.data, word, body.len) == 0;
 }
 
-void sim_before_work(sim_node *edge)
+void sim_moderation_work(sim_node *edge)
 {
     sim *s = edge->s;
     uint64_t ticket;
@@ -58,12 +58,12 @@ void sim_before_work(sim_node *edge)
     }
 }
 
-void sim_before_silent(sim *s, unsigned of_100)
+void sim_moderation_silent(sim *s, unsigned of_100)
 {
     s->hook.silent = of_100;
 }
 
-unsigned sim_before_asked(const sim *s)
+unsigned sim_moderation_calls(const sim *s)
 {
     return s->hook.asked;
 }

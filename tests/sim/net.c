@@ -19,7 +19,7 @@
 
 enum { HELLO = 1, DATA = 2 };
 
-static void review(sim_link *l);
+static void update_liveness(sim_link *l);
 static void dialer_try(sim *s, void *arg, uint64_t tag);
 
 /* Returns true if a dials b. Between two stores of a shard, the one listed first dials. */
@@ -107,7 +107,7 @@ static void go_down(sim_link *l, int i)
         l->trying = true;
         sim_at(s, s->now + sim_between(s, 5000, 100000), dialer_try, l, ++l->try_tag);
     }
-    review(l);
+    update_liveness(l);
 }
 
 static void deliver(sim *s, void *arg, uint64_t d)
@@ -131,12 +131,12 @@ static void deliver(sim *s, void *arg, uint64_t d)
             sim_item *answer = sim_pipe_put(s, &l->pipe[1], HELLO, sim_latency(s), deliver, l, 1);
             answer->span = item->span;
             answer->boot = to->boot;
-            review(l);
+            update_liveness(l);
         } else if (item->span == l->span && !l->side[0].up) {
             l->trying = false;
             l->try_tag++;
             go_up(l, 0, item->span, item->boot);
-            review(l);
+            update_liveness(l);
         }
     }
 }
@@ -154,10 +154,10 @@ static void dialer_try(sim *s, void *arg, uint64_t tag)
     hello->span = l->span;
     hello->boot = l->end[0]->boot;
     sim_at(s, s->now + sim_between(s, 100000, 1500000), dialer_try, l, tag);
-    review(l);
+    update_liveness(l);
 }
 
-static bool hears(const sim_link *l, int i)
+static bool is_receiving(const sim_link *l, int i)
 {
     const sim_node *peer = l->end[!i];
     if (!peer->alive || peer->paused_until > l->s->now || l->cut[!i]) {
@@ -169,7 +169,7 @@ static bool hears(const sim_link *l, int i)
     return l->side[1].up && l->side[1].span == l->side[0].span;
 }
 
-static void silent(sim *s, void *arg, uint64_t tag)
+static void on_timeout(sim *s, void *arg, uint64_t tag)
 {
     sim_link *l = arg;
     (void)s;
@@ -182,7 +182,7 @@ static void silent(sim *s, void *arg, uint64_t tag)
 }
 
 /* Starts or cancels the liveness timeout on both sides. Called after every change to the link. */
-static void review(sim_link *l)
+static void update_liveness(sim_link *l)
 {
     sim *s = l->s;
     for (int i = 0; i < 2; i++) {
@@ -190,13 +190,13 @@ static void review(sim_link *l)
         if (!side->up) {
             continue;
         }
-        bool hearing = hears(l, i);
-        if (!hearing && !side->timer) {
+        bool receiving = is_receiving(l, i);
+        if (!receiving && !side->timer) {
             side->timer = true;
             side->tag++;
             sim_us least = l->end[!i]->alive ? (LINK_DEAD_MS - 500) * 1000 : 1000;
-            sim_at(s, s->now + sim_between(s, least, LINK_DEAD_MS * 1000), silent, l, side->tag * 2 + (uint64_t)i);
-        } else if (hearing && side->timer) {
+            sim_at(s, s->now + sim_between(s, least, LINK_DEAD_MS * 1000), on_timeout, l, side->tag * 2 + (uint64_t)i);
+        } else if (receiving && side->timer) {
             side->timer = false;
             side->tag++;
         }
@@ -206,7 +206,7 @@ static void review(sim_link *l)
 void sim_net_review(sim *s)
 {
     for (size_t i = 0; i < s->n_links; i++) {
-        review(&s->links[i]);
+        update_liveness(&s->links[i]);
     }
 }
 
@@ -282,7 +282,7 @@ void sim_net_started(sim_node *n)
         } else if (l->end[1] == n && !l->side[0].up && l->end[0]->alive) {
             sim_at(s, s->now + sim_between(s, 1000, 100000), dialer_try, l, ++l->try_tag);
         }
-        review(l);
+        update_liveness(l);
     }
 }
 
@@ -302,7 +302,7 @@ void sim_net_died(sim_node *n)
             }
             sim_pipe_lose_tail(s, &l->pipe[e]); /* data that the kernel had accepted is still sent */
             sim_pipe_clear(&l->pipe[!e]);
-            review(l);
+            update_liveness(l);
         }
     }
 }
@@ -321,7 +321,7 @@ static void cut(sim *s, const char *a, const char *b, bool on, bool both)
                 }
             }
         }
-        review(l);
+        update_liveness(l);
     }
     sim_trace(s, "%s %s %s %s", on ? "cut" : "heal", a, both ? "and" : "to", b);
 }

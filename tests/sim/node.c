@@ -90,7 +90,7 @@ static bool store_open(sim_node *n)
     }
     bool broke = err == MESH_IO && n->disk_broke;
     if (err && err != MESH_NO_SPACE && !broke) {
-        sim_complain(s, "%s cannot open its database: %s, %s", n->name, mesh_err_name(err), why);
+        sim_violation(s, "%s cannot open its database: %s, %s", n->name, mesh_err_name(err), why);
     }
     return !err;
 }
@@ -118,7 +118,7 @@ static void store_failed(sim_node *n)
     bool read_it = store_kv_error(n->kv) == MESH_CORRUPT; /* the row may have been overwritten since */
     bool flipped = err == MESH_CORRUPT && s->conf.replicas > 1 && (read_it || sim_disk_is_flipped(n->disk));
     if (err != MESH_NO_SPACE && !flipped) {
-        sim_complain(s, "%s failed: %s", n->name, mesh_err_name(err));
+        sim_violation(s, "%s failed: %s", n->name, mesh_err_name(err));
     }
     sim_trace(s, "%s: %s, closed", n->name, flipped ? "corrupt row" : "out of space");
     store_core_destroy(&n->store);
@@ -167,7 +167,7 @@ static void store_replaced(sim_node *n, store_verdict verdict)
         n->switches++;
         mesh_err err = store_kv_switch(n->disk_path, why, sizeof why);
         if (err) {
-            sim_complain(s, "%s cannot switch to the snapshot: %s, %s", n->name, mesh_err_name(err), why);
+            sim_violation(s, "%s cannot switch to the snapshot: %s, %s", n->name, mesh_err_name(err), why);
         }
     }
     if (verdict == STORE_QUARANTINE) {
@@ -195,7 +195,7 @@ static void synced(sim *s, void *arg, uint64_t boot)
 }
 
 /* Flushes the rows that no caller waits for. */
-static void held_enough(sim *s, void *arg, uint64_t boot)
+static void flush_queued(sim *s, void *arg, uint64_t boot)
 {
     sim_node *n = arg;
     if (!n->alive || n->boot != boot) {
@@ -217,7 +217,7 @@ void sim_node_plan_sync(sim_node *n)
     }
     if (!n->holding && sim_disk_is_queued(n->disk)) {
         n->holding = true;
-        sim_at(s, s->now + sim_between(s, 1, STORE_KV_HOLD_MS) * 1000, held_enough, n, n->boot);
+        sim_at(s, s->now + sim_between(s, 1, STORE_KV_HOLD_MS) * 1000, flush_queued, n, n->boot);
     }
 }
 
@@ -316,7 +316,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
     if (next != MESH_NEVER) {
         if (next <= sim_now(s)) {
             if (++n->spins == SPINS_MAX) {
-                sim_complain(s, "%s is in a busy loop: it keeps requesting turns without input", n->name);
+                sim_violation(s, "%s is in a busy loop: it keeps requesting turns without input", n->name);
             }
             sim_node_wake(n, s->now + 100);
         } else {

@@ -39,7 +39,7 @@ static void take_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg, mesh
     if (n->s->n_losses && is_lost(n, from, msg)) {
         return;
     }
-    sim_judge_message(n, from, msg);
+    sim_invariants_message(n, from, msg);
     if (n->role == MESH_OPERATOR) {
         sim_operator_message(n, from, msg);
     } else if (n->role == MESH_PUSH) {
@@ -75,7 +75,7 @@ static void take_frame(sim_node *n, mesh_peer from, mesh_slice frame)
         }
     }
     if (err != MESH_AGAIN) {
-        sim_complain(s, "%s got a malformed frame from %s", n->name, mesh_conf_node(s->mesh, from)->name);
+        sim_violation(s, "%s got a malformed frame from %s", n->name, mesh_conf_node(s->mesh, from)->name);
     }
 }
 

@@ -19,12 +19,12 @@ enum {
 typedef struct rule {
     mesh_role from, to;
     Mesh__Msg__BodyCase kind;
-    unsigned bears;
+    unsigned tolerates;
 } rule;
 
-#define RULE(from, to, kind, bears)                                                                                    \
+#define RULE(from, to, kind, tolerates)                                                                                \
     {                                                                                                                  \
-        MESH_##from, MESH_##to, MESH__MSG__BODY_##kind, bears                                                          \
+        MESH_##from, MESH_##to, MESH__MSG__BODY_##kind, tolerates                                                      \
     }
 
 /* Message types that do not tolerate every fault, and why:
@@ -157,11 +157,11 @@ sim_noise_counts sim_noise_counted(const sim *s)
     return s->noise_counts;
 }
 
-static unsigned bears(mesh_role from, mesh_role to, Mesh__Msg__BodyCase kind)
+static unsigned tolerates(mesh_role from, mesh_role to, Mesh__Msg__BodyCase kind)
 {
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
         if (rules[i].kind == kind && rules[i].from == from && rules[i].to == to) {
-            return rules[i].bears;
+            return rules[i].tolerates;
         }
     }
     return 0;
@@ -193,14 +193,14 @@ static void arrive(sim *s, void *arg, uint64_t tag)
 }
 
 /* Returns a delay: usually short, to reorder messages, and occasionally long enough to exceed timeouts. */
-static sim_us lateness(sim *s)
+static sim_us random_delay(sim *s)
 {
     mesh_ms most = s->noise.late_ms > 1 ? s->noise.late_ms : 1;
     mesh_ms some = most < 30 ? most : 30;
     return sim_between(s, 100, (sim_random(s, 4) ? some : most) * 1000);
 }
 
-static void put_off(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
+static void delay_message(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
     sim *s = to->s;
     sim_late *late = mesh_alloc(sizeof *late);
@@ -215,7 +215,7 @@ static void put_off(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         late->next->at = &late->next;
     }
     s->lates = late;
-    sim_at(s, s->now + lateness(s), arrive, late, 0);
+    sim_at(s, s->now + random_delay(s), arrive, late, 0);
 }
 
 unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
@@ -227,7 +227,7 @@ unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mes
     if (chance >= any) {
         return 1;
     }
-    unsigned may = bears(s->nodes[from].role, to->role, msg->body_case);
+    unsigned may = tolerates(s->nodes[from].role, to->role, msg->body_case);
     if (chance < noise->lost) {
         if (may & LOST) {
             sim_trace(s, "%s: message dropped", to->name);
@@ -238,7 +238,7 @@ unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mes
         if ((may & AGAIN) && sim_random(s, 2)) {
             sim_trace(s, "%s: message will be repeated later", to->name);
             s->noise_counts.twice++;
-            put_off(to, from, msg, packed);
+            delay_message(to, from, msg, packed);
         } else if (may & TWICE) {
             sim_trace(s, "%s: message duplicated", to->name);
             s->noise_counts.twice++;
@@ -247,7 +247,7 @@ unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mes
     } else if (may & LATE) {
         sim_trace(s, "%s: message delayed", to->name);
         s->noise_counts.late++;
-        put_off(to, from, msg, packed);
+        delay_message(to, from, msg, packed);
         return 0;
     }
     return 1;

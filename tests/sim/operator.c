@@ -52,7 +52,7 @@ void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
     (void)n;
     (void)from; /* the next poll shows whether the command took effect */
     if (msg->body_case != MESH__MSG__BODY_DONE && msg->body_case != MESH__MSG__BODY_FAULT) {
-        sim_complain(n->s, "the operator received an unexpected %s", mesh_msg_kind_name(msg));
+        sim_violation(n->s, "the operator received an unexpected %s", mesh_msg_kind_name(msg));
     }
 }
 
@@ -95,7 +95,7 @@ static sim_node *leader_of(sim *s, uint32_t shard)
     return name ? sim_node_find(s, name) : NULL;
 }
 
-bool sim_whole(sim *s, uint32_t shard)
+bool sim_fully_replicated(sim *s, uint32_t shard)
 {
     sim_node *leader = leader_of(s, shard);
     for (size_t i = 0; leader && i < s->n_nodes; i++) {
@@ -107,14 +107,14 @@ bool sim_whole(sim *s, uint32_t shard)
     return leader != NULL;
 }
 
-bool sim_operated(sim *s, uint32_t shard)
+bool sim_operation_pending(sim *s, uint32_t shard)
 {
     return s->op && s->op->jobs[shard].state != IDLE;
 }
 
 /* ---- commands ---- */
 
-static void order(sim *s, sim_node *to, Mesh__OperateOp what, const char *store)
+static void send_command(sim *s, sim_node *to, Mesh__OperateOp what, const char *store)
 {
     struct sim_operator *op = s->op;
     Mesh__Operate operate = MESH__OPERATE__INIT;
@@ -132,7 +132,7 @@ static void hand_over(sim *s, job *j, sim_node *leader)
     if (sim_now(s) >= j->until || (leader && leader != j->before)) {
         j->state = IDLE;
     } else if (leader) {
-        order(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, j->store ? j->store->name : "");
+        send_command(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, j->store ? j->store->name : "");
     }
 }
 
@@ -144,7 +144,7 @@ static bool is_committed(sim *s, job *j, sim_node *leader)
     return sim_metric(s, stats, leader->name, "parley_store_commit_index") >= j->change;
 }
 
-static void take_out(sim *s, job *j, sim_node *leader)
+static void remove_member(sim *s, job *j, sim_node *leader)
 {
     if (sim_now(s) >= j->until) {
         j->state = BRING_IN;
@@ -154,13 +154,13 @@ static void take_out(sim *s, job *j, sim_node *leader)
     if (!leader || leader == j->store) {
         j->change = 0;
         if (leader) {
-            order(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
+            send_command(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
         }
         return;
     }
     if (!is_out(roles_of(leader, j->store->name))) {
         j->change = 0;
-        order(s, leader, MESH__OPERATE_OP__OPERATE_REMOVE, j->store->name);
+        send_command(s, leader, MESH__OPERATE_OP__OPERATE_REMOVE, j->store->name);
         return;
     }
     if (!is_committed(s, j, leader)) {
@@ -188,7 +188,7 @@ static bool from_operator(const sim *s, const sim_node *n)
 }
 
 /* Returns true if a command is in flight and may still be executed. */
-static bool on_its_way(const sim *s)
+static bool command_in_flight(const sim *s)
 {
     bool some = false;
     for (size_t i = 0; i < s->n_links; i++) {
@@ -203,11 +203,11 @@ static bool on_its_way(const sim *s)
     return some;
 }
 
-static void bring_in(sim *s, job *j, sim_node *leader)
+static void add_member(sim *s, job *j, sim_node *leader)
 {
     roles r = leader ? roles_of(leader, j->store->name) : (roles){ 0 };
     if (leader && is_in(r)) {
-        if (is_committed(s, j, leader) && !on_its_way(s)) {
+        if (is_committed(s, j, leader) && !command_in_flight(s)) {
             sim_trace(s, "operator: %s was added", j->store->name);
             j->state = IDLE;
         }
@@ -215,11 +215,11 @@ static void bring_in(sim *s, job *j, sim_node *leader)
     }
     j->change = 0;
     if (leader && is_out(r)) {
-        order(s, leader, MESH__OPERATE_OP__OPERATE_ADD, j->store->name);
+        send_command(s, leader, MESH__OPERATE_OP__OPERATE_ADD, j->store->name);
     }
 }
 
-static void look(sim *s, void *arg, uint64_t tag)
+static void poll_status(sim *s, void *arg, uint64_t tag)
 {
     (void)arg;
     (void)tag;
@@ -230,9 +230,9 @@ static void look(sim *s, void *arg, uint64_t tag)
         if (j->state == HAND_OVER) {
             hand_over(s, j, leader);
         } else if (j->state == TAKE_OUT) {
-            take_out(s, j, leader);
+            remove_member(s, j, leader);
         } else if (j->state == BRING_IN) {
-            bring_in(s, j, leader);
+            add_member(s, j, leader);
         } else if (j->state == OUT && sim_now(s) >= j->until) {
             j->state = BRING_IN;
         }
@@ -240,7 +240,7 @@ static void look(sim *s, void *arg, uint64_t tag)
     }
     s->op->ticking = more;
     if (more) {
-        sim_at(s, s->now + AGAIN_MS * 1000, look, NULL, 0);
+        sim_at(s, s->now + AGAIN_MS * 1000, poll_status, NULL, 0);
     }
 }
 
@@ -254,7 +254,7 @@ static bool begin(sim *s, uint32_t shard, job j)
     *of_shard = j;
     if (!s->op->ticking) {
         s->op->ticking = true;
-        sim_at(s, s->now, look, NULL, 0);
+        sim_at(s, s->now, poll_status, NULL, 0);
     }
     return true;
 }
@@ -270,7 +270,7 @@ bool sim_transfer_leader(sim *s, uint32_t shard, const char *to)
 bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe)
 {
     sim_node *n = sim_node_find(s, store);
-    if (!sim_whole(s, n->shard) || sim_disk_sound(s, store) < s->conf.replicas) {
+    if (!sim_fully_replicated(s, n->shard) || sim_disk_sound(s, store) < s->conf.replicas) {
         return false;
     }
     sim_trace(s, "operator: removing %s%s", store, wipe ? " and wiping its disk" : "");

@@ -31,7 +31,7 @@ static const void *row(sim *s, store_fsm *fsm, const store_key *key, const Proto
     ProtobufCMessage *message = NULL;
     if (store_kv_get(fsm->kv, store_key_slice(key), &value) == MESH_OK &&
         mesh_wire_unpack(type, mesh_buf_slice(&value), s->event_arena, &message) != MESH_OK) {
-        sim_complain(s, "cannot decode a presence row");
+        sim_violation(s, "cannot decode a presence row");
     }
     mesh_buf_fini(&value);
     return message;
@@ -67,7 +67,7 @@ static bool blocks(sim *s, store_fsm *fsm, const char *user, const char *person)
 
 /* ---- rules ---- */
 
-static bool lets(const Mesh__Shown *shown, bool contact, bool wrote, const char *watcher)
+static bool allows(const Mesh__Shown *shown, bool contact, bool wrote, const char *watcher)
 {
     bool named = false;
     for (size_t i = 0; shown && i < shown->n_except; i++) {
@@ -101,8 +101,8 @@ unsigned sim_may(sim *s, const char *user, const char *watcher)
     const Mesh__Contact *named = item(s, theirs, t, "+", w)->contact;
     const Mesh__Audience *audience = item(s, theirs, t, "audience", "")->audience;
     bool contact = named && !named->off, wrote = has_written(s, theirs, t, w);
-    return (lets(audience ? audience->online : NULL, contact, wrote, w) ? SIM_MAY_ONLINE : 0u) |
-           (lets(audience ? audience->last_seen : NULL, contact, wrote, w) ? SIM_MAY_LAST_SEEN : 0u);
+    return (allows(audience ? audience->online : NULL, contact, wrote, w) ? SIM_MAY_ONLINE : 0u) |
+           (allows(audience ? audience->last_seen : NULL, contact, wrote, w) ? SIM_MAY_LAST_SEEN : 0u);
 }
 
 bool sim_hides_last_seen(sim *s, const char *user)
@@ -154,30 +154,30 @@ static bool just_changed(sim *s, const char *user, mesh_ms late)
 }
 
 /* Returns true if delivery to the client may have been delayed. */
-static bool was_held_up(const sim_client *c)
+static bool was_delayed(const sim_client *c)
 {
     const sim_node *edge = c->socket ? c->socket->edge : NULL;
     return !edge || c->socket->blocked || c->socket->stalled_until + LATE_MS * 1000 > c->s->now ||
            edge->paused_until + LATE_MS * 1000 > c->s->now || c->s->net_times > 1;
 }
 
-void sim_check_told(sim_client *c, const char *user, bool online, uint64_t last_seen_ms)
+void sim_check_presence(sim_client *c, const char *user, bool online, uint64_t last_seen_ms)
 {
     sim *s = c->s;
     unsigned may = sim_may(s, user, c->user);
-    if ((!online && last_seen_ms == 0) || (may & SIM_MAY_UNSURE) || was_held_up(c) || just_changed(s, user, LATE_MS) ||
+    if ((!online && last_seen_ms == 0) || (may & SIM_MAY_UNSURE) || was_delayed(c) || just_changed(s, user, LATE_MS) ||
         just_changed(s, c->user, OTHERS_LATE_MS)) {
         return;
     }
     uint64_t hidden = strcmp(user, c->user) != 0 ? sim_invisible_since(s, user) : 0;
     if (online && (!(may & SIM_MAY_ONLINE) || hidden)) {
-        sim_complain(s, "%s was shown that %s is online%s", c->name, user,
-                     hidden ? ", although that user is invisible" : "");
+        sim_violation(s, "%s was shown that %s is online%s", c->name, user,
+                      hidden ? ", although that user is invisible" : "");
     }
     if (last_seen_ms && (!(may & SIM_MAY_LAST_SEEN) || sim_hides_last_seen(s, c->user))) {
-        sim_complain(s, "%s was shown the hidden last-seen time of %s", c->name, user);
+        sim_violation(s, "%s was shown the hidden last-seen time of %s", c->name, user);
     }
     if (last_seen_ms % MINUTE_MS || (hidden && last_seen_ms > hidden && !s->went_back)) {
-        sim_complain(s, "%s was shown an invalid last-seen time of %s: %" PRIu64, c->name, user, last_seen_ms);
+        sim_violation(s, "%s was shown an invalid last-seen time of %s: %" PRIu64, c->name, user, last_seen_ms);
     }
 }

@@ -1,7 +1,7 @@
 /* Long polling for simulated clients. To sim_client.c this is an ordinary socket; here it is a sequence of poll
  * requests, as in a client library. Some responses are lost, and the client then sees only that the request failed.
  *
- * sim_poll_say -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer -> the next
+ * sim_poll_send -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer -> the next
  * poll */
 #include "tests/sim/impl.h"
 
@@ -101,7 +101,7 @@ static void plan(sim_socket *k, sim_us after)
     }
 }
 
-void sim_poll_say(sim_socket *k, mesh_slice bytes)
+void sim_poll_send(sim_socket *k, mesh_slice bytes)
 {
     struct sim_polls *p = k->polls;
     if (p->hello.size == 0) {
@@ -158,7 +158,7 @@ void sim_poll_flush(sim_node *edge, mesh_time now)
 {
     edge_reply reply;
     sim_call_work(edge, now);
-    sim_before_work(edge);
+    sim_moderation_work(edge);
     while (edge_api_request_next(edge->edge, now, edge->out, &reply)) {
         if (reply.caller < CALLERS_EACH) {
             sim_call_answer(edge->s, &reply);

@@ -21,21 +21,21 @@ static void free_job(job *j)
     free(j);
 }
 
-static void note_ring(sim *s, const Mesh__PushJob *from, const Mesh__PushDevice *device)
+static void record_notification(sim *s, const Mesh__PushJob *from, const Mesh__PushDevice *device)
 {
     sim_pushes *push = &s->push;
     if (push->n == push->cap) {
         push->cap = push->cap ? 2 * push->cap : 64;
         push->rings = mesh_realloc(push->rings, push->cap * sizeof *push->rings);
     }
-    sim_ring *ring = &push->rings[push->n++];
-    *ring = (sim_ring){ .at = sim_now(s),
-                        .number = device->number,
-                        .upto = from->upto,
-                        .chats = (unsigned)from->n_chats,
-                        .badge = from->badge,
-                        .unseen = device->unseen,
-                        .test = from->test };
+    sim_notification *ring = &push->rings[push->n++];
+    *ring = (sim_notification){ .at = sim_now(s),
+                                .number = device->number,
+                                .upto = from->upto,
+                                .chats = (unsigned)from->n_chats,
+                                .badge = from->badge,
+                                .unseen = device->unseen,
+                                .test = from->test };
     for (size_t i = 0; i < from->n_chats; i++) {
         ring->messages += from->chats[i]->messages;
     }
@@ -87,7 +87,7 @@ static void ring(sim *s, void *arg, uint64_t boot)
     }
     for (size_t i = 0; i < j->job->n_devices && s->push.verdict == MESH__PUSH_VERDICT__PUSH_SENT && !j->job->clear;
          i++) {
-        note_ring(s, j->job, j->job->devices[i]);
+        record_notification(s, j->job, j->job->devices[i]);
     }
     if (s->push.answer_ms == MESH_NEVER) {
         free_job(j);
@@ -136,16 +136,16 @@ void sim_push_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
 
 /* ---- for tests ---- */
 
-size_t sim_rings(const sim *s, const sim_ring **rings_p)
+size_t sim_notifications(const sim *s, const sim_notification **rings_p)
 {
     *rings_p = s->push.rings;
     return s->push.n;
 }
 
-const sim_ring *sim_last_ring(const sim *s, const char *user, const char *device)
+const sim_notification *sim_last_notification(const sim *s, const char *user, const char *device)
 {
     for (size_t i = s->push.n; i-- > 0;) {
-        const sim_ring *r = &s->push.rings[i];
+        const sim_notification *r = &s->push.rings[i];
         if (strcmp(r->user, user) == 0 && strcmp(r->device, device) == 0) {
             return r;
         }
@@ -153,7 +153,7 @@ const sim_ring *sim_last_ring(const sim *s, const char *user, const char *device
     return NULL;
 }
 
-unsigned sim_rang(const sim *s, const char *user, const char *device)
+unsigned sim_notified(const sim *s, const char *user, const char *device)
 {
     unsigned n = 0;
     for (size_t i = 0; i < s->push.n; i++) {

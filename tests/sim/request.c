@@ -116,7 +116,7 @@ static void check_sent(const sim_op *op, const Client__Sent *sent)
 {
     sim *s = op->by->s;
     if (sent->state != CLIENT__SENT_STATE__SENT_STATE_SENT || !sent->seq || !sent->message_id) {
-        sim_complain(s, "%s got an ack without a seq or message ID", op->by->name);
+        sim_violation(s, "%s got an ack without a seq or message ID", op->by->name);
     }
     const Client__Request *r = op->request;
     const char *id = r->body_case == CLIENT__REQUEST__BODY_SEND          ? r->send->client_msg_id
@@ -127,7 +127,7 @@ static void check_sent(const sim_op *op, const Client__Sent *sent)
                      : r->body_case == CLIENT__REQUEST__BODY_CHAT_LEAVE  ? r->chat_leave->client_msg_id
                                                                          : sent->client_msg_id;
     if (strcmp(sent->client_msg_id, id) != 0) {
-        sim_complain(s, "%s asked %s, acked %s", op->by->name, id, sent->client_msg_id);
+        sim_violation(s, "%s asked %s, acked %s", op->by->name, id, sent->client_msg_id);
     }
 }
 
@@ -139,7 +139,7 @@ void sim_op_answer(sim_client *c, const Client__Event *e)
     }
     if (!op || !e->id) {
         if (e->body_case != CLIENT__EVENT__BODY_ERROR) {
-            sim_complain(c->s, "%s got a response to an unknown request: %" PRIu64, c->name, e->id);
+            sim_violation(c->s, "%s got a response to an unknown request: %" PRIu64, c->name, e->id);
         }
         return;
     }

@@ -43,7 +43,7 @@ static store_kv *open_disk(sim *s, const char *path)
     store_kv *kv = NULL;
     char why[256] = "";
     if (store_kv_open(path, &options, &kv, why, sizeof why)) {
-        sim_complain(s, "cannot open a new disk: %s", why);
+        sim_violation(s, "cannot open a new disk: %s", why);
     }
     return kv;
 }
@@ -75,7 +75,7 @@ static mesh_err take_rows(store_kv *kv, store_kv_batch *batch)
 static void write_out(sim *s, store_kv *kv, store_kv_batch **batch_p)
 {
     if (store_kv_wait(kv, store_kv_write(kv, *batch_p, true))) {
-        sim_complain(s, "cannot write to a new disk");
+        sim_violation(s, "cannot write to a new disk");
     }
     store_kv_batch_destroy(batch_p);
     store_kv_close(&kv);
@@ -117,7 +117,7 @@ static bool fits(sim *s)
     restore r = open_backup(s, &counts, why, sizeof why);
     mesh_err err = restore_rows_check(&r, &epoch);
     if (err && err != MESH_CONFLICT) {
-        sim_complain(s, "invalid backup: %s, %s", mesh_err_name(err), why);
+        sim_violation(s, "invalid backup: %s, %s", mesh_err_name(err), why);
     }
     close_backup(&r);
     return err == MESH_OK;
@@ -192,7 +192,7 @@ static void restore_all(sim *s)
     mesh_err err = restore_rows_check(&r, &epoch);
     err = err ? err : restore_rows_make(&r, epoch);
     if (err) {
-        sim_complain(s, "the backup cannot be restored: %s, %s", mesh_err_name(err), why);
+        sim_violation(s, "the backup cannot be restored: %s, %s", mesh_err_name(err), why);
     } else {
         fill_disks(s, &r);
     }
@@ -202,7 +202,7 @@ static void restore_all(sim *s)
 bool sim_restore(sim *s)
 {
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
-        if (!s->backup || sim_operated(s, shard)) {
+        if (!s->backup || sim_operation_pending(s, shard)) {
             return false;
         }
     }
@@ -210,7 +210,7 @@ bool sim_restore(sim *s)
     for (size_t i = 0; i < s->n_nodes; i++) {
         sim_node_die(&s->nodes[i]);
     }
-    sim_judge_forget(s);
+    sim_invariants_reset(s);
     restore_all(s);
     s->restored = sim_now(s);
     for (sim_op *op = s->ops; op; op = op->next_all) {

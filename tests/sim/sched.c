@@ -161,7 +161,7 @@ const char *sim_trace_text(sim *s)
     return (const char *)s->text.data;
 }
 
-void sim_complain(sim *s, const char *format, ...)
+void sim_violation(sim *s, const char *format, ...)
 {
     char line[512];
     va_list args;
@@ -175,7 +175,7 @@ void sim_complain(sim *s, const char *format, ...)
     }
 }
 
-const char *sim_complaints(const sim *s)
+const char *sim_violations(const sim *s)
 {
     if (!s->complaints.size) {
         return "";

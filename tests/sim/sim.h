@@ -19,7 +19,7 @@
  *   SIM_WAIT(s, 1000, hi->state == OP_DONE);
  *   sim_destroy(&s);
  *
- * Clients (sim_client.c) keep every event that they receive and report protocol violations with sim_complain. check.c
+ * Clients (sim_client.c) keep every event that they receive and report protocol violations with sim_violation. check.c
  * verifies the stores against the ledger of all client requests. */
 #ifndef TESTS_SIM_SIM_H
 #define TESTS_SIM_SIM_H
@@ -50,10 +50,10 @@ typedef struct sim_conf {
     bool echo;              /* also print the trace as it is recorded */
     bool warm_later;        /* sim_new returns without waiting for the ring */
     bool no_readers;        /* omit the checker's devices, which prevent inbox trimming; rules out sim_check */
-    unsigned pushes;        /* simulated push nodes push1..; see sim_rings */
+    unsigned pushes;        /* simulated push nodes push1..; see sim_notifications */
     bool hook;              /* configure an event webhook, called by the push nodes; see sim_hook_find */
     unsigned undelivered_s; /* the webhook also reports messages undelivered for this long; 0 disables that */
-    bool before;            /* configure a moderation webhook; see sim_before_silent */
+    bool before;            /* configure a moderation webhook; see sim_moderation_silent */
     bool known;             /* set cluster.users to "known" */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
 } sim_conf;
@@ -68,9 +68,9 @@ bool sim_step(sim *s, mesh_ms until); /* runs one event due by `until`, or advan
 uint64_t sim_hash(const sim *s);      /* hash of all events; equal for two runs of the same seed */
 const char *sim_trace_text(sim *s);   /* borrowed until the next event */
 void sim_trace(sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Records a violated guarantee, up to a size limit. sim_complaints returns all of them, or "" if there are none. */
-void sim_complain(sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
-const char *sim_complaints(const sim *s);
+/* Records a violated guarantee, up to a size limit. sim_violations returns all of them, or "" if there are none. */
+void sim_violation(sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+const char *sim_violations(const sim *s);
 
 /* Runs until `cond` is true, for at most `ms`. Evaluates to the final value of `cond`. */
 #define SIM_WAIT(s, ms, cond)                                                                                          \
@@ -116,9 +116,8 @@ sim_noise_counts sim_noise_counted(const sim *s); /* since sim_new */
 void sim_disk_slow_at(sim *s, const char *store, unsigned times); /* multiplies the sync time; 1 is normal */
 void sim_disk_fill_at(sim *s, const char *store);                 /* writes and opens fail with MESH_NO_SPACE */
 void sim_disk_free_at(sim *s, const char *store);                 /* ends sim_disk_fill_at and sim_disk_break_at */
-void sim_disk_break_at(sim *s,
-                       /* the next write fails with MESH_IO and the node exits; a restart repairs the disk */
-                       const char *store);
+/* The next write fails with MESH_IO and the node exits. A restart repairs the disk. */
+void sim_disk_break_at(sim *s, const char *store);
 void sim_disk_wipe_at(sim *s, const char *store); /* gives a stopped store an empty disk */
 /* Corrupts a random row; see sim_disk_flip. Returns false if no row was corrupted. */
 bool sim_disk_flip_at(sim *s, const char *store, bool at_open);
@@ -131,7 +130,7 @@ bool sim_disk_old_at(sim *s, const char *store);
 /* Returns how many replicas of this store's shard have intact data: not corrupt, not stale, and not still recovering
  * from a quarantine. */
 unsigned sim_disk_sound(sim *s, const char *store);
-bool sim_replicas_even(sim *s, const char *store);           /* all replicas of its shard are running and in sync */
+bool sim_replicas_in_sync(sim *s, const char *store);        /* all replicas of its shard are running and in sync */
 unsigned sim_disk_quarantines_at(sim *s, const char *store); /* number of quarantines */
 unsigned sim_switches_at(sim *s, const char *store);         /* number of snapshots installed */
 void sim_disk_hold_at(sim *s, const char *store, bool hold); /* nothing becomes durable while held */
@@ -162,11 +161,11 @@ bool sim_erase(sim *s, const char *qid);
 bool sim_erased(sim *s, const char *qid);
 /* Advances the wall clock by `days`. Client tokens expire after four days. From now on a resync is not a violation. */
 void sim_age(sim *s, unsigned days);
-void sim_check_aged(sim *s);                        /* replaces sim_check after sim_age and sim_settle */
-void sim_say_farewell(sim *s, const char *user);    /* permanently disconnects the user's devices */
-void sim_check_logs(sim *s, mesh_ms ms);            /* checks that texts deleted so far leave all logs within `ms` */
-void sim_check_forgotten(sim *s, const char *user); /* after sim_erased: checks that the user's texts are gone */
-size_t sim_rows_with(sim *s, const char *text);     /* counts matching rows on running stores, excluding logs */
+void sim_check_aged(sim *s);                          /* replaces sim_check after sim_age and sim_settle */
+void sim_disconnect_user(sim *s, const char *user);   /* permanently disconnects the user's devices */
+void sim_check_logs(sim *s, mesh_ms ms);              /* checks that texts deleted so far leave all logs within `ms` */
+void sim_check_user_erased(sim *s, const char *user); /* after sim_erased: checks that the user's texts are gone */
+size_t sim_rows_with(sim *s, const char *text);       /* counts matching rows on running stores, excluding logs */
 /* Membership operations, as in `parley cluster`: the operator sends a command to the leader every 200 ms until it has
  * taken effect. They return false if another operation is in progress on the shard. sim_remove_store also returns false
  * if a disk of the shard is damaged or not all stores are voters, because the removal could then lose the quorum. */
@@ -175,9 +174,9 @@ bool sim_transfer_leader(sim *s, uint32_t shard, const char *to);
 /* Removes a store from its Raft group for `stay_out` and then adds it back. If the removal takes more than 10 s, the
  * store is added back immediately. With `wipe`, it returns with an empty disk. */
 bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe);
-bool sim_operated(sim *s, uint32_t shard); /* a membership operation is in progress */
+bool sim_operation_pending(sim *s, uint32_t shard); /* a membership operation is in progress */
 /* the shard has a leader, and its members are exactly its stores, all voters */
-bool sim_whole(sim *s, uint32_t shard);
+bool sim_fully_replicated(sim *s, uint32_t shard);
 bool sim_moving(sim *s);                        /* a slot move is in progress, or a shard has no leader */
 const char *sim_owner(sim *s, const char *qid); /* the router that owns this ID in the newest ring, or NULL */
 
@@ -352,20 +351,21 @@ uint64_t sim_invisible_since(sim *s, const char *user); /* wall time, or 0 if th
 /* Reports a violation if the client received presence that it may not see. Call it for each user in each presence
  * frame. `online` is set if the frame shows anything but offline without a status. last_seen_ms is 0 if it is
  * absent. */
-void sim_check_told(sim_client *c, const char *user, bool online, uint64_t last_seen_ms);
+void sim_check_presence(sim_client *c, const char *user, bool online, uint64_t last_seen_ms);
 
 /* ---- push notifications ----
  * A simulated push node notifies a device some time after it receives the job, and responds some time after that. */
-typedef struct sim_ring {
+typedef struct sim_notification {
     char user[72], device[72]; /* IDs without the tenant */
     mesh_ms at;
     uint64_t number, upto;
     unsigned messages, chats, badge, unseen;
     bool test;
-} sim_ring;
-size_t sim_rings(const sim *s, const sim_ring **rings_p);                          /* all notifications so far */
-unsigned sim_rang(const sim *s, const char *user, const char *device);             /* number of notifications */
-const sim_ring *sim_last_ring(const sim *s, const char *user, const char *device); /* NULL if there is none */
+} sim_notification;
+size_t sim_notifications(const sim *s, const sim_notification **rings_p);  /* all notifications so far */
+unsigned sim_notified(const sim *s, const char *user, const char *device); /* number of notifications */
+const sim_notification *sim_last_notification(const sim *s, const char *user,
+                                              const char *device); /* NULL if there is none */
 /* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. until_ms is the wall time for
  * PUSH_HELD. */
 void sim_push_verdict(sim *s, Mesh__PushVerdict verdict, const char *reason, uint64_t until_ms);
@@ -387,8 +387,8 @@ unsigned sim_hook_repeats(const sim *s); /* number of duplicate events */
 /* The moderation backend rewrites the first of these texts and rejects the second. */
 #define SIM_CHANGED "damn"
 #define SIM_REFUSED "spam"
-void sim_before_silent(sim *s, unsigned of_100); /* percentage of moderation calls without a response */
-unsigned sim_before_asked(const sim *s);
+void sim_moderation_silent(sim *s, unsigned of_100); /* percentage of moderation calls without a response */
+unsigned sim_moderation_calls(const sim *s);
 
 /* ---- single HTTP requests ---- */
 typedef struct sim_call {
@@ -409,8 +409,8 @@ bool sim_backup_make(sim *s);
 bool sim_restore(sim *s);
 
 /* ---- final checks ---- */
-void sim_settle(
-    sim *s); /* Heals all faults, starts all nodes, connects all clients and waits until everything is delivered. */
+/* Heals all faults, starts all nodes, connects all clients and waits until everything is delivered. */
+void sim_settle(sim *s);
 void sim_check(sim *s); /* after sim_settle: verifies all guarantees as a client and reports violations */
 /* Checks that replicas with the same applied index hold the same non-Raft rows. May be called at any time. */
 void sim_check_replicas(sim *s);

@@ -128,7 +128,7 @@ void sim_client_put(sim_client *c, const Client__Request *request)
 {
     mesh_buf bytes = { 0 };
     edge_codec_put_request(c->codec, request, &bytes);
-    sim_socket_say(c->socket, mesh_buf_slice(&bytes));
+    sim_socket_send(c->socket, mesh_buf_slice(&bytes));
     mesh_buf_fini(&bytes);
 }
 
@@ -139,7 +139,7 @@ static uint64_t next_attempt(const sim_client *c)
     return wall > c->attempt ? wall : c->attempt + 1;
 }
 
-static void say_hello(sim_client *c)
+static void send_hello(sim_client *c)
 {
     Client__Cursor cursor = CLIENT__CURSOR__INIT;
     Client__Hello hello = CLIENT__HELLO__INIT;
@@ -195,7 +195,7 @@ static void connect_to(sim_client *c, sim_node *edge)
     c->connected = sim_now(c->s);
     c->retry_timer++;
     c->socket = sim_socket_open(c, edge);
-    say_hello(c);
+    send_hello(c);
 }
 
 void sim_client_connect_later(sim_client *c, mesh_ms ms)
@@ -246,7 +246,7 @@ void sim_client_cut(sim_client *c, uint16_t code)
     sim_client_offline(c);
     c->close_code = code;
     if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) { /* its own earlier connections have lower attempt numbers */
-        sim_complain(c->s, "%s was closed as replaced, but no other client uses its device ID", c->name);
+        sim_violation(c->s, "%s was closed as replaced, but no other client uses its device ID", c->name);
     }
     c->replaced += code == EDGE_CLOSE_REPLACED;
     if (!c->stay_away && !CLOSE_FINAL(code)) {

@@ -41,25 +41,25 @@ static void on_message(sim_client *c, const Client__Message *m)
 {
     sim *s = c->s;
     if (c->state < SIM_WELCOME) {
-        sim_complain(s, "%s got an entry before welcome", c->name);
+        sim_violation(s, "%s got an entry before welcome", c->name);
     }
     if (!c->has_cursor || m->era != c->era) {
-        sim_complain(s, "%s got an entry of era %" PRIx64 ", knows %" PRIx64, c->name, m->era, c->era);
+        sim_violation(s, "%s got an entry of era %" PRIx64 ", knows %" PRIx64, c->name, m->era, c->era);
         return;
     }
     if (m->inbox_seq != c->cursor + 1) {
-        sim_complain(s, "%s got inbox entry %" PRIu64 " after %" PRIu64, c->name, m->inbox_seq, c->cursor);
+        sim_violation(s, "%s got inbox entry %" PRIu64 " after %" PRIu64, c->name, m->inbox_seq, c->cursor);
         return;
     }
     const sim_got *old = sim_find(c, m->chat, m->seq);
     if (old && !sim_same_entry(old->message, m, c->plain)) {
-        sim_complain(s, "%s got %s %" PRIu64 " twice with different content", c->name, m->chat, m->seq);
+        sim_violation(s, "%s got %s %" PRIu64 " twice with different content", c->name, m->chat, m->seq);
     }
     for (size_t i = c->n_got; !old && i-- > 0;) {
         if (strcmp(c->got[i].message->chat, m->chat) == 0) {
             if (c->got[i].message->seq > m->seq) {
-                sim_complain(s, "%s got %s %" PRIu64 " after %" PRIu64, c->name, m->chat, m->seq,
-                             c->got[i].message->seq);
+                sim_violation(s, "%s got %s %" PRIu64 " after %" PRIu64, c->name, m->chat, m->seq,
+                              c->got[i].message->seq);
             }
             break;
         }
@@ -76,7 +76,7 @@ static void on_message(sim_client *c, const Client__Message *m)
 static void on_resync(sim_client *c, const Client__Resync *r)
 {
     if (c->has_hello_cursor && !c->resync_fine && c->s->restored <= c->synced) {
-        sim_complain(c->s, "%s got a resync although it had cursor %" PRIu64, c->name, c->cursor);
+        sim_violation(c->s, "%s got a resync although it had cursor %" PRIu64, c->name, c->cursor);
     }
     c->n_got = r->era == c->era ? c->n_got : 0;
     c->synced = sim_now(c->s);
@@ -98,7 +98,7 @@ static void on_resync(sim_client *c, const Client__Resync *r)
 static void on_live(sim_client *c, const Client__Live *l)
 {
     if (l->era != c->era || l->inbox_seq > c->cursor) {
-        sim_complain(c->s, "%s got `live` at %" PRIu64 ", has %" PRIu64, c->name, l->inbox_seq, c->cursor);
+        sim_violation(c->s, "%s got `live` at %" PRIu64 ", has %" PRIu64, c->name, l->inbox_seq, c->cursor);
     }
     c->state = SIM_LIVE;
     c->lives++;
@@ -121,7 +121,7 @@ static void take_event(sim_client *c, const Client__Event *e)
         sim_at(c->s, c->s->now + SIM_PING_MS * 1000, sim_client_ping, c, c->hellos);
         mesh_buf_puts(c->log, "welcome\n");
         sim_op_issue_all(c);
-        sim_watch_say(c);
+        sim_watch_send(c);
         if (c->activity != c->hello_activity) { /* changed since the hello */
             sim_activity(c, c->activity);
         }
@@ -160,7 +160,7 @@ static void take_event(sim_client *c, const Client__Event *e)
         mesh_buf_printf(c->log, "read_by %s %" PRIu64 " %u\n", e->read_by->chat, e->read_by->seq, e->read_by->count);
         break;
     case CLIENT__EVENT__BODY_PRESENCE:
-        sim_watch_told(c, e->presence);
+        sim_watch_update(c, e->presence);
         break;
     case CLIENT__EVENT__BODY_PONG:
         c->pong_head = e->pong->inbox_head;
@@ -192,7 +192,7 @@ void sim_client_event(sim_client *c, mesh_slice bytes)
         take_event(c, e);
     }
     if (err && err != MESH_AGAIN) {
-        sim_complain(s, "%s got a malformed frame", c->name);
+        sim_violation(s, "%s got a malformed frame", c->name);
     }
 }
 

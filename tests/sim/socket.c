@@ -69,10 +69,10 @@ sim_socket *sim_socket_open(sim_client *c, sim_node *edge)
     return k;
 }
 
-void sim_socket_say(sim_socket *k, mesh_slice bytes)
+void sim_socket_send(sim_socket *k, mesh_slice bytes)
 {
     if (k->polls) {
-        sim_poll_say(k, bytes);
+        sim_poll_send(k, bytes);
         return;
     }
     sim_item *item = sim_pipe_put(k->s, &k->up, BYTES, sim_latency(k->s), sim_socket_arrive_up, k, 0);
@@ -209,7 +209,7 @@ void sim_socket_flush(sim_node *edge, mesh_time now)
     while (edge_core_next_ready(edge->edge, &id)) {
         sim_socket *k = find(edge, id);
         if (++writes > FLUSH_MAX || !k) {
-            sim_complain(s, "%s %s", edge->name, k ? "never runs out of output" : "has output for a closed socket");
+            sim_violation(s, "%s %s", edge->name, k ? "never runs out of output" : "has output for a closed socket");
             return;
         }
         if (k->stalled_until > s->now) {

@@ -1,5 +1,5 @@
 /* Restarts a store on an old image of its disk. store/replica/group.h guarantees that the store detects this as soon as
- * it hears from a replica that knows that its log was longer. */
+ * it is contacted by a replica that knows that its log was longer. */
 #include "store/core_state.h"
 #include "tests/sim/impl.h"
 
@@ -35,7 +35,7 @@ bool sim_disk_old_at(sim *s, const char *store)
 {
     sim_node *n = sim_node_find(s, store);
     bool known = all_know(s, n);
-    if (!known && !sim_replicas_even(s, store)) {
+    if (!known && !sim_replicas_in_sync(s, store)) {
         return false;
     }
     sim_kill(s, store);
@@ -47,7 +47,7 @@ bool sim_disk_old_at(sim *s, const char *store)
     }
     sim_start(s, store);
     if (known && done && !SIM_WAIT(s, FOUND_MS, sim_disk_quarantines_at(s, store) > before)) {
-        sim_complain(s, "%s runs on a stale disk that was not detected", store);
+        sim_violation(s, "%s runs on a stale disk that was not detected", store);
     }
     return done;
 }

@@ -123,23 +123,23 @@ static void check_forward(const sim_client *c, const Client__ChatState *was, con
 {
     if (was && (is->read_seq < was->read_seq || is->read_count < was->read_count ||
                 is->others_delivered_seq < was->others_delivered_seq || is->others_read_seq < was->others_read_seq)) {
-        sim_complain(c->s,
-                     "%s: receipts of %s moved backwards: %" PRIu64 " %" PRIu64 " %" PRIu64 " to %" PRIu64 " %" PRIu64
-                     " %" PRIu64,
-                     c->name, is->chat, was->read_seq, was->others_delivered_seq, was->others_read_seq, is->read_seq,
-                     is->others_delivered_seq, is->others_read_seq);
+        sim_violation(c->s,
+                      "%s: receipts of %s moved backwards: %" PRIu64 " %" PRIu64 " %" PRIu64 " to %" PRIu64 " %" PRIu64
+                      " %" PRIu64,
+                      c->name, is->chat, was->read_seq, was->others_delivered_seq, was->others_read_seq, is->read_seq,
+                      is->others_delivered_seq, is->others_read_seq);
     }
 }
 
 void sim_state_take(sim_client *c, const Client__StateChanges *changes)
 {
     if (c->plain || c->state < SIM_WELCOME) {
-        sim_complain(c->s, "%s got state %s", c->name,
-                     c->plain ? "although it requested no features" : "before welcome");
+        sim_violation(c->s, "%s got state %s", c->name,
+                      c->plain ? "although it requested no features" : "before welcome");
     }
     if (changes->era != c->era || changes->state_seq <= c->state_seq) {
-        sim_complain(c->s, "%s got state %" PRIu64 " of %" PRIx64 " after %" PRIu64 " of %" PRIx64, c->name,
-                     changes->state_seq, changes->era, c->state_seq, c->era);
+        sim_violation(c->s, "%s got state %" PRIu64 " of %" PRIx64 " after %" PRIu64 " of %" PRIx64, c->name,
+                      changes->state_seq, changes->era, c->state_seq, c->era);
         return;
     }
     c->state_of = c->state_of ? c->state_of : mesh_alloc(sizeof *c->state_of);

@@ -24,7 +24,7 @@ static sim_shown *find(const sim_client *c, const char *user)
     return NULL;
 }
 
-void sim_watch_say(sim_client *c)
+void sim_watch_send(sim_client *c)
 {
     Client__Watch watch = CLIENT__WATCH__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -57,7 +57,7 @@ void sim_watch(sim_client *c, const char *users)
         free(before);
     }
     if (c->socket != NULL && c->state >= SIM_WELCOME) {
-        sim_watch_say(c);
+        sim_watch_send(c);
     }
 }
 
@@ -77,20 +77,20 @@ const sim_shown *sim_shows(const sim_client *c, const char *user)
     return person != NULL ? person : &nothing;
 }
 
-void sim_watch_told(sim_client *c, const Client__Presence *presence)
+void sim_watch_update(sim_client *c, const Client__Presence *presence)
 {
     static const char *const states[] = { "unknown", "offline", "away", "online", "busy" };
     for (size_t i = 0; i < presence->n_users; i++) {
         const Client__PersonNow *now = presence->users[i];
         sim_shown *person = find(c, now->user);
         if (now->state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_UNKNOWN) {
-            sim_complain(c->s, "%s got an unknown presence state for %s", c->name, now->user);
+            sim_violation(c->s, "%s got an unknown presence state for %s", c->name, now->user);
         }
         c->sights += now->state != CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE;
-        sim_check_told(c, now->user,
-                       now->state != CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE || now->since_ms != 0 ||
-                           now->text[0] != '\0',
-                       now->last_seen_ms);
+        sim_check_presence(c, now->user,
+                           now->state != CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE || now->since_ms != 0 ||
+                               now->text[0] != '\0',
+                           now->last_seen_ms);
         mesh_buf_printf(c->log, "%s %s\n", now->user, states[now->state]);
         if (person != NULL) { /* NULL if the watch list was just replaced */
             person->state = now->state;

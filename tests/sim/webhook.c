@@ -9,8 +9,8 @@
 
 #include "tests/sim/check.h"
 
-#define CALL_MS 40     /* maximum one-way latency to the backend */
-#define TOLD_MS 900000 /* time for all events to arrive after healing; the retry backoff is at most 5 min */
+#define CALL_MS 40          /* maximum one-way latency to the backend */
+#define DELIVERED_MS 900000 /* time for all events to arrive after healing; the retry backoff is at most 5 min */
 
 typedef struct call {
     sim_node *node;
@@ -52,8 +52,8 @@ static void take(sim *s, const Mesh__HookJob *job)
         uint64_t seq = job->entries[i]->seq;
         s->hook.repeats += seq <= chat->seq ? 1 : 0;
         if (seq > chat->seq + 1 && !s->restored) {
-            sim_complain(s, "the webhook received %s %llu after %llu", chat->id, (unsigned long long)seq,
-                         (unsigned long long)chat->seq);
+            sim_violation(s, "the webhook received %s %llu after %llu", chat->id, (unsigned long long)seq,
+                          (unsigned long long)chat->seq);
         }
         chat->seq = seq > chat->seq ? seq : chat->seq;
     }
@@ -155,14 +155,14 @@ static bool has_all(const check *k)
 
 void sim_check_hooks(check *k)
 {
-    if (SIM_WAIT(k->s, TOLD_MS, has_all(k))) {
+    if (SIM_WAIT(k->s, DELIVERED_MS, has_all(k))) {
         return;
     }
     for (size_t i = 0; i < k->n_chats; i++) {
         uint64_t seq = sim_hook_find(k->s, k->chats[i].id)->seq;
         if (seq < k->chats[i].n) {
-            sim_complain(k->s, "the webhook received %s only up to %llu of %zu", k->chats[i].id,
-                         (unsigned long long)seq, (size_t)k->chats[i].n);
+            sim_violation(k->s, "the webhook received %s only up to %llu of %zu", k->chats[i].id,
+                          (unsigned long long)seq, (size_t)k->chats[i].n);
         }
     }
 }

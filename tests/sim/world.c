@@ -290,7 +290,7 @@ static void make_disk(sim_node *n, uint32_t shard)
     n->disk_times = 1;
     snprintf(n->disk_path, sizeof n->disk_path, "sim-disk-%u", ++disks);
     n->disk = sim_disk_new(n->disk_path, mesh_rand_next(&n->s->rand));
-    sim_judge_disk(n);
+    sim_invariants_watch_disk(n);
 }
 
 void sim_disk_wipe_at(sim *s, const char *store)
@@ -321,7 +321,7 @@ sim *sim_new(sim_conf conf)
     const mesh_conf *mesh = make_conf(s);
     s->n_nodes = mesh_conf_nodes(mesh);
     s->nodes = mesh_alloc(s->n_nodes * sizeof *s->nodes);
-    sim_judge_init(s);
+    sim_invariants_init(s);
     for (mesh_peer i = 0; i < s->n_nodes; i++) {
         const mesh_node_conf *node = mesh_conf_node(mesh, i);
         s->nodes[i] = (sim_node){ .s = s, .self = i, .role = node->role, .name = node->name };
@@ -339,7 +339,7 @@ sim *sim_new(sim_conf conf)
         sim_node_boot(&s->nodes[i]);
     }
     if (!conf.warm_later && !SIM_WAIT(s, 10000, warm(s))) {
-        sim_complain(s, "the ring does not contain every router after 10 s");
+        sim_violation(s, "the ring does not contain every router after 10 s");
     }
     return s;
 }
@@ -364,7 +364,7 @@ void sim_destroy(sim **s_p)
     sim_net_fini(s);
     sim_noise_fini(s);
     sim_operator_fini(s);
-    sim_judge_fini(s);
+    sim_invariants_fini(s);
     free(s->nodes);
     free(s->push.rings);
     free(s->hook.chats);

@@ -99,7 +99,7 @@ unsigned sim_disk_sound(sim *s, const char *store)
         if (n->role != MESH_STORE || n->shard != shard) {
             continue;
         }
-        n->disk_old = n->disk_old && !sim_replicas_even(s, n->name);
+        n->disk_old = n->disk_old && !sim_replicas_in_sync(s, n->name);
         sound += !n->disk_old && !sim_disk_is_flipped(n->disk) && !store_kv_is_lost(n->disk_path);
     }
     return sound;

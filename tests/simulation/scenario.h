@@ -22,7 +22,7 @@ static inline sim *scenario_new(unsigned edges, unsigned routers, uint64_t seed)
 }
 
 /* Connects a new device to `edge` and waits until it is live. */
-static inline sim_client *scenario_person(sim *s, const char *user, const char *device, const char *edge)
+static inline sim_client *scenario_connect(sim *s, const char *user, const char *device, const char *edge)
 {
     sim_client *c = sim_client_new(s, user, device);
     sim_hello(c, edge);
@@ -34,7 +34,7 @@ static inline void scenario_end(sim **s_p)
 {
     sim_settle(*s_p);
     sim_check(*s_p);
-    assert_string_equal(sim_complaints(*s_p), "");
+    assert_string_equal(sim_violations(*s_p), "");
     sim_destroy(s_p);
 }
 

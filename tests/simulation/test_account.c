@@ -28,7 +28,8 @@ static const char *body_of(char *to, size_t size, const char *user, const char *
 }
 
 /* Signs up or logs in, and stores the token in `to`. */
-static void enter(sim *s, const char *type, const char *user, const char *password, const char *device, char to[1000])
+static void authenticate(sim *s, const char *type, const char *user, const char *password, const char *device,
+                         char to[1000])
 {
     char body[300];
     const sim_call *call = post(s, type, body_of(body, sizeof body, user, password, device), "");
@@ -66,20 +67,20 @@ TEST(accounts_and_revocations_survive_node_crashes)
                             "");
         sim_run(s, (mesh_ms)sim_random(s, 30)); /* the request may or may not have been committed */
         kill_leaders(s);
-        enter(s, "account.create", user, "the password", "phone", token[i]);
+        authenticate(s, "account.create", user, "the password", "phone", token[i]);
         expect(s, "account.create", body_of(body, sizeof body, user, "another one", "phone"), "", 409);
         expect(s, "account.login", body_of(body, sizeof body, user, "another one", "phone"), "", 401);
     }
     expect(s, "send", "{\"to\":\"user1\",\"client_msg_id\":\"a\",\"body\":\"hi\"}", token[0], 200);
     expect(s, "send", "{\"to\":\"user9\",\"client_msg_id\":\"b\",\"body\":\"hi\"}", token[0], 404);
 
-    enter(s, "account.login", "user0", "the password", "laptop", laptop);
+    authenticate(s, "account.login", "user0", "the password", "laptop", laptop);
     expect(s, "account.logout", "{\"device\":\"laptop\"}", token[0], 200);
     kill_leaders(s);
     sim_kill(s, "edge1"); /* discards its token cache */
     expect(s, "chats", "{}", laptop, 401);
     expect(s, "chats", "{}", token[0], 200);
-    enter(s, "account.login", "user0", "the password", "laptop", laptop);
+    authenticate(s, "account.login", "user0", "the password", "laptop", laptop);
     expect(s, "chats", "{}", laptop, 200);
 
     expect(s, "account.password", "{\"password\":\"the password\",\"new_password\":\"a new password\"}", token[1], 200);
@@ -87,7 +88,7 @@ TEST(accounts_and_revocations_survive_node_crashes)
     sim_run(s, 5000);
     expect(s, "chats", "{}", token[1], 401);
     expect(s, "account.login", body_of(body, sizeof body, "user1", "the password", "phone"), "", 401);
-    enter(s, "account.login", "user1", "a new password", "phone", token[1]);
+    authenticate(s, "account.login", "user1", "a new password", "phone", token[1]);
 
     expect(s, "account.delete", "{\"password\":\"the password\"}", token[2], 200);
     kill_leaders(s);
@@ -97,7 +98,7 @@ TEST(accounts_and_revocations_survive_node_crashes)
     sim_start(s, "edge1");
     sim_settle(s);
     sim_check_replicas(s);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
@@ -123,6 +124,6 @@ TEST(login_code_is_single_use_across_the_cluster)
     sim_start(s, "edge1");
     sim_settle(s);
     sim_check_replicas(s);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }

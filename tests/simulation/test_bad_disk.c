@@ -24,7 +24,7 @@ static const char *follower_of(sim *s, char name[32])
     return name;
 }
 
-static void talk(sim *s, sim_client *from, const char *to, int n)
+static void send_messages(sim *s, sim_client *from, const char *to, int n)
 {
     for (int i = 0; i < n; i++) {
         scenario_acked(s, sim_send(from, to, "one of many"), 15000);
@@ -52,17 +52,17 @@ TEST(replica_is_rebuilt_after_corruption_found_at_startup)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1100 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         char store[32];
-        talk(s, ann, "bob", 10);
+        send_messages(s, ann, "bob", 10);
         seed % 2 ? leader_of(s, store) : follower_of(s, store);
         sim_kill(s, store);
         assert_true(sim_disk_flip_at(s, store, true));
-        talk(s, ann, "bob", 5);
+        send_messages(s, ann, "bob", 5);
         sim_start(s, store);
         rebuilt(s, store, 1);
-        talk(s, ann, "bob", 5);
+        send_messages(s, ann, "bob", 5);
         WITHIN(s, 5000, bob->n_got == 20);
         sim_kill(s, store); /* the rebuilt data must open without another quarantine */
         sim_start(s, store);
@@ -89,11 +89,11 @@ TEST(replica_is_rebuilt_after_corruption_found_on_read)
     unsigned found = 0;
     for (uint64_t seed = 0; seed < 12; seed++) {
         sim *s = replicas_new(1120 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         char store[32];
         const char *chat = scenario_acked(s, sim_send(ann, "bob", "the first"), 15000)->chat;
-        talk(s, ann, "bob", 4);
+        send_messages(s, ann, "bob", 4);
         bool seen = false;
         for (unsigned flips = 0; flips < 6 && !seen; flips++) {
             leader_of(s, store);
@@ -103,7 +103,7 @@ TEST(replica_is_rebuilt_after_corruption_found_on_read)
                 leader_of(s, store);
             }
             flip(s, store);
-            talk(s, ann, "bob", 1);
+            send_messages(s, ann, "bob", 1);
             read_all(s, bob, chat, 6 + flips);
             seen = sim_disk_quarantines_at(s, store) > 0;
             if (!seen) {
@@ -120,7 +120,7 @@ TEST(replica_is_rebuilt_after_corruption_found_on_read)
             /* Damage one replica at a time: a wiped member counts towards the quorum until it is removed from the
              * group. */
             WITHIN(s, 20000,
-                   sim_disk_sound(s, store) == 3 && sim_replicas_even(s, store) &&
+                   sim_disk_sound(s, store) == 3 && sim_replicas_in_sync(s, store) &&
                        scenario_store_metric(s, store, "parley_store_voters") == 3);
         }
         found += seen;
@@ -133,13 +133,13 @@ TEST(stale_disk_of_a_member_is_quarantined)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(1150 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         char store[32];
-        talk(s, ann, "bob", 3);
+        send_messages(s, ann, "bob", 3);
         follower_of(s, store);
         sim_disk_keep_at(s, store);
-        talk(s, ann, "bob", 3 + 5 * (int)seed);
+        send_messages(s, ann, "bob", 3 + 5 * (int)seed);
         sim_run(s, 500);
         sim_kill(s, store);
         assert_true(sim_disk_stale_at(s, store));
@@ -153,22 +153,22 @@ TEST(stale_disk_of_a_member_is_quarantined)
 TEST(stale_disk_of_a_replaced_member_is_quarantined)
 {
     sim *s = replicas_new(1160);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     char store[32];
-    talk(s, ann, "bob", 3);
+    send_messages(s, ann, "bob", 3);
     follower_of(s, store);
     sim_disk_keep_at(s, store);
     sim_kill(s, store);
     assert_true(sim_disk_flip_at(s, store, true));
     sim_start(s, store);
     rebuilt(s, store, 1);
-    talk(s, ann, "bob", 3);
+    send_messages(s, ann, "bob", 3);
     sim_run(s, 1000);
     sim_kill(s, store);
     assert_true(sim_disk_stale_at(s, store)); /* this image has the Raft ID that was removed */
     sim_start(s, store);
     rebuilt(s, store, 2);
-    talk(s, ann, "bob", 3);
+    send_messages(s, ann, "bob", 3);
     scenario_end(&s);
 }
 
@@ -177,7 +177,7 @@ TEST(crashes_do_not_cause_a_false_quarantine)
 {
     for (uint64_t seed = 0; seed < 8; seed++) {
         sim *s = replicas_new(1170 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
         for (unsigned round = 0; round < 10; round++) {
             char store[32];
             snprintf(store, sizeof store, "store%u", 1 + (unsigned)sim_random(s, 3));
@@ -203,8 +203,8 @@ TEST(shard_does_not_bootstrap_after_all_replicas_lose_their_data)
 {
     for (unsigned wiped = 0; wiped < 2; wiped++) {
         sim *s = replicas_new(1180 + wiped);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        talk(s, ann, "bob", 3);
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        send_messages(s, ann, "bob", 3);
         for (unsigned i = 1; i <= 3; i++) {
             char store[32];
             snprintf(store, sizeof store, "store%u", i);
@@ -235,8 +235,8 @@ TEST(write_error_at_the_leader_causes_failover)
 {
     for (uint64_t seed = 0; seed < 8; seed++) {
         sim *s = replicas_new(1190 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         char old[32];
         leader_of(s, old);
         for (int i = 0; i < 20; i++) {
@@ -256,13 +256,13 @@ TEST(full_disk_on_one_replica_does_not_stop_the_shard)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1200 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         char full[32], now[32];
-        talk(s, ann, "bob", 3);
+        send_messages(s, ann, "bob", 3);
         seed % 2 ? leader_of(s, full) : follower_of(s, full);
         sim_disk_fill_at(s, full);
-        talk(s, ann, "bob", 10);
+        send_messages(s, ann, "bob", 10);
         WITHIN(s, 5000, !sim_store_at(s, full)); /* closed until there is space */
         assert_string_not_equal(leader_of(s, now), full);
         sim_disk_free_at(s, full);
@@ -274,7 +274,7 @@ TEST(full_disk_on_one_replica_does_not_stop_the_shard)
 }
 
 /* Returns how often a running store has become leader since its process started. */
-static uint64_t reigns(sim *s)
+static uint64_t elections(sim *s)
 {
     uint64_t n = 0;
     for (unsigned i = 1; i <= sim_stores(s); i++) {
@@ -290,9 +290,9 @@ TEST(leader_low_on_space_hands_over_to_a_replica_with_space)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = replicas_new(1210 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
         char leader[32], follower[32], now[32];
-        talk(s, ann, "bob", 1);
+        send_messages(s, ann, "bob", 1);
         leader_of(s, leader);
         follower_of(s, follower);
         sim_space_at(s, follower, false);
@@ -312,9 +312,9 @@ TEST(leader_low_on_space_hands_over_to_a_replica_with_space)
 TEST(leader_low_on_space_stays_until_a_replica_with_space_is_up)
 {
     sim *s = replicas_new(1220);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     char leader[32], dead[32];
-    talk(s, ann, "bob", 1);
+    send_messages(s, ann, "bob", 1);
     leader_of(s, leader);
     follower_of(s, dead);
     sim_kill(s, dead);
@@ -327,11 +327,11 @@ TEST(leader_low_on_space_stays_until_a_replica_with_space_is_up)
     }
     sim_run(s, 1000); /* leadership may move once before the other store's shortage is known */
     leader_of(s, leader);
-    uint64_t before = reigns(s);
+    uint64_t before = elections(s);
     sim_op *send = sim_send(ann, "bob", "no room");
     sim_run(s, 3 * STORE_SPACE_HANDOVER_MS);
     assert_string_equal(sim_leader(s, 0), leader);
-    assert_int_equal(reigns(s), before);
+    assert_int_equal(elections(s), before);
     sim_start(s, dead); /* this replica has space, catches up and takes over */
     scenario_acked(s, send, 3 * STORE_SPACE_HANDOVER_MS);
     assert_string_equal(sim_leader(s, 0), dead);
@@ -342,19 +342,19 @@ TEST(leader_low_on_space_stays_until_a_replica_with_space_is_up)
 TEST(writes_are_rejected_while_all_replicas_are_low_on_space)
 {
     sim *s = replicas_new(1230);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     char leader[32], follower[32];
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 5000)->chat;
     sim_space(s, false);
     sim_run(s, 1000); /* leadership may move once before the other stores' shortage is known */
     leader_of(s, leader);
-    uint64_t before = reigns(s);
+    uint64_t before = elections(s);
     sim_op *send = sim_send(ann, "bob", "no room");
     sim_run(s, 3 * STORE_SPACE_HANDOVER_MS);
     assert_int_equal(send->state, OP_WAITING);
     assert_int_equal(send->code, FAULT_DISK_FULL);
     assert_string_equal(sim_leader(s, 0), leader);
-    assert_int_equal(reigns(s), before); /* no further handover */
+    assert_int_equal(elections(s), before); /* no further handover */
     sim_op *history = sim_history(ann, chat, 0, 0, false, 10);
     WITHIN(s, 1000, history->state == OP_DONE);
     follower_of(s, follower);

@@ -38,9 +38,9 @@ TEST(block_stops_messages_typing_and_receipts)
 {
     sim *s = three_shards(501);
     for (size_t i = 0; i < PAIRS; i++) {
-        sim_client *ann = scenario_person(s, pairs[i][0], "phone", "edge1");
-        sim_client *laptop = scenario_person(s, pairs[i][0], "laptop", "edge2");
-        sim_client *bob = scenario_person(s, pairs[i][1], "phone", "edge2");
+        sim_client *ann = scenario_connect(s, pairs[i][0], "phone", "edge1");
+        sim_client *laptop = scenario_connect(s, pairs[i][0], "laptop", "edge2");
+        sim_client *bob = scenario_connect(s, pairs[i][1], "phone", "edge2");
         sim_client *bot = sim_client_new(s, pairs[i][1], "bot");
         bot->plain = true; /* does not subscribe to the state that holds the user's blocks */
         sim_hello(bot, "edge1");
@@ -92,8 +92,8 @@ TEST(block_stops_messages_typing_and_receipts)
 TEST(block_applies_to_a_chat_created_later)
 {
     sim *s = three_shards(502);
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     sim_block(bob, "ann", true);
     WITHIN(s, 1000, sim_blocks(bob, "ann"));
     sim_run(s, 500);
@@ -110,9 +110,9 @@ TEST(message_request_hides_receipts_until_accepted)
 {
     sim *s = three_shards(503);
     for (size_t i = 0; i < PAIRS; i++) {
-        sim_client *ann = scenario_person(s, pairs[i][0], "phone", "edge1");
-        sim_client *bob = scenario_person(s, pairs[i][1], "phone", "edge2");
-        sim_client *laptop = scenario_person(s, pairs[i][1], "laptop", "edge1");
+        sim_client *ann = scenario_connect(s, pairs[i][0], "phone", "edge1");
+        sim_client *bob = scenario_connect(s, pairs[i][1], "phone", "edge2");
+        sim_client *laptop = scenario_connect(s, pairs[i][1], "laptop", "edge1");
         sim_want_requests(bob, true);
         WITHIN(s, 1000, sim_settings(laptop)->requests);
         const char *chat = first_words(s, ann, bob->user);
@@ -137,8 +137,8 @@ TEST(message_request_hides_receipts_until_accepted)
 TEST(declined_message_request_stops_delivery_until_the_user_writes)
 {
     sim *s = three_shards(504);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_want_requests(bob, true);
     WITHIN(s, 1000, sim_settings(bob)->requests);
     const char *chat = first_words(s, ann, "bob");
@@ -159,9 +159,9 @@ TEST(declined_message_request_stops_delivery_until_the_user_writes)
 TEST(group_invitation_from_a_non_contact_is_a_message_request)
 {
     sim *s = three_shards(505);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *cat = scenario_person(s, "cat", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *cat = scenario_connect(s, "cat", "phone", "edge2");
     sim_want_requests(bob, true);
     scenario_acked(s, sim_send(bob, "cat", "I know you"), 1000);
     const char *strange = scenario_acked(s, sim_create(ann, "buy now", "bob", false), 1000)->chat;
@@ -181,13 +181,13 @@ TEST(group_invitation_from_a_non_contact_is_a_message_request)
 TEST(invitations_cannot_exhaust_a_users_chat_limit)
 {
     sim *s = three_shards(508);
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_client *bots[10];
     sim_op *asked[10] = { NULL };
     for (int i = 0; i < 10; i++) {
         char name[16];
         snprintf(name, sizeof name, "bot%d", i);
-        bots[i] = scenario_person(s, name, "phone", "edge2");
+        bots[i] = scenario_connect(s, name, "phone", "edge2");
     }
     for (int i = 0; i < STORE_USER_INVITED_MAX; i++) {
         asked[i % 10] = sim_create(bots[i % 10], "buy", "bob", false);
@@ -211,7 +211,7 @@ TEST(invitations_cannot_exhaust_a_users_chat_limit)
     sim_op *add = sim_add(bob, own, "bot3"); /* a user below the limit can be added */
     scenario_acked(s, add, 5000);
     sim_settle(s); /* skips the checker, which would read 4,000 histories */
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
@@ -237,8 +237,8 @@ static void expect_report(sim *s, const char *chat, const char *text)
 TEST(report_keeps_the_original_message_text)
 {
     sim *s = three_shards(506);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     const char *chat = first_words(s, ann, "bob");
     uint64_t seq = scenario_acked(s, sim_post(ann, chat, "something rude"), 1000)->seq;
     sim_op *report = sim_report(bob, chat, seq, "rude");
@@ -261,8 +261,8 @@ TEST(lists_and_entries_show_current_display_names)
 {
     sim *s = three_shards(507);
     for (size_t i = 0; i < PAIRS; i++) {
-        sim_client *ann = scenario_person(s, pairs[i][0], "phone", "edge1");
-        sim_client *bob = scenario_person(s, pairs[i][1], "phone", "edge2");
+        sim_client *ann = scenario_connect(s, pairs[i][0], "phone", "edge1");
+        sim_client *bob = scenario_connect(s, pairs[i][1], "phone", "edge2");
         const char *chat = first_words(s, ann, bob->user);
         const char *group = scenario_acked(s, sim_create(bob, "all", ann->user, false), 1000)->chat;
         static const char *const names[] = { "Ann", "Ann Other" };

@@ -33,8 +33,8 @@ static unsigned permitted(sim *s, const char *user, const char *watcher)
 TEST(messages_contacts_and_blocks_update_presence_visibility)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 3, .seed = 91 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     assert_int_equal(sim_may(s, "ann", "bob"), 0);
     scenario_acked(s, sim_send(ann, "bob", "hi"), 1000);
     WITHIN(s, 1000, sim_may(s, "ann", "bob") == (SIM_MAY_ONLINE | SIM_MAY_LAST_SEEN));
@@ -51,35 +51,35 @@ TEST(messages_contacts_and_blocks_update_presence_visibility)
 TEST(checker_detects_leaked_presence)
 {
     sim *s = scenario_new(1, 1, 92);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_check_told(bob, "ann", false, 0);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_check_presence(bob, "ann", false, 0);
     sim_op *op = sim_contact(ann, "bob", true);
     WITHIN(s, 1000, op->state == OP_DONE);
     sim_run(s, 1000);
-    sim_check_told(bob, "ann", true, 60000);
-    assert_string_equal(sim_complaints(s), "");
-    sim_check_told(bob, "ann", false, 60001);
-    assert_non_null(strstr(sim_complaints(s), "invalid last-seen time of ann: 60001"));
+    sim_check_presence(bob, "ann", true, 60000);
+    assert_string_equal(sim_violations(s), "");
+    sim_check_presence(bob, "ann", false, 60001);
+    assert_non_null(strstr(sim_violations(s), "invalid last-seen time of ann: 60001"));
     op = sim_status(ann, CLIENT__STATUS_SHOW__STATUS_SHOW_INVISIBLE, "", 0);
     WITHIN(s, 1000, op->state == OP_DONE);
-    sim_check_told(bob, "ann", true, 0); /* the update may already have been in flight */
-    assert_null(strstr(sim_complaints(s), "invisible"));
+    sim_check_presence(bob, "ann", true, 0); /* the update may already have been in flight */
+    assert_null(strstr(sim_violations(s), "invisible"));
     sim_run(s, 1000);
-    sim_check_told(bob, "ann", true, 0);
+    sim_check_presence(bob, "ann", true, 0);
     assert_non_null(
-        strstr(sim_complaints(s), "bob/phone was shown that ann is online, although that user is invisible"));
+        strstr(sim_violations(s), "bob/phone was shown that ann is online, although that user is invisible"));
     op = sim_contact(ann, "bob", false);
     WITHIN(s, 1000, op->state == OP_DONE);
     sim_run(s, 1000);
-    sim_check_told(bob, "ann", false, 60000);
-    assert_non_null(strstr(sim_complaints(s), "bob/phone was shown the hidden last-seen time of ann"));
+    sim_check_presence(bob, "ann", false, 60000);
+    assert_non_null(strstr(sim_violations(s), "bob/phone was shown the hidden last-seen time of ann"));
     sim_destroy(&s);
 }
 
 /* ---- randomized test ---- */
 
-static void some_change(sim *s, sim_client *const *people)
+static void random_change(sim *s, sim_client *const *people)
 {
     sim_client *by = people[sim_random(s, 2 * PEOPLE)];
     const char *to = names[sim_random(s, PEOPLE)];
@@ -105,7 +105,7 @@ static void some_change(sim *s, sim_client *const *people)
     }
 }
 
-static void some_trouble(sim *s, unsigned i)
+static void inject_fault(sim *s, unsigned i)
 {
     char store[32], user[32];
     snprintf(store, sizeof store, "store%d", (int)(1 + i % 6));
@@ -151,15 +151,15 @@ TEST(store_presence_permissions_match_the_model)
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 93 });
     sim_client *people[2 * PEOPLE];
     for (int i = 0; i < PEOPLE; i++) {
-        people[2 * i] = scenario_person(s, names[i], "phone", "edge1");
-        people[2 * i + 1] = scenario_person(s, names[i], "laptop", "edge2");
+        people[2 * i] = scenario_connect(s, names[i], "phone", "edge1");
+        people[2 * i + 1] = scenario_connect(s, names[i], "laptop", "edge2");
     }
     for (unsigned round = 0; round < 12; round++) {
         for (int i = 0; i < 25; i++) {
-            some_change(s, people);
+            random_change(s, people);
             sim_run(s, (mesh_ms)sim_random(s, 100));
             if (i == 12) {
-                some_trouble(s, round);
+                inject_fault(s, round);
             }
         }
         compare(s);

@@ -13,12 +13,12 @@ static void expect_limited(sim *s, sim_op *op)
 }
 
 /* With one shard, the store does everything in one log entry. With three, it must query other shards. */
-static void play(unsigned shards)
+static void check_quotas(unsigned shards)
 {
     sim *s = sim_new((sim_conf){
         .edges = 2, .routers = 2, .shards = shards, .replicas = 3, .new_chats = 7, .invitations = 5, .seed = 911 });
-    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *phone = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     static const char *const people[] = { "bob", "cat", "dan", "eve", "fay" };
     for (int i = 0; i < 5; i++) {
         scenario_acked(s, sim_send(i % 2 ? phone : laptop, people[i], "hello"), 5000);
@@ -39,15 +39,15 @@ static void play(unsigned shards)
     }
     scenario_acked(s, sim_add(laptop, group, "eve fay"), 5000);
     expect_limited(s, sim_add(phone, group, "gil"));
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     scenario_acked(s, sim_send(bob, "gil", "bob's day is his own"), 5000);
     scenario_end(&s);
 }
 
 TEST(daily_quotas_are_shared_by_all_edges)
 {
-    play(1);
-    play(3);
+    check_quotas(1);
+    check_quotas(3);
 }
 
 static uint32_t shard_of(sim *s, const char *user)
@@ -62,7 +62,7 @@ static uint32_t shard_of(sim *s, const char *user)
 TEST(retries_during_an_outage_use_no_quota)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 3, .replicas = 1, .invitations = 7, .seed = 912 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     uint32_t own = shard_of(s, "ann"), lost = (own + 1) % 3;
     const char *group = scenario_group_at(s, ann, "", own);
     char people[7][16], five[96], leader[32];

@@ -36,7 +36,7 @@ static sim_client *person_at(sim *s, const char *prefix, uint32_t shard, const c
         char id[16];
         snprintf(id, sizeof id, "%s%d", prefix, i);
         if (shard_of(s, id) == shard && owned_by(s, id, router)) {
-            return scenario_person(s, id, "phone", edge);
+            return scenario_connect(s, id, "phone", edge);
         }
     }
     fail_msg("no user is stored by shard %u", shard);
@@ -69,7 +69,7 @@ static void heal(sim *s)
 }
 
 /* Posts one message and checks that the ack and the delivery have normal latency. */
-static void talk(sim *s, sim_client *from, sim_client *to, const char *chat)
+static void post_and_check(sim *s, sim_client *from, sim_client *to, const char *chat)
 {
     mesh_ms begun = sim_now(s);
     uint64_t seq = scenario_acked(s, sim_post(from, chat, "a word"), LATENCY_MS)->seq;
@@ -123,17 +123,17 @@ TEST(other_shards_keep_serving_messages_and_new_devices)
         const char *dead = group_at(s, eve, members, 0, NULL);
         const char *mixed = group_at(s, eve, members, 1, NULL); /* hal's inbox will be unavailable */
         const char *other = group_at(s, eve, dan->user, 2, NULL);
-        talk(s, eve, dan, dead);
-        talk(s, eve, hal, mixed);
-        talk(s, dan, eve, other);
+        post_and_check(s, eve, dan, dead);
+        post_and_check(s, eve, hal, mixed);
+        post_and_check(s, dan, eve, other);
 
         kill_majority(s);
         sim_op *waits = sim_post(dan, dead, "for later");
         size_t had = hal->n_got;
         mesh_ms end = sim_now(s) + OUTAGE_MS;
         while (sim_now(s) < end - OUTAGE_MS / 2) {
-            talk(s, eve, dan, mixed);
-            talk(s, dan, eve, other);
+            post_and_check(s, eve, dan, mixed);
+            post_and_check(s, dan, eve, other);
         }
         sim_client *tablet = sim_client_new(s, eve->user, "tablet");
         sim_hello(tablet, "edge2");
@@ -143,8 +143,8 @@ TEST(other_shards_keep_serving_messages_and_new_devices)
         expect_listed(tablet->resync->chats, tablet->resync->n_chats, other, false);
         list_chats(s, dan, dead, true);
         while (sim_now(s) < end) {
-            talk(s, dan, tablet, mixed);
-            talk(s, eve, dan, other);
+            post_and_check(s, dan, tablet, mixed);
+            post_and_check(s, eve, dan, other);
         }
         assert_int_equal(waits->state, OP_WAITING);
         assert_int_equal(hal->n_got, had);
@@ -171,25 +171,25 @@ TEST(crashed_router_stays_in_the_ring_until_shard_0_recovers)
         char members[160];
         snprintf(members, sizeof members, "%s %s", dan->user, fay->user);
         const char *chat = group_at(s, eve, members, 1, "router1");
-        talk(s, eve, dan, chat);
-        talk(s, eve, fay, chat);
+        post_and_check(s, eve, dan, chat);
+        post_and_check(s, eve, fay, chat);
 
         kill_majority(s);
         sim_hello(hal, "edge1");
         for (int i = 0; i < 20; i++) {
-            talk(s, fay, eve, chat);
+            post_and_check(s, fay, eve, chat);
         }
         sim_kill(s, "router2");
         size_t had = fay->n_got;
         for (int i = 0; i < 60; i++) { /* until long after its lease has expired */
-            talk(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
+            post_and_check(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }
         assert_true(sim_ring_has(s, "edge1", "router2") && sim_ring_has(s, "edge2", "router2"));
         assert_int_equal(fay->n_got, had);
         assert_false(sim_live(hal));
         sim_start(s, "router2"); /* its new boot ID cannot be added to the ring yet */
         for (int i = 0; i < 20; i++) {
-            talk(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
+            post_and_check(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }
         heal(s);
         WITHIN(s, RECOVERED_MS, fay->n_got == eve->n_got && sim_live(hal));

@@ -2,7 +2,7 @@
  * affected, and everything is delivered after the shard recovers. */
 #include "scenario.h"
 
-#define SICK_MS 60000
+#define OUTAGE_MS 60000
 #define POST_MS 200
 #define LATENCY_MS 100 /* limit from request to delivery, about four times the normal latency */
 
@@ -32,9 +32,9 @@ static void post(party *p)
 static void begin(party *p, unsigned routers, uint64_t seed)
 {
     p->s = sim_new((sim_conf){ .edges = 2, .routers = routers, .shards = 3, .replicas = 3, .seed = seed });
-    p->hal = scenario_person(p->s, "hal", "phone", "edge1");
-    p->dan = scenario_person(p->s, "dan", "phone", "edge2");
-    p->eve = scenario_person(p->s, "eve", "phone", "edge2");
+    p->hal = scenario_connect(p->s, "hal", "phone", "edge1");
+    p->dan = scenario_connect(p->s, "dan", "phone", "edge2");
+    p->eve = scenario_connect(p->s, "eve", "phone", "edge2");
     assert_int_equal(sim_shard(p->s, "default/hal"), 0);
     assert_int_equal(sim_shard(p->s, "default/eve"), 1);
     assert_int_equal(sim_shard(p->s, "default/dan"), 2);
@@ -46,27 +46,27 @@ static void begin(party *p, unsigned routers, uint64_t seed)
 }
 
 /* Stores 4 to 6 are shard 1. */
-static void lose_the_majority(party *p)
+static void lose_quorum(party *p)
 {
     sim_kill(p->s, "store4");
     sim_kill(p->s, "store6");
 }
 
-static void get_it_back(party *p)
+static void restore_quorum(party *p)
 {
     sim_start(p->s, "store4");
     sim_start(p->s, "store6");
 }
 
-static void a_minute_without(party *p)
+static void run_outage(party *p)
 {
-    lose_the_majority(p);
+    lose_quorum(p);
     size_t had = p->eve->n_got;
-    for (mesh_ms end = sim_now(p->s) + SICK_MS; sim_now(p->s) < end;) {
+    for (mesh_ms end = sim_now(p->s) + OUTAGE_MS; sim_now(p->s) < end;) {
         post(p);
     }
     assert_in_range(p->eve->n_got, had, had + 1);
-    get_it_back(p);
+    restore_quorum(p);
     for (mesh_ms end = sim_now(p->s) + 5000; sim_now(p->s) < end;) {
         post(p);
     }
@@ -78,7 +78,7 @@ TEST(shard_without_quorum_does_not_delay_other_shards)
 {
     party p = { .text = "hello" };
     begin(&p, 2, 960);
-    a_minute_without(&p);
+    run_outage(&p);
     scenario_end(&p.s);
 }
 
@@ -87,7 +87,7 @@ TEST(backlog_of_thousands_of_entries_is_delivered_after_recovery)
     enum { BURST = 20, ENTRIES = 4600 };
     party p = { .text = "hello" };
     begin(&p, 1, 961);
-    lose_the_majority(&p);
+    lose_quorum(&p);
     for (unsigned n = 0; n < ENTRIES; n += BURST) {
         sim_op *op = NULL;
         for (unsigned i = 0; i < BURST; i++) {
@@ -97,7 +97,7 @@ TEST(backlog_of_thousands_of_entries_is_delivered_after_recovery)
         WITHIN(p.s, LATENCY_MS, sim_find(p.dan, p.chats[0], sim_sent(op)->seq) != NULL);
         sim_run(p.s, POST_MS);
     }
-    get_it_back(&p);
+    restore_quorum(&p);
     scenario_end(&p.s);
 }
 
@@ -106,7 +106,7 @@ TEST(deferred_deliveries_survive_router_and_leader_crashes)
 {
     party p = { .text = "hello" };
     begin(&p, 3, 962);
-    lose_the_majority(&p);
+    lose_quorum(&p);
     for (unsigned i = 0; i < 12; i++) {
         for (unsigned k = 0; k < 10; k++) {
             sim_post(k % 2 == 0 ? p.hal : p.dan, p.chats[k / 2 % 2], "while everything changes");
@@ -119,6 +119,6 @@ TEST(deferred_deliveries_survive_router_and_leader_crashes)
             sim_start(p.s, node);
         }
     }
-    get_it_back(&p);
+    restore_quorum(&p);
     scenario_end(&p.s);
 }

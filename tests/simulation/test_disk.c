@@ -5,8 +5,8 @@ TEST(sends_complete_after_a_full_disk_is_freed)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = scenario_new(1, 1, 100 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         for (int i = 0; i < 10; i++) {
             scenario_acked(s, sim_send(ann, "bob", "before"), 500);
         }
@@ -33,7 +33,7 @@ TEST(sends_complete_after_a_full_disk_is_freed)
 TEST(low_disk_space_rejects_writes_but_serves_reads)
 {
     sim *s = scenario_new(1, 1, 110);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
     sim_run(s, 200);
     sim_space(s, false);
@@ -52,8 +52,8 @@ TEST(low_disk_space_rejects_writes_but_serves_reads)
 TEST(slow_disk_delivers_all_messages)
 {
     sim *s = scenario_new(1, 1, 111);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_disk_slow(s, 300);
     for (int i = 0; i < 100; i++) {
         sim_send(ann, "bob", "one of many");
@@ -65,8 +65,8 @@ TEST(slow_disk_delivers_all_messages)
 TEST(stalled_disk_delays_acks_without_changing_the_ring)
 {
     sim *s = scenario_new(2, 2, 114);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_run(s, 1000);
     uint64_t epoch = sim_epoch(s, "edge1");
     sim_disk_hold(s, true);
@@ -95,7 +95,7 @@ TEST(draining_edge_moves_its_clients_gradually)
     for (unsigned i = 0; i < 12; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = scenario_person(s, user, "phone", "edge1");
+        c[i] = scenario_connect(s, user, "phone", "edge1");
     }
     sim_drain(s, "edge1");
     mesh_ms start = sim_now(s);
@@ -131,7 +131,7 @@ TEST(draining_router_causes_no_reconnects)
     for (unsigned i = 0; i < 8; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = scenario_person(s, user, "phone", i % 2 ? "edge1" : "edge2");
+        c[i] = scenario_connect(s, user, "phone", i % 2 ? "edge1" : "edge2");
     }
     sim_drain(s, "router1");
     sim_op *ops[40];

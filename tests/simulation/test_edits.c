@@ -2,7 +2,7 @@
  * compares every device's view of the chat with history (tests/sim/fold.c). */
 #include "scenario.h"
 
-static bool heard(const sim_client *c, const char *text)
+static bool has_received(const sim_client *c, const char *text)
 {
     for (size_t i = 0; i < c->n_got; i++) {
         if (strcmp(c->got[i].message->body, text) == 0) {
@@ -15,9 +15,9 @@ static bool heard(const sim_client *c, const char *text)
 TEST(offline_device_converges_after_edits_and_deletes)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 81 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *away = scenario_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *away = scenario_connect(s, "bob", "laptop", "edge1");
     sim_client *old = sim_client_new(s, "bob", "tablet");
     char leader[32];
     old->plain = true;
@@ -46,10 +46,10 @@ TEST(offline_device_converges_after_edits_and_deletes)
         WITHIN(s, 20000, sim_live(away) && sim_find(away, g, last) && sim_find(bob, g, last) && sim_find(old, g, last));
         assert_string_equal(sim_find(away, g, first)->message->body, "other words");
         assert_true(sim_find(away, g, second)->message->deleted);
-        assert_true(heard(bob, "first words") && heard(bob, "second words"));
+        assert_true(has_received(bob, "first words") && has_received(bob, "second words"));
         assert_int_equal(sim_find(old, g, last - 1)->message->kind, CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN);
     }
-    assert_false(heard(away, "first words") || heard(away, "second words"));
+    assert_false(has_received(away, "first words") || has_received(away, "second words"));
     scenario_end(&s);
 }
 
@@ -57,8 +57,8 @@ TEST(offline_device_converges_after_edits_and_deletes)
 TEST(removed_member_does_not_see_later_edits)
 {
     sim *s = scenario_new(1, 1, 82);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *g = scenario_acked(s, sim_create(ann, "club", "bob", false), 500)->chat;
     uint64_t seq = scenario_acked(s, sim_post(ann, g, "hello bob"), 500)->seq;
     scenario_acked(s, sim_remove(ann, g, "bob"), 500);
@@ -67,7 +67,7 @@ TEST(removed_member_does_not_see_later_edits)
     WITHIN(s, 500, asked->state == OP_DONE);
     assert_int_equal(asked->answer->page->n_messages, 3);
     assert_string_equal(asked->answer->page->messages[1]->body, "");
-    assert_false(heard(bob, "bob is a bore"));
+    assert_false(has_received(bob, "bob is a bore"));
     scenario_end(&s);
 }
 
@@ -75,9 +75,9 @@ TEST(removed_member_does_not_see_later_edits)
 TEST(forward_copies_the_message_and_is_idempotent)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 83 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *cyd = scenario_connect(s, "cyd", "phone", "edge1");
     const Client__Sent *said = scenario_acked(s, sim_send(ann, "bob", "pass it on"), 500);
     sim_op *forward = sim_forward(bob, "cyd", said->chat, said->seq);
     const Client__Sent *sent = scenario_acked(s, forward, 500);
@@ -115,9 +115,9 @@ static const Client__Page *page_of(sim *s, sim_client *c, const char *chat, uint
 TEST(reply_quote_follows_edits_and_deletes)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 84 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *away = scenario_person(s, "cat", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *away = scenario_connect(s, "cat", "phone", "edge1");
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *g = scenario_group_at(s, ann, "bob cat", shard);
         sim_run(s, 1000);
@@ -151,8 +151,8 @@ TEST(reactions_and_private_deletes_apply_per_user)
 {
     static const char *const kinds[] = { "+1", "ha", "no", "oh" };
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 85 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "a joke"), 1000)->chat;
     for (int i = 0; i < 3; i++) {
         scenario_acked(s, sim_change_message(bob, SIM_REACT, chat, 1, kinds[i]), 1000);

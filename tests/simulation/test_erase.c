@@ -15,7 +15,7 @@ static void move(sim *s, const char *qid)
 /* Replaces scenario_end, whose checker expects every acked text in history. */
 static void end(sim **s_p)
 {
-    assert_string_equal(sim_complaints(*s_p), "");
+    assert_string_equal(sim_violations(*s_p), "");
     sim_destroy(s_p);
 }
 
@@ -23,8 +23,8 @@ static void erase_while(uint64_t seed, bool dies, bool moves)
 {
     char group[100], leader[32];
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .replicas = 3, .seed = seed });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *chat = scenario_acked(s, sim_create(ann, "a group", "bob cat", false), 1000)->chat;
     snprintf(group, sizeof group, "default/%s", chat);
     for (int i = 0; i < TEXTS; i++) {

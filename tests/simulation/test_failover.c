@@ -23,8 +23,8 @@ TEST(router_crash_is_invisible_to_clients)
     char here[16], there[16];
     user_of(s, "router1", here);
     user_of(s, "router2", there);
-    sim_client *ann = scenario_person(s, here, "phone", "edge1");
-    sim_client *bob = scenario_person(s, there, "phone", "edge2");
+    sim_client *ann = scenario_connect(s, here, "phone", "edge1");
+    sim_client *bob = scenario_connect(s, there, "phone", "edge2");
     for (int i = 0; i < 10; i++) {
         sim_send(ann, there, "before");
         sim_send(bob, here, "before");
@@ -48,8 +48,8 @@ TEST(router_crash_is_invisible_to_clients)
 TEST(router_restart_within_its_lease_loses_nothing)
 {
     sim *s = scenario_new(2, 1, 32);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_kill(s, "router1");
     sim_op *op = sim_send(ann, "bob", "while it is away");
     sim_run(s, 200);
@@ -63,8 +63,8 @@ TEST(router_restart_within_its_lease_loses_nothing)
 TEST(edge_crash_moves_clients_to_another_edge)
 {
     sim *s = scenario_new(2, 2, 33);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     for (int i = 0; i < 20; i++) {
         sim_send(ann, "bob", "text");
     }
@@ -79,8 +79,8 @@ TEST(send_is_retried_after_a_store_crash_before_sync)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sim *s = scenario_new(1, 1, 40 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         sim_run(s, 600);
         sim_disk_hold(s, true);
         sim_op *op = sim_send(ann, "bob", "not on disk yet");
@@ -101,8 +101,8 @@ TEST(send_is_deduplicated_after_a_store_crash_between_commit_and_ack)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sim *s = scenario_new(1, 1, 60 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         sim_lose(s, "router1", "store1", MESH__MSG__BODY_SENT, 1);
         sim_op *op = sim_send(ann, "bob", "committed, not told");
         WITHIN(s, 1000, bob->n_got == 1);
@@ -120,8 +120,8 @@ TEST(store_crashes_under_load_lose_nothing)
 {
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         sim *s = scenario_new(2, 2, 80 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
         for (int i = 0; i < 60; i++) {
             sim_send(i % 2 ? ann : bob, i % 2 ? "bob" : "ann", "text");
             sim_run(s, (mesh_ms)sim_random(s, 4));
@@ -138,8 +138,8 @@ TEST(store_crashes_under_load_lose_nothing)
 TEST(send_completes_after_a_store_partition_heals)
 {
     sim *s = scenario_new(1, 1, 34);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_cut(s, "router1", "store1");
     sim_op *op = sim_send(ann, "bob", "patience");
     sim_run(s, 8000);
@@ -157,7 +157,7 @@ TEST(deposed_router_is_fenced_off)
     sim *s = scenario_new(2, 2, 35);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
+    sim_client *bob = scenario_connect(s, bob_id, "phone", "edge1");
     uint64_t epoch = sim_epoch(s, "edge1");
     /* router1 and edge2 miss the new ring, and the store misses router1's lease renewals. */
     sim_lose(s, "store1", "router1", MESH__MSG__BODY_LEASE, UINT32_MAX);
@@ -172,7 +172,7 @@ TEST(deposed_router_is_fenced_off)
     sim_hello(other, "edge2");
     sim_run(s, 3000);
     assert_false(sim_live(other)); /* the deposed router cannot attach it */
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     scenario_acked(s, sim_send(ann, bob_id, "hi"), 1000);
     WITHIN(s, 12000, bob->n_got == 1);
     assert_int_equal(other->n_got, 0);
@@ -188,8 +188,8 @@ TEST(router_partitioned_from_the_store_leaves_the_ring)
     sim *s = scenario_new(2, 2, 38);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, bob_id, "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     uint64_t epoch = sim_epoch(s, "edge1");
     sim_cut(s, "router1", "store1");
     sim_op *op = sim_send(ann, bob_id, "go round it");
@@ -213,8 +213,8 @@ TEST(edge_partitioned_from_a_router_catches_up_after_healing)
     sim *s = scenario_new(2, 2, 39);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, bob_id, "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     sim_cut(s, "edge1", "router1");
     for (int i = 0; i < 5; i++) {
         scenario_acked(s, sim_send(ann, bob_id, "into the dark"), 6000);
@@ -234,8 +234,8 @@ TEST(crashed_router_does_not_delay_other_recipients)
     char down[16], up[16];
     user_of(s, "router1", down);
     user_of(s, "router2", up);
-    sim_client *here = scenario_person(s, up, "phone", "edge1");
-    sim_client *there = scenario_person(s, down, "phone", "edge1");
+    sim_client *here = scenario_connect(s, up, "phone", "edge1");
+    sim_client *there = scenario_connect(s, down, "phone", "edge1");
     const char *chat = NULL;
     while (!chat) { /* until router2 owns the group's slot */
         char qid[128];
@@ -260,8 +260,8 @@ TEST(paused_router_is_treated_as_crashed)
     sim *s = scenario_new(2, 2, 37);
     char bob_id[16];
     user_of(s, "router1", bob_id);
-    sim_client *bob = scenario_person(s, bob_id, "phone", "edge1");
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, bob_id, "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     sim_pause(s, "router1", 8000);
     sim_op *op = sim_send(ann, bob_id, "hi");
     WITHIN(s, 5000, !sim_ring_has(s, "edge1", "router1"));
@@ -278,8 +278,8 @@ TEST(router_with_a_one_way_partition_leaves_the_ring)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = scenario_new(2, 2, 240 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
         const char *chat = scenario_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
         sim_cut_one(s, "store1", "router1");
         WITHIN(s, 5000, !sim_ring_has(s, "edge1", "router1") && !sim_ring_has(s, "edge2", "router1"));

@@ -4,9 +4,9 @@
 TEST(group_members_receive_only_entries_from_their_membership)
 {
     sim *s = scenario_new(2, 2, 51);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *cyd = scenario_connect(s, "cyd", "phone", "edge1");
     sim_saw(ann);
     sim_saw(bob);
     sim_saw(cyd);
@@ -42,9 +42,9 @@ TEST(group_members_receive_only_entries_from_their_membership)
 TEST(removed_member_sees_nothing_after)
 {
     sim *s = scenario_new(2, 2, 52);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *away = scenario_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *away = scenario_connect(s, "bob", "laptop", "edge1");
     const char *g = scenario_acked(s, sim_create(ann, "club", "bob", false), 500)->chat;
     scenario_acked(s, sim_post(ann, g, "all of us"), 500);
     WITHIN(s, 500, bob->n_got == 2 && away->n_got == 2);
@@ -87,8 +87,8 @@ TEST(removed_member_sees_nothing_after)
 TEST(new_member_sees_history_according_to_the_history_rule)
 {
     sim *s = scenario_new(1, 1, 53);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *cyd = scenario_connect(s, "cyd", "phone", "edge1");
     const char *open = scenario_acked(s, sim_create(ann, "open", "bob", false), 500)->chat;
     const char *closed = scenario_acked(s, sim_create(ann, "closed", "bob", true), 500)->chat;
     scenario_acked(s, sim_post(ann, open, "old"), 500);
@@ -107,8 +107,8 @@ TEST(new_member_sees_history_according_to_the_history_rule)
 TEST(group_changes_require_permission)
 {
     sim *s = scenario_new(1, 1, 54);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *g = scenario_acked(s, sim_create(ann, "club", "bob cyd", false), 500)->chat;
     sim_op *asked[] = { sim_remove(bob, g, "cyd"), sim_rename(bob, g, "mine"), sim_add(bob, g, "dan"),
                         sim_remove(bob, g, "ann") };
@@ -131,8 +131,8 @@ TEST(group_changes_require_permission)
 TEST(repeated_create_returns_the_same_group)
 {
     sim *s = scenario_new(2, 2, 55);
-    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *phone = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     sim_op *first = sim_create(phone, "club", "bob", false);
     sim_op *second = sim_again(laptop, first);
     assert_string_equal(scenario_acked(s, first, 500)->chat, scenario_acked(s, second, 500)->chat);
@@ -144,8 +144,8 @@ TEST(repeated_create_returns_the_same_group)
 TEST(retried_no_op_add_does_not_restore_a_removed_member)
 {
     sim *s = scenario_new(2, 2, 57);
-    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *phone = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     const char *g = scenario_acked(s, sim_create(phone, "club", "bob", false), 500)->chat;
     sim_op *add = sim_add(phone, g, "bob");
     assert_true(scenario_acked(s, add, 500)->dup);
@@ -168,7 +168,7 @@ TEST(concurrent_posts_reach_all_twenty_members)
     for (unsigned i = 0; i < 20; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = scenario_person(s, user, "phone", i % 2 ? "edge1" : "edge2");
+        c[i] = scenario_connect(s, user, "phone", i % 2 ? "edge1" : "edge2");
         snprintf(members + strlen(members), sizeof members - strlen(members), "%su%u", i ? " " : "", i);
     }
     const char *g = scenario_acked(s, sim_create(c[0], "crowd", members, false), 500)->chat;

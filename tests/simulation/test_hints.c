@@ -15,9 +15,9 @@ typedef struct room { /* a group of ann, bob and cyd; ann and bob have it open *
 static room open_room(sim *s)
 {
     room r = { .s = s };
-    r.ann = scenario_person(s, "ann", "phone", "edge1");
-    r.bob = scenario_person(s, "bob", "phone", "edge2");
-    r.cyd = scenario_person(s, "cyd", "phone", "edge2");
+    r.ann = scenario_connect(s, "ann", "phone", "edge1");
+    r.bob = scenario_connect(s, "bob", "phone", "edge2");
+    r.cyd = scenario_connect(s, "cyd", "phone", "edge2");
     r.chat = scenario_acked(s, sim_create(r.ann, "room", "bob cyd", false), 1000)->chat;
     snprintf(r.ann_types, sizeof r.ann_types, "typing %s ann\n", r.chat);
     snprintf(r.nobody_types, sizeof r.nobody_types, "typing %s\n", r.chat);
@@ -42,7 +42,7 @@ static bool saw(sim_client *c, const char *line)
 }
 
 /* Expects `c` to receive this line within `ms`, and consumes all events up to then. */
-#define HEARS(s, ms, c, line)                                                                                          \
+#define EXPECT_EVENT(s, ms, c, line)                                                                                   \
     do {                                                                                                               \
         WITHIN(s, ms, saw(c, line));                                                                                   \
         sim_saw(c);                                                                                                    \
@@ -51,18 +51,18 @@ static bool saw(sim_client *c, const char *line)
 TEST(typing_reaches_only_devices_with_the_chat_open)
 {
     room r = open_room(scenario_new(2, 2, 301));
-    sim_client *laptop = scenario_person(r.s, "ann", "laptop", "edge2");
+    sim_client *laptop = scenario_connect(r.s, "ann", "laptop", "edge2");
     sim_focus(laptop, r.chat, true);
     sim_run(r.s, 1000);
     sim_saw(laptop);
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, ROUTER_HINTS_MS + 50, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, ROUTER_HINTS_MS + 50, r.bob, r.ann_types);
     sim_run(r.s, 200);
     assert_string_equal(sim_saw(laptop), r.ann_types);
     assert_string_equal(sim_saw(r.ann), ""); /* not echoed to the typing device */
     assert_string_equal(sim_saw(r.cyd), ""); /* a member who does not have the chat open */
     sim_typing(r.ann, r.chat, false);
-    HEARS(r.s, ROUTER_HINTS_MS + 50, r.bob, r.nobody_types);
+    EXPECT_EVENT(r.s, ROUTER_HINTS_MS + 50, r.bob, r.nobody_types);
     scenario_end(&r.s);
 }
 
@@ -70,10 +70,10 @@ TEST(typing_ends_with_the_message)
 {
     room r = open_room(scenario_new(2, 2, 302));
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 500, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_typing(r.ann, r.chat, true); /* sent just before the message, so it must not arrive after it */
     scenario_acked(r.s, sim_post(r.ann, r.chat, "done"), 500);
-    HEARS(r.s, 500, r.bob, r.nobody_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.nobody_types);
     sim_run(r.s, 1000);
     assert_string_equal(sim_saw(r.bob), "");
     scenario_end(&r.s);
@@ -83,11 +83,11 @@ TEST(typing_expires_after_5_s_without_renewal)
 {
     room r = open_room(scenario_new(2, 2, 303));
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 500, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_vanish(r.ann);
     sim_run(r.s, ROUTER_TYPING_MS - 1000);
     assert_string_equal(sim_saw(r.bob), "");
-    HEARS(r.s, 1500, r.bob, r.nobody_types);
+    EXPECT_EVENT(r.s, 1500, r.bob, r.nobody_types);
     scenario_end(&r.s);
 }
 
@@ -108,33 +108,33 @@ TEST(removed_member_gets_no_hints)
     sim_focus(r.cyd, r.chat, true);
     sim_run(r.s, 500);
     sim_typing(r.cyd, r.chat, true);
-    HEARS(r.s, 500, r.bob, "cyd");
+    EXPECT_EVENT(r.s, 500, r.bob, "cyd");
     scenario_acked(r.s, sim_remove(r.ann, r.chat, "cyd"), 500);
-    HEARS(r.s, 500, r.bob, r.nobody_types); /* his typing indicator ends too */
+    EXPECT_EVENT(r.s, 500, r.bob, r.nobody_types); /* his typing indicator ends too */
     sim_run(r.s, 500);
     sim_saw(r.cyd);
     sim_typing(r.ann, r.chat, true);
     sim_typing(r.cyd, r.chat, true);
     sim_focus(r.cyd, r.chat, true); /* focusing again has no effect */
-    HEARS(r.s, 500, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_run(r.s, 2000);
     assert_string_equal(sim_saw(r.cyd), "");
     assert_string_equal(sim_saw(r.bob), "");
     scenario_acked(r.s, sim_add(r.ann, r.chat, "cyd"), 500); /* he rejoins and still has the chat open */
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 1000, r.cyd, r.ann_types);
+    EXPECT_EVENT(r.s, 1000, r.cyd, r.ann_types);
     scenario_end(&r.s);
 }
 
 TEST(non_member_gets_no_hints)
 {
     room r = open_room(scenario_new(2, 2, 306));
-    sim_client *eve = scenario_person(r.s, "eve", "phone", "edge2"); /* on bob's edge, which receives the hints */
+    sim_client *eve = scenario_connect(r.s, "eve", "phone", "edge2"); /* on bob's edge, which receives the hints */
     sim_saw(eve);
     sim_focus(eve, r.chat, true);
     sim_typing(eve, r.chat, true);
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 500, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_run(r.s, 2000);
     assert_string_equal(sim_saw(eve), "");
     assert_string_equal(sim_saw(r.bob), "");
@@ -157,9 +157,9 @@ TEST(read_count_reaches_devices_with_the_chat_open)
     sim_run(r.s, 1000);
     const char *heard = sim_saw(r.ann);
     assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]); /* one or two ticks */
-    sim_client *laptop = scenario_person(r.s, "ann", "laptop", "edge1");
+    sim_client *laptop = scenario_connect(r.s, "ann", "laptop", "edge1");
     sim_focus(laptop, r.chat, true); /* a device that opens the chat later gets the count too */
-    HEARS(r.s, 1000, laptop, want[0]);
+    EXPECT_EVENT(r.s, 1000, laptop, want[0]);
     scenario_end(&r.s);
 }
 
@@ -169,10 +169,10 @@ TEST(lost_hint_frame_is_detected_and_repaired)
 {
     room r = open_room(scenario_new(2, 1, 308));
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 500, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_lose(r.s, "edge2", NULL, MESH__MSG__BODY_HINTS, 1);
     sim_typing(r.ann, r.chat, false); /* this update is lost, and the next frame reveals the gap */
-    HEARS(r.s, ROUTER_HINTS_BEAT_MS + EDGE_HINTS_AGAIN_MS + 1000, r.bob, r.nobody_types);
+    EXPECT_EVENT(r.s, ROUTER_HINTS_BEAT_MS + EDGE_HINTS_AGAIN_MS + 1000, r.bob, r.nobody_types);
     assert_int_equal(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total"), 1);
     scenario_end(&r.s);
 }
@@ -202,34 +202,34 @@ TEST(router_crash_clears_typing_indicators)
     snprintf(qid, sizeof qid, "default/%s", r.chat);
     snprintf(owner, sizeof owner, "%s", sim_owner(r.s, qid));
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 500, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_kill(r.s, owner);
-    HEARS(r.s, 5000, r.bob, r.nobody_types);
+    EXPECT_EVENT(r.s, 5000, r.bob, r.nobody_types);
     WITHIN(r.s, 5000, strcmp(sim_owner(r.s, qid), owner) != 0);
     sim_run(r.s, 500);
     sim_typing(r.ann, r.chat, true); /* the new owner learns the focus without help from the clients */
-    HEARS(r.s, 1000, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 1000, r.bob, r.ann_types);
     sim_typing(r.ann, r.chat, false);
-    HEARS(r.s, 1000, r.bob, r.nobody_types);
+    EXPECT_EVENT(r.s, 1000, r.bob, r.nobody_types);
     sim_start(r.s, owner); /* the chat moves back */
     WITHIN(r.s, 5000, strcmp(sim_owner(r.s, qid), owner) == 0);
     sim_run(r.s, 500);
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 1000, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 1000, r.bob, r.ann_types);
     scenario_end(&r.s);
 }
 
 TEST(paused_edge_does_not_delay_hints_to_other_edges)
 {
     room r = open_room(scenario_new(3, 2, 311));
-    sim_client *dan = scenario_person(r.s, "cyd", "laptop", "edge3");
+    sim_client *dan = scenario_connect(r.s, "cyd", "laptop", "edge3");
     sim_focus(dan, r.chat, true);
     sim_run(r.s, 1000);
     sim_pause(r.s, "edge2", 4000);
     for (int i = 0; i < 4; i++) {
         sim_saw(dan);
         sim_typing(r.ann, r.chat, i % 2 == 0);
-        HEARS(r.s, ROUTER_HINTS_MS + 50, dan, i % 2 == 0 ? r.ann_types : r.nobody_types);
+        EXPECT_EVENT(r.s, ROUTER_HINTS_MS + 50, dan, i % 2 == 0 ? r.ann_types : r.nobody_types);
     }
     scenario_end(&r.s);
 }
@@ -237,9 +237,9 @@ TEST(paused_edge_does_not_delay_hints_to_other_edges)
 TEST(edge_without_focused_devices_gets_no_hint_frames)
 {
     room r = open_room(sim_new((sim_conf){ .edges = 3, .routers = 1, .seed = 312, .trace = true }));
-    scenario_person(r.s, "dan", "phone", "edge3");
+    scenario_connect(r.s, "dan", "phone", "edge3");
     sim_typing(r.ann, r.chat, true);
-    HEARS(r.s, 500, r.bob, r.ann_types);
+    EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_run(r.s, 3000);
     assert_non_null(strstr(sim_trace_text(r.s), "edge2 <- router1: hints"));
     assert_null(strstr(sim_trace_text(r.s), "edge3 <- router1: hints"));

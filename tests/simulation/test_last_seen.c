@@ -38,7 +38,7 @@ static void restart(sim *s)
 /* Routers write 1,000 per second in batches of a tenth, and eleven batches can start within one second. */
 #define MOST_PER_S 1100
 
-static void come_all(sim *s)
+static void connect_all(sim *s)
 {
     for (unsigned i = 0; i < MANY; i++) {
         char name[16];
@@ -74,8 +74,8 @@ static unsigned written_in_a_second(sim *s, sim_client *ann)
 TEST(last_seen_writes_are_paced_after_a_mass_disconnect)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 801, .no_readers = true });
-    come_all(s);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2"), *bob = scenario_person(s, "bob", "phone", "edge2");
+    connect_all(s);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2"), *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_client *last = sim_clients(s);
     while (strcmp(last->user, "p49999") != 0) {
         last = last->next;
@@ -94,11 +94,11 @@ TEST(last_seen_writes_are_paced_after_a_mass_disconnect)
     }
     assert_int_equal(written, MANY);
     restart(s);
-    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge2");
+    sim_client *laptop = scenario_connect(s, "bob", "laptop", "edge2");
     sim_watch(laptop, last->user);
     WITHIN(s, OFFLINE_MS, sim_shows(laptop, last->user)->state == OFFLINE);
     assert_int_equal(sim_shows(laptop, last->user)->last_seen_ms, left);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
@@ -107,8 +107,8 @@ TEST(last_seen_writes_are_paced_after_a_mass_disconnect)
 TEST(presence_settings_survive_a_full_restart)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 802 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1"), *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *cat = scenario_person(s, "cat", "phone", "edge2"), *dan = scenario_person(s, "dan", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1"), *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *cat = scenario_connect(s, "cat", "phone", "edge2"), *dan = scenario_connect(s, "dan", "phone", "edge1");
     sim_op *last = sim_contact(ann, "bob", true);
     sim_contact(ann, "dan", true);
     sim_send(ann, "cat", "hi");
@@ -124,7 +124,7 @@ TEST(presence_settings_survive_a_full_restart)
     }
     WITHIN(s, 30000, sim_shows(bob, "ann")->state == BUSY && sim_shows(cat, "ann")->state == BUSY);
     assert_string_equal(sim_shows(bob, "ann")->text, "at lunch");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     WITHIN(s, 5000, sim_same_state(ann, laptop));
     sim_bye(laptop);
     next_minute(s);
@@ -134,6 +134,6 @@ TEST(presence_settings_survive_a_full_restart)
     assert_int_equal(sim_shows(bob, "ann")->last_seen_ms, left);
     assert_int_equal(sim_shows(cat, "ann")->last_seen_ms, 0);
     assert_int_equal(sim_shows(dan, "ann")->times, 1); /* the blocked user only ever sees offline */
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }

@@ -9,8 +9,8 @@ static void lost_attach_meets_the_next_leader(mesh_ms jump, uint64_t seed)
 {
     char leader[32];
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 1, .replicas = 3, .seed = seed });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_run(s, 1000);
     sim_bye(bob);
     scenario_leader(s, 0, leader);
@@ -63,7 +63,7 @@ TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
     sim_vanish(bob);
     sim_hello(bob, "edge2");
     WITHIN(s, 300, sim_live(bob));
-    WITHIN(s, 1000, !sim_operated(s, 0));
+    WITHIN(s, 1000, !sim_operation_pending(s, 0));
     assert_true(sim_transfer_leader(s, 0, leader));
     WITHIN(s, 1000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), leader) == 0);
     sim_run(s, 100);
@@ -83,8 +83,8 @@ TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
 static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint64_t seed)
 {
     sim *s = scenario_new(2, 1, seed);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_bye(bob);
     bob->uncounted = true;
     sim_run(s, 1000);

@@ -33,7 +33,7 @@ TEST(shard_without_quorum_stalls_but_loses_nothing)
 {
     char leader[40], follower[40];
     sim *s = three(1, 1040);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     scenario_acked(s, sim_send(ann, "bob", "one"), 1000);
     follower_of(s, 0, follower);
     scenario_leader(s, 0, leader);
@@ -52,7 +52,7 @@ TEST(stopping_leader_transfers_leadership)
 {
     char leader[40];
     sim *s = three(1, 1050);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     scenario_acked(s, sim_send(ann, "bob", "one"), 1000);
     scenario_leader(s, 0, leader);
     store_core_leave(sim_store_at(s, leader));
@@ -107,7 +107,7 @@ TEST(deposed_leader_serves_no_stale_reads)
         char old[40];
         mesh_arena *arena = mesh_arena_new();
         sim *s = three(1, 1060 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
         const char *chat = scenario_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
         scenario_leader(s, 0, old);
         sim_pause(s, old, 1900); /* shorter than the link timeout */
@@ -127,7 +127,7 @@ TEST(reads_waiting_for_leadership_confirmation_are_bounded)
     char old[40];
     mesh_arena *arena = mesh_arena_new();
     sim *s = three(1, 1068);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
     scenario_leader(s, 0, old);
     sim_pause(s, old, 1900); /* it cannot confirm its leadership */
@@ -152,7 +152,7 @@ TEST(wiped_replica_rejoins_as_a_new_voter)
 {
     char follower[40], leader[40];
     sim *s = three(1, 1070);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     for (int i = 0; i < 20; i++) {
         scenario_acked(s, sim_send(ann, "bob", "before"), 1000);
     }
@@ -181,7 +181,7 @@ TEST(replica_behind_the_trimmed_log_gets_a_snapshot)
         char follower[40], leader[40];
         sim *s = sim_new((sim_conf){
             .edges = 1, .routers = 1, .replicas = 3, .seed = 1080 + seed, .log_trail_kib = 16, .trace = true });
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
         follower_of(s, seed % 2, follower);
         sim_kill(s, follower);
         for (int i = 0; i < 200; i++) {

@@ -15,7 +15,7 @@ TEST(long_polling_delivers_like_a_websocket)
 {
     sim *s = scenario_new(2, 1, 300);
     sim_client *ann = poller(s, "ann", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     for (int i = 0; i < 50; i++) {
         scenario_acked(s, sim_send(ann, "bob", "ping"), 2000);
         scenario_acked(s, sim_send(bob, "ann", "pong"), 2000);
@@ -68,7 +68,7 @@ TEST(polling_user_stays_online_between_polls)
 {
     sim *s = scenario_new(2, 1, 303);
     sim_client *ann = poller(s, "ann", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     scenario_acked(s, sim_send(ann, "bob", "hi"), 2000);
     sim_run(s, 500);
     sim_watch(bob, "ann");

@@ -4,8 +4,8 @@
 TEST(message_is_acked_and_delivered_to_both_users)
 {
     sim *s = scenario_new(2, 2, 1);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_op *hi = sim_send(ann, "bob", "hi");
     const Client__Sent *sent = scenario_acked(s, hi, 200);
     assert_int_equal(sent->seq, 1);
@@ -28,9 +28,9 @@ TEST(message_is_acked_and_delivered_to_both_users)
 TEST(devices_of_one_user_get_the_same_inbox)
 {
     sim *s = scenario_new(3, 2, 2);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *phone = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge3");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *phone = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *laptop = scenario_connect(s, "bob", "laptop", "edge3");
     for (int i = 0; i < 20; i++) {
         char text[32];
         snprintf(text, sizeof text, "line %d", i);
@@ -50,8 +50,8 @@ TEST(devices_of_one_user_get_the_same_inbox)
 TEST(duplicate_send_is_stored_once)
 {
     sim *s = scenario_new(2, 1, 3);
-    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *phone = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     sim_op *first = sim_send(phone, "bob", "once");
     sim_op *second = sim_again(laptop, first); /* at the same time, on another connection */
     const Client__Sent *a = scenario_acked(s, first, 500);
@@ -73,8 +73,8 @@ TEST(duplicate_send_is_stored_once)
 TEST(non_member_cannot_tell_whether_a_chat_exists)
 {
     sim *s = scenario_new(1, 1, 4);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *eve = scenario_person(s, "eve", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *eve = scenario_connect(s, "eve", "phone", "edge1");
     sim_op *create = sim_create(ann, "ours", "bob", false);
     const char *chat = scenario_acked(s, create, 500)->chat;
     sim_op *asked[] = { sim_post(eve, chat, "let me in"),
@@ -96,7 +96,7 @@ TEST(non_member_cannot_tell_whether_a_chat_exists)
 TEST(message_to_oneself_is_delivered_once)
 {
     sim *s = scenario_new(1, 1, 5);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     scenario_acked(s, sim_send(ann, "ann", "milk"), 500);
     scenario_acked(s, sim_send(ann, "ann", "bread"), 500);
     WITHIN(s, 500, ann->n_got == 2);
@@ -107,8 +107,8 @@ TEST(message_to_oneself_is_delivered_once)
 TEST(chat_list_counts_unread_messages)
 {
     sim *s = scenario_new(1, 1, 6);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *chat = "";
     for (int i = 0; i < 5; i++) {
         chat = scenario_acked(s, sim_send(ann, "bob", "hey"), 500)->chat;
@@ -139,7 +139,7 @@ TEST(chat_list_counts_unread_messages)
 TEST(history_paginates_in_both_directions)
 {
     sim *s = scenario_new(1, 1, 7);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = "";
     for (int i = 1; i <= 30; i++) {
         char text[16];
@@ -177,8 +177,8 @@ TEST(simulation_is_deterministic_for_a_seed)
     char text[2][4000];
     for (int i = 0; i < 2; i++) {
         sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 99, .trace = true });
-        sim_client *ann = scenario_person(s, "ann", "phone", NULL);
-        sim_client *bob = scenario_person(s, "bob", "phone", NULL);
+        sim_client *ann = scenario_connect(s, "ann", "phone", NULL);
+        sim_client *bob = scenario_connect(s, "bob", "phone", NULL);
         sim_send(ann, "bob", "hi");
         sim_kill(s, "router1");
         sim_send(bob, "ann", "ho");

@@ -23,8 +23,8 @@ static unsigned count(const sim_client *c, const char *body)
 TEST(moderation_allows_rewrites_and_rejects_messages)
 {
     sim *s = new_mesh(1, 951);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     scenario_acked(s, sim_send(ann, "bob", "hi"), 1000);
     scenario_acked(s, sim_send(ann, "bob", SIM_CHANGED), 1000);
     sim_op *spam = sim_send(ann, "bob", SIM_REFUSED);
@@ -33,7 +33,7 @@ TEST(moderation_allows_rewrites_and_rejects_messages)
     WITHIN(s, 1000, bob->n_got == 2);
     assert_int_equal(count(bob, "hi"), 1);
     assert_int_equal(count(bob, SIM_CHANGED), 0);
-    assert_int_equal(sim_before_asked(s), 3);
+    assert_int_equal(sim_moderation_calls(s), 3);
     scenario_end(&s);
 }
 
@@ -41,8 +41,8 @@ TEST(moderation_allows_rewrites_and_rejects_messages)
 TEST(moderated_messages_stay_in_order)
 {
     sim *s = new_mesh(1, 952);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     for (unsigned i = 0; i < 50; i++) {
         char text[16];
         (void)snprintf(text, sizeof text, "%u", i);
@@ -56,11 +56,11 @@ TEST(moderated_messages_stay_in_order)
 }
 
 /* The webhook returns a different text each time, and a client without an ack retries the same request. */
-static void while_dying(const char *node, unsigned replicas, uint64_t seed)
+static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, seed);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_op *ops[30];
     for (unsigned i = 0; i < 30; i++) {
         char leader[32];
@@ -84,36 +84,36 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
 
 TEST(rewritten_message_is_stored_once_despite_edge_crashes)
 {
-    while_dying("edge1", 1, 953);
+    run_with_crashes("edge1", 1, 953);
 }
 
 TEST(rewritten_message_is_stored_once_despite_store_crashes)
 {
-    while_dying("store1", 1, 954);
+    run_with_crashes("store1", 1, 954);
 }
 
 TEST(rewritten_message_is_stored_once_despite_leader_crashes)
 {
-    while_dying(NULL, 3, 955);
+    run_with_crashes(NULL, 3, 955);
 }
 
 /* After five timeouts the edge suspends the webhook, and messages no longer wait for it. */
 TEST(unresponsive_moderation_webhook_is_suspended)
 {
     sim *s = new_mesh(1, 956);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_before_silent(s, 100);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_moderation_silent(s, 100);
     for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
         scenario_acked(s, sim_send(ann, "bob", "hi"), MESH_BEFORE_MS + 500);
     }
     for (unsigned i = 0; i < 20; i++) {
         scenario_acked(s, sim_send(ann, "bob", "hi"), 200);
     }
-    sim_before_silent(s, 0);
+    sim_moderation_silent(s, 0);
     sim_run(s, EDGE_MODERATION_PAUSE_MAX_MS);
-    unsigned asked = sim_before_asked(s);
+    unsigned asked = sim_moderation_calls(s);
     scenario_acked(s, sim_send(ann, "bob", "hi"), 500);
     scenario_acked(s, sim_send(ann, "bob", "hi"), 500);
-    assert_int_equal(sim_before_asked(s), asked + 2);
+    assert_int_equal(sim_moderation_calls(s), asked + 2);
     scenario_end(&s);
 }

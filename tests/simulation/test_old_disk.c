@@ -2,7 +2,7 @@
  * from the others, and no acked message is lost. */
 #include "scenario.h"
 
-#define TOLD_MS 1500 /* time until all replicas have persisted what each has confirmed */
+#define CONFIRMED_MS 1500 /* time until all replicas have persisted what each has confirmed */
 
 typedef struct trio {
     sim *s;
@@ -11,7 +11,7 @@ typedef struct trio {
     unsigned sent;
 } trio;
 
-static void talk(trio *t, unsigned n)
+static void send_messages(trio *t, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
         scenario_acked(t->s, sim_send(t->ann, "bob", "one of many"), 15000);
@@ -23,17 +23,17 @@ static void talk(trio *t, unsigned n)
 static trio trio_new(uint64_t seed)
 {
     trio t = { .s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = seed }) };
-    t.ann = scenario_person(t.s, "ann", "phone", "edge1");
-    t.bob = scenario_person(t.s, "bob", "phone", "edge1");
-    talk(&t, 3);
+    t.ann = scenario_connect(t.s, "ann", "phone", "edge1");
+    t.bob = scenario_connect(t.s, "bob", "phone", "edge1");
+    send_messages(&t, 3);
     WITHIN(t.s, 5000, sim_leader(t.s, 0));
     snprintf(t.lead, sizeof t.lead, "%s", sim_leader(t.s, 0));
     unsigned lead = (unsigned)(t.lead[5] - '0');
     snprintf(t.old, sizeof t.old, "store%u", lead % 3 + 1);
     snprintf(t.other, sizeof t.other, "store%u", (lead + 1) % 3 + 1);
     sim_disk_keep_at(t.s, t.old);
-    talk(&t, 10);
-    sim_run(t.s, TOLD_MS);
+    send_messages(&t, 10);
+    sim_run(t.s, CONFIRMED_MS);
     return t;
 }
 
@@ -49,7 +49,7 @@ static void put_back(const trio *t)
 static void trio_end(trio *t)
 {
     WITHIN(t->s, 20000, sim_disk_quarantines_at(t->s, t->old) == 1 && sim_disk_sound(t->s, t->old) == 3);
-    talk(t, 3);
+    send_messages(t, 3);
     WITHIN(t->s, 5000, t->bob->n_got == t->sent);
     assert_int_equal(sim_disk_quarantines_at(t->s, t->lead) + sim_disk_quarantines_at(t->s, t->other), 0);
     scenario_end(&t->s);
@@ -65,7 +65,7 @@ TEST(stale_disk_is_detected_in_a_later_term)
         sim_kill(t.s, t.other);
         sim_start(t.s, t.lead);
         sim_start(t.s, t.other);
-        talk(&t, 2);
+        send_messages(&t, 2);
         put_back(&t);
         trio_end(&t);
     }

@@ -7,39 +7,39 @@ static sim *three(void)
     return sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 7, .has_operator = true });
 }
 
-static void go_on(sim *s, sim_client *ann, const char *text)
+static void send_and_wait(sim *s, sim_client *ann, const char *text)
 {
     sim_op *op = sim_send(ann, "bob", text);
     assert_true(SIM_WAIT(s, 5000, op->state == OP_DONE));
 }
 
 /* Removes a store, writes while it is out, and waits until it has rejoined. */
-static void go_and_come(bool wipe)
+static void remove_and_rejoin(bool wipe)
 {
     sim *s = three();
     sim_client *ann = sim_client_new(s, "ann", "phone");
     sim_hello(ann, "edge1");
-    go_on(s, ann, "before");
-    assert_true(sim_whole(s, 0));
+    send_and_wait(s, ann, "before");
+    assert_true(sim_fully_replicated(s, 0));
     assert_true(sim_remove_store(s, "store2", 2000, wipe));
-    assert_true(SIM_WAIT(s, 2000, !sim_whole(s, 0)));
-    go_on(s, ann, "without it");
-    assert_true(SIM_WAIT(s, 10000, !sim_operated(s, 0)));
-    assert_true(sim_whole(s, 0));
+    assert_true(SIM_WAIT(s, 2000, !sim_fully_replicated(s, 0)));
+    send_and_wait(s, ann, "without it");
+    assert_true(SIM_WAIT(s, 10000, !sim_operation_pending(s, 0)));
+    assert_true(sim_fully_replicated(s, 0));
     sim_settle(s);
     sim_check(s);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
 TEST(removed_store_rejoins_with_its_data)
 {
-    go_and_come(false);
+    remove_and_rejoin(false);
 }
 
 TEST(removed_store_rejoins_with_an_empty_disk)
 {
-    go_and_come(true);
+    remove_and_rejoin(true);
 }
 
 TEST(leader_can_be_removed_and_added_back)
@@ -48,10 +48,10 @@ TEST(leader_can_be_removed_and_added_back)
     char leader[32];
     snprintf(leader, sizeof leader, "%s", sim_leader(s, 0));
     assert_true(sim_remove_store(s, leader, 1000, false));
-    assert_true(SIM_WAIT(s, 5000, !sim_whole(s, 0) && sim_leader(s, 0)));
+    assert_true(SIM_WAIT(s, 5000, !sim_fully_replicated(s, 0) && sim_leader(s, 0)));
     assert_string_not_equal(sim_leader(s, 0), leader);
-    assert_true(SIM_WAIT(s, 10000, !sim_operated(s, 0)));
-    assert_true(sim_whole(s, 0));
+    assert_true(SIM_WAIT(s, 10000, !sim_operation_pending(s, 0)));
+    assert_true(sim_fully_replicated(s, 0));
     sim_destroy(&s);
 }
 
@@ -61,8 +61,8 @@ TEST(leadership_is_transferred_to_the_named_store)
     assert_true(sim_transfer_leader(s, 0, "store3"));
     assert_true(SIM_WAIT(s, 5000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), "store3") == 0));
     assert_false(sim_remove_store(s, "store1", 0, false)); /* only one operation at a time */
-    assert_true(SIM_WAIT(s, 5000, !sim_operated(s, 0)));
-    assert_string_equal(sim_complaints(s), "");
+    assert_true(SIM_WAIT(s, 5000, !sim_operation_pending(s, 0)));
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
@@ -73,24 +73,24 @@ TEST(leader_can_add_stores_after_reopening_its_database)
     sim *s = three();
     assert_true(sim_transfer_leader(s, 0, "store3"));
     assert_true(SIM_WAIT(s, 5000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), "store3") == 0));
-    assert_true(SIM_WAIT(s, 6000, !sim_operated(s, 0)));
+    assert_true(SIM_WAIT(s, 6000, !sim_operation_pending(s, 0)));
     sim_disk_fill_at(s, "store1");
     sim_client *ann = sim_client_new(s, "ann", "phone");
     sim_hello(ann, "edge1");
-    go_on(s, ann, "store1 cannot write this");
+    send_and_wait(s, ann, "store1 cannot write this");
     assert_true(SIM_WAIT(s, 5000, !sim_store_at(s, "store1")));
     sim_disk_free_at(s, "store1");
     assert_true(SIM_WAIT(s, 5000, sim_store_at(s, "store1")));
-    assert_true(SIM_WAIT(s, 5000, sim_whole(s, 0)));
+    assert_true(SIM_WAIT(s, 5000, sim_fully_replicated(s, 0)));
     assert_true(sim_transfer_leader(s, 0, "store1"));
     assert_true(SIM_WAIT(s, 5000, sim_leader(s, 0) && strcmp(sim_leader(s, 0), "store1") == 0));
-    assert_true(SIM_WAIT(s, 6000, !sim_operated(s, 0)));
+    assert_true(SIM_WAIT(s, 6000, !sim_operation_pending(s, 0)));
     assert_true(sim_remove_store(s, "store2", 500, false));
-    assert_true(SIM_WAIT(s, 2000, !sim_whole(s, 0)));
-    assert_true(SIM_WAIT(s, 10000, !sim_operated(s, 0)));
+    assert_true(SIM_WAIT(s, 2000, !sim_fully_replicated(s, 0)));
+    assert_true(SIM_WAIT(s, 10000, !sim_operation_pending(s, 0)));
     assert_string_equal(sim_leader(s, 0), "store1");
     sim_settle(s);
     sim_check(s);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }

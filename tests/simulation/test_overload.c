@@ -56,7 +56,7 @@ static void flood_slow_disk(uint64_t seed, tally *sum)
     for (unsigned i = 0; i < PEOPLE; i++) {
         char name[16];
         snprintf(name, sizeof name, "p%u", i);
-        people[i] = scenario_person(s, name, "phone", "edge1");
+        people[i] = scenario_connect(s, name, "phone", "edge1");
         people[i]->ack_ms = 100;
     }
     unsigned long long stored = scenario_store_metric(s, "store1", "parley_store_messages_total");
@@ -104,7 +104,7 @@ TEST(overloaded_nodes_are_not_declared_dead)
         char name[16], edge[16];
         snprintf(name, sizeof name, "p%u", i);
         snprintf(edge, sizeof edge, "edge%u", 1 + i % EDGES);
-        people[i] = scenario_person(s, name, "phone", edge);
+        people[i] = scenario_connect(s, name, "phone", edge);
         people[i]->ack_ms = 1000;
     }
     scenario_leader(s, 0, leader);

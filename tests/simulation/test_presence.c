@@ -19,16 +19,16 @@
 #define EDGE_DEAD_MS 20000
 #define ROUTER_DEAD_TOO_MS 40000
 
-typedef struct cast {
+typedef struct fixture {
     sim *s;
     sim_client *ann, *bob; /* ann is on edge1, bob on edge2, and cyd, whom bob also watches, on edge3 */
     sim_client *cyd;
-} cast;
+} fixture;
 
-static cast meet(sim *s)
+static fixture setup(sim *s)
 {
-    cast c = { s, scenario_person(s, "ann", "phone", "edge1"), scenario_person(s, "bob", "phone", "edge2"),
-               scenario_person(s, "cyd", "phone", "edge3") };
+    fixture c = { s, scenario_connect(s, "ann", "phone", "edge1"), scenario_connect(s, "bob", "phone", "edge2"),
+                  scenario_connect(s, "cyd", "phone", "edge3") };
     scenario_acked(s, sim_send(c.ann, "bob", "hi"), 1000);
     scenario_acked(s, sim_send(c.cyd, "bob", "hi"), 1000);
     sim_run(s, 500);
@@ -38,13 +38,13 @@ static cast meet(sim *s)
     return c;
 }
 
-static cast meet_at(uint64_t seed, unsigned routers)
+static fixture setup_cluster(uint64_t seed, unsigned routers)
 {
-    return meet(sim_new((sim_conf){ .edges = 4, .routers = routers, .replicas = 3, .seed = seed }));
+    return setup(sim_new((sim_conf){ .edges = 4, .routers = routers, .replicas = 3, .seed = seed }));
 }
 
 /* Checks that bob sees ann go offline within `ms`, and that cyd never appears offline. */
-static void gone_within(const cast *c, mesh_ms ms)
+static void expect_offline_within(const fixture *c, mesh_ms ms)
 {
     WITHIN(c->s, ms, sim_shows(c->bob, "ann")->state == OFFLINE);
     assert_null(strstr(sim_saw(c->bob), "cyd offline"));
@@ -53,7 +53,7 @@ static void gone_within(const cast *c, mesh_ms ms)
 
 TEST(presence_goes_from_online_to_away_to_offline)
 {
-    cast c = meet_at(701, 2);
+    fixture c = setup_cluster(701, 2);
     sim_activity(c.ann, HIDDEN);
     sim_run(c.s, 10 * MINUTE - 5000);
     assert_int_equal(sim_shows(c.bob, "ann")->state, ONLINE);
@@ -66,7 +66,7 @@ TEST(presence_goes_from_online_to_away_to_offline)
     assert_int_equal(sim_shows(c.bob, "ann")->state, ONLINE);
     WITHIN(c.s, CLOSED_MS - PRESENCE_GRACE_MS + 500, sim_shows(c.bob, "ann")->state == OFFLINE);
     assert_int_equal(sim_shows(c.bob, "ann")->last_seen_ms, left - left % MINUTE);
-    sim_client *dan = scenario_person(c.s, "dan", "phone", "edge2"); /* ann has not written to him */
+    sim_client *dan = scenario_connect(c.s, "dan", "phone", "edge2"); /* ann has not written to him */
     sim_watch(dan, "ann nobody");
     WITHIN(c.s, 1500, sim_shows(dan, "ann")->state == OFFLINE && sim_shows(dan, "nobody")->state == OFFLINE);
     sim_hello(c.ann, "edge4");
@@ -82,9 +82,9 @@ TEST(first_message_makes_its_sender_visible_to_a_watcher)
 {
     for (unsigned shards = 1; shards <= 2; shards++) {
         sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = shards, .seed = 712 });
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *cyd = scenario_connect(s, "cyd", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
         scenario_acked(s, sim_send(bob, "ann", "hi"), 1000);
         sim_watch(bob, "ann cyd");
         WITHIN(s, 1500, sim_shows(bob, "ann")->state == OFFLINE && sim_shows(bob, "cyd")->state == OFFLINE);
@@ -97,14 +97,14 @@ TEST(first_message_makes_its_sender_visible_to_a_watcher)
 
 TEST(reconnects_and_background_connections_do_not_change_presence)
 {
-    cast c = meet_at(702, 2);
+    fixture c = setup_cluster(702, 2);
     for (int i = 0; i < 5; i++) {
         sim_hello(c.ann, i % 2 == 0 ? "edge4" : "edge1");
         sim_run(c.s, 5000);
     }
     assert_int_equal(sim_shows(c.bob, "ann")->times, 1);
     sim_bye(c.ann);
-    gone_within(&c, CLOSED_MS);
+    expect_offline_within(&c, CLOSED_MS);
     c.ann->activity = ASLEEP;
     sim_hello(c.ann, "edge1"); /* as if woken by a push notification */
     sim_run(c.s, MINUTE);
@@ -116,31 +116,31 @@ TEST(reconnects_and_background_connections_do_not_change_presence)
 
 TEST(silently_disconnected_user_goes_offline_in_time)
 {
-    cast c = meet_at(703, 2);
+    fixture c = setup_cluster(703, 2);
     sim_vanish(c.ann);
-    gone_within(&c, SILENT_MS);
+    expect_offline_within(&c, SILENT_MS);
     scenario_end(&c.s);
 }
 
 TEST(user_on_two_edges_stays_online_when_one_crashes)
 {
-    cast c = meet_at(704, 2);
-    sim_client *laptop = scenario_person(c.s, "ann", "laptop", "edge4");
+    fixture c = setup_cluster(704, 2);
+    sim_client *laptop = scenario_connect(c.s, "ann", "laptop", "edge4");
     sim_kill(c.s, "edge4");
     laptop->stay_away = true;
     sim_run(c.s, MINUTE);
     assert_int_equal(sim_shows(c.bob, "ann")->times, 1);
     sim_bye(c.ann);
-    gone_within(&c, CLOSED_MS);
+    expect_offline_within(&c, CLOSED_MS);
     scenario_end(&c.s);
 }
 
 TEST(users_of_a_crashed_edge_go_offline)
 {
-    cast c = meet_at(705, 2);
+    fixture c = setup_cluster(705, 2);
     c.ann->stay_away = true;
     sim_kill(c.s, "edge1");
-    gone_within(&c, EDGE_DEAD_MS);
+    expect_offline_within(&c, EDGE_DEAD_MS);
     sim_start(c.s, "edge1");
     sim_hello(c.ann, "edge1");
     WITHIN(c.s, 3000, sim_shows(c.bob, "ann")->state == ONLINE);
@@ -149,9 +149,9 @@ TEST(users_of_a_crashed_edge_go_offline)
 
 TEST(users_of_a_paused_edge_return_online_when_it_resumes)
 {
-    cast c = meet_at(706, 2);
+    fixture c = setup_cluster(706, 2);
     sim_pause(c.s, "edge1", 30000);
-    gone_within(&c, EDGE_DEAD_MS);
+    expect_offline_within(&c, EDGE_DEAD_MS);
     sim_run(c.s, 10000);
     WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
     sim_pause(c.s, "edge1", 5000); /* too short to be visible */
@@ -164,7 +164,7 @@ TEST(users_of_a_paused_edge_return_online_when_it_resumes)
 /* Each router crashes in turn, and connected users stay online. */
 TEST(router_crashes_do_not_change_presence)
 {
-    cast c = meet_at(707, 3);
+    fixture c = setup_cluster(707, 3);
     for (int i = 1; i <= 3; i++) {
         char router[32];
         snprintf(router, sizeof router, "router%d", i);
@@ -179,25 +179,25 @@ TEST(router_crashes_do_not_change_presence)
 
 TEST(user_goes_offline_when_edge_and_router_both_crash)
 {
-    cast c = meet_at(708, 3);
+    fixture c = setup_cluster(708, 3);
     char owner[32];
     snprintf(owner, sizeof owner, "%s", sim_owner(c.s, "default/ann"));
     c.ann->stay_away = true;
     sim_kill(c.s, "edge1");
     sim_kill(c.s, owner);
-    gone_within(&c, ROUTER_DEAD_TOO_MS);
+    expect_offline_within(&c, ROUTER_DEAD_TOO_MS);
     scenario_end(&c.s);
 }
 
 TEST(user_is_offline_during_a_one_way_partition)
 {
     for (int way = 0; way < 2; way++) {
-        cast c = meet_at(709 + (uint64_t)way, 1);
+        fixture c = setup_cluster(709 + (uint64_t)way, 1);
         c.ann->sticky = true;
         sim_cut_one(c.s, way == 0 ? "edge1" : "router1", way == 0 ? "router1" : "edge1");
         sim_run(c.s, 10000);
         assert_int_equal(sim_shows(c.bob, "ann")->state, ONLINE); /* within the grace period */
-        gone_within(&c, EDGE_DEAD_MS - 10000);                    /* her presence can no longer be confirmed */
+        expect_offline_within(&c, EDGE_DEAD_MS - 10000);          /* her presence can no longer be confirmed */
         sim_heal_all(c.s);
         WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
         scenario_end(&c.s);
@@ -206,27 +206,27 @@ TEST(user_is_offline_during_a_one_way_partition)
 
 TEST(clock_jumps_do_not_change_presence)
 {
-    cast c = meet_at(711, 2);
+    fixture c = setup_cluster(711, 2);
     sim_clock_jump(c.s, 3600000);
     sim_run(c.s, MINUTE);
     sim_clock_jump(c.s, -7200000);
     sim_run(c.s, MINUTE);
     assert_int_equal(sim_shows(c.bob, "ann")->times, 1);
     sim_bye(c.ann);
-    gone_within(&c, CLOSED_MS);
+    expect_offline_within(&c, CLOSED_MS);
     sim_clock_jump(c.s, 3600000);
     scenario_end(&c.s);
 }
 
 TEST(presence_updates_continue_during_failover)
 {
-    cast c = meet_at(712, 2);
+    fixture c = setup_cluster(712, 2);
     for (int i = 0; i < 3; i++) {
         char leader[32];
         scenario_leader(c.s, 0, leader);
         sim_bye(c.ann);
         sim_kill(c.s, leader);
-        gone_within(&c, CLOSED_MS);
+        expect_offline_within(&c, CLOSED_MS);
         sim_hello(c.ann, "edge1");
         WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
         sim_start(c.s, leader);
@@ -237,9 +237,9 @@ TEST(presence_updates_continue_during_failover)
 
 TEST(last_seen_survives_a_full_restart)
 {
-    cast c = meet_at(713, 2);
+    fixture c = setup_cluster(713, 2);
     sim_bye(c.ann);
-    gone_within(&c, CLOSED_MS);
+    expect_offline_within(&c, CLOSED_MS);
     uint64_t seen = sim_shows(c.bob, "ann")->last_seen_ms;
     sim_run(c.s, 10 * MINUTE);
     static const char *const nodes[] = { "edge2", "router1", "router2", "store1", "store2", "store3" };
@@ -259,7 +259,7 @@ TEST(last_seen_survives_a_full_restart)
 
 TEST(presence_converges_after_lost_duplicated_and_delayed_frames)
 {
-    cast c = meet_at(714, 2);
+    fixture c = setup_cluster(714, 2);
     sim_noise_set(c.s, (sim_noise){ .lost = 2000, .twice = 2000, .late = 2000, .late_ms = 3000 });
     for (int i = 0; i < 40; i++) {
         sim_activity(c.ann, i % 2 == 0 ? ASLEEP : ACTIVE);
@@ -268,15 +268,15 @@ TEST(presence_converges_after_lost_duplicated_and_delayed_frames)
     }
     sim_bye(c.ann);
     sim_noise_set(c.s, (sim_noise){ 0 });
-    gone_within(&c, CLOSED_MS + 5000); /* if the last frame was lost, the next one reveals the gap */
+    expect_offline_within(&c, CLOSED_MS + 5000); /* if the last frame was lost, the next one reveals the gap */
     scenario_end(&c.s);
 }
 
 /* A paused edge does not delay presence frames to other edges. */
 TEST(paused_edge_does_not_delay_presence_on_other_edges)
 {
-    cast c = meet_at(715, 2);
-    sim_client *dan = scenario_person(c.s, "bob", "laptop", "edge4");
+    fixture c = setup_cluster(715, 2);
+    sim_client *dan = scenario_connect(c.s, "bob", "laptop", "edge4");
     sim_watch(dan, "ann");
     WITHIN(c.s, 1500, sim_shows(dan, "ann")->state == ONLINE);
     sim_pause(c.s, "edge2", MINUTE);
@@ -291,7 +291,7 @@ TEST(paused_edge_does_not_delay_presence_on_other_edges)
 
 #define PEOPLE 6
 
-static void some_change(sim *s, sim_client *const *people, const char *const *names)
+static void random_change(sim *s, sim_client *const *people, const char *const *names)
 {
     sim_client *by = people[sim_random(s, 2 * PEOPLE)];
     const char *to = names[sim_random(s, PEOPLE)];
@@ -331,7 +331,7 @@ static void some_change(sim *s, sim_client *const *people, const char *const *na
     }
 }
 
-static void some_trouble(sim *s, unsigned i)
+static void inject_fault(sim *s, unsigned i)
 {
     char node[32], user[32];
     snprintf(user, sizeof user, "default/%s", i % 2 == 0 ? "ann" : "dan");
@@ -358,7 +358,7 @@ static void some_trouble(sim *s, unsigned i)
 }
 
 /* Returns true if the user is connected, not in the background and not invisible. */
-static bool is_there(sim *s, const char *user)
+static bool is_online(sim *s, const char *user)
 {
     bool there = false;
     for (const sim_client *c = sim_clients(s); c != NULL; c = c->next) {
@@ -375,12 +375,12 @@ static bool all_see(sim *s, const char *const *names, bool complain)
         for (int i = 0; i < PEOPLE && sim_live(c) && c->screen != NULL; i++) {
             const sim_shown *shown = sim_shows(c, names[i]);
             unsigned may = sim_may(s, names[i], c->user);
-            bool visible = (may & SIM_MAY_ONLINE) != 0 && is_there(s, names[i]);
+            bool visible = (may & SIM_MAY_ONLINE) != 0 && is_online(s, names[i]);
             bool right = shown->user[0] == '\0' || (shown->state != CLIENT__PRESENCE_STATE__PRESENCE_STATE_UNKNOWN &&
                                                     (shown->state != OFFLINE) == visible);
             if (!right && complain) {
-                sim_complain(s, "%s shows %s in state %d, but that user is%s online; permissions %u", c->name, names[i],
-                             (int)shown->state, is_there(s, names[i]) ? "" : " not", may);
+                sim_violation(s, "%s shows %s in state %d, but that user is%s online; permissions %u", c->name,
+                              names[i], (int)shown->state, is_online(s, names[i]) ? "" : " not", may);
             }
             all = all && right;
         }
@@ -388,7 +388,7 @@ static bool all_see(sim *s, const char *const *names, bool complain)
     return all;
 }
 
-/* sim_check_told validates every presence frame against the stores' rows. */
+/* sim_check_presence validates every presence frame against the stores' rows. */
 TEST(presence_is_never_sent_to_unauthorized_watchers)
 {
     static const char *const names[PEOPLE] = { "ann", "bob", "cat", "dan", "eve", "fay" };
@@ -397,8 +397,8 @@ TEST(presence_is_never_sent_to_unauthorized_watchers)
         sim_client *people[2 * PEOPLE];
         unsigned sights = 0;
         for (int i = 0; i < PEOPLE; i++) {
-            people[2 * i] = scenario_person(s, names[i], "phone", "edge1");
-            people[2 * i + 1] = scenario_person(s, names[i], "laptop", "edge2");
+            people[2 * i] = scenario_connect(s, names[i], "phone", "edge1");
+            people[2 * i + 1] = scenario_connect(s, names[i], "laptop", "edge2");
             sim_watch(people[2 * i], "ann bob cat dan eve fay nobody");
             for (int j = 0; j < PEOPLE; j++) {
                 if (j != i) {
@@ -407,13 +407,13 @@ TEST(presence_is_never_sent_to_unauthorized_watchers)
             }
         }
         for (unsigned i = 0; i < 600; i++) {
-            some_change(s, people, names);
+            random_change(s, people, names);
             sim_run(s, (mesh_ms)sim_random(s, 1500));
             if (i == 200) {
                 sim_noise_set(s, (sim_noise){ .lost = 500, .twice = 500, .late = 500, .late_ms = 2000 });
             }
             if (i % 40 == 39) {
-                some_trouble(s, i / 40);
+                inject_fault(s, i / 40);
             }
         }
         for (int i = 0; i < 2 * PEOPLE; i++) {
@@ -424,9 +424,9 @@ TEST(presence_is_never_sent_to_unauthorized_watchers)
         sim_heal_all(s);
         sim_run(s, CLOSED_MS + 10000);
         (void)all_see(s, names, true);
-        assert_string_equal(sim_complaints(s), "");
+        assert_string_equal(sim_violations(s), "");
         sim_settle(s); /* skips sim_check, which does not model these blocks */
-        assert_string_equal(sim_complaints(s), "");
+        assert_string_equal(sim_violations(s), "");
         sim_destroy(&s);
     }
 }

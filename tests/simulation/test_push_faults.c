@@ -4,12 +4,12 @@
 
 #include "store/push/pusher.h"
 
-#define MORNING (STORE_PUSH_ANSWER_MS + STORE_PUSH_ACTIVE_MS + 10000) /* every failure is recovered within this time   \
-                                                                       */
+/* Every failure is recovered within this time. */
+#define RECOVERY_MS (STORE_PUSH_ANSWER_MS + STORE_PUSH_ACTIVE_MS + 10000)
 
-static sim_client *sleeping_phone(sim *s, const char *user, const char *token)
+static sim_client *offline_phone(sim *s, const char *user, const char *token)
 {
-    sim_client *phone = scenario_person(s, user, "phone", "edge1");
+    sim_client *phone = scenario_connect(s, user, "phone", "edge1");
     sim_op *op = sim_register(phone, token);
     WITHIN(s, 2000, op->state == OP_DONE);
     sim_bye(phone);
@@ -22,7 +22,7 @@ typedef struct fault {
     bool stops;
 } fault;
 
-static void strike(sim *s, const fault *f)
+static void inject_fault(sim *s, const fault *f)
 {
     char node[32];
     if (f->node == NULL) {
@@ -41,28 +41,28 @@ static void strike(sim *s, const fault *f)
 
 /* bob's phone must be notified, while cat has read her message on the laptop. The fault occurs `at` ms after the
  * messages. */
-static void one_night(const fault *f, mesh_ms at, uint64_t seed)
+static void run_with_fault(const fault *f, mesh_ms at, uint64_t seed)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .replicas = 3, .pushes = 2, .seed = seed });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sleeping_phone(s, "bob", "bob-1");
-    sleeping_phone(s, "cat", "cat-1");
-    sim_client *laptop = scenario_person(s, "cat", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    offline_phone(s, "bob", "bob-1");
+    offline_phone(s, "cat", "cat-1");
+    sim_client *laptop = scenario_connect(s, "cat", "laptop", "edge1");
     sim_run(s, 4000); /* the routers have known their ring for a while */
     sim_send(ann, "bob", "hi");
     const char *chat = scenario_acked(s, sim_send(ann, "cat", "hi"), 1000)->chat;
     sim_op *read = sim_read(laptop, chat, 1);
     WITHIN(s, 1000, read->state == OP_DONE);
     sim_run(s, at);
-    strike(s, f);
-    sim_run(s, MORNING);
-    unsigned rang = sim_rang(s, "bob", "phone");
-    if (rang < 1 || rang > 2 || sim_rang(s, "cat", "phone") > 0) {
+    inject_fault(s, f);
+    sim_run(s, RECOVERY_MS);
+    unsigned rang = sim_notified(s, "bob", "phone");
+    if (rang < 1 || rang > 2 || sim_notified(s, "cat", "phone") > 0) {
         fail_msg("%s %s after %lld ms, seed %llu: bob was notified %u times, cat %u", f->node ? f->node : "the leader",
                  f->stops ? "stops" : "dies", (long long)at, (unsigned long long)seed, rang,
-                 sim_rang(s, "cat", "phone"));
+                 sim_notified(s, "cat", "phone"));
     }
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
@@ -70,11 +70,11 @@ static void every_step(const fault *f)
 {
     static const mesh_ms early[] = { 0, 500, 1500 };
     for (size_t i = 0; i < sizeof early / sizeof *early; i++) {
-        one_night(f, early[i], 820 + i);
+        run_with_fault(f, early[i], 820 + i);
     }
     /* covers the job, the notification, the response and its commit */
     for (mesh_ms at = STORE_PUSH_WAIT_MS - 20; at < STORE_PUSH_WAIT_MS + 120; at += 10) {
-        one_night(f, at, 830 + (uint64_t)at);
+        run_with_fault(f, at, 830 + (uint64_t)at);
     }
 }
 
@@ -113,21 +113,21 @@ TEST(notification_survives_a_slot_move)
 {
     for (mesh_ms at = 0; at < STORE_PUSH_WAIT_MS + 200; at += at < 1800 ? 600 : 40) {
         sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .pushes = 1, .seed = 860 + (uint64_t)at });
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sleeping_phone(s, "bob", "bob-1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        offline_phone(s, "bob", "bob-1");
         sim_run(s, 4000);
         sim_send(ann, "bob", "hi");
         sim_run(s, at);
         uint32_t from = sim_shard(s, "default/bob");
         assert_true(sim_move_slot(s, sim_slot(s, "default/bob"), 1 - from));
         WITHIN(s, 10000, sim_shard(s, "default/bob") != from);
-        sim_run(s, MORNING);
-        assert_in_range(sim_rang(s, "bob", "phone"), 1, 2);
-        unsigned before = sim_rang(s, "bob", "phone");
+        sim_run(s, RECOVERY_MS);
+        assert_in_range(sim_notified(s, "bob", "phone"), 1, 2);
+        unsigned before = sim_notified(s, "bob", "phone");
         sim_send(ann, "bob", "and there?");
-        sim_run(s, MORNING);
-        assert_int_equal(sim_rang(s, "bob", "phone"), before + 1);
-        assert_int_equal(sim_last_ring(s, "bob", "phone")->messages, 2);
+        sim_run(s, RECOVERY_MS);
+        assert_int_equal(sim_notified(s, "bob", "phone"), before + 1);
+        assert_int_equal(sim_last_notification(s, "bob", "phone")->messages, 2);
         scenario_end(&s);
     }
 }
@@ -136,23 +136,23 @@ TEST(notification_survives_a_slot_move)
 TEST(poison_job_is_deferred_without_blocking_others)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .pushes = 2, .seed = 870 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sleeping_phone(s, "bob", "bob-1");
-    sleeping_phone(s, "cat", "cat-1");
-    sleeping_phone(s, "dan", "dan-1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    offline_phone(s, "bob", "bob-1");
+    offline_phone(s, "cat", "cat-1");
+    offline_phone(s, "dan", "dan-1");
     sim_run(s, 4000);
     sim_push_poison(s, "bob");
     sim_send(ann, "bob", "poison");
     for (unsigned i = 1; i <= 10; i++) {
         sim_send(ann, "cat", "hi");
         sim_send(ann, "dan", "hi");
-        sim_run(s, MORNING);
-        assert_in_range(sim_rang(s, "cat", "phone"), i, i + 2);
-        assert_in_range(sim_rang(s, "dan", "phone"), i, i + 2);
+        sim_run(s, RECOVERY_MS);
+        assert_in_range(sim_notified(s, "cat", "phone"), i, i + 2);
+        assert_in_range(sim_notified(s, "dan", "phone"), i, i + 2);
     }
-    assert_int_equal(sim_rang(s, "bob", "phone"), 0);
+    assert_int_equal(sim_notified(s, "bob", "phone"), 0);
     sim_push_poison(s, NULL);
     sim_run(s, STORE_PUSH_ASIDE_MS);
-    assert_int_equal(sim_rang(s, "bob", "phone"), 1); /* retried a day later */
+    assert_int_equal(sim_notified(s, "bob", "phone"), 1); /* retried a day later */
     scenario_end(&s);
 }

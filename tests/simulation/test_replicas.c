@@ -16,8 +16,8 @@ static bool succeeded(sim *s, uint32_t shard, const char *old)
 TEST(send_is_acked_only_after_a_quorum_has_synced)
 {
     sim *s = replicas_new(1, 1000);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     assert_string_equal(scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->durable, "quorum");
     char leader[32];
     scenario_leader(s, 0, leader);
@@ -41,8 +41,8 @@ TEST(leader_crash_loses_no_message)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(2, 1010 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *hal = scenario_connect(s, "hal", "phone", "edge1");
         for (int i = 0; i < 20; i++) {
             sim_send(ann, "hal", "some are acked, some are not");
         }
@@ -64,8 +64,8 @@ TEST(leader_crash_loses_no_message)
 TEST(leader_that_cannot_reach_its_followers_is_replaced)
 {
     sim *s = replicas_new(1, 1020);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     scenario_acked(s, sim_send(ann, "bob", "before"), 1000);
     char old[32];
     scenario_leader(s, 0, old);
@@ -89,7 +89,7 @@ TEST(leader_that_cannot_reach_its_followers_is_replaced)
 TEST(read_waits_for_a_newer_commit)
 {
     sim *s = replicas_new(1, 1025);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_op *first = sim_send(ann, "bob", "before");
     scenario_acked(s, first, 1000);
     sim_run(s, 500);
@@ -120,8 +120,8 @@ TEST(read_waits_for_a_newer_commit)
 TEST(shard_survives_a_failed_and_then_a_full_leader_disk)
 {
     sim *s = replicas_new(1, 1030);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     char old[32];
     scenario_leader(s, 0, old);
     sim_disk_break_at(s, old);
@@ -145,8 +145,8 @@ TEST(power_loss_on_all_replicas_loses_no_message)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = replicas_new(1, 1040 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         for (int i = 0; i < 30; i++) {
             sim_send(ann, "bob", "acked or not");
         }

@@ -5,10 +5,10 @@
 TEST(restore_undoes_later_changes_and_resyncs_all_devices)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 561 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
-    sim_client *away = scenario_person(s, "ann", "tablet", "edge2");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
+    sim_client *away = scenario_connect(s, "ann", "tablet", "edge2");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     const char *chat = scenario_acked(s, sim_send(bob, "ann", "before"), 1000)->chat;
     sim_chat_pin(ann, chat, false);
     sim_draft(ann, chat, "not yet");

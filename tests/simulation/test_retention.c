@@ -36,14 +36,14 @@ static void keep(sim *s, sim_client *owner, const char *chat, uint32_t days)
 }
 
 /* Triggers another retention scan. One was running when the last day passed, and the next is due an hour later. */
-static void look_again(sim *s)
+static void trigger_scan(sim *s)
 {
     sim_run(s, 5000);
     sim_clock_jump(s, DAY_MS / 12);
     sim_run(s, 5000);
 }
 
-static void another_leader(sim *s)
+static void force_failover(sim *s)
 {
     char name[32];
     scenario_leader(s, 0, name);
@@ -56,20 +56,20 @@ static void another_leader(sim *s)
 TEST(mistyped_retention_rule_deletes_nothing_if_reverted_in_time)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 901 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *g = old_group(s, ann, 5);
     keep(s, ann, g, 1); /* a typo for 10 years */
     sim_age(s, 2);
-    another_leader(s);
+    force_failover(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
     keep(s, ann, g, 3650);
     sim_age(s, 4);
-    another_leader(s);
+    force_failover(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
     keep(s, ann, g, 1); /* intended this time */
     sim_age(s, 4);
-    look_again(s);
+    trigger_scan(s);
     assert_int_equal(texts(s, bob, g), 0);
     sim_destroy(&s);
 }
@@ -77,20 +77,20 @@ TEST(mistyped_retention_rule_deletes_nothing_if_reverted_in_time)
 TEST(corrected_clock_jump_deletes_nothing)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .keep_days = 7, .seed = 902 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *g = old_group(s, ann, 3);
     sim_clock_jump(s, 31 * DAY_MS);
     sim_run(s, 5000);
-    another_leader(s);
-    another_leader(s);
+    force_failover(s);
+    force_failover(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
     sim_clock_jump(s, -31 * DAY_MS);
     sim_run(s, 5000);
-    another_leader(s);
+    force_failover(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
     sim_age(s, 5); /* the messages are now 8 days old */
-    look_again(s);
+    trigger_scan(s);
     assert_int_equal(texts(s, bob, g), 0);
     sim_destroy(&s);
 }

@@ -23,8 +23,8 @@ static Client__Role role_of(sim *s, sim_client *asker, const char *chat, const c
 TEST(owner_can_appoint_an_admin_and_transfer_ownership)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .seed = 521 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     const char *g = scenario_acked(s, sim_create(ann, "club", "bob cat", false), 1000)->chat;
     refused(s, sim_add(bob, g, "dan"), FAULT_DENIED);
     refused(s, sim_role(bob, g, "bob", CLIENT__ROLE__ROLE_ADMIN), FAULT_DENIED);
@@ -50,8 +50,8 @@ TEST(owner_can_appoint_an_admin_and_transfer_ownership)
 TEST(group_rules_survive_a_slot_move_and_failover)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 522 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *g = scenario_acked(s, sim_create(ann, "news", "bob", false), 1000)->chat;
     uint64_t first = scenario_acked(s, sim_post(bob, g, "may I?"), 1000)->seq;
     Client__ChatRules rules = CLIENT__CHAT_RULES__INIT;

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-static void talk(sim *s, sim_client *from, const char *to, int n)
+static void send_messages(sim *s, sim_client *from, const char *to, int n)
 {
     for (int i = 0; i < n; i++) {
         char text[32];
@@ -20,13 +20,13 @@ static void talk(sim *s, sim_client *from, const char *to, int n)
 TEST(offline_device_catches_up_on_another_edge)
 {
     sim *s = scenario_new(2, 2, 11);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 5);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 5);
     WITHIN(s, 500, bob->n_got == 5);
     sim_bye(bob);
     sim_run(s, 100);
-    talk(s, ann, "bob", 300);
+    send_messages(s, ann, "bob", 300);
     sim_run(s, 1000);
     assert_int_equal(bob->n_got, 5);
     sim_hello(bob, "edge2");
@@ -38,8 +38,8 @@ TEST(offline_device_catches_up_on_another_edge)
 TEST(lost_last_entry_is_recovered_by_the_head_check)
 {
     sim *s = scenario_new(1, 1, 12);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_run(s, 100);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_LIVE, 5);
     scenario_acked(s, sim_send(ann, "bob", "lost on its last way"), 500);
@@ -53,8 +53,8 @@ TEST(lost_last_entry_is_recovered_by_the_head_check)
 TEST(gap_at_the_edge_triggers_a_new_attach)
 {
     sim *s = scenario_new(1, 1, 13);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_run(s, 100);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_LIVE, 1);
     scenario_acked(s, sim_send(ann, "bob", "one"), 500);
@@ -70,11 +70,11 @@ TEST(gap_at_the_edge_triggers_a_new_attach)
 TEST(delivery_pauses_without_acks_and_resumes_with_them)
 {
     sim *s = scenario_new(2, 2, 14);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *slow = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *quick = scenario_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *slow = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *quick = scenario_connect(s, "bob", "laptop", "edge1");
     sim_mute(slow, true);
-    talk(s, ann, "bob", 400);
+    send_messages(s, ann, "bob", 400);
     WITHIN(s, 5000, quick->n_got == 400);
     sim_run(s, 15000);
     assert_int_equal(slow->n_got, ROUTER_CREDIT);
@@ -88,8 +88,8 @@ TEST(delivery_pauses_without_acks_and_resumes_with_them)
 TEST(stalled_reader_eventually_receives_everything)
 {
     sim *s = scenario_new(1, 1, 25);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     static char text[30001];
     memset(text, 'x', sizeof text - 1);
     sim_stall(bob, 6000);
@@ -107,9 +107,9 @@ TEST(stalled_reader_eventually_receives_everything)
 TEST(later_hello_wins)
 {
     sim *s = scenario_new(2, 2, 15);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *old = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 3);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *old = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 3);
     WITHIN(s, 500, old->n_got == 3);
     sim_client *fresh = sim_client_new(s, "bob", "phone");
     fresh->has_cursor = true;
@@ -119,7 +119,7 @@ TEST(later_hello_wins)
     WITHIN(s, 1000, sim_live(fresh) && old->state == SIM_OFFLINE);
     assert_int_equal(old->close_code, EDGE_CLOSE_REPLACED);
     assert_int_equal(old->replaced, 1);
-    talk(s, ann, "bob", 3);
+    send_messages(s, ann, "bob", 3);
     WITHIN(s, 500, fresh->n_got == 3);
     assert_int_equal(old->n_got, 3);
     scenario_end(&s);
@@ -128,8 +128,8 @@ TEST(later_hello_wins)
 TEST(later_hello_wins_on_the_same_edge)
 {
     sim *s = scenario_new(1, 1, 16);
-    sim_client *old = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *fresh = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *old = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *fresh = scenario_connect(s, "bob", "phone", "edge1");
     WITHIN(s, 1000, old->state == SIM_OFFLINE);
     assert_int_equal(old->replaced, 1);
     assert_true(sim_live(fresh));
@@ -142,20 +142,20 @@ TEST(later_hello_wins_on_the_same_edge)
 TEST(hello_without_a_cursor_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 17);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = "";
     for (int i = 0; i < 7; i++) {
         chat = scenario_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
     }
     sim_run(s, 200);
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     assert_int_equal(bob->resyncs, 1);
     assert_int_equal(bob->n_got, 0);
     assert_int_equal(bob->first, 7);
     assert_int_equal(bob->resync->n_chats, 1);
     assert_string_equal(bob->resync->chats[0]->chat, chat);
     assert_int_equal(bob->resync->chats[0]->unread, 7);
-    talk(s, ann, "bob", 1);
+    send_messages(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
     scenario_end(&s);
 }
@@ -163,9 +163,9 @@ TEST(hello_without_a_cursor_gets_a_resync)
 TEST(cursor_of_another_era_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 18);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 4);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 4);
     WITHIN(s, 500, bob->n_got == 4);
     uint64_t era = bob->era;
     sim_bye(bob);
@@ -182,9 +182,9 @@ TEST(cursor_of_another_era_gets_a_resync)
 TEST(cursor_beyond_the_head_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 19);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 4);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 4);
     WITHIN(s, 500, bob->n_got == 4);
     sim_bye(bob);
     bob->cursor = 1000;
@@ -199,10 +199,10 @@ TEST(cursor_beyond_the_head_gets_a_resync)
 TEST(device_that_lost_its_last_entries_gets_them_again)
 {
     sim *s = scenario_new(2, 1, 20);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     bob->mute = true;
-    talk(s, ann, "bob", 20);
+    send_messages(s, ann, "bob", 20);
     WITHIN(s, 500, bob->n_got == 20);
     sim_vanish(bob);
     sim_forget(bob, 15);
@@ -215,8 +215,8 @@ TEST(device_that_lost_its_last_entries_gets_them_again)
 TEST(ack_beyond_the_last_sent_entry_is_rejected)
 {
     sim *s = scenario_new(1, 1, 21);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     bob->mute = true;
     Client__Ack ack = CLIENT__ACK__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -226,7 +226,7 @@ TEST(ack_beyond_the_last_sent_entry_is_rejected)
     sim_op *op = sim_ask(bob, &request, false);
     WITHIN(s, 500, op->state == OP_REFUSED);
     assert_int_equal(op->code, FAULT_ACK_BEYOND);
-    talk(s, ann, "bob", 300);
+    send_messages(s, ann, "bob", 300);
     sim_run(s, 3000);
     assert_int_equal(bob->n_got, ROUTER_CREDIT);
     scenario_end(&s);
@@ -236,7 +236,7 @@ TEST(ack_beyond_the_last_sent_entry_is_rejected)
 TEST(hello_delayed_by_a_partition_does_not_replace_a_later_one)
 {
     sim *s = scenario_new(2, 1, 22);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     sim_cut(s, "edge1", "router1");
@@ -250,7 +250,7 @@ TEST(hello_delayed_by_a_partition_does_not_replace_a_later_one)
     sim_heal(s, "edge1", "router1");
     sim_run(s, 5000);
     assert_true(sim_live(bob));
-    talk(s, ann, "bob", 1);
+    send_messages(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
     scenario_end(&s);
 }
@@ -259,7 +259,7 @@ TEST(hello_delayed_by_a_partition_does_not_replace_a_later_one)
 TEST(hello_delayed_by_a_stalled_edge_does_not_replace_a_later_one)
 {
     sim *s = scenario_new(2, 1, 26);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     unsigned long long attaches = scenario_edge_metric(s, "edge1", "parley_edge_attaches_total");
@@ -273,7 +273,7 @@ TEST(hello_delayed_by_a_stalled_edge_does_not_replace_a_later_one)
     assert_true(sim_live(bob));
     assert_int_equal(bob->replaced + bob->reconnects, 0);
     assert_int_equal(scenario_edge_metric(s, "edge1", "parley_edge_attaches_total"), attaches + 1);
-    talk(s, ann, "bob", 1);
+    send_messages(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
     scenario_end(&s);
 }
@@ -282,7 +282,7 @@ TEST(hello_delayed_by_a_stalled_edge_does_not_replace_a_later_one)
 TEST(store_rejects_a_delayed_hello_that_the_router_cannot_detect)
 {
     sim *s = scenario_new(2, 1, 27);
-    scenario_person(s, "ann", "phone", "edge2");
+    scenario_connect(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     sim_pause(s, "edge1", 1500);
@@ -309,21 +309,21 @@ TEST(store_rejects_a_delayed_hello_that_the_router_cannot_detect)
 TEST(inbox_is_trimmed_only_up_to_the_slowest_device)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 24, .no_readers = true });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *lags = scenario_person(s, "bob", "laptop", "edge2");
-    talk(s, ann, "bob", 50);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *lags = scenario_connect(s, "bob", "laptop", "edge2");
+    send_messages(s, ann, "bob", 50);
     WITHIN(s, 2000, lags->n_got == 50 && bob->n_got == 50);
     sim_run(s, 200);
     sim_bye(lags);
-    talk(s, ann, "bob", 450);
+    send_messages(s, ann, "bob", 450);
     WITHIN(s, 5000, bob->n_got == 500);
     sim_run(s, 200);
     sim_hello(lags, "edge1");
     WITHIN(s, 2000, sim_live(lags) && lags->n_got == 500);
     assert_int_equal(lags->resyncs, 1);
     sim_run(s, 500);
-    talk(s, ann, "bob", 10); /* both devices have now acked nearly everything */
+    send_messages(s, ann, "bob", 10); /* both devices have now acked nearly everything */
     WITHIN(s, 2000, lags->n_got == 510 && bob->n_got == 510);
     sim_client *old = sim_client_new(s, "bob", "tablet");
     old->has_cursor = true;
@@ -335,14 +335,14 @@ TEST(inbox_is_trimmed_only_up_to_the_slowest_device)
     assert_int_equal(old->n_got, 0);
     assert_int_equal(old->cursor, 510);
     sim_settle(s);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
 TEST(session_heads_are_sent_at_the_configured_interval)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 23, .trace = true });
-    scenario_person(s, "ann", "phone", "edge1");
+    scenario_connect(s, "ann", "phone", "edge1");
     sim_run(s, 100); /* lets the checker's device disconnect */
     const char *text = sim_trace_text(s);
     size_t before = strlen(text);

@@ -10,8 +10,8 @@
 static sim *router_gone_and_back(sim_client **ann, sim_client **bob, unsigned lost, uint64_t seed)
 {
     sim *s = scenario_new(1, 1, seed);
-    *ann = scenario_person(s, "ann", "phone", "edge1");
-    *bob = scenario_person(s, "bob", "phone", "edge1");
+    *ann = scenario_connect(s, "ann", "phone", "edge1");
+    *bob = scenario_connect(s, "bob", "phone", "edge1");
     scenario_acked(s, sim_send(*ann, "bob", "before"), 500);
     WITHIN(s, 500, (*bob)->n_got == 1);
     unsigned long long attaches = scenario_edge_metric(s, "edge1", "parley_edge_attaches_total");

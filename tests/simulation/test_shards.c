@@ -11,10 +11,10 @@ TEST(messages_are_delivered_across_three_shards)
 {
     for (uint64_t seed = 0; seed < 5; seed++) {
         sim *s = shards_new(3, 2, 900 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *eve = scenario_person(s, "eve", "phone", "edge2");
-        sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
-        sim_client *dan = scenario_person(s, "dan", "phone", "edge2");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *eve = scenario_connect(s, "eve", "phone", "edge2");
+        sim_client *hal = scenario_connect(s, "hal", "phone", "edge1");
+        sim_client *dan = scenario_connect(s, "dan", "phone", "edge2");
         assert_int_equal(sim_shard(s, "default/hal"), 0);
         assert_int_equal(sim_shard(s, "default/eve"), 1);
         assert_int_equal(sim_shard(s, "default/ann"), 1);
@@ -35,9 +35,9 @@ TEST(messages_are_delivered_across_three_shards)
 TEST(unavailable_shard_affects_only_its_own_data)
 {
     sim *s = shards_new(2, 2, 910);
-    sim_client *eve = scenario_person(s, "eve", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *eve = scenario_connect(s, "eve", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = scenario_group_at(s, hal, "eve ann", 0);
     scenario_acked(s, sim_post(eve, chat, "before"), 500);
     sim_run(s, 500);
@@ -58,9 +58,9 @@ TEST(offline_users_receive_long_texts_from_any_shard)
     static char text[3000];
     memset(text, 'x', sizeof text - 1);
     sim *s = shards_new(3, 1, 920);
-    sim_client *dan = scenario_person(s, "dan", "phone", "edge1");
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
+    sim_client *dan = scenario_connect(s, "dan", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge1");
     sim_run(s, 500);
     sim_bye(ann);
     sim_bye(hal);
@@ -82,8 +82,8 @@ TEST(offline_users_receive_long_texts_from_any_shard)
 TEST(reopened_store_learns_the_ring)
 {
     sim *s = shards_new(2, 1, 930);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge1");
     const char *chat = scenario_group_at(s, hal, "ann", 1);
     sim_disk_fill_at(s, "store2");
     sim_op *op = sim_post(ann, chat, "while it is full");
@@ -98,8 +98,8 @@ TEST(reopened_store_learns_the_ring)
 TEST(disk_failure_stops_only_the_affected_store)
 {
     sim *s = shards_new(2, 1, 940);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge1");
     const char *chat = scenario_group_at(s, hal, "ann", 1);
     sim_disk_break_at(s, "store2");
     sim_op *op = sim_post(ann, chat, "for a disk that fails");

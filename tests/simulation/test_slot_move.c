@@ -40,9 +40,9 @@ TEST(chat_moves_under_traffic_without_loss)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = move_new(3, 1, 2, 1000 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
-        sim_client *dan = scenario_person(s, "dan", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
+        sim_client *dan = scenario_connect(s, "dan", "phone", "edge1");
         const char *chat = group_of(s, ann, "hal dan");
         sim_client *all[] = { ann, hal, dan };
         uint64_t seq = 1;
@@ -73,8 +73,8 @@ TEST(chat_moves_under_traffic_without_loss)
 TEST(send_is_deduplicated_across_a_slot_move)
 {
     sim *s = move_new(2, 1, 1, 1010);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
     const char *chat = group_of(s, ann, "hal");
     sim_op *first = sim_post(ann, chat, "once");
     scenario_acked(s, first, 1000);
@@ -93,9 +93,9 @@ TEST(connected_user_moves_without_a_reconnect)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
         sim *s = move_new(3, 1, 2, 1020 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *pad = scenario_person(s, "ann", "pad", "edge2");
-        sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *pad = scenario_connect(s, "ann", "pad", "edge2");
+        sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
         for (uint32_t round = 0; round < 3; round++) {
             uint32_t to = (shard_of(s, "ann") + 1) % 3;
             for (int i = 0; i < 30; i++) {
@@ -118,8 +118,8 @@ TEST(connected_user_moves_without_a_reconnect)
 TEST(offline_user_moves_without_a_resync)
 {
     sim *s = move_new(2, 1, 1, 1030);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
     scenario_acked(s, sim_send(hal, "ann", "before"), 1000);
     WITHIN(s, 1000, ann->n_got == 1);
     sim_run(s, 500);
@@ -147,8 +147,8 @@ TEST(long_texts_stay_readable_when_chat_or_user_moves)
     memset(text, 'x', sizeof text - 1);
     for (int which = 0; which < 4; which++) {
         sim *s = move_new(2, 1, 1, 1040 + (uint64_t)which);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *hal = scenario_connect(s, "hal", "phone", "edge1");
         const char *chat = group_of(s, hal, "ann");
         WITHIN(s, 1000, ann->n_got == 1);
         sim_run(s, 500);
@@ -180,8 +180,8 @@ TEST(edited_or_deleted_long_texts_stay_readable_when_the_chat_moves)
     static char text[3000];
     memset(text, 'z', sizeof text - 1);
     sim *s = move_new(2, 1, 1, 1045);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge1");
     const char *chat = group_of(s, hal, "ann");
     WITHIN(s, 1000, ann->n_got == 1);
     sim_run(s, 500);
@@ -207,8 +207,8 @@ TEST(edited_or_deleted_long_texts_stay_readable_when_the_chat_moves)
 TEST(slots_can_move_back_and_forth_repeatedly)
 {
     sim *s = move_new(2, 1, 2, 1050);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
     const char *chat = group_of(s, ann, "hal");
     for (int i = 0; i < 12; i++) {
         sim_op *op = sim_post(i % 2 ? ann : hal, chat, "again");
@@ -224,8 +224,8 @@ TEST(slots_can_move_back_and_forth_repeatedly)
 TEST(pending_deliveries_move_with_the_slot)
 {
     sim *s = move_new(2, 1, 2, 1060);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
     const char *chat = group_of(s, ann, "hal");
     WITHIN(s, 1000, hal->n_got == 1 && ann->n_got == 1);
     sim_run(s, 500);
@@ -246,8 +246,8 @@ TEST(pending_deliveries_move_with_the_slot)
 TEST(text_deleted_during_a_slot_move_is_removed_from_inboxes)
 {
     sim *s = move_new(2, 1, 2, 1070);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
     const char *chat = group_of(s, ann, "hal");
     move(s, chat, 1 - shard_of(s, "hal"));
     sim_run(s, 500);
@@ -274,8 +274,8 @@ TEST(multi_chunk_slot_move_survives_a_leader_crash)
     memset(text, 'y', sizeof text - 1);
     for (mesh_ms ms = 0; ms < 40; ms += 5) {
         sim *s = move_new(2, 1, 2, 1500 + (uint64_t)ms);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
         const char *chat = group_of(s, ann, "hal");
         for (int i = 0; i < 20; i++) {
             scenario_acked(s, sim_post(i % 2 ? ann : hal, chat, text), 2000);
@@ -304,8 +304,8 @@ TEST(slot_move_survives_a_leader_crash_in_every_phase)
     for (unsigned ms = 0; ms < 60; ms += 2) {
         for (uint32_t victim = 0; victim < 3; victim++) {
             sim *s = move_new(3, ms % 4 ? 1 : 3, 2, 1100 + ms * 3 + victim);
-            sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-            sim_client *hal = scenario_person(s, "hal", "phone", "edge2");
+            sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+            sim_client *hal = scenario_connect(s, "hal", "phone", "edge2");
             const char *chat = group_of(s, ann, "hal");
             const char *moved = ms % 3 ? chat : "ann";
             for (int i = 0; i < 20; i++) {

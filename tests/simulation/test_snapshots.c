@@ -44,7 +44,7 @@ static sim *one_is_behind(sim_conf conf, char behind[32], sim_client **ann_p)
     conf.log_trail_kib = 16;
     conf.copy_mib_s = 1;
     sim *s = sim_new(conf);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     follower_of(s, seed % 2, behind);
     sim_kill(s, behind);
     for (int i = 0; i < BIGS; i++) {
@@ -54,7 +54,7 @@ static sim *one_is_behind(sim_conf conf, char behind[32], sim_client **ann_p)
     return s;
 }
 
-static bool is_level(sim *s, const char *store)
+static bool has_caught_up(sim *s, const char *store)
 {
     char leader[32];
     scenario_leader(s, 0, leader);
@@ -63,10 +63,10 @@ static bool is_level(sim *s, const char *store)
 }
 
 /* Keeps writing for at least `at_least` ms and until the replica has caught up. */
-static void write_on(sim *s, sim_client *ann, const char *behind, mesh_ms at_least, mesh_ms at_most)
+static void keep_writing(sim *s, sim_client *ann, const char *behind, mesh_ms at_least, mesh_ms at_most)
 {
     mesh_ms begun = sim_now(s);
-    while (sim_now(s) - begun < at_least || !is_level(s, behind)) {
+    while (sim_now(s) - begun < at_least || !has_caught_up(s, behind)) {
         sim_send(ann, "bob", text_of(SMALL));
         sim_run(s, EVERY_MS);
         if (sim_now(s) - begun > at_most) {
@@ -119,7 +119,7 @@ TEST(snapshot_can_come_from_a_replica_that_connects_later)
     sim_disk_wipe_at(s, leader);
     sim_start(s, leader);
     sim_heal(s, other, behind);
-    WITHIN(s, 30000, sim_leader(s, 0) && is_level(s, behind));
+    WITHIN(s, 30000, sim_leader(s, 0) && has_caught_up(s, behind));
     scenario_acked(s, sim_send(ann, "bob", "after all"), 10000);
     scenario_end(&s);
 }
@@ -135,7 +135,7 @@ TEST(one_snapshot_is_enough_under_load)
         assert_true(scenario_store_metric(s, behind, "parley_store_copy_index") > 0);
         assert_int_equal(sum(s, behind, "parley_store_copy_sessions_total"), 1);
         assert_true(sum(s, behind, "parley_store_copy_given_bytes_total") >= 1000000);
-        write_on(s, ann, behind, 6000, 20000);
+        keep_writing(s, ann, behind, 6000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
         sim_run(s, STORE_TRANSFER_GRACE_MS); /* the source keeps its log for a grace period */
         assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
@@ -145,7 +145,7 @@ TEST(one_snapshot_is_enough_under_load)
 }
 
 /* Waits until the snapshot is installed and then drops the replica's Raft messages for `ms`. */
-static void keep_in_the_dark(sim *s, sim_client *ann, const char *behind, mesh_ms ms)
+static void drop_raft_after_install(sim *s, sim_client *ann, const char *behind, mesh_ms ms)
 {
     mesh_ms begun = sim_now(s);
     while (sim_switches_at(s, behind) == 0) {
@@ -159,7 +159,7 @@ static void keep_in_the_dark(sim *s, sim_client *ann, const char *behind, mesh_m
         sim_run(s, 5 * EVERY_MS);
     }
     assert_true(scenario_store_metric(s, behind, "parley_store_applied_index") > 0);
-    assert_false(is_level(s, behind));
+    assert_false(has_caught_up(s, behind));
     sim_lose_none(s);
 }
 
@@ -171,8 +171,8 @@ TEST(log_is_retained_until_the_receiver_has_caught_up)
         sim *s = one_is_behind((sim_conf){ .seed = seed }, behind, &ann);
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 1000000);
-        keep_in_the_dark(s, ann, behind, 3000);
-        write_on(s, ann, behind, 2000, 20000);
+        drop_raft_after_install(s, ann, behind, 3000);
+        keep_writing(s, ann, behind, 2000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
         scenario_end(&s);
     }
@@ -188,8 +188,8 @@ TEST(new_replica_needs_only_one_snapshot)
         sim_disk_wipe_at(s, behind);
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 1000000);
-        keep_in_the_dark(s, ann, behind, STORE_TRANSFER_GRACE_MS + 2000);
-        write_on(s, ann, behind, 1000, 30000);
+        drop_raft_after_install(s, ann, behind, STORE_TRANSFER_GRACE_MS + 2000);
+        keep_writing(s, ann, behind, 1000, 30000);
         assert_int_equal(sim_switches_at(s, behind), 1);
         WITHIN(s, 10000, scenario_store_metric(s, behind, "parley_store_votes") == 1);
         scenario_end(&s);
@@ -208,7 +208,7 @@ TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
         write_until_copied(s, ann, behind, i * 270000);
         sim_lose(s, behind, NULL, MESH__MSG__BODY_STATE_CHUNK, STORE_FETCH_TRIES - 1);
     }
-    write_on(s, ann, behind, 1000, 60000);
+    keep_writing(s, ann, behind, 1000, 60000);
     assert_true(sim_now(s) - begun > STORE_TRANSFER_GRACE_MS + 10000);
     assert_int_equal(sim_switches_at(s, behind), 1);
     scenario_end(&s);
@@ -229,7 +229,7 @@ TEST(leader_crash_during_a_snapshot_rarely_needs_a_second_one)
         write_until_copied(s, ann, behind, 700000);
         scenario_leader(s, 0, old);
         sim_kill(s, old);
-        write_on(s, ann, behind, 8000, 40000);
+        keep_writing(s, ann, behind, 8000, 40000);
         switches += sim_switches_at(s, behind);
         sim_start(s, old);
         scenario_end(&s);
@@ -246,9 +246,9 @@ TEST(snapshot_completes_after_the_receiver_restarts)
         sim_start(s, behind);
         write_until_copied(s, ann, behind, 700000);
         sim_kill(s, behind);
-        write_on(s, ann, "store1", 1000, 5000); /* writes more than the log trail */
+        keep_writing(s, ann, "store1", 1000, 5000); /* writes more than the log trail */
         sim_start(s, behind);
-        write_on(s, ann, behind, 4000, 20000);
+        keep_writing(s, ann, behind, 4000, 20000);
         assert_int_equal(sim_switches_at(s, behind), 1);
         scenario_end(&s);
     }
@@ -278,7 +278,7 @@ TEST(low_disk_space_releases_the_retained_log)
     assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
     sim_space(s, true);
-    write_on(s, ann, behind, 8000, 40000);
+    keep_writing(s, ann, behind, 8000, 40000);
     assert_int_equal(sim_switches_at(s, behind), 2);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
     scenario_end(&s);
@@ -297,7 +297,7 @@ TEST(retained_log_is_released_beyond_log_hold_mib)
         sim_run(s, 10);
     }
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
-    write_on(s, ann, behind, 8000, 40000);
+    keep_writing(s, ann, behind, 8000, 40000);
     assert_int_equal(sim_switches_at(s, behind), 2);
     scenario_end(&s);
 }

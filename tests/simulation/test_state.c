@@ -10,8 +10,8 @@ static const char *first_word(sim *s, sim_client *ann)
 TEST(sender_gets_delivery_and_then_read_receipts)
 {
     sim *s = scenario_new(2, 2, 71);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     const char *chat = first_word(s, ann);
     WITHIN(s, 1000, sim_state(ann, chat)->others_delivered_seq == 1);
     assert_int_equal(sim_state(ann, chat)->others_read_seq, 0);
@@ -24,10 +24,10 @@ TEST(sender_gets_delivery_and_then_read_receipts)
 TEST(offline_sender_gets_receipts_after_reconnecting)
 {
     sim *s = scenario_new(2, 2, 72);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = first_word(s, ann);
     sim_bye(ann);
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_read(bob, chat, 1);
     sim_run(s, 1000);
     assert_int_equal(sim_state(ann, chat)->others_read_seq, 0);
@@ -39,9 +39,9 @@ TEST(offline_sender_gets_receipts_after_reconnecting)
 TEST(read_marker_syncs_to_other_devices)
 {
     sim *s = scenario_new(2, 2, 73);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *phone = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *phone = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "bob", "laptop", "edge2");
     const char *chat = first_word(s, ann);
     for (int i = 0; i < 4; i++) {
         sim_send(ann, "bob", "and");
@@ -57,8 +57,8 @@ TEST(read_marker_syncs_to_other_devices)
 TEST(chat_settings_sync_to_other_devices)
 {
     sim *s = scenario_new(2, 2, 74);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     const char *chat = first_word(s, ann);
     sim_chat_mute(ann, chat, 99);
     sim_chat_pin(ann, chat, false);
@@ -82,8 +82,8 @@ TEST(chat_settings_sync_to_other_devices)
 TEST(lost_state_update_is_recovered_by_the_head_check)
 {
     sim *s = scenario_new(1, 1, 75);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge1");
     const char *chat = first_word(s, ann);
     sim_run(s, 1000);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_STATE_NEWS, 1);
@@ -98,8 +98,8 @@ TEST(lost_state_update_is_recovered_by_the_head_check)
 TEST(state_update_lost_in_a_leader_crash_is_recovered)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = 76 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge1");
     const char *chat = first_word(s, ann);
     char leader[32];
     scenario_leader(s, 0, leader);
@@ -113,7 +113,7 @@ TEST(state_update_lost_in_a_leader_crash_is_recovered)
     scenario_end(&s);
 }
 
-static void some_change(sim *s, sim_client *by, sim_client *other, const char *chat, int i)
+static void random_change(sim *s, sim_client *by, sim_client *other, const char *chat, int i)
 {
     char draft[32];
     snprintf(draft, sizeof draft, "draft %d", i);
@@ -142,7 +142,7 @@ static void some_change(sim *s, sim_client *by, sim_client *other, const char *c
     }
 }
 
-static void some_trouble(sim *s, int i)
+static void inject_fault(sim *s, int i)
 {
     char store[32], router[32];
     snprintf(store, sizeof store, "store%d", 1 + i % 6);
@@ -172,9 +172,10 @@ static void some_trouble(sim *s, int i)
 TEST(state_converges_on_devices_that_were_offline)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 77 });
-    sim_client *always = scenario_person(s, "ann", "always", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *away[2] = { scenario_person(s, "ann", "phone", "edge1"), scenario_person(s, "ann", "laptop", "edge2") };
+    sim_client *always = scenario_connect(s, "ann", "always", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *away[2] = { scenario_connect(s, "ann", "phone", "edge1"),
+                            scenario_connect(s, "ann", "laptop", "edge2") };
     const char *chats[3] = { first_word(s, always) };
     chats[1] = scenario_acked(s, sim_create(always, "one", "bob", false), 1000)->chat;
     chats[2] = scenario_acked(s, sim_create(bob, "two", "ann", false), 1000)->chat;
@@ -188,9 +189,9 @@ TEST(state_converges_on_devices_that_were_offline)
                 sim_bye(c);
             }
         }
-        some_change(s, sim_random(s, 2) ? always : c, bob, chats[sim_random(s, 3)], i);
+        random_change(s, sim_random(s, 2) ? always : c, bob, chats[sim_random(s, 3)], i);
         if (i % 15 == 14) {
-            some_trouble(s, i / 15);
+            inject_fault(s, i / 15);
         }
         sim_run(s, (mesh_ms)sim_random(s, 300));
     }

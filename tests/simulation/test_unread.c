@@ -24,8 +24,8 @@ static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)
 TEST(unread_and_mention_counts_agree_on_all_devices)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 541 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     char leader[32];
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *g = scenario_group_at(s, ann, "bob cat", shard);
@@ -45,7 +45,7 @@ TEST(unread_and_mention_counts_agree_on_all_devices)
         WITHIN(s, 5000, sim_state(bob, g)->mentions == 1);
         char device[16];
         snprintf(device, sizeof device, "new%u", shard);
-        sim_client *fresh = scenario_person(s, "bob", device, "edge1"); /* starts with a resync */
+        sim_client *fresh = scenario_connect(s, "bob", device, "edge1"); /* starts with a resync */
         WITHIN(s, 1000, sim_state(fresh, g)->mentions == 1);
         assert_int_equal(listed(s, fresh, g)->unread, 2);
         scenario_acked(s, sim_post(bob, g, "yes?"), 2000); /* posting marks all earlier messages as read */
@@ -58,9 +58,9 @@ TEST(unread_and_mention_counts_agree_on_all_devices)
 TEST(new_message_unarchives_a_chat_unless_it_is_muted)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 542 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "bob", "laptop", "edge1");
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *loud = scenario_group_at(s, ann, "bob", shard);
         const char *muted = scenario_group_at(s, ann, "bob", shard);
@@ -81,9 +81,9 @@ TEST(new_message_unarchives_a_chat_unless_it_is_muted)
 TEST(read_all_clears_unread_counts_and_marks_on_all_shards)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 3, .seed = 543 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "bob", "laptop", "edge1");
     const char *chats[3];
     for (uint32_t shard = 0; shard < 3; shard++) {
         chats[shard] = scenario_group_at(s, ann, "bob", shard);
@@ -117,10 +117,10 @@ static unsigned readers(sim *s, sim_client *c, const char *chat, uint64_t seq)
 TEST(group_receipts_wait_for_all_members)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .seed = 544 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *cat = scenario_person(s, "cat", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "cat", "laptop", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *cat = scenario_connect(s, "cat", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "cat", "laptop", "edge2");
     for (uint32_t shard = 0; shard < 2; shard++) {
         const char *g = scenario_group_at(s, ann, "bob cat", shard);
         sim_op *open = sim_hide_read(cat, false);
@@ -160,8 +160,8 @@ TEST(group_receipts_wait_for_all_members)
 TEST(lost_inbox_ack_is_recovered_at_the_next_attach)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .seed = 545 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_lose(s, "store1", "router1", MESH__MSG__BODY_INBOX_ACK, 1000);
     sim_lose(s, "store2", "router1", MESH__MSG__BODY_INBOX_ACK, 1000);
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "hi"), 1000)->chat;

@@ -15,7 +15,7 @@ static sim *new_mesh(unsigned replicas, unsigned pushes, uint64_t seed)
                                .seed = seed });
 }
 
-static const char *say(sim *s, sim_client *from, const char *to, const char *text)
+static const char *send_acked(sim *s, sim_client *from, const char *to, const char *text)
 {
     return scenario_acked(s, sim_send(from, to, text), 5000)->chat;
 }
@@ -23,10 +23,10 @@ static const char *say(sim *s, sim_client *from, const char *to, const char *tex
 TEST(webhook_reports_each_message_once)
 {
     sim *s = new_mesh(1, 1, 901);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    const char *chat = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     WITHIN(s, 500, sim_hook_find(s, chat)->seq == 1);
-    say(s, ann, "bob", "are you there?");
+    send_acked(s, ann, "bob", "are you there?");
     WITHIN(s, 500, sim_hook_find(s, chat)->seq == 2);
     assert_int_equal(sim_hook_repeats(s), 0);
     sim_run(s, 5000);
@@ -38,9 +38,9 @@ TEST(webhook_reports_each_message_once)
 TEST(webhook_reports_read_receipts)
 {
     sim *s = new_mesh(1, 1, 902);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    const char *chat = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     WITHIN(s, 1000, bob->n_got == 1);
     sim_read(bob, chat, 1);
     WITHIN(s, 1000, sim_hook_find(s, chat)->reads == 1);
@@ -51,13 +51,13 @@ TEST(webhook_reports_read_receipts)
 TEST(failing_backend_is_retried_with_backoff_and_misses_nothing)
 {
     sim *s = new_mesh(1, 1, 903);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_hook_refuse(s, 100);
-    const char *chat = say(s, ann, "bob", "hi");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 200; i++) {
-        say(s, ann, "bob", "hello?");
+        send_acked(s, ann, "bob", "hello?");
     }
-    say(s, ann, "cat", "and you?");
+    send_acked(s, ann, "cat", "and you?");
     sim_run(s, 3600 * 1000);
     assert_true(sim_hook_calls(s) < 60); /* in one hour, because of the backoff */
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_owed"), 2);
@@ -73,9 +73,9 @@ TEST(failing_backend_is_retried_with_backoff_and_misses_nothing)
 TEST(webhook_events_wait_for_a_push_node)
 {
     sim *s = new_mesh(1, 1, 904);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_kill(s, "push1");
-    const char *chat = say(s, ann, "bob", "hi");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     sim_run(s, 10000);
     assert_int_equal(sim_hook_find(s, chat)->seq, 0);
     sim_start(s, "push1");
@@ -84,11 +84,11 @@ TEST(webhook_events_wait_for_a_push_node)
 }
 
 /* Crashes a node repeatedly while messages are sent. The backend reports any gap. */
-static void while_dying(const char *node, unsigned replicas, uint64_t seed)
+static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, 2, seed);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    const char *chat = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 30; i++) {
         char leader[32];
         sim_send(ann, "bob", "again");
@@ -106,26 +106,26 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
 
 TEST(webhook_events_survive_push_node_crashes)
 {
-    while_dying("push1", 1, 905);
+    run_with_crashes("push1", 1, 905);
 }
 
 TEST(webhook_events_survive_store_crashes)
 {
-    while_dying("store1", 1, 906);
+    run_with_crashes("store1", 1, 906);
 }
 
 TEST(webhook_events_survive_leader_crashes)
 {
-    while_dying(NULL, 3, 907);
+    run_with_crashes(NULL, 3, 907);
 }
 
 /* The backlog moves with the chat. */
 TEST(webhook_backlog_survives_a_slot_move)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .pushes = 1, .hook = true, .seed = 908 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_hook_refuse(s, 100);
-    const char *chat = say(s, ann, "bob", "hi");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     char qid[128];
     (void)snprintf(qid, sizeof qid, "default/%s", chat);
     sim_run(s, 1000);
@@ -135,7 +135,7 @@ TEST(webhook_backlog_survives_a_slot_move)
     WITHIN(s, 10000, sim_shard(s, qid) == 1 - from && !sim_moving(s));
     sim_hook_refuse(s, 0);
     WITHIN(s, 30000, sim_hook_find(s, chat)->seq == 1);
-    say(s, ann, "bob", "are you there?");
+    send_acked(s, ann, "bob", "are you there?");
     WITHIN(s, 30000, sim_hook_find(s, chat)->seq == 2);
     scenario_end(&s);
 }
@@ -156,28 +156,28 @@ static sim *new_watching(unsigned replicas, uint64_t seed)
 TEST(undelivered_event_is_sent_once_per_absence)
 {
     sim *s = new_watching(1, 911);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    scenario_person(s, "cat", "phone", "edge1");
-    const char *to_bob = say(s, ann, "bob", "hi");
-    const char *to_cat = say(s, ann, "cat", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    scenario_connect(s, "cat", "phone", "edge1");
+    const char *to_bob = send_acked(s, ann, "bob", "hi");
+    const char *to_cat = send_acked(s, ann, "cat", "hi");
     sim_run(s, 58000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 0);
     WITHIN(s, 8000, sim_hook_find(s, to_bob)->missed == 1);
     for (unsigned i = 0; i < 5; i++) {
-        say(s, ann, "bob", "are you there?");
+        send_acked(s, ann, "bob", "are you there?");
         sim_run(s, 40000);
     }
     sim_run(s, 100000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
     assert_int_equal(sim_hook_find(s, to_cat)->missed, 0);
     /* bob connects, reads and disconnects. */
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_run(s, 2000);
     sim_read(bob, to_bob, 6);
     sim_run(s, 2000);
     sim_bye(bob);
     sim_run(s, 2000);
-    say(s, ann, "bob", "one more");
+    send_acked(s, ann, "bob", "one more");
     sim_run(s, 50000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
     WITHIN(s, 20000, sim_hook_find(s, to_bob)->missed == 2);
@@ -188,8 +188,8 @@ TEST(undelivered_event_is_sent_once_per_absence)
 TEST(undelivered_event_is_sent_once_despite_leader_crashes)
 {
     sim *s = new_watching(3, 912);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    const char *to_bob = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *to_bob = send_acked(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 24; i++) {
         char leader[32];
         scenario_leader(s, 0, leader);
