@@ -1,5 +1,5 @@
-/* People log in with their passwords, without a pause, while others write: how many log in, and what it does to the
- * messages. Each log-in is a hash of argon2id, which takes a processor and 64 MiB on purpose. */
+/* Password login throughput, and its effect on message latency. Each login computes an argon2id hash, which
+ * deliberately takes a whole core and 64 MiB. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,19 +10,19 @@
 
 #define ROUNDS 3
 #define PAIRS 100
-#define PER_S 300        /* messages whose time is taken */
-#define PER_S_QUICK 100  /* a machine that has other things to do takes these, too */
-#define AT_ONCE 16       /* people who log in */
-#define PEOPLE_PER_S 2.0 /* accounts for each second of log-ins: nobody may try more than EDGE_LOGIN_TRIES times */
+#define PER_S 300        /* rate of the timed messages */
+#define PER_S_QUICK 100  /* low enough for a busy machine */
+#define AT_ONCE 16       /* concurrent logins */
+#define PEOPLE_PER_S 2.0 /* accounts per second of the run, to stay below EDGE_LOGIN_TRIES each */
 
-typedef struct door {
+typedef struct logins {
     web *w;
     unsigned people, made, next, waiting;
     bool open;
     uint64_t entered, refused;
-} door;
+} logins;
 
-static void knock(door *d, unsigned i)
+static void send_login(logins *d, unsigned i)
 {
     char body[160];
     bool is_new = d->made < d->people;
@@ -37,22 +37,22 @@ static void knock(door *d, unsigned i)
 
 static void on_answer(void *arg, unsigned i, unsigned status, mesh_slice body)
 {
-    door *d = arg;
+    logins *d = arg;
     d->waiting--;
     if (status != 200) {
-        fprintf(stderr, "bench: a log-in was answered %u %.*s\n", status, (int)body.size, (const char *)body.data);
+        fprintf(stderr, "bench: a login failed with %u %.*s\n", status, (int)body.size, (const char *)body.data);
         exit(1);
     }
     d->entered++;
     if (d->open || d->made < d->people) {
-        knock(d, i);
+        send_login(d, i);
     }
 }
 
-/* Called by the load after each round of events. Never the end of it. */
-static bool look(void *arg)
+/* The load's `done` callback, used to serve the HTTP connections. Never ends the run. */
+static bool serve_logins(void *arg)
 {
-    door *d = arg;
+    logins *d = arg;
     web_turn(d->w);
     return false;
 }
@@ -60,31 +60,31 @@ static bool look(void *arg)
 static bool not_all_answered(void *arg, uint64_t now)
 {
     (void)now;
-    door *d = arg;
+    logins *d = arg;
     web_turn(d->w);
     return d->waiting > 0;
 }
 
-/* Everybody has an account, and nobody waits for an answer. */
-static void wait_for_answers(door *d, driver *people, double seconds)
+/* Waits until all accounts exist and no request is in flight. */
+static void wait_for_answers(logins *d, driver *people, double seconds)
 {
     static const driver_handler handler = { .turn = not_all_answered };
     driver_run(people, &handler, d, mesh_clock_us() + (uint64_t)(seconds * 1e6), 1000);
     if (d->waiting > 0) {
-        fprintf(stderr, "bench: %u log-ins have no answer\n", d->waiting);
+        fprintf(stderr, "bench: %u logins got no response\n", d->waiting);
         exit(1);
     }
 }
 
-static void open_door(door *d)
+static void start_logins(logins *d)
 {
     d->open = true;
     for (unsigned i = 0; i < AT_ONCE; i++) {
-        knock(d, i);
+        send_login(d, i);
     }
 }
 
-/* The p99 of messages between people who are there, ms. */
+/* Returns the p99 delivery latency between online users, in ms. */
 static double measure(load *l, double seconds)
 {
     load_run(l, 1);
@@ -104,22 +104,22 @@ void figure_logins(const bench_options *options)
     unsetenv("PARLEY_CLUSTER_ACCOUNTS");
     driver *d = cluster_driver(&c, "p", 2 * PAIRS);
     driver_connect(d, 0, 2 * PAIRS);
-    door at = { .people = (unsigned)(ROUNDS * seconds * PEOPLE_PER_S) };
+    logins at = { .people = (unsigned)(ROUNDS * seconds * PEOPLE_PER_S) };
     at.w = web_new(c.port, AT_ONCE, on_answer, &at);
     driver_also(d, web_fd(at.w));
-    open_door(&at);
-    at.open = false; /* they sign up, and no more */
+    start_logins(&at);
+    at.open = false; /* only create the accounts */
     wait_for_answers(&at, d, 120);
     load_init(&l, d, PAIRS, 0);
     load_warm_up(&l, 1);
     l.per_s = options->quick ? PER_S_QUICK : PER_S;
-    l.done = look;
+    l.done = serve_logins;
     l.done_arg = &at;
-    for (int i = 0; i < ROUNDS; i++) { /* in turns: what else happens on the machine hits both */
+    for (int i = 0; i < ROUNDS; i++) { /* alternate, so that background noise affects both */
         alone[i] = measure(&l, seconds);
         load_settle(&l);
         uint64_t entered = at.entered, begin = mesh_clock_us();
-        open_door(&at);
+        start_logins(&at);
         busy[i] = measure(&l, seconds);
         rate[i] = (double)(at.entered - entered) / ((double)(mesh_clock_us() - begin) / 1e6);
         at.open = false;
@@ -127,10 +127,10 @@ void figure_logins(const bench_options *options)
         wait_for_answers(&at, d, 30);
         ratio[i] = busy[i] / alone[i];
     }
-    result_put("logins", result_median(rate, ROUNDS), "log-ins/s by password");
-    result_put("logins_p99_without", result_median(alone, ROUNDS), "ms until messages arrive");
-    result_put("logins_p99", result_median(busy, ROUNDS), "ms, while people log in");
-    result_put("logins_p99_of_without", result_median(ratio, ROUNDS), "of the p99 without log-ins");
+    result_put("logins", result_median(rate, ROUNDS), "password logins/s");
+    result_put("logins_p99_without", result_median(alone, ROUNDS), "ms delivery latency");
+    result_put("logins_p99", result_median(busy, ROUNDS), "ms, during logins");
+    result_put("logins_p99_of_without", result_median(ratio, ROUNDS), "of the p99 without logins");
     load_fini(&l);
     web_destroy(&at.w);
     driver_destroy(&d);

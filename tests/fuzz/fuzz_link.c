@@ -1,5 +1,6 @@
-/* A router's link, over sockets of this process. Chunks are one byte and a frame. The byte: bit 0 says who speaks, an
- * edge that has dialed or the store that was dialed; bit 1, the frame comes after a good hello. */
+/* Fuzzes a router's link layer over in-process sockets. Each chunk is a selector byte and a frame. Bit 0 selects the
+ * sender: an edge that dialed the router (0) or the store that the router dialed (1). Bit 1 sends a valid hello
+ * first. */
 #include <stdlib.h>
 #include <string.h>
 #include <zmq.h>
@@ -16,7 +17,7 @@
 typedef struct link_under_test {
     mesh_link *link;
     mesh_out *out;
-    void *store;       /* a bare socket, as all that is not the link */
+    void *store;       /* a raw ZeroMQ socket, like the edge's */
     zmq_msg_t link_id; /* the link's identity at the store */
     mesh_time now;
     uint64_t connections;
@@ -46,8 +47,8 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     }
 }
 
-/* What the link has sent to the store; its identity there is new after each dial. */
-static void hear(link_under_test *t)
+/* Drains the store's socket and records the link's identity, which changes with each dial. */
+static void drain_store(link_under_test *t)
 {
     zmq_msg_t part;
     zmq_msg_init(&part);
@@ -66,7 +67,7 @@ static void turns(link_under_test *t, mesh_ms ms)
         (void)mesh_link_receive(t->link, t->now);
         (void)mesh_link_tick(t->link, t->now);
         mesh_link_send(t->link, t->out, t->now);
-        hear(t);
+        drain_store(t);
     }
 }
 
@@ -102,7 +103,7 @@ static void *dial(link_under_test *t)
     return edge;
 }
 
-static void say(link_under_test *t, void *edge, bool store, mesh_slice frame)
+static void send_frame(link_under_test *t, void *edge, bool store, mesh_slice frame)
 {
     if (store) {
         zmq_msg_t id;
@@ -116,7 +117,7 @@ static void say(link_under_test *t, void *edge, bool store, mesh_slice frame)
     (void)zmq_send(store ? t->store : edge, frame.data, frame.size, ZMQ_DONTWAIT);
 }
 
-static void say_hello(link_under_test *t, void *edge, bool store)
+static void send_hello(link_under_test *t, void *edge, bool store)
 {
     Mesh__NodeHello hello = MESH__NODE_HELLO__INIT;
     hello.node = (char *)(store ? "store1" : "edge1");
@@ -128,7 +129,7 @@ static void say_hello(link_under_test *t, void *edge, bool store)
     MESH_MSG(msg, NODE_HELLO, node_hello, &hello);
     mesh_buf frame = { 0 };
     mesh_frame_put(&frame, &msg);
-    say(t, edge, store, mesh_buf_slice(&frame));
+    send_frame(t, edge, store, mesh_buf_slice(&frame));
     mesh_buf_fini(&frame);
 }
 
@@ -142,13 +143,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (frame.size > 0) {
             bool store = (frame.data[0] & 1) != 0;
             if ((frame.data[0] & 2) != 0) {
-                say_hello(t, edge, store);
+                send_hello(t, edge, store);
             }
-            say(t, edge, store, (mesh_slice){ frame.data + 1, frame.size - 1 });
+            send_frame(t, edge, store, (mesh_slice){ frame.data + 1, frame.size - 1 });
             turns(t, 100);
         }
     }
     zmq_close(edge);
-    turns(t, 4 * LINK_DEAD_MS); /* whoever is up goes down, and the next input begins as this one */
+    turns(t, 4 * LINK_DEAD_MS); /* times out all peers, so that the next input starts clean */
     return 0;
 }

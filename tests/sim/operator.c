@@ -1,6 +1,6 @@
-/* tests/sim/operator.c: who changes the members of groups and moves leaders, as `parley cluster` does it: a look at
- * what the stores say of themselves, an order to whoever leads, and the same again every AGAIN_MS until it is so. The
- * commands are messages on links like any others, so they are cut off, lost, doubled and late; the looks are not. */
+/* A simulated operator that changes Raft group membership and transfers leadership as `parley cluster` does. It polls
+ * the status of the stores and sends a command to the leader, every AGAIN_MS until the change is complete. Commands
+ * travel over ordinary links and can be cut off, lost, duplicated or delayed. Status polls cannot. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -14,12 +14,12 @@
 
 typedef enum job_state { IDLE, HAND_OVER, TAKE_OUT, OUT, BRING_IN } job_state;
 
-typedef struct job { /* of a shard */
+typedef struct job { /* at most one per shard */
     job_state state;
-    sim_node *store;  /* NULL when leadership goes to whoever is furthest */
-    sim_node *before; /* who led */
-    mesh_ms until;    /* of this state */
-    uint64_t change;  /* the leader's last entry when the store was first seen out: it counts when that is committed */
+    sim_node *store;  /* NULL to transfer leadership to the most up-to-date replica */
+    sim_node *before; /* the previous leader */
+    mesh_ms until;    /* deadline of the current state */
+    uint64_t change;  /* the leader's last index when the change was first seen; it is final once that is committed */
     mesh_ms stay_out;
     bool wipe;
 } job;
@@ -50,15 +50,15 @@ void sim_operator_fini(sim *s)
 void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
 {
     (void)n;
-    (void)from; /* whether an order came to be is seen with the next look */
+    (void)from; /* the next poll shows whether the command took effect */
     if (msg->body_case != MESH__MSG__BODY_DONE && msg->body_case != MESH__MSG__BODY_FAULT) {
-        sim_complain(n->s, "the operator was told %s", mesh_msg_kind_name(msg));
+        sim_violation(n->s, "the operator received an unexpected %s", mesh_msg_kind_name(msg));
     }
 }
 
-/* ---- looks ---- */
+/* ---- status ---- */
 
-typedef struct roles { /* that a store has in its group, for the leader: its old replica may still be there, too */
+typedef struct roles { /* a store's roles as the leader sees them; its previous replica may still be listed too */
     bool voter, standby, spare;
 } roles;
 
@@ -95,7 +95,7 @@ static sim_node *leader_of(sim *s, uint32_t shard)
     return name ? sim_node_find(s, name) : NULL;
 }
 
-bool sim_whole(sim *s, uint32_t shard)
+bool sim_fully_replicated(sim *s, uint32_t shard)
 {
     sim_node *leader = leader_of(s, shard);
     for (size_t i = 0; leader && i < s->n_nodes; i++) {
@@ -107,14 +107,14 @@ bool sim_whole(sim *s, uint32_t shard)
     return leader != NULL;
 }
 
-bool sim_operated(sim *s, uint32_t shard)
+bool sim_operation_pending(sim *s, uint32_t shard)
 {
     return s->op && s->op->jobs[shard].state != IDLE;
 }
 
 /* ---- commands ---- */
 
-static void order(sim *s, sim_node *to, Mesh__OperateOp what, const char *store)
+static void send_command(sim *s, sim_node *to, Mesh__OperateOp what, const char *store)
 {
     struct sim_operator *op = s->op;
     Mesh__Operate operate = MESH__OPERATE__INIT;
@@ -132,11 +132,11 @@ static void hand_over(sim *s, job *j, sim_node *leader)
     if (sim_now(s) >= j->until || (leader && leader != j->before)) {
         j->state = IDLE;
     } else if (leader) {
-        order(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, j->store ? j->store->name : "");
+        send_command(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, j->store ? j->store->name : "");
     }
 }
 
-/* Is what this leader has in its log committed by now? */
+/* Returns true once the leader has committed what its log held at the first call. */
 static bool is_committed(sim *s, job *j, sim_node *leader)
 {
     mesh_stats *stats = store_core_stats(leader->store);
@@ -144,7 +144,7 @@ static bool is_committed(sim *s, job *j, sim_node *leader)
     return sim_metric(s, stats, leader->name, "parley_store_commit_index") >= j->change;
 }
 
-static void take_out(sim *s, job *j, sim_node *leader)
+static void remove_member(sim *s, job *j, sim_node *leader)
 {
     if (sim_now(s) >= j->until) {
         j->state = BRING_IN;
@@ -154,19 +154,19 @@ static void take_out(sim *s, job *j, sim_node *leader)
     if (!leader || leader == j->store) {
         j->change = 0;
         if (leader) {
-            order(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
+            send_command(s, leader, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
         }
         return;
     }
     if (!is_out(roles_of(leader, j->store->name))) {
         j->change = 0;
-        order(s, leader, MESH__OPERATE_OP__OPERATE_REMOVE, j->store->name);
+        send_command(s, leader, MESH__OPERATE_OP__OPERATE_REMOVE, j->store->name);
         return;
     }
     if (!is_committed(s, j, leader)) {
         return;
     }
-    sim_trace(s, "operator: %s is out", j->store->name);
+    sim_trace(s, "operator: %s was removed", j->store->name);
     j->state = OUT;
     j->change = 0;
     j->until = sim_now(s) + j->stay_out;
@@ -187,8 +187,8 @@ static bool from_operator(const sim *s, const sim_node *n)
     return false;
 }
 
-/* An order that somebody may yet obey, however late. */
-static bool on_its_way(const sim *s)
+/* Returns true if a command is in flight and may still be executed. */
+static bool command_in_flight(const sim *s)
 {
     bool some = false;
     for (size_t i = 0; i < s->n_links; i++) {
@@ -203,23 +203,23 @@ static bool on_its_way(const sim *s)
     return some;
 }
 
-static void bring_in(sim *s, job *j, sim_node *leader)
+static void add_member(sim *s, job *j, sim_node *leader)
 {
     roles r = leader ? roles_of(leader, j->store->name) : (roles){ 0 };
     if (leader && is_in(r)) {
-        if (is_committed(s, j, leader) && !on_its_way(s)) {
-            sim_trace(s, "operator: %s is in", j->store->name);
+        if (is_committed(s, j, leader) && !command_in_flight(s)) {
+            sim_trace(s, "operator: %s was added", j->store->name);
             j->state = IDLE;
         }
         return;
     }
     j->change = 0;
     if (leader && is_out(r)) {
-        order(s, leader, MESH__OPERATE_OP__OPERATE_ADD, j->store->name);
+        send_command(s, leader, MESH__OPERATE_OP__OPERATE_ADD, j->store->name);
     }
 }
 
-static void look(sim *s, void *arg, uint64_t tag)
+static void poll_status(sim *s, void *arg, uint64_t tag)
 {
     (void)arg;
     (void)tag;
@@ -230,9 +230,9 @@ static void look(sim *s, void *arg, uint64_t tag)
         if (j->state == HAND_OVER) {
             hand_over(s, j, leader);
         } else if (j->state == TAKE_OUT) {
-            take_out(s, j, leader);
+            remove_member(s, j, leader);
         } else if (j->state == BRING_IN) {
-            bring_in(s, j, leader);
+            add_member(s, j, leader);
         } else if (j->state == OUT && sim_now(s) >= j->until) {
             j->state = BRING_IN;
         }
@@ -240,7 +240,7 @@ static void look(sim *s, void *arg, uint64_t tag)
     }
     s->op->ticking = more;
     if (more) {
-        sim_at(s, s->now + AGAIN_MS * 1000, look, NULL, 0);
+        sim_at(s, s->now + AGAIN_MS * 1000, poll_status, NULL, 0);
     }
 }
 
@@ -254,14 +254,14 @@ static bool begin(sim *s, uint32_t shard, job j)
     *of_shard = j;
     if (!s->op->ticking) {
         s->op->ticking = true;
-        sim_at(s, s->now, look, NULL, 0);
+        sim_at(s, s->now, poll_status, NULL, 0);
     }
     return true;
 }
 
 bool sim_transfer_leader(sim *s, uint32_t shard, const char *to)
 {
-    sim_trace(s, "operator: shard %u is to be led by %s", shard, *to ? to : "another one");
+    sim_trace(s, "operator: transferring leadership of shard %u to %s", shard, *to ? to : "any other store");
     return begin(
         s, shard,
         (job){ .state = HAND_OVER, .store = *to ? sim_node_find(s, to) : NULL, .until = sim_now(s) + TRANSFER_MS });
@@ -270,10 +270,10 @@ bool sim_transfer_leader(sim *s, uint32_t shard, const char *to)
 bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe)
 {
     sim_node *n = sim_node_find(s, store);
-    if (!sim_whole(s, n->shard) || sim_disk_sound(s, store) < s->conf.replicas) {
+    if (!sim_fully_replicated(s, n->shard) || sim_disk_sound(s, store) < s->conf.replicas) {
         return false;
     }
-    sim_trace(s, "operator: %s is to go%s", store, wipe ? " and lose its data" : "");
+    sim_trace(s, "operator: removing %s%s", store, wipe ? " and wiping its disk" : "");
     return begin(
         s, n->shard,
         (job){ .state = TAKE_OUT, .store = n, .until = sim_now(s) + CHANGE_MS, .stay_out = stay_out, .wipe = wipe });

@@ -1,12 +1,12 @@
-/* A full disk, a slow disk, and going away in good order. */
+/* Full, slow and stalled disks, and graceful shutdown of edges and routers. */
 #include "scenario.h"
 
-TEST(disk_full)
+TEST(sends_complete_after_a_full_disk_is_freed)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         sim *s = scenario_new(1, 1, 100 + seed);
-        sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-        sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+        sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+        sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
         for (int i = 0; i < 10; i++) {
             scenario_acked(s, sim_send(ann, "bob", "before"), 500);
         }
@@ -30,10 +30,10 @@ TEST(disk_full)
     }
 }
 
-TEST(watermark_refuses_writes_and_reads_go_on)
+TEST(low_disk_space_rejects_writes_but_serves_reads)
 {
     sim *s = scenario_new(1, 1, 110);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
     sim_run(s, 200);
     sim_space(s, false);
@@ -49,11 +49,11 @@ TEST(watermark_refuses_writes_and_reads_go_on)
     scenario_end(&s);
 }
 
-TEST(slow_disk)
+TEST(slow_disk_delivers_all_messages)
 {
     sim *s = scenario_new(1, 1, 111);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_disk_slow(s, 300);
     for (int i = 0; i < 100; i++) {
         sim_send(ann, "bob", "one of many");
@@ -62,11 +62,11 @@ TEST(slow_disk)
     scenario_end(&s);
 }
 
-TEST(disk_stands_still)
+TEST(stalled_disk_delays_acks_without_changing_the_ring)
 {
     sim *s = scenario_new(2, 2, 114);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_run(s, 1000);
     uint64_t epoch = sim_epoch(s, "edge1");
     sim_disk_hold(s, true);
@@ -84,18 +84,18 @@ TEST(disk_stands_still)
         scenario_acked(s, ops[i], 6000);
     }
     WITHIN(s, 10000, bob->n_got == 10 && ann->n_got == 10);
-    assert_true(sim_epoch(s, "edge1") == epoch); /* nobody was declared dead for it */
+    assert_true(sim_epoch(s, "edge1") == epoch); /* no router was declared dead */
     scenario_end(&s);
 }
 
-TEST(edge_drains)
+TEST(draining_edge_moves_its_clients_gradually)
 {
     sim *s = scenario_new(2, 2, 112);
     sim_client *c[12];
     for (unsigned i = 0; i < 12; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = scenario_person(s, user, "phone", "edge1");
+        c[i] = scenario_connect(s, user, "phone", "edge1");
     }
     sim_drain(s, "edge1");
     mesh_ms start = sim_now(s);
@@ -116,7 +116,7 @@ TEST(edge_drains)
         }
     }
     assert_false(sim_alive(s, "edge1"));
-    assert_true(last - first > 2000); /* spread, not a stampede */
+    assert_true(last - first > 2000); /* reconnects are spread out */
     WITHIN(s, 5000, sim_live(c[0]) && sim_live(c[11]));
     for (unsigned i = 0; i < n; i++) {
         scenario_acked(s, ops[i], 5000);
@@ -124,14 +124,14 @@ TEST(edge_drains)
     scenario_end(&s);
 }
 
-TEST(router_drains)
+TEST(draining_router_causes_no_reconnects)
 {
     sim *s = scenario_new(2, 2, 113);
     sim_client *c[8];
     for (unsigned i = 0; i < 8; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = scenario_person(s, user, "phone", i % 2 ? "edge1" : "edge2");
+        c[i] = scenario_connect(s, user, "phone", i % 2 ? "edge1" : "edge2");
     }
     sim_drain(s, "router1");
     sim_op *ops[40];

@@ -1,9 +1,8 @@
-/* What stores keep of people for others who look at them: when very many leave at once, and when everything is
- * restarted. */
+/* Stored presence data (last seen, status, visibility) under a mass disconnect and across a full restart. */
 #include "tests/simulation/scenario.h"
 
 #define MINUTE 60000
-#define OFFLINE_MS 20000 /* after an edge has died */
+#define OFFLINE_MS 20000 /* time for users to appear offline after an edge crash */
 #define BUSY CLIENT__PRESENCE_STATE__PRESENCE_STATE_BUSY
 #define OFFLINE CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE
 
@@ -12,13 +11,13 @@ static uint64_t wall(const sim *s)
     return (uint64_t)(SIM_WALL_MS + sim_now(s) - SIM_EPOCH_MS);
 }
 
-/* Into the middle of the next minute: what happens now and what happens then is told apart. */
+/* Advances to the middle of the next minute, so that last-seen times before and after differ. */
 static void next_minute(sim *s)
 {
     sim_run(s, MINUTE + MINUTE / 2 - (mesh_ms)(wall(s) % MINUTE));
 }
 
-/* All nodes die at the same moment, and come back with what is on their disks. */
+/* Kills all nodes at once and restarts them from their disks. */
 static void restart(sim *s)
 {
     static const char *const nodes[] = { "edge1",  "edge2",  "router1", "router2", "store1",
@@ -33,13 +32,13 @@ static void restart(sim *s)
     WITHIN(s, 10000, sim_leader(s, 0) != NULL);
 }
 
-/* ---- very many leave at once ---- */
+/* ---- mass disconnect ---- */
 
 #define MANY 50000
-/* Routers bring a tenth of a second's 1,000 at a time, and eleven tenths may begin in one second. */
+/* Routers write 1,000 per second in batches of a tenth, and eleven batches can start within one second. */
 #define MOST_PER_S 1100
 
-static void come_all(sim *s)
+static void connect_all(sim *s)
 {
     for (unsigned i = 0; i < MANY; i++) {
         char name[16];
@@ -61,7 +60,8 @@ static void kill_their_edge(sim *s)
     sim_kill(s, "edge1");
 }
 
-/* The rows of these users that were written in the next second. Meanwhile a message comes through as always. */
+/* Returns the number of last-seen rows written in the next second. A message sent meanwhile must have normal
+ * latency. */
 static unsigned written_in_a_second(sim *s, sim_client *ann)
 {
     mesh_ms end = sim_now(s) + 1000;
@@ -71,11 +71,11 @@ static unsigned written_in_a_second(sim *s, sim_client *ann)
     return (unsigned)(scenario_store_metric(s, "store1", "parley_store_last_seen_total") - before);
 }
 
-TEST(fifty_thousand_leave_in_one_second)
+TEST(last_seen_writes_are_paced_after_a_mass_disconnect)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 801, .no_readers = true });
-    come_all(s);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2"), *bob = scenario_person(s, "bob", "phone", "edge2");
+    connect_all(s);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2"), *bob = scenario_connect(s, "bob", "phone", "edge2");
     sim_client *last = sim_clients(s);
     while (strcmp(last->user, "p49999") != 0) {
         last = last->next;
@@ -94,21 +94,21 @@ TEST(fifty_thousand_leave_in_one_second)
     }
     assert_int_equal(written, MANY);
     restart(s);
-    sim_client *laptop = scenario_person(s, "bob", "laptop", "edge2");
+    sim_client *laptop = scenario_connect(s, "bob", "laptop", "edge2");
     sim_watch(laptop, last->user);
     WITHIN(s, OFFLINE_MS, sim_shows(laptop, last->user)->state == OFFLINE);
     assert_int_equal(sim_shows(laptop, last->user)->last_seen_ms, left);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
-/* ---- everything is restarted ---- */
+/* ---- full restart ---- */
 
-TEST(what_people_have_set_survives)
+TEST(presence_settings_survive_a_full_restart)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .seed = 802 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1"), *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *cat = scenario_person(s, "cat", "phone", "edge2"), *dan = scenario_person(s, "dan", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1"), *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *cat = scenario_connect(s, "cat", "phone", "edge2"), *dan = scenario_connect(s, "dan", "phone", "edge1");
     sim_op *last = sim_contact(ann, "bob", true);
     sim_contact(ann, "dan", true);
     sim_send(ann, "cat", "hi");
@@ -124,7 +124,7 @@ TEST(what_people_have_set_survives)
     }
     WITHIN(s, 30000, sim_shows(bob, "ann")->state == BUSY && sim_shows(cat, "ann")->state == BUSY);
     assert_string_equal(sim_shows(bob, "ann")->text, "at lunch");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     WITHIN(s, 5000, sim_same_state(ann, laptop));
     sim_bye(laptop);
     next_minute(s);
@@ -133,7 +133,7 @@ TEST(what_people_have_set_survives)
     WITHIN(s, OFFLINE_MS, sim_shows(bob, "ann")->state == OFFLINE && sim_shows(cat, "ann")->state == OFFLINE);
     assert_int_equal(sim_shows(bob, "ann")->last_seen_ms, left);
     assert_int_equal(sim_shows(cat, "ann")->last_seen_ms, 0);
-    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* offline, as of a stranger */
-    assert_string_equal(sim_complaints(s), "");
+    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* the blocked user only ever sees offline */
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }

@@ -1,11 +1,11 @@
-/* Sessions: coming back, falling behind, losing an entry on the way, being replaced. */
+/* Sessions: reconnecting, flow control, recovery of lost entries, resync, and replacement by a later hello. */
 #include "scenario.h"
 
 #include "edge/common/close_codes.h"
 
 #include <stdlib.h>
 
-static void talk(sim *s, sim_client *from, const char *to, int n)
+static void send_messages(sim *s, sim_client *from, const char *to, int n)
 {
     for (int i = 0; i < n; i++) {
         char text[32];
@@ -20,13 +20,13 @@ static void talk(sim *s, sim_client *from, const char *to, int n)
 TEST(offline_device_catches_up_on_another_edge)
 {
     sim *s = scenario_new(2, 2, 11);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 5);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 5);
     WITHIN(s, 500, bob->n_got == 5);
     sim_bye(bob);
     sim_run(s, 100);
-    talk(s, ann, "bob", 300);
+    send_messages(s, ann, "bob", 300);
     sim_run(s, 1000);
     assert_int_equal(bob->n_got, 5);
     sim_hello(bob, "edge2");
@@ -35,11 +35,11 @@ TEST(offline_device_catches_up_on_another_edge)
     scenario_end(&s);
 }
 
-TEST(lost_last_entry_is_healed_by_heads)
+TEST(lost_last_entry_is_recovered_by_the_head_check)
 {
     sim *s = scenario_new(1, 1, 12);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_run(s, 100);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_LIVE, 5);
     scenario_acked(s, sim_send(ann, "bob", "lost on its last way"), 500);
@@ -50,11 +50,11 @@ TEST(lost_last_entry_is_healed_by_heads)
     scenario_end(&s);
 }
 
-TEST(gap_at_the_edge_attaches_again)
+TEST(gap_at_the_edge_triggers_a_new_attach)
 {
     sim *s = scenario_new(1, 1, 13);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_run(s, 100);
     sim_lose(s, "edge1", "router1", MESH__MSG__BODY_LIVE, 1);
     scenario_acked(s, sim_send(ann, "bob", "one"), 500);
@@ -67,14 +67,14 @@ TEST(gap_at_the_edge_attaches_again)
     scenario_end(&s);
 }
 
-TEST(slow_device_is_paused_and_then_fed)
+TEST(delivery_pauses_without_acks_and_resumes_with_them)
 {
     sim *s = scenario_new(2, 2, 14);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *slow = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *quick = scenario_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *slow = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *quick = scenario_connect(s, "bob", "laptop", "edge1");
     sim_mute(slow, true);
-    talk(s, ann, "bob", 400);
+    send_messages(s, ann, "bob", 400);
     WITHIN(s, 5000, quick->n_got == 400);
     sim_run(s, 15000);
     assert_int_equal(slow->n_got, ROUTER_CREDIT);
@@ -84,12 +84,12 @@ TEST(slow_device_is_paused_and_then_fed)
     scenario_end(&s);
 }
 
-/* More than its queue takes: what does not fit waits at the router, and comes when there is room. */
-TEST(reader_that_stalls_gets_all_of_it)
+/* The messages exceed the send queue. The rest waits at the router until the queue has space. */
+TEST(stalled_reader_eventually_receives_everything)
 {
     sim *s = scenario_new(1, 1, 25);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     static char text[30001];
     memset(text, 'x', sizeof text - 1);
     sim_stall(bob, 6000);
@@ -107,9 +107,9 @@ TEST(reader_that_stalls_gets_all_of_it)
 TEST(later_hello_wins)
 {
     sim *s = scenario_new(2, 2, 15);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *old = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 3);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *old = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 3);
     WITHIN(s, 500, old->n_got == 3);
     sim_client *fresh = sim_client_new(s, "bob", "phone");
     fresh->has_cursor = true;
@@ -119,7 +119,7 @@ TEST(later_hello_wins)
     WITHIN(s, 1000, sim_live(fresh) && old->state == SIM_OFFLINE);
     assert_int_equal(old->close_code, EDGE_CLOSE_REPLACED);
     assert_int_equal(old->replaced, 1);
-    talk(s, ann, "bob", 3);
+    send_messages(s, ann, "bob", 3);
     WITHIN(s, 500, fresh->n_got == 3);
     assert_int_equal(old->n_got, 3);
     scenario_end(&s);
@@ -128,8 +128,8 @@ TEST(later_hello_wins)
 TEST(later_hello_wins_on_the_same_edge)
 {
     sim *s = scenario_new(1, 1, 16);
-    sim_client *old = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *fresh = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *old = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *fresh = scenario_connect(s, "bob", "phone", "edge1");
     WITHIN(s, 1000, old->state == SIM_OFFLINE);
     assert_int_equal(old->replaced, 1);
     assert_true(sim_live(fresh));
@@ -139,33 +139,33 @@ TEST(later_hello_wins_on_the_same_edge)
     scenario_end(&s);
 }
 
-TEST(resync_without_a_cursor)
+TEST(hello_without_a_cursor_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 17);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = "";
     for (int i = 0; i < 7; i++) {
         chat = scenario_acked(s, sim_send(ann, "bob", "before"), 500)->chat;
     }
     sim_run(s, 200);
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     assert_int_equal(bob->resyncs, 1);
     assert_int_equal(bob->n_got, 0);
     assert_int_equal(bob->first, 7);
     assert_int_equal(bob->resync->n_chats, 1);
     assert_string_equal(bob->resync->chats[0]->chat, chat);
     assert_int_equal(bob->resync->chats[0]->unread, 7);
-    talk(s, ann, "bob", 1);
+    send_messages(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
     scenario_end(&s);
 }
 
-TEST(resync_for_a_cursor_of_another_era)
+TEST(cursor_of_another_era_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 18);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 4);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 4);
     WITHIN(s, 500, bob->n_got == 4);
     uint64_t era = bob->era;
     sim_bye(bob);
@@ -179,12 +179,12 @@ TEST(resync_for_a_cursor_of_another_era)
     scenario_end(&s);
 }
 
-TEST(resync_for_a_cursor_beyond_the_head)
+TEST(cursor_beyond_the_head_gets_a_resync)
 {
     sim *s = scenario_new(1, 1, 19);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    talk(s, ann, "bob", 4);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    send_messages(s, ann, "bob", 4);
     WITHIN(s, 500, bob->n_got == 4);
     sim_bye(bob);
     bob->cursor = 1000;
@@ -199,10 +199,10 @@ TEST(resync_for_a_cursor_beyond_the_head)
 TEST(device_that_lost_its_last_entries_gets_them_again)
 {
     sim *s = scenario_new(2, 1, 20);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     bob->mute = true;
-    talk(s, ann, "bob", 20);
+    send_messages(s, ann, "bob", 20);
     WITHIN(s, 500, bob->n_got == 20);
     sim_vanish(bob);
     sim_forget(bob, 15);
@@ -212,11 +212,11 @@ TEST(device_that_lost_its_last_entries_gets_them_again)
     scenario_end(&s);
 }
 
-TEST(ack_beyond_what_was_sent_moves_nothing)
+TEST(ack_beyond_the_last_sent_entry_is_rejected)
 {
     sim *s = scenario_new(1, 1, 21);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     bob->mute = true;
     Client__Ack ack = CLIENT__ACK__INIT;
     Client__Request request = CLIENT__REQUEST__INIT;
@@ -226,17 +226,17 @@ TEST(ack_beyond_what_was_sent_moves_nothing)
     sim_op *op = sim_ask(bob, &request, false);
     WITHIN(s, 500, op->state == OP_REFUSED);
     assert_int_equal(op->code, FAULT_ACK_BEYOND);
-    talk(s, ann, "bob", 300);
+    send_messages(s, ann, "bob", 300);
     sim_run(s, 3000);
     assert_int_equal(bob->n_got, ROUTER_CREDIT);
     scenario_end(&s);
 }
 
-/* The first socket is half open: nobody is there any more, but its edge keeps trying to attach it. */
-TEST(hello_that_waited_does_not_push_out_a_later_one)
+/* The first socket is half-open: the client is gone, but its edge keeps trying to attach it. */
+TEST(hello_delayed_by_a_partition_does_not_replace_a_later_one)
 {
     sim *s = scenario_new(2, 1, 22);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     sim_cut(s, "edge1", "router1");
@@ -250,16 +250,16 @@ TEST(hello_that_waited_does_not_push_out_a_later_one)
     sim_heal(s, "edge1", "router1");
     sim_run(s, 5000);
     assert_true(sim_live(bob));
-    talk(s, ann, "bob", 1);
+    send_messages(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
     scenario_end(&s);
 }
 
-/* The first socket reaches its edge after the second one reached another: that was stuck. */
-TEST(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one)
+/* The first edge is stalled, so it sees the first hello after another edge has seen the second. */
+TEST(hello_delayed_by_a_stalled_edge_does_not_replace_a_later_one)
 {
     sim *s = scenario_new(2, 1, 26);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge2");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     unsigned long long attaches = scenario_edge_metric(s, "edge1", "parley_edge_attaches_total");
@@ -273,16 +273,16 @@ TEST(hello_that_a_stuck_edge_sees_late_does_not_push_out_a_later_one)
     assert_true(sim_live(bob));
     assert_int_equal(bob->replaced + bob->reconnects, 0);
     assert_int_equal(scenario_edge_metric(s, "edge1", "parley_edge_attaches_total"), attaches + 1);
-    talk(s, ann, "bob", 1);
+    send_messages(s, ann, "bob", 1);
     WITHIN(s, 500, bob->n_got == 1);
     scenario_end(&s);
 }
 
-/* The same, while no router knows of the later one: the store does. */
-TEST(hello_that_a_stuck_edge_sees_late_does_not_take_the_device)
+/* As above, but only the store still knows of the later hello; the router does not. */
+TEST(store_rejects_a_delayed_hello_that_the_router_cannot_detect)
 {
     sim *s = scenario_new(2, 1, 27);
-    scenario_person(s, "ann", "phone", "edge2");
+    scenario_connect(s, "ann", "phone", "edge2");
     sim_client *bob = sim_client_new(s, "bob", "phone");
     sim_run(s, 300);
     sim_pause(s, "edge1", 1500);
@@ -304,26 +304,26 @@ TEST(hello_that_a_stuck_edge_sees_late_does_not_take_the_device)
     scenario_end(&s);
 }
 
-/* What every device has acked is trimmed. A device that lags keeps what it needs; a cursor from before that is told so.
- */
-TEST(trimmed_inbox)
+/* Entries that every device has acked are trimmed. A lagging device keeps the entries that it needs, and a cursor
+ * before the trimmed position gets a resync. */
+TEST(inbox_is_trimmed_only_up_to_the_slowest_device)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 24, .no_readers = true });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    sim_client *lags = scenario_person(s, "bob", "laptop", "edge2");
-    talk(s, ann, "bob", 50);
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    sim_client *lags = scenario_connect(s, "bob", "laptop", "edge2");
+    send_messages(s, ann, "bob", 50);
     WITHIN(s, 2000, lags->n_got == 50 && bob->n_got == 50);
     sim_run(s, 200);
     sim_bye(lags);
-    talk(s, ann, "bob", 450);
+    send_messages(s, ann, "bob", 450);
     WITHIN(s, 5000, bob->n_got == 500);
     sim_run(s, 200);
     sim_hello(lags, "edge1");
     WITHIN(s, 2000, sim_live(lags) && lags->n_got == 500);
     assert_int_equal(lags->resyncs, 1);
     sim_run(s, 500);
-    talk(s, ann, "bob", 10); /* now both have acked nearly all of it */
+    send_messages(s, ann, "bob", 10); /* both devices have now acked nearly everything */
     WITHIN(s, 2000, lags->n_got == 510 && bob->n_got == 510);
     sim_client *old = sim_client_new(s, "bob", "tablet");
     old->has_cursor = true;
@@ -335,15 +335,15 @@ TEST(trimmed_inbox)
     assert_int_equal(old->n_got, 0);
     assert_int_equal(old->cursor, 510);
     sim_settle(s);
-    assert_string_equal(sim_complaints(s), "");
+    assert_string_equal(sim_violations(s), "");
     sim_destroy(&s);
 }
 
-TEST(heads_are_repeated_and_not_more_often)
+TEST(session_heads_are_sent_at_the_configured_interval)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .seed = 23, .trace = true });
-    scenario_person(s, "ann", "phone", "edge1");
-    sim_run(s, 100); /* the reader has left */
+    scenario_connect(s, "ann", "phone", "edge1");
+    sim_run(s, 100); /* lets the checker's device disconnect */
     const char *text = sim_trace_text(s);
     size_t before = strlen(text);
     sim_run(s, 4 * ROUTER_HEADS_MS);
