@@ -1,4 +1,5 @@
-// Accounts over HTTP, as docs/http-api.md has them, asked by curl: sign up, log in, a new password, log out, delete.
+// Tests built-in accounts over HTTP with curl (docs/guides/accounts.md): sign-up, login, password change, logout and
+// deletion.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -30,7 +31,7 @@ after(async () => {
   rmSync(data, { recursive: true, force: true });
 });
 
-// The answer's frame, with its status.
+// Sends a request with curl. Resolves with the response frame plus its HTTP `status`.
 async function post(type, fields, token, at = url) {
   const args = ['-s', '-w', '\n%{http_code}', `${at}/v1/${type}`, '-d', JSON.stringify(fields)];
   if (token) args.push('-H', `Authorization: Bearer ${token}`);
@@ -42,13 +43,13 @@ async function post(type, fields, token, at = url) {
 const create = (user, password, fields) => post('account.create', { user, password, device: 'phone', ...fields });
 const login = (user, password, device = 'phone') => post('account.login', { user, password, device });
 
-test('sign up, log in, and be found', async () => {
+test('a user can sign up, log in and receive messages', async () => {
   const made = await create('ann', 'correct horse', { name: 'Ann' });
   assert.equal(made.status, 200);
   assert.equal(made.type, 'account');
   assert.equal((await post('ping', {}, made.token)).type, 'pong');
   const again = await create('ann', 'correct horse');
-  assert.equal(again.status, 200, 'who repeats it has the account');
+  assert.equal(again.status, 200, 'repeating the sign-up with the same password succeeds');
   assert.equal((await create('ann', 'another horse')).name, 'conflict');
   const laptop = await login('ann', 'correct horse', 'laptop');
   assert.equal(laptop.status, 200);
@@ -57,10 +58,10 @@ test('sign up, log in, and be found', async () => {
   assert.equal(sent.state, 'sent');
   const nobody = await post('send', { to: 'zeo', client_msg_id: 'm-2', body: 'hi' }, laptop.token);
   assert.equal(nobody.status, 404);
-  assert.equal(nobody.message, 'There is no such user: zeo.');
+  assert.equal(nobody.message, 'User zeo does not exist.');
 });
 
-test('the code of a link is good once, for whoever asks first', async () => {
+test('a one-time login code works only for the first request that uses it', async () => {
   const make = (...more) =>
     execFileSync(parley, ['token', 'dov', '--name', 'Dov', '--once', '--data', data, ...more], {
       encoding: 'utf8',
@@ -70,20 +71,20 @@ test('the code of a link is good once, for whoever asks first', async () => {
   const first = await enter(code, 'a');
   assert.deepEqual([first.status, first.user], [200, 'dov']);
   assert.equal((await post('ping', {}, first.token)).type, 'pong');
-  assert.equal((await enter(code, 'a')).status, 200, 'the answer was lost');
+  assert.equal((await enter(code, 'a')).status, 200, 'a retry with the same ID succeeds');
   assert.deepEqual(await enter(code, 'b').then(({ status, name }) => [status, name]), [409, 'conflict']);
-  assert.equal((await post('ping', {}, code)).status, 401, 'it is no token');
+  assert.equal((await post('ping', {}, code)).status, 401, 'a login code is not a token');
   assert.equal((await enter(make('--ttl', '-100'), 'c')).name, 'token_expired');
   assert.equal((await enter(`${code}x`, 'c')).name, 'unauthorized');
 
-  assert.equal((await post('account.logout', {}, first.token)).type, 'done'); // only this one
-  await until('it is void', async () => (await post('ping', {}, first.token)).status === 401);
+  assert.equal((await post('account.logout', {}, first.token)).type, 'done'); // revokes only this token
+  await until('the token is revoked', async () => (await post('ping', {}, first.token)).status === 401);
   const next = await enter(make(), 'd');
   assert.equal((await post('ping', {}, next.token)).type, 'pong');
   assert.deepEqual(await (await fetch(`${url}/v1/about`)).json(), { type: 'about', accounts: true });
 });
 
-test('the directory', async () => {
+test('the directory returns a profile and validates its fields', async () => {
   const { token } = await login('ann', 'correct horse');
   const other = await login('bob', 'battery staple');
   assert.equal(
@@ -105,7 +106,7 @@ test('the directory', async () => {
   }
 });
 
-test('nothing tells whether somebody exists', async () => {
+test('a failed login does not reveal whether the user exists, by response or by timing', async () => {
   const answers = [];
   for (const user of ['ann', 'nobody', 'ann', 'nobody']) {
     const began = performance.now();
@@ -114,19 +115,19 @@ test('nothing tells whether somebody exists', async () => {
     assert.equal(status, 401);
   }
   assert.deepEqual(answers[0].answer, answers[1].answer);
-  const fastest = (i) => Math.min(answers[i].ms, answers[i + 2].ms); // the machine may have been busy once
+  const fastest = (i) => Math.min(answers[i].ms, answers[i + 2].ms); // the faster of two tries, to reduce noise
   const [low, high] = [fastest(0), fastest(1)].sort((a, b) => a - b);
-  assert.ok(high < 20 * low, `${low} and ${high} ms: one of them compared nothing`);
+  assert.ok(high < 20 * low, `${low} and ${high} ms: one login skipped the password hash`);
 });
 
-test('a new password, and log out, end what was before', async () => {
+test('logout and a password change revoke earlier tokens', async () => {
   const phone = await create('cat', 'first password');
   const laptop = await login('cat', 'first password', 'laptop');
   assert.equal((await post('account.logout', { device: 'laptop' }, phone.token)).type, 'done');
   assert.equal((await post('chats', {}, laptop.token)).status, 401);
   assert.equal((await post('chats', {}, phone.token)).status, 200);
   const back = await login('cat', 'first password', 'laptop');
-  assert.equal((await post('chats', {}, back.token)).status, 200, 'at once');
+  assert.equal((await post('chats', {}, back.token)).status, 200, 'a new login works immediately');
   assert.equal(
     (await post('account.password', { password: 'no password', new_password: 'next password' }, phone.token)).name,
     'denied',
@@ -138,27 +139,27 @@ test('a new password, and log out, end what was before', async () => {
   assert.equal((await login('cat', 'first password')).status, 401);
   const next = await login('cat', 'next password');
   assert.equal((await post('chats', {}, next.token)).status, 200);
-  await until('the old token ends', () => post('chats', {}, phone.token).then((r) => r.status === 401));
+  await until('the old token is revoked', () => post('chats', {}, phone.token).then((r) => r.status === 401));
   assert.equal((await post('account.logout', { all: true }, next.token)).type, 'done');
 });
 
-test('a deleted account', async () => {
+test('a deleted account cannot log in, receive messages or be registered again', async () => {
   const { token } = await create('dan', 'some password');
   const ann = await login('ann', 'correct horse');
   assert.equal((await post('account.delete', { password: 'not the one' }, token)).name, 'denied');
   assert.equal((await post('account.delete', { password: 'some password' }, token)).type, 'done');
   assert.equal((await login('dan', 'some password')).status, 401);
-  assert.equal((await create('dan', 'some password')).name, 'conflict', 'nobody else can be dan');
+  assert.equal((await create('dan', 'some password')).name, 'conflict', 'the user ID stays reserved');
   assert.equal((await post('send', { to: 'dan', client_msg_id: 'm-3', body: 'hi' }, ann.token)).name, 'no_such_user');
 });
 
-test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a right to log people out', async () => {
+test('sign-up cannot claim the app or an HTTP API user, and an API key needs `users` to manage accounts', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'parley-taken-'));
   const command = (...args) =>
     execFileSync(parley, [...args, '--data', dir], { encoding: 'utf8', stdio: 'pipe' }).trim();
   const port = await freePort(0);
   const at = `http://127.0.0.1:${port}`;
-  // With `users = any`, where nobody else says who is known.
+  // With `users = any`, no backend registers users, so the first request of a user has to reserve the ID.
   const env = { ...process.env, PARLEY_CLUSTER_ACCOUNTS: 'on', PARLEY_CLUSTER_USERS: 'any' };
   let log = '';
   const own = run(parley, ['serve', '--data', dir, '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
@@ -187,7 +188,7 @@ test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a
     );
     const signUp = async (user) =>
       (await post('account.create', { user, password: 'long enough' }, undefined, at)).status;
-    assert.equal(await signUp('app'), 409, 'before the first request of the key');
+    assert.equal(await signUp('app'), 409, 'the ID is reserved before the key is first used');
     assert.equal((await post('chats', { as: 'ann' }, key, at)).status, 200);
     assert.equal((await post('chats', {}, command('token', 'bob'), at)).status, 200);
     assert.deepEqual([await signUp('ann'), await signUp('bob'), await signUp('cyd')], [409, 409, 200]);
@@ -200,9 +201,9 @@ test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a
       ['delete', {}],
     ]) {
       const refused = await post(`account.${type}`, { as: 'ann', ...fields }, manager, at);
-      assert.deepEqual([refused.status, refused.message], [403, 'this API key lacks the right `users`'], type);
+      assert.deepEqual([refused.status, refused.message], [403, 'This API key lacks the `users` permission.'], type);
     }
-    assert.equal((await post('chats', {}, ann, at)).status, 200, 'her tokens are good');
+    assert.equal((await post('chats', {}, ann, at)).status, 200, 'the token is still valid');
     assert.equal((await post('account.logout', { as: 'ann', all: true }, admin, at)).type, 'done');
 
     const enter = async (user, password) => {
@@ -214,7 +215,8 @@ test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a
     assert.deepEqual([await set('ann', 'her first one'), await enter('Ann', 'her first one')], [200, [200, 'ann']]);
     assert.deepEqual([await set('ann', 'a forgotten one'), (await enter('ann', 'her first one'))[0]], [200, 401]);
     assert.equal((await enter('ann', 'a forgotten one'))[0], 200);
-    assert.deepEqual([await set('Ina', 'with a capital'), await enter('Ina', 'with a capital')], [200, [200, 'Ina']]); // as accounts of before
+    // legacy IDs may have capitals
+    assert.deepEqual([await set('Ina', 'with a capital'), await enter('Ina', 'with a capital')], [200, [200, 'Ina']]);
     assert.equal(await set('app', 'not for the app'), 400);
     assert.equal((await post('account.delete', { as: 'ann' }, admin, at)).type, 'done');
     assert.deepEqual(
@@ -233,7 +235,7 @@ test('nobody signs up as somebody who acts by HTTP, or as the app; a key needs a
   }
 });
 
-test('bad requests', async () => {
+test('invalid account requests are rejected', async () => {
   const { token } = await login('bob', 'battery staple');
   const rows = [
     [await create('no id', 'long enough'), 'invalid'],
@@ -250,13 +252,13 @@ test('bad requests', async () => {
   const inUrl = execFileSync('curl', ['-s', `${url}/v1/account.login?user=bob&password=battery+staple&device=x`], {
     encoding: 'utf8',
   });
-  assert.equal(JSON.parse(inUrl).name, 'unauthorized', 'no password in a URL');
+  assert.equal(JSON.parse(inUrl).name, 'unauthorized', 'a password in the URL is not accepted');
 });
 
-test('who guesses is slowed down', async () => {
+test('login is rate limited after failed attempts', async () => {
   const began = performance.now();
   const answers = await Promise.all(Array.from({ length: 14 }, (_, i) => login('guessed', `guess number ${i}`)));
-  const more = Math.floor((performance.now() - began) / 10000); // EDGE_LOGIN_TRY_S
+  const more = Math.floor((performance.now() - began) / 10000); // refills, one per EDGE_LOGIN_TRY_S
   const limited = answers.filter((a) => a.name === 'rate_limited');
   assert.ok(limited.length <= 4 && limited.length >= 4 - more, `${limited.length} of 14`);
   for (const { after_ms } of limited) assert.ok(after_ms > 0 && after_ms <= 10000, `${after_ms}`);

@@ -1,4 +1,5 @@
-// The HTTP API as docs/reference/http-api.md has it: its examples with curl, its errors, and /v1/openapi.json with validators that others keep.
+// Tests the HTTP API (docs/reference/http-api.md): the curl examples, errors, CORS and server-sent events. Also checks
+// the OpenAPI and AsyncAPI documents with third-party validators.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, mkdtempSync, rmSync } from 'node:fs';
@@ -16,7 +17,7 @@ import { request } from '../lib/poller.mjs';
 
 const data = mkdtempSync(join(tmpdir(), 'parley-http-'));
 const tokens = {};
-const NO_ACCOUNTS = 501; // this server has none; tests/http/accounts.test.mjs
+const NO_ACCOUNTS = 501; // accounts are disabled here; see accounts.test.mjs
 let port, server, url, key;
 
 before(async () => {
@@ -60,7 +61,7 @@ const post = (user, type, fields, headers = {}) =>
 const get = (user, path, headers = {}) => request(port, `/v1/${path}`, { headers: { ...as(user), ...headers } });
 const frame = (answer) => JSON.parse(answer.text);
 
-// Does a line look as the page says? … stands for anything.
+// Converts a line of documented output to a RegExp, in which … matches anything.
 const pattern = (shown) =>
   new RegExp(
     `^${shown
@@ -69,7 +70,7 @@ const pattern = (shown) =>
       .join('.*')}$`,
   );
 
-test('the examples of the page', () => {
+test('the curl examples in the docs print the documented output', () => {
   const lines = ['reference/http-api', 'reference/long-polling', 'guides/backend-api']
     .flatMap((page) => readFileSync(`docs/${page}.md`, 'utf8').split('\n'))
     .map((line) => line.trim());
@@ -89,7 +90,7 @@ test('the examples of the page', () => {
   assert.equal(ran, 15);
 });
 
-test('who is not known gets nothing', async () => {
+test('a request without a valid bearer token is rejected', async () => {
   for (const Authorization of [undefined, 'Bearer x', `Bearer ${tokens.ann}x`, 'Basic YTpi']) {
     const answer = await request(port, '/v1/chats', { headers: Authorization ? { Authorization } : {} });
     assert.equal(answer.status, 401);
@@ -101,7 +102,7 @@ test('who is not known gets nothing', async () => {
   assert.match(frame(answer).message, /a token in the URL ends up in logs/);
 });
 
-test('bad requests have one kind of answer', async () => {
+test('an invalid request returns an error frame and a matching HTTP status', async () => {
   const rows = [
     [await post('ann', 'nonsense', {}), 404, 'unknown_type'],
     [await post('ann', 'SEND', {}), 404, 'unknown_type'],
@@ -127,7 +128,7 @@ test('bad requests have one kind of answer', async () => {
   assert.equal((await post('ann', 'send', { to: 'bob', client_msg_id: 'other', body: 'two' })).status, 409);
 });
 
-test('bodies are bounded', async () => {
+test('the size of a request body is limited', async () => {
   const big = JSON.stringify({ to: 'bob', client_msg_id: 'big', body: '\\ud83d\\ude00'.repeat(90000) }).replaceAll(
     '\\\\',
     '\\',
@@ -137,7 +138,7 @@ test('bodies are bounded', async () => {
   assert.equal((await post('ann', 'send', ' '.repeat(1280 * 1024 + 1))).status, 413);
   const stranger = await request(port, '/v1/send', { method: 'POST', body: ' '.repeat(8193) });
   assert.equal(stranger.status, 413);
-  assert.equal(stranger.headers.connection, 'close'); // else the rest of the body would be taken for a request
+  assert.equal(stranger.headers.connection, 'close'); // or the rest of the body would be parsed as a request
   const curl = execFileSync(
     'curl',
     [
@@ -154,10 +155,10 @@ test('bodies are bounded', async () => {
     ],
     { input: big, encoding: 'utf8' },
   );
-  assert.equal(JSON.parse(curl).dup, true); // in chunks, after 100 Continue
+  assert.equal(JSON.parse(curl).dup, true); // chunked, after 100 Continue
 });
 
-test('one connection takes many requests', async () => {
+test('a keep-alive connection serves many requests', async () => {
   const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
   const ports = new Set();
   agent.on('free', (socket) => ports.add(socket.localPort));
@@ -170,7 +171,7 @@ test('one connection takes many requests', async () => {
   agent.destroy();
 });
 
-test('pages of listed origins may ask', async () => {
+test('CORS allows only the configured origins', async () => {
   const Origin = 'https://app.example';
   const asked = await request(port, '/v1/send', {
     method: 'OPTIONS',
@@ -197,7 +198,7 @@ test('pages of listed origins may ask', async () => {
   }
 });
 
-// Says whether a value fits a schema of this document.
+// Returns a function that asserts that a value matches a schema, which may refer to `document`.
 function checker(document) {
   const ajv = new Ajv({ strict: false });
   ajv.addSchema(document, 'api');
@@ -207,7 +208,7 @@ function checker(document) {
   };
 }
 
-test('requests and answers are as /v1/openapi.json says', async () => {
+test('requests and responses match /v1/openapi.json', async () => {
   const document = JSON.parse((await request(port, '/v1/openapi.json')).text);
   const checked = await new Validator().validate(structuredClone(document));
   assert.ok(checked.valid, JSON.stringify(checked.errors));
@@ -220,14 +221,14 @@ test('requests and answers are as /v1/openapi.json says', async () => {
           .reduce((at, key) => at[key], document)
       : node;
   const used = new Set();
-  const good = new Map(); // type -> a request that was answered with 200
+  const good = new Map(); // type -> a request that succeeded
   const call = async (type, fields, status = 200, headers = {}) => {
     const operation = document.paths[`/v1/${type}`].post;
     fits(operation.requestBody.content['application/json'].schema, fields, `request ${type}`);
     const answer = await post('cyd', type, fields, headers);
     assert.equal(answer.status, status, answer.text);
     const described = resolve(operation.responses[answer.status] ?? operation.responses.default);
-    fits(described.content['application/json'].schema, frame(answer), `answer to ${type}`);
+    fits(described.content['application/json'].schema, frame(answer), `response to ${type}`);
     used.add(type);
     if (status === 200) good.set(type, [fields, headers]);
     return frame(answer);
@@ -316,7 +317,8 @@ test('requests and answers are as /v1/openapi.json says', async () => {
     'account.create': NO_ACCOUNTS,
     'account.login': NO_ACCOUNTS,
   };
-  for (const type of all) assert.equal((await post('cyd', type, { as: 'ann' })).status, ofStrangers[type] ?? 403, type); // who needs a token acts only for its user
+  // A user token cannot act as another user. Only the public requests skip this check.
+  for (const type of all) assert.equal((await post('cyd', type, { as: 'ann' })).status, ofStrangers[type] ?? 403, type);
 
   const schemaOf = (type) => document.paths[`/v1/${type}`].post.requestBody.content['application/json'].schema;
   const needs = (type) => schemaOf(type).allOf.flatMap(({ required }) => required ?? []);
@@ -339,8 +341,8 @@ test('requests and answers are as /v1/openapi.json says', async () => {
   assert.throws(() => fits(schemaOf('profile'), { name: 'x'.repeat(65) }, 'profile'), /64/);
 });
 
-// A request that is new in the schema gets its path by itself; the test before wants a call of it.
-test('all that frames can do has a path, or goes into a poll', async () => {
+// A new request type in client.proto gets its path automatically. The previous test fails until it calls that path.
+test('every request type has an HTTP path or can be sent in a poll', async () => {
   const members = /^message Request \{.*?oneof body \{\n(.*?)^ {2}\}/ms.exec(
     readFileSync('proto/client.proto', 'utf8'),
   )[1];
@@ -375,11 +377,11 @@ test('all that frames can do has a path, or goes into a poll', async () => {
     .map((line) => JSON.parse(line));
   for (const { type, id } of asked) {
     const got = answers.find((one) => one.id === id);
-    if (got?.type === 'error') assert.equal(`${type}: ${got.message}`, 'nothing is refused');
+    if (got?.type === 'error') assert.equal(`${type}: ${got.message}`, 'no error');
   }
 });
 
-test('frames are as /v1/asyncapi.json says', async () => {
+test('WebSocket frames match /v1/asyncapi.json', async () => {
   const document = JSON.parse((await request(port, '/v1/asyncapi.json')).text);
   const rules = new Draft7({ strict: false, validateFormats: false, meta: false, validateSchema: false }).compile(
     asyncapi.schemas['3.0.0'],
@@ -417,7 +419,7 @@ test('frames are as /v1/asyncapi.json says', async () => {
   socket.close();
 });
 
-test('a stock client of server-sent events reads everything once', async () => {
+test('a third-party EventSource client receives each message exactly once', async () => {
   const source = new EventSource(`${url}/v1/events?device=reader`, { headers: as('cyd') });
   const bodies = [];
   const types = [];
@@ -427,21 +429,21 @@ test('a stock client of server-sent events reads everything once', async () => {
     if (got.type === 'message') bodies.push(got.body);
   };
   try {
-    await until('it is live', () => types.includes('live'));
+    await until('the stream has caught up', () => types.includes('live'));
     const sent = Array.from({ length: 30 }, (_, i) => `e-${i}`);
     for (const body of sent) {
       assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: body, body })).status, 200);
       if (Number(body.slice(2)) % 10 === 9) await sleep(200);
     }
     await until(
-      'all has come',
+      'all messages have arrived',
       () => bodies.length >= sent.length,
       60000,
       () => bodies.join(),
     );
     await sleep(200);
     assert.deepEqual(bodies, sent);
-    assert.equal(types.filter((type) => type === 'welcome').length, 1); // one session, though every answer ends
+    assert.equal(types.filter((type) => type === 'welcome').length, 1); // one session across all reconnects
   } finally {
     source.close();
   }

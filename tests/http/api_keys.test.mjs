@@ -1,5 +1,5 @@
-// The API of the app's backend: keys that `parley key` makes, whom they act for, and what they may do. And users whose
-// tokens let them read only.
+// Tests API keys: `parley key`, acting as a user, permissions, revocation and the audit log. Also tests read-only user
+// tokens.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -74,7 +74,7 @@ const good = async (...args) => {
   return answer;
 };
 
-test('a backend sends and reads for its users', async () => {
+test('a backend sends and reads messages on behalf of users', async () => {
   const message = { as: 'ann', as_name: 'Ann', to: 'bob', client_msg_id: 'k-1', body: 'hi' };
   const { chat, seq } = await good(keys.all, 'send', message);
   assert.equal((await good(keys.all, 'send', message)).dup, true);
@@ -90,10 +90,11 @@ test('a backend sends and reads for its users', async () => {
   );
   await good(keys.all, 'read', { as: 'bob', chat, seq });
   assert.equal((await good(keys.reader, 'chats', undefined, '?as=ann')).chats[0].peer, 'bob');
-  assert.equal((await ask(keys.reader, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`)).status, 404); // the stores check cyd, not the key
+  // cyd's membership counts, not the key
+  assert.equal((await ask(keys.reader, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`)).status, 404);
 });
 
-test('without `as` the app itself acts: it makes chats, adds and removes people, and writes', async () => {
+test('without `as`, a key creates chats, manages members and sends messages as the app', async () => {
   const { chat } = await good(keys.all, 'chat.create', {
     client_msg_id: 'g-1',
     name: 'Order 17',
@@ -124,7 +125,7 @@ test('without `as` the app itself acts: it makes chats, adds and removes people,
   assert.ok((await good(keys.reader, 'chats', undefined, '?as=ann')).chats.some(({ peer }) => peer === 'shop'));
 });
 
-test('history of an older system comes with its own times and people, and is no news', async () => {
+test('imported history keeps its timestamps and senders and does not count as unread', async () => {
   const old = Date.UTC(2019, 0, 1);
   const { chat } = await good(keys.all, 'chat.create', { client_msg_id: 'i-1', as: 'ann', members: ['bob'] });
   const message = (i) => ({
@@ -135,7 +136,7 @@ test('history of an older system comes with its own times and people, and is no 
     ts_ms: old + i * 1000,
   });
   for (let i = 0; i < 6; i++) await good(keys.import, 'send', message(i));
-  assert.equal((await good(keys.import, 'send', message(5))).dup, true); // an import may be repeated
+  assert.equal((await good(keys.import, 'send', message(5))).dup, true); // an import is idempotent
   const { messages } = await good(
     keys.import,
     'history',
@@ -170,7 +171,7 @@ test('history of an older system comes with its own times and people, and is no 
   await refuse(keys.import, {}, 403, /people have written here already/);
 });
 
-test('a key does what its rights say, and nothing else', async () => {
+test('a request is rejected if the API key is invalid or lacks a permission', async () => {
   const rows = [
     [await ask(keys.bot, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }), 403, /lacks the right `as`/],
     [await ask(keys.bot, 'chats'), 403, /lacks the right `read`/],
@@ -209,7 +210,7 @@ test('a key does what its rights say, and nothing else', async () => {
   }
 });
 
-test('forwarding needs the right to read as well as the right to send', async () => {
+test('forwarding needs both the read and the send permission', async () => {
   const { chat, seq } = await good(keys.all, 'send', {
     as: 'ann',
     to: 'shop',
@@ -223,7 +224,7 @@ test('forwarding needs the right to read as well as the right to send', async ()
     [keys.all, { ...forward, as: 'shop', ts_ms: Date.UTC(2019, 0, 1) }, 'import'],
   ]) {
     const { status, message } = await ask(key, 'send', fields);
-    assert.deepEqual([status, message], [403, `this API key lacks the right \`${right}\``]);
+    assert.deepEqual([status, message], [403, `This API key lacks the \`${right}\` permission.`]);
   }
   await good(keys.all, 'profile', { as: 'shop', name: 'The shop' });
   const ack = await good(keys.all, 'send', { ...forward, as: 'shop' });
@@ -235,7 +236,7 @@ test('forwarding needs the right to read as well as the right to send', async ()
   );
 });
 
-test('the key itself stands in no file and no log', () => {
+test('the secret of an API key appears in no file or log', () => {
   const text = readFileSync(file, 'utf8');
   for (const key of Object.values(keys)) {
     const secret = key.split('_').at(-1);
@@ -248,20 +249,20 @@ test('the key itself stands in no file and no log', () => {
   assert.match(command('list'), /^backend +\d{4}-\d\d-\d\d {2}default\/app {2}read,send,manage,as$/m);
 });
 
-test('a new key and a revoked one are noticed without a signal', async () => {
+test('new and revoked keys take effect without SIGHUP', async () => {
   const short = command('make', 'short', '--rights', 'read').trim();
   const status = async () => (await ask(short, 'chats')).status;
-  await until('the new key is good', async () => (await status()) === 200);
+  await until('the new key is accepted', async () => (await status()) === 200);
   command('revoke', 'short');
-  await until('the revoked key is refused', async () => (await status()) === 401);
+  await until('the revoked key is rejected', async () => (await status()) === 401);
   assert.match(log, / event=audit by=file action=key-gone on=key:short /);
 });
 
-test('a revoked key is refused after SIGHUP; a broken file changes nothing', async () => {
+test('SIGHUP applies a revocation, and an invalid key file is ignored', async () => {
   const old = command('make', 'old', '--rights', 'read').trim();
   await reload();
   await good(old, 'chats');
-  chmodSync(file, 0o640); // an edge of another user reads it by its group
+  chmodSync(file, 0o640); // as needed by an edge that runs as another user
   command('revoke', 'old');
   assert.equal(statSync(file).mode & 0o777, 0o640);
   await reload();
@@ -280,7 +281,7 @@ test('a revoked key is refused after SIGHUP; a broken file changes nothing', asy
   writeFileSync(file, text);
 });
 
-test('what `parley key` cannot do it says', () => {
+test('`parley key` explains invalid arguments', () => {
   for (const [args, why, status = 2] of [
     [['make'], /the name of the key is missing/],
     [['make', 'x'], /--rights: some of/],
@@ -301,7 +302,7 @@ test('what `parley key` cannot do it says', () => {
     );
 });
 
-test('who has a token that says read_only changes nothing that others see', async () => {
+test('a read_only token cannot change anything that other users see', async () => {
   const secret = Buffer.from(readFileSync(join(data, 'token.key'), 'utf8').trim());
   const mint = (rights) =>
     new SignJWT({ sub: 'ann', rights })
@@ -334,7 +335,7 @@ test('who has a token that says read_only changes nothing that others see', asyn
   assert.match(other.message, /only an API key may act for other users/);
 });
 
-test('the audit log has what keys change, and what they read for others, but no text', async () => {
+test('the audit log records requests on behalf of users, without message text or names', async () => {
   const from = log.length;
   const { chat } = await good(keys.all, 'send', {
     as: 'ann',
@@ -348,13 +349,13 @@ test('the audit log has what keys change, and what they read for others, but no 
     (await ask(keys.reader, 'send', { as: 'bob', chat, client_msg_id: 'a-2', body: 'a canary' })).status,
     403,
   );
-  await good(keys.bot, 'send', { to: 'ann', client_msg_id: 'a-3', body: 'as itself' }); // ordinary: no line
+  await good(keys.bot, 'send', { to: 'ann', client_msg_id: 'a-3', body: 'as itself' }); // not audited
   assert.equal(
     (await ask(keys.bot, 'send', { as: 'bob', to: 'ann', client_msg_id: 'a-4', body: 'as another' })).status,
     403,
   );
   await until(
-    'the last line',
+    'the last request is audited',
     () => / event=audit by=key:bot .* result=403/.test(log.slice(from)),
     60000,
     () => log.slice(from),

@@ -1,5 +1,5 @@
-// What the app's backend does with people and old messages over HTTP, with `users = known`: make them known, void their
-// tokens, import, export, erase. And what a user may ask for in a day: people of an address book, and bytes of files.
+// Tests the backend API with `users = known`: registering users, revoking tokens, and importing, exporting and erasing
+// data. Also tests the daily quotas for directory lookups and uploads.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -56,7 +56,7 @@ after(async () => {
   rmSync(data, { recursive: true, force: true });
 });
 
-// By GET without fields.
+// Sends a POST request, or a GET request if there are no fields. `after` in the result is the Retry-After header.
 async function ask(key, type, fields) {
   const answer = await fetch(`http://127.0.0.1:${port}/v1/${type}`, {
     method: fields ? 'POST' : 'GET',
@@ -81,7 +81,7 @@ const card = async (user) => {
   return shown;
 };
 
-test('one request makes a user', async () => {
+test('user.set registers a user and updates the profile', async () => {
   await refused(404, /There is no such user/, keys.all, 'card?user=ann');
   const ann = { user: 'ann', name: 'Ann', avatar: 'a/1', locale: 'de', zone: 'Europe/Berlin' };
   await good(keys.all, 'user.set', ann);
@@ -90,16 +90,16 @@ test('one request makes a user', async () => {
   assert.deepEqual(await card('ann'), { ...ann, avatar: 'a/2' });
   await good(keys.all, 'user.set', { user: 'ann', avatar: '', locale: null });
   const { avatar, ...rest } = ann;
-  assert.deepEqual(await card('ann'), rest, 'an empty picture is none, and null is as absent');
+  assert.deepEqual(await card('ann'), rest, 'an empty avatar clears it, and null changes nothing');
   await good(keys.all, 'user.set', ann);
   for (const user of ['bob', 'cyd', 'true']) await good(keys.all, 'user.set', { user });
   assert.deepEqual(await card('true'), { user: 'true' });
   await good(keys.all, 'send', { to: 'ann', client_msg_id: 'm', body: 'Welcome!' });
   await good(token('ann'), 'send', { to: 'app', client_msg_id: 'm', body: 'Thanks!' });
-  await good(token('bob'), 'send', { to: 'app', client_msg_id: 'm', body: 'Hello?' }); // the app has come, too
+  await good(token('bob'), 'send', { to: 'app', client_msg_id: 'm', body: 'Hello?' }); // the app is registered too
 });
 
-test('who is mistyped is nobody', async () => {
+test('a message from or to an unknown user is rejected', async () => {
   await refused(404, /There is no such user: zeo/, keys.all, 'send', {
     as: 'zeo',
     to: 'ann',
@@ -114,18 +114,18 @@ test('who is mistyped is nobody', async () => {
   });
 });
 
-test('tokens are revoked: one device, or all', async () => {
+test('user.revoke revokes the tokens of a user, of a device or by jti', async () => {
   const old = token('cyd');
   await good(old, 'ping');
   await good(keys.all, 'user.revoke', { user: 'cyd' });
-  await until('the token is void', async () => (await ask(old, 'ping')).status === 401);
-  await until('a later token is good', async () => (await ask(token('cyd'), 'ping')).status === 200);
+  await until('the token is revoked', async () => (await ask(old, 'ping')).status === 401);
+  await until('a newer token is accepted', async () => (await ask(token('cyd'), 'ping')).status === 200);
   await good(keys.all, 'user.revoke', { user: 'cyd', device: 'phone' });
   assert.equal((await good(keys.all, 'user.revoke', { user: 'cyd', jti: 'a name' })).never_came, undefined);
-  assert.equal((await good(keys.all, 'user.revoke', { user: 'cdy' })).never_came, true, 'who mistypes is told');
+  assert.equal((await good(keys.all, 'user.revoke', { user: 'cdy' })).never_came, true, 'an unknown user is reported');
 });
 
-test('old messages come in one request, in their order', async () => {
+test('chat.import stores a batch of messages in order and stops at the first invalid one', async () => {
   const { chat } = await good(keys.all, 'chat.create', { as: 'ann', client_msg_id: 'i', members: ['bob'] });
   const old = Date.UTC(2019, 0, 1);
   const messages = Array.from({ length: 200 }, (_, i) => ({
@@ -139,7 +139,7 @@ test('old messages come in one request, in their order', async () => {
     first.messages.map(({ seq }) => seq),
     Array.from({ length: 50 }, (_, i) => i + 2),
   );
-  // Somebody who is no member, in the middle: what comes after it waits.
+  // Message 60 is from a non-member, so the import stops there.
   const wrong = messages.with(60, { ...messages[60], as: 'cyd' });
   await refused(404, /^messages\[60\]: /, keys.all, 'chat.import', { chat, messages: wrong });
   const all = await good(keys.all, 'chat.import', { chat, messages });
@@ -149,7 +149,7 @@ test('old messages come in one request, in their order', async () => {
     page.messages.map(({ body, sender, ts_ms }) => [body, sender, ts_ms]),
     messages.map(({ body, as, ts_ms }) => [body, as, ts_ms]),
   );
-  await until('each bears the name that its author has', async () => {
+  await until('each message has the current name of its sender', async () => {
     const { messages: now } = await good(keys.all, `history?as=bob&chat=${encodeURIComponent(chat)}&limit=200`);
     return now.every(({ sender, sender_name }) => sender_name === { ann: 'Ann' }[sender]);
   });
@@ -184,7 +184,7 @@ test('old messages come in one request, in their order', async () => {
   await refused(403, /^messages\[1\]: ts_ms: people have written/, keys.all, 'chat.import', one({}));
 });
 
-test('an old conversation of two begins with its first message', async () => {
+test('an imported direct chat is created by its first message', async () => {
   for (const name of ['Eva', 'Ivo']) await good(keys.all, 'user.set', { user: name.toLowerCase(), name });
   const first = { as: 'eva', to: 'ivo', client_msg_id: 'o-1', body: 'old', ts_ms: Date.UTC(2019, 0, 1) };
   const { chat } = await good(keys.all, 'send', first);
@@ -205,7 +205,7 @@ test('an old conversation of two begins with its first message', async () => {
   );
 });
 
-test('who of an address book is here', async () => {
+test('cards returns the registered users of an address book, up to the daily quota', async () => {
   const mine = token('bob');
   const found = await good(mine, 'cards', { users: ['zeo', 'cyd', 'ann'] });
   assert.deepEqual(found.cards.map(({ user }) => user).sort(), ['ann', 'cyd']);
@@ -215,19 +215,19 @@ test('who of an address book is here', async () => {
   );
   const many = Array.from({ length: 200 }, (_, i) => `n${i}`);
   assert.equal((await good(mine, 'cards', { users: many })).cards, undefined);
-  await good(mine, 'cards', { users: many }); // the same again counts once
+  await good(mine, 'cards', { users: many }); // a repeated lookup is free
   const late = await refused(429, /./, mine, 'cards', { users: many.map((id) => `${id}x`) });
   assert.ok(late.after > 86000 && late.after <= 86400, late.after);
-  assert.equal((await good(keys.all, 'cards', { users: many })).type, 'cards'); // the backend may
+  assert.equal((await good(keys.all, 'cards', { users: many })).type, 'cards'); // the backend has no quota
   for (let left = 250 - 203; left > 0; left--) assert.equal((await ask(mine, `card?user=m${left}`)).status, 404);
-  for (const user of ['ann', 'zeo']) await refused(429, /./, mine, `card?user=${user}`); // one by one is no way around it
-  await good(mine, 'card?user=bob'); // oneself
+  for (const user of ['ann', 'zeo']) await refused(429, /./, mine, `card?user=${user}`); // same quota
+  await good(mine, 'card?user=bob'); // the user's own profile is exempt
   await refused(400, /users: must be ids/, mine, 'cards', { users: ['a b'] });
   await refused(400, /users: 1 to 200/, mine, 'cards', {});
   await refused(400, /users: 1 to 200/, mine, 'cards', { users: [...many, 'ann'] });
 });
 
-test('a user uploads so much in a day', async () => {
+test('uploads are limited by a daily quota per user', async () => {
   const mine = token('ann');
   const file = (size) => ({ to: 'bob', content_type: 'image/png', size });
   await good(mine, 'upload', file(1 << 20));
@@ -236,7 +236,7 @@ test('a user uploads so much in a day', async () => {
   assert.ok(late.after > 86000, late.after);
   await refused(400, /more than a user may upload in a day/, mine, 'upload', file(3 << 20));
   await good(token('bob'), 'upload', file(1 << 20));
-  await good(keys.all, 'upload', { as: 'ann', ...file(3 << 20) }); // the backend may
+  await good(keys.all, 'upload', { as: 'ann', ...file(3 << 20) }); // the backend has no quota
 });
 
 async function exported(user) {
@@ -254,7 +254,7 @@ async function exported(user) {
   return { lines, state, pages };
 }
 
-test('export has all that a user wrote; erase leaves none of it', async () => {
+test('user.export returns everything that a user wrote, and user.erase removes it', async () => {
   for (let i = 0; i < 5; i++) {
     const { chat } = await good(keys.all, 'chat.create', { as: 'cyd', client_msg_id: `e-${i}`, members: ['ann'] });
     for (const as of ['ann', 'cyd'])
@@ -277,19 +277,19 @@ test('export has all that a user wrote; erase leaves none of it', async () => {
   const told = await good(keys.all, 'user.erase', { user: 'ann' });
   assert.equal(told.type, 'user.erased');
   assert.ok(told.began_ms > 0);
-  await until('all is erased', async () => (await good(keys.all, 'user.erased?user=ann')).done);
+  await until('the erasure is complete', async () => (await good(keys.all, 'user.erased?user=ann')).done);
   assert.deepEqual(
     (await exported('ann')).lines.filter(({ body }) => body),
     [],
   );
   await refused(404, /no such user/, keys.all, 'card?user=ann');
-  await until('her token is void', async () => (await ask(mine, 'ping')).status === 401);
-  await good(keys.all, 'user.erase', { user: 'ann' }); // again: nothing is left to do
+  await until('the token is revoked', async () => (await ask(mine, 'ping')).status === 401);
+  await good(keys.all, 'user.erase', { user: 'ann' }); // idempotent
   for (const type of ['user.export', 'user.erase'])
     assert.match(log, new RegExp(`event=audit by=key:backend as=default/app action=${type} on=ann result=200`));
 });
 
-test('each needs its right, a body or a query, and good fields', async () => {
+test('each backend request checks its permission, HTTP method and fields', async () => {
   const types = {
     'user.set': 'users',
     'user.revoke': 'users',
@@ -298,8 +298,8 @@ test('each needs its right, a body or a query, and good fields', async () => {
     'user.export': 'export',
   };
   for (const [type, right] of Object.entries(types)) {
-    await refused(403, new RegExp(`lacks the right \`${right}\``), keys.weak, type, { user: 'bob' });
-    await refused(403, new RegExp(`only with an API key that has the right \`${right}\``), token('bob'), type, {
+    await refused(403, new RegExp(`lacks the \`${right}\` permission`), keys.weak, type, { user: 'bob' });
+    await refused(403, new RegExp(`requires an API key with the \`${right}\` permission`), token('bob'), type, {
       user: 'bob',
     });
     await refused(400, /user: must be an id/, keys.all, type, { user: 'b b' });

@@ -1,4 +1,5 @@
-// Keys that the edge fetches from a provider: an https server on loopback, which answers well and badly.
+// Tests fetching a JWK Set from an identity provider. The provider is a local HTTPS server that returns valid and
+// invalid responses.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -107,7 +108,7 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('an address that is not public is not asked, unless it is allowed', async () => {
+test('a JWKS URL with a private address is not fetched unless it is allowed', async () => {
   await start({});
   await until(
     'it says so',
@@ -120,10 +121,10 @@ test('an address that is not public is not asked, unless it is allowed', async (
   await stop();
 });
 
-test('the last good keys stay in force, whatever the provider answers', async () => {
+test('the last valid keys stay in use when the provider returns an invalid response', async () => {
   await start({ PARLEY_EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
   await until(
-    'the keys are there',
+    'the keys are loaded',
     async () => (await ask('one')) === 200,
     60000,
     () => log.slice(-2000),
@@ -152,7 +153,7 @@ test('the last good keys stay in force, whatever the provider answers', async ()
   answer = set('two');
   server.kill('SIGHUP');
   await until(
-    'the new keys are there',
+    'the new keys are loaded',
     async () => (await ask('two')) === 200,
     60000,
     () => log.slice(-2000),

@@ -1,4 +1,5 @@
-// Limits of addresses, with curl behind a trusted proxy's address: it says itself for whom it asks. Limits of tenants.
+// Tests rate limits per client address and per tenant. curl connects from the address of a trusted proxy and sets the
+// client address in X-Forwarded-For.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,7 +10,7 @@ import { freePort, parley, run, until } from '../lib/cluster.mjs';
 import { request } from '../lib/poller.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-limits-'));
-const BURST = 100; // seconds' worth that an address may do at once
+const BURST = 100; // burst size per address, in seconds of its rate limit
 let server, port, token;
 
 before(async () => {
@@ -31,7 +32,7 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-// The answers to n requests, one after the other.
+// Sends n requests in sequence from the client `address` and returns the responses. `wait` is the Retry-After header.
 function curl(address, bearer, n = 1) {
   const path = `http://127.0.0.1:${port}/v1/chats?limit=[1-${n}]`;
   const headers = ['-H', `X-Forwarded-For: ${address}`, '-H', `Authorization: Bearer ${bearer}`];
@@ -47,7 +48,7 @@ function curl(address, bearer, n = 1) {
   });
 }
 
-test('who tries bad tokens is told to wait, and the others are not', () => {
+test('an address that sends invalid tokens is rate limited, and other addresses are not', () => {
   assert.equal(curl('203.0.113.20', token)[0].status, 200);
   const answers = curl('203.0.113.20', 'bad', BURST + 50);
   assert.ok(answers.slice(0, BURST).every(({ status, name }) => status === 401 && name === 'unauthorized'));
@@ -56,11 +57,11 @@ test('who tries bad tokens is told to wait, and the others are not', () => {
   for (const { name, retry, after_ms, wait } of limited) {
     assert.deepEqual([name, retry, wait], ['rate_limited', 'same', Math.ceil(after_ms / 1000)]);
   }
-  assert.equal(curl('203.0.113.20', token)[0].status, 200); // it was good here before
+  assert.equal(curl('203.0.113.20', token)[0].status, 200); // a token that was valid before still works
   assert.equal(curl('203.0.113.21', 'bad')[0].status, 401);
 });
 
-test('the share of a tenant is one of the sockets that the process can have', async () => {
+test('the connection share of a tenant is based on the file descriptor limit', async () => {
   const data = mkdtempSync(join(tmpdir(), 'parley-share-'));
   const at = await freePort(0);
   const env = { ...process.env, PARLEY_CLUSTER_TENANTS: 'default acme', PARLEY_EDGE_TENANT_SHARE: 50 };
@@ -105,7 +106,7 @@ test('the share of a tenant is one of the sockets that the process can have', as
   }
 });
 
-test('a tenant at its limits, read again on SIGHUP, slows no other', async () => {
+test('tenant limits are reloaded on SIGHUP and do not affect other tenants', async () => {
   const data = mkdtempSync(join(tmpdir(), 'parley-tenants-'));
   const conf = join(data, 'cluster.conf');
   const at = await freePort(0);
@@ -145,7 +146,7 @@ test('a tenant at its limits, read again on SIGHUP, slows no other', async () =>
     for (const token of [ann, bob]) assert.equal((await send(token, 'zoe')).status, 200);
 
     limit(['rate = 1']);
-    await until('acme is at its rate', async () => (await send(ann, 'zoe')).status === 429);
+    await until('acme is rate limited', async () => (await send(ann, 'zoe')).status === 429);
     const both = await Promise.all(
       Array.from({ length: 60 }, async (_, i) => [i % 2, await send(i % 2 ? ann : bob, 'zoe')]),
     );
@@ -156,8 +157,8 @@ test('a tenant at its limits, read again on SIGHUP, slows no other', async () =>
       assert.ok(after_ms > 0 && after_ms <= 60000, `${after_ms}`);
     }
 
-    limit(['new_chats = 3']); // one of them is zoe
-    await until('acme has no rate any more', async () => (await send(ann, 'zoe')).status === 200);
+    limit(['new_chats = 3']); // the chat with zoe counts as one
+    await until('acme is no longer rate limited', async () => (await send(ann, 'zoe')).status === 200);
     const answers = [];
     for (const to of ['cat', 'dan', 'eve', 'zoe']) answers.push(await send(ann, to));
     assert.deepEqual(
@@ -167,7 +168,7 @@ test('a tenant at its limits, read again on SIGHUP, slows no other', async () =>
     assert.ok(answers[2].after_ms > 23 * 3600 * 1000, JSON.stringify(answers[2]));
     for (const to of ['cat', 'dan', 'eve', 'fay']) assert.equal((await send(bob, to)).status, 200);
 
-    appendFileSync(conf, 'nonsense\n    x = 1\n'); // what was in force stays
+    appendFileSync(conf, 'nonsense\n    x = 1\n'); // an invalid config keeps the current limits
     own.kill('SIGHUP');
     assert.equal((await send(ann, 'fay')).status, 429);
   } finally {

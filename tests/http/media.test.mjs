@@ -53,7 +53,7 @@ const curl = (...words) =>
   execFileSync('curl', ['-s', '-S', '--max-time', '60', ...words], { encoding: 'buffer', maxBuffer: 1 << 28 });
 
 let disk;
-let weed; // begins long before its test
+let weed; // SeaweedFS starts slowly, so it is started long before its tests
 before(async () => {
   if (!noSeaweed) weed = seaweed().catch((error) => ({ error }));
   disk = await serve((data) => ({
@@ -72,7 +72,7 @@ after(async () => {
   }
 });
 
-// A file of ann's in a message to bob.
+// Uploads a file as ann and sends it to bob in a message.
 async function share(
   server,
   bytes,
@@ -130,19 +130,19 @@ test('the curl examples in the files guide work', () => {
   rmSync(dir, { recursive: true });
 });
 
-test('who may read the message gets its file, and nobody else', async () => {
+test('only users who can read a message can download its file', async () => {
   const bytes = randomBytes(300000);
   const file = await share(disk, bytes);
   for (const user of ['ann', 'bob']) assert.deepEqual(curl(await link(disk, user, file)), bytes);
   assert.equal((await ask(disk, 'cyd', 'download', file)).status, 404);
-  // cyd has seen the ref somewhere, and names it in a message of their own
+  // cyd knows the ref, but cannot attach another user's upload.
   const stolen = await ask(disk, 'cyd', 'send', {
     to: 'ann',
     client_msg_id: 'stolen',
     attachments: [{ ref: file.ref, name: 'x', content_type: 'image/png', size: 300000 }],
   });
   assert.equal(stolen.status, 400);
-  // but ann may forward it
+  // ann can forward the message, which gives cyd access.
   const forward = await ask(disk, 'ann', 'send', {
     to: 'cyd',
     client_msg_id: 'forward',
@@ -153,7 +153,7 @@ test('who may read the message gets its file, and nobody else', async () => {
   assert.equal((await ask(disk, 'bob', 'download', file)).status, 404);
 });
 
-test('browsers show pictures, sound and video, and run nothing', async () => {
+test('response headers let browsers display media but never run a file', async () => {
   const name = '../ü "x"\\<b>;.html';
   const page = await share(disk, Buffer.from('<script>alert(1)</script>'), { type: 'text/html', name });
   const answer = await fetch(await link(disk, 'bob', page));
@@ -178,14 +178,14 @@ test('browsers show pictures, sound and video, and run nothing', async () => {
   assert.match(asked.headers['access-control-allow-methods'], /PUT/);
 });
 
-test('parts of a file', async () => {
+test('downloads support range requests and HEAD', async () => {
   const bytes = randomBytes(3 << 20);
   const url = await link(disk, 'bob', await share(disk, bytes, { type: 'video/mp4' }));
   assert.deepEqual(curl('-r', '1000000-1999999', url), bytes.subarray(1000000, 2000000));
   assert.deepEqual(curl('-r', '-5', url), bytes.subarray(-5));
   const half = join(disk.data, 'half');
   writeFileSync(half, bytes.subarray(0, 1234567));
-  curl('-C', '-', '-o', half, url); // goes on where it ended
+  curl('-C', '-', '-o', half, url); // resumes the download
   assert.deepEqual(readFileSync(half), bytes);
   const beyond = await fetch(url, { headers: { Range: `bytes=${bytes.length}-` } });
   assert.equal(beyond.status, 416);
@@ -193,7 +193,7 @@ test('parts of a file', async () => {
   assert.deepEqual([head.status, head.headers.get('content-length')], [200, String(bytes.length)]);
 });
 
-test('requests for files that make no sense', async () => {
+test('invalid upload and download requests are rejected', async () => {
   const { url } = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
   const put = (path, body, headers = {}) => request(disk.port, path, { method: 'PUT', body, headers });
   const before = files(disk).length;
@@ -212,14 +212,14 @@ test('requests for files that make no sense', async () => {
   ];
   for (const [answer, status] of rows)
     assert.deepEqual([answer.status, JSON.parse(answer.text).type], [status, 'error'], answer.text);
-  assert.match(rows.at(-2)[0].text, /sent by PUT/); // a form sends it by POST
+  assert.match(rows.at(-2)[0].text, /sent by PUT/); // HTML forms upload with POST
   assert.equal(files(disk).length, before);
   assert.equal((await put(url, 'x'.repeat(10))).status, 200);
-  assert.equal((await put(url, 'y'.repeat(10))).status, 200); // an answer may be lost; the file stays as it came first
+  assert.equal((await put(url, 'y'.repeat(10))).status, 200); // a retry succeeds and keeps the first upload
   assert.equal(files(disk).length, before + 1);
 });
 
-test('a message may name a file that did not come yet', async () => {
+test('a message can reference a file before it is uploaded', async () => {
   const up = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
   const sent = await ask(disk, 'ann', 'send', {
     to: 'bob',
@@ -232,18 +232,18 @@ test('a message may name a file that did not come yet', async () => {
   assert.equal(curl(url).toString(), 'x'.repeat(10));
 });
 
-test('half an upload leaves nothing', async () => {
+test('an interrupted upload leaves no file behind', async () => {
   const before = files(disk).length;
   const { url } = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 5 << 20 });
   const socket = net.connect(disk.port, '127.0.0.1');
   socket.write(`PUT ${url} HTTP/1.1\r\nHost: x\r\nContent-Length: ${5 << 20}\r\n\r\n`);
   socket.write(Buffer.alloc(2 << 20));
-  await until('the upload has begun', () => files(disk).length > before);
+  await until('the upload has started', () => files(disk).length > before);
   socket.destroy();
-  await until('it is gone', () => files(disk).length === before);
+  await until('the partial file is removed', () => files(disk).length === before);
 });
 
-test('large files hold up no message, and are not in memory', async () => {
+test('a large upload neither delays other requests nor is buffered in memory', async () => {
   const size = 256 << 20;
   const memory = () =>
     Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${disk.process.pid}/status`, 'utf8'))[1]) / 1024;
@@ -268,7 +268,7 @@ test('large files hold up no message, and are not in memory', async () => {
       (name) => up.ref.includes(name.slice(-32)) && statSync(join(disk.data, 'media', name)).size === size,
     ),
   );
-  assert.ok(most - start < 64, `${most - start} MiB more`);
+  assert.ok(most - start < 64, `memory grew by ${most - start} MiB`);
   const all = performance.now() - beginning;
   assert.ok(slowest < Math.max(1000, all / 2), `a ping took ${slowest} of ${all} ms`); // and did not wait for the file
   console.log(
@@ -276,7 +276,7 @@ test('large files hold up no message, and are not in memory', async () => {
   );
 });
 
-test('a full disk is told', async () => {
+test('an upload to a full disk fails with disk_full', async () => {
   const full = await serve((data) => ({ PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_FREE_MIN_MIB: '1048576' }));
   const { url } = await ask(full, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
   const answer = await request(full.port, url, { method: 'PUT', body: 'x'.repeat(10) });
@@ -296,7 +296,7 @@ async function serveBucket(bucket, settings = {}) {
   });
 }
 
-test('files in a bucket', async (t) => {
+test('files are uploaded to and downloaded from an S3 bucket through signed URLs', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());
   const server = await serveBucket(bucket);
@@ -319,19 +319,20 @@ test('files in a bucket', async (t) => {
   );
   assert.match(server.log, /media_overwritable/);
   assert.ok(server.log.length > 0 && !server.log.includes(bucket.key.secretAccessKey));
-  assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]); // without media.s3_clean parley writes nothing there
+  assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]); // no markers without media.s3_clean
 });
 
-// The id of a file that was uploaded so many days ago. before: by a release that did not note who names a file.
+// Returns the ID of a file uploaded `days` ago. A legacy ID is from a release that did not write reference markers.
 const idOf = (days, before) =>
   Math.floor(Date.now() / 1000 - days * 86400).toString(16) +
   (before ? '0' : 'm') +
   randomBytes(12).toString('hex').slice(1);
 
-// What is in the bucket when the edge begins to clean it: names of objects, and whether they stay.
+// Fills the bucket with files and markers for a cleanup test. Returns `stay`, the names that must survive the cleanup,
+// and `deleted`, the file that must get a `.gone` marker.
 async function fill(bucket, server) {
   const about = async (id, deleted, before) => {
-    // a message that names the file, as it is noted, or was by a release of before
+    // Sends a message for the file and returns the name of its reference marker, in the current or legacy format.
     const sent = await ask(server, 'ann', 'send', {
       to: 'bob',
       client_msg_id: id,
@@ -343,7 +344,7 @@ async function fill(bucket, server) {
       ? `${id}.named.${sent.seq}.default~${sent.chat}`
       : `${id}.named.0.default~${sent.chat}~default~ann~${id}`;
   };
-  // Messages that never were stored: more than are looked for at once, and than a list of the stand-in has.
+  // Markers of messages that were never stored: more than one lookup batch, and more than one page of the fake S3.
   const lost70 = (id) => Array.from({ length: 70 }, (_, i) => `${id}.named.0.default~a~default~ann~${i}`);
   const gone = (id, days) => `${id}.gone.${Math.floor(Date.now() / 1000 - days * 86400)}`;
   const [
@@ -379,7 +380,7 @@ async function fill(bucket, server) {
     'photos.of.the.app',
     'parley.sweep',
     ...Array.from({ length: 9 }, (_, i) => `1.cats&dogs.${i}`),
-  ]; // more than a list of the stand-in has
+  ]; // more than one page of the fake S3
   const go = [
     unnamed,
     refused,
@@ -427,7 +428,7 @@ async function cleans(bucket) {
   const server = await again(first, { PARLEY_MEDIA_S3_CLEAN: '1', PARLEY_MEDIA_KEEP_DAYS: '30' });
   await isCleaned(bucket, filled, () => server.log);
 
-  // what comes now is noted before its sender has an ack, and so is a message that sends it on
+  // A new or forwarded message gets its reference marker before the sender receives the ack.
   const file = await share(server, Buffer.from('cat'), { id: 'sent' });
   const forward = await ask(server, 'ann', 'send', {
     to: 'cyd',
@@ -446,13 +447,13 @@ async function cleans(bucket) {
   assert.doesNotMatch(server.log, /media_not_/);
 }
 
-test('a bucket is cleaned', async (t) => {
+test('cleanup removes unreferenced and expired files from a bucket', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());
   await cleans(bucket);
 });
 
-test('two edges clean one bucket at the same time', async (t) => {
+test('two edges can clean one bucket at the same time', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());
   const cluster = await Cluster.make({
@@ -470,12 +471,12 @@ test('two edges clean one bucket at the same time', async (t) => {
   await cluster.stop();
 });
 
-test('without the storage no message with a file of it is acked, and nothing is deleted', async (t) => {
+test('while S3 is down, a message with an attachment is not acknowledged and nothing is deleted', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());
   bucket.down = true;
   const server = await serveBucket(bucket, { PARLEY_MEDIA_S3_CLEAN: '1' });
-  await until('the edge has told it', () => server.log.includes('media_not_cleaned status=503'));
+  await until('the edge logs the failed cleanup', () => server.log.includes('media_not_cleaned status=503'));
   const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 3 });
   const message = {
     to: 'bob',
@@ -534,13 +535,13 @@ test('SeaweedFS honours s3_write_once', { skip: noSeaweed }, async () => {
   await rejectsOverwrite(bucket);
 });
 
-test('SeaweedFS is cleaned', { skip: noSeaweed }, async () => {
+test('cleanup works with SeaweedFS', { skip: noSeaweed }, async () => {
   const bucket = await weed;
   assert.ifError(bucket.error);
   await cleans(bucket);
 });
 
-test('settings that cannot be are refused at the start', async () => {
+test('invalid file storage settings are rejected at startup', async () => {
   const port = await freePort(0);
   const data = mkdtempSync(join(tmpdir(), 'parley-media-'));
   const rows = [

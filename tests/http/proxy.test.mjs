@@ -1,5 +1,6 @@
-// Whom trusted proxies name as their client: HAProxy before the edge, once with X-Forwarded-For, once with the PROXY protocol and
-// the edge's own TLS. HAProxy is told where its clients come from, as all of them are on this machine.
+// Tests how the edge gets the client address from a trusted proxy. HAProxy runs in front of the edge, once with
+// X-Forwarded-For and once with the PROXY protocol and TLS at the edge. All clients are local, so HAProxy is configured
+// to fake their source addresses.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +14,7 @@ import { request } from '../lib/poller.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-proxy-'));
 const page = readFileSync('docs/operations/tls-and-proxies.md', 'utf8');
-const SOCKETS = 3; // of one address
+const SOCKETS = 3; // connection limit per address
 const children = [];
 const ports = {};
 
@@ -77,11 +78,11 @@ backend edges
     server edge1 127.0.0.1:${ports.headers} source 127.0.0.2
 `,
   );
-  // the page's config, with one frontend for each of two clients
+  // Use the documented config, with a separate port and source address for each of two clients.
   let config = page.split('```haproxy-tcp\n')[1].split('```')[0];
   [ports.one, ports.other] = [await freePort(0), await freePort(0)];
   const change = (from, to) => {
-    assert.ok(config.includes(from), `docs/operations/tls-and-proxies.md: no ${from}`);
+    assert.ok(config.includes(from), `docs/operations/tls-and-proxies.md does not contain ${from}`);
     config = config.replace(from, to);
   };
   change(
@@ -102,7 +103,7 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-// A WebSocket, or the status or error that there was instead.
+// Resolves with an open WebSocket, or with the HTTP status or error code if the handshake fails.
 const open = (url, options) =>
   new Promise((done) => {
     const socket = new WebSocket(`${url}/v1/ws`, ['parley.v1.json'], options);
@@ -118,10 +119,10 @@ async function fills(connect) {
   return sockets;
 }
 
-test('X-Forwarded-For counts when it comes from a trusted proxy', async () => {
+test('X-Forwarded-For from a trusted proxy sets the client address', async () => {
   const from = (address) => () => open(`ws://127.0.0.1:${ports.proxy}`, { headers: { 'X-From': address } });
   await until(
-    'the proxy answers',
+    'the proxy is ready',
     async () => (await request(ports.proxy, '/healthz').catch(() => ({}))).status === 200,
   );
   const sockets = await fills(from('203.0.113.7'));
@@ -131,16 +132,16 @@ test('X-Forwarded-For counts when it comes from a trusted proxy', async () => {
   const said = await request(ports.proxy, '/v1/chats', {
     headers: { 'X-From': '203.0.113.7', 'X-Forwarded-For': '198.51.100.1' },
   });
-  assert.equal(said.status, 429); // what the client writes itself does not count
-  const others = await fills(from('2001:db8::1')); // a /64 is one address
+  assert.equal(said.status, 429); // the client's own X-Forwarded-For is ignored
+  const others = await fills(from('2001:db8::1')); // a /64 counts as one address
   assert.equal(await from('2001:db8::2')(), 429);
   assert.ok((await from('2001:db8:0:1::1')()) instanceof WebSocket);
   sockets[0].terminate();
-  await until('there is room again', async () => (await from('203.0.113.7')()) instanceof WebSocket);
+  await until('the address is below its limit again', async () => (await from('203.0.113.7')()) instanceof WebSocket);
   for (const socket of [...sockets, ...others]) socket.terminate();
 });
 
-test('from others it does not', async () => {
+test('X-Forwarded-For from an untrusted address is ignored', async () => {
   const sockets = [];
   for (let i = 0; i < SOCKETS + 2; i++)
     sockets.push(await open(`ws://127.0.0.1:${ports.headers}`, { headers: { 'X-Forwarded-For': '198.51.100.7' } }));
@@ -148,15 +149,15 @@ test('from others it does not', async () => {
   for (const socket of sockets) socket.terminate();
 });
 
-test('the PROXY protocol before TLS', async () => {
+test('the PROXY protocol sets the client address of a TLS connection', async () => {
   const ca = readFileSync(join(dir, 'cert.pem'));
   const by = (name) => () => open(`wss://localhost:${ports[name]}`, { ca, family: 4 });
-  await until('the proxy lets through', async () => {
+  await until('the proxy forwards connections', async () => {
     const socket = await by('one')();
     return socket instanceof WebSocket && (socket.terminate(), true);
   });
   let sockets;
-  await until('all that was before is closed', async () => {
+  await until('earlier connections are closed', async () => {
     sockets = await Promise.all(Array.from({ length: SOCKETS }, by('one')));
     return (
       sockets.every((socket) => socket instanceof WebSocket) ||
@@ -168,7 +169,7 @@ test('the PROXY protocol before TLS', async () => {
   for (const socket of sockets) socket.terminate();
 });
 
-test('a trusted proxy that does not keep to the protocol is closed, and others speak as ever', async () => {
+test('the PROXY header is required from a trusted proxy and rejected from other addresses', async () => {
   const answer = (localAddress, bytes) =>
     new Promise((done) => {
       let got = '';
@@ -184,7 +185,7 @@ test('a trusted proxy that does not keep to the protocol is closed, and others s
   assert.match(
     await answer('127.0.0.2', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${asked}`),
     /^HTTP\/1.1 400 [^]*use https/,
-  ); // it is not of this machine
+  ); // a remote client must use TLS
   assert.match(await answer('127.0.0.2', `PROXY UNKNOWN\r\n${asked}`), /^HTTP\/1.1 200 /);
   assert.match(await answer('127.0.0.1', asked), /^HTTP\/1.1 200 /);
   assert.match(await answer('127.0.0.1', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${asked}`), /^HTTP\/1.1 400 /);

@@ -57,7 +57,7 @@ test('the example backend prints the documented output', async () => {
   for (const stream of [shop.stdout, shop.stderr]) stream.setEncoding('utf8').on('data', (text) => (printed += text));
   const hooks = () => execFileSync(parley, ['hooks', '--data', data], { encoding: 'utf8' });
   await until(
-    'the mail is sent',
+    'the example prints the email notice',
     () => printed.includes('mail to'),
     60000,
     () => printed + hooks(),

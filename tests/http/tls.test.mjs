@@ -1,4 +1,4 @@
-// The edge's own TLS, with clients that others keep: openssl s_client, curl, Node's https and the npm package ws.
+// Tests TLS termination at the edge with third-party clients: openssl s_client, curl, node:tls and the npm package ws.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,9 +18,10 @@ let port,
   token,
   ca,
   log = '';
-let unfinished; // handshakes that end after 10 s: begun first, looked at later
+let unfinished; // handshakes that time out after 10 s; started early so that no test has to wait
 
-// A certificate for localhost of an authority in between, as the public ones do it: NAME.pem with both, NAME.key.
+// Creates NAME.key and NAME.pem. The latter is the chain: a certificate for localhost and the intermediate CA that
+// signed it, as public CAs issue them.
 function makeCertificate(name) {
   openssl(
     'req',
@@ -109,7 +110,7 @@ before(async () => {
     () => log,
   );
   token = execFileSync(parley, ['token', 'ann', '--data', at('data')], { encoding: 'utf8' }).trim();
-  const hello = Buffer.from('160301020001', 'hex'); // a record of 512 bytes that never come
+  const hello = Buffer.from('160301020001', 'hex'); // announces a 512-byte record that is never sent
   unfinished = Promise.all([ended(''), ended(hello)]);
 });
 
@@ -134,7 +135,7 @@ const curl = (path, ...args) =>
     { encoding: 'utf8' },
   );
 
-// What s_client says about the connection, and what the edge answers to a request.
+// Requests /healthz with openssl s_client. `text` has the connection details and the response.
 function sClient(...args) {
   const input = 'GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n';
   const words = [
@@ -152,7 +153,7 @@ function sClient(...args) {
   return { status, text: stdout + stderr };
 }
 
-// The name in the certificate that a new client gets.
+// Resolves with the common name of the certificate that a new connection receives.
 const shown = () =>
   new Promise((done, fail) => {
     const socket = tls
@@ -163,7 +164,7 @@ const shown = () =>
       .on('error', fail);
   });
 
-// A session over a stock WebSocket.
+// Opens an authenticated session with the ws package.
 async function connect(device) {
   const socket = new WebSocket(`wss://localhost:${port}/v1/ws`, ['parley.v1.json'], { ca });
   const session = { socket, frames: [], closed: null, say: (frame) => socket.send(JSON.stringify(frame)) };
@@ -177,13 +178,13 @@ async function connect(device) {
   );
   socket.on('close', (code) => (session.closed = code));
   await new Promise((done, fail) => socket.on('open', done).on('error', fail));
-  session.heard = (id) => until(`an answer to ${id}`, () => session.frames.find((frame) => frame.id === id));
+  session.heard = (id) => until(`the response to request ${id}`, () => session.frames.find((frame) => frame.id === id));
   session.say({ type: 'hello', id: 1, device, token });
   assert.equal((await session.heard(1)).type, 'welcome');
   return session;
 }
 
-// Connect, say bytes, and resolve with how long it took until the edge closed.
+// Connects, sends `bytes`, and resolves with the milliseconds until the edge closes the connection.
 const ended = (bytes) =>
   new Promise((done) => {
     const start = now();
@@ -194,7 +195,7 @@ const ended = (bytes) =>
       .on('close', () => done(now() - start));
   });
 
-test('TLS 1.2 and 1.3 with the whole chain, and nothing older', () => {
+test('the edge serves the full chain over TLS 1.2 and 1.3, and rejects older versions and weak ciphers', () => {
   for (const [version, name] of [
     ['-tls1_2', 'TLSv1.2'],
     ['-tls1_3', 'TLSv1.3'],
@@ -218,7 +219,7 @@ test('TLS 1.2 and 1.3 with the whole chain, and nothing older', () => {
   }
 });
 
-test('the API with curl: many requests on a connection, long bodies both ways, a refusal before the body is there', () => {
+test('HTTPS supports keep-alive, large bodies in both directions, and rejecting a body early', () => {
   const body = 'y'.repeat(99000);
   for (let i = 0; i < 8; i++) {
     const sent = curl('/v1/send', '-d', JSON.stringify({ to: 'ann', client_msg_id: `long-${i}`, body }));
@@ -248,7 +249,7 @@ test('the API with curl: many requests on a connection, long bodies both ways, a
   assert.match(big.stdout, /"too_big".*413$/s, big.stderr);
 });
 
-test('a stock WebSocket client chats, also when it reads late', async () => {
+test('a third-party WebSocket client works over TLS, even when it reads slowly', async () => {
   const session = await connect('late');
   const { chat } = JSON.parse(curl('/v1/send', '-d', JSON.stringify({ to: 'ann', client_msg_id: 'late', body: 'x' })));
   session.socket.pause();
@@ -259,11 +260,11 @@ test('a stock WebSocket client chats, also when it reads late', async () => {
   session.say({ type: 'send', id: 30, to: 'ann', client_msg_id: 'w-1', body: 'z'.repeat(99999) });
   assert.equal((await session.heard(30)).type, 'ack');
   session.socket.close(1000);
-  await until('it is closed', () => session.closed !== null);
+  await until('the connection is closed', () => session.closed !== null);
   assert.equal(session.closed, 1000);
 });
 
-test('a new certificate is taken, and nobody is dropped', async () => {
+test('a new certificate is loaded without dropping connections', async () => {
   const session = await connect('stays');
   const reload = async (event) => {
     const from = log.length;
@@ -276,25 +277,25 @@ test('a new certificate is taken, and nobody is dropped', async () => {
     );
   };
   assert.equal(await shown(), 'first');
-  copyFileSync(at('second.pem'), at('cert.pem')); // the key is still the first one's
+  copyFileSync(at('second.pem'), at('cert.pem')); // does not match the current key
   await reload('tls_certificate_kept');
   assert.equal(await shown(), 'first');
   copyFileSync(at('second.key'), at('key.pem'));
   await reload('tls_certificate');
   assert.equal(await shown(), 'second');
   for (const what of ['key', 'pem']) {
-    // as certificate managers do it; the edge sees it by itself
+    // Replace the file by renaming, as certificate managers do. The edge notices this without SIGHUP.
     copyFileSync(at(`third.${what}`), at('new'));
     renameSync(at('new'), at(what === 'key' ? 'key.pem' : 'cert.pem'));
   }
-  await until('the third one is shown', async () => (await shown()) === 'third');
+  await until('the third certificate is served', async () => (await shown()) === 'third');
   session.say({ type: 'ping', id: 5 });
   assert.equal((await session.heard(5)).type, 'pong');
   assert.equal(session.closed, null);
   session.socket.close();
 });
 
-test('clients of this machine may speak plain HTTP, and are not taken for the operator', async () => {
+test('local clients can use plain HTTP, but get metrics only from the admin port', async () => {
   assert.equal(await (await fetch(`http://127.0.0.1:${port}/healthz`)).text(), 'ok\n');
   const metrics = execFileSync('curl', ['-sS', `http://127.0.0.1:${port}/metrics`], { encoding: 'utf8' });
   assert.match(metrics, /^metrics are at http:/);
@@ -310,13 +311,13 @@ test('clients of this machine may speak plain HTTP, and are not taken for the op
   }
 });
 
-test('who does not finish the handshake is closed', async () => {
+test('a connection that does not complete the handshake is closed', async () => {
   const broken = await ended(Buffer.from('16030100050100000100', 'hex'));
-  assert.ok(broken < 9000, `${broken}`); // at once, and not with the others
+  assert.ok(broken < 9000, `${broken}`); // closed without waiting for the timeout
   for (const ms of await unfinished) assert.ok(ms > 9000, `${ms}`); // EDGE_HTTP_CONN_HEAD_MS
 });
 
-test('an edge without a usable certificate does not start, and says why', async () => {
+test('an edge with an unusable certificate exits and logs the reason', async () => {
   const nobodys = await freePort(0);
   const fails = (cert, key) => {
     const env = { ...process.env, PARLEY_EDGE_TLS_CERT: cert, PARLEY_EDGE_TLS_KEY: key };
@@ -338,10 +339,10 @@ test('an edge without a usable certificate does not start, and says why', async 
   assert.match(fails(at('first.pem'), at('locked.key')), /tls_certificate_refused file=\S*locked\.key reason=/);
 });
 
-test('clients are told to go when the edge stops', async () => {
+test('TLS clients receive close code 4200 when the edge shuts down', async () => {
   const session = await connect('last');
   server.kill('SIGTERM');
-  await until('it is closed', () => session.closed !== null);
+  await until('the connection is closed', () => session.closed !== null);
   assert.equal(session.closed, 4200);
   assert.equal((await server.ended).code, 0);
 });

@@ -1,4 +1,4 @@
-// Tokens that a stock library mints, with keys from a JWK Set that is read again on SIGHUP.
+// Tests JWT validation with tokens signed by the jose library, reloading the JWK Set on SIGHUP, and `parley revoke`.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
@@ -36,7 +36,7 @@ async function ask(token) {
   return answer.ok ? 'good' : (await answer.json()).message;
 }
 
-// A session that stays; closed: what ended it.
+// Opens a WebSocket session and sends `hello` with ID 1. `closed` is the close code, or null while it is open.
 async function connect(token, device = 'd') {
   const session = {
     events: [],
@@ -62,7 +62,7 @@ async function connect(token, device = 'd') {
   );
   await open;
   session.say({ type: 'hello', id: 1, token, device });
-  session.heard = (id) => until(`an answer to ${id}`, () => session.events.find((event) => event.id === id));
+  session.heard = (id) => until(`the response to request ${id}`, () => session.events.find((event) => event.id === id));
   return session;
 }
 
@@ -107,15 +107,15 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('a token of each algorithm lets its user in', async () => {
+test('a token of each supported algorithm is accepted', async () => {
   for (const alg of ALGORITHMS) assert.equal(await ask(await mint(`${alg}-1`)), 'good', alg);
 });
 
-test("the server's own tokens stay good beside those of the set", async () => {
+test("the server's own tokens stay valid when a JWK Set is configured", async () => {
   assert.equal(await ask(execFileSync(parley, ['token', 'ann', '--data', data], { encoding: 'utf8' }).trim()), 'good');
 });
 
-test('what must not let anybody in is refused, with the reason', async () => {
+test('an invalid token is rejected with the reason', async () => {
   const good = await mint('RS256-1');
   const [head, claims, signature] = good.split('.');
   const base64 = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
@@ -125,9 +125,10 @@ test('what must not let anybody in is refused, with the reason', async () => {
   };
   const stranger = (await generateKeyPair('RS256')).privateKey;
   const rows = [
-    [new UnsecuredJWT({ sub: 'ann' }).setExpirationTime('1h').encode(), /not a JWT/], // alg none, with no signature
+    [new UnsecuredJWT({ sub: 'ann' }).setExpirationTime('1h').encode(), /not a JWT/], // alg none, no signature
     [`${base64({ alg: 'none' })}.${claims}.${signature}`, /alg must be/],
-    [hmac(await exportSPKI(keys['RS256-1'].publicKey)), /signed with another key/], // algorithm confusion; token.key is HS256's only key
+    // Algorithm confusion: HS256 must use only token.key, never a public key.
+    [hmac(await exportSPKI(keys['RS256-1'].publicKey)), /signed with another key/],
     [hmac(Buffer.alloc(0)), /signed with another key/],
     [await mint('RS256-1', { exp: undefined }), /exp is missing/],
     [await mint('RS256-1', { iss: 'https://else.example' }), /iss/],
@@ -155,12 +156,12 @@ test('what must not let anybody in is refused, with the reason', async () => {
   for (const [token, reason] of rows) assert.match(await ask(token), reason, token);
 });
 
-test('keys are read again on SIGHUP, and no session is dropped', async () => {
+test('SIGHUP reloads the keys without dropping sessions', async () => {
   const old = await connect(await mint('ES256-1'));
   assert.equal((await old.heard(1)).type, 'welcome');
   const next = await mint('next');
   assert.match(await ask(next), /no key with its kid/);
-  writeSet('ES256-1', 'next'); // both are good while tokens of the old one are about
+  writeSet('ES256-1', 'next'); // both keys are valid during a rotation
   await reload('token_keys_read');
   assert.equal(await ask(next), 'good');
   writeSet('next');
@@ -177,7 +178,7 @@ test('keys are read again on SIGHUP, and no session is dropped', async () => {
   old.close();
 });
 
-test('no token and no key is in the log', () => {
+test('the log contains no token or key', () => {
   const secret = readFileSync(join(data, 'token.key'), 'utf8').trim();
   assert.ok(log.includes('event=token_refused'));
   assert.ok(!/eyJ/.test(log));
@@ -186,12 +187,12 @@ test('no token and no key is in the log', () => {
 
 const revoke = (...args) =>
   execFileSync(parley, ['revoke', '--data', data, ...args], { encoding: 'utf8', stdio: 'pipe' });
-const SOON_MS = 15000; // 5 s, and what a busy machine adds; test_edge_api_request.c has a clock of its own
+const SOON_MS = 15000; // 5 s plus a margin for load; test_edge_api_request.c checks the exact time
 const closed = (session) => until('the session is closed', () => session.closed !== null, SOON_MS);
-const nextSecond = () => new Promise((done) => setTimeout(done, 1100)); // iat has whole seconds
+const nextSecond = () => new Promise((done) => setTimeout(done, 1100)); // `iat` has a resolution of one second
 const issued = (claims) => mint('next', { iat: Math.floor(Date.now() / 1000), ...claims });
 
-test('revoked tokens are refused within 5 s', async () => {
+test('a revoked token is rejected within 5 s', async () => {
   writeSet('next');
   await reload('token_keys_read');
   const old = await issued({ sub: 'bob' });
@@ -202,7 +203,7 @@ test('revoked tokens are refused within 5 s', async () => {
   await closed(session);
   assert.equal(session.closed, 4300);
   assert.match(session.events.at(-1).message, /revoked/);
-  await until('HTTP calls are refused', async () => /revoked/.test(await ask(old)), SOON_MS);
+  await until('HTTP requests are rejected', async () => /revoked/.test(await ask(old)), SOON_MS);
   const again = await connect(old);
   assert.match((await again.heard(1)).message, /revoked/);
   await nextSecond();
@@ -210,12 +211,12 @@ test('revoked tokens are refused within 5 s', async () => {
   assert.equal(await ask(fresh), 'good');
   const next = await connect(fresh);
   assert.equal((await next.heard(1)).type, 'welcome');
-  next.say({ type: 'refresh', id: 2, token: old }); // the store judges it, too
+  next.say({ type: 'refresh', id: 2, token: old }); // the store also validates a refreshed token
   await closed(next);
   assert.equal(next.closed, 4300);
 });
 
-test('one device or one token is revoked alone', async () => {
+test('revoking one device or one token leaves the others valid', async () => {
   const [one, two] = [await issued({ sub: 'cyd', jti: 'one' }), await issued({ sub: 'cyd', jti: 'two' })];
   const sessions = [await connect(one, 'phone'), await connect(one, 'tab'), await connect(two, 'desk')];
   for (const session of sessions) assert.equal((await session.heard(1)).type, 'welcome');
@@ -231,7 +232,7 @@ test('one device or one token is revoked alone', async () => {
   assert.equal(await ask(two), 'good');
 });
 
-test('what `parley revoke` cannot do it says', () => {
+test('`parley revoke` explains invalid arguments', () => {
   for (const [args, why] of [
     [[], /--user is missing/],
     [['--user', 'a b'], /no user id/],

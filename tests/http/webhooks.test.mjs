@@ -1,5 +1,5 @@
-// Hooks in real processes: a backend on loopback that checks signatures with a stock library, and misses nothing though
-// push nodes, the store and the backend itself are killed at every step.
+// Tests webhooks on a real cluster. A local backend verifies signatures with the standardwebhooks library. It must
+// receive every event, even if the push node, the store or the backend itself is killed during delivery.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -19,12 +19,12 @@ let cluster, backend, sealed, ann, bob, examplePort;
 
 class Backend {
   secret = first;
-  calls = []; // what was taken, in order
+  calls = []; // accepted event requests, in order
   refused = 0;
-  signatures = {}; // of the last call of a kind
+  signatures = {}; // number of signatures in the last request of each kind
   answer = async () => 200;
-  asked = []; // all calls before messages
-  questions = []; // of these, the messages
+  asked = []; // all moderation requests
+  questions = []; // the message of each moderation request
   verdict = ({ body }) =>
     body === 'damn' ? { body: `d${this.questions.length}` } : body === 'spam' ? { refuse: 'Be kind.' } : null;
 
@@ -35,7 +35,7 @@ class Backend {
   }
   async #take(request, response) {
     const parts = await request.toArray().catch(() => null);
-    if (!parts) return; // the asker went away in the middle
+    if (!parts) return; // the caller disconnected in mid-request
     const body = Buffer.concat(parts).toString();
     let call;
     try {
@@ -67,7 +67,7 @@ class Backend {
   events(chat) {
     return this.calls.filter((call) => call.chat === chat).flatMap((call) => call.events);
   }
-  // The texts of a chat as a backend should read them: what came again is dropped by its seq.
+  // Returns the message texts of a chat. Duplicates are dropped by seq, as a real backend should do.
   texts(chat) {
     const texts = [];
     let last = 0;
@@ -82,20 +82,21 @@ class Backend {
 
 const told = (chat, texts) =>
   until(
-    `the backend has ${texts}`,
+    `the backend has received ${texts}`,
     () => backend.texts(chat).length >= texts.length,
     60000,
     () => cluster.tails(),
   ).then(() => assert.deepEqual(backend.texts(chat), texts));
 const hooks = () => execFileSync(cluster.binary, ['hooks', '--data', cluster.data], { encoding: 'utf8' });
-const says = (line) => until(`parley hooks says ${line}`, () => line.test(hooks()), 60000, hooks); // the store may know it a little later than the backend
+// Polls `parley hooks`, because the store learns of a delivery slightly after the backend.
+const says = (line) => until(`parley hooks says ${line}`, () => line.test(hooks()), 60000, hooks);
 
 before(async () => {
   backend = new Backend();
   await backend.listen();
   cluster = await Cluster.make({ edges: 1, routers: 1, push: 1, env: { all: { PUSH_ALLOW: '127.0.0.0/8' } } });
   examplePort = await freePort(1);
-  sealed = await tlsServer(cluster.data, backend.port); // by an authority that nobody knows
+  sealed = await tlsServer(cluster.data, backend.port); // its CA is not trusted
   writeFileSync(join(cluster.data, 'hook.key'), `${first}\n`, { mode: 0o600 });
   appendFileSync(
     join(cluster.data, 'cluster.conf'),
@@ -136,17 +137,17 @@ after(async () => {
   await backend?.close();
 });
 
-test('the backend is told who wrote what, who joined, who read and who complained', async () => {
+test('the backend receives events for messages, membership changes, read receipts and reports', async () => {
   const { chat } = await ann.request('chat.create', { client_msg_id: 'c1', name: 'team', members: ['bob'] });
   const { seq } = await ann.send({ chat }, 'hello 🙂');
-  await until('bob has it', () => bob.entries.some((entry) => entry.chat === chat && entry.seq === seq));
+  await until('bob receives the message', () => bob.entries.some((entry) => entry.chat === chat && entry.seq === seq));
   await bob.request('read', { chat, seq });
   await bob.request('report', { chat, seq, reason: 'rude' });
   await bob.request('chat.leave', { chat, client_msg_id: 'l1' });
   const find = (type, kind) => backend.events(chat).find((event) => event.type === type && event.kind === kind);
   const all = [['message', 'created'], ['message', 'text'], ['message', 'left'], ['read'], ['reported']];
   await until(
-    'all events',
+    'all events are delivered',
     () => all.every((one) => find(...one)),
     60000,
     () => JSON.stringify(backend.calls),
@@ -163,7 +164,7 @@ test('the backend is told who wrote what, who joined, who read and who complaine
   await says(/^app +20\d\d-\S+ \S+Z +\d+\+? +\d+ ms +ok$/m);
 });
 
-test('it is told enough to notify people without asking back', async () => {
+test('events contain enough context to notify users without further requests', async () => {
   const { chat, seq } = await ann.send({ to: 'bob' }, 'at 8?');
   await ann.request('message.react', { chat, client_msg_id: 'r1', seq, reaction: '👍' });
   await ann.request('send', { chat, client_msg_id: 'r2', body: 'or 9?', reply_to: seq });
@@ -173,7 +174,7 @@ test('it is told enough to notify people without asking back', async () => {
       backend.events(chat).find(fits),
     );
   await until(
-    'all events',
+    'all events are delivered',
     () => find().every(Boolean),
     60000,
     () => JSON.stringify(backend.events(chat)),
@@ -184,13 +185,13 @@ test('it is told enough to notify people without asking back', async () => {
   assert.deepEqual(find()[0].reactions, [{ reaction: '👍', count: 1 }]);
 });
 
-test('what the backend refuses comes again, and nothing else is held up by it', async () => {
+test('a rejected event is retried and does not delay other chats', async () => {
   const { chat } = await ann.send({ to: 'cat' }, 'one');
   await told(chat, ['one']);
   let refusals = 0;
   backend.answer = async (call) => (call.chat === chat && ++refusals ? 500 : 200);
   await ann.send({ chat }, 'two');
-  await until('it is refused', () => refusals > 0);
+  await until('the backend rejects the event', () => refusals > 0);
   const other = await ann.send({ to: 'dan' }, 'meanwhile');
   await told(other.chat, ['meanwhile']);
   backend.answer = async () => 200;
@@ -198,45 +199,45 @@ test('what the backend refuses comes again, and nothing else is held up by it', 
   await says(/^app .*last error .* ago: answered 500$/m);
 });
 
-test('parley hooks names a chat that the backend refuses, and what a status may mean', async () => {
+test('parley hooks shows a chat that the backend rejects, and explains the status', async () => {
   const { chat } = await ann.send({ to: 'lea' }, 'one');
   await told(chat, ['one']);
   backend.answer = async (call) => (call.chat === chat ? 401 : 200);
   await ann.send({ chat }, 'two');
   await says(
     new RegExp(
-      `^app .* refuses ${chat} for \\d+ \\w+; last error .* ago: answered 401: does it know the hook's secret\\?$`,
+      `^app .* rejecting ${chat} for \\d+ \\w+; last error .* ago: answered 401: check that the backend has the webhook secret$`,
       'm',
     ),
   );
   const other = await ann.send({ to: 'dan' }, 'again');
-  await until('all others go on', () => backend.texts(other.chat).includes('again'), 60000, hooks);
+  await until('other chats are still delivered', () => backend.texts(other.chat).includes('again'), 60000, hooks);
   backend.answer = async () => 200;
   await told(chat, ['one', 'two']);
 });
 
-test('of a bad certificate it says what is wrong', async () => {
+test('parley hooks shows why a certificate is rejected', async () => {
   const { chat, seq } = await ann.send({ to: 'bob' }, 'rude');
   await bob.request('report', { chat, seq });
   await says(/^sealed .* fails for .*: no TLS with it: .*certificate/m);
 });
 
-test('of a backend that is slow it says how slow', async () => {
+test('parley hooks shows the latency of a slow backend', async () => {
   backend.answer = () => sleep(1500).then(() => 200);
   const slow = () => Number(/^app +\S+ \S+ +\d+\+? +(\d+) ms/m.exec(hooks())?.[1]);
   for (let i = 0; !(slow() >= 100); i++) {
     assert.ok(i < 20, hooks());
     const { chat, seq } = await ann.send({ to: 'mia' }, `slow ${i}`);
-    await until('it has it', () => backend.events(chat).some((event) => event.seq === seq), 60000, hooks);
+    await until('the backend receives the message', () => backend.events(chat).some((event) => event.seq === seq), 60000, hooks);
   }
   backend.answer = async () => 200;
 });
 
-test('it is told of who has not got a message', async () => {
+test('the backend receives an undelivered event for an offline recipient', async () => {
   const { chat, seq } = await ann.send({ to: 'nob' }, 'are you there?');
   const missed = () => backend.events(chat).filter(({ type }) => type === 'undelivered');
   await until(
-    'it is told',
+    'the undelivered event arrives',
     () => missed().length > 0,
     60000,
     () => JSON.stringify(backend.events(chat)),
@@ -251,7 +252,7 @@ test('it is told of who has not got a message', async () => {
   );
 });
 
-test('it is asked before a message, and may change or refuse it', async () => {
+test('the moderation webhook can change or reject a message', async () => {
   const first = await ann.send({ to: 'kim' }, 'fine');
   const { chat } = first;
   const asked = backend.questions.find(({ body }) => body === 'fine');
@@ -259,7 +260,7 @@ test('it is asked before a message, and may change or refuse it', async () => {
   const changed = await ann.send({ chat }, 'damn', 'same');
   const { messages } = await ann.history(chat);
   assert.match(messages.at(-1).body, /^d\d+$/);
-  const again = await ann.send({ chat }, 'damn', 'same'); // the hook says something else this time
+  const again = await ann.send({ chat }, 'damn', 'same'); // the webhook returns a different text this time
   assert.deepEqual([again.seq, again.dup], [changed.seq, true]);
   assert.deepEqual((await ann.history(chat)).messages, messages);
   await assert.rejects(ann.send({ chat }, 'spam'), (error) => /refused/.test(`${error.name} ${error.message}`));
@@ -268,7 +269,7 @@ test('it is asked before a message, and may change or refuse it', async () => {
   await says(/^moderation +20\d\d-\S+ \S+Z +- +\d+ ms +asked before messages; ok$/m);
 });
 
-test('when it does not answer, parley hooks says since when, and why', async () => {
+test('parley hooks shows how long the moderation webhook has been failing, and why', async () => {
   backend.broken = true;
   for (let i = 0; i < 5; i++) await ann.send({ to: 'kim' }, `unseen ${i}`);
   await says(
@@ -277,7 +278,7 @@ test('when it does not answer, parley hooks says since when, and why', async () 
   backend.broken = false;
   const { length } = backend.questions;
   for (let i = 0; backend.questions.length < length + 2; i++) {
-    // one message after each pause finds out whether it is back
+    // After each backoff delay, one message probes whether the webhook has recovered.
     assert.ok(i < 300, hooks());
     await ann.send({ to: 'kim' }, `seen ${i}`);
     await sleep(200);
@@ -285,7 +286,7 @@ test('when it does not answer, parley hooks says since when, and why', async () 
   await says(/^moderation .* asked before messages; ok; last error .* ago: answered 500$/m);
 });
 
-test('also by the HTTP API', async () => {
+test('the moderation webhook also applies to the HTTP API', async () => {
   const call = (body) =>
     fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
       method: 'POST',
@@ -299,14 +300,15 @@ test('also by the HTTP API', async () => {
   assert.deepEqual([name, message], ['refused', 'Be kind.']);
 });
 
-test('all calls are as /v1/openapi.json says', async () => {
+test('all webhook requests match /v1/openapi.json', async () => {
   const document = await (await fetch(`http://127.0.0.1:${cluster.port}/v1/openapi.json`)).json();
   const ajv = new Ajv({ strict: false });
   ajv.addSchema(document, 'api');
   const fits = (name, calls) => {
     const { schema } = document.webhooks[name].post.requestBody.content['application/json'];
     const inner = schema.properties[name].items ?? schema.properties[name];
-    schema.additionalProperties = inner.additionalProperties = false; // later versions may have more fields, and this one has none
+    // The schema allows future fields, but this version must send only documented ones.
+    schema.additionalProperties = inner.additionalProperties = false;
     const check = ajv.compile(JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"api#/')));
     for (const call of calls) assert.ok(check(call), `${JSON.stringify(call)}\n${JSON.stringify(check.errors)}`);
   };
@@ -327,7 +329,7 @@ test('the receiver in the webhooks guide works and receives missed events', asyn
   let printed = '';
   child.stdout.on('data', (text) => (printed += text));
   await until(
-    'it has all',
+    'the example has received all messages',
     () => ['ann hello 🙂', 'ann one', 'ann two', 'ann meanwhile'].every((text) => printed.includes(`text ${text}\n`)),
     60000,
     () => printed + hooks(),
@@ -347,10 +349,10 @@ test('the example bot replies once to an event that is delivered twice', async (
       headers: { authorization: `Bearer ${key}` },
       body: JSON.stringify(fields),
     });
-  await until('the edge knows the key', async () => (await post('ping', {})).ok);
+  await until('the edge accepts the API key', async () => (await post('ping', {})).ok);
   const sent = [];
   const ask = async (type, fields) => {
-    const response = await until('it is taken', async () =>
+    const response = await until('the request is accepted', async () =>
       [await post(type, fields)].find(({ status }) => ![429, 503].includes(status)),
     );
     sent.push(await response.json());
@@ -365,7 +367,7 @@ test('the example bot replies once to an event that is delivered twice', async (
   try {
     const { chat } = await ann.request('send', { to: 'app', client_msg_id: 'q', body: 'Where is my order?' });
     await until(
-      'the backend is told of the answer',
+      'the backend receives the reply of the bot',
       () => backend.texts(chat).length === 2,
       60000,
       () => JSON.stringify(sent),
@@ -383,13 +385,13 @@ test('the example bot replies once to an event that is delivered twice', async (
   }
 });
 
-test('a new secret needs no restart, and for a while both count', async () => {
+test('a secret is rotated without a restart, and requests carry both signatures meanwhile', async () => {
   const second = makeSecret();
   writeFileSync(join(cluster.data, 'hook.key'), `${second}\n${first}\n`);
   const { chat } = await ann.send({ to: 'eve' }, '0');
   const texts = ['0'];
   for (; backend.signatures.events < 2 || backend.signatures.before < 2; await sleep(200)) {
-    // the file is read again after 5 s
+    // The secret file is reloaded every 5 s.
     texts.push(String(texts.length));
     await ann.send({ chat }, texts.at(-1));
     await told(chat, texts);
@@ -400,7 +402,7 @@ test('a new secret needs no restart, and for a while both count', async () => {
   assert.equal(backend.refused, 0);
 });
 
-// What happens after the backend has the call, and before its answer is out
+// Runs `crash` after the backend has received a request but before it responds, and checks that no event is lost.
 async function killed(to, what) {
   const { chat } = await ann.send({ to }, 'one');
   await told(chat, ['one']);
@@ -408,30 +410,30 @@ async function killed(to, what) {
   backend.answer = async (call) => {
     if (call.chat !== chat || done) return 200;
     done = true;
-    backend.calls.push(call); // it has taken it, and nobody will know
+    backend.calls.push(call); // processed, but the response will be lost
     await what();
     return 200;
   };
   await ann.send({ chat }, 'two');
-  await until('it happened', () => done);
+  await until('the crash is triggered', () => done);
   await ann.send({ chat }, 'three');
   await told(chat, ['one', 'two', 'three']);
   backend.answer = async () => 200;
 }
 
-test('a push node that is killed with a call', () =>
+test('no event is lost when the push node is killed during a request', () =>
   killed('fay', async () => {
     await cluster.kill('push1');
     cluster.start('push1');
   }));
 
-test('a store that is killed before it knows that the backend has it', () =>
+test('no event is lost when the store is killed before it records a delivery', () =>
   killed('gus', async () => {
     await cluster.kill('store1');
     cluster.start('store1');
   }));
 
-test('a store that is killed while the backend takes a hundred messages', async () => {
+test('no event is lost when the store is killed repeatedly during 100 messages', async () => {
   const { chat } = await ann.send({ to: 'hal' }, '0');
   const texts = ['0'];
   for (let i = 1; i < 100; i++) {
@@ -445,7 +447,7 @@ test('a store that is killed while the backend takes a hundred messages', async 
   await told(chat, texts);
 });
 
-test('while the backend is gone messages go on, and it gets them all when it is back', async () => {
+test('messaging continues while the backend is down, and the backend catches up afterwards', async () => {
   const { port } = backend;
   await backend.close();
   const { chat } = await ann.send({ to: 'ida' }, '0');
@@ -460,7 +462,7 @@ test('while the backend is gone messages go on, and it gets them all when it is 
   await says(/^app +\S+ \S+ +0 +\d+ m?s +ok;/m);
 });
 
-test('an address that is not public is not asked, unless it is allowed', async () => {
+test('a webhook URL with a private address is not called unless push.allow lists it', async () => {
   const { chat } = await ann.send({ to: 'jan' }, 'one');
   await told(chat, ['one']);
   await cluster.kill('push1');

@@ -1,4 +1,5 @@
-// Requests to Apple: what they hold, and how connections are used. jose checks the tokens.
+// Tests requests to the Apple Push Notification service (APNs): their contents and the use of HTTP/2 connections. jose
+// verifies the provider tokens.
 import assert from 'node:assert/strict';
 import { constants } from 'node:http2';
 import { test } from 'node:test';
@@ -22,7 +23,7 @@ async function withNode(answer, options, body) {
   }
 }
 
-test('a request says all that Apple wants to know', async () => {
+test('a request has all headers, the payload and the provider token that APNs requires', async () => {
   await withNode(
     () => ({ status: 200 }),
     {},
@@ -49,7 +50,7 @@ test('a request says all that Apple wants to know', async () => {
   );
 });
 
-test('what is read elsewhere is told without a sound', async () => {
+test('reading on another device sends a silent notification', async () => {
   await withNode(
     () => ({ status: 200 }),
     {},
@@ -64,7 +65,7 @@ test('what is read elsewhere is told without a sound', async () => {
   );
 });
 
-test('what cannot be a request rings nobody and is told', async () => {
+test('an invalid registration sends no request and reports the reason', async () => {
   await withNode(
     () => ({ status: 200 }),
     {},
@@ -80,7 +81,7 @@ test('what cannot be a request rings nobody and is told', async () => {
   );
 });
 
-test('one token and one connection serve many requests; a server that lets one stream in at first gets one', async () => {
+test('requests share one token and few connections, and respect the initial stream limit', async () => {
   let open = 0,
     most = 0,
     most_at_first = 0;
@@ -99,12 +100,12 @@ test('one token and one connection serve many requests; a server that lets one s
     assert.equal(sent(await many(node, 300)), 300);
     assert.equal(new Set(gateway.requests.map(({ headers }) => headers.authorization)).size, 1);
     assert.equal(most_at_first, 1);
-    assert.ok(most > 20, `${most} at a time`);
+    assert.ok(most > 20, `${most} concurrent requests`);
     assert.ok(new Set(gateway.requests.map(({ session }) => session)).size <= 4);
   });
 });
 
-test('a refused stream goes out again at once', async () => {
+test('a refused stream is retried promptly', async () => {
   let n = 0;
   const answer = (request, stream) => {
     if (n++ % 3 !== 1) return { status: 200 };
@@ -120,7 +121,7 @@ test('a refused stream goes out again at once', async () => {
   });
 });
 
-test('a connection that says GOAWAY is followed by another one', async () => {
+test('a new connection is opened after GOAWAY', async () => {
   const answer = ({ session }) => {
     session.taken = (session.taken ?? 0) + 1;
     if (session.taken === 5) session.goaway(constants.NGHTTP2_NO_ERROR);
@@ -132,7 +133,7 @@ test('a connection that says GOAWAY is followed by another one', async () => {
   });
 });
 
-test('a connection that ends under requests costs a moment, and no registration', async () => {
+test('a dropped connection delays notifications but removes no registration', async () => {
   const answer = ({ session }) => {
     session.taken = (session.taken ?? 0) + 1;
     if (session.taken === 10) return void session.destroy();

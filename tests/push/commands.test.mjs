@@ -1,4 +1,4 @@
-// `parley push keys` and `parley push check`, against a gateway of the test.
+// Tests `parley push keys` and `parley push check` against a fake push service.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createECDH, createPrivateKey } from 'node:crypto';
@@ -26,7 +26,7 @@ async function check(answer, more) {
   return { ...found, requests: gateway.requests };
 }
 
-test('a new key comes first, and is the one whose public half is printed', () => {
+test('push keys prepends a new key and prints its public key', () => {
   const file = join(dir, 'keys.pem');
   const prints = () =>
     execFileSync(parley, ['push', 'keys', file], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
@@ -47,7 +47,7 @@ test('a new key comes first, and is the one whose public half is printed', () =>
   assert.equal(spawnSync(parley, ['push', 'keys', join(dir, 'account.json', 'x')]).status, 1);
 });
 
-test('good keys are called good, and only made-up devices are tried', async () => {
+test('push check accepts valid credentials and uses only dummy devices', async () => {
   const answer = ({ path, body }) =>
     path === '/token'
       ? access
@@ -66,7 +66,7 @@ test('good keys are called good, and only made-up devices are tried', async () =
   assert.equal(requests.length, 4);
 });
 
-test('the wrong key, account and contact are named', async () => {
+test('push check reports an invalid key, account and contact', async () => {
   const { code, stdout } = await check(
     ({ path }) =>
       path === '/token'
@@ -80,12 +80,12 @@ test('the wrong key, account and contact are named', async () => {
   assert.match(stdout, /^web push: push.web_contact must/m);
 });
 
-test('a public key that is not the newest is named', async () => {
+test('push check reports a public key that does not match the newest key', async () => {
   const { stdout } = await check(({ path }) => (path === '/token' ? access : badDevice), { web_public_key: 'BOther' });
   assert.match(stdout, /^web push: push.web_public_key is not that/m);
 });
 
-test('a config without keys is no success', async () => {
+test('push check fails if no credentials are configured', async () => {
   const { code, stderr } = await run(['push', 'check', '--data', data], environment());
   assert.equal(code, 1);
   assert.match(stderr, /names no key/);

@@ -1,4 +1,5 @@
-// Requests to Firebase, and the access tokens that they need. jose checks what is signed.
+// Tests requests to Firebase Cloud Messaging (FCM) and fetching their OAuth access tokens. jose verifies the signed
+// assertions.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { jwtVerify } from 'jose';
@@ -6,7 +7,7 @@ import { Gateway, Node, fcm, fcmKey } from './lib.mjs';
 
 const token = 'c:APA91b';
 
-test('one access token is fetched for all who wait, and requests say what to show', async () => {
+test('concurrent notifications share one access token and have the expected payload', async () => {
   const gateway = await Gateway.open((request) =>
     request.path === '/token'
       ? { status: 200, body: { access_token: 'good', expires_in: 3599 } }
@@ -40,11 +41,11 @@ test('one access token is fetched for all who wait, and requests say what to sho
   assert.equal(message.token, token);
   assert.equal(message.notification.body, 'New message');
   assert.equal(message.android.priority, 'high');
-  assert.match(message.android.ttl, /^60[34]\d{3}s$/); // seven days, less the moments since it was sent
+  assert.match(message.android.ttl, /^60[34]\d{3}s$/); // seven days minus the age of the message
   assert.equal(message.android.collapse_key, message.android.notification.tag);
   assert.ok(Object.values(message.data).every((value) => typeof value === 'string'));
 
-  await node.ring({ platform: 'fcm', token }, { badge: 2, chats: [], clear: true }); // read elsewhere: nothing is shown
+  await node.ring({ platform: 'fcm', token }, { badge: 2, chats: [], clear: true }); // read on another device
   const silent = JSON.parse(gateway.requests.at(-1).body).message;
   assert.equal(silent.notification, undefined);
   assert.deepEqual(silent.data, { read: '1', badge: '2' });
@@ -60,7 +61,7 @@ for (const [status, body, reason] of [
   [400, { error: 'invalid_grant', error_description: 'Invalid JWT Signature.' }, /invalid_grant/],
   [401, { error: 'disabled_client' }, /disabled_client/],
 ]) {
-  test(`an account that Google refuses pauses Firebase and is named: ${body.error}`, async () => {
+  test(`a rejected service account pauses FCM and reports the error: ${body.error}`, async () => {
     const gateway = await Gateway.open(() => ({ status, body }));
     const node = new Node(fcm(gateway));
     const fate = await node.ring({ platform: 'fcm', token });
@@ -73,7 +74,7 @@ for (const [status, body, reason] of [
   });
 }
 
-test('a clock that is an hour off is named as the fault', async () => {
+test('a clock skew of one hour is reported as the cause', async () => {
   const date = new Date(Date.now() + 3600000).toUTCString();
   const gateway = await Gateway.open(() => ({ status: 400, headers: { date }, body: { error: 'invalid_grant' } }));
   const node = new Node(fcm(gateway));

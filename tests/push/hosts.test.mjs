@@ -1,10 +1,11 @@
-// Hosts that clients have named, and hosts that do not behave. All are servers of this test, on loopback.
+// Tests client-supplied web push endpoints (SSRF protection) and misbehaving servers. All servers are local and started
+// by these tests.
 import assert from 'node:assert/strict';
 import net from 'node:net';
 import { test } from 'node:test';
 import { Gateway, Node, apns, certificate, subscription, web } from './lib.mjs';
 
-test('loopback is refused in every notation before anything is sent, unless push.allow names it', async () => {
+test('a loopback address in any notation is rejected before connecting, unless push.allow lists it', async () => {
   let touched = 0;
   const gateway = await Gateway.open(() => ({ status: 201 }));
   gateway.server.on('connection', () => touched++);
@@ -26,7 +27,7 @@ test('loopback is refused in every notation before anything is sent, unless push
   gateway.close();
 });
 
-test('a redirect is not followed, and no proxy of the environment is used', async () => {
+test('redirects are not followed, and proxy environment variables are ignored', async () => {
   const other = await Gateway.open(() => ({ status: 201 }));
   const gateway = await Gateway.open(() => ({ status: 307, headers: { location: `${other.url}/elsewhere` } }));
   let asked = 0;
@@ -43,7 +44,7 @@ test('a redirect is not followed, and no proxy of the environment is used', asyn
   for (const server of [other, gateway, proxy]) server.close();
 });
 
-test('a certificate for another name gets no request', async () => {
+test('no request is sent to a server with a certificate for another name', async () => {
   const gateway = await Gateway.open(() => ({ status: 201 }), certificate('other', 'DNS:other.example'));
   const node = new Node(web());
   const fate = await node.ring(subscription(gateway));
@@ -53,7 +54,7 @@ test('a certificate for another name gets no request', async () => {
   gateway.close();
 });
 
-test('an answer without end is cut, and its status counts', async () => {
+test('an endless response is cut off, and its status is used', async () => {
   let written = 0;
   const gateway = await Gateway.open((request, stream) => {
     stream.respond({ ':status': 400 });
@@ -70,11 +71,11 @@ test('an answer without end is cut, and its status counts', async () => {
   gateway.close();
 });
 
-test('servers that stall are given up, and the others go on meanwhile', async () => {
+test('requests to stalled servers time out without delaying other requests', async () => {
   const sockets = new Set();
   const silent = net.createServer((socket) => sockets.add(socket.on('error', () => {})));
   await new Promise((done) => silent.listen(0, '127.0.0.1', done));
-  const mute = await Gateway.open(() => {}); // takes the request and says nothing
+  const mute = await Gateway.open(() => {}); // never responds
   const good = await Gateway.open(() => ({ status: 200 }));
   const node = new Node({ ...web(), ...apns(good) });
   const start = Date.now();
@@ -85,11 +86,12 @@ test('servers that stall are given up, and the others go on meanwhile', async ()
     return { ...fate, after: Date.now() - start };
   });
   assert.equal((await node.ring({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
-  assert.equal(ended, 0, 'it was not held up');
+  assert.equal(ended, 0, 'the stalled requests are still pending');
   for (let i = 0; i < 20; i++) assert.equal((await node.ring({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
   const [connect, answer] = await Promise.all(stalled);
   assert.deepEqual([connect.verdict, answer.verdict], ['held', 'held']);
-  assert.ok(connect.after >= 8000 && answer.after >= 20000, `${connect.after} ${answer.after}`); // PUSH_HTTP_CONNECT_MS, and for an answer
+  // The timeouts are PUSH_HTTP_CONNECT_MS and PUSH_HTTP_ANSWER_MS.
+  assert.ok(connect.after >= 8000 && answer.after >= 20000, `${connect.after} ${answer.after}`);
   assert.equal(await node.stop(), 0, node.log);
   for (const socket of sockets) socket.destroy();
   for (const server of [silent, mute, good]) server.close();

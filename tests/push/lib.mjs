@@ -1,4 +1,5 @@
-// A push node under test, and gateways for it: Node's own HTTP/2 server on loopback, with a certificate made for the run.
+// Fixtures for push tests: a push node, and fake push services (gateways). A gateway is a local HTTP/2 server with a
+// certificate that is generated for the test run.
 import { execFileSync, spawn } from 'node:child_process';
 import { createECDH, generateKeyPairSync, randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +12,7 @@ import { until } from '../lib/cluster.mjs';
 export const parley = resolve(process.env.PARLEY ?? 'build/asan/parley');
 const program = join(dirname(parley), 'tests/push/stand');
 
-// ---- keys and certificates of one test file ----
+// ---- keys and certificates, generated once per test file ----
 
 export const dir = mkdtempSync(join(tmpdir(), 'parley-push-'));
 process.on('exit', () => rmSync(dir, { recursive: true, force: true }));
@@ -21,7 +22,7 @@ const openssl = (...args) => execFileSync('openssl', args, { cwd: dir, stdio: 'p
 const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 openssl('req', '-x509', ...curve, '-keyout', 'ca.key', '-out', 'ca.pem', '-subj', '/CN=test', '-days', '2');
 
-// A certificate for these names, signed by the run's own authority.
+// Creates a key and a certificate with the subjectAltName `names`, signed by the test CA.
 export function certificate(name, names) {
   openssl('req', ...curve, '-keyout', `${name}.key`, '-out', `${name}.csr`, '-subj', '/CN=gateway');
   writeFileSync(file(`${name}.ext`), `subjectAltName=${names}`);
@@ -54,13 +55,14 @@ export const fcmKey = generateKeyPairSync('rsa', { modulusLength: 2048 });
 writeFileSync(file('apns.p8'), apnsKey.privateKey.export(pem));
 writeFileSync(file('web.pem'), webKey.privateKey.export(pem));
 
-// ---- a gateway ----
+// ---- fake push service ----
 
 export class Gateway {
-  requests = []; // {path, headers, body, session}: in the order in which they came
+  requests = []; // { path, headers, body, session }, in order of arrival
   sessions = new Set();
 
-  // answer(request, stream): {status, headers, body}, or nothing when it has dealt with the stream itself
+  // Starts a gateway. answer(request, stream) returns { status, headers, body }, or nothing if it handles the stream
+  // itself.
   static async open(answer, options = {}) {
     const gateway = new Gateway();
     gateway.answer = answer;
@@ -84,7 +86,7 @@ export class Gateway {
     try {
       for await (const part of stream) parts.push(part);
     } catch {
-      return; // the connection ended before the request did
+      return; // the connection closed in mid-request
     }
     const request = { path: headers[':path'], headers, body: Buffer.concat(parts), session: stream.session };
     this.requests.push(request);
@@ -100,9 +102,10 @@ export class Gateway {
   }
 }
 
-// ---- a push node ----
+// ---- push node ----
 
-// The environment of a program with these settings of the section push. No gateway but those of the test is ever named.
+// Returns an environment with these settings of the `push` section. Service URLs default to an unused local port, so
+// that a test never contacts a real push service.
 export function environment(settings = {}) {
   const nowhere = 'https://localhost:1';
   const all = { ca_file: file('ca.pem'), apns_url: nowhere, apns_sandbox_url: nowhere, fcm_url: nowhere, ...settings };
@@ -126,12 +129,13 @@ export class Node {
   #stats = [];
   #corr = 0;
 
-  // settings: of the section push, without that name
+  // Starts stand.c. `settings` are those of the `push` section, without the prefix.
   constructor(settings = {}) {
     const env = { PARLEY_CLUSTER_HASH_KEY: '0'.repeat(32), ...environment(settings) };
     this.process = spawn(program, { env, stdio: ['pipe', 'pipe', 'pipe'] });
     this.process.stderr.on('data', (text) => (this.log += text));
-    this.ended = new Promise((done) => this.process.on('close', (code, signal) => done(code ?? signal))); // and all of its log is here
+    // the log is complete by then
+    this.ended = new Promise((done) => this.process.on('close', (code, signal) => done(code ?? signal)));
     createInterface(this.process.stdout).on('line', (line) => {
       const found = JSON.parse(line);
       if (found.stats) return this.#stats.shift()(found.stats);
@@ -140,7 +144,7 @@ export class Node {
     });
   }
 
-  // Hand out a job; the fates come back.
+  // Submits a job and resolves with its delivery results (`fates`).
   ask(job) {
     const corr = ++this.#corr;
     this.process.stdin.write(`${JSON.stringify({ corr, user: 'default/ann', badge: 1, chats: [chat()], ...job })}\n`);
@@ -153,7 +157,7 @@ export class Node {
     this.process.stdin.write('\n');
     return new Promise((done) => this.#stats.push(done));
   }
-  // A line of the log may come after the answer that it is about: they have a pipe each.
+  // Waits for a log line. It can arrive after the result that it describes, because they use separate pipes.
   logs(line) {
     return until(
       String(line),
@@ -179,7 +183,7 @@ export const apns = (gateway) => ({
   apns_sandbox_url: gateway.url,
 });
 
-// access: the gateway that gives out access tokens
+// Returns the FCM settings. `access` is the gateway that issues access tokens.
 export function fcm(gateway, access = gateway) {
   const account = {
     type: 'service_account',
@@ -199,7 +203,7 @@ export const web = () => ({
   allow: '127.0.0.0/8',
 });
 
-// ---- a browser's subscription ----
+// ---- browser subscription ----
 
 const receiver = createECDH('prime256v1');
 receiver.generateKeys();

@@ -1,4 +1,5 @@
-// Every row of tests/data/push_answers.json through a real HTTP/2 server: what becomes of the job and the registration.
+// Serves each push service response in tests/data/push_answers.json from a real HTTP/2 server, and checks its effect on
+// the job and on the device registration.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -16,11 +17,12 @@ const platform = (row) =>
       ? undefined
       : 'web';
 
-// What a gateway says for this row. A date must fit the present, and a redirect leads to the gateway itself.
+// Builds the response for a row. A Retry-After date is relative to now, and a redirect points to the gateway itself.
 function answerOf(row, gateway) {
   const headers = { ...row.headers };
   if (row.status >= 300 && row.status < 400) headers.location = `${gateway.url}/elsewhere`;
-  if (headers['retry-after']?.startsWith('(')) headers['retry-after'] = new Date(Date.now() + 32000).toUTCString(); // it has whole seconds
+  // An HTTP date has a resolution of one second.
+  if (headers['retry-after']?.startsWith('(')) headers['retry-after'] = new Date(Date.now() + 32000).toUTCString();
   return { status: row.status, headers, body: row.body ?? '' };
 }
 
@@ -52,7 +54,7 @@ async function check(row) {
     next = answerOf(row, gateway);
     const asked = Date.now();
     const fate = await node.ring(device(row, gateway));
-    const replaced = given.number_sent !== given.number_now; // then it is the store that knows better
+    const replaced = given.number_sent !== given.number_now; // the store, not this node, protects a newer registration
     const gone = replaced || row.must.registration === 'purge';
     assert.ok(replaced || verdicts[row.must.job].includes(fate.verdict), `${fate.verdict} ${fate.reason}`);
     assert.equal(fate.verdict === 'removed', gone, fate.reason);
@@ -62,7 +64,7 @@ async function check(row) {
       assert.ok(fate.until_ms >= asked + from && fate.until_ms <= Date.now() + to, `waits ${fate.until_ms - asked} ms`);
     }
     if (row.must.sender === 'paused') {
-      next = ok; // nobody asks for a while, and the fault is named
+      next = ok; // the sender must pause and log the error
       const before = gateway.requests.length;
       assert.equal((await node.ring(device(row, gateway))).verdict, 'held');
       assert.equal(gateway.requests.length, before);
@@ -75,11 +77,12 @@ async function check(row) {
   }
 }
 
-// Ages of tokens are what a clock decides: tests/unit/push/test_push_response.c has these rows, and all others once more.
+// Rows that depend on the age of a token need a virtual clock. tests/unit/push/test_push_response.c covers all rows,
+// including those.
 const aged = (row) => row.given?.provider_token_age_s > 60 || row.given?.access_token_age_s > 60;
 const plain = rows.filter((row) => row.status && platform(row) && !aged(row));
 
-test(`${plain.length} answers mean what the file says`, { concurrency: 4 }, async (t) => {
+test(`${plain.length} push service responses have the expected effect`, { concurrency: 4 }, async (t) => {
   assert.ok(plain.length >= 120);
   await Promise.all(plain.map((row) => t.test(row.id, () => check(row))));
 });

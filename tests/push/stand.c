@@ -1,10 +1,12 @@
-/* Stands in for the stores of a push node, so that tests can hand out jobs: reads a job from each line of standard
- * input, and writes the fates, one line for each job, to standard output. Between the two is the push node as it is,
- * without its links: push/gateway.h with its core. Settings come from the environment (PARLEY_PUSH_...).
+/* Test driver that runs a push node without a cluster. It reads one JSON job per line from standard input and writes
+ * one line of delivery results per job to standard output. In between runs the real push node (push/gateway.h and its
+ * core), without links to stores. Settings come from the environment (PARLEY_PUSH_...).
  *
- * {"corr":1,"user":"ann","badge":3,"devices":[{"device":"phone","platform":"apns","token":"ab12",...}],
- *  "chats":[{"chat":"c1","messages":2,"text":"hello",...}]}
- * An empty line asks for the metrics. At the end of the input it waits for what is under way, and ends. */
+ * Example job:
+ *   {"corr":1,"user":"ann","badge":3,"devices":[{"device":"phone","platform":"apns","token":"ab12",...}],
+ *    "chats":[{"chat":"c1","messages":2,"text":"hello",...}]}
+ *
+ * An empty line requests the metrics. At the end of the input, the driver finishes the jobs in flight and exits. */
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>

@@ -1,5 +1,5 @@
-// Programs that others wrote, at both ends: clients of Apple and of web push against the gateway of these tests, which shows
-// that the gateway is right before it judges us; and nghttpd as a push service.
+// Interoperability tests. Third-party APNs and web push clients validate the fake push services and provide reference
+// requests to compare with parley's. nghttpd acts as an independent HTTP/2 push service.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import https from 'node:https';
@@ -30,7 +30,7 @@ const names = ({ headers }) =>
     .filter((name) => !/^(:|user-agent|accept|content-length|date)/.test(name))
     .sort();
 
-test("Apple's gateway of these tests takes a stock client's requests, and ours look the same", async () => {
+test("APNs requests match those of the node-apn client", async () => {
   const gateway = await Gateway.open(({ path }) =>
     path.endsWith('dead') ? { status: 410, body: { reason: 'Unregistered', timestamp: 1 } } : { status: 200 },
   );
@@ -81,7 +81,7 @@ test("Apple's gateway of these tests takes a stock client's requests, and ours l
   gateway.close();
 });
 
-test('a stock client of web push sends what ours sends', async () => {
+test('web push requests match those of the web-push client', async () => {
   const requests = [];
   const server = https.createServer(localhost, async (request, response) => {
     requests.push({ headers: request.headers, body: Buffer.concat(await request.toArray()) });
@@ -115,7 +115,7 @@ test('a stock client of web push sends what ours sends', async () => {
   server.close();
 });
 
-test('nghttpd takes notifications, too', async () => {
+test('nghttpd accepts notifications', async () => {
   const port = await freePort(0);
   const server = spawn('nghttpd', [
     '--echo-upload',
@@ -129,7 +129,7 @@ test('nghttpd takes notifications, too', async () => {
   let log = '';
   server.stdout.on('data', (text) => (log += text));
   await until(
-    'it listens',
+    'nghttpd is listening',
     () =>
       new Promise((done) =>
         net
@@ -150,6 +150,6 @@ test('nghttpd takes notifications, too', async () => {
     node.log,
   );
   assert.equal(await node.stop(), 0, node.log);
-  await until('it has written of them', () => /:path: \/3\/device\/ab12/.test(log));
+  await until('nghttpd logs the requests', () => /:path: \/3\/device\/ab12/.test(log));
   server.kill();
 });

@@ -1,4 +1,5 @@
-// Web push: a whole push service that others wrote checks, decrypts and keeps notifications; jose checks the tokens.
+// Tests web push. A third-party push service (web-push-testing) validates, decrypts and stores the notifications, and
+// jose verifies the VAPID tokens.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import http from 'node:http';
@@ -18,7 +19,7 @@ const publicKey = Buffer.concat([
 const decrypt = ({ body }) =>
   ece.decrypt(body, { version: 'aes128gcm', privateKey: receiverKeys.ecdh, authSecret: receiverKeys.auth });
 
-// The service speaks HTTP only, so the gateway in front of it has TLS.
+// Starts the third-party push service. It supports only plain HTTP, so a gateway in front of it terminates TLS.
 async function openService() {
   const { PushApiModel } = require('web-push-testing/src/PushApiModel.js');
   const Service = require('web-push-testing/src/server.js');
@@ -45,14 +46,14 @@ async function openService() {
   return { model, gateway, close };
 }
 
-test('a push service takes, checks and decrypts what is sent, and a subscription that ended is removed', async () => {
+test('a push service accepts and decrypts a notification, and an expired subscription is removed', async () => {
   const { model, close } = await openService();
   const node = new Node(web());
   const { endpoint, keys, clientHash } = await model.subscribe({
     userVisibleOnly: 'true',
     applicationServerKey: publicKey,
   });
-  // its keys are base64 of base64: the service keeps the plain ones
+  // The returned `keys` are base64-encoded twice, so read the plain ones from the model.
   const device = {
     platform: 'web',
     endpoint,
@@ -71,7 +72,7 @@ test('a push service takes, checks and decrypts what is sent, and a subscription
   close();
 });
 
-test('headers, tokens and sizes are what the standards say', async () => {
+test('headers, VAPID tokens and payload sizes follow the web push standards', async () => {
   const gateway = await Gateway.open(() => ({ status: 201 }));
   const node = new Node({ ...web(), previews: 1 });
   for (const text of ['short', 'x'.repeat(600)]) {
@@ -83,7 +84,7 @@ test('headers, tokens and sizes are what the standards say', async () => {
   assert.deepEqual(JSON.parse(decrypt(small)).body, 'short');
   assert.equal(JSON.parse(decrypt(large)).title, 'Bob');
   assert.ok(small.body.length < 700 && large.body.length < 2200 && small.body.length !== large.body.length);
-  assert.notDeepEqual(small.body.subarray(0, 86), large.body.subarray(0, 86)); // salt and key are new each time
+  assert.notDeepEqual(small.body.subarray(0, 86), large.body.subarray(0, 86)); // fresh salt and key each time
   assert.equal(small.headers['content-encoding'], 'aes128gcm');
   assert.equal(small.headers.urgency, 'high');
   assert.match(small.headers.topic, /^[A-Za-z0-9]{1,32}$/);
@@ -101,7 +102,7 @@ test('headers, tokens and sizes are what the standards say', async () => {
   gateway.close();
 });
 
-test('a push service with HTTP/1.1 will do', async () => {
+test('a push service that supports only HTTP/1.1 works', async () => {
   let taken = 0;
   const server = https.createServer(localhost, (request, response) => {
     request.resume().on('end', () => response.writeHead(++taken && 201).end());
@@ -120,7 +121,7 @@ test('a push service with HTTP/1.1 will do', async () => {
   server.close();
 });
 
-test('without previews no text leaves the node, in no request, log line or metric', async () => {
+test('without previews, no request, log line or metric contains message text', async () => {
   const canary = 'canary7391';
   const gateway = await Gateway.open(() => ({ status: 400, body: { reason: 'BadTtl' } }));
   const node = new Node({ ...web(), previews: 0 });

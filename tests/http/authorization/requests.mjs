@@ -73,7 +73,7 @@ export const rows = [
   row('pushes', 'pushes', none, READ),
   row('pushes for a late message', 'pushes', at('late'), READ),
   row('card', 'card', (f) => ({ user: f.peer }), READ),
-  row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query cannot hold its list
+  row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query string cannot hold a list
   row('download', 'link', file('early'), READ, PAST_MEMBERS),
   row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL),
 
@@ -118,7 +118,7 @@ export const rows = [
   row('contact.remove', 'done', (f) => ({ user: f.member }), OWN_STATE),
   row('audience', 'done', () => ({ online: { to: 'nobody' } }), OWN_STATE),
 
-  // What other users see of the user
+  // The user's public profile
   row('profile', 'done', () => ({ name: 'Renamed' }), MANAGE),
   row('card.set', 'done', () => ({ locale: 'de' }), MANAGE),
   row('status', 'done', () => ({ show: 'busy' }), MANAGE),
