@@ -24,12 +24,12 @@ function loseFirst(t) {
 }
 
 test('a user can sign up, change the password while connected, log out and delete the account', async () => {
-  const accounts = new Accounts(real.url);
+  const accounts = new Accounts(real.wsUrl);
   assert.deepEqual(await accounts.about(), { accounts: true, signUp: true });
   let account = await accounts.signUp({ user: 'Ann', password: 'correct horse', name: 'Ann' });
   assert.equal(account.user, 'ann');
   assert.ok(account.untilMs > Date.now());
-  const client = new Client({ url: real.url, user: account.user, token: () => account.token });
+  const client = new Client({ url: real.wsUrl, user: account.user, token: () => account.token });
   await client.connect();
   await client.live();
 
@@ -70,7 +70,7 @@ test('a login code works once, even if the first response is lost', async (t) =>
 });
 
 test('a password change succeeds even if its response is lost', async (t) => {
-  const accounts = new Accounts(real.url);
+  const accounts = new Accounts(real.wsUrl);
   const { token } = await accounts.signUp({ user: 'cat', password: 'correct horse' });
   const asked = loseFirst(t);
   const account = await accounts.setPassword(token, {
@@ -88,7 +88,7 @@ test('a password change succeeds even if its response is lost', async (t) => {
 test('an error response from a proxy is reported as unavailable', async (t) => {
   for (const text of ['{"message":"no upstream"}', '']) {
     const mocked = t.mock.method(globalThis, 'fetch', async () => new Response(text, { status: 503 }));
-    await assert.rejects(new Accounts(real.url).logOut('x'), {
+    await assert.rejects(new Accounts(real.wsUrl).logOut('x'), {
       name: 'unavailable',
       message: /account\.logout: the server responded with HTTP 503$/,
     });
@@ -106,7 +106,7 @@ test('the error for an unreachable server has the URL and the reason', async () 
 });
 
 test('card() returns a profile, and cards() returns only registered users', async () => {
-  const accounts = new Accounts(real.url);
+  const accounts = new Accounts(real.wsUrl);
   for (const user of ['dan', 'eve'])
     await accounts.signUp({ user, password: 'correct horse', name: user.toUpperCase() });
   const [dan, eve] = ['dan', 'eve'].map((user) => real.client(user));

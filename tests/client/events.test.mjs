@@ -146,7 +146,7 @@ test('with an error listener, delivery continues after a listener fails', async 
 test('a message that crashes the program is skipped after the second crash', async () => {
   const program = `
     import { Client } from '${library}';
-    const bot = new Client({ url: '${real.url}', user: 'hal', token: () => '${real.token('hal')}', file: '${join(folder, 'hal.log')}' });
+    const bot = new Client({ url: '${real.wsUrl}', user: 'hal', token: () => '${real.token('hal')}', file: '${join(folder, 'hal.log')}' });
     bot.on('message', ({ sender, chat, body }) => {
       if (sender !== 'hal') bot.send({ chat, body: body.toUpperCase() }).catch(() => {});
     });
@@ -206,7 +206,7 @@ test('the echo bot in the README replies, even after a message without a body', 
   );
   writeFileSync(join(folder, 'echo.mjs'), program.replace('@parley/client', library));
   const lea = await enter('lea');
-  const bot = spawn(process.execPath, ['echo.mjs', real.url, 'max', real.token('max')], {
+  const bot = spawn(process.execPath, ['echo.mjs', real.wsUrl, 'max', real.token('max')], {
     cwd: folder,
     stdio: 'inherit',
   });

@@ -50,7 +50,7 @@ async function quickStart(project, user, to, wanted, token = real.token(user)) {
   );
   assert.ok(program.trim().split('\n').length <= 10);
   writeFileSync(join(project, 'talk.mjs'), program);
-  const child = spawn(process.execPath, ['talk.mjs', real.url, user, token, to, `hello from ${user}`], {
+  const child = spawn(process.execPath, ['talk.mjs', real.wsUrl, user, token, to, `hello from ${user}`], {
     cwd: project,
   });
   let out = '';

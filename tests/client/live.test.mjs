@@ -254,7 +254,7 @@ test('the reliable bot in the README answers each message once, despite crashes 
   let n = 0;
   const write = (count) => Promise.all(Array.from({ length: count }, () => kim.send({ to: 'otto', body: `${++n}` })));
   const run = async (seen) => {
-    const bot = spawn(process.execPath, ['bot.mjs', real.url, 'otto', real.token('otto')], {
+    const bot = spawn(process.execPath, ['bot.mjs', real.wsUrl, 'otto', real.token('otto')], {
       cwd: folder,
       stdio: 'inherit',
     });
