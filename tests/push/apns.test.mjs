@@ -4,16 +4,17 @@ import assert from 'node:assert/strict';
 import { constants } from 'node:http2';
 import { test } from 'node:test';
 import { jwtVerify } from 'jose';
+import { sleep } from '../lib/cluster.mjs';
 import { Gateway, Node, apns, apnsKey, chat } from './lib.mjs';
 
 const phone = (n, more) => ({
   devices: [{ device: `phone${n}`, number: 1, platform: 'apns', token: 'ab12', ...more }],
 });
-const many = (node, n) => Promise.all(Array.from({ length: n }, (_, i) => node.ask(phone(i))));
-const sent = (answers) => answers.filter(({ fates }) => fates[0].verdict === 'sent').length;
+const many = (node, n) => Promise.all(Array.from({ length: n }, (_, i) => node.submit(phone(i))));
+const sent = (results) => results.filter(({ fates }) => fates[0].verdict === 'sent').length;
 
-async function withNode(answer, options, body) {
-  const gateway = await Gateway.open(answer, options);
+async function withNode(respond, options, body) {
+  const gateway = await Gateway.open(respond, options);
   const node = new Node(apns(gateway));
   try {
     await body(node, gateway);
@@ -29,7 +30,7 @@ test('a request has all headers, the payload and the provider token that APNs re
     {},
     async (node, gateway) => {
       const job = { badge: 9, chats: [chat({ messages: 3 }), chat({ chat: 'default/g:other', messages: 2 })] };
-      assert.equal((await node.ring({ platform: 'apns', token: 'ab12' }, job)).verdict, 'sent');
+      assert.equal((await node.notify({ platform: 'apns', token: 'ab12' }, job)).verdict, 'sent');
       const [{ path, headers, body }] = gateway.requests;
       assert.equal(path, '/3/device/ab12');
       assert.equal(headers['apns-topic'], 'com.example.chat');
@@ -56,7 +57,7 @@ test('reading on another device sends a silent notification', async () => {
     {},
     async (node, gateway) => {
       const job = { badge: 2, chats: [], clear: true };
-      assert.equal((await node.ring({ platform: 'apns', token: 'ab12', rang_ms: Date.now() }, job)).verdict, 'sent');
+      assert.equal((await node.notify({ platform: 'apns', token: 'ab12', rang_ms: Date.now() }, job)).verdict, 'sent');
       const [{ headers, body }] = gateway.requests;
       assert.equal(headers['apns-push-type'], 'background');
       assert.equal(headers['apns-priority'], '5');
@@ -70,12 +71,12 @@ test('an invalid registration sends no request and reports the reason', async ()
     () => ({ status: 200 }),
     {},
     async (node, gateway) => {
-      assert.equal((await node.ring({ platform: 'apns', token: '../x' })).reason, "its token is none of Apple's");
+      assert.equal((await node.notify({ platform: 'apns', token: '../x' })).reason, "its token is none of Apple's");
       assert.equal(
-        (await node.ring({ platform: 'apns', token: 'ab', app: 'com.example.other' })).reason,
+        (await node.notify({ platform: 'apns', token: 'ab', app: 'com.example.other' })).reason,
         'its app is not in push.apns_apps',
       );
-      assert.equal((await node.ring({ platform: 'fcm', token: 'ab' })).reason, 'no key for this platform');
+      assert.equal((await node.notify({ platform: 'fcm', token: 'ab' })).reason, 'no key for this platform');
       assert.equal(gateway.requests.length, 0);
     },
   );
@@ -83,63 +84,63 @@ test('an invalid registration sends no request and reports the reason', async ()
 
 test('requests share one token and few connections, and respect the initial stream limit', async () => {
   let open = 0,
-    most = 0,
-    most_at_first = 0;
-  const answer = async ({ session }) => {
-    most = Math.max(most, ++open);
+    peak = 0,
+    peakAtFirst = 0;
+  const respond = async ({ session }) => {
+    peak = Math.max(peak, ++open);
     session.open = (session.open ?? 0) + 1;
-    if (!session.proven) most_at_first = Math.max(most_at_first, session.open);
-    await new Promise((done) => setTimeout(done, 5));
+    if (!session.proven) peakAtFirst = Math.max(peakAtFirst, session.open);
+    await sleep(5); // keep the stream open so that requests overlap
     open--;
     session.open--;
     if (!session.proven) session.settings({ maxConcurrentStreams: 1000 });
     session.proven = true;
     return { status: 200 };
   };
-  await withNode(answer, { settings: { maxConcurrentStreams: 1 } }, async (node, gateway) => {
+  await withNode(respond, { settings: { maxConcurrentStreams: 1 } }, async (node, gateway) => {
     assert.equal(sent(await many(node, 300)), 300);
     assert.equal(new Set(gateway.requests.map(({ headers }) => headers.authorization)).size, 1);
-    assert.equal(most_at_first, 1);
-    assert.ok(most > 20, `${most} concurrent requests`);
+    assert.equal(peakAtFirst, 1);
+    assert.ok(peak > 20, `${peak} concurrent requests`);
     assert.ok(new Set(gateway.requests.map(({ session }) => session)).size <= 4);
   });
 });
 
 test('a refused stream is retried promptly', async () => {
   let n = 0;
-  const answer = (request, stream) => {
+  const respond = (_request, stream) => {
     if (n++ % 3 !== 1) return { status: 200 };
     stream.close(constants.NGHTTP2_REFUSED_STREAM);
   };
-  await withNode(answer, {}, async (node) => {
-    const answers = await many(node, 30);
-    const again = answers.filter(
+  await withNode(respond, {}, async (node) => {
+    const results = await many(node, 30);
+    const again = results.filter(
       ({ fates, at_ms }) => fates[0].verdict === 'held' && fates[0].until_ms - at_ms <= 5000,
     );
-    assert.equal(sent(answers) + again.length, 30);
-    assert.ok(sent(answers) >= 20, `${sent(answers)} sent`);
+    assert.equal(sent(results) + again.length, 30);
+    assert.ok(sent(results) >= 20, `${sent(results)} sent`);
   });
 });
 
 test('a new connection is opened after GOAWAY', async () => {
-  const answer = ({ session }) => {
+  const respond = ({ session }) => {
     session.taken = (session.taken ?? 0) + 1;
     if (session.taken === 5) session.goaway(constants.NGHTTP2_NO_ERROR);
     return { status: 200 };
   };
-  await withNode(answer, {}, async (node, gateway) => {
-    for (let i = 0; i < 12; i++) assert.equal((await node.ask(phone(i))).fates[0].verdict, 'sent', node.log);
+  await withNode(respond, {}, async (node, gateway) => {
+    for (let i = 0; i < 12; i++) assert.equal((await node.submit(phone(i))).fates[0].verdict, 'sent', node.log);
     assert.ok(new Set(gateway.requests.map(({ session }) => session)).size >= 2);
   });
 });
 
 test('a dropped connection delays notifications but removes no registration', async () => {
-  const answer = ({ session }) => {
+  const respond = ({ session }) => {
     session.taken = (session.taken ?? 0) + 1;
     if (session.taken === 10) return void session.destroy();
     return { status: 200 };
   };
-  await withNode(answer, {}, async (node) => {
+  await withNode(respond, {}, async (node) => {
     for (const { fates, at_ms } of await many(node, 50)) {
       assert.ok(fates[0].verdict === 'sent' || (fates[0].verdict === 'held' && fates[0].until_ms - at_ms <= 60000));
     }

@@ -16,8 +16,8 @@ const badToken = {
   body: { error: { status: 'INVALID_ARGUMENT', details: [{ fieldViolations: [{ field: 'message.token' }] }] } },
 };
 
-async function check(answer, more) {
-  const gateway = await Gateway.open(answer);
+async function check(respond, more) {
+  const gateway = await Gateway.open(respond);
   const found = await run(
     ['push', 'check', '--data', data],
     environment({ ...apns(gateway), ...fcm(gateway), ...web(), ...more }),
@@ -28,19 +28,19 @@ async function check(answer, more) {
 
 test('push keys prepends a new key and prints its public key', () => {
   const file = join(dir, 'keys.pem');
-  const prints = () =>
+  const addKey = () =>
     execFileSync(parley, ['push', 'keys', file], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
-  const [first, second] = [prints(), prints()];
+  const [first, second] = [addKey(), addKey()];
   assert.equal(statSync(file).mode & 0o777, 0o600);
-  const blocks = readFileSync(file, 'utf8').match(/-----BEGIN PRIVATE KEY-----[^]+?-----END PRIVATE KEY-----/g);
+  const blocks = readFileSync(file, 'utf8').match(/-----BEGIN PRIVATE KEY-----.+?-----END PRIVATE KEY-----/gs);
   const publicOf = (pem) => {
     const pair = createECDH('prime256v1');
     pair.setPrivateKey(createPrivateKey(pem).export({ format: 'jwk' }).d, 'base64url');
     return pair.getPublicKey('base64url');
   };
   assert.deepEqual(blocks.map(publicOf), [second, first]);
-  prints();
-  prints();
+  addKey();
+  addKey();
   const fifth = spawnSync(parley, ['push', 'keys', file], { encoding: 'utf8' });
   assert.equal(fifth.status, 1);
   assert.match(fifth.stderr, /more than 4 keys/);
@@ -48,13 +48,13 @@ test('push keys prepends a new key and prints its public key', () => {
 });
 
 test('push check accepts valid credentials and uses only dummy devices', async () => {
-  const answer = ({ path, body }) =>
-    path === '/token'
-      ? access
-      : path.startsWith('/v1/')
-        ? (assert.equal(JSON.parse(body).validate_only, true), badToken)
-        : badDevice;
-  const { code, stdout, requests } = await check(answer, { apns_apps: 'com.example.chat com.example.chat.dev' });
+  const respond = ({ path, body }) => {
+    if (path === '/token') return access;
+    if (!path.startsWith('/v1/')) return badDevice;
+    assert.equal(JSON.parse(body).validate_only, true);
+    return badToken;
+  };
+  const { code, stdout, requests } = await check(respond, { apns_apps: 'com.example.chat com.example.chat.dev' });
   assert.equal(code, 0, stdout);
   for (const line of [
     'Apple, com.example.chat: good',
@@ -82,11 +82,11 @@ test('push check reports an invalid key, account and contact', async () => {
 
 test('push check reports a public key that does not match the newest key', async () => {
   const { stdout } = await check(({ path }) => (path === '/token' ? access : badDevice), { web_public_key: 'BOther' });
-  assert.match(stdout, /^web push: push.web_public_key is not that/m);
+  assert.match(stdout, /^web push: push.web_public_key does not match/m);
 });
 
 test('push check fails if no credentials are configured', async () => {
   const { code, stderr } = await run(['push', 'check', '--data', data], environment());
   assert.equal(code, 1);
-  assert.match(stderr, /names no key/);
+  assert.match(stderr, /no push credentials/);
 });

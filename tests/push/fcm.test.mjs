@@ -14,14 +14,14 @@ test('concurrent notifications share one access token and have the expected payl
       : { status: 200, body: { name: 'projects/demo/messages/1' } },
   );
   const node = new Node(fcm(gateway));
-  const fates = await Promise.all(
-    Array.from({ length: 20 }, () => node.ring({ platform: 'fcm', token }, { badge: 3 })),
+  const results = await Promise.all(
+    Array.from({ length: 20 }, () => node.notify({ platform: 'fcm', token }, { badge: 3 })),
   );
-  assert.ok(fates.every(({ verdict }) => verdict === 'sent'));
-  const [access, ...rings] = gateway.requests;
-  assert.equal(rings.length, 20);
+  assert.ok(results.every(({ verdict }) => verdict === 'sent'));
+  const [access, ...notifications] = gateway.requests;
+  assert.equal(notifications.length, 20);
   assert.ok(
-    rings.every(
+    notifications.every(
       ({ path, headers }) => path === '/v1/projects/demo/messages:send' && headers.authorization === 'Bearer good',
     ),
   );
@@ -37,7 +37,7 @@ test('concurrent notifications share one access token and have the expected payl
   assert.equal(payload.scope, 'https://www.googleapis.com/auth/firebase.messaging');
   assert.equal(payload.exp - payload.iat, 3600);
 
-  const { message } = JSON.parse(rings[0].body);
+  const { message } = JSON.parse(notifications[0].body);
   assert.equal(message.token, token);
   assert.equal(message.notification.body, 'New message');
   assert.equal(message.android.priority, 'high');
@@ -45,13 +45,13 @@ test('concurrent notifications share one access token and have the expected payl
   assert.equal(message.android.collapse_key, message.android.notification.tag);
   assert.ok(Object.values(message.data).every((value) => typeof value === 'string'));
 
-  await node.ring({ platform: 'fcm', token }, { badge: 2, chats: [], clear: true }); // read on another device
+  await node.notify({ platform: 'fcm', token }, { badge: 2, chats: [], clear: true }); // read on another device
   const silent = JSON.parse(gateway.requests.at(-1).body).message;
   assert.equal(silent.notification, undefined);
   assert.deepEqual(silent.data, { read: '1', badge: '2' });
   assert.equal(silent.android.priority, 'normal');
 
-  assert.equal((await node.ring({ platform: 'fcm', token: 'cWzN-0rkTkeMEqLp_1bXyZ' })).verdict, 'sent');
+  assert.equal((await node.notify({ platform: 'fcm', token: 'cWzN-0rkTkeMEqLp_1bXyZ' })).verdict, 'sent');
   assert.equal(JSON.parse(gateway.requests.at(-1).body).message.fid, 'cWzN-0rkTkeMEqLp_1bXyZ');
   assert.equal(await node.stop(), 0, node.log);
   gateway.close();
@@ -64,10 +64,10 @@ for (const [status, body, reason] of [
   test(`a rejected service account pauses FCM and reports the error: ${body.error}`, async () => {
     const gateway = await Gateway.open(() => ({ status, body }));
     const node = new Node(fcm(gateway));
-    const fate = await node.ring({ platform: 'fcm', token });
-    assert.equal(fate.verdict, 'held');
-    assert.match(fate.reason, reason);
-    await node.logs(/event=push_paused sender=fcm/);
+    const result = await node.notify({ platform: 'fcm', token });
+    assert.equal(result.verdict, 'held');
+    assert.match(result.reason, reason);
+    await node.logged(/event=push_paused sender=fcm/);
     assert.equal(gateway.requests.length, 1);
     assert.equal(await node.stop(), 0, node.log);
     gateway.close();
@@ -78,7 +78,7 @@ test('a clock skew of one hour is reported as the cause', async () => {
   const date = new Date(Date.now() + 3600000).toUTCString();
   const gateway = await Gateway.open(() => ({ status: 400, headers: { date }, body: { error: 'invalid_grant' } }));
   const node = new Node(fcm(gateway));
-  assert.match((await node.ring({ platform: 'fcm', token })).reason, /this machine's clock is (59|60) min behind/);
+  assert.match((await node.notify({ platform: 'fcm', token })).reason, /this machine's clock is (59|60) min behind/);
   assert.equal(await node.stop(), 0, node.log);
   gateway.close();
 });

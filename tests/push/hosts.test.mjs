@@ -6,9 +6,9 @@ import { test } from 'node:test';
 import { Gateway, Node, apns, certificate, subscription, web } from './lib.mjs';
 
 test('a loopback address in any notation is rejected before connecting, unless push.allow lists it', async () => {
-  let touched = 0;
+  let connections = 0;
   const gateway = await Gateway.open(() => ({ status: 201 }));
-  gateway.server.on('connection', () => touched++);
+  gateway.server.on('connection', () => connections++);
   const node = new Node({ ...web(), allow: '' });
   for (const host of [
     'localhost',
@@ -19,10 +19,10 @@ test('a loopback address in any notation is rejected before connecting, unless p
     '017700000001',
     '[::ffff:127.0.0.1]',
   ]) {
-    const fate = await node.ring(subscription({ url: `https://${host}:${gateway.port}` }));
-    assert.deepEqual([fate.verdict, fate.reason], ['dropped', 'address'], host);
+    const result = await node.notify(subscription({ url: `https://${host}:${gateway.port}` }));
+    assert.deepEqual([result.verdict, result.reason], ['dropped', 'address'], host);
   }
-  assert.equal(touched, 0);
+  assert.equal(connections, 0);
   assert.equal(await node.stop(), 0, node.log);
   gateway.close();
 });
@@ -30,16 +30,19 @@ test('a loopback address in any notation is rejected before connecting, unless p
 test('redirects are not followed, and proxy environment variables are ignored', async () => {
   const other = await Gateway.open(() => ({ status: 201 }));
   const gateway = await Gateway.open(() => ({ status: 307, headers: { location: `${other.url}/elsewhere` } }));
-  let asked = 0;
-  const proxy = net.createServer((socket) => (asked++, socket.destroy()));
+  let proxied = 0;
+  const proxy = net.createServer((socket) => {
+    proxied++;
+    socket.destroy();
+  });
   await new Promise((done) => proxy.listen(0, '127.0.0.1', done));
   process.env.https_proxy = process.env.ALL_PROXY = `http://127.0.0.1:${proxy.address().port}`;
   const node = new Node(web());
   delete process.env.https_proxy;
   delete process.env.ALL_PROXY;
-  assert.equal((await node.ring(subscription(gateway))).verdict, 'dropped');
+  assert.equal((await node.notify(subscription(gateway))).verdict, 'dropped');
   assert.equal(gateway.requests.length, 1);
-  assert.equal(other.requests.length + asked, 0);
+  assert.equal(other.requests.length + proxied, 0);
   assert.equal(await node.stop(), 0, node.log);
   for (const server of [other, gateway, proxy]) server.close();
 });
@@ -47,8 +50,8 @@ test('redirects are not followed, and proxy environment variables are ignored', 
 test('no request is sent to a server with a certificate for another name', async () => {
   const gateway = await Gateway.open(() => ({ status: 201 }), certificate('other', 'DNS:other.example'));
   const node = new Node(web());
-  const fate = await node.ring(subscription(gateway));
-  assert.deepEqual([fate.verdict, fate.reason], ['held', 'unreachable']);
+  const result = await node.notify(subscription(gateway));
+  assert.deepEqual([result.verdict, result.reason], ['held', 'unreachable']);
   assert.equal(gateway.requests.length, 0);
   assert.equal(await node.stop(), 0, node.log);
   gateway.close();
@@ -56,7 +59,7 @@ test('no request is sent to a server with a certificate for another name', async
 
 test('an endless response is cut off, and its status is used', async () => {
   let written = 0;
-  const gateway = await Gateway.open((request, stream) => {
+  const gateway = await Gateway.open((_request, stream) => {
     stream.respond({ ':status': 400 });
     const more = () => {
       while (!stream.destroyed && written < 1e9 && stream.write(Buffer.alloc(65536, 'x'))) written += 65536;
@@ -65,7 +68,7 @@ test('an endless response is cut off, and its status is used', async () => {
     more();
   });
   const node = new Node(web());
-  assert.equal((await node.ring(subscription(gateway))).verdict, 'dropped');
+  assert.equal((await node.notify(subscription(gateway))).verdict, 'dropped');
   assert.ok(written < 20e6, `${written} bytes written`);
   assert.equal(await node.stop(), 0, node.log);
   gateway.close();
@@ -81,17 +84,17 @@ test('requests to stalled servers time out without delaying other requests', asy
   const start = Date.now();
   let ended = 0;
   const stalled = [{ url: `https://localhost:${silent.address().port}` }, mute].map(async (server) => {
-    const fate = await node.ring(subscription(server));
+    const result = await node.notify(subscription(server));
     ended++;
-    return { ...fate, after: Date.now() - start };
+    return { ...result, after: Date.now() - start };
   });
-  assert.equal((await node.ring({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
+  assert.equal((await node.notify({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
   assert.equal(ended, 0, 'the stalled requests are still pending');
-  for (let i = 0; i < 20; i++) assert.equal((await node.ring({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
-  const [connect, answer] = await Promise.all(stalled);
-  assert.deepEqual([connect.verdict, answer.verdict], ['held', 'held']);
+  for (let i = 0; i < 20; i++) assert.equal((await node.notify({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
+  const [connect, response] = await Promise.all(stalled);
+  assert.deepEqual([connect.verdict, response.verdict], ['held', 'held']);
   // The timeouts are PUSH_HTTP_CONNECT_MS and PUSH_HTTP_ANSWER_MS.
-  assert.ok(connect.after >= 8000 && answer.after >= 20000, `${connect.after} ${answer.after}`);
+  assert.ok(connect.after >= 8000 && response.after >= 20000, `${connect.after} ${response.after}`);
   assert.equal(await node.stop(), 0, node.log);
   for (const socket of sockets) socket.destroy();
   for (const server of [silent, mute, good]) server.close();

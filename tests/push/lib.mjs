@@ -2,20 +2,18 @@
 // certificate that is generated for the test run.
 import { execFileSync, spawn } from 'node:child_process';
 import { createECDH, generateKeyPairSync, randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import http2 from 'node:http2';
-import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { until } from '../lib/cluster.mjs';
+import { tempDir, until } from '../lib/cluster.mjs';
 
 export const parley = resolve(process.env.PARLEY ?? 'build/asan/parley');
 const program = join(dirname(parley), 'tests/push/stand');
 
 // ---- keys and certificates, generated once per test file ----
 
-export const dir = mkdtempSync(join(tmpdir(), 'parley-push-'));
-process.on('exit', () => rmSync(dir, { recursive: true, force: true }));
+export const dir = tempDir('push');
 const file = (name) => join(dir, name);
 const openssl = (...args) => execFileSync('openssl', args, { cwd: dir, stdio: 'pipe' });
 
@@ -61,18 +59,18 @@ export class Gateway {
   requests = []; // { path, headers, body, session }, in order of arrival
   sessions = new Set();
 
-  // Starts a gateway. answer(request, stream) returns { status, headers, body }, or nothing if it handles the stream
+  // Starts a gateway. respond(request, stream) returns { status, headers, body }, or nothing if it handles the stream
   // itself.
-  static async open(answer, options = {}) {
+  static async open(respond, options = {}) {
     const gateway = new Gateway();
-    gateway.answer = answer;
+    gateway.respond = respond;
     gateway.server = http2.createSecureServer({ ...localhost, ...options });
     gateway.server.on('session', (session) => {
       gateway.sessions.add(session);
       session.on('close', () => gateway.sessions.delete(session));
       session.on('error', () => {});
     });
-    gateway.server.on('stream', (stream, headers) => gateway.#take(stream, headers));
+    gateway.server.on('stream', (stream, headers) => gateway.#handle(stream, headers));
     gateway.server.on('sessionError', () => {});
     await new Promise((done) => gateway.server.listen(0, '127.0.0.1', done));
     gateway.port = gateway.server.address().port;
@@ -80,7 +78,7 @@ export class Gateway {
     return gateway;
   }
 
-  async #take(stream, headers) {
+  async #handle(stream, headers) {
     const parts = [];
     stream.on('error', () => {});
     try {
@@ -90,10 +88,10 @@ export class Gateway {
     }
     const request = { path: headers[':path'], headers, body: Buffer.concat(parts), session: stream.session };
     this.requests.push(request);
-    const answer = await this.answer(request, stream);
-    if (!answer || stream.closed || stream.destroyed) return;
-    stream.respond({ ':status': answer.status ?? 200, ...answer.headers });
-    stream.end(typeof answer.body === 'object' ? JSON.stringify(answer.body) : (answer.body ?? ''));
+    const response = await this.respond(request, stream);
+    if (!response || stream.closed || stream.destroyed) return;
+    stream.respond({ ':status': response.status ?? 200, ...response.headers });
+    stream.end(typeof response.body === 'object' ? JSON.stringify(response.body) : (response.body ?? ''));
   }
 
   close() {
@@ -145,20 +143,21 @@ export class Node {
   }
 
   // Submits a job and resolves with its delivery results (`fates`).
-  ask(job) {
+  submit(job) {
     const corr = ++this.#corr;
     this.process.stdin.write(`${JSON.stringify({ corr, user: 'default/ann', badge: 1, chats: [chat()], ...job })}\n`);
     return new Promise((done) => this.#waiting.set(corr, done));
   }
-  async ring(device, more = {}) {
-    return (await this.ask({ devices: [{ device: 'phone', number: 1, ...device }], ...more })).fates[0];
+  // Submits a job for one device and resolves with its delivery result.
+  async notify(device, more = {}) {
+    return (await this.submit({ devices: [{ device: 'phone', number: 1, ...device }], ...more })).fates[0];
   }
   stats() {
     this.process.stdin.write('\n');
     return new Promise((done) => this.#stats.push(done));
   }
   // Waits for a log line. It can arrive after the result that it describes, because they use separate pipes.
-  logs(line) {
+  logged(line) {
     return until(
       String(line),
       () => line.test(this.log),

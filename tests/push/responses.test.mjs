@@ -18,7 +18,7 @@ const platform = (row) =>
       : 'web';
 
 // Builds the response for a row. A Retry-After date is relative to now, and a redirect points to the gateway itself.
-function answerOf(row, gateway) {
+function responseFor(row, gateway) {
   const headers = { ...row.headers };
   if (row.status >= 300 && row.status < 400) headers.location = `${gateway.url}/elsewhere`;
   // An HTTP date has a resolution of one second.
@@ -50,25 +50,28 @@ async function check(row) {
   const node = new Node(settings);
   try {
     if (given.accepted_lately !== false)
-      assert.equal((await node.ring(device(row, gateway))).verdict, 'sent', node.log);
-    next = answerOf(row, gateway);
-    const asked = Date.now();
-    const fate = await node.ring(device(row, gateway));
+      assert.equal((await node.notify(device(row, gateway))).verdict, 'sent', node.log);
+    next = responseFor(row, gateway);
+    const start = Date.now();
+    const result = await node.notify(device(row, gateway));
     const replaced = given.number_sent !== given.number_now; // the store, not this node, protects a newer registration
     const gone = replaced || row.must.registration === 'purge';
-    assert.ok(replaced || verdicts[row.must.job].includes(fate.verdict), `${fate.verdict} ${fate.reason}`);
-    assert.equal(fate.verdict === 'removed', gone, fate.reason);
-    assert.equal(fate.number, given.number_sent ?? 7);
+    assert.ok(replaced || verdicts[row.must.job].includes(result.verdict), `${result.verdict} ${result.reason}`);
+    assert.equal(result.verdict === 'removed', gone, result.reason);
+    assert.equal(result.number, given.number_sent ?? 7);
     if (row.must.job === 'retry' && !replaced) {
       const [from, to] = row.must.wait_s.map((s) => s * 1000);
-      assert.ok(fate.until_ms >= asked + from && fate.until_ms <= Date.now() + to, `waits ${fate.until_ms - asked} ms`);
+      assert.ok(
+        result.until_ms >= start + from && result.until_ms <= Date.now() + to,
+        `waits ${result.until_ms - start} ms`,
+      );
     }
     if (row.must.sender === 'paused') {
       next = ok; // the sender must pause and log the error
       const before = gateway.requests.length;
-      assert.equal((await node.ring(device(row, gateway))).verdict, 'held');
+      assert.equal((await node.notify(device(row, gateway))).verdict, 'held');
       assert.equal(gateway.requests.length, before);
-      await node.logs(/event=push_paused/);
+      await node.logged(/event=push_paused/);
     }
     assert.ok(!gateway.requests.some(({ path }) => path === '/elsewhere'));
   } finally {

@@ -30,7 +30,7 @@ const names = ({ headers }) =>
     .filter((name) => !/^(:|user-agent|accept|content-length|date)/.test(name))
     .sort();
 
-test("APNs requests match those of the node-apn client", async () => {
+test('APNs requests match those of the node-apn client', async () => {
   const gateway = await Gateway.open(({ path }) =>
     path.endsWith('dead') ? { status: 410, body: { reason: 'Unregistered', timestamp: 1 } } : { status: 200 },
   );
@@ -64,8 +64,8 @@ test("APNs requests match those of the node-apn client", async () => {
   await provider.shutdown();
 
   const node = new Node(apns(gateway));
-  assert.equal((await node.ring({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
-  assert.equal((await node.ring({ platform: 'apns', token: 'dead' })).verdict, 'removed');
+  assert.equal((await node.notify({ platform: 'apns', token: 'ab12' })).verdict, 'sent');
+  assert.equal((await node.notify({ platform: 'apns', token: 'dead' })).verdict, 'removed');
   assert.equal(await node.stop(), 0, node.log);
   const [theirs] = gateway.requests,
     ours = gateway.requests[2];
@@ -99,7 +99,7 @@ test('web push requests match those of the web-push client', async () => {
     agent: new https.Agent({ ca: authority }),
   });
   const node = new Node(web());
-  assert.equal((await node.ring(to)).verdict, 'sent');
+  assert.equal((await node.notify(to)).verdict, 'sent');
   assert.equal(await node.stop(), 0, node.log);
   const [theirs, ours] = requests;
   const open = ({ body }) =>
@@ -142,11 +142,11 @@ test('nghttpd accepts notifications', async () => {
       ),
   );
   const node = new Node(apns({ url: `https://localhost:${port}` }));
-  const fates = await Promise.all(
-    Array.from({ length: 50 }, (_, i) => node.ring({ device: `phone${i}`, platform: 'apns', token: 'ab12' })),
+  const results = await Promise.all(
+    Array.from({ length: 50 }, (_, i) => node.notify({ device: `phone${i}`, platform: 'apns', token: 'ab12' })),
   );
   assert.ok(
-    fates.every(({ verdict }) => verdict === 'sent'),
+    results.every(({ verdict }) => verdict === 'sent'),
     node.log,
   );
   assert.equal(await node.stop(), 0, node.log);

@@ -38,11 +38,14 @@ async function openService() {
       headers: plain,
     });
     request.end(body);
-    const answer = await new Promise((done, fail) => request.on('response', done).on('error', fail));
-    return { status: answer.statusCode, body: Buffer.concat(await answer.toArray()).toString() };
+    const response = await new Promise((done, fail) => request.on('response', done).on('error', fail));
+    return { status: response.statusCode, body: Buffer.concat(await response.toArray()).toString() };
   });
   model.notifyUrl = `${gateway.url}/notify/`;
-  const close = () => (gateway.close(), server.close());
+  const close = () => {
+    gateway.close();
+    server.close();
+  };
   return { model, gateway, close };
 }
 
@@ -62,12 +65,12 @@ test('a push service accepts and decrypts a notification, and an expired subscri
     p256dh: Buffer.from(model.subscriptions[clientHash].publicKey, 'base64').toString('base64url'),
   };
   assert.ok(keys.auth);
-  assert.equal((await node.ring(device, { badge: 4 })).verdict, 'sent', node.log);
+  assert.equal((await node.notify(device, { badge: 4 })).verdict, 'sent', node.log);
   const [message] = model.getNotifications({ clientHash }).messages;
   assert.equal(JSON.parse(message).body, 'New message');
   assert.equal(JSON.parse(message).badge, 4);
   model.expireSubscription(clientHash);
-  assert.equal((await node.ring(device)).verdict, 'removed');
+  assert.equal((await node.notify(device)).verdict, 'removed');
   assert.equal(await node.stop(), 0, node.log);
   close();
 });
@@ -77,7 +80,7 @@ test('headers, VAPID tokens and payload sizes follow the web push standards', as
   const node = new Node({ ...web(), previews: 1 });
   for (const text of ['short', 'x'.repeat(600)]) {
     const job = { wishes: { previews: true }, chats: [chat({ text, sender_name: 'Bob' })] };
-    assert.equal((await node.ring(subscription(gateway), job)).verdict, 'sent');
+    assert.equal((await node.notify(subscription(gateway), job)).verdict, 'sent');
   }
   const [small, large] = gateway.requests;
   assert.equal(decrypt(small).toString().replace(/\0+$/, ''), decrypt(small).toString());
@@ -95,7 +98,7 @@ test('headers, VAPID tokens and payload sizes follow the web push standards', as
   const { payload } = await jwtVerify(token, await importJWK(jwk, 'ES256'), { audience: gateway.url });
   assert.equal(payload.sub, 'mailto:admin@example.com');
   assert.ok(payload.exp - Date.now() / 1000 <= 86400);
-  const other = await node.ring({ ...subscription(gateway), key: 'BOther' });
+  const other = await node.notify({ ...subscription(gateway), key: 'BOther' });
   assert.equal(other.verdict, 'dropped');
   assert.equal(gateway.requests.length, 2);
   assert.equal(await node.stop(), 0, node.log);
@@ -103,19 +106,19 @@ test('headers, VAPID tokens and payload sizes follow the web push standards', as
 });
 
 test('a push service that supports only HTTP/1.1 works', async () => {
-  let taken = 0;
+  let received = 0;
   const server = https.createServer(localhost, (request, response) => {
-    request.resume().on('end', () => response.writeHead(++taken && 201).end());
+    request.resume().on('end', () => response.writeHead(++received && 201).end());
   });
   await new Promise((done) => server.listen(0, '127.0.0.1', done));
   const node = new Node(web());
   const url = `https://localhost:${server.address().port}`;
-  const fates = await Promise.all(Array.from({ length: 30 }, () => node.ring(subscription({ url }))));
+  const results = await Promise.all(Array.from({ length: 30 }, () => node.notify(subscription({ url }))));
   assert.ok(
-    fates.every(({ verdict }) => verdict === 'sent'),
-    JSON.stringify(fates),
+    results.every(({ verdict }) => verdict === 'sent'),
+    JSON.stringify(results),
   );
-  assert.equal(taken, 30);
+  assert.equal(received, 30);
   assert.equal(await node.stop(), 0, node.log);
   server.closeAllConnections();
   server.close();
@@ -129,9 +132,9 @@ test('without previews, no request, log line or metric contains message text', a
     wishes: { previews: true },
     chats: [chat({ text: canary, name: canary, sender_name: canary, chat: `default/${canary}` })],
   };
-  assert.equal((await node.ring(subscription(gateway), job)).verdict, 'dropped');
+  assert.equal((await node.notify(subscription(gateway), job)).verdict, 'dropped');
   const [request] = gateway.requests;
-  await node.logs(/push_refused/);
+  await node.logged(/push_refused/);
   const seen = decrypt(request).toString() + JSON.stringify(request.headers) + node.log + (await node.stats());
   assert.ok(seen.includes('New message'));
   assert.ok(!seen.includes(canary));
