@@ -2,37 +2,21 @@
 // deletion.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { promisify } from 'node:util';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
-const data = mkdtempSync(join(tmpdir(), 'parley-accounts-'));
-let server, url;
+let server;
 
 before(async () => {
-  const port = await freePort(0);
-  url = `http://127.0.0.1:${port}`;
-  const env = { ...process.env, PARLEY_CLUSTER_ACCOUNTS: 'on', PARLEY_CLUSTER_USERS: 'known' };
-  server = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: 'ignore' });
-  await until('parley serve answers', () =>
-    fetch(`${url}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
+  server = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on', CLUSTER_USERS: 'known' } });
 });
 
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(data, { recursive: true, force: true });
-});
+after(() => server.stop());
 
 // Sends a request with curl. Resolves with the response frame plus its HTTP `status`.
-async function post(type, fields, token, at = url) {
+async function post(type, fields, token, at = server.url) {
   const args = ['-s', '-w', '\n%{http_code}', `${at}/v1/${type}`, '-d', JSON.stringify(fields)];
   if (token) args.push('-H', `Authorization: Bearer ${token}`);
   const { stdout } = await promisify(execFile)('curl', args);
@@ -44,10 +28,10 @@ const create = (user, password, fields) => post('account.create', { user, passwo
 const login = (user, password, device = 'phone') => post('account.login', { user, password, device });
 
 test('a user can sign up, log in and receive messages', async () => {
-  const made = await create('ann', 'correct horse', { name: 'Ann' });
-  assert.equal(made.status, 200);
-  assert.equal(made.type, 'account');
-  assert.equal((await post('ping', {}, made.token)).type, 'pong');
+  const created = await create('ann', 'correct horse', { name: 'Ann' });
+  assert.equal(created.status, 200);
+  assert.equal(created.type, 'account');
+  assert.equal((await post('ping', {}, created.token)).type, 'pong');
   const again = await create('ann', 'correct horse');
   assert.equal(again.status, 200, 'repeating the sign-up with the same password succeeds');
   assert.equal((await create('ann', 'another horse')).name, 'conflict');
@@ -61,139 +45,69 @@ test('a user can sign up, log in and receive messages', async () => {
   assert.equal(nobody.message, 'User zeo does not exist.');
 });
 
-test('a one-time login code works only for the first request that uses it', async () => {
-  const make = (...more) =>
-    execFileSync(parley, ['token', 'dov', '--name', 'Dov', '--once', '--data', data, ...more], {
-      encoding: 'utf8',
-    }).trim();
-  const enter = (code, id) => post('account.code', { code, client_msg_id: id });
-  const code = make();
-  const first = await enter(code, 'a');
-  assert.deepEqual([first.status, first.user], [200, 'dov']);
-  assert.equal((await post('ping', {}, first.token)).type, 'pong');
-  assert.equal((await enter(code, 'a')).status, 200, 'a retry with the same ID succeeds');
-  assert.deepEqual(await enter(code, 'b').then(({ status, name }) => [status, name]), [409, 'conflict']);
-  assert.equal((await post('ping', {}, code)).status, 401, 'a login code is not a token');
-  assert.equal((await enter(make('--ttl', '-100'), 'c')).name, 'token_expired');
-  assert.equal((await enter(`${code}x`, 'c')).name, 'unauthorized');
+// These tests are independent, and two of them wait up to 5 s for the edge's token cache to expire.
+describe('tokens and account management', { concurrency: true }, () => {
+  test('a one-time login code works only for the first request that uses it', async () => {
+    const createCode = (...more) => server.command('token', 'dov', '--name', 'Dov', '--once', ...more);
+    const enter = (code, id) => post('account.code', { code, client_msg_id: id });
+    const code = createCode();
+    const first = await enter(code, 'a');
+    assert.deepEqual([first.status, first.user], [200, 'dov']);
+    assert.equal((await post('ping', {}, first.token)).type, 'pong');
+    assert.equal((await enter(code, 'a')).status, 200, 'a retry with the same ID succeeds');
+    assert.deepEqual(await enter(code, 'b').then(({ status, name }) => [status, name]), [409, 'conflict']);
+    assert.equal((await post('ping', {}, code)).status, 401, 'a login code is not a token');
+    assert.equal((await enter(createCode('--ttl', '-100'), 'c')).name, 'token_expired');
+    assert.equal((await enter(`${code}x`, 'c')).name, 'unauthorized');
 
-  assert.equal((await post('account.logout', {}, first.token)).type, 'done'); // revokes only this token
-  await until('the token is revoked', async () => (await post('ping', {}, first.token)).status === 401);
-  const next = await enter(make(), 'd');
-  assert.equal((await post('ping', {}, next.token)).type, 'pong');
-  assert.deepEqual(await (await fetch(`${url}/v1/about`)).json(), { type: 'about', accounts: true });
-});
-
-test('the directory returns a profile and validates its fields', async () => {
-  const { token } = await login('ann', 'correct horse');
-  const other = await login('bob', 'battery staple');
-  assert.equal(
-    (await post('card.set', { avatar: 'avatars/ann', locale: 'de', zone: 'Europe/Berlin' }, token)).type,
-    'done',
-  );
-  const { status, ...card } = await post('card', { user: 'ann' }, other.token);
-  assert.deepEqual(card, {
-    type: 'card',
-    user: 'ann',
-    name: 'Ann',
-    avatar: 'avatars/ann',
-    locale: 'de',
-    zone: 'Europe/Berlin',
+    assert.equal((await post('account.logout', {}, first.token)).type, 'done'); // revokes only this token
+    await until('the token is revoked', async () => (await post('ping', {}, first.token)).status === 401);
+    const next = await enter(createCode(), 'd');
+    assert.equal((await post('ping', {}, next.token)).type, 'pong');
+    assert.deepEqual(await (await fetch(`${server.url}/v1/about`)).json(), { type: 'about', accounts: true });
   });
-  assert.equal((await post('card', { user: 'zeo' }, other.token)).name, 'no_such_user');
-  for (const wrong of [{ avatar: 'a'.repeat(1025) }, { locale: 'a language' }, { zone: 'Berlin, perhaps' }]) {
-    assert.equal((await post('card.set', wrong, token)).name, 'invalid');
-  }
-});
 
-test('a failed login does not reveal whether the user exists, by response or by timing', async () => {
-  const answers = [];
-  for (const user of ['ann', 'nobody', 'ann', 'nobody']) {
-    const began = performance.now();
-    const { status, ...answer } = await login(user, 'a wrong guess');
-    answers.push({ answer, ms: performance.now() - began });
-    assert.equal(status, 401);
-  }
-  assert.deepEqual(answers[0].answer, answers[1].answer);
-  const fastest = (i) => Math.min(answers[i].ms, answers[i + 2].ms); // the faster of two tries, to reduce noise
-  const [low, high] = [fastest(0), fastest(1)].sort((a, b) => a - b);
-  assert.ok(high < 20 * low, `${low} and ${high} ms: one login skipped the password hash`);
-});
-
-test('logout and a password change revoke earlier tokens', async () => {
-  const phone = await create('cat', 'first password');
-  const laptop = await login('cat', 'first password', 'laptop');
-  assert.equal((await post('account.logout', { device: 'laptop' }, phone.token)).type, 'done');
-  assert.equal((await post('chats', {}, laptop.token)).status, 401);
-  assert.equal((await post('chats', {}, phone.token)).status, 200);
-  const back = await login('cat', 'first password', 'laptop');
-  assert.equal((await post('chats', {}, back.token)).status, 200, 'a new login works immediately');
-  assert.equal(
-    (await post('account.password', { password: 'no password', new_password: 'next password' }, phone.token)).name,
-    'denied',
-  );
-  assert.equal(
-    (await post('account.password', { password: 'first password', new_password: 'next password' }, phone.token)).type,
-    'done',
-  );
-  assert.equal((await login('cat', 'first password')).status, 401);
-  const next = await login('cat', 'next password');
-  assert.equal((await post('chats', {}, next.token)).status, 200);
-  await until('the old token is revoked', () => post('chats', {}, phone.token).then((r) => r.status === 401));
-  assert.equal((await post('account.logout', { all: true }, next.token)).type, 'done');
-});
-
-test('a deleted account cannot log in, receive messages or be registered again', async () => {
-  const { token } = await create('dan', 'some password');
-  const ann = await login('ann', 'correct horse');
-  assert.equal((await post('account.delete', { password: 'not the one' }, token)).name, 'denied');
-  assert.equal((await post('account.delete', { password: 'some password' }, token)).type, 'done');
-  assert.equal((await login('dan', 'some password')).status, 401);
-  assert.equal((await create('dan', 'some password')).name, 'conflict', 'the user ID stays reserved');
-  assert.equal((await post('send', { to: 'dan', client_msg_id: 'm-3', body: 'hi' }, ann.token)).name, 'no_such_user');
-});
-
-test('sign-up cannot claim the app or an HTTP API user, and an API key needs `users` to manage accounts', async () => {
-  const dir = mkdtempSync(join(tmpdir(), 'parley-taken-'));
-  const command = (...args) =>
-    execFileSync(parley, [...args, '--data', dir], { encoding: 'utf8', stdio: 'pipe' }).trim();
-  const port = await freePort(0);
-  const at = `http://127.0.0.1:${port}`;
-  // With `users = any`, no backend registers users, so the first request of a user has to reserve the ID.
-  const env = { ...process.env, PARLEY_CLUSTER_ACCOUNTS: 'on', PARLEY_CLUSTER_USERS: 'any' };
-  let log = '';
-  const own = run(parley, ['serve', '--data', dir, '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  own.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  try {
-    await until(
-      'parley serve answers',
-      () =>
-        fetch(`${at}/healthz`).then(
-          (r) => r.ok,
-          () => false,
-        ),
-      60000,
-      () => log,
+  test('logout and a password change revoke earlier tokens', async () => {
+    const phone = await create('cat', 'first password');
+    const laptop = await login('cat', 'first password', 'laptop');
+    assert.equal((await post('account.logout', { device: 'laptop' }, phone.token)).type, 'done');
+    assert.equal((await post('chats', {}, laptop.token)).status, 401);
+    assert.equal((await post('chats', {}, phone.token)).status, 200);
+    const back = await login('cat', 'first password', 'laptop');
+    assert.equal((await post('chats', {}, back.token)).status, 200, 'a new login works immediately');
+    assert.equal(
+      (await post('account.password', { password: 'no password', new_password: 'next password' }, phone.token)).name,
+      'denied',
     );
-    const key = command('key', 'make', 'backend', '--rights', 'read,as');
+    assert.equal(
+      (await post('account.password', { password: 'first password', new_password: 'next password' }, phone.token)).type,
+      'done',
+    );
+    assert.equal((await login('cat', 'first password')).status, 401);
+    const next = await login('cat', 'next password');
+    assert.equal((await post('chats', {}, next.token)).status, 200);
+    await until('the old token is revoked', () => post('chats', {}, phone.token).then((r) => r.status === 401));
+    assert.equal((await post('account.logout', { all: true }, next.token)).type, 'done');
+  });
+
+  test('sign-up cannot claim the app or an HTTP API user, and an API key needs `users` to manage accounts', async (t) => {
+    // With `users = any`, no backend registers users, so the first request of a user has to reserve the ID.
+    const own = await startServer({ settings: { CLUSTER_ACCOUNTS: 'on', CLUSTER_USERS: 'any' } });
+    t.after(() => own.stop());
+    const at = own.url;
+    const key = own.command('key', 'make', 'backend', '--rights', 'read,as');
     const [manager, admin] = ['manage,as', 'users,as'].map((rights, i) =>
-      command('key', 'make', `k${i}`, '--rights', rights),
+      own.command('key', 'make', `k${i}`, '--rights', rights),
     );
-    own.kill('SIGHUP');
-    await until(
-      'keys are read',
-      () => log.includes('event=api_keys_read'),
-      60000,
-      () => log,
-    );
+    await own.reload('event=api_keys_read');
     const signUp = async (user) =>
       (await post('account.create', { user, password: 'long enough' }, undefined, at)).status;
     assert.equal(await signUp('app'), 409, 'the ID is reserved before the key is first used');
     assert.equal((await post('chats', { as: 'ann' }, key, at)).status, 200);
-    assert.equal((await post('chats', {}, command('token', 'bob'), at)).status, 200);
+    assert.equal((await post('chats', {}, own.token('bob'), at)).status, 200);
     assert.deepEqual([await signUp('ann'), await signUp('bob'), await signUp('cyd')], [409, 409, 200]);
 
-    const ann = command('token', 'ann');
+    const ann = own.command('token', 'ann');
     for (const [type, fields] of [
       ['logout', { all: true }],
       ['logout', { device: 'phone' }],
@@ -227,12 +141,57 @@ test('sign-up cannot claim the app or an HTTP API user, and an API key needs `us
       [404, [401, undefined]],
     );
     for (const line of ['password', 'delete'])
-      assert.match(log, new RegExp(` event=audit by=key:k1 as=default/ann action=account.${line} on=\\S* result=200`));
-  } finally {
-    own.kill('SIGTERM');
-    await own.ended;
-    rmSync(dir, { recursive: true, force: true });
+      assert.match(
+        own.log,
+        new RegExp(` event=audit by=key:k1 as=default/ann action=account.${line} on=\\S* result=200`),
+      );
+  });
+});
+
+test('the directory returns a profile and validates its fields', async () => {
+  const { token } = await login('ann', 'correct horse');
+  const other = await login('bob', 'battery staple');
+  assert.equal(
+    (await post('card.set', { avatar: 'avatars/ann', locale: 'de', zone: 'Europe/Berlin' }, token)).type,
+    'done',
+  );
+  const { status, ...card } = await post('card', { user: 'ann' }, other.token);
+  assert.deepEqual(card, {
+    type: 'card',
+    user: 'ann',
+    name: 'Ann',
+    avatar: 'avatars/ann',
+    locale: 'de',
+    zone: 'Europe/Berlin',
+  });
+  assert.equal((await post('card', { user: 'zeo' }, other.token)).name, 'no_such_user');
+  for (const wrong of [{ avatar: 'a'.repeat(1025) }, { locale: 'a language' }, { zone: 'Berlin, perhaps' }]) {
+    assert.equal((await post('card.set', wrong, token)).name, 'invalid');
   }
+});
+
+test('a failed login does not reveal whether the user exists, by response or by timing', async () => {
+  const responses = [];
+  for (const user of ['ann', 'nobody', 'ann', 'nobody']) {
+    const began = performance.now();
+    const { status, ...response } = await login(user, 'a wrong guess');
+    responses.push({ response, ms: performance.now() - began });
+    assert.equal(status, 401);
+  }
+  assert.deepEqual(responses[0].response, responses[1].response);
+  const fastest = (i) => Math.min(responses[i].ms, responses[i + 2].ms); // the faster of two tries, to reduce noise
+  const [low, high] = [fastest(0), fastest(1)].sort((a, b) => a - b);
+  assert.ok(high < 20 * low, `${low} and ${high} ms: one login skipped the password hash`);
+});
+
+test('a deleted account cannot log in, receive messages or be registered again', async () => {
+  const { token } = await create('dan', 'some password');
+  const ann = await login('ann', 'correct horse');
+  assert.equal((await post('account.delete', { password: 'not the one' }, token)).name, 'denied');
+  assert.equal((await post('account.delete', { password: 'some password' }, token)).type, 'done');
+  assert.equal((await login('dan', 'some password')).status, 401);
+  assert.equal((await create('dan', 'some password')).name, 'conflict', 'the user ID stays reserved');
+  assert.equal((await post('send', { to: 'dan', client_msg_id: 'm-3', body: 'hi' }, ann.token)).name, 'no_such_user');
 });
 
 test('invalid account requests are rejected', async () => {
@@ -248,18 +207,22 @@ test('invalid account requests are rejected', async () => {
     [await post('account.logout', { device: 'no id' }, token), 'invalid'],
     [await post('account.password', {}), 'unauthorized'],
   ];
-  rows.forEach(([answer, name], i) => assert.equal(answer.name, name, `row ${i}`));
-  const inUrl = execFileSync('curl', ['-s', `${url}/v1/account.login?user=bob&password=battery+staple&device=x`], {
-    encoding: 'utf8',
-  });
+  for (const [i, [response, name]] of rows.entries()) assert.equal(response.name, name, `row ${i}`);
+  const inUrl = execFileSync(
+    'curl',
+    ['-s', `${server.url}/v1/account.login?user=bob&password=battery+staple&device=x`],
+    {
+      encoding: 'utf8',
+    },
+  );
   assert.equal(JSON.parse(inUrl).name, 'unauthorized', 'a password in the URL is not accepted');
 });
 
 test('login is rate limited after failed attempts', async () => {
   const began = performance.now();
-  const answers = await Promise.all(Array.from({ length: 14 }, (_, i) => login('guessed', `guess number ${i}`)));
+  const responses = await Promise.all(Array.from({ length: 14 }, (_, i) => login('guessed', `guess number ${i}`)));
   const more = Math.floor((performance.now() - began) / 10000); // refills, one per EDGE_LOGIN_TRY_S
-  const limited = answers.filter((a) => a.name === 'rate_limited');
+  const limited = responses.filter((a) => a.name === 'rate_limited');
   assert.ok(limited.length <= 4 && limited.length >= 4 - more, `${limited.length} of 14`);
   for (const { after_ms } of limited) assert.ok(after_ms > 0 && after_ms <= 10000, `${after_ms}`);
 });

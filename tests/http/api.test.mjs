@@ -2,9 +2,8 @@
 // the OpenAPI and AsyncAPI documents with third-party validators.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import http from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Validator } from '@seriousme/openapi-schema-validator';
@@ -12,44 +11,25 @@ import asyncapi from '@asyncapi/specs';
 import Draft7 from 'ajv';
 import EventSource from 'eventsource';
 import Ajv from 'ajv/dist/2020.js';
-import { freePort, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 
-const data = mkdtempSync(join(tmpdir(), 'parley-http-'));
 const tokens = {};
 const NO_ACCOUNTS = 501; // accounts are disabled here; see accounts.test.mjs
 let port, server, url, key;
 
 before(async () => {
-  port = await freePort(0);
-  url = `http://127.0.0.1:${port}`;
-  const env = { ...process.env, PARLEY_EDGE_ORIGINS: 'https://app.example', PARLEY_MEDIA_DIR: join(data, 'media') };
-  server = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: 'ignore' });
-  await until('parley serve answers', () =>
-    fetch(`${url}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
-  key = execFileSync(
-    parley,
-    ['key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase', '--data', data],
-    { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] },
-  ).trim();
-  server.kill('SIGHUP');
-  await until(
-    'the key is known',
-    async () => (await request(port, '/v1/ping', { headers: { Authorization: `Bearer ${key}` } })).status === 200,
-  );
-  for (const user of ['ann', 'bob', 'cyd'])
-    tokens[user] = execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim();
+  server = await startServer({
+    settings: (data) => ({ EDGE_ORIGINS: 'https://app.example', MEDIA_DIR: join(data, 'media') }),
+  });
+  ({ port, url } = server);
+  key = server.command('key', 'make', 'backend', '--rights', 'read,send,manage,import,as,users,export,erase');
+  await server.reload('event=api_keys_read');
+  for (const user of ['ann', 'bob', 'cyd']) tokens[user] = server.command('token', user);
 });
 
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(data, { recursive: true, force: true });
-});
+after(() => server.stop());
 
 const as = (user) => ({ Authorization: `Bearer ${tokens[user]}` });
 const post = (user, type, fields, headers = {}) =>
@@ -59,12 +39,12 @@ const post = (user, type, fields, headers = {}) =>
     body: typeof fields === 'string' ? fields : JSON.stringify(fields),
   });
 const get = (user, path, headers = {}) => request(port, `/v1/${path}`, { headers: { ...as(user), ...headers } });
-const frame = (answer) => JSON.parse(answer.text);
+const frame = (response) => JSON.parse(response.text);
 
 // Converts a line of documented output to a RegExp, in which … matches anything.
-const pattern = (shown) =>
+const pattern = (expected) =>
   new RegExp(
-    `^${shown
+    `^${expected
       .split('…')
       .map((part) => part.replace(/[^\w]/g, '\\$&'))
       .join('.*')}$`,
@@ -78,13 +58,13 @@ test('the curl examples in the docs print the documented output', () => {
   let ran = 0;
   lines.forEach((line, i) => {
     if (!line.startsWith('curl ')) return;
-    const end = lines.findIndex((shown, j) => j > i && !/^(\{|data: |retry: |id: )/.test(shown));
-    const shown = lines.slice(i + 1, end);
-    const came = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], { env, encoding: 'utf8' })
+    const end = lines.findIndex((expected, j) => j > i && !/^(\{|data: |retry: |id: )/.test(expected));
+    const expected = lines.slice(i + 1, end);
+    const received = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], { env, encoding: 'utf8' })
       .split('\n')
       .filter(Boolean);
-    assert.equal(came.length, shown.length, `${line}\n${came.join('\n')}`);
-    came.forEach((text, j) => assert.match(text, pattern(shown[j])));
+    assert.equal(received.length, expected.length, `${line}\n${received.join('\n')}`);
+    for (const [j, text] of received.entries()) assert.match(text, pattern(expected[j]));
     ran++;
   });
   assert.equal(ran, 15);
@@ -92,14 +72,14 @@ test('the curl examples in the docs print the documented output', () => {
 
 test('a request without a valid bearer token is rejected', async () => {
   for (const Authorization of [undefined, 'Bearer x', `Bearer ${tokens.ann}x`, 'Basic YTpi']) {
-    const answer = await request(port, '/v1/chats', { headers: Authorization ? { Authorization } : {} });
-    assert.equal(answer.status, 401);
-    assert.equal(answer.headers['www-authenticate'], 'Bearer');
-    assert.equal(frame(answer).name, 'unauthorized');
+    const response = await request(port, '/v1/chats', { headers: Authorization ? { Authorization } : {} });
+    assert.equal(response.status, 401);
+    assert.equal(response.headers['www-authenticate'], 'Bearer');
+    assert.equal(frame(response).name, 'unauthorized');
   }
-  const answer = await request(port, `/v1/chats?token=${tokens.ann}`);
-  assert.equal(answer.status, 400);
-  assert.match(frame(answer).message, /a token in the URL ends up in logs/);
+  const response = await request(port, `/v1/chats?token=${tokens.ann}`);
+  assert.equal(response.status, 400);
+  assert.match(frame(response).message, /a token in the URL leaks into logs/);
 });
 
 test('an invalid request returns an error frame and a matching HTTP status', async () => {
@@ -122,8 +102,8 @@ test('an invalid request returns an error frame and a matching HTTP status', asy
     [await get('ann', 'history?chat=c&limit=201'), 400, 'invalid'],
     [await request(port, '/v1/chats', { method: 'DELETE', headers: as('ann') }), 405, 'invalid'],
   ];
-  for (const [answer, status, name] of rows)
-    assert.deepEqual([answer.status, frame(answer).name], [status, name], answer.text);
+  for (const [response, status, name] of rows)
+    assert.deepEqual([response.status, frame(response).name], [status, name], response.text);
   assert.equal((await post('ann', 'send', { to: 'bob', client_msg_id: 'other', body: 'one' })).status, 200);
   assert.equal((await post('ann', 'send', { to: 'bob', client_msg_id: 'other', body: 'two' })).status, 409);
 });
@@ -136,9 +116,9 @@ test('the size of a request body is limited', async () => {
   assert.ok(big.length > 1e6);
   assert.equal((await post('ann', 'send', big)).status, 200);
   assert.equal((await post('ann', 'send', ' '.repeat(1280 * 1024 + 1))).status, 413);
-  const stranger = await request(port, '/v1/send', { method: 'POST', body: ' '.repeat(8193) });
-  assert.equal(stranger.status, 413);
-  assert.equal(stranger.headers.connection, 'close'); // or the rest of the body would be parsed as a request
+  const anonymous = await request(port, '/v1/send', { method: 'POST', body: ' '.repeat(8193) });
+  assert.equal(anonymous.status, 413);
+  assert.equal(anonymous.headers.connection, 'close'); // or the rest of the body would be parsed as a request
   const curl = execFileSync(
     'curl',
     [
@@ -163,9 +143,9 @@ test('a keep-alive connection serves many requests', async () => {
   const ports = new Set();
   agent.on('free', (socket) => ports.add(socket.localPort));
   for (let i = 0; i < 20; i++) {
-    const answer = await request(port, '/v1/ping', { agent, headers: as('ann') });
-    assert.equal(frame(answer).type, 'pong');
-    assert.equal(answer.headers.connection, 'keep-alive');
+    const response = await request(port, '/v1/ping', { agent, headers: as('ann') });
+    assert.equal(frame(response).type, 'pong');
+    assert.equal(response.headers.connection, 'keep-alive');
   }
   assert.equal(ports.size, 1);
   agent.destroy();
@@ -173,7 +153,7 @@ test('a keep-alive connection serves many requests', async () => {
 
 test('CORS allows only the configured origins', async () => {
   const Origin = 'https://app.example';
-  const asked = await request(port, '/v1/send', {
+  const preflight = await request(port, '/v1/send', {
     method: 'OPTIONS',
     headers: {
       Origin,
@@ -181,10 +161,10 @@ test('CORS allows only the configured origins', async () => {
       'Access-Control-Request-Headers': 'authorization,content-type',
     },
   });
-  assert.equal(asked.status, 204);
-  assert.equal(asked.headers['access-control-allow-origin'], Origin);
+  assert.equal(preflight.status, 204);
+  assert.equal(preflight.headers['access-control-allow-origin'], Origin);
   for (const name of ['Authorization', 'Last-Event-ID'])
-    assert.ok(asked.headers['access-control-allow-headers'].split(', ').includes(name), name);
+    assert.ok(preflight.headers['access-control-allow-headers'].split(', ').includes(name), name);
   assert.equal((await get('ann', 'chats', { Origin })).headers['access-control-allow-origin'], Origin);
   assert.equal((await get('ann', 'chats')).headers['access-control-allow-origin'], undefined);
   assert.equal((await get('ann', 'chats', { Origin: url })).status, 200);
@@ -199,11 +179,14 @@ test('CORS allows only the configured origins', async () => {
 });
 
 // Returns a function that asserts that a value matches a schema, which may refer to `document`.
-function checker(document) {
+function schemaAsserter(document) {
   const ajv = new Ajv({ strict: false });
   ajv.addSchema(document, 'api');
+  const compiled = new Map();
   return (schema, value, what) => {
-    const check = ajv.compile(JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"api#/')));
+    const text = JSON.stringify(schema).replaceAll('"#/', '"api#/');
+    if (!compiled.has(text)) compiled.set(text, ajv.compile(JSON.parse(text)));
+    const check = compiled.get(text);
     assert.ok(check(value), `${what}: ${JSON.stringify(value)}\n${JSON.stringify(check.errors)}`);
   };
 }
@@ -212,7 +195,7 @@ test('requests and responses match /v1/openapi.json', async () => {
   const document = JSON.parse((await request(port, '/v1/openapi.json')).text);
   const checked = await new Validator().validate(structuredClone(document));
   assert.ok(checked.valid, JSON.stringify(checked.errors));
-  const fits = checker(document);
+  const assertMatches = schemaAsserter(document);
   const resolve = (node) =>
     node.$ref
       ? node.$ref
@@ -221,17 +204,17 @@ test('requests and responses match /v1/openapi.json', async () => {
           .reduce((at, key) => at[key], document)
       : node;
   const used = new Set();
-  const good = new Map(); // type -> a request that succeeded
+  const succeeded = new Map(); // type -> a request that succeeded
   const call = async (type, fields, status = 200, headers = {}) => {
     const operation = document.paths[`/v1/${type}`].post;
-    fits(operation.requestBody.content['application/json'].schema, fields, `request ${type}`);
-    const answer = await post('cyd', type, fields, headers);
-    assert.equal(answer.status, status, answer.text);
-    const described = resolve(operation.responses[answer.status] ?? operation.responses.default);
-    fits(described.content['application/json'].schema, frame(answer), `response to ${type}`);
+    assertMatches(operation.requestBody.content['application/json'].schema, fields, `request ${type}`);
+    const response = await post('cyd', type, fields, headers);
+    assert.equal(response.status, status, response.text);
+    const described = resolve(operation.responses[response.status] ?? operation.responses.default);
+    assertMatches(described.content['application/json'].schema, frame(response), `response to ${type}`);
     used.add(type);
-    if (status === 200) good.set(type, [fields, headers]);
-    return frame(answer);
+    if (status === 200) succeeded.set(type, [fields, headers]);
+    return frame(response);
   };
   const { chat } = await call('chat.create', { client_msg_id: 'o-1', name: 'a group', members: ['ann', 'bob'] });
   await call('chat.update', { chat, client_msg_id: 'o-2', name: 'the group' });
@@ -310,7 +293,7 @@ test('requests and responses match /v1/openapi.json', async () => {
     all.filter((type) => !used.has(type)),
     [],
   );
-  const ofStrangers = {
+  const publicStatus = {
     connect: 200,
     about: 200,
     'account.code': 400,
@@ -318,7 +301,8 @@ test('requests and responses match /v1/openapi.json', async () => {
     'account.login': NO_ACCOUNTS,
   };
   // A user token cannot act as another user. Only the public requests skip this check.
-  for (const type of all) assert.equal((await post('cyd', type, { as: 'ann' })).status, ofStrangers[type] ?? 403, type);
+  for (const type of all)
+    assert.equal((await post('cyd', type, { as: 'ann' })).status, publicStatus[type] ?? 403, type);
 
   const schemaOf = (type) => document.paths[`/v1/${type}`].post.requestBody.content['application/json'].schema;
   const needs = (type) => schemaOf(type).allOf.flatMap(({ required }) => required ?? []);
@@ -327,18 +311,18 @@ test('requests and responses match /v1/openapi.json', async () => {
     all.filter((type) => !document.paths[`/v1/${type}`].post.summary),
     [],
   );
-  for (const [type, [fields, headers]] of good) {
+  for (const [type, [fields, headers]] of succeeded) {
     for (const name of needs(type)) {
-      const answer = await post('cyd', type, { ...fields, [name]: undefined }, headers);
-      assert.equal(answer.status, 400, `${type} without ${name}: ${answer.text}`);
+      const response = await post('cyd', type, { ...fields, [name]: undefined }, headers);
+      assert.equal(response.status, 400, `${type} without ${name}: ${response.text}`);
     }
   }
-  assert.throws(() => fits(schemaOf('send'), { to: 'ann', body: 'hi' }, 'send'), /client_msg_id/);
+  assert.throws(() => assertMatches(schemaOf('send'), { to: 'ann', body: 'hi' }, 'send'), /client_msg_id/);
   assert.throws(
-    () => fits(schemaOf('send'), { to: 'ann@example.org', client_msg_id: 'm', body: 'hi' }, 'send'),
+    () => assertMatches(schemaOf('send'), { to: 'ann@example.org', client_msg_id: 'm', body: 'hi' }, 'send'),
     /pattern/,
   );
-  assert.throws(() => fits(schemaOf('profile'), { name: 'x'.repeat(65) }, 'profile'), /64/);
+  assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(65) }, 'profile'), /64/);
 });
 
 // A new request type in client.proto gets its path automatically. The previous test fails until it calls that path.
@@ -349,9 +333,9 @@ test('every request type has an HTTP path or can be sent in a poll', async () =>
   const types = [...members.matchAll(/^ +\w+ (\w+) = \d+;/gm)].map(([, name]) => name.replace('_', '.'));
   assert.ok(types.length > 60);
   const { paths } = JSON.parse((await request(port, '/v1/openapi.json')).text);
-  const [, told] = /^- (`hello`.*?) need a session/ms.exec(readFileSync('docs/reference/http-api.md', 'utf8'));
-  const ofConnection = [...told.matchAll(/`([\w.]+)`/g)].map(([, type]) => type);
-  assert.deepEqual(types.filter((type) => !paths[`/v1/${type}`]).sort(), ofConnection.sort());
+  const [, listed] = /^- (`hello`.*?) need a session/ms.exec(readFileSync('docs/reference/http-api.md', 'utf8'));
+  const sessionOnly = [...listed.matchAll(/`([\w.]+)`/g)].map(([, type]) => type);
+  assert.deepEqual(types.filter((type) => !paths[`/v1/${type}`]).sort(), sessionOnly.sort());
 
   const { chat } = frame(await post('bob', 'send', { to: 'cyd', client_msg_id: 'poll', body: 'hi' }));
   const fields = {
@@ -361,22 +345,22 @@ test('every request type has an HTTP path or can be sent in a poll', async () =>
     watch: { users: ['cyd'] },
     refresh: { token: tokens.bob },
   };
-  const asked = [...ofConnection.filter((type) => !['hello', 'typing'].includes(type)), 'typing'].map((type, i) => ({
+  const requests = [...sessionOnly.filter((type) => !['hello', 'typing'].includes(type)), 'typing'].map((type, i) => ({
     type,
     id: i + 2,
     ...fields[type],
   }));
-  const answer = await post(
+  const response = await post(
     'bob',
     'poll',
-    [{ type: 'hello', device: 'all' }, ...asked].map((said) => JSON.stringify(said)).join('\n'),
+    [{ type: 'hello', device: 'all' }, ...requests].map((sent) => JSON.stringify(sent)).join('\n'),
   );
-  const answers = answer.text
+  const responses = response.text
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line));
-  for (const { type, id } of asked) {
-    const got = answers.find((one) => one.id === id);
+  for (const { type, id } of requests) {
+    const got = responses.find((one) => one.id === id);
     if (got?.type === 'error') assert.equal(`${type}: ${got.message}`, 'no error');
   }
 });
@@ -388,34 +372,36 @@ test('WebSocket frames match /v1/asyncapi.json', async () => {
   );
   assert.ok(rules(document), JSON.stringify(rules.errors?.slice(0, 5)));
   assert.ok(!rules({ ...document, channels: { socket: 1 } }));
-  const fits = checker(document);
+  const assertMatches = schemaAsserter(document);
   const payload = (side, { type }) => document.components.messages[`${side}_${type.replace('.', '_')}`].payload;
   const { WebSocket } = await import('../../examples/websocket.mjs');
   const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, ['parley.v1.json']);
-  const came = [];
+  const received = [];
   socket.onmessage = ({ data: text }) =>
-    came.push(
+    received.push(
       ...text
         .split('\n')
         .filter(Boolean)
         .map((line) => JSON.parse(line)),
     );
   await new Promise((done) => (socket.onopen = done));
-  const say = async (said, answers) => {
-    fits(payload('client', said), said, 'said');
-    socket.send(JSON.stringify(said));
-    await until(`${answers} after ${said.type}`, () => answers.every((type) => came.some((got) => got.type === type)));
-    for (const got of came.splice(0)) fits(payload('server', got), got, 'came');
+  const exchange = async (sent, expected) => {
+    assertMatches(payload('client', sent), sent, 'client frame');
+    socket.send(JSON.stringify(sent));
+    await until(`${expected} after ${sent.type}`, () =>
+      expected.every((type) => received.some((got) => got.type === type)),
+    );
+    for (const got of received.splice(0)) assertMatches(payload('server', got), got, 'server frame');
   };
-  await say({ type: 'hello', id: 1, device: 'd', token: tokens.bob, features: ['state', 'edits'] }, [
+  await exchange({ type: 'hello', id: 1, device: 'd', token: tokens.bob, features: ['state', 'edits'] }, [
     'welcome',
     'resync',
     'live',
   ]);
-  await say({ type: 'send', id: 2, to: 'ann', client_msg_id: 'w-1', body: 'hi' }, ['ack', 'message']);
-  await say({ type: 'watch', id: 3, users: ['ann'] }, ['presence']);
-  await say({ type: 'history', id: 4, chat: 'nobodys' }, ['error']);
-  await say({ type: 'ping' }, ['pong']);
+  await exchange({ type: 'send', id: 2, to: 'ann', client_msg_id: 'w-1', body: 'hi' }, ['ack', 'message']);
+  await exchange({ type: 'watch', id: 3, users: ['ann'] }, ['presence']);
+  await exchange({ type: 'history', id: 4, chat: 'nobodys' }, ['error']);
+  await exchange({ type: 'ping' }, ['pong']);
   socket.close();
 });
 
@@ -433,16 +419,13 @@ test('a third-party EventSource client receives each message exactly once', asyn
     const sent = Array.from({ length: 30 }, (_, i) => `e-${i}`);
     for (const body of sent) {
       assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: body, body })).status, 200);
-      if (Number(body.slice(2)) % 10 === 9) await sleep(200);
+      // Each response ends after its events, so waiting here forces the client to reconnect.
+      if (body.endsWith('9')) await server.until(`${body} has arrived`, () => bodies.includes(body));
     }
-    await until(
-      'all messages have arrived',
-      () => bodies.length >= sent.length,
-      60000,
-      () => bodies.join(),
-    );
-    await sleep(200);
-    assert.deepEqual(bodies, sent);
+    // A duplicate would arrive before this last message.
+    assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: 'last', body: 'last' })).status, 200);
+    await server.until('the last message has arrived', () => bodies.includes('last'));
+    assert.deepEqual(bodies, [...sent, 'last']);
     assert.equal(types.filter((type) => type === 'welcome').length, 1); // one session across all reconnects
   } finally {
     source.close();

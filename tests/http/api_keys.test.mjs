@@ -1,86 +1,59 @@
 // Tests API keys: `parley key`, acting as a user, permissions, revocation and the audit log. Also tests read-only user
 // tokens.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT } from 'jose';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 
-const data = mkdtempSync(join(tmpdir(), 'parley-keys-'));
-const file = join(data, 'api.keys');
 const keys = {};
-let port,
-  server,
-  log = '';
+let server, file;
 
-const command = (...args) =>
-  execFileSync(parley, ['key', ...args, '--data', data], { encoding: 'utf8', stdio: 'pipe' });
+const command = (...args) => server.command('key', ...args);
+
+// Sends SIGHUP and waits for both `event` and the audit line of the reload.
 async function reload(event = 'api_keys_read') {
-  const from = log.length;
-  server.kill('SIGHUP');
-  await until(
-    event,
-    () => log.slice(from).includes(`event=${event}`) && / by=SIGHUP action=reload on=keys .*\n/.test(log.slice(from)),
-    60000,
-    () => log.slice(-2000),
-  );
+  const from = server.log.length;
+  await server.reload(`event=${event}`);
+  await server.logged(/ by=SIGHUP action=reload on=keys .*\n/, from);
 }
 
 before(async () => {
-  port = await freePort(0);
-  server = run(parley, ['serve', '--data', data, '--port', port], {
-    env: { ...process.env, PARLEY_LOG_LEVEL: 'debug' },
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  await until(
-    'parley serve answers',
-    () =>
-      fetch(`http://127.0.0.1:${port}/healthz`).then(
-        (r) => r.ok,
-        () => false,
-      ),
-    60000,
-    () => log,
-  );
-  keys.all = command('make', 'backend', '--rights', 'read,send,manage,as').trim();
-  keys.bot = command('make', 'bot', '--rights', 'send', '--user', 'shop').trim();
-  keys.reader = command('make', 'reader', '--rights', 'read,as').trim();
-  keys.import = command('make', 'importer', '--rights', 'read,import,as').trim();
+  server = await startServer({ settings: { LOG_LEVEL: 'debug' } });
+  file = join(server.data, 'api.keys');
+  keys.all = command('make', 'backend', '--rights', 'read,send,manage,as');
+  keys.bot = command('make', 'bot', '--rights', 'send', '--user', 'shop');
+  keys.reader = command('make', 'reader', '--rights', 'read,as');
+  keys.import = command('make', 'importer', '--rights', 'read,import,as');
   await reload();
 });
 
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(data, { recursive: true, force: true });
-});
+after(() => server.stop());
 
-const ask = async (key, type, fields, query = '') => {
-  const answer = await request(port, `/v1/${type}${query}`, {
+const call = async (key, type, fields, query = '') => {
+  const response = await request(server.port, `/v1/${type}${query}`, {
     method: fields ? 'POST' : 'GET',
     headers: { Authorization: `Bearer ${key}` },
     body: fields && JSON.stringify(fields),
   });
-  return { status: answer.status, ...JSON.parse(answer.text) };
+  return { status: response.status, ...JSON.parse(response.text) };
 };
-const good = async (...args) => {
-  const answer = await ask(...args);
-  assert.equal(answer.status, 200, JSON.stringify(answer));
-  return answer;
+const callOk = async (...args) => {
+  const response = await call(...args);
+  assert.equal(response.status, 200, JSON.stringify(response));
+  return response;
 };
 
 test('a backend sends and reads messages on behalf of users', async () => {
   const message = { as: 'ann', as_name: 'Ann', to: 'bob', client_msg_id: 'k-1', body: 'hi' };
-  const { chat, seq } = await good(keys.all, 'send', message);
-  assert.equal((await good(keys.all, 'send', message)).dup, true);
-  assert.equal((await ask(keys.all, 'send', { ...message, body: 'ho' })).name, 'conflict');
-  await good(keys.all, 'send', { as: 'bob', chat, client_msg_id: 'k-1', body: 'hi, too' });
-  const { messages } = await good(keys.reader, 'history', undefined, `?as=bob&chat=${encodeURIComponent(chat)}`);
+  const { chat, seq } = await callOk(keys.all, 'send', message);
+  assert.equal((await callOk(keys.all, 'send', message)).dup, true);
+  assert.equal((await call(keys.all, 'send', { ...message, body: 'ho' })).name, 'conflict');
+  await callOk(keys.all, 'send', { as: 'bob', chat, client_msg_id: 'k-1', body: 'hi, too' });
+  const { messages } = await callOk(keys.reader, 'history', undefined, `?as=bob&chat=${encodeURIComponent(chat)}`);
   assert.deepEqual(
     messages.map(({ sender, sender_name, body }) => [sender, sender_name, body]),
     [
@@ -88,26 +61,26 @@ test('a backend sends and reads messages on behalf of users', async () => {
       ['bob', undefined, 'hi, too'],
     ],
   );
-  await good(keys.all, 'read', { as: 'bob', chat, seq });
-  assert.equal((await good(keys.reader, 'chats', undefined, '?as=ann')).chats[0].peer, 'bob');
+  await callOk(keys.all, 'read', { as: 'bob', chat, seq });
+  assert.equal((await callOk(keys.reader, 'chats', undefined, '?as=ann')).chats[0].peer, 'bob');
   // cyd's membership counts, not the key
-  assert.equal((await ask(keys.reader, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`)).status, 404);
+  assert.equal((await call(keys.reader, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`)).status, 404);
 });
 
 test('without `as`, a key creates chats, manages members and sends messages as the app', async () => {
-  const { chat } = await good(keys.all, 'chat.create', {
+  const { chat } = await callOk(keys.all, 'chat.create', {
     client_msg_id: 'g-1',
     name: 'Order 17',
     members: ['ann', 'bob'],
   });
   assert.equal(
-    (await good(keys.all, 'chat.create', { client_msg_id: 'g-1', name: 'Order 17', members: ['ann', 'bob'] })).chat,
+    (await callOk(keys.all, 'chat.create', { client_msg_id: 'g-1', name: 'Order 17', members: ['ann', 'bob'] })).chat,
     chat,
   );
-  await good(keys.all, 'send', { chat, client_msg_id: 'g-2', as_name: 'The shop', body: 'It is on its way.' });
-  await good(keys.all, 'chat.add', { chat, client_msg_id: 'g-3', members: ['cyd'] });
-  await good(keys.all, 'chat.remove', { chat, client_msg_id: 'g-4', members: ['bob'] });
-  const { members } = await good(keys.all, 'members', undefined, `?chat=${encodeURIComponent(chat)}`);
+  await callOk(keys.all, 'send', { chat, client_msg_id: 'g-2', as_name: 'The shop', body: 'It is on its way.' });
+  await callOk(keys.all, 'chat.add', { chat, client_msg_id: 'g-3', members: ['cyd'] });
+  await callOk(keys.all, 'chat.remove', { chat, client_msg_id: 'g-4', members: ['bob'] });
+  const { members } = await callOk(keys.all, 'members', undefined, `?chat=${encodeURIComponent(chat)}`);
   assert.deepEqual(
     members.map(({ user, role }) => [user, role]),
     [
@@ -116,18 +89,18 @@ test('without `as`, a key creates chats, manages members and sends messages as t
       ['cyd', 'member'],
     ],
   );
-  const { messages } = await good(keys.all, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`);
+  const { messages } = await callOk(keys.all, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`);
   assert.deepEqual(
     messages.filter(({ body }) => body).map(({ sender, sender_name }) => [sender, sender_name]),
     [['app', 'The shop']],
   );
-  await good(keys.bot, 'send', { to: 'ann', client_msg_id: 'b-1', body: 'Welcome!' });
-  assert.ok((await good(keys.reader, 'chats', undefined, '?as=ann')).chats.some(({ peer }) => peer === 'shop'));
+  await callOk(keys.bot, 'send', { to: 'ann', client_msg_id: 'b-1', body: 'Welcome!' });
+  assert.ok((await callOk(keys.reader, 'chats', undefined, '?as=ann')).chats.some(({ peer }) => peer === 'shop'));
 });
 
 test('imported history keeps its timestamps and senders and does not count as unread', async () => {
   const old = Date.UTC(2019, 0, 1);
-  const { chat } = await good(keys.all, 'chat.create', { client_msg_id: 'i-1', as: 'ann', members: ['bob'] });
+  const { chat } = await callOk(keys.all, 'chat.create', { client_msg_id: 'i-1', as: 'ann', members: ['bob'] });
   const message = (i) => ({
     as: i % 2 ? 'bob' : 'ann',
     chat,
@@ -135,9 +108,9 @@ test('imported history keeps its timestamps and senders and does not count as un
     body: `old ${i}`,
     ts_ms: old + i * 1000,
   });
-  for (let i = 0; i < 6; i++) await good(keys.import, 'send', message(i));
-  assert.equal((await good(keys.import, 'send', message(5))).dup, true); // an import is idempotent
-  const { messages } = await good(
+  for (let i = 0; i < 6; i++) await callOk(keys.import, 'send', message(i));
+  assert.equal((await callOk(keys.import, 'send', message(5))).dup, true); // an import is idempotent
+  const { messages } = await callOk(
     keys.import,
     'history',
     undefined,
@@ -148,70 +121,77 @@ test('imported history keeps its timestamps and senders and does not count as un
     [0, 1, 2, 3, 4, 5].map((i) => [i % 2 ? 'bob' : 'ann', `old ${i}`, old + i * 1000]),
   );
   const unread = async () =>
-    (await good(keys.import, 'chats', undefined, '?as=ann')).chats.find((one) => one.chat === chat).unread;
+    (await callOk(keys.import, 'chats', undefined, '?as=ann')).chats.find((one) => one.chat === chat).unread;
   assert.equal(await unread(), 0);
-  const refuse = async (key, fields, status, reason) => {
-    const answer = await ask(key, 'send', { ...message(9), ...fields });
-    assert.equal(answer.status, status, JSON.stringify(answer));
-    assert.match(answer.message, reason);
+  const assertRejected = async (key, fields, status, reason) => {
+    const response = await call(key, 'send', { ...message(9), ...fields });
+    assert.equal(response.status, status, JSON.stringify(response));
+    assert.match(response.message, reason);
   };
-  await refuse(keys.all, {}, 403, /lacks the right `import`/);
-  await refuse(
-    execFileSync(parley, ['token', 'bob', '--data', data], { encoding: 'utf8' }).trim(),
-    {},
-    403,
-    /only with an API key/,
-  );
-  await refuse(keys.import, { ts_ms: undefined }, 403, /lacks the right `send`/);
-  await refuse(keys.import, { ts_ms: Date.now() + 3600000 }, 400, /./);
-  await refuse(keys.import, { mentions: ['ann'] }, 400, /not with mentions/);
-  await refuse(keys.import, { as: 'cyd' }, 404, /./);
-  await good(keys.all, 'send', { as: 'bob', chat, client_msg_id: 'new', body: 'new' });
+  await assertRejected(keys.all, {}, 403, /lacks the `import` permission/);
+  await assertRejected(server.token('bob'), {}, 403, /requires an API key/);
+  await assertRejected(keys.import, { ts_ms: undefined }, 403, /lacks the `send` permission/);
+  await assertRejected(keys.import, { ts_ms: Date.now() + 3600000 }, 400, /./);
+  await assertRejected(keys.import, { mentions: ['ann'] }, 400, /cannot have mentions/);
+  await assertRejected(keys.import, { as: 'cyd' }, 404, /./);
+  await callOk(keys.all, 'send', { as: 'bob', chat, client_msg_id: 'new', body: 'new' });
   assert.equal(await unread(), 1);
-  await refuse(keys.import, {}, 403, /people have written here already/);
+  await assertRejected(keys.import, {}, 403, /already has new messages/);
 });
 
 test('a request is rejected if the API key is invalid or lacks a permission', async () => {
   const rows = [
-    [await ask(keys.bot, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }), 403, /lacks the right `as`/],
-    [await ask(keys.bot, 'chats'), 403, /lacks the right `read`/],
-    [await ask(keys.bot, 'chat.create', { client_msg_id: 'r', members: ['ann'] }), 403, /lacks the right `manage`/],
     [
-      await ask(keys.reader, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }),
+      await call(keys.bot, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }),
       403,
-      /lacks the right `send`/,
+      /lacks the `as` permission/,
     ],
-    [await ask(keys.reader, 'read.all', { as: 'ann' }), 403, /lacks the right `manage`/],
-    [await ask(keys.all, 'send', { as: 'a b', to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as: must be an id/],
-    [await ask(keys.all, 'send', { as: '', to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as: must be an id/],
-    [await ask(keys.all, 'send', { as: 7, to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as must be a string/],
+    [await call(keys.bot, 'chats'), 403, /lacks the `read` permission/],
     [
-      await ask(keys.all, 'send', { as_name: 'x'.repeat(65), to: 'bob', client_msg_id: 'r', body: 'x' }),
+      await call(keys.bot, 'chat.create', { client_msg_id: 'r', members: ['ann'] }),
+      403,
+      /lacks the `manage` permission/,
+    ],
+    [
+      await call(keys.reader, 'send', { as: 'ann', to: 'bob', client_msg_id: 'r', body: 'x' }),
+      403,
+      /lacks the `send` permission/,
+    ],
+    [await call(keys.reader, 'read.all', { as: 'ann' }), 403, /lacks the `manage` permission/],
+    [
+      await call(keys.all, 'send', { as: 'a b', to: 'bob', client_msg_id: 'r', body: 'x' }),
       400,
-      /as_name: 1 to 64/,
+      /as: must be .*\bid\b/i,
     ],
-    [await ask(keys.all, 'send', { to: 'bob', client_msg_id: 'r', body: 'x' }, '?as=ann'), 400, /fields in the body/],
-    [await ask(keys.all, 'poll', { type: 'hello', device: 'd' }), 401, /connections need a user's token/],
-    [await ask(`${keys.all}0`, 'chats'), 401, /not known here, or was revoked/],
+    [await call(keys.all, 'send', { as: '', to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as: must be .*\bid\b/i],
+    [await call(keys.all, 'send', { as: 7, to: 'bob', client_msg_id: 'r', body: 'x' }), 400, /as must be a string/],
     [
-      await ask(
+      await call(keys.all, 'send', { as_name: 'x'.repeat(65), to: 'bob', client_msg_id: 'r', body: 'x' }),
+      400,
+      /as_name: must have 1 to 64/,
+    ],
+    [await call(keys.all, 'send', { to: 'bob', client_msg_id: 'r', body: 'x' }, '?as=ann'), 400, /fields in the body/],
+    [await call(keys.all, 'poll', { type: 'hello', device: 'd' }), 401, /connections need a user token/],
+    [await call(`${keys.all}0`, 'chats'), 401, /unknown or has been revoked/],
+    [
+      await call(
         keys.all.replace(/.$/, (last) => (last === '0' ? '1' : '0')),
         'chats',
       ),
       401,
-      /not known here/,
+      /API key is unknown/,
     ],
-    [await ask(keys.all.replace('backend', 'nobody'), 'chats'), 401, /not known here/],
-    [await ask('parley_', 'chats'), 401, /not a JWT/],
+    [await call(keys.all.replace('backend', 'nobody'), 'chats'), 401, /API key is unknown/],
+    [await call('parley_', 'chats'), 401, /not a JWT/],
   ];
-  for (const [answer, status, reason] of rows) {
-    assert.equal(answer.status, status, JSON.stringify(answer));
-    assert.match(answer.message, reason);
+  for (const [response, status, reason] of rows) {
+    assert.equal(response.status, status, JSON.stringify(response));
+    assert.match(response.message, reason);
   }
 });
 
 test('forwarding needs both the read and the send permission', async () => {
-  const { chat, seq } = await good(keys.all, 'send', {
+  const { chat, seq } = await callOk(keys.all, 'send', {
     as: 'ann',
     to: 'shop',
     client_msg_id: 'f-1',
@@ -223,12 +203,12 @@ test('forwarding needs both the read and the send permission', async () => {
     [keys.reader, { ...forward, as: 'shop' }, 'send'],
     [keys.all, { ...forward, as: 'shop', ts_ms: Date.UTC(2019, 0, 1) }, 'import'],
   ]) {
-    const { status, message } = await ask(key, 'send', fields);
+    const { status, message } = await call(key, 'send', fields);
     assert.deepEqual([status, message], [403, `This API key lacks the \`${right}\` permission.`]);
   }
-  await good(keys.all, 'profile', { as: 'shop', name: 'The shop' });
-  const ack = await good(keys.all, 'send', { ...forward, as: 'shop' });
-  const { messages } = await good(keys.reader, 'history', undefined, `?as=eve&chat=${encodeURIComponent(ack.chat)}`);
+  await callOk(keys.all, 'profile', { as: 'shop', name: 'The shop' });
+  const ack = await callOk(keys.all, 'send', { ...forward, as: 'shop' });
+  const { messages } = await callOk(keys.reader, 'history', undefined, `?as=eve&chat=${encodeURIComponent(ack.chat)}`);
   assert.ok(!ack.dup);
   assert.deepEqual(
     messages.map(({ sender_name, body }) => [sender_name, body]),
@@ -241,69 +221,69 @@ test('the secret of an API key appears in no file or log', () => {
   for (const key of Object.values(keys)) {
     const secret = key.split('_').at(-1);
     assert.match(secret, /^[0-9a-f]{64}$/);
-    assert.ok(!text.includes(secret) && !log.includes(secret));
+    assert.ok(!text.includes(secret) && !server.log.includes(secret));
     assert.ok(!command('list').includes(secret));
   }
-  assert.ok(log.includes('reason=api_key'));
+  assert.ok(server.log.includes('reason=api_key'));
   assert.equal(statSync(file).mode & 0o777, 0o600);
   assert.match(command('list'), /^backend +\d{4}-\d\d-\d\d {2}default\/app {2}read,send,manage,as$/m);
 });
 
 test('new and revoked keys take effect without SIGHUP', async () => {
-  const short = command('make', 'short', '--rights', 'read').trim();
-  const status = async () => (await ask(short, 'chats')).status;
+  const short = command('make', 'short', '--rights', 'read');
+  const status = async () => (await call(short, 'chats')).status;
   await until('the new key is accepted', async () => (await status()) === 200);
   command('revoke', 'short');
   await until('the revoked key is rejected', async () => (await status()) === 401);
-  assert.match(log, / event=audit by=file action=key-gone on=key:short /);
+  assert.match(server.log, / event=audit by=file action=key-gone on=key:short /);
 });
 
 test('SIGHUP applies a revocation, and an invalid key file is ignored', async () => {
-  const old = command('make', 'old', '--rights', 'read').trim();
+  const old = command('make', 'old', '--rights', 'read');
   await reload();
-  await good(old, 'chats');
+  await callOk(old, 'chats');
   chmodSync(file, 0o640); // as needed by an edge that runs as another user
   command('revoke', 'old');
   assert.equal(statSync(file).mode & 0o777, 0o640);
   await reload();
-  assert.equal((await ask(old, 'chats')).status, 401);
+  assert.equal((await call(old, 'chats')).status, 401);
   const text = readFileSync(file, 'utf8');
   for (const [broken, reason] of [
-    [`${text}nonsense\n`, /line 6 is not as/],
-    [text + text, /line 7 is not as/],
+    [`${text}nonsense\n`, /line 6 is not in the format/],
+    [text + text, /line 7 is not in the format/],
     ['x'.repeat(65537), /more than 100 keys/],
   ]) {
     writeFileSync(file, broken);
     await reload('token_keys_kept');
-    assert.match(log, reason);
-    await good(keys.all, 'chats');
+    assert.match(server.log, reason);
+    await callOk(keys.all, 'chats');
   }
   writeFileSync(file, text);
 });
 
 test('`parley key` explains invalid arguments', () => {
-  for (const [args, why, status = 2] of [
-    [['make'], /the name of the key is missing/],
-    [['make', 'x'], /--rights: some of/],
-    [['make', 'x', '--rights', 'read,fly'], /--rights: some of/],
-    [['make', 'x', '--rights', 'read,'], /--rights: some of/],
-    [['make', 'x_y', '--rights', 'read'], /is no name of a key/],
-    [['make', 'bot', '--rights', 'read'], /there is a key 'bot' already/],
-    [['make', 'x', '--rights', 'read', '--user', 'a b'], /is no user id/],
-    [['make', 'x', '--rights', 'read', '--tenant', 'else'], /no tenant 'else'/],
-    [['revoke', 'nobody'], /there is no key 'nobody'/, 1],
-    [['list', 'bot'], /list takes no name/],
+  for (const [args, reason, status = 2] of [
+    [['make'], /a key name is required/],
+    [['make', 'x'], /--rights must list one or more of/],
+    [['make', 'x', '--rights', 'read,fly'], /--rights must list one or more of/],
+    [['make', 'x', '--rights', 'read,'], /--rights must list one or more of/],
+    [['make', 'x_y', '--rights', 'read'], /invalid key name/],
+    [['make', 'bot', '--rights', 'read'], /key 'bot' already exists/],
+    [['make', 'x', '--rights', 'read', '--user', 'a b'], /invalid user ID/],
+    [['make', 'x', '--rights', 'read', '--tenant', 'else'], /unknown tenant 'else'/],
+    [['revoke', 'nobody'], /key 'nobody' not found/, 1],
+    [['list', 'bot'], /list does not take a key name/],
     [['steal', 'bot'], /make, list or revoke/],
   ])
     assert.throws(
       () => command(...args),
-      (error) => error.status === status && why.test(error.stderr),
+      (error) => error.status === status && reason.test(error.stderr),
       String(args),
     );
 });
 
 test('a read_only token cannot change anything that other users see', async () => {
-  const secret = Buffer.from(readFileSync(join(data, 'token.key'), 'utf8').trim());
+  const secret = Buffer.from(readFileSync(join(server.data, 'token.key'), 'utf8').trim());
   const mint = (rights) =>
     new SignJWT({ sub: 'ann', rights })
       .setProtectedHeader({ alg: 'HS256' })
@@ -313,63 +293,58 @@ test('a read_only token cannot change anything that other users see', async () =
   const message = { to: 'bob', client_msg_id: 'read-only', body: 'x' };
   for (const rights of ['read_only', 'openid read_only', ['other', 'read_only']]) {
     const token = await mint(rights);
-    const { chats } = await good(token, 'chats');
-    await good(token, 'read', { chat: chats[0].chat, seq: 1 });
+    const { chats } = await callOk(token, 'chats');
+    await callOk(token, 'read', { chat: chats[0].chat, seq: 1 });
     for (const [type, fields] of [
       ['send', message],
       ['chat.create', { client_msg_id: 'r', members: ['bob'] }],
       ['profile', { name: 'x' }],
       ['card.set', { locale: 'de' }],
     ]) {
-      const refused = await ask(token, type, fields);
-      assert.equal(refused.status, 403);
-      assert.match(refused.message, /read_only/);
+      const rejected = await call(token, type, fields);
+      assert.equal(rejected.status, 403);
+      assert.match(rejected.message, /read_only/);
     }
   }
-  assert.equal((await ask(await mint(7), 'chats')).status, 401);
-  assert.equal((await ask(await mint([7]), 'chats')).status, 401);
+  assert.equal((await call(await mint(7), 'chats')).status, 401);
+  assert.equal((await call(await mint([7]), 'chats')).status, 401);
   const plain = await mint('openid');
-  await good(plain, 'send', { ...message, as: 'ann' });
-  const other = await ask(plain, 'send', { ...message, as: 'bob' });
+  await callOk(plain, 'send', { ...message, as: 'ann' });
+  const other = await call(plain, 'send', { ...message, as: 'bob' });
   assert.equal(other.status, 403);
-  assert.match(other.message, /only an API key may act for other users/);
+  assert.match(other.message, /only an API key can act for other users/);
 });
 
 test('the audit log records requests on behalf of users, without message text or names', async () => {
-  const from = log.length;
-  const { chat } = await good(keys.all, 'send', {
+  const from = server.log.length;
+  const { chat } = await callOk(keys.all, 'send', {
     as: 'ann',
     as_name: 'Ann Canary',
     to: 'bob',
     client_msg_id: 'a-1',
     body: 'a canary',
   });
-  await good(keys.reader, 'history', undefined, `?as=bob&chat=${encodeURIComponent(chat)}`);
+  await callOk(keys.reader, 'history', undefined, `?as=bob&chat=${encodeURIComponent(chat)}`);
   assert.equal(
-    (await ask(keys.reader, 'send', { as: 'bob', chat, client_msg_id: 'a-2', body: 'a canary' })).status,
+    (await call(keys.reader, 'send', { as: 'bob', chat, client_msg_id: 'a-2', body: 'a canary' })).status,
     403,
   );
-  await good(keys.bot, 'send', { to: 'ann', client_msg_id: 'a-3', body: 'as itself' }); // not audited
+  await callOk(keys.bot, 'send', { to: 'ann', client_msg_id: 'a-3', body: 'as itself' }); // not audited
   assert.equal(
-    (await ask(keys.bot, 'send', { as: 'bob', to: 'ann', client_msg_id: 'a-4', body: 'as another' })).status,
+    (await call(keys.bot, 'send', { as: 'bob', to: 'ann', client_msg_id: 'a-4', body: 'as another' })).status,
     403,
   );
-  await until(
-    'the last request is audited',
-    () => / event=audit by=key:bot .* result=403/.test(log.slice(from)),
-    60000,
-    () => log.slice(from),
-  );
-  const lines = [...log.slice(from).matchAll(/ event=audit by=key:(.*)$/gm)].map(([, line]) => line);
+  await server.logged(/ event=audit by=key:bot .* result=403/, from);
+  const lines = [...server.log.slice(from).matchAll(/ event=audit by=key:(.*)$/gm)].map(([, line]) => line);
   assert.deepEqual(lines, [
     'backend as=default/ann action=send on=bob result=200',
     `reader as=default/bob action=history on=${chat} result=200`,
     `reader as=default/bob action=send on=${chat} result=403`,
     'bot as=default/bob action=send on=ann result=403',
   ]);
-  assert.ok(!log.includes('anary'));
+  assert.ok(!server.log.includes('anary'));
   command('revoke', 'bot');
   await reload();
-  assert.match(log, / event=audit by=file action=key-gone on=key:bot as=default\/shop rights=send$/m);
-  assert.match(log, / event=audit by=SIGHUP action=reload on=keys result=done$/m);
+  assert.match(server.log, / event=audit by=file action=key-gone on=key:bot as=default\/shop rights=send$/m);
+  assert.match(server.log, / event=audit by=SIGHUP action=reload on=keys result=done$/m);
 });

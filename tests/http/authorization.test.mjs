@@ -76,10 +76,10 @@ class Column {
 
   #checkLeaks(where, frame) {
     const { chat, late, removal, relation } = this.fixture;
-    const isStranger = this.effective.foreign || authenticationError(this.effective, this.transport);
+    const isOutsideTenant = this.effective.foreign || authenticationError(this.effective, this.transport);
     const forbidden =
-      isStranger || relation !== 'owner' || frame.type === 'error' ? [SECRET, late.message_id, late.ref] : [];
-    if (isStranger) forbidden.push(TENANT_SECRET);
+      isOutsideTenant || relation !== 'owner' || frame.type === 'error' ? [SECRET, late.message_id, late.ref] : [];
+    if (isOutsideTenant) forbidden.push(TENANT_SECRET);
     const text = JSON.stringify(frame);
     for (const secret of forbidden) if (text.includes(secret)) this.#fail(where, `reveals ${secret}: ${brief(frame)}`);
     if (removal && hasLaterSeq(frame, chat, removal.seq))
@@ -232,8 +232,8 @@ describe('authorization', () => {
     }
   });
 
-  test('only the allowed reports are stored', async () => {
-    const stored = (await server.command('reports')).match(/f\d+x-(early|late)/g);
+  test('only the allowed reports are stored', () => {
+    const stored = server.command('reports').match(/f\d+x-(early|late)/g);
     const denied = stored.filter((reason) => !acceptedReports.has(reason));
     const lost = [...acceptedReports].filter((reason) => !stored.includes(reason));
     assert.deepEqual({ denied, lost }, { denied: [], lost: [] });

@@ -2,24 +2,20 @@
 // invalid responses.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import https from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT, exportJWK, generateKeyPair } from 'jose';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { tempDir } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
-const dir = mkdtempSync(join(tmpdir(), 'parley-jwks-'));
+const dir = tempDir('jwks');
 const keys = {};
-let answer,
-  asked = 0,
-  provider,
-  port,
-  server,
-  log = '';
+let respond, provider, server;
+let fetches = 0;
 
-const set =
+const serveKeys =
   (...kids) =>
   (_, response) =>
     response.end(JSON.stringify({ keys: kids.map((kid) => keys[kid].jwk) }));
@@ -28,37 +24,18 @@ const mint = (kid) =>
     .setProtectedHeader({ alg: 'ES256', kid })
     .setExpirationTime('1h')
     .sign(keys[kid].privateKey);
-const ask = async (kid) =>
-  (await fetch(`http://127.0.0.1:${port}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid)}` } }))
-    .status;
+const statusWithKey = async (kid) =>
+  (await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${await mint(kid)}` } })).status;
 
-function start(settings) {
-  const env = {
-    ...process.env,
-    PARLEY_EDGE_TOKEN_JWKS_URL: `https://localhost:${provider.address().port}/jwks`,
-    PARLEY_EDGE_TOKEN_JWKS_CA_FILE: join(dir, 'cert.pem'),
-    ...settings,
-  };
-  server = run(parley, ['serve', '--data', join(dir, 'data'), '--port', port], {
-    env,
-    stdio: ['ignore', 'ignore', 'pipe'],
+async function start(t, settings) {
+  server = await startServer({
+    settings: {
+      EDGE_TOKEN_JWKS_URL: `https://localhost:${provider.address().port}/jwks`,
+      EDGE_TOKEN_JWKS_CA_FILE: join(dir, 'cert.pem'),
+      ...settings,
+    },
   });
-  server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  return until(
-    'parley serve answers',
-    () =>
-      fetch(`http://127.0.0.1:${port}/healthz`).then(
-        (r) => r.ok,
-        () => false,
-      ),
-    60000,
-    () => log,
-  );
-}
-
-async function stop() {
-  server.kill('SIGTERM');
-  await server.ended;
+  t.after(() => server.stop());
 }
 
 before(async () => {
@@ -89,74 +66,49 @@ before(async () => {
     const pair = await generateKeyPair('ES256', { extractable: true });
     keys[kid] = { ...pair, jwk: { ...(await exportJWK(pair.publicKey)), kid } };
   }
-  answer = set('one');
+  respond = serveKeys('one');
   provider = https.createServer(
     { key: readFileSync(join(dir, 'key.pem')), cert: readFileSync(join(dir, 'cert.pem')) },
     (request, response) => {
-      asked++;
-      answer(request, response);
+      fetches++;
+      respond(request, response);
     },
   );
   await new Promise((done) => provider.listen(0, '127.0.0.1', done));
-  port = await freePort(0);
 });
 
-after(async () => {
-  await stop();
+after(() => {
   provider.closeAllConnections();
   provider.close();
-  rmSync(dir, { recursive: true, force: true });
 });
 
-test('a JWKS URL with a private address is not fetched unless it is allowed', async () => {
-  await start({});
-  await until(
-    'it says so',
-    () => /token_keys_not_fetched.*not public/.test(log),
-    60000,
-    () => log.slice(-2000),
-  );
-  assert.equal(asked, 0);
-  assert.equal(await ask('one'), 401);
-  await stop();
+test('a JWKS URL with a private address is not fetched unless it is allowed', async (t) => {
+  await start(t, {});
+  await server.logged(/token_keys_not_fetched.*not public/);
+  assert.equal(fetches, 0);
+  assert.equal(await statusWithKey('one'), 401);
 });
 
-test('the last valid keys stay in use when the provider returns an invalid response', async () => {
-  await start({ PARLEY_EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
-  await until(
-    'the keys are loaded',
-    async () => (await ask('one')) === 200,
-    60000,
-    () => log.slice(-2000),
-  );
+test('the last valid keys stay in use when the provider returns an invalid response', async (t) => {
+  await start(t, { EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
+  await server.until('the keys are loaded', async () => (await statusWithKey('one')) === 200);
   const bad = [
-    [(_, response) => response.writeHead(302, { Location: '/elsewhere' }).end(), /the answer is 302/],
-    [(_, response) => response.writeHead(500).end(), /the answer is 500/],
-    [(_, response) => response.end(' '.repeat(65537)), /longer than 64 KiB/],
-    [(_, response) => response.end('{"keys":['), /no JSON/],
+    [(_, response) => response.writeHead(302, { Location: '/elsewhere' }).end(), /status is 302/],
+    [(_, response) => response.writeHead(500).end(), /status is 500/],
+    [(_, response) => response.end(' '.repeat(65537)), /larger than 64 KiB/],
+    [(_, response) => response.end('{"keys":['), /invalid JSON/],
     [(_, response) => response.end('{"keys":[]}'), /the list of keys is empty/],
     [(request) => request.socket.destroy(), /token_keys_not_fetched/],
   ];
-  for (const [how, why] of bad) {
-    const [from, before] = [log.length, asked];
-    answer = how;
-    server.kill('SIGHUP');
-    await until(
-      String(why),
-      () => why.test(log.slice(from)),
-      60000,
-      () => log.slice(from),
-    );
-    assert.equal(asked, before + 1);
-    assert.equal(await ask('one'), 200);
+  for (const [handler, reason] of bad) {
+    const before = fetches;
+    respond = handler;
+    await server.reload(reason);
+    assert.equal(fetches, before + 1);
+    assert.equal(await statusWithKey('one'), 200);
   }
-  answer = set('two');
-  server.kill('SIGHUP');
-  await until(
-    'the new keys are loaded',
-    async () => (await ask('two')) === 200,
-    60000,
-    () => log.slice(-2000),
-  );
-  assert.equal(await ask('one'), 401);
+  respond = serveKeys('two');
+  server.child.kill('SIGHUP');
+  await server.until('the new keys are loaded', async () => (await statusWithKey('two')) === 200);
+  assert.equal(await statusWithKey('one'), 401);
 });

@@ -2,39 +2,26 @@
 // client address in X-Forwarded-For.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 
-const dir = mkdtempSync(join(tmpdir(), 'parley-limits-'));
 const BURST = 100; // burst size per address, in seconds of its rate limit
-let server, port, token;
+let server, token;
 
 before(async () => {
-  port = await freePort(0);
-  const env = { ...process.env, PARLEY_EDGE_TRUSTED_PROXIES: '127.0.0.2', PARLEY_EDGE_ADDRESS_REFUSED: 1 };
-  server = run(parley, ['serve', '--data', dir, '--port', port], { env, stdio: 'ignore' });
-  await until('parley serve answers', () =>
-    fetch(`http://127.0.0.1:${port}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
-  token = execFileSync(parley, ['token', 'ann', '--data', dir], { encoding: 'utf8' }).trim();
+  server = await startServer({ settings: { EDGE_TRUSTED_PROXIES: '127.0.0.2', EDGE_ADDRESS_REFUSED: 1 } });
+  token = server.token('ann');
 });
 
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(dir, { recursive: true, force: true });
-});
+after(() => server.stop());
 
 // Sends n requests in sequence from the client `address` and returns the responses. `wait` is the Retry-After header.
 function curl(address, bearer, n = 1) {
-  const path = `http://127.0.0.1:${port}/v1/chats?limit=[1-${n}]`;
+  const path = `${server.url}/v1/chats?limit=[1-${n}]`;
   const headers = ['-H', `X-Forwarded-For: ${address}`, '-H', `Authorization: Bearer ${bearer}`];
   const text = execFileSync(
     'curl',
@@ -50,9 +37,9 @@ function curl(address, bearer, n = 1) {
 
 test('an address that sends invalid tokens is rate limited, and other addresses are not', () => {
   assert.equal(curl('203.0.113.20', token)[0].status, 200);
-  const answers = curl('203.0.113.20', 'bad', BURST + 50);
-  assert.ok(answers.slice(0, BURST).every(({ status, name }) => status === 401 && name === 'unauthorized'));
-  const limited = answers.filter(({ status }) => status === 429);
+  const responses = curl('203.0.113.20', 'bad', BURST + 50);
+  assert.ok(responses.slice(0, BURST).every(({ status, name }) => status === 401 && name === 'unauthorized'));
+  const limited = responses.filter(({ status }) => status === 429);
   assert.ok(limited.length > 0);
   for (const { name, retry, after_ms, wait } of limited) {
     assert.deepEqual([name, retry, wait], ['rate_limited', 'same', Math.ceil(after_ms / 1000)]);
@@ -61,119 +48,79 @@ test('an address that sends invalid tokens is rate limited, and other addresses 
   assert.equal(curl('203.0.113.21', 'bad')[0].status, 401);
 });
 
-test('the connection share of a tenant is based on the file descriptor limit', async () => {
-  const data = mkdtempSync(join(tmpdir(), 'parley-share-'));
-  const at = await freePort(0);
-  const env = { ...process.env, PARLEY_CLUSTER_TENANTS: 'default acme', PARLEY_EDGE_TENANT_SHARE: 50 };
-  let log = '';
-  const own = run('sh', ['-c', 'ulimit -n 120 && exec "$0" "$@"', parley, 'serve', '--data', data, '--port', at], {
-    env,
-    stdio: ['ignore', 'ignore', 'pipe'],
+test('the connection share of a tenant is based on the file descriptor limit', async (t) => {
+  const own = await startServer({
+    settings: { CLUSTER_TENANTS: 'default acme', EDGE_TENANT_SHARE: 50 },
+    wrap: ['sh', '-c', 'ulimit -n 120 && exec "$0" "$@"'],
   });
-  own.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  try {
-    await until(
-      'parley serve answers',
-      () =>
-        fetch(`http://127.0.0.1:${at}/healthz`).then(
-          (r) => r.ok,
-          () => false,
-        ),
-      60000,
-      () => log,
-    );
-    const half = Math.ceil(Number(log.match(/max_sockets=(\d+)/)[1]) / 2);
-    assert.ok(half < 60, log);
-    const tokens = ['ann', 'bob', 'cyd', 'dan', 'eve', 'fay'].map((user) =>
-      execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim(),
-    );
-    const enter = async (i) => {
-      const headers = { Authorization: `Bearer ${tokens[i % tokens.length]}` };
-      return (
-        await request(at, '/v1/poll', {
-          method: 'POST',
-          headers,
-          body: JSON.stringify({ type: 'hello', device: `d${i}` }),
-        })
-      ).status;
-    };
-    for (let i = 0; i < half; i++) assert.equal(await enter(i), 200, `device ${i}`);
-    assert.equal(await enter(half), 429);
-  } finally {
-    own.kill('SIGTERM');
-    await own.ended;
-    rmSync(data, { recursive: true, force: true });
-  }
+  t.after(() => own.stop());
+  await own.logged(/max_sockets=\d+\D/);
+  const half = Math.ceil(Number(own.log.match(/max_sockets=(\d+)/)[1]) / 2);
+  assert.ok(half < 60, own.log);
+  const tokens = ['ann', 'bob', 'cyd', 'dan', 'eve', 'fay'].map((user) => own.token(user));
+  const connect = async (i) => {
+    const headers = { Authorization: `Bearer ${tokens[i % tokens.length]}` };
+    return (
+      await request(own.port, '/v1/poll', {
+        method: 'POST',
+        headers,
+        body: JSON.stringify({ type: 'hello', device: `d${i}` }),
+      })
+    ).status;
+  };
+  for (let i = 0; i < half; i++) assert.equal(await connect(i), 200, `device ${i}`);
+  assert.equal(await connect(half), 429);
 });
 
-test('tenant limits are reloaded on SIGHUP and do not affect other tenants', async () => {
-  const data = mkdtempSync(join(tmpdir(), 'parley-tenants-'));
-  const conf = join(data, 'cluster.conf');
-  const at = await freePort(0);
-  const own = run(parley, ['serve', '--data', data, '--port', at], {
-    env: { ...process.env, PARLEY_CLUSTER_TENANTS: 'default acme' },
-    stdio: 'ignore',
-  });
-  const tokenOf = (user, tenant) =>
-    execFileSync(parley, ['token', user, '--tenant', tenant, '--data', data], { encoding: 'utf8' }).trim();
+test('tenant limits are reloaded on SIGHUP and do not affect other tenants', async (t) => {
+  const own = await startServer({ settings: { CLUSTER_TENANTS: 'default acme' } });
+  t.after(() => own.stop());
+  // A new store counts quotas only once its log records the feature level, which the startup self-check triggers.
+  await own.logged(/event=session_ended .*parley-probe/);
+  const conf = join(own.data, 'cluster.conf');
+  const plain = readFileSync(conf, 'utf8');
   let n = 0;
   const send = async (token, to) => {
-    const answer = await request(at, '/v1/send', {
+    const response = await request(own.port, '/v1/send', {
       method: 'POST',
       headers: { Authorization: `Bearer ${token}` },
       body: JSON.stringify({ to, client_msg_id: `m${++n}`, body: 'hi' }),
     });
-    return { status: answer.status, ...JSON.parse(answer.text) };
+    return { status: response.status, ...JSON.parse(response.text) };
   };
-  const limit = (lines) => {
+  const setLimits = (lines) => {
     writeFileSync(conf, `${plain}tenant\n    acme\n${lines.map((line) => `        ${line}\n`).join('')}`);
-    own.kill('SIGHUP');
+    return own.reload('action=reload on=limits result=done');
   };
-  let plain = '';
-  try {
-    await until(
-      'parley serve answers',
-      () =>
-        fetch(`http://127.0.0.1:${at}/healthz`).then(
-          (r) => r.ok,
-          () => false,
-        ),
-      60000,
-    );
-    plain = readFileSync(conf, 'utf8');
-    const ann = tokenOf('ann', 'acme');
-    const bob = tokenOf('bob', 'default');
-    for (const token of [ann, bob]) assert.equal((await send(token, 'zoe')).status, 200);
 
-    limit(['rate = 1']);
-    await until('acme is rate limited', async () => (await send(ann, 'zoe')).status === 429);
-    const both = await Promise.all(
-      Array.from({ length: 60 }, async (_, i) => [i % 2, await send(i % 2 ? ann : bob, 'zoe')]),
-    );
-    const limited = both.filter(([, { status }]) => status !== 200);
-    assert.ok(limited.length > 0);
-    for (const [isAnn, { status, name, retry, after_ms }] of limited) {
-      assert.deepEqual([isAnn, status, name, retry], [1, 429, 'rate_limited', 'same']);
-      assert.ok(after_ms > 0 && after_ms <= 60000, `${after_ms}`);
-    }
+  const ann = own.token('ann', { tenant: 'acme' });
+  const bob = own.token('bob');
+  for (const token of [ann, bob]) assert.equal((await send(token, 'zoe')).status, 200);
 
-    limit(['new_chats = 3']); // the chat with zoe counts as one
-    await until('acme is no longer rate limited', async () => (await send(ann, 'zoe')).status === 200);
-    const answers = [];
-    for (const to of ['cat', 'dan', 'eve', 'zoe']) answers.push(await send(ann, to));
-    assert.deepEqual(
-      answers.map(({ status }) => status),
-      [200, 200, 429, 200],
-    );
-    assert.ok(answers[2].after_ms > 23 * 3600 * 1000, JSON.stringify(answers[2]));
-    for (const to of ['cat', 'dan', 'eve', 'fay']) assert.equal((await send(bob, to)).status, 200);
-
-    appendFileSync(conf, 'nonsense\n    x = 1\n'); // an invalid config keeps the current limits
-    own.kill('SIGHUP');
-    assert.equal((await send(ann, 'fay')).status, 429);
-  } finally {
-    own.kill('SIGTERM');
-    await own.ended;
-    rmSync(data, { recursive: true, force: true });
+  await setLimits(['rate = 1']);
+  await until('acme is rate limited', async () => (await send(ann, 'zoe')).status === 429);
+  const both = await Promise.all(
+    Array.from({ length: 60 }, async (_, i) => [i % 2, await send(i % 2 ? ann : bob, 'zoe')]),
+  );
+  const limited = both.filter(([, { status }]) => status !== 200);
+  assert.ok(limited.length > 0);
+  for (const [isAnn, { status, name, retry, after_ms }] of limited) {
+    assert.deepEqual([isAnn, status, name, retry], [1, 429, 'rate_limited', 'same']);
+    assert.ok(after_ms > 0 && after_ms <= 60000, `${after_ms}`);
   }
+
+  await setLimits(['new_chats = 3']); // the chat with zoe counts as one
+  await until('acme is no longer rate limited', async () => (await send(ann, 'zoe')).status === 200);
+  const responses = [];
+  for (const to of ['cat', 'dan', 'eve', 'zoe']) responses.push(await send(ann, to));
+  assert.deepEqual(
+    responses.map(({ status }) => status),
+    [200, 200, 429, 200],
+  );
+  assert.ok(responses[2].after_ms > 23 * 3600 * 1000, JSON.stringify(responses[2]));
+  for (const to of ['cat', 'dan', 'eve', 'fay']) assert.equal((await send(bob, to)).status, 200);
+
+  appendFileSync(conf, 'nonsense\n    x = 1\n'); // an invalid config keeps the current limits
+  await own.reload('action=reload on=limits result=kept');
+  assert.equal((await send(ann, 'fay')).status, 429);
 });

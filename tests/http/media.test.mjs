@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, freePort, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, environment, freePort, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 import { Files } from '../../web/client/files.js';
 import { put as nodePut } from '../../web/client/transport/node_put.js';
@@ -15,39 +15,22 @@ import { noSeaweed, seaweed, standIn } from '../lib/storage.mjs';
 
 const servers = [];
 
+// Starts a server that runs until the end of this file. `settings` receives its data directory.
 async function serve(settings) {
-  const data = mkdtempSync(join(tmpdir(), 'parley-media-'));
-  const env = { ...process.env, PARLEY_EDGE_ORIGINS: 'https://app.example', ...settings(data) };
-  return start(data, env);
-}
-
-const again = (server, settings) => start(server.data, { ...server.env, ...settings });
-
-async function start(data, env) {
-  const port = await freePort(0);
-  const url = `http://127.0.0.1:${port}`;
-  const process_ = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  const server = { data, port, url, env, process: process_, log: '', tokens: {} };
-  process_.stderr.setEncoding('utf8').on('data', (text) => (server.log += text));
+  const server = await startServer({
+    settings: (data) => ({ EDGE_ORIGINS: 'https://app.example', ...settings(data) }),
+  });
   servers.push(server);
-  await until('parley serve answers', () =>
-    fetch(`${url}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
-  for (const user of ['ann', 'bob', 'cyd'])
-    server.tokens[user] = execFileSync(parley, ['token', user, '--data', data], { encoding: 'utf8' }).trim();
   return server;
 }
 
-const ask = async (server, user, type, fields) => {
-  const answer = await fetch(`${server.url}/v1/${type}`, {
+const call = async (server, user, type, fields) => {
+  const response = await fetch(`${server.url}/v1/${type}`, {
     method: 'POST',
-    headers: { Authorization: `Bearer ${server.tokens[user]}` },
+    headers: { Authorization: `Bearer ${server.token(user)}` },
     body: JSON.stringify(fields),
   });
-  return { status: answer.status, ...(await answer.json()) };
+  return { status: response.status, ...(await response.json()) };
 };
 const curl = (...words) =>
   execFileSync('curl', ['-s', '-S', '--max-time', '60', ...words], { encoding: 'buffer', maxBuffer: 1 << 28 });
@@ -57,19 +40,15 @@ let weed; // SeaweedFS starts slowly, so it is started long before its tests
 before(async () => {
   if (!noSeaweed) weed = seaweed().catch((error) => ({ error }));
   disk = await serve((data) => ({
-    PARLEY_MEDIA_DIR: join(data, 'media'),
-    PARLEY_MEDIA_MAX_MIB: '300',
-    PARLEY_MEDIA_FREE_MIN_MIB: '100',
+    MEDIA_DIR: join(data, 'media'),
+    MEDIA_MAX_MIB: '300',
+    MEDIA_FREE_MIN_MIB: '100',
   }));
 });
 
 after(async () => {
   await (await weed)?.stop?.();
-  for (const { process: process_, data } of servers) {
-    process_.kill('SIGTERM');
-    await process_.ended;
-    rmSync(data, { recursive: true, force: true });
-  }
+  await Promise.all(servers.map((server) => server.stop()));
 });
 
 // Uploads a file as ann and sends it to bob in a message.
@@ -78,7 +57,7 @@ async function share(
   bytes,
   { name = 'cat.png', type = 'image/png', id = randomBytes(8).toString('hex') } = {},
 ) {
-  const link = await ask(server, 'ann', 'upload', { to: 'bob', content_type: type, size: bytes.length });
+  const link = await call(server, 'ann', 'upload', { to: 'bob', content_type: type, size: bytes.length });
   assert.equal(link.type, 'link', JSON.stringify(link));
   const put = await fetch(new URL(link.url, server.url), {
     method: 'PUT',
@@ -86,7 +65,7 @@ async function share(
     headers: { 'Content-Type': type },
   });
   assert.equal(put.status, 200, await put.text());
-  const sent = await ask(server, 'ann', 'send', {
+  const sent = await call(server, 'ann', 'send', {
     to: 'bob',
     client_msg_id: id,
     attachments: [{ ref: link.ref, name, content_type: type, size: bytes.length }],
@@ -94,27 +73,27 @@ async function share(
   assert.equal(sent.type, 'ack', JSON.stringify(sent));
   return { chat: sent.chat, seq: sent.seq, ref: link.ref };
 }
-const link = async (server, user, file) => new URL((await ask(server, user, 'download', file)).url, server.url).href;
+const link = async (server, user, file) => new URL((await call(server, user, 'download', file)).url, server.url).href;
 const files = (server) =>
   readdirSync(join(server.data, 'media'), { recursive: true }).filter((name) => /[0-9a-f]{32}/.test(name));
 
 test('the curl examples in the files guide work', () => {
   const page = readFileSync('docs/guides/files.md', 'utf8').replaceAll(/\[\n\s+/g, '['); // join wrapped lines
   const lines = page.split('\n').map((line) => line.trim());
-  const dir = mkdtempSync(join(tmpdir(), 'parley-examples-'));
+  const dir = tempDir('examples');
   writeFileSync(join(dir, 'cat.png'), Buffer.alloc(48213, 'x'));
-  const env = { ...process.env, URL: disk.url, TOKEN: disk.tokens.ann };
+  const env = { ...process.env, URL: disk.url, TOKEN: disk.token('ann') };
   const examples = lines.map((line, i) => [line, lines[i + 1]]).filter(([line]) => line.startsWith('curl '));
   assert.equal(examples.length, 5);
   for (const [line, shown] of examples) {
-    const came = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], {
+    const output = execFileSync('sh', ['-c', line.replace('curl', 'curl -s')], {
       env,
       cwd: dir,
       encoding: 'utf8',
     }).trim();
     if (shown === '') continue;
     assert.match(
-      came,
+      output,
       new RegExp(
         `^${shown
           .split('…')
@@ -122,60 +101,59 @@ test('the curl examples in the files guide work', () => {
           .join('.*')}$`,
       ),
     );
-    const frame = JSON.parse(came);
+    const frame = JSON.parse(output);
     if (frame.type === 'link') Object.assign(env, { LINK: frame.url, REF: frame.ref });
     if (frame.chat) env.CHAT = frame.chat;
   }
   assert.equal(readFileSync(join(dir, 'copy.png')).length, 48213);
-  rmSync(dir, { recursive: true });
 });
 
 test('only users who can read a message can download its file', async () => {
   const bytes = randomBytes(300000);
   const file = await share(disk, bytes);
   for (const user of ['ann', 'bob']) assert.deepEqual(curl(await link(disk, user, file)), bytes);
-  assert.equal((await ask(disk, 'cyd', 'download', file)).status, 404);
+  assert.equal((await call(disk, 'cyd', 'download', file)).status, 404);
   // cyd knows the ref, but cannot attach another user's upload.
-  const stolen = await ask(disk, 'cyd', 'send', {
+  const stolen = await call(disk, 'cyd', 'send', {
     to: 'ann',
     client_msg_id: 'stolen',
     attachments: [{ ref: file.ref, name: 'x', content_type: 'image/png', size: 300000 }],
   });
   assert.equal(stolen.status, 400);
   // ann can forward the message, which gives cyd access.
-  const forward = await ask(disk, 'ann', 'send', {
+  const forward = await call(disk, 'ann', 'send', {
     to: 'cyd',
     client_msg_id: 'forward',
     forward: { chat: file.chat, seq: file.seq },
   });
   assert.deepEqual(curl(await link(disk, 'cyd', { ...file, chat: forward.chat, seq: forward.seq })), bytes);
-  await ask(disk, 'ann', 'message.delete', { chat: file.chat, seq: file.seq, client_msg_id: 'deleted' });
-  assert.equal((await ask(disk, 'bob', 'download', file)).status, 404);
+  await call(disk, 'ann', 'message.delete', { chat: file.chat, seq: file.seq, client_msg_id: 'deleted' });
+  assert.equal((await call(disk, 'bob', 'download', file)).status, 404);
 });
 
 test('response headers let browsers display media but never run a file', async () => {
   const name = '../ü "x"\\<b>;.html';
   const page = await share(disk, Buffer.from('<script>alert(1)</script>'), { type: 'text/html', name });
-  const answer = await fetch(await link(disk, 'bob', page));
-  assert.equal(answer.headers.get('content-type'), 'application/octet-stream');
-  assert.match(answer.headers.get('content-disposition'), /^attachment; /);
-  assert.equal(decodeURIComponent(answer.headers.get('content-disposition').split("''")[1]), name);
-  assert.equal(answer.headers.get('x-content-type-options'), 'nosniff');
-  assert.match(answer.headers.get('content-security-policy'), /default-src 'none'.*sandbox/);
-  const picture = await share(disk, Buffer.from('<script>alert(1)</script>'));
-  const shown = await fetch(await link(disk, 'bob', picture), { headers: { Origin: 'https://app.example' } });
+  const response = await fetch(await link(disk, 'bob', page));
+  assert.equal(response.headers.get('content-type'), 'application/octet-stream');
+  assert.match(response.headers.get('content-disposition'), /^attachment; /);
+  assert.equal(decodeURIComponent(response.headers.get('content-disposition').split("''")[1]), name);
+  assert.equal(response.headers.get('x-content-type-options'), 'nosniff');
+  assert.match(response.headers.get('content-security-policy'), /default-src 'none'.*sandbox/);
+  const image = await share(disk, Buffer.from('<script>alert(1)</script>'));
+  const shown = await fetch(await link(disk, 'bob', image), { headers: { Origin: 'https://app.example' } });
   assert.equal(shown.headers.get('content-type'), 'image/png');
   assert.match(shown.headers.get('content-disposition'), /^inline; /);
   assert.equal(shown.headers.get('access-control-allow-origin'), 'https://app.example');
   assert.equal(
-    (await fetch(await link(disk, 'bob', picture), { headers: { Origin: 'https://evil.example' } })).status,
+    (await fetch(await link(disk, 'bob', image), { headers: { Origin: 'https://evil.example' } })).status,
     403,
   );
-  const asked = await request(disk.port, '/v1/media/x', {
+  const preflight = await request(disk.port, '/v1/media/x', {
     method: 'OPTIONS',
     headers: { Origin: 'https://app.example', 'Access-Control-Request-Method': 'PUT' },
   });
-  assert.match(asked.headers['access-control-allow-methods'], /PUT/);
+  assert.match(preflight.headers['access-control-allow-methods'], /PUT/);
 });
 
 test('downloads support range requests and HEAD', async () => {
@@ -194,7 +172,7 @@ test('downloads support range requests and HEAD', async () => {
 });
 
 test('invalid upload and download requests are rejected', async () => {
-  const { url } = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
+  const { url } = await call(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
   const put = (path, body, headers = {}) => request(disk.port, path, { method: 'PUT', body, headers });
   const before = files(disk).length;
   const rows = [
@@ -210,9 +188,9 @@ test('invalid upload and download requests are rejected', async () => {
     [await request(disk.port, url, { method: 'POST', body: 'x'.repeat(10) }), 405],
     [await request(disk.port, url, { method: 'DELETE' }), 405],
   ];
-  for (const [answer, status] of rows)
-    assert.deepEqual([answer.status, JSON.parse(answer.text).type], [status, 'error'], answer.text);
-  assert.match(rows.at(-2)[0].text, /sent by PUT/); // HTML forms upload with POST
+  for (const [response, status] of rows)
+    assert.deepEqual([response.status, JSON.parse(response.text).type], [status, 'error'], response.text);
+  assert.match(rows.at(-2)[0].text, /use PUT/); // HTML forms upload with POST
   assert.equal(files(disk).length, before);
   assert.equal((await put(url, 'x'.repeat(10))).status, 200);
   assert.equal((await put(url, 'y'.repeat(10))).status, 200); // a retry succeeds and keeps the first upload
@@ -220,8 +198,8 @@ test('invalid upload and download requests are rejected', async () => {
 });
 
 test('a message can reference a file before it is uploaded', async () => {
-  const up = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
-  const sent = await ask(disk, 'ann', 'send', {
+  const up = await call(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
+  const sent = await call(disk, 'ann', 'send', {
     to: 'bob',
     client_msg_id: 'early',
     attachments: [{ ref: up.ref, content_type: 'image/png', size: 10 }],
@@ -234,7 +212,7 @@ test('a message can reference a file before it is uploaded', async () => {
 
 test('an interrupted upload leaves no file behind', async () => {
   const before = files(disk).length;
-  const { url } = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 5 << 20 });
+  const { url } = await call(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 5 << 20 });
   const socket = net.connect(disk.port, '127.0.0.1');
   socket.write(`PUT ${url} HTTP/1.1\r\nHost: x\r\nContent-Length: ${5 << 20}\r\n\r\n`);
   socket.write(Buffer.alloc(2 << 20));
@@ -245,11 +223,10 @@ test('an interrupted upload leaves no file behind', async () => {
 
 test('a large upload neither delays other requests nor is buffered in memory', async () => {
   const size = 256 << 20;
-  const memory = () =>
-    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${disk.process.pid}/status`, 'utf8'))[1]) / 1024;
+  const memory = () => Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${disk.child.pid}/status`, 'utf8'))[1]) / 1024;
   const path = join(disk.data, 'large');
   writeFileSync(path, Buffer.alloc(size, 7));
-  const up = await ask(disk, 'ann', 'upload', { to: 'bob', content_type: 'video/mp4', size });
+  const up = await call(disk, 'ann', 'upload', { to: 'bob', content_type: 'video/mp4', size });
   const start = memory();
   let most = 0;
   const upload = run('curl', ['-s', '-f', '-T', path, new URL(up.url, disk.url).href], { stdio: 'ignore' });
@@ -258,7 +235,7 @@ test('a large upload neither delays other requests nor is buffered in memory', a
   let pings = 0;
   for (let over = false; !over; pings++) {
     const began = performance.now();
-    await ask(disk, 'bob', 'ping', {});
+    await call(disk, 'bob', 'ping', {});
     slowest = Math.max(slowest, performance.now() - began);
     most = Math.max(most, memory());
     over = await Promise.race([upload.ended.then(() => true), sleep(5).then(() => false)]);
@@ -277,20 +254,20 @@ test('a large upload neither delays other requests nor is buffered in memory', a
 });
 
 test('an upload to a full disk fails with disk_full', async () => {
-  const full = await serve((data) => ({ PARLEY_MEDIA_DIR: join(data, 'media'), PARLEY_MEDIA_FREE_MIN_MIB: '1048576' }));
-  const { url } = await ask(full, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
-  const answer = await request(full.port, url, { method: 'PUT', body: 'x'.repeat(10) });
-  assert.deepEqual([answer.status, JSON.parse(answer.text).name], [503, 'disk_full']);
+  const full = await serve((data) => ({ MEDIA_DIR: join(data, 'media'), MEDIA_FREE_MIN_MIB: '1048576' }));
+  const { url } = await call(full, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
+  const response = await request(full.port, url, { method: 'PUT', body: 'x'.repeat(10) });
+  assert.deepEqual([response.status, JSON.parse(response.text).name], [503, 'disk_full']);
 });
 
 async function serveBucket(bucket, settings = {}) {
   return serve((data) => {
     writeFileSync(join(data, 's3.key'), `${bucket.key.accessKeyId}\n${bucket.key.secretAccessKey}\n`);
     return {
-      PARLEY_MEDIA_S3_URL: bucket.url,
-      PARLEY_MEDIA_S3_REGION: bucket.region,
-      PARLEY_MEDIA_S3_KEY_FILE: join(data, 's3.key'),
-      PARLEY_LOG_LEVEL: 'debug',
+      MEDIA_S3_URL: bucket.url,
+      MEDIA_S3_REGION: bucket.region,
+      MEDIA_S3_KEY_FILE: join(data, 's3.key'),
+      LOG_LEVEL: 'debug',
       ...settings,
     };
   });
@@ -304,11 +281,11 @@ test('files are uploaded to and downloaded from an S3 bucket through signed URLs
   const file = await share(server, bytes, { name: 'ü & (1).png' });
   const url = await link(server, 'bob', file);
   assert.ok(url.startsWith(bucket.url));
-  const answer = await fetch(url);
-  assert.equal(answer.headers.get('content-type'), 'image/png');
-  assert.deepEqual(Buffer.from(await answer.arrayBuffer()), bytes);
+  const response = await fetch(url);
+  assert.equal(response.headers.get('content-type'), 'image/png');
+  assert.deepEqual(Buffer.from(await response.arrayBuffer()), bytes);
   assert.equal((await fetch(url.replace('image', 'text'))).status, 403);
-  const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
+  const up = await call(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
   assert.equal(
     (await fetch(up.url, { method: 'PUT', body: 'x'.repeat(11), headers: { 'Content-Type': 'image/png' } })).status,
     403,
@@ -323,41 +300,41 @@ test('files are uploaded to and downloaded from an S3 bucket through signed URLs
 });
 
 // Returns the ID of a file uploaded `days` ago. A legacy ID is from a release that did not write reference markers.
-const idOf = (days, before) =>
+const idOf = (days, legacy) =>
   Math.floor(Date.now() / 1000 - days * 86400).toString(16) +
-  (before ? '0' : 'm') +
+  (legacy ? '0' : 'm') +
   randomBytes(12).toString('hex').slice(1);
 
 // Fills the bucket with files and markers for a cleanup test. Returns `stay`, the names that must survive the cleanup,
 // and `deleted`, the file that must get a `.gone` marker.
 async function fill(bucket, server) {
-  const about = async (id, deleted, before) => {
+  const marker = async (id, deleted, legacy) => {
     // Sends a message for the file and returns the name of its reference marker, in the current or legacy format.
-    const sent = await ask(server, 'ann', 'send', {
+    const sent = await call(server, 'ann', 'send', {
       to: 'bob',
       client_msg_id: id,
       attachments: [{ ref: `app:${id}`, content_type: 'image/png', size: 1 }],
     });
     if (deleted)
-      await ask(server, 'ann', 'message.delete', { chat: sent.chat, seq: sent.seq, client_msg_id: `${id}-deleted` });
-    return before
+      await call(server, 'ann', 'message.delete', { chat: sent.chat, seq: sent.seq, client_msg_id: `${id}-deleted` });
+    return legacy
       ? `${id}.named.${sent.seq}.default~${sent.chat}`
       : `${id}.named.0.default~${sent.chat}~default~ann~${id}`;
   };
   // Markers of messages that were never stored: more than one lookup batch, and more than one page of the fake S3.
-  const lost70 = (id) => Array.from({ length: 70 }, (_, i) => `${id}.named.0.default~a~default~ann~${i}`);
+  const lostMarkers = (id) => Array.from({ length: 70 }, (_, i) => `${id}.named.0.default~a~default~ann~${i}`);
   const gone = (id, days) => `${id}.gone.${Math.floor(Date.now() / 1000 - days * 86400)}`;
   const [
     unnamed,
     refused,
     young,
-    underWay,
+    inFlight,
     named,
     deleted,
     longDeleted,
-    before,
+    legacy,
     old,
-    oldBefore,
+    oldLegacy,
     restored,
     lost,
     many,
@@ -365,92 +342,90 @@ async function fill(bucket, server) {
   ] = [2, 2, 1, 2, 2, 2, 9, 2, 40, 40, 9, 2, 9, 9].map((days, i) => idOf(days, i === 7 || i === 9));
   const stay = [
     young,
-    underWay,
-    `${underWay}.sent.0123456789abcdef`,
+    inFlight,
+    `${inFlight}.sent.0123456789abcdef`,
     named,
-    await about(named),
+    await marker(named),
     deleted,
-    await about(deleted, true),
-    before,
+    await marker(deleted, true),
+    legacy,
     restored,
-    await about(restored, false, true),
+    await marker(restored, false, true),
     many,
-    ...lost70(many),
-    await about(many),
+    ...lostMarkers(many),
+    await marker(many),
     'photos.of.the.app',
     'parley.sweep',
     ...Array.from({ length: 9 }, (_, i) => `1.cats&dogs.${i}`),
   ]; // more than one page of the fake S3
-  const go = [
+  const removed = [
     unnamed,
     refused,
     `${refused}.sent.0000000000000001`,
     `${refused}.refused.0000000000000002`,
     longDeleted,
-    await about(longDeleted, true),
+    await marker(longDeleted, true),
     gone(longDeleted, 4),
     old,
-    await about(old, false, true),
-    oldBefore,
+    await marker(old, false, true),
+    oldLegacy,
     manyGone,
-    ...lost70(manyGone),
+    ...lostMarkers(manyGone),
     gone(manyGone, 4),
     gone(restored, 4),
     `${lost}.sent.0000000000000003`,
   ];
-  for (const name of [...stay, ...go]) if (name !== 'parley.sweep') await bucket.put(name, 'x');
+  for (const name of [...stay, ...removed]) if (name !== 'parley.sweep') await bucket.put(name, 'x');
   return { stay, deleted };
 }
 
-async function isCleaned(bucket, { stay, deleted }, log = () => '') {
+async function waitUntilCleaned(bucket, { stay, deleted }, log = () => '') {
   let names;
-  const noted = `${deleted}.gone.`;
+  const gonePrefix = `${deleted}.gone.`;
   const isDone = async () => {
     names = await bucket.names();
     return (
-      names.some((name) => name.startsWith(noted)) &&
-      names.filter((name) => !name.startsWith(noted)).join() === [...stay].sort().join()
+      names.some((name) => name.startsWith(gonePrefix)) &&
+      names.filter((name) => !name.startsWith(gonePrefix)).join() === [...stay].sort().join()
     );
   };
   await until(
     'the bucket is clean',
     isDone,
     60000,
-    () => `there: ${names.join('\n')}\nwanted: ${[...stay].sort().join('\n')}\n${log()}`,
+    () => `found: ${names.join('\n')}\nexpected: ${[...stay].sort().join('\n')}\n${log()}`,
   );
 }
 
-async function cleans(bucket) {
-  const first = await serveBucket(bucket);
-  const filled = await fill(bucket, first);
-  first.process.kill('SIGTERM');
-  await first.process.ended;
-  const server = await again(first, { PARLEY_MEDIA_S3_CLEAN: '1', PARLEY_MEDIA_KEEP_DAYS: '30' });
-  await isCleaned(bucket, filled, () => server.log);
+async function checkCleanup(bucket) {
+  const server = await serveBucket(bucket);
+  const filled = await fill(bucket, server);
+  await server.restart({ MEDIA_S3_CLEAN: '1', MEDIA_KEEP_DAYS: '30' });
+  await waitUntilCleaned(bucket, filled, () => server.log);
 
   // A new or forwarded message gets its reference marker before the sender receives the ack.
   const file = await share(server, Buffer.from('cat'), { id: 'sent' });
-  const forward = await ask(server, 'ann', 'send', {
+  const forward = await call(server, 'ann', 'send', {
     to: 'cyd',
     client_msg_id: 'on',
     forward: { chat: file.chat, seq: file.seq },
   });
   const id = /\w{32}/.exec(file.ref)[0];
-  const marks = (await bucket.names(id)).join();
+  const markers = (await bucket.names(id)).join();
   for (const [chat, message] of [
     [file.chat, 'sent'],
     [forward.chat, 'on'],
   ])
-    assert.ok(marks.includes(`${id}.named.0.default~${chat}~default~ann~${message}`), marks);
-  const sentOn = await fetch(await link(server, 'cyd', { ...file, chat: forward.chat, seq: forward.seq }));
-  assert.equal(await sentOn.text(), 'cat');
+    assert.ok(markers.includes(`${id}.named.0.default~${chat}~default~ann~${message}`), markers);
+  const forwarded = await fetch(await link(server, 'cyd', { ...file, chat: forward.chat, seq: forward.seq }));
+  assert.equal(await forwarded.text(), 'cat');
   assert.doesNotMatch(server.log, /media_not_/);
 }
 
 test('cleanup removes unreferenced and expired files from a bucket', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());
-  await cleans(bucket);
+  await checkCleanup(bucket);
 });
 
 test('two edges can clean one bucket at the same time', async (t) => {
@@ -463,11 +438,11 @@ test('two edges can clean one bucket at the same time', async (t) => {
   writeFileSync(cluster.env.edge.MEDIA_S3_KEY_FILE, `${bucket.key.accessKeyId}\n${bucket.key.secretAccessKey}\n`);
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
-  const filled = await fill(bucket, { url: `http://127.0.0.1:${cluster.port}`, tokens: { ann: cluster.token('ann') } });
+  const filled = await fill(bucket, { url: `http://127.0.0.1:${cluster.port}`, token: (user) => cluster.token(user) });
   await Promise.all(cluster.names('edge').map((name) => cluster.term(name)));
   cluster.env.edge.MEDIA_S3_CLEAN = 1;
   for (const name of cluster.names('edge')) cluster.start(name);
-  await isCleaned(bucket, filled);
+  await waitUntilCleaned(bucket, filled);
   await cluster.stop();
 });
 
@@ -475,28 +450,28 @@ test('while S3 is down, a message with an attachment is not acknowledged and not
   const bucket = await standIn();
   t.after(() => bucket.stop());
   bucket.down = true;
-  const server = await serveBucket(bucket, { PARLEY_MEDIA_S3_CLEAN: '1' });
+  const server = await serveBucket(bucket, { MEDIA_S3_CLEAN: '1' });
   await until('the edge logs the failed cleanup', () => server.log.includes('media_not_cleaned status=503'));
-  const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 3 });
+  const up = await call(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 3 });
   const message = {
     to: 'bob',
     client_msg_id: 'again',
     attachments: [{ ref: up.ref, content_type: 'image/png', size: 3 }],
   };
-  assert.equal((await ask(server, 'ann', 'send', message)).name, 'unavailable');
+  assert.equal((await call(server, 'ann', 'send', message)).name, 'unavailable');
   assert.equal(
-    (await ask(server, 'ann', 'send', { to: 'bob', client_msg_id: 'text', body: 'without a file' })).type,
+    (await call(server, 'ann', 'send', { to: 'bob', client_msg_id: 'text', body: 'without a file' })).type,
     'ack',
   );
   bucket.down = false;
-  const sent = await ask(server, 'ann', 'send', message);
+  const sent = await call(server, 'ann', 'send', message);
   assert.equal(sent.type, 'ack');
   assert.ok((await bucket.names()).some((name) => name.endsWith(`.named.0.default~${sent.chat}~default~ann~again`)));
 });
 
-async function rejectsOverwrite(bucket) {
-  const server = await serveBucket(bucket, { PARLEY_MEDIA_S3_WRITE_ONCE: '1' });
-  const up = await ask(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 5 });
+async function checkWriteOnce(bucket) {
+  const server = await serveBucket(bucket, { MEDIA_S3_WRITE_ONCE: '1' });
+  const up = await call(server, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 5 });
   assert.equal(up.write_once, true);
   const put = async (body, headers) =>
     (await fetch(up.url, { method: 'PUT', body, headers: { 'Content-Type': 'image/png', ...headers } })).status;
@@ -513,7 +488,7 @@ async function rejectsOverwrite(bucket) {
 test('with s3_write_once an upload URL cannot overwrite its file, and the JavaScript client retries safely', async (t) => {
   const bucket = await standIn();
   t.after(() => bucket.stop());
-  const server = await rejectsOverwrite(bucket);
+  const server = await checkWriteOnce(bucket);
   let attempts = 0;
   const losesFirstResponse = async (...request) => {
     const response = await nodePut(...request);
@@ -521,7 +496,11 @@ test('with s3_write_once an upload URL cannot overwrite its file, and the JavaSc
     return response;
   };
   const request = async (type, { to, contentType, size }) => {
-    const { url, ref, write_once: writeOnce } = await ask(server, 'ann', type, { to, content_type: contentType, size });
+    const {
+      url,
+      ref,
+      write_once: writeOnce,
+    } = await call(server, 'ann', type, { to, content_type: contentType, size });
     return { url, ref, writeOnce };
   };
   const file = await new Files(bucket.url, request, losesFirstResponse).upload({ to: 'bob' }, Buffer.from('hello'), {});
@@ -532,26 +511,26 @@ test('with s3_write_once an upload URL cannot overwrite its file, and the JavaSc
 test('SeaweedFS honours s3_write_once', { skip: noSeaweed }, async () => {
   const bucket = await weed;
   assert.ifError(bucket.error);
-  await rejectsOverwrite(bucket);
+  await checkWriteOnce(bucket);
 });
 
 test('cleanup works with SeaweedFS', { skip: noSeaweed }, async () => {
   const bucket = await weed;
   assert.ifError(bucket.error);
-  await cleans(bucket);
+  await checkCleanup(bucket);
 });
 
 test('invalid file storage settings are rejected at startup', async () => {
   const port = await freePort(0);
-  const data = mkdtempSync(join(tmpdir(), 'parley-media-'));
+  const data = tempDir('media');
   const rows = [
-    [{ PARLEY_MEDIA_DIR: '/dev/null/x' }, /media_dir_unusable/],
-    [{ PARLEY_MEDIA_DIR: join(data, 'm'), PARLEY_MEDIA_S3_URL: 'https://b.s3.example' }, /media_refused.*one place/],
-    [{ PARLEY_MEDIA_S3_URL: 'b.s3.example' }, /media_refused.*media.s3_url/],
-    [{ PARLEY_MEDIA_S3_URL: 'https://b.s3.example' }, /media_refused.*media.s3_key_file/],
+    [{ MEDIA_DIR: '/dev/null/x' }, /media_dir_unusable/],
+    [{ MEDIA_DIR: join(data, 'm'), MEDIA_S3_URL: 'https://b.s3.example' }, /media_refused.*only one/],
+    [{ MEDIA_S3_URL: 'b.s3.example' }, /media_refused.*media.s3_url/],
+    [{ MEDIA_S3_URL: 'https://b.s3.example' }, /media_refused.*media.s3_key_file/],
   ];
-  for (const [settings, why] of rows) {
-    const env = { ...process.env, ...settings };
+  for (const [settings, reason] of rows) {
+    const env = environment(settings);
     assert.throws(
       () =>
         execFileSync(parley, ['serve', '--data', join(data, 'd'), '--port', port], {
@@ -559,8 +538,7 @@ test('invalid file storage settings are rejected at startup', async () => {
           stdio: 'pipe',
           timeout: 20000,
         }),
-      (e) => why.test(String(e.stderr) + e.stdout),
+      (e) => reason.test(String(e.stderr) + e.stdout),
     );
   }
-  rmSync(data, { recursive: true, force: true });
 });

@@ -3,34 +3,29 @@
 // to fake their source addresses.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import WebSocket from 'ws';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { freePort, run, tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 
-const dir = mkdtempSync(join(tmpdir(), 'parley-proxy-'));
+const dir = tempDir('proxy');
 const page = readFileSync('docs/operations/tls-and-proxies.md', 'utf8');
 const SOCKETS = 3; // connection limit per address
+const servers = [];
 const children = [];
 const ports = {};
 
-async function edge(name, settings) {
-  ports[name] = await freePort(0);
-  const env = { ...process.env, PARLEY_EDGE_MAX_SOCKETS_PER_ADDRESS: SOCKETS, ...settings };
-  children.push(run(parley, ['serve', '--data', join(dir, name), '--port', ports[name]], { env, stdio: 'ignore' }));
-  await until(`${name} answers`, () =>
-    fetch(`http://127.0.0.1:${ports[name]}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
+async function startEdge(name, settings) {
+  const server = await startServer({ settings: { EDGE_MAX_SOCKETS_PER_ADDRESS: SOCKETS, ...settings } });
+  servers.push(server);
+  ports[name] = server.port;
 }
 
-async function haproxy(name, config) {
+async function startHaproxy(name, config) {
   writeFileSync(join(dir, `${name}.cfg`), config);
   children.push(run('/usr/sbin/haproxy', ['-f', join(dir, `${name}.cfg`)], { stdio: 'ignore' }));
 }
@@ -54,15 +49,15 @@ before(async () => {
   execFileSync('openssl', [...key, '-keyout', join(dir, 'key.pem'), '-out', join(dir, 'cert.pem')], {
     stdio: 'ignore',
   });
-  await edge('headers', { PARLEY_EDGE_TRUSTED_PROXIES: '127.0.0.2' });
-  await edge('announced', {
-    PARLEY_EDGE_TRUSTED_PROXIES: '127.0.0.2',
-    PARLEY_EDGE_PROXY_PROTOCOL: 'on',
-    PARLEY_EDGE_TLS_CERT: join(dir, 'cert.pem'),
-    PARLEY_EDGE_TLS_KEY: join(dir, 'key.pem'),
+  await startEdge('headers', { EDGE_TRUSTED_PROXIES: '127.0.0.2' });
+  await startEdge('announced', {
+    EDGE_TRUSTED_PROXIES: '127.0.0.2',
+    EDGE_PROXY_PROTOCOL: 'on',
+    EDGE_TLS_CERT: join(dir, 'cert.pem'),
+    EDGE_TLS_KEY: join(dir, 'key.pem'),
   });
   ports.proxy = await freePort(0);
-  await haproxy(
+  await startHaproxy(
     'headers',
     `defaults
     mode http
@@ -94,13 +89,13 @@ backend edges
     `server edge1 127.0.0.1:${ports.announced} source 127.0.0.2 check inter 100`,
   );
   change('    server edge2 10.0.0.2:8080 check check-send-proxy send-proxy-v2\n', '');
-  await haproxy('announced', config);
+  await startHaproxy('announced', config);
 });
 
 after(async () => {
   for (const child of children) child.kill('SIGTERM');
   await Promise.all(children.map((child) => child.ended));
-  rmSync(dir, { recursive: true, force: true });
+  await Promise.all(servers.map((server) => server.stop()));
 });
 
 // Resolves with an open WebSocket, or with the HTTP status or error code if the handshake fails.
@@ -108,11 +103,14 @@ const open = (url, options) =>
   new Promise((done) => {
     const socket = new WebSocket(`${url}/v1/ws`, ['parley.v1.json'], options);
     socket.on('open', () => done(socket));
-    socket.on('unexpected-response', (asked, answer) => (asked.destroy(), done(answer.statusCode)));
+    socket.on('unexpected-response', (handshake, response) => {
+      handshake.destroy();
+      done(response.statusCode);
+    });
     socket.on('error', (error) => done(error.code ?? error.message));
   });
 
-async function fills(connect) {
+async function openUpToLimit(connect) {
   const sockets = [];
   for (let i = 0; i < SOCKETS; i++) sockets.push(await connect());
   for (const socket of sockets) assert.ok(socket instanceof WebSocket, `${socket}`);
@@ -125,15 +123,15 @@ test('X-Forwarded-For from a trusted proxy sets the client address', async () =>
     'the proxy is ready',
     async () => (await request(ports.proxy, '/healthz').catch(() => ({}))).status === 200,
   );
-  const sockets = await fills(from('203.0.113.7'));
+  const sockets = await openUpToLimit(from('203.0.113.7'));
   assert.equal(await from('203.0.113.7')(), 429);
   const refused = await request(ports.proxy, '/v1/chats', { headers: { 'X-From': '203.0.113.7' } });
   assert.deepEqual([refused.status, JSON.parse(refused.text).name], [429, 'rate_limited']);
-  const said = await request(ports.proxy, '/v1/chats', {
+  const spoofed = await request(ports.proxy, '/v1/chats', {
     headers: { 'X-From': '203.0.113.7', 'X-Forwarded-For': '198.51.100.1' },
   });
-  assert.equal(said.status, 429); // the client's own X-Forwarded-For is ignored
-  const others = await fills(from('2001:db8::1')); // a /64 counts as one address
+  assert.equal(spoofed.status, 429); // the client's own X-Forwarded-For is ignored
+  const others = await openUpToLimit(from('2001:db8::1')); // a /64 counts as one address
   assert.equal(await from('2001:db8::2')(), 429);
   assert.ok((await from('2001:db8:0:1::1')()) instanceof WebSocket);
   sockets[0].terminate();
@@ -154,23 +152,23 @@ test('the PROXY protocol sets the client address of a TLS connection', async () 
   const by = (name) => () => open(`wss://localhost:${ports[name]}`, { ca, family: 4 });
   await until('the proxy forwards connections', async () => {
     const socket = await by('one')();
-    return socket instanceof WebSocket && (socket.terminate(), true);
+    socket.terminate?.();
+    return socket instanceof WebSocket;
   });
   let sockets;
   await until('earlier connections are closed', async () => {
     sockets = await Promise.all(Array.from({ length: SOCKETS }, by('one')));
-    return (
-      sockets.every((socket) => socket instanceof WebSocket) ||
-      (sockets.forEach((socket) => socket.terminate?.()), false)
-    );
+    if (sockets.every((socket) => socket instanceof WebSocket)) return true;
+    for (const socket of sockets) socket.terminate?.();
+    return false;
   });
   assert.equal(await by('one')(), 429);
-  for (const socket of await fills(by('other'))) socket.terminate();
+  for (const socket of await openUpToLimit(by('other'))) socket.terminate();
   for (const socket of sockets) socket.terminate();
 });
 
 test('the PROXY header is required from a trusted proxy and rejected from other addresses', async () => {
-  const answer = (localAddress, bytes) =>
+  const exchange = (localAddress, bytes) =>
     new Promise((done) => {
       let got = '';
       const socket = net.connect({ port: ports.announced, host: '127.0.0.1', localAddress }, () => socket.write(bytes));
@@ -179,14 +177,14 @@ test('the PROXY header is required from a trusted proxy and rejected from other 
         .on('error', () => {})
         .on('close', () => done(got));
     });
-  const asked = 'GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
-  assert.equal(await answer('127.0.0.2', asked), '');
-  assert.equal(await answer('127.0.0.2', `PROXY TCP4 nobody 10.0.0.1 1 2\r\n${asked}`), '');
+  const health = 'GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n';
+  assert.equal(await exchange('127.0.0.2', health), '');
+  assert.equal(await exchange('127.0.0.2', `PROXY TCP4 nobody 10.0.0.1 1 2\r\n${health}`), '');
   assert.match(
-    await answer('127.0.0.2', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${asked}`),
-    /^HTTP\/1.1 400 [^]*use https/,
+    await exchange('127.0.0.2', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${health}`),
+    /^HTTP\/1.1 400 .*use https/s,
   ); // a remote client must use TLS
-  assert.match(await answer('127.0.0.2', `PROXY UNKNOWN\r\n${asked}`), /^HTTP\/1.1 200 /);
-  assert.match(await answer('127.0.0.1', asked), /^HTTP\/1.1 200 /);
-  assert.match(await answer('127.0.0.1', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${asked}`), /^HTTP\/1.1 400 /);
+  assert.match(await exchange('127.0.0.2', `PROXY UNKNOWN\r\n${health}`), /^HTTP\/1.1 200 /);
+  assert.match(await exchange('127.0.0.1', health), /^HTTP\/1.1 200 /);
+  assert.match(await exchange('127.0.0.1', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${health}`), /^HTTP\/1.1 400 /);
 });

@@ -1,28 +1,24 @@
 // Tests TLS termination at the edge with third-party clients: openssl s_client, curl, node:tls and the npm package ws.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import tls from 'node:tls';
 import WebSocket from 'ws';
-import { freePort, now, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { environment, freePort, now, parley, tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
-const dir = mkdtempSync(join(tmpdir(), 'parley-tls-'));
+const dir = tempDir('tls');
 const at = (name) => join(dir, name);
 const openssl = (...args) => execFileSync('openssl', args, { stdio: ['ignore', 'pipe', 'ignore'], encoding: 'utf8' });
-let port,
-  server,
-  token,
-  ca,
-  log = '';
+let port, server, token, ca;
 let unfinished; // handshakes that time out after 10 s; started early so that no test has to wait
 
 // Creates NAME.key and NAME.pem. The latter is the chain: a certificate for localhost and the intermediate CA that
 // signed it, as public CAs issue them.
-function makeCertificate(name) {
+function createCertificate(name) {
   openssl(
     'req',
     '-newkey',
@@ -44,9 +40,9 @@ function makeCertificate(name) {
     '-in',
     at('request'),
     '-CA',
-    at('between.pem'),
+    at('intermediate.pem'),
     '-CAkey',
-    at('between.key'),
+    at('intermediate.key'),
     '-days',
     '20',
     '-extfile',
@@ -54,7 +50,7 @@ function makeCertificate(name) {
     '-out',
     at('leaf'),
   );
-  writeFileSync(at(`${name}.pem`), readFileSync(at('leaf'), 'utf8') + readFileSync(at('between.pem'), 'utf8'));
+  writeFileSync(at(`${name}.pem`), readFileSync(at('leaf'), 'utf8') + readFileSync(at('intermediate.pem'), 'utf8'));
 }
 
 before(async () => {
@@ -72,7 +68,7 @@ before(async () => {
     '-out',
     at('root.pem'),
   );
-  openssl('req', ...key, '-subj', '/CN=between', '-keyout', at('between.key'), '-out', at('request'));
+  openssl('req', ...key, '-subj', '/CN=intermediate', '-keyout', at('intermediate.key'), '-out', at('request'));
   writeFileSync(at('extensions'), 'basicConstraints=critical,CA:TRUE');
   openssl(
     'x509',
@@ -88,37 +84,22 @@ before(async () => {
     '-extfile',
     at('extensions'),
     '-out',
-    at('between.pem'),
+    at('intermediate.pem'),
   );
-  for (const name of ['first', 'second', 'third']) makeCertificate(name);
+  for (const name of ['first', 'second', 'third']) createCertificate(name);
   copyFileSync(at('first.pem'), at('cert.pem'));
   copyFileSync(at('first.key'), at('key.pem'));
   ca = readFileSync(at('root.pem'));
-  port = await freePort(0);
-  const env = {
-    ...process.env,
-    PARLEY_EDGE_TLS_CERT: at('cert.pem'),
-    PARLEY_EDGE_TLS_KEY: at('key.pem'),
-    PARLEY_EDGE_DRAIN_MS: 2000,
-  };
-  server = run(parley, ['serve', '--data', at('data'), '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  await until(
-    'parley serve answers',
-    () => spawnSync('curl', ['-sf', '--cacert', at('root.pem'), `https://localhost:${port}/healthz`]).status === 0,
-    60000,
-    () => log,
-  );
-  token = execFileSync(parley, ['token', 'ann', '--data', at('data')], { encoding: 'utf8' }).trim();
+  server = await startServer({
+    settings: { EDGE_TLS_CERT: at('cert.pem'), EDGE_TLS_KEY: at('key.pem'), EDGE_DRAIN_MS: 2000 },
+  });
+  port = server.port;
+  token = server.token('ann');
   const hello = Buffer.from('160301020001', 'hex'); // announces a 512-byte record that is never sent
-  unfinished = Promise.all([ended(''), ended(hello)]);
+  unfinished = Promise.all([msUntilClosed(''), msUntilClosed(hello)]);
 });
 
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(dir, { recursive: true, force: true });
-});
+after(() => server.stop());
 
 const curl = (path, ...args) =>
   execFileSync(
@@ -154,7 +135,7 @@ function sClient(...args) {
 }
 
 // Resolves with the common name of the certificate that a new connection receives.
-const shown = () =>
+const servedName = () =>
   new Promise((done, fail) => {
     const socket = tls
       .connect({ host: 'localhost', port, ca }, () => {
@@ -167,7 +148,7 @@ const shown = () =>
 // Opens an authenticated session with the ws package.
 async function connect(device) {
   const socket = new WebSocket(`wss://localhost:${port}/v1/ws`, ['parley.v1.json'], { ca });
-  const session = { socket, frames: [], closed: null, say: (frame) => socket.send(JSON.stringify(frame)) };
+  const session = { socket, frames: [], closed: null, send: (frame) => socket.send(JSON.stringify(frame)) };
   socket.on('message', (data) =>
     session.frames.push(
       ...String(data)
@@ -178,14 +159,15 @@ async function connect(device) {
   );
   socket.on('close', (code) => (session.closed = code));
   await new Promise((done, fail) => socket.on('open', done).on('error', fail));
-  session.heard = (id) => until(`the response to request ${id}`, () => session.frames.find((frame) => frame.id === id));
-  session.say({ type: 'hello', id: 1, device, token });
-  assert.equal((await session.heard(1)).type, 'welcome');
+  session.response = (id) =>
+    until(`the response to request ${id}`, () => session.frames.find((frame) => frame.id === id));
+  session.send({ type: 'hello', id: 1, device, token });
+  assert.equal((await session.response(1)).type, 'welcome');
   return session;
 }
 
 // Connects, sends `bytes`, and resolves with the milliseconds until the edge closes the connection.
-const ended = (bytes) =>
+const msUntilClosed = (bytes) =>
   new Promise((done) => {
     const start = now();
     const socket = net.connect(port, '127.0.0.1', () => socket.write(bytes));
@@ -205,7 +187,7 @@ test('the edge serves the full chain over TLS 1.2 and 1.3, and rejects older ver
     assert.match(text, /Verify return code: 0 \(ok\)/);
     assert.match(text, new RegExp(`${name}, Cipher is .*(GCM|POLY1305)`));
     assert.match(text, /ALPN protocol: http\/1\.1/);
-    assert.match(text, /HTTP\/1\.1 200 OK[^]*\r\n\r\nok/);
+    assert.match(text, /HTTP\/1\.1 200 OK.*\r\n\r\nok/s);
   }
   for (const args of [
     ['-tls1_1', '-cipher', 'ALL:@SECLEVEL=0'],
@@ -228,7 +210,7 @@ test('HTTPS supports keep-alive, large bodies in both directions, and rejecting 
   const { chats } = JSON.parse(curl('/v1/chats'));
   const url = `https://localhost:${port}/v1/history?limit=50&chat=${chats[0].chat}`;
   const pages = curl(`/v1/history?limit=50&chat=${chats[0].chat}`, '-w', '%{num_connects}\n', url, url);
-  assert.match(pages, /\}\s*1\n[^]*\}\s*0\n[^]*\}\s*0\n$/); // one connection for three requests
+  assert.match(pages, /\}\s*1\n.*\}\s*0\n.*\}\s*0\n$/s); // one connection for three requests
   assert.ok(pages.length > 3 * 180000, `${pages.length}`);
   const big = spawnSync(
     'curl',
@@ -253,12 +235,16 @@ test('a third-party WebSocket client works over TLS, even when it reads slowly',
   const session = await connect('late');
   const { chat } = JSON.parse(curl('/v1/send', '-d', JSON.stringify({ to: 'ann', client_msg_id: 'late', body: 'x' })));
   session.socket.pause();
-  for (let i = 0; i < 8; i++) session.say({ type: 'history', id: 10 + i, chat, limit: 50 });
-  await sleep(1000);
+  for (let i = 0; i < 8; i++) session.send({ type: 'history', id: 10 + i, chat, limit: 50 });
+  // Once a later request on another connection is served, the responses above are waiting for the paused client.
+  const other = await connect('other');
+  other.send({ type: 'history', id: 2, chat, limit: 50 });
+  assert.equal((await other.response(2)).type, 'page');
+  other.socket.close();
   session.socket.resume();
-  for (let i = 0; i < 8; i++) assert.equal((await session.heard(10 + i)).type, 'page');
-  session.say({ type: 'send', id: 30, to: 'ann', client_msg_id: 'w-1', body: 'z'.repeat(99999) });
-  assert.equal((await session.heard(30)).type, 'ack');
+  for (let i = 0; i < 8; i++) assert.equal((await session.response(10 + i)).type, 'page');
+  session.send({ type: 'send', id: 30, to: 'ann', client_msg_id: 'w-1', body: 'z'.repeat(99999) });
+  assert.equal((await session.response(30)).type, 'ack');
   session.socket.close(1000);
   await until('the connection is closed', () => session.closed !== null);
   assert.equal(session.closed, 1000);
@@ -266,31 +252,22 @@ test('a third-party WebSocket client works over TLS, even when it reads slowly',
 
 test('a new certificate is loaded without dropping connections', async () => {
   const session = await connect('stays');
-  const reload = async (event) => {
-    const from = log.length;
-    server.kill('SIGHUP');
-    await until(
-      event,
-      () => log.slice(from).includes(`event=${event}`),
-      60000,
-      () => log.slice(-2000),
-    );
-  };
-  assert.equal(await shown(), 'first');
+  const reload = (event) => server.reload(`event=${event}`);
+  assert.equal(await servedName(), 'first');
   copyFileSync(at('second.pem'), at('cert.pem')); // does not match the current key
   await reload('tls_certificate_kept');
-  assert.equal(await shown(), 'first');
+  assert.equal(await servedName(), 'first');
   copyFileSync(at('second.key'), at('key.pem'));
   await reload('tls_certificate');
-  assert.equal(await shown(), 'second');
+  assert.equal(await servedName(), 'second');
   for (const what of ['key', 'pem']) {
     // Replace the file by renaming, as certificate managers do. The edge notices this without SIGHUP.
     copyFileSync(at(`third.${what}`), at('new'));
     renameSync(at('new'), at(what === 'key' ? 'key.pem' : 'cert.pem'));
   }
-  await until('the third certificate is served', async () => (await shown()) === 'third');
-  session.say({ type: 'ping', id: 5 });
-  assert.equal((await session.heard(5)).type, 'pong');
+  await until('the third certificate is served', async () => (await servedName()) === 'third');
+  session.send({ type: 'ping', id: 5 });
+  assert.equal((await session.response(5)).type, 'pong');
   assert.equal(session.closed, null);
   session.socket.close();
 });
@@ -299,8 +276,8 @@ test('local clients can use plain HTTP, but get metrics only from the admin port
   assert.equal(await (await fetch(`http://127.0.0.1:${port}/healthz`)).text(), 'ok\n');
   const metrics = execFileSync('curl', ['-sS', `http://127.0.0.1:${port}/metrics`], { encoding: 'utf8' });
   assert.match(metrics, /^metrics are at http:/);
-  const [door] = /http:\S+/.exec(metrics);
-  const text = await (await fetch(door)).text();
+  const [adminUrl] = /http:\S+/.exec(metrics);
+  const text = await (await fetch(adminUrl)).text();
   for (const name of [
     'handshakes_total{node="edge1",result="ok"}',
     'handshakes_total{node="edge1",result="failed"}',
@@ -312,16 +289,16 @@ test('local clients can use plain HTTP, but get metrics only from the admin port
 });
 
 test('a connection that does not complete the handshake is closed', async () => {
-  const broken = await ended(Buffer.from('16030100050100000100', 'hex'));
+  const broken = await msUntilClosed(Buffer.from('16030100050100000100', 'hex'));
   assert.ok(broken < 9000, `${broken}`); // closed without waiting for the timeout
   for (const ms of await unfinished) assert.ok(ms > 9000, `${ms}`); // EDGE_HTTP_CONN_HEAD_MS
 });
 
 test('an edge with an unusable certificate exits and logs the reason', async () => {
-  const nobodys = await freePort(0);
-  const fails = (cert, key) => {
-    const env = { ...process.env, PARLEY_EDGE_TLS_CERT: cert, PARLEY_EDGE_TLS_KEY: key };
-    const { status, stdout, stderr } = spawnSync(parley, ['serve', '--data', at('other'), '--port', nobodys], {
+  const unusedPort = await freePort(0);
+  const startupError = (cert, key) => {
+    const env = environment({ EDGE_TLS_CERT: cert, EDGE_TLS_KEY: key });
+    const { status, stdout, stderr } = spawnSync(parley, ['serve', '--data', at('other'), '--port', unusedPort], {
       env,
       encoding: 'utf8',
       timeout: 20000,
@@ -330,19 +307,19 @@ test('an edge with an unusable certificate exits and logs the reason', async () 
     return stdout + stderr;
   };
   openssl('ec', '-in', at('first.key'), '-aes128', '-passout', 'pass:secret', '-out', at('locked.key'));
-  assert.match(fails(at('none.pem'), ''), /tls_certificate_refused file=\S*none\.pem reason="No such file/);
-  assert.match(fails(at('first.key'), ''), /tls_certificate_refused file=\S*first\.key reason="no start line"/);
+  assert.match(startupError(at('none.pem'), ''), /tls_certificate_refused file=\S*none\.pem reason="No such file/);
+  assert.match(startupError(at('first.key'), ''), /tls_certificate_refused file=\S*first\.key reason="no start line"/);
   assert.match(
-    fails(at('first.pem'), at('second.key')),
+    startupError(at('first.pem'), at('second.key')),
     /tls_certificate_refused file=\S*second\.key reason="key values mismatch"/,
   );
-  assert.match(fails(at('first.pem'), at('locked.key')), /tls_certificate_refused file=\S*locked\.key reason=/);
+  assert.match(startupError(at('first.pem'), at('locked.key')), /tls_certificate_refused file=\S*locked\.key reason=/);
 });
 
 test('TLS clients receive close code 4200 when the edge shuts down', async () => {
   const session = await connect('last');
-  server.kill('SIGTERM');
+  const exit = server.kill('SIGTERM');
   await until('the connection is closed', () => session.closed !== null);
   assert.equal(session.closed, 4200);
-  assert.equal((await server.ended).code, 0);
+  assert.equal((await exit).code, 0);
 });

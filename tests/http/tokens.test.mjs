@@ -1,29 +1,24 @@
 // Tests JWT validation with tokens signed by the jose library, reloading the JWK Set on SIGHUP, and `parley revoke`.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { createHmac, randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { SignJWT, UnsecuredJWT, exportJWK, exportSPKI, generateKeyPair } from 'jose';
 import { Connection } from '../lib/connection.mjs';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
-const dir = mkdtempSync(join(tmpdir(), 'parley-tokens-'));
-const data = join(dir, 'data');
-const set = join(dir, 'jwks.json');
+const jwksFile = join(tempDir('tokens'), 'jwks.json');
 const ALGORITHMS = ['RS256', 'ES256', 'EdDSA'];
 const keys = {}; // kid -> { alg, privateKey, publicKey, jwk }
-let port,
-  server,
-  log = '';
+let server;
 
-async function makeKey(kid, alg) {
+async function createKey(kid, alg) {
   const pair = await generateKeyPair(alg, { extractable: true });
   keys[kid] = { alg, ...pair, jwk: { ...(await exportJWK(pair.publicKey)), kid, alg, use: 'sig' } };
 }
-const writeSet = (...kids) => writeFileSync(set, JSON.stringify({ keys: kids.map((kid) => keys[kid].jwk) }));
+const writeSet = (...kids) => writeFileSync(jwksFile, JSON.stringify({ keys: kids.map((kid) => keys[kid].jwk) }));
 
 const inAnHour = () => Math.floor(Date.now() / 1000) + 3600;
 const mint = (kid, claims = {}, header = {}) =>
@@ -31,9 +26,10 @@ const mint = (kid, claims = {}, header = {}) =>
     .setProtectedHeader({ alg: keys[kid].alg, kid, ...header })
     .sign(keys[kid].privateKey);
 
-async function ask(token) {
-  const answer = await fetch(`http://127.0.0.1:${port}/v1/chats`, { headers: { Authorization: `Bearer ${token}` } });
-  return answer.ok ? 'good' : (await answer.json()).message;
+// Resolves with 'accepted' or with the error message.
+async function tryToken(token) {
+  const response = await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${token}` } });
+  return response.ok ? 'accepted' : (await response.json()).message;
 }
 
 // Opens a WebSocket session and sends `hello` with ID 1. `closed` is the close code, or null while it is open.
@@ -41,108 +37,78 @@ async function connect(token, device = 'd') {
   const session = {
     events: [],
     closed: null,
-    say: (request) => socket.send(JSON.stringify(request)),
+    send: (request) => socket.send(JSON.stringify(request)),
     close: () => socket.close(),
   };
   let opened;
   const open = new Promise((done) => (opened = done));
-  const socket = new Connection(
-    { host: '127.0.0.1', port },
-    {
-      open: opened,
-      text: (text) =>
-        session.events.push(
-          ...text
-            .split('\n')
-            .filter(Boolean)
-            .map((line) => JSON.parse(line)),
-        ),
-      close: (code) => (session.closed = code ?? 0),
-    },
-  );
+  const socket = new Connection(server.address(), {
+    open: opened,
+    text: (text) =>
+      session.events.push(
+        ...text
+          .split('\n')
+          .filter(Boolean)
+          .map((line) => JSON.parse(line)),
+      ),
+    close: (code) => (session.closed = code ?? 0),
+  });
   await open;
-  session.say({ type: 'hello', id: 1, token, device });
-  session.heard = (id) => until(`the response to request ${id}`, () => session.events.find((event) => event.id === id));
+  session.send({ type: 'hello', id: 1, token, device });
+  session.response = (id) =>
+    until(`the response to request ${id}`, () => session.events.find((event) => event.id === id));
   return session;
 }
 
-async function reload(event) {
-  const from = log.length;
-  server.kill('SIGHUP');
-  await until(
-    event,
-    () => log.slice(from).includes(`event=${event}`),
-    60000,
-    () => log.slice(-2000),
-  );
-}
+const reload = (event) => server.reload(`event=${event}`);
 
 before(async () => {
-  for (const alg of ALGORITHMS) await makeKey(`${alg}-1`, alg);
-  await makeKey('next', 'ES256');
+  for (const alg of ALGORITHMS) await createKey(`${alg}-1`, alg);
+  await createKey('next', 'ES256');
   writeSet(...ALGORITHMS.map((alg) => `${alg}-1`));
-  port = await freePort(0);
-  const env = {
-    ...process.env,
-    PARLEY_EDGE_TOKEN_JWKS_FILE: set,
-    PARLEY_EDGE_TOKEN_ISSUER: 'https://id.example parley-test',
-  };
-  server = run(parley, ['serve', '--data', data, '--port', port], { env, stdio: ['ignore', 'ignore', 'pipe'] });
-  server.stderr.setEncoding('utf8').on('data', (text) => (log += text));
-  await until(
-    'parley serve answers',
-    () =>
-      fetch(`http://127.0.0.1:${port}/healthz`).then(
-        (r) => r.ok,
-        () => false,
-      ),
-    60000,
-    () => log,
-  );
+  server = await startServer({
+    settings: { EDGE_TOKEN_JWKS_FILE: jwksFile, EDGE_TOKEN_ISSUER: 'https://id.example parley-test' },
+  });
 });
 
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(dir, { recursive: true, force: true });
-});
+after(() => server.stop());
 
 test('a token of each supported algorithm is accepted', async () => {
-  for (const alg of ALGORITHMS) assert.equal(await ask(await mint(`${alg}-1`)), 'good', alg);
+  for (const alg of ALGORITHMS) assert.equal(await tryToken(await mint(`${alg}-1`)), 'accepted', alg);
 });
 
 test("the server's own tokens stay valid when a JWK Set is configured", async () => {
-  assert.equal(await ask(execFileSync(parley, ['token', 'ann', '--data', data], { encoding: 'utf8' }).trim()), 'good');
+  assert.equal(await tryToken(server.command('token', 'ann')), 'accepted');
 });
 
 test('an invalid token is rejected with the reason', async () => {
-  const good = await mint('RS256-1');
-  const [head, claims, signature] = good.split('.');
+  const valid = await mint('RS256-1');
+  const [head, claims, signature] = valid.split('.');
   const base64 = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
   const hmac = (secret) => {
     const text = `${base64({ alg: 'HS256', kid: 'RS256-1' })}.${claims}`;
     return `${text}.${createHmac('sha256', secret).update(text).digest('base64url')}`;
   };
-  const stranger = (await generateKeyPair('RS256')).privateKey;
+  const unknownKey = (await generateKeyPair('RS256')).privateKey;
   const rows = [
     [new UnsecuredJWT({ sub: 'ann' }).setExpirationTime('1h').encode(), /not a JWT/], // alg none, no signature
     [`${base64({ alg: 'none' })}.${claims}.${signature}`, /alg must be/],
     // Algorithm confusion: HS256 must use only token.key, never a public key.
-    [hmac(await exportSPKI(keys['RS256-1'].publicKey)), /signed with another key/],
-    [hmac(Buffer.alloc(0)), /signed with another key/],
+    [hmac(await exportSPKI(keys['RS256-1'].publicKey)), /signature does not match/],
+    [hmac(Buffer.alloc(0)), /signature does not match/],
     [await mint('RS256-1', { exp: undefined }), /exp is missing/],
     [await mint('RS256-1', { iss: 'https://else.example' }), /iss/],
     [await mint('RS256-1', { iss: undefined }), /iss/],
     [await mint('RS256-1', { aud: 'shop' }), /aud/],
-    [await mint('RS256-1', {}, { kid: 'gone' }), /no key with its kid/],
-    [await mint('ES256-1', {}, { kid: 'RS256-1' }), /no key with its kid/],
+    [await mint('RS256-1', {}, { kid: 'gone' }), /no key with this kid/],
+    [await mint('ES256-1', {}, { kid: 'RS256-1' }), /no key with this kid/],
     [await mint('RS256-1', {}, { typ: 'logout+jwt' }), /typ/],
     [
       await new SignJWT({ sub: 'ann', iss: 'https://id.example' })
         .setProtectedHeader({ alg: 'RS256', kid: 'RS256-1' })
         .setExpirationTime('1h')
-        .sign(stranger),
-      /signed with another key/,
+        .sign(unknownKey),
+      /signature does not match/,
     ],
     [
       await new SignJWT({ sub: 'ann' })
@@ -151,45 +117,44 @@ test('an invalid token is rejected with the reason', async () => {
         .sign(randomBytes(64)),
       /alg must be/,
     ],
-    [`${head}.${base64({ sub: 'bob', exp: 9e9, iss: 'https://id.example' })}.${signature}`, /signed with another key/],
+    [`${head}.${base64({ sub: 'bob', exp: 9e9, iss: 'https://id.example' })}.${signature}`, /signature does not match/],
   ];
-  for (const [token, reason] of rows) assert.match(await ask(token), reason, token);
+  for (const [token, reason] of rows) assert.match(await tryToken(token), reason, token);
 });
 
 test('SIGHUP reloads the keys without dropping sessions', async () => {
   const old = await connect(await mint('ES256-1'));
-  assert.equal((await old.heard(1)).type, 'welcome');
+  assert.equal((await old.response(1)).type, 'welcome');
   const next = await mint('next');
-  assert.match(await ask(next), /no key with its kid/);
+  assert.match(await tryToken(next), /no key with this kid/);
   writeSet('ES256-1', 'next'); // both keys are valid during a rotation
   await reload('token_keys_read');
-  assert.equal(await ask(next), 'good');
+  assert.equal(await tryToken(next), 'accepted');
   writeSet('next');
   await reload('token_keys_read');
-  assert.match(await ask(await mint('ES256-1')), /no key with its kid/);
-  old.say({ type: 'refresh', id: 2, token: await mint('ES256-1') });
-  assert.match((await old.heard(2)).message, /no key with its kid/);
-  old.say({ type: 'refresh', id: 3, token: next });
-  assert.equal((await old.heard(3)).type, 'done');
-  writeFileSync(set, '{"keys":[');
+  assert.match(await tryToken(await mint('ES256-1')), /no key with this kid/);
+  old.send({ type: 'refresh', id: 2, token: await mint('ES256-1') });
+  assert.match((await old.response(2)).message, /no key with this kid/);
+  old.send({ type: 'refresh', id: 3, token: next });
+  assert.equal((await old.response(3)).type, 'done');
+  writeFileSync(jwksFile, '{"keys":[');
   await reload('token_keys_kept');
-  assert.equal(await ask(next), 'good');
+  assert.equal(await tryToken(next), 'accepted');
   assert.equal(old.closed, null);
   old.close();
 });
 
 test('the log contains no token or key', () => {
-  const secret = readFileSync(join(data, 'token.key'), 'utf8').trim();
-  assert.ok(log.includes('event=token_refused'));
-  assert.ok(!/eyJ/.test(log));
-  for (const word of [secret, ...Object.values(keys).map(({ jwk }) => jwk.x ?? jwk.n)]) assert.ok(!log.includes(word));
+  const secret = readFileSync(join(server.data, 'token.key'), 'utf8').trim();
+  assert.ok(server.log.includes('event=token_refused'));
+  assert.ok(!/eyJ/.test(server.log));
+  for (const word of [secret, ...Object.values(keys).map(({ jwk }) => jwk.x ?? jwk.n)])
+    assert.ok(!server.log.includes(word));
 });
 
-const revoke = (...args) =>
-  execFileSync(parley, ['revoke', '--data', data, ...args], { encoding: 'utf8', stdio: 'pipe' });
-const SOON_MS = 15000; // 5 s plus a margin for load; test_edge_api_request.c checks the exact time
-const closed = (session) => until('the session is closed', () => session.closed !== null, SOON_MS);
-const nextSecond = () => new Promise((done) => setTimeout(done, 1100)); // `iat` has a resolution of one second
+const revoke = (...args) => server.command('revoke', ...args);
+const REVOCATION_MS = 15000; // 5 s plus a margin for load; test_edge_api_request.c checks the exact time
+const closed = (session) => until('the session is closed', () => session.closed !== null, REVOCATION_MS);
 const issued = (claims) => mint('next', { iat: Math.floor(Date.now() / 1000), ...claims });
 
 test('a revoked token is rejected within 5 s', async () => {
@@ -197,21 +162,23 @@ test('a revoked token is rejected within 5 s', async () => {
   await reload('token_keys_read');
   const old = await issued({ sub: 'bob' });
   const session = await connect(old);
-  assert.equal((await session.heard(1)).type, 'welcome');
-  assert.equal(await ask(old), 'good');
+  assert.equal((await session.response(1)).type, 'welcome');
+  assert.equal(await tryToken(old), 'accepted');
   revoke('--user', 'bob');
+  const revokedAt = Date.now();
   await closed(session);
   assert.equal(session.closed, 4300);
   assert.match(session.events.at(-1).message, /revoked/);
-  await until('HTTP requests are rejected', async () => /revoked/.test(await ask(old)), SOON_MS);
+  await until('HTTP requests are rejected', async () => /revoked/.test(await tryToken(old)), REVOCATION_MS);
   const again = await connect(old);
-  assert.match((await again.heard(1)).message, /revoked/);
-  await nextSecond();
+  assert.match((await again.response(1)).message, /revoked/);
+  // `iat` has a resolution of one second.
+  await until('the next second has begun', () => Math.floor(Date.now() / 1000) * 1000 > revokedAt);
   const fresh = await issued({ sub: 'bob' });
-  assert.equal(await ask(fresh), 'good');
+  assert.equal(await tryToken(fresh), 'accepted');
   const next = await connect(fresh);
-  assert.equal((await next.heard(1)).type, 'welcome');
-  next.say({ type: 'refresh', id: 2, token: old }); // the store also validates a refreshed token
+  assert.equal((await next.response(1)).type, 'welcome');
+  next.send({ type: 'refresh', id: 2, token: old }); // the store also validates a refreshed token
   await closed(next);
   assert.equal(next.closed, 4300);
 });
@@ -219,30 +186,30 @@ test('a revoked token is rejected within 5 s', async () => {
 test('revoking one device or one token leaves the others valid', async () => {
   const [one, two] = [await issued({ sub: 'cyd', jti: 'one' }), await issued({ sub: 'cyd', jti: 'two' })];
   const sessions = [await connect(one, 'phone'), await connect(one, 'tab'), await connect(two, 'desk')];
-  for (const session of sessions) assert.equal((await session.heard(1)).type, 'welcome');
+  for (const session of sessions) assert.equal((await session.response(1)).type, 'welcome');
   revoke('--user', 'cyd', '--device', 'phone');
   await closed(sessions[0]);
   revoke('--user', 'cyd', '--token', 'one');
   await closed(sessions[1]);
-  sessions[2].say({ type: 'chats', id: 2 });
-  assert.equal((await sessions[2].heard(2)).type, 'chats');
+  sessions[2].send({ type: 'chats', id: 2 });
+  assert.equal((await sessions[2].response(2)).type, 'chats');
   assert.equal(sessions[2].closed, null);
   sessions[2].close();
-  assert.match(await ask(one), /revoked/);
-  assert.equal(await ask(two), 'good');
+  assert.match(await tryToken(one), /revoked/);
+  assert.equal(await tryToken(two), 'accepted');
 });
 
 test('`parley revoke` explains invalid arguments', () => {
-  for (const [args, why] of [
-    [[], /--user is missing/],
-    [['--user', 'a b'], /no user id/],
-    [['--user', 'ann', '--device', 'a b'], /no device id/],
-    [['--user', 'ann', '--device', 'd', '--token', 't'], /do not go together/],
-    [['--user', 'ann', '--token', 'x'.repeat(256)], /up to 255 bytes/],
+  for (const [args, reason] of [
+    [[], /--user is required/],
+    [['--user', 'a b'], /invalid user ID/],
+    [['--user', 'ann', '--device', 'a b'], /invalid device ID/],
+    [['--user', 'ann', '--device', 'd', '--token', 't'], /cannot be used together/],
+    [['--user', 'ann', '--token', 'x'.repeat(256)], /at most 255 bytes/],
   ])
     assert.throws(
       () => revoke(...args),
-      ({ stderr, status }) => status === 2 && why.test(stderr),
+      ({ stderr, status }) => status === 2 && reason.test(stderr),
       String(args),
     );
 });

@@ -13,27 +13,28 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, run, sleep, until } from '../lib/cluster.mjs';
 import { tlsServer } from '../lib/tls.mjs';
 
-const makeSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
-const first = makeSecret();
-let cluster, backend, sealed, ann, bob, examplePort;
+const createSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
+const first = createSecret();
+let cluster, backend, untrusted, ann, bob, examplePort;
+let undelivered; // reported after 10 s, so it is sent before the first test
 
 class Backend {
   secret = first;
   calls = []; // accepted event requests, in order
-  refused = 0;
+  badSignatures = 0;
   signatures = {}; // number of signatures in the last request of each kind
-  answer = async () => 200;
-  asked = []; // all moderation requests
-  questions = []; // the message of each moderation request
-  verdict = ({ body }) =>
-    body === 'damn' ? { body: `d${this.questions.length}` } : body === 'spam' ? { refuse: 'Be kind.' } : null;
+  respond = async () => 200;
+  moderationCalls = []; // all moderation requests
+  moderated = []; // the message of each moderation request
+  decide = ({ body }) =>
+    body === 'damn' ? { body: `d${this.moderated.length}` } : body === 'spam' ? { refuse: 'Be kind.' } : null;
 
   async listen(port = 0) {
-    this.server = createServer((request, response) => this.#take(request, response));
+    this.server = createServer((request, response) => this.#handle(request, response));
     await new Promise((done) => this.server.listen(port, '127.0.0.1', done));
     this.port = this.server.address().port;
   }
-  async #take(request, response) {
+  async #handle(request, response) {
     const parts = await request.toArray().catch(() => null);
     if (!parts) return; // the caller disconnected in mid-request
     const body = Buffer.concat(parts).toString();
@@ -41,22 +42,22 @@ class Backend {
     try {
       call = new Webhook(this.secret).verify(body, request.headers);
     } catch (error) {
-      this.refused++;
+      this.badSignatures++;
       response.writeHead(401).end(error.message);
       return;
     }
     this.signatures[call.before ? 'before' : 'events'] = request.headers['webhook-signature'].split(' ').length;
     if (call.before) {
-      this.asked.push(call);
-      this.questions.push(call.before);
+      this.moderationCalls.push(call);
+      this.moderated.push(call.before);
       if (this.broken) return response.writeHead(500).end();
-      const verdict = this.verdict(call.before);
+      const decision = this.decide(call.before);
       response
-        .writeHead(verdict ? 200 : 204, { 'content-type': 'application/json' })
-        .end(verdict && JSON.stringify(verdict));
+        .writeHead(decision ? 200 : 204, { 'content-type': 'application/json' })
+        .end(decision && JSON.stringify(decision));
       return;
     }
-    const status = await this.answer(call);
+    const status = await this.respond(call);
     if (status === 200) this.calls.push(call);
     response.writeHead(status).end();
   }
@@ -80,23 +81,23 @@ class Backend {
   }
 }
 
-const told = (chat, texts) =>
+const expectTexts = (chat, texts) =>
   until(
     `the backend has received ${texts}`,
     () => backend.texts(chat).length >= texts.length,
     60000,
     () => cluster.tails(),
   ).then(() => assert.deepEqual(backend.texts(chat), texts));
-const hooks = () => execFileSync(cluster.binary, ['hooks', '--data', cluster.data], { encoding: 'utf8' });
+const hooksStatus = () => execFileSync(cluster.binary, ['hooks', '--data', cluster.data], { encoding: 'utf8' });
 // Polls `parley hooks`, because the store learns of a delivery slightly after the backend.
-const says = (line) => until(`parley hooks says ${line}`, () => line.test(hooks()), 60000, hooks);
+const expectStatus = (line) => until(`parley hooks prints ${line}`, () => line.test(hooksStatus()), 60000, hooksStatus);
 
 before(async () => {
   backend = new Backend();
   await backend.listen();
   cluster = await Cluster.make({ edges: 1, routers: 1, push: 1, env: { all: { PUSH_ALLOW: '127.0.0.0/8' } } });
   examplePort = await freePort(1);
-  sealed = await tlsServer(cluster.data, backend.port); // its CA is not trusted
+  untrusted = await tlsServer(cluster.data, backend.port); // its CA is not trusted
   writeFileSync(join(cluster.data, 'hook.key'), `${first}\n`, { mode: 0o600 });
   appendFileSync(
     join(cluster.data, 'cluster.conf'),
@@ -117,7 +118,7 @@ hook
         secret_file = hook.key
         events = message
     sealed
-        url = "https://127.0.0.1:${sealed.address().port}/"
+        url = "https://127.0.0.1:${untrusted.address().port}/"
         secret_file = hook.key
         events = reported
 `,
@@ -127,13 +128,14 @@ hook
   ann = new Client(cluster, 'ann');
   bob = new Client(cluster, 'bob');
   await Promise.all([ann.start(), bob.start()]);
+  undelivered = await ann.send({ to: 'nob' }, 'are you there?');
 });
 
 after(async () => {
   ann?.stop();
   bob?.stop();
   await cluster?.stop();
-  sealed?.close();
+  untrusted?.close();
   await backend?.close();
 });
 
@@ -160,8 +162,8 @@ test('the backend receives events for messages, membership changes, read receipt
   assert.equal(find('read').seq, seq);
   assert.equal(find('reported').reason, 'rude');
   assert.equal(backend.calls[0].tenant, 'default');
-  assert.equal(backend.refused, 0);
-  await says(/^app +20\d\d-\S+ \S+Z +\d+\+? +\d+ ms +ok$/m);
+  assert.equal(backend.badSignatures, 0);
+  await expectStatus(/^app +20\d\d-\S+ \S+Z +\d+\+? +\d+ ms +ok$/m);
 });
 
 test('events contain enough context to notify users without further requests', async () => {
@@ -187,76 +189,84 @@ test('events contain enough context to notify users without further requests', a
 
 test('a rejected event is retried and does not delay other chats', async () => {
   const { chat } = await ann.send({ to: 'cat' }, 'one');
-  await told(chat, ['one']);
+  await expectTexts(chat, ['one']);
   let refusals = 0;
-  backend.answer = async (call) => (call.chat === chat && ++refusals ? 500 : 200);
+  backend.respond = async (call) => (call.chat === chat && ++refusals ? 500 : 200);
   await ann.send({ chat }, 'two');
   await until('the backend rejects the event', () => refusals > 0);
   const other = await ann.send({ to: 'dan' }, 'meanwhile');
-  await told(other.chat, ['meanwhile']);
-  backend.answer = async () => 200;
-  await told(chat, ['one', 'two']);
-  await says(/^app .*last error .* ago: answered 500$/m);
+  await expectTexts(other.chat, ['meanwhile']);
+  backend.respond = async () => 200;
+  await expectTexts(chat, ['one', 'two']);
+  await expectStatus(/^app .*last error .* ago: answered 500$/m);
+});
+
+// This webhook has had no listener so far, which must not have delayed the other webhooks.
+// The test runs early because the retry backoff of that webhook keeps doubling.
+test('the receiver in the webhooks guide works and receives missed events', async () => {
+  const dir = join(cluster.data, 'example');
+  const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
+  mkdirSync(dir);
+  symlinkSync(resolve('tests/http/node_modules'), join(dir, 'node_modules'));
+  writeFileSync(join(dir, 'hook.key'), `${first}\n`);
+  writeFileSync(join(dir, 'example.mjs'), code.replace('listen(8000)', `listen(${examplePort}, '127.0.0.1')`));
+  const child = run(process.execPath, ['example.mjs'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] });
+  let printed = '';
+  child.stdout.on('data', (text) => (printed += text));
+  await until(
+    'the example has received all messages',
+    () => ['ann hello 🙂', 'ann one', 'ann two', 'ann meanwhile'].every((text) => printed.includes(`text ${text}\n`)),
+    60000,
+    () => printed + hooksStatus(),
+  );
+  child.kill();
+  await child.ended;
 });
 
 test('parley hooks shows a chat that the backend rejects, and explains the status', async () => {
   const { chat } = await ann.send({ to: 'lea' }, 'one');
-  await told(chat, ['one']);
-  backend.answer = async (call) => (call.chat === chat ? 401 : 200);
+  await expectTexts(chat, ['one']);
+  backend.respond = async (call) => (call.chat === chat ? 401 : 200);
   await ann.send({ chat }, 'two');
-  await says(
+  await expectStatus(
     new RegExp(
       `^app .* rejecting ${chat} for \\d+ \\w+; last error .* ago: answered 401: check that the backend has the webhook secret$`,
       'm',
     ),
   );
   const other = await ann.send({ to: 'dan' }, 'again');
-  await until('other chats are still delivered', () => backend.texts(other.chat).includes('again'), 60000, hooks);
-  backend.answer = async () => 200;
-  await told(chat, ['one', 'two']);
+  await until('other chats are still delivered', () => backend.texts(other.chat).includes('again'), 60000, hooksStatus);
+  backend.respond = async () => 200;
+  await expectTexts(chat, ['one', 'two']);
 });
 
 test('parley hooks shows why a certificate is rejected', async () => {
   const { chat, seq } = await ann.send({ to: 'bob' }, 'rude');
   await bob.request('report', { chat, seq });
-  await says(/^sealed .* fails for .*: no TLS with it: .*certificate/m);
+  await expectStatus(/^sealed .* failing for .*: TLS failed: .*certificate/m);
 });
 
 test('parley hooks shows the latency of a slow backend', async () => {
-  backend.answer = () => sleep(1500).then(() => 200);
-  const slow = () => Number(/^app +\S+ \S+ +\d+\+? +(\d+) ms/m.exec(hooks())?.[1]);
+  backend.respond = () => sleep(1500).then(() => 200);
+  const slow = () => Number(/^app +\S+ \S+ +\d+\+? +(\d+) ms/m.exec(hooksStatus())?.[1]);
   for (let i = 0; !(slow() >= 100); i++) {
-    assert.ok(i < 20, hooks());
+    assert.ok(i < 20, hooksStatus());
     const { chat, seq } = await ann.send({ to: 'mia' }, `slow ${i}`);
-    await until('the backend receives the message', () => backend.events(chat).some((event) => event.seq === seq), 60000, hooks);
+    await until(
+      'the backend receives the message',
+      () => backend.events(chat).some((event) => event.seq === seq),
+      60000,
+      hooksStatus,
+    );
   }
-  backend.answer = async () => 200;
-});
-
-test('the backend receives an undelivered event for an offline recipient', async () => {
-  const { chat, seq } = await ann.send({ to: 'nob' }, 'are you there?');
-  const missed = () => backend.events(chat).filter(({ type }) => type === 'undelivered');
-  await until(
-    'the undelivered event arrives',
-    () => missed().length > 0,
-    60000,
-    () => JSON.stringify(backend.events(chat)),
-  );
-  assert.deepEqual(
-    missed().map(({ user, seq }) => [user, seq]),
-    [['nob', seq]],
-  );
-  assert.equal(
-    backend.events(chat).some(({ user }) => user === 'ann'),
-    false,
-  );
+  backend.respond = async () => 200;
 });
 
 test('the moderation webhook can change or reject a message', async () => {
   const first = await ann.send({ to: 'kim' }, 'fine');
   const { chat } = first;
-  const asked = backend.questions.find(({ body }) => body === 'fine');
-  assert.deepEqual([asked.kind, asked.sender, asked.to], ['text', 'ann', 'kim']);
+  const message = backend.moderated.find(({ body }) => body === 'fine');
+  assert.deepEqual([message.kind, message.sender, message.to], ['text', 'ann', 'kim']);
   const changed = await ann.send({ chat }, 'damn', 'same');
   const { messages } = await ann.history(chat);
   assert.match(messages.at(-1).body, /^d\d+$/);
@@ -266,24 +276,30 @@ test('the moderation webhook can change or reject a message', async () => {
   await assert.rejects(ann.send({ chat }, 'spam'), (error) => /refused/.test(`${error.name} ${error.message}`));
   await ann.request('message.edit', { chat, client_msg_id: 'e1', seq: first.seq, body: 'damn' });
   assert.match((await ann.history(chat)).messages[0].body, /^d\d+$/);
-  await says(/^moderation +20\d\d-\S+ \S+Z +- +\d+ ms +asked before messages; ok$/m);
+  await expectStatus(/^moderation +20\d\d-\S+ \S+Z +- +\d+ ms +moderation webhook; ok$/m);
 });
 
 test('parley hooks shows how long the moderation webhook has been failing, and why', async () => {
   backend.broken = true;
   for (let i = 0; i < 5; i++) await ann.send({ to: 'kim' }, `unseen ${i}`);
-  await says(
-    /^moderation .* asked before messages; fails for \d+ \w+: 1 of 1 edges let messages through; last error .* ago: answered 500$/m,
+  await expectStatus(
+    /^moderation .* moderation webhook; failing for \d+ \w+: 1 of 1 edges allow messages; last error .* ago: answered 500$/m,
   );
   backend.broken = false;
-  const { length } = backend.questions;
-  for (let i = 0; backend.questions.length < length + 2; i++) {
-    // After each backoff delay, one message probes whether the webhook has recovered.
-    assert.ok(i < 300, hooks());
-    await ann.send({ to: 'kim' }, `seen ${i}`);
-    await sleep(200);
-  }
-  await says(/^moderation .* asked before messages; ok; last error .* ago: answered 500$/m);
+  const { length } = backend.moderated;
+  // After each backoff delay, one message probes whether the webhook has recovered.
+  let sent = 0;
+  await until(
+    'messages are moderated again',
+    async () => {
+      await ann.send({ to: 'kim' }, `seen ${sent++}`);
+      await sleep(200); // stay below the rate limit
+      return backend.moderated.length >= length + 2;
+    },
+    60000,
+    hooksStatus,
+  );
+  await expectStatus(/^moderation .* moderation webhook; ok; last error .* ago: answered 500$/m);
 });
 
 test('the moderation webhook also applies to the HTTP API', async () => {
@@ -300,44 +316,6 @@ test('the moderation webhook also applies to the HTTP API', async () => {
   assert.deepEqual([name, message], ['refused', 'Be kind.']);
 });
 
-test('all webhook requests match /v1/openapi.json', async () => {
-  const document = await (await fetch(`http://127.0.0.1:${cluster.port}/v1/openapi.json`)).json();
-  const ajv = new Ajv({ strict: false });
-  ajv.addSchema(document, 'api');
-  const fits = (name, calls) => {
-    const { schema } = document.webhooks[name].post.requestBody.content['application/json'];
-    const inner = schema.properties[name].items ?? schema.properties[name];
-    // The schema allows future fields, but this version must send only documented ones.
-    schema.additionalProperties = inner.additionalProperties = false;
-    const check = ajv.compile(JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"api#/')));
-    for (const call of calls) assert.ok(check(call), `${JSON.stringify(call)}\n${JSON.stringify(check.errors)}`);
-  };
-  assert.ok(backend.calls.length > 5 && backend.asked.length > 5);
-  fits('events', backend.calls);
-  fits('before', backend.asked);
-});
-
-// This webhook has had no listener so far, which must not have delayed the other webhooks.
-test('the receiver in the webhooks guide works and receives missed events', async () => {
-  const dir = join(cluster.data, 'example');
-  const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
-  mkdirSync(dir);
-  symlinkSync(resolve('tests/http/node_modules'), join(dir, 'node_modules'));
-  writeFileSync(join(dir, 'hook.key'), `${first}\n`);
-  writeFileSync(join(dir, 'example.mjs'), code.replace('listen(8000)', `listen(${examplePort}, '127.0.0.1')`));
-  const child = run(process.execPath, ['example.mjs'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] });
-  let printed = '';
-  child.stdout.on('data', (text) => (printed += text));
-  await until(
-    'the example has received all messages',
-    () => ['ann hello 🙂', 'ann one', 'ann two', 'ann meanwhile'].every((text) => printed.includes(`text ${text}\n`)),
-    60000,
-    () => printed + hooks(),
-  );
-  child.kill();
-  await child.ended;
-});
-
 test('the example bot replies once to an event that is delivered twice', async () => {
   const key = execFileSync(cluster.binary, ['key', 'make', 'bot', '--rights', 'send', '--data', cluster.data], {
     encoding: 'utf8',
@@ -351,17 +329,17 @@ test('the example bot replies once to an event that is delivered twice', async (
     });
   await until('the edge accepts the API key', async () => (await post('ping', {})).ok);
   const sent = [];
-  const ask = async (type, fields) => {
+  const api = async (type, fields) => {
     const response = await until('the request is accepted', async () =>
       [await post(type, fields)].find(({ status }) => ![429, 503].includes(status)),
     );
     sent.push(await response.json());
   };
   const [code] = /^async function reply.*?^}/ms.exec(readFileSync('docs/guides/example-backend.md', 'utf8'));
-  const answer = new Function('api', `return ${code}`)(ask);
-  backend.answer = async (call) => {
+  const reply = new Function('api', `return ${code}`)(api);
+  backend.respond = async (call) => {
     if (!call.members?.some(({ user }) => user === 'app')) return 200;
-    await answer(call.chat, call.events);
+    await reply(call.chat, call.events);
     return sent.length < 2 ? 500 : 200;
   };
   try {
@@ -381,54 +359,92 @@ test('the example bot replies once to an event that is delivered twice', async (
       ],
     );
   } finally {
-    backend.answer = async () => 200;
+    backend.respond = async () => 200;
   }
 });
 
 test('a secret is rotated without a restart, and requests carry both signatures meanwhile', async () => {
-  const second = makeSecret();
+  const second = createSecret();
   writeFileSync(join(cluster.data, 'hook.key'), `${second}\n${first}\n`);
   const { chat } = await ann.send({ to: 'eve' }, '0');
   const texts = ['0'];
-  for (; backend.signatures.events < 2 || backend.signatures.before < 2; await sleep(200)) {
-    // The secret file is reloaded every 5 s.
+  // The secret file is reloaded every 5 s.
+  await until('both kinds of request carry two signatures', async () => {
     texts.push(String(texts.length));
     await ann.send({ chat }, texts.at(-1));
-    await told(chat, texts);
-  }
+    await expectTexts(chat, texts);
+    await sleep(200); // stay below the rate limit
+    return backend.signatures.events >= 2 && backend.signatures.before >= 2;
+  });
   backend.secret = second;
   await ann.send({ chat }, 'new');
-  await told(chat, [...texts, 'new']);
-  assert.equal(backend.refused, 0);
+  await expectTexts(chat, [...texts, 'new']);
+  assert.equal(backend.badSignatures, 0);
+});
+
+test('the backend receives an undelivered event for an offline recipient', async () => {
+  const { chat, seq } = undelivered;
+  const missed = () => backend.events(chat).filter(({ type }) => type === 'undelivered');
+  await until(
+    'the undelivered event arrives',
+    () => missed().length > 0,
+    60000,
+    () => JSON.stringify(backend.events(chat)),
+  );
+  assert.deepEqual(
+    missed().map(({ user, seq }) => [user, seq]),
+    [['nob', seq]],
+  );
+  assert.equal(
+    backend.events(chat).some(({ user }) => user === 'ann'),
+    false,
+  );
+});
+
+test('all webhook requests match /v1/openapi.json', async () => {
+  const document = await (await fetch(`http://127.0.0.1:${cluster.port}/v1/openapi.json`)).json();
+  const ajv = new Ajv({ strict: false });
+  ajv.addSchema(document, 'api');
+  const fits = (name, calls) => {
+    const { schema } = document.webhooks[name].post.requestBody.content['application/json'];
+    const inner = schema.properties[name].items ?? schema.properties[name];
+    // The schema allows future fields, but this version must send only documented ones.
+    schema.additionalProperties = inner.additionalProperties = false;
+    const check = ajv.compile(JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"api#/')));
+    for (const call of calls) assert.ok(check(call), `${JSON.stringify(call)}\n${JSON.stringify(check.errors)}`);
+  };
+  assert.ok(backend.calls.length > 5 && backend.moderationCalls.length > 5);
+  fits('events', backend.calls);
+  fits('before', backend.moderationCalls);
 });
 
 // Runs `crash` after the backend has received a request but before it responds, and checks that no event is lost.
-async function killed(to, what) {
+async function checkCrashDuringDelivery(to, crash) {
   const { chat } = await ann.send({ to }, 'one');
-  await told(chat, ['one']);
+  await expectTexts(chat, ['one']);
   let done = false;
-  backend.answer = async (call) => {
+  backend.respond = async (call) => {
     if (call.chat !== chat || done) return 200;
     done = true;
     backend.calls.push(call); // processed, but the response will be lost
-    await what();
+    await crash();
     return 200;
   };
   await ann.send({ chat }, 'two');
   await until('the crash is triggered', () => done);
   await ann.send({ chat }, 'three');
-  await told(chat, ['one', 'two', 'three']);
-  backend.answer = async () => 200;
+  await expectTexts(chat, ['one', 'two', 'three']);
+  backend.respond = async () => 200;
 }
 
 test('no event is lost when the push node is killed during a request', () =>
-  killed('fay', async () => {
+  checkCrashDuringDelivery('fay', async () => {
     await cluster.kill('push1');
     cluster.start('push1');
   }));
 
 test('no event is lost when the store is killed before it records a delivery', () =>
-  killed('gus', async () => {
+  checkCrashDuringDelivery('gus', async () => {
     await cluster.kill('store1');
     cluster.start('store1');
   }));
@@ -444,7 +460,7 @@ test('no event is lost when the store is killed repeatedly during 100 messages',
       cluster.start('store1');
     }
   }
-  await told(chat, texts);
+  await expectTexts(chat, texts);
 });
 
 test('messaging continues while the backend is down, and the backend catches up afterwards', async () => {
@@ -456,19 +472,19 @@ test('messaging continues while the backend is down, and the backend catches up 
     texts.push(String(i));
     await ann.send({ chat }, String(i));
   }
-  await says(/^app .* fails for .*last error .* ago: cannot connect$/m);
+  await expectStatus(/^app .* failing for .*last error .* ago: cannot connect$/m);
   await backend.listen(port);
-  await told(chat, texts);
-  await says(/^app +\S+ \S+ +0 +\d+ m?s +ok;/m);
+  await expectTexts(chat, texts);
+  await expectStatus(/^app +\S+ \S+ +0 +\d+ m?s +ok;/m);
 });
 
 test('a webhook URL with a private address is not called unless push.allow lists it', async () => {
   const { chat } = await ann.send({ to: 'jan' }, 'one');
-  await told(chat, ['one']);
+  await expectTexts(chat, ['one']);
   await cluster.kill('push1');
   cluster.start('push1', { env: { PUSH_ALLOW: '' } });
   const calls = backend.calls.length;
   await ann.send({ chat }, 'two');
-  await says(/^app .* its address is not public: see push.allow$/m);
+  await expectStatus(/^app .* its address is not public: see push.allow$/m);
   assert.equal(backend.calls.length, calls);
 });

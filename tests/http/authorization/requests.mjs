@@ -1,6 +1,6 @@
 // The rows of the authorization matrix: one for each request type in proto/client.proto, plus variants that need other
-// permissions. The expectations come from docs/protocol.md, docs/http-api.md, docs/accounts.md and docs/run.md. Do not
-// derive them from the server's own table.
+// permissions. The expectations come from docs/reference/ and docs/guides/. Do not derive them from the server's own
+// table.
 //
 // A row is row(name, response, fields, ...properties). The first word of the name is the request type, `response` is
 // the type of a successful response, and fields(fixture) returns a request that succeeds for the owner of the chats.
@@ -147,7 +147,7 @@ export const rows = [
   }),
   row('message.delete', 'ack', at('own'), SEND, MEMBERS),
   row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
-  row('refresh', 'done', (f, sessionToken) => ({ token: sessionToken }), SESSION),
+  row('refresh', 'done', (_f, sessionToken) => ({ token: sessionToken }), SESSION),
 
   // Requests without a credential
   row('about', 'about', none, PUBLIC, { get: true }),

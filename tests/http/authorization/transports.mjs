@@ -35,8 +35,14 @@ class Socket {
 
   constructor(port) {
     this.ws = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, 'parley.v1.json');
-    this.ws.on('message', (data) => (this.frames.push(...decode(String(data))), this.#wake()));
-    this.ws.on('close', (code) => ((this.closed = code), this.#wake()));
+    this.ws.on('message', (data) => {
+      this.frames.push(...decode(String(data)));
+      this.#wake();
+    });
+    this.ws.on('close', (code) => {
+      this.closed = code;
+      this.#wake();
+    });
     this.ws.on('error', () => {}); // a close event follows
   }
 
@@ -45,7 +51,11 @@ class Socket {
     this.ws.send(encode(frames));
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`timeout; received ${encode(this.frames)}`)), TIMEOUT_MS);
-      this.#wake = () => (this.closed || isDone(this.frames)) && (clearTimeout(timer), resolve());
+      this.#wake = () => {
+        if (!this.closed && !isDone(this.frames)) return;
+        clearTimeout(timer);
+        resolve();
+      };
       this.#wake();
     });
   }
