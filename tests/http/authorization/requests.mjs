@@ -1,6 +1,6 @@
 // The rows of the authorization matrix: one for each request type in proto/client.proto, plus variants that need other
-// permissions. The expectations come from docs/protocol.md, docs/http-api.md, docs/accounts.md and docs/run.md. Do not
-// derive them from the server's own table.
+// permissions. The expectations come from docs/reference/ and docs/guides/. Do not derive them from the server's own
+// table.
 //
 // A row is row(name, response, fields, ...properties). The first word of the name is the request type, `response` is
 // the type of a successful response, and fields(fixture) returns a request that succeeds for the owner of the chats.
@@ -73,7 +73,7 @@ export const rows = [
   row('pushes', 'pushes', none, READ),
   row('pushes for a late message', 'pushes', at('late'), READ),
   row('card', 'card', (f) => ({ user: f.peer }), READ),
-  row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query cannot hold its list
+  row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query string cannot hold a list
   row('download', 'link', file('early'), READ, PAST_MEMBERS),
   row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL),
 
@@ -118,7 +118,7 @@ export const rows = [
   row('contact.remove', 'done', (f) => ({ user: f.member }), OWN_STATE),
   row('audience', 'done', () => ({ online: { to: 'nobody' } }), OWN_STATE),
 
-  // What other users see of the user
+  // The user's public profile
   row('profile', 'done', () => ({ name: 'Renamed' }), MANAGE),
   row('card.set', 'done', () => ({ locale: 'de' }), MANAGE),
   row('status', 'done', () => ({ show: 'busy' }), MANAGE),
@@ -147,7 +147,7 @@ export const rows = [
   }),
   row('message.delete', 'ack', at('own'), SEND, MEMBERS),
   row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
-  row('refresh', 'done', (f, sessionToken) => ({ token: sessionToken }), SESSION),
+  row('refresh', 'done', (_f, sessionToken) => ({ token: sessionToken }), SESSION),
 
   // Requests without a credential
   row('about', 'about', none, PUBLIC, { get: true }),
