@@ -387,6 +387,8 @@ TEST(invalid_webhooks_are_rejected)
     assert_rejected(KEY "hook\n    a\n        url = \"https://x\"\n" HOOK "    a\n        url = \"https://x\"\n" HOOK,
                     "has the same name");
     assert_rejected(KEY "hook\n    a\n        before_default = maybe\n", "before_default: invalid value");
+    assert_rejected(KEY "hook\n    a\n        before_chats = on\n", "before_chats: invalid value");
+    assert_rejected(KEY "hook\n    a\n        before_chats = \"\"\n", "before_chats: invalid value");
     assert_rejected(KEY "hook\n    a\n        before_ms = 49\n", "before_ms: invalid value");
     assert_rejected(KEY "hook\n    a\n        before_ms = 5001\n", "before_ms: invalid value");
     assert_rejected(KEY "hook\n    a\n        undelivered = -60\n", "undelivered: invalid value");
