@@ -63,7 +63,7 @@ static void *run(void *arg)
     long status = 0;
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
     if (request.bad_address) {
-        (void)snprintf(f->why, sizeof f->why, "its address is not public: see edge.token_jwks_allow");
+        (void)snprintf(f->why, sizeof f->why, "the address is not public: see edge.token_jwks_allow");
     } else if (code == CURLE_WRITE_ERROR) {
         (void)snprintf(f->why, sizeof f->why, "larger than 64 KiB");
     } else if (code != CURLE_OK && f->why[0] == '\0') {

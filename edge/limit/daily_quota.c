@@ -82,7 +82,7 @@ const char *edge_daily_quota_over(const mesh_turn *turn, const edge_core *core, 
     uint32_t minutes = fault->after_ms / MINUTE_MS + 1;
     bool hours = minutes > 60;
     char *text = mesh_arena_alloc(turn->arena, TEXT_SIZE);
-    (void)snprintf(text, TEXT_SIZE, "%" PRIu64 " %s per day is the quota; try again in %u %s",
+    (void)snprintf(text, TEXT_SIZE, "daily quota of %" PRIu64 " %s reached; try again in %u %s",
                    edge_daily_quota_limit(s, days[fault->day].limit), days[fault->day].what,
                    hours ? (minutes + 59) / 60 : minutes, hours ? "h" : "min");
     return text;

@@ -55,7 +55,7 @@ static const char *describe_failure(push_trouble trouble)
 {
     switch (trouble) {
     case PUSH_BAD_ADDRESS:
-        return "its address is not public: see push.allow";
+        return "the address is not public: see push.allow";
     case PUSH_TIMEOUT:
         return "no answer in time";
     case PUSH_CUT:

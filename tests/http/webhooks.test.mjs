@@ -485,6 +485,6 @@ test('a webhook URL with a private address is not called unless push.allow lists
   cluster.start('push1', { env: { PUSH_ALLOW: '' } });
   const calls = backend.calls.length;
   await ann.send({ chat }, 'two');
-  await expectStatus(/^app .* its address is not public: see push.allow$/m);
+  await expectStatus(/^app .* the address is not public: see push.allow$/m);
   assert.equal(backend.calls.length, calls);
 });

@@ -359,7 +359,8 @@ static void report(uint64_t seed, const char *complaints)
     if (asked_replicas) {
         snprintf(with + at, sizeof with - (size_t)at, " --replicas %u", asked_replicas);
     }
-    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s)\n%s", seed, seed, with, complaints);
+    printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s)\n%s", seed, seed, with,
+           asked_keep ? " --keep" : "", complaints);
     again = true;
     run(seed, true, false, &failed, &text);
     again = false;

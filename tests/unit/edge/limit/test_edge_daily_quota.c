@@ -143,7 +143,7 @@ EDGE_TEST(quota_error_includes_the_limit_and_retry_delay)
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->corr, &reply);
     assert_string_equal(read_output(w, id),
                         "{\"type\":\"error\",\"id\":5,\"code\":400,\"name\":\"rate_limited\","
-                        "\"message\":\"5000 new chats per day is the quota; try again in 7 h\",\"retry\":\"same\","
+                        "\"message\":\"daily quota of 5000 new chats reached; try again in 7 h\",\"retry\":\"same\","
                         "\"after_ms\":25140000}\n");
     assert_int_equal(edge_metric(w, "parley_edge_day_limited_total{node=\"edge1\",reason=\"new_chats\"}"), 1);
     assert_int_equal(edge_metric(w, "parley_edge_day_limited_total{node=\"edge1\",reason=\"invitations\"}"), 0);
