@@ -73,7 +73,7 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
     if (edge_conn_limit_hold(l->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
         mesh_stats_add(l->stats, STAT_ADDRESS_FULL, 1);
         refuse = 429;
-        if (edge_conn_limit_hold_told(l->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
+        if (edge_conn_limit_hold_excess(l->addresses, (struct sockaddr *)&peer, &address) != MESH_OK) {
             close(fd);
             return ACCEPT_ONE;
         }

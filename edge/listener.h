@@ -27,7 +27,7 @@ typedef struct edge_listener_conf {
     const char *tls_cert, *tls_key; /* see edge_tls_new; a NULL or empty tls_cert disables TLS */
     mesh_allow proxies;             /* edge.trusted_proxies */
     bool proxy_protocol;            /* connections from trusted proxies start with a PROXY protocol header */
-    const char *origins;            /* allowed origins; see edge_http_head_judge */
+    const char *origins;            /* allowed origins; see edge_http_head_route */
     const edge_http_static *http;
     const char *admin_url; /* URL of this process's admin port, or NULL */
 } edge_listener_conf;

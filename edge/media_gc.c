@@ -43,14 +43,14 @@ struct edge_media_gc {
     size_t n_named;
     /* Owned by the sweep or settle job, while it runs. */
     uv_work_t sweeping;
-    mesh_ms wall;                          /* time of the sweep; for a directory, by the retention clock */
-    mesh_ms clock;                         /* system clock at the start of the sweep */
-    mesh_ms own;                           /* the `own` argument of edge_media_clock_now */
-    edge_media_use uses[EDGE_MEDIA_LOOKS]; /* references to the same file are adjacent */
-    uint64_t corrs[EDGE_MEDIA_LOOKS];      /* correlation IDs of the queries; 0 if not sent */
-    use_status statuses[EDGE_MEDIA_LOOKS];
+    mesh_ms wall;                           /* time of the sweep; for a directory, by the retention clock */
+    mesh_ms clock;                          /* system clock at the start of the sweep */
+    mesh_ms own;                            /* the `own` argument of edge_media_clock_now */
+    edge_media_use uses[EDGE_MEDIA_CHECKS]; /* references to the same file are adjacent */
+    uint64_t corrs[EDGE_MEDIA_CHECKS];      /* correlation IDs of the queries; 0 if not sent */
+    use_status statuses[EDGE_MEDIA_CHECKS];
     size_t n_uses;
-    edge_media_use more[EDGE_MEDIA_LOOKS]; /* references to check in the next round */
+    edge_media_use more[EDGE_MEDIA_CHECKS]; /* references to check in the next round */
     size_t n_more;
     size_t n_deleted;
     long status; /* HTTP status of a bucket sweep */
@@ -74,13 +74,13 @@ static void mark(uv_work_t *request)
  * Sets *is_clear to false if they are unreadable or do not fit in the batch. */
 static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_clear)
 {
-    edge_media_facts file;
+    edge_media_metadata file;
     if (gc->dir != NULL) {
         edge_media_usage_read(gc->dir, last->id, last->next, &file);
     } else {
         edge_media_bucket_read(gc->bucket, last, &file);
     }
-    *is_clear = !file.is_unclear && gc->n_more + file.n_uses <= EDGE_MEDIA_LOOKS;
+    *is_clear = !file.is_unclear && gc->n_more + file.n_uses <= EDGE_MEDIA_CHECKS;
     if (*is_clear) {
         memcpy(gc->more + gc->n_more, file.uses, file.n_uses * sizeof *file.uses);
         gc->n_more += file.n_uses;
@@ -122,12 +122,12 @@ static void sweep(uv_work_t *request)
     edge_media_gc *gc = request->data;
     if (gc->bucket != NULL) {
         gc->n_uses =
-            edge_media_bucket_sweep(gc->bucket, gc->wall, gc->uses, EDGE_MEDIA_LOOKS, &gc->n_deleted, &gc->status);
+            edge_media_bucket_sweep(gc->bucket, gc->wall, gc->uses, EDGE_MEDIA_CHECKS, &gc->n_deleted, &gc->status);
         return;
     }
     gc->wall = edge_media_clock_now(gc->dir, gc->own, gc->wall);
     gc->n_deleted = edge_media_usage_sweep(gc->dir, gc->shelf, gc->wall);
-    gc->n_uses = edge_media_usage_due(gc->dir, gc->shelf, gc->wall, gc->uses, EDGE_MEDIA_LOOKS);
+    gc->n_uses = edge_media_usage_due(gc->dir, gc->shelf, gc->wall, gc->uses, EDGE_MEDIA_CHECKS);
 }
 
 /* ---- event loop ---- */
@@ -135,7 +135,7 @@ static void sweep(uv_work_t *request)
 static void warn_clock_jump(edge_media_gc *gc, mesh_ms wall)
 {
     mesh_ms ahead = wall - gc->wall;
-    bool clock_jumped = ahead > EDGE_MEDIA_LEAP_MS || ahead < -EDGE_MEDIA_LEAP_MS;
+    bool clock_jumped = ahead > EDGE_MEDIA_CLOCK_JUMP_MS || ahead < -EDGE_MEDIA_CLOCK_JUMP_MS;
     if (clock_jumped && !gc->clock_jumped) {
         mesh_log(MESH_WARN, "clock_leapt", "ahead_h=%" PRId64 " reason=%s next=%s", (int64_t)(ahead / 3600000),
                  "the system clock is far ahead of or behind media.dir/clock",
@@ -190,7 +190,7 @@ static void query_stores(edge_media_gc *gc)
 {
     memset(gc->statuses, 0, sizeof gc->statuses);
     gc->n_responses = 0;
-    gc->query_deadline = gc->n_uses > 0 ? mesh_clock_now().mono + EDGE_MEDIA_ASK_MS : 0;
+    gc->query_deadline = gc->n_uses > 0 ? mesh_clock_now().mono + EDGE_MEDIA_QUERY_MS : 0;
     for (size_t i = 0; i < gc->n_uses; i++) {
         gc->corrs[i] = edge_handle_media_use(gc->core, &gc->uses[i], gc->out);
     }
@@ -225,7 +225,7 @@ static void on_swept(uv_work_t *request, int status)
     if (gc->dir != NULL && !gc->stopping) {
         warn_clock_jump(gc, gc->clock);
         gc->retention_clock.wall = gc->wall;
-        edge_handle_media_date(gc->core, gc->retention_clock);
+        edge_handle_media_set_clock(gc->core, gc->retention_clock);
     }
     if (gc->bucket != NULL && gc->status != 200 && !gc->stopping) {
         mesh_log(MESH_WARN, "media_not_cleaned", "status=%ld", gc->status);
@@ -237,8 +237,8 @@ static void on_swept(uv_work_t *request, int status)
 
 static void collect_responses(edge_media_gc *gc)
 {
-    edge_media_told response;
-    while (edge_handle_media_heard(gc->core, &response)) {
+    edge_media_use_result response;
+    while (edge_handle_media_next_use_result(gc->core, &response)) {
         for (size_t i = 0; i < gc->n_uses; i++) {
             if (gc->statuses[i] == UNKNOWN && gc->corrs[i] == response.corr) {
                 gc->statuses[i] = response.is_used ? USED : NOT_USED;
@@ -255,7 +255,7 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     }
     if (gc->dir != NULL && gc->retention_clock.wall == 0) { /* first turn, before any upload */
         gc->retention_clock = (mesh_time){ now.mono, edge_media_clock_now(gc->dir, 0, now.wall) };
-        edge_handle_media_date(gc->core, gc->retention_clock);
+        edge_handle_media_set_clock(gc->core, gc->retention_clock);
     }
     if (!gc->is_marking) {
         start_marks(gc);
@@ -303,7 +303,7 @@ void edge_media_gc_destroy(edge_media_gc **gc_p)
     if (gc != NULL) {
         gc->stopping = true;
         if (gc->bucket != NULL) {
-            edge_media_bucket_give_up(gc->bucket);
+            edge_media_bucket_abort(gc->bucket);
         }
         while (gc->is_marking || gc->is_sweeping) {
             uv_run(gc->uv, UV_RUN_ONCE);

@@ -6,7 +6,7 @@
  * object listing, and a full pass runs once a day.
  *
  * After a sweep, the edge queries the stores for the messages that reference the scanned files, and applies the
- * responses that arrive within EDGE_MEDIA_ASK_MS. If none of a file's messages exists any more, it checks the next
+ * responses that arrive within EDGE_MEDIA_QUERY_MS. If none of a file's messages exists any more, it checks the next
  * EDGE_MEDIA_USES references, until it finds a message or runs out of references.
  *
  * I/O runs in two jobs on the libuv thread pool. One records references, which clients wait for. The other does
@@ -20,9 +20,9 @@
 #include "edge/media/media.h"
 
 #define EDGE_MEDIA_SWEEP_MS 60000
-#define EDGE_MEDIA_ASK_MS 10000
-#define EDGE_MEDIA_MARKS 64  /* references recorded per batch */
-#define EDGE_MEDIA_LOOKS 256 /* references checked per batch, enough for 360,000 files a day */
+#define EDGE_MEDIA_QUERY_MS 10000
+#define EDGE_MEDIA_MARKS 64   /* references recorded per batch */
+#define EDGE_MEDIA_CHECKS 256 /* references checked per batch, enough for 360,000 files a day */
 
 typedef struct edge_media_gc edge_media_gc;
 

@@ -15,24 +15,24 @@ struct edge_moderation_client {
     mesh_out *out;
     mesh_allow allow;
     push_http *http;
-    push_hook_secret secret;
+    push_webhook_secret secret;
     push_request request;
 };
 
 static void report_verdict(edge_moderation_client *client, uint64_t ticket, edge_verdict_kind kind, const char *text)
 {
     const edge_verdict verdict = { kind, text };
-    edge_moderation_answered(client->core, ticket, &verdict, mesh_clock_now(), client->out);
+    edge_moderation_on_verdict(client->core, ticket, &verdict, mesh_clock_now(), client->out);
 }
 
 static void on_done(void *arg, void *number, const push_reply *reply)
 {
     edge_moderation_client *client = arg;
     uint64_t ticket = (uintptr_t)number;
-    push_hook_verdict verdict = { 0 };
+    push_webhook_verdict verdict = { 0 };
     char why[PUSH_HOOK_WHY + 1];
     if (reply->trouble != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
-        report_verdict(client, ticket, EDGE_VERDICT_NONE, push_hook_why(reply, why));
+        report_verdict(client, ticket, EDGE_VERDICT_NONE, push_webhook_describe_failure(reply, why));
     } else if (!reply->is_whole) {
         report_verdict(client, ticket, EDGE_VERDICT_NONE, "the response was truncated");
     } else if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
@@ -54,7 +54,7 @@ void edge_moderation_client_turn(edge_moderation_client *client, mesh_time now)
     const Mesh__Msg *msg;
     while (client != NULL && edge_moderation_next(client->core, &ticket, &msg)) {
         push_request_clear(&client->request);
-        push_webhook_json_before(client->hook->name, msg, &client->request.body);
+        push_webhook_json_moderation(client->hook->name, msg, &client->request.body);
         const char *error = push_webhook_request(client->hook, &client->secret, now, &client->request);
         if (error != NULL) {
             report_verdict(client, ticket, EDGE_VERDICT_NONE, error);
@@ -68,7 +68,7 @@ void edge_moderation_client_turn(edge_moderation_client *client, mesh_time now)
 edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_conf *conf, edge_core *core,
                                                    mesh_out *out)
 {
-    const mesh_hook_conf *hook = mesh_conf_before(conf);
+    const mesh_hook_conf *hook = mesh_conf_moderation_hook(conf);
     if (hook == NULL) {
         return NULL;
     }
@@ -76,19 +76,19 @@ edge_moderation_client *edge_moderation_client_new(mesh_loop *loop, const mesh_c
     client->hook = hook;
     client->core = core;
     client->out = out;
-    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &client->allow) != MESH_OK) {
+    if (mesh_ip_filter_parse(mesh_conf_str(conf, "push.allow"), &client->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "before_hook_failing", "hook=%s reason=%s next=%s", hook->name, "push.allow is malformed",
                  "requests go to public addresses only");
         client->allow.n = 0;
     }
     const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &client->allow,
-                                  .connections = EDGE_BEFORE_CONNECTIONS,
+                                  .connections = EDGE_MODERATION_CLIENT_CONNECTIONS,
                                   .plain = true,
                                   .answer_ms = hook->before_ms,
-                                  .body_max = EDGE_BEFORE_ANSWER_MAX };
+                                  .body_max = EDGE_MODERATION_CLIENT_RESPONSE_MAX };
     client->http = push_http_new(loop, &http, on_done, client);
-    push_hook_check_file(hook);
+    push_webhook_check_secret_file(hook);
     return client;
 }
 
@@ -99,7 +99,7 @@ void edge_moderation_client_destroy(edge_moderation_client **client_p)
         return;
     }
     push_http_destroy(&client->http);
-    push_hook_secret_fini(&client->secret);
+    push_webhook_secret_fini(&client->secret);
     push_request_fini(&client->request);
     free(client);
     *client_p = NULL;

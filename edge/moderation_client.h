@@ -8,8 +8,8 @@
 #include "edge/core/core.h"
 #include "mesh/loop.h"
 
-#define EDGE_BEFORE_CONNECTIONS 64           /* maximum connections to the backend */
-#define EDGE_BEFORE_ANSWER_MAX (1280 * 1024) /* bytes; fits MESH_TEXT_MAX JSON-escaped code points */
+#define EDGE_MODERATION_CLIENT_CONNECTIONS 64             /* maximum connections to the backend */
+#define EDGE_MODERATION_CLIENT_RESPONSE_MAX (1280 * 1024) /* bytes; fits MESH_TEXT_MAX JSON-escaped code points */
 
 typedef struct edge_moderation_client edge_moderation_client;
 

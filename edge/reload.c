@@ -59,7 +59,7 @@ mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)
             (void)read_api_keys(r);
         }
         r->api_changed = changed;
-        r->check_at = now + EDGE_RELOAD_LOOK_MS;
+        r->check_at = now + EDGE_RELOAD_CHECK_MS;
     }
     return r->check_at;
 }

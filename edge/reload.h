@@ -15,7 +15,7 @@
 
 /* Interval between checks of the API key file. A changed file is read at the next check that finds it unchanged, so
  * that a partly written file is not loaded. A revoked key therefore stops working within 4 seconds. */
-#define EDGE_RELOAD_LOOK_MS 2000
+#define EDGE_RELOAD_CHECK_MS 2000
 
 typedef struct edge_reload edge_reload;
 

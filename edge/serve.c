@@ -172,7 +172,7 @@ static size_t body_max(void *arg, const edge_http_head *head)
 {
     const serve *s = arg;
     bool small = head->length > 0 && head->length <= EDGE_HELLO_FRAME_MAX; /* length is 0 if it was not declared */
-    return !small && edge_api_request_knows(s->core, head->token, head->address, mesh_clock_now())
+    return !small && edge_api_request_has_valid_token(s->core, head->token, head->address, mesh_clock_now())
                ? EDGE_FRAME_MAX
                : EDGE_HELLO_FRAME_MAX;
 }
@@ -182,7 +182,7 @@ static mesh_err on_api_request(void *arg, uint64_t caller, const edge_http_head 
     serve *s = arg;
     edge_api_request call = { .caller = caller,
                               .get = head->method == EDGE_GET,
-                              .name = edge_http_head_call(head),
+                              .name = edge_http_head_api_path(head),
                               .query = head->query,
                               .token = head->token,
                               .address = head->address,
@@ -210,7 +210,7 @@ static void send_api_responses(serve *s, mesh_time now)
 static void on_password(void *arg, edge_password_job **job_p)
 {
     serve *s = arg;
-    edge_login_worked(s->core, job_p, mesh_clock_now(), s->out);
+    edge_login_job_done(s->core, job_p, mesh_clock_now(), s->out);
 }
 
 static void check_passwords(serve *s)
@@ -352,7 +352,7 @@ static mesh_err start_sockets(serve *s)
                                 .http = s->http,
                                 .admin_url = s->admin != NULL ? mesh_admin_url(s->admin) : NULL };
     edge_core_set_sockets(s->core, conf.max_sockets);
-    mesh_err err = mesh_ip_filter_allow(mesh_conf_str(s->conf, "edge.trusted_proxies"), &conf.proxies);
+    mesh_err err = mesh_ip_filter_parse(mesh_conf_str(s->conf, "edge.trusted_proxies"), &conf.proxies);
     assert(err == MESH_OK); /* validated when the config was loaded */
     err = edge_ws_new(&ws_conf, &s->ws);
     if (err == MESH_OK) {

@@ -31,7 +31,7 @@ void libparley_error(parley *p, const char *format, ...)
     va_end(args);
     /* put_own packs this into a protobuf string, which must be valid UTF-8. A path or a truncated text may not be. */
     size_t size = strlen(text);
-    p->error[mesh_utf8_mend((const uint8_t *)text, size, size, (uint8_t *)p->error)] = '\0';
+    p->error[mesh_utf8_repair((const uint8_t *)text, size, size, (uint8_t *)p->error)] = '\0';
 }
 
 /* ---- the queue ---- */

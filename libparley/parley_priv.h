@@ -53,7 +53,7 @@ struct parley {
     bool offline; /* the last connection event was PARLEY_OFFLINE */
     char user[65];
     char cursor[LIBPARLEY_CURSOR_SIZE];
-    char error[MESH_UTF8_MENDED(LIBPARLEY_ERROR_SIZE)]; /* always valid UTF-8 */
+    char error[MESH_UTF8_REPAIRED_MAX(LIBPARLEY_ERROR_SIZE)]; /* always valid UTF-8 */
 };
 
 void libparley_put(parley *p, libparley_item *item); /* queues the item and takes ownership */

@@ -99,7 +99,7 @@ static void switch_block(mesh_arena *arena, size_t size)
     arena->current = added;
 }
 
-void *mesh_arena_grab(mesh_arena *arena, size_t size)
+void *mesh_arena_alloc_uninit(mesh_arena *arena, size_t size)
 {
     assert(size <= SIZE_MAX / 2);
     size_t rounded = (size + ALIGN - 1) & ~(size_t)(ALIGN - 1);
@@ -116,11 +116,11 @@ void *mesh_arena_grab(mesh_arena *arena, size_t size)
 
 void *mesh_arena_alloc(mesh_arena *arena, size_t size)
 {
-    return memset(mesh_arena_grab(arena, size), 0, size);
+    return memset(mesh_arena_alloc_uninit(arena, size), 0, size);
 }
 
 char *mesh_arena_strdup(mesh_arena *arena, const char *s)
 {
     size_t size = strlen(s) + 1;
-    return memcpy(mesh_arena_grab(arena, size), s, size);
+    return memcpy(mesh_arena_alloc_uninit(arena, size), s, size);
 }

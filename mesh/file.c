@@ -182,7 +182,7 @@ mesh_err mesh_file_sync_parent(const char *path)
     return mesh_file_sync(parent);
 }
 
-bool mesh_file_is_open(const char *path, unsigned *mode)
+bool mesh_file_is_world_accessible(const char *path, unsigned *mode)
 {
     char real[PATH_MAX];
     struct stat st;

@@ -42,6 +42,6 @@ typedef struct mesh_file_stamp {                            /* all zero if the f
 bool mesh_file_changed(const char *path, mesh_file_stamp *stamp);
 /* Returns true if every account on this host can access the file or directory. That requires all parent directories to
  * be accessible too. Stores the file's permission bits in *mode. */
-bool mesh_file_is_open(const char *path, unsigned *mode);
+bool mesh_file_is_world_accessible(const char *path, unsigned *mode);
 
 #endif

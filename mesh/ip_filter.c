@@ -51,7 +51,7 @@ static bool inside(const mesh_range *range, int family, const uint8_t *bytes)
            (rest == 0 || (range->bytes[whole] ^ bytes[whole]) >> (8 - rest) == 0);
 }
 
-bool mesh_ip_filter_good(const mesh_allow *allow, const struct sockaddr *address)
+bool mesh_ip_filter_permits(const mesh_allow *allow, const struct sockaddr *address)
 {
     mesh_range parsed;
     const uint8_t *bytes = bytes_of(address, &parsed);
@@ -85,10 +85,10 @@ bool mesh_ip_filter_listed(const mesh_allow *allow, const struct sockaddr *addre
     return false;
 }
 
-bool mesh_ip_filter_all_good(const mesh_allow *allow, const struct addrinfo *list)
+bool mesh_ip_filter_permits_all(const mesh_allow *allow, const struct addrinfo *list)
 {
     for (const struct addrinfo *one = list; one; one = one->ai_next) {
-        if (!mesh_ip_filter_good(allow, one->ai_addr)) {
+        if (!mesh_ip_filter_permits(allow, one->ai_addr)) {
             return false;
         }
     }
@@ -117,7 +117,7 @@ static bool read_range(char *text, mesh_range *range)
     return true;
 }
 
-mesh_err mesh_ip_filter_allow(const char *text, mesh_allow *allow)
+mesh_err mesh_ip_filter_parse(const char *text, mesh_allow *allow)
 {
     mesh_allow found = { .n = 0 };
     for (text += strspn(text, " "); *text != '\0'; text += strspn(text, " ")) {

@@ -29,12 +29,12 @@ typedef struct mesh_allow {
 
 /* Parses a space-separated list of addresses and ADDRESS/BITS ranges, such as push.allow. Errors: MESH_MALFORMED;
  * MESH_FULL. */
-MESH_MUST mesh_err mesh_ip_filter_allow(const char *text, mesh_allow *allow);
+MESH_MUST mesh_err mesh_ip_filter_parse(const char *text, mesh_allow *allow);
 /* Returns true if address is public or in allow. */
-bool mesh_ip_filter_good(const mesh_allow *allow, const struct sockaddr *address);
+bool mesh_ip_filter_permits(const mesh_allow *allow, const struct sockaddr *address);
 /* Returns true if address is in allow. An IPv4-mapped IPv6 address is matched as its IPv4 address. */
 bool mesh_ip_filter_listed(const mesh_allow *allow, const struct sockaddr *address);
 /* Returns true if the list is not empty and every address in it is public or in allow. */
-bool mesh_ip_filter_all_good(const mesh_allow *allow, const struct addrinfo *list);
+bool mesh_ip_filter_permits_all(const mesh_allow *allow, const struct addrinfo *list);
 
 #endif

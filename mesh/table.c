@@ -198,7 +198,7 @@ size_t mesh_table_size(const mesh_table *table)
     return table->count;
 }
 
-size_t mesh_table_room(const mesh_table *table)
+size_t mesh_table_capacity(const mesh_table *table)
 {
     return table->n_slots;
 }

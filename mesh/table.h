@@ -47,7 +47,7 @@ void mesh_table_put(mesh_table *table, mesh_slice key, void *item);
 /* Removes and returns the item with this key, or returns NULL if not found. key may point into the item. */
 void *mesh_table_remove(mesh_table *table, mesh_slice key);
 size_t mesh_table_size(const mesh_table *table);
-size_t mesh_table_room(const mesh_table *table); /* capacity in items; for tests */
+size_t mesh_table_capacity(const mesh_table *table); /* capacity in items; for tests */
 
 /* Iterate over the items from oldest to newest, returning NULL at the end. During an iteration:
  * - any item may be removed, and is then not returned;

@@ -62,7 +62,7 @@ bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points)
     return true;
 }
 
-size_t mesh_utf8_mend(const uint8_t *bytes, size_t n, size_t max, uint8_t *to)
+size_t mesh_utf8_repair(const uint8_t *bytes, size_t n, size_t max, uint8_t *to)
 {
     static const uint8_t replacement[3] = { 0xef, 0xbf, 0xbd };
     size_t written = 0;

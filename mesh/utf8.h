@@ -10,8 +10,8 @@
 /* *code_points (which may be NULL) is set only when the text is valid. */
 bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points);
 /* Copies up to max code points, replacing each invalid byte and each NUL with U+FFFD. `to` must hold
- * MESH_UTF8_MENDED(n) bytes. Returns the number of bytes written. */
-size_t mesh_utf8_mend(const uint8_t *bytes, size_t n, size_t max, uint8_t *to);
-#define MESH_UTF8_MENDED(n) (3 * (n))
+ * MESH_UTF8_REPAIRED_MAX(n) bytes. Returns the number of bytes written. */
+size_t mesh_utf8_repair(const uint8_t *bytes, size_t n, size_t max, uint8_t *to);
+#define MESH_UTF8_REPAIRED_MAX(n) (3 * (n))
 
 #endif

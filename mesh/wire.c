@@ -248,7 +248,7 @@ static bool walk_message(walk *w, const ProtobufCMessageDescriptor *desc)
 
 static void *arena_alloc(void *arena, size_t size)
 {
-    return mesh_arena_grab(arena, size);
+    return mesh_arena_alloc_uninit(arena, size);
 }
 
 static void arena_free(void *arena, void *p)

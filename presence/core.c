@@ -115,7 +115,7 @@ static void set_state(presence_core *core, presence_user *user, presence_state s
     }
     user->state = state;
     user->since = since;
-    presence_core_put_back(core, user);
+    presence_core_requeue(core, user);
 }
 
 /* Returns the time at which a user who is GONE becomes offline. */
@@ -280,7 +280,7 @@ mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now)
 presence_waiting presence_core_waiting(const presence_core *core)
 {
     const presence_user *user = TAILQ_FIRST(&core->changes);
-    return user == NULL ? PRESENCE_NOBODY : user->hurried ? PRESENCE_HURRIED : PRESENCE_SOMEBODY;
+    return user == NULL ? PRESENCE_WAITING_NONE : user->hurried ? PRESENCE_WAITING_URGENT : PRESENCE_WAITING_SOME;
 }
 
 presence_user *presence_core_take(presence_core *core, bool hurried)
@@ -303,7 +303,7 @@ presence_user *presence_core_take_left(presence_core *core)
     return user;
 }
 
-void presence_core_put_back(presence_core *core, presence_user *user)
+void presence_core_requeue(presence_core *core, presence_user *user)
 {
     if (!user->changed) {
         user->changed = true;
@@ -311,7 +311,7 @@ void presence_core_put_back(presence_core *core, presence_user *user)
     }
 }
 
-void presence_core_hurry(presence_core *core, presence_user *user)
+void presence_core_queue_urgent(presence_core *core, presence_user *user)
 {
     if (user->changed) {
         TAILQ_REMOVE(&core->changes, user, change);

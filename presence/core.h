@@ -85,15 +85,20 @@ presence_user *presence_core_next(presence_core *core, presence_user *after);
 /* ---- changes ---- */
 /* Processes due timers for at most `max` users. Returns the deadline for the next call. */
 mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now);
-typedef enum presence_waiting { PRESENCE_NOBODY, PRESENCE_SOMEBODY, PRESENCE_HURRIED } presence_waiting;
+typedef enum presence_waiting {
+    PRESENCE_WAITING_NONE,
+    PRESENCE_WAITING_SOME,
+    PRESENCE_WAITING_URGENT
+} presence_waiting;
 presence_waiting presence_core_waiting(const presence_core *core); /* whether presence_core_take has changes */
 /* Dequeues a user whose state has changed, or returns NULL. If `hurried` is set, returns only users marked as urgent by
- * presence_core_hurry. */
+ * presence_core_queue_urgent. */
 presence_user *presence_core_take(presence_core *core, bool hurried);
-void presence_core_hurry(presence_core *core, presence_user *user); /* queues the user first, even if unchanged */
+void presence_core_queue_urgent(presence_core *core,
+                                presence_user *user); /* queues the user first, even if unchanged */
 /* Dequeues a user who went offline and may still be offline, once per transition, or returns NULL. Users stay allocated
  * while they are in this queue. */
 presence_user *presence_core_take_left(presence_core *core);
-void presence_core_put_back(presence_core *core, presence_user *user); /* requeues the user at the end */
+void presence_core_requeue(presence_core *core, presence_user *user); /* requeues the user at the end */
 
 #endif

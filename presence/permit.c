@@ -50,7 +50,7 @@ static cache_set set_of(presence_permits *permits, uint64_t version, const char 
 
 static uint64_t period_of(mesh_ms now)
 {
-    return (uint64_t)(now / PRESENCE_NO_MS) + 1;
+    return (uint64_t)(now / PRESENCE_DENIAL_TTL_MS) + 1;
 }
 
 static void put_first(cache_set at, unsigned way, uint64_t entry)

@@ -3,7 +3,7 @@
  *
  * Entries are never removed explicitly. The caller gives each watched user a version and changes it when their
  * visibility changes, so older entries no longer match. A grant lasts as long as its version. A denial expires within
- * PRESENCE_NO_MS, because the user may have written to the watcher in the meantime.
+ * PRESENCE_DENIAL_TTL_MS, because the user may have written to the watcher in the meantime.
  *
  * Only a 62-bit keyed hash of each (version, watcher) pair is stored, so a collision would return another pair's
  * result. With a full cache and a million lookups per second, that happens once in 30,000 years. A full set evicts its
@@ -15,7 +15,7 @@
 #include "mesh/id.h"
 
 #define PRESENCE_PERMITS (8u * 1024 * 1024) /* entries of 8 bytes each; pages are committed on first use */
-#define PRESENCE_NO_MS 60000
+#define PRESENCE_DENIAL_TTL_MS 60000
 
 enum { PRESENCE_MAY_ONLINE = 1, PRESENCE_MAY_LAST_SEEN = 2, PRESENCE_MAY_ALL = 3 }; /* as in Permits.may */
 

@@ -43,13 +43,14 @@ static void report(check *c, const char *what, const char *wrong)
 static void try_message(check *c, trial *t, const char *app);
 
 /* Returns why the credentials were rejected, or NULL if they work. A rejection of the fake device counts as success. */
-static const char *credential_error(const trial *t, const push_reply *reply, push_meaning *meaning)
+static const char *credential_error(const trial *t, const push_reply *reply, push_response *meaning)
 {
-    const push_facts facts = { .platform = t->platform,
-                               .credentials = t->access,
-                               .accepted_lately = true, /* so that an invalid device token is blamed on the device */
-                               .ttl = 1,
-                               .wall = mesh_clock_now().wall };
+    const push_response_context facts = { .platform = t->platform,
+                                          .credentials = t->access,
+                                          .accepted_lately =
+                                              true, /* so that an invalid device token is blamed on the device */
+                                          .ttl = 1,
+                                          .wall = mesh_clock_now().wall };
     push_response_read(reply, &facts, meaning);
     return meaning->outcome == PUSH_ACCEPTED || meaning->gone ? NULL : meaning->reason;
 }
@@ -58,7 +59,7 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
 {
     check *c = arg;
     trial *t = ticket;
-    push_meaning meaning;
+    push_response meaning;
     const char *wrong = credential_error(t, reply, &meaning);
     c->open--;
     if (t->access && !wrong) {

@@ -68,20 +68,20 @@ void push_core_destroy(push_core **core_p)
 static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *out)
 {
     mesh_arena_reset(core->arena);
-    push_job_answer(job, core->arena, now, out);
+    push_job_respond(job, core->arena, now, out);
     push_job_destroy(&job);
     core->n_jobs--;
 }
 
 /* Records a device's result, and responds to the store if it was the job's last. `until` is the wall-clock retry time
  * for HELD. */
-static void settle(push_core *core, push_ring *notification, Mesh__PushVerdict verdict, const char *reason,
+static void settle(push_core *core, push_notification *notification, Mesh__PushVerdict verdict, const char *reason,
                    mesh_ms until, mesh_time now, mesh_out *out)
 {
     notification->fate.verdict = verdict;
     notification->fate.until_ms = verdict == HELD ? (uint64_t)until : 0;
     snprintf(notification->reason, sizeof notification->reason, "%s", reason);
-    push_metrics_fate(core->stat, verdict);
+    push_metrics_count_result(core->stat, verdict);
     if (--notification->job->open == 0) {
         close_job(core, notification->job, now, out);
     }
@@ -105,8 +105,8 @@ static mesh_ms after_pause(push_core *core, const push_lane *lane, mesh_time now
 
 /* Queues a notification for its push service. Returns NULL on success. Otherwise returns the reason and sets *until to
  * the retry time, or to 0 for no retry. */
-static const char *queue(push_core *core, push_ring *notification, const Mesh__PushDevice *device, mesh_time now,
-                         mesh_ms *until)
+static const char *queue(push_core *core, push_notification *notification, const Mesh__PushDevice *device,
+                         mesh_time now, mesh_ms *until)
 {
     char name[PUSH_SENDER_NAME_MAX + 1];
     const char *wrong = push_target_sender(device->target, name);
@@ -127,7 +127,7 @@ static const char *queue(push_core *core, push_ring *notification, const Mesh__P
     return NULL;
 }
 
-static void begin(push_core *core, push_ring *notification, const Mesh__PushJob *message,
+static void begin(push_core *core, push_notification *notification, const Mesh__PushJob *message,
                   const Mesh__PushDevice *device, mesh_time now, mesh_out *out)
 {
     push_count count = push_policy_count(message, now.wall);
@@ -200,15 +200,15 @@ static bool order_notification(push_core *core, push_lane *lane, mesh_time now, 
     if (!lane->first || !access || !push_sender_may_send(&lane->sender, now.mono)) {
         return false;
     }
-    push_ring *notification = push_lane_take(lane);
+    push_notification *notification = push_lane_take(lane);
     mesh_arena_reset(core->arena);
     const Mesh__PushJob *message = push_job_read(notification->job, core->arena)->push_job;
     const Mesh__PushDevice *device = message->devices[notification - notification->job->notifications];
     push_count count = push_policy_count(message, notification->decided_at);
     *order = (push_order){ notification, lane->sender.platform, lane->sender.name, lane->sender.renewed_at,
                            device,       { .badge = 0 } };
-    push_payload_make(message, &count, device, core->conf.previews, core->conf.ttl, notification->decided_at,
-                      &order->note);
+    push_payload_build(message, &count, device, core->conf.previews, core->conf.ttl, notification->decided_at,
+                       &order->note);
     lane->sender.flying++;
     lane->sender.used_at = now.mono;
     return true;
@@ -228,7 +228,7 @@ bool push_core_next(push_core *core, mesh_time now, push_order *order)
 
 /* ---- responses ---- */
 
-static void log_service_error(const push_lane *lane, const push_meaning *meaning)
+static void log_service_error(const push_lane *lane, const push_response *meaning)
 {
     if (meaning->course == PUSH_PAUSE) {
         mesh_log(MESH_ERROR, "push_paused", "sender=%s reason=%s", lane->sender.name, meaning->reason);
@@ -238,15 +238,15 @@ static void log_service_error(const push_lane *lane, const push_meaning *meaning
 }
 
 /* Returns the retry delay: exponential backoff on the service's consecutive failures, with jitter. */
-static mesh_ms retry_delay(push_core *core, const push_lane *lane, const push_meaning *meaning)
+static mesh_ms retry_delay(push_core *core, const push_lane *lane, const push_response *meaning)
 {
     mesh_ms middle = meaning->wait_min + (meaning->wait_max - meaning->wait_min) / 2;
     mesh_ms least = mesh_backoff(meaning->wait_min, middle, mesh_min(lane->sender.troubles, 4));
     return least + jitter(core, mesh_earlier(meaning->wait_max - least, mesh_later(least / 2, 1000)));
 }
 
-static void settle_answered(push_core *core, push_ring *notification, const push_meaning *meaning, mesh_time now,
-                            mesh_out *out)
+static void settle_answered(push_core *core, push_notification *notification, const push_response *meaning,
+                            mesh_time now, mesh_out *out)
 {
     Mesh__PushVerdict verdict = HELD;
     mesh_ms until = 0;
@@ -265,7 +265,7 @@ static void settle_answered(push_core *core, push_ring *notification, const push
 
 /* Handles the response to an access token request. `lives` is the token's lifetime in milliseconds; 0 means that it is
  * used until FCM rejects it. */
-static void handle_access_response(push_core *core, push_lane *lane, const push_meaning *meaning, mesh_ms lives,
+static void handle_access_response(push_core *core, push_lane *lane, const push_response *meaning, mesh_ms lives,
                                    mesh_time now)
 {
     lane->fetching = false;
@@ -285,14 +285,14 @@ static void handle_access_response(push_core *core, push_lane *lane, const push_
 
 bool push_core_is_access(const void *ticket)
 {
-    return ((const push_ring *)ticket)->job == NULL;
+    return ((const push_notification *)ticket)->job == NULL;
 }
 
-static void classify_response(push_core *core, push_ring *notification, const push_reply *reply, mesh_time now,
-                              push_meaning *meaning)
+static void classify_response(push_core *core, push_notification *notification, const push_reply *reply, mesh_time now,
+                              push_response *meaning)
 {
     push_lane *lane = notification->lane;
-    push_facts *facts = &notification->facts;
+    push_response_context *facts = &notification->facts;
     facts->platform = lane->sender.platform;
     facts->credentials = notification->job == NULL;
     facts->accepted_lately = push_sender_accepted_lately(&lane->sender, now.mono);
@@ -300,7 +300,7 @@ static void classify_response(push_core *core, push_ring *notification, const pu
     facts->ttl = notification->expires_at - now.wall;
     facts->wall = now.wall;
     push_response_read(reply, facts, meaning);
-    push_metrics_answer(core->stat, lane->sender.platform, meaning->reason);
+    push_metrics_count_response(core->stat, lane->sender.platform, meaning->reason);
     log_service_error(lane, meaning);
     if (meaning->outcome != PUSH_ACCEPTED) {
         memcpy(lane->why, meaning->reason, sizeof lane->why);
@@ -310,15 +310,15 @@ static void classify_response(push_core *core, push_ring *notification, const pu
 unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
                             mesh_out *out)
 {
-    push_ring *notification = ticket;
+    push_notification *notification = ticket;
     push_lane *lane = notification->lane;
-    push_meaning meaning;
+    push_response meaning;
     classify_response(core, notification, reply, now, &meaning);
     if (!notification->job) {
         handle_access_response(core, lane, &meaning, lives, now);
         return 0;
     }
-    push_sender_learn(&lane->sender, &meaning, now.mono);
+    push_sender_record(&lane->sender, &meaning, now.mono);
     if ((meaning.also & PUSH_NEW_TOKEN) && reply->token_at >= lane->access_came_at) {
         lane->access_ends_at = 0; /* discard the token, since no newer one has arrived */
         lane->fetch_at = 0;
@@ -327,12 +327,12 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
     return meaning.also;
 }
 
-void push_core_unfit(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out)
+void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out)
 {
-    push_ring *notification = ticket;
+    push_notification *notification = ticket;
     push_lane *lane = notification->lane;
     if (!notification->job) {
-        const push_meaning meaning = { .outcome = PUSH_KEEP };
+        const push_response meaning = { .outcome = PUSH_KEEP };
         snprintf(lane->why, sizeof lane->why, "%s", why);
         handle_access_response(core, lane, &meaning, 0, now);
         return;
@@ -343,7 +343,7 @@ void push_core_unfit(push_core *core, void *ticket, const char *why, mesh_time n
 
 /* ---- timers ---- */
 
-static bool is_stale(const push_core *core, const push_ring *notification, mesh_time now)
+static bool is_stale(const push_core *core, const push_notification *notification, mesh_time now)
 {
     return core->stopping || notification->job->from == MESH_NO_PEER ||
            notification->queued_at + PUSH_STALE_MS <= now.mono;
@@ -369,7 +369,7 @@ void push_core_stop(push_core *core)
     core->stopping = true;
 }
 
-bool push_core_quiet(const push_core *core)
+bool push_core_is_idle(const push_core *core)
 {
     return core->n_jobs == 0;
 }

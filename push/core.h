@@ -53,7 +53,7 @@ void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_s
 void push_core_down(push_core *core, mesh_peer store); /* the store disconnected and will resubmit its jobs */
 
 /* Gets the next request that may be sent now, or returns false. The caller must complete each order exactly once, with
- * push_core_answered or push_core_unfit. */
+ * push_core_answered or push_core_request_failed. */
 bool push_core_next(push_core *core, mesh_time now, push_order *order);
 bool push_core_is_access(const void *ticket); /* true if the order requests an access token */
 /* Completes an order with its response. `lives` is the lifetime of a received access token in milliseconds, or 0 if
@@ -61,13 +61,13 @@ bool push_core_is_access(const void *ticket); /* true if the order requests an a
 unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
                             mesh_out *out);
 /* Completes an order for which no request could be built. */
-void push_core_unfit(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
+void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 
 /* Returns stale notifications, and those for paused services, to their stores. Returns the next deadline. */
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out);
 /* Starts shutdown: all notifications that are not in flight are returned to their stores. */
 void push_core_stop(push_core *core);
-bool push_core_quiet(const push_core *core); /* true if no job is open */
+bool push_core_is_idle(const push_core *core); /* true if no job is open */
 void push_core_print_stats(const push_core *core, const char *node, mesh_buf *out);
 
 #endif

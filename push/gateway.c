@@ -41,7 +41,7 @@ static void report_key(const mesh_conf *conf, const char *platform, const char *
     unsigned mode;
     if (why) {
         mesh_log(MESH_ERROR, "push_unusable", "platform=%s reason=%s", platform, why);
-    } else if (file[0] != '\0' && mesh_file_is_open(file, &mode)) {
+    } else if (file[0] != '\0' && mesh_file_is_world_accessible(file, &mode)) {
         mesh_log(MESH_WARN, "push_key_open_to_others", "file=%s mode=%04o", file, mode);
     }
 }
@@ -62,7 +62,7 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
 {
     push_gateway *gateway = mesh_alloc(sizeof *gateway);
     const char *why;
-    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &gateway->allow) != MESH_OK) {
+    if (mesh_ip_filter_parse(mesh_conf_str(conf, "push.allow"), &gateway->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "push_not_started", "reason=%s", "push.allow must be addresses or ADDRESS/BITS");
         free(gateway);
         return MESH_MALFORMED;
@@ -130,7 +130,7 @@ void push_gateway_send(push_gateway *gateway, mesh_time now)
     while (push_core_next(gateway->core, now, &order)) {
         const char *why = make_request(gateway, &order, now);
         if (why) {
-            push_core_unfit(gateway->core, order.ticket, why, now, gateway->out);
+            push_core_request_failed(gateway->core, order.ticket, why, now, gateway->out);
         } else {
             gateway->request.renewed_at = order.renewed_at;
             push_http_post(gateway->http, &gateway->request, order.ticket);

@@ -47,7 +47,7 @@ const Mesh__Msg *push_job_read(const push_job *job, mesh_arena *arena)
     return (const Mesh__Msg *)message;
 }
 
-void push_job_answer(const push_job *job, mesh_arena *arena, mesh_time now, mesh_out *out)
+void push_job_respond(const push_job *job, mesh_arena *arena, mesh_time now, mesh_out *out)
 {
     if (job->from == MESH_NO_PEER) {
         return;

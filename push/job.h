@@ -6,17 +6,17 @@
 #include "mesh/msg/out.h"
 #include "push/response.h"
 
-typedef struct push_ring {  /* the notification for one device, and its result */
-    struct push_job *job;   /* NULL for a lane's access token request */
-    struct push_lane *lane; /* see push/lane.h */
-    struct push_ring *next; /* next in the lane's queue */
-    mesh_ms queued_at;      /* arrival time (monotonic) */
-    mesh_ms decided_at;     /* when the policy was applied (wall clock); the payload uses this time */
-    mesh_ms expires_at;     /* expiry (wall clock) */
-    push_facts facts;       /* completed when the response arrives */
-    Mesh__PushFate fate;    /* delivery result; its strings are set when it is sent */
+typedef struct push_notification {  /* the notification for one device, and its result */
+    struct push_job *job;           /* NULL for a lane's access token request */
+    struct push_lane *lane;         /* see push/lane.h */
+    struct push_notification *next; /* next in the lane's queue */
+    mesh_ms queued_at;              /* arrival time (monotonic) */
+    mesh_ms decided_at;             /* when the policy was applied (wall clock); the payload uses this time */
+    mesh_ms expires_at;             /* expiry (wall clock) */
+    push_response_context facts;    /* completed when the response arrives */
+    Mesh__PushFate fate;            /* delivery result; its strings are set when it is sent */
     char reason[PUSH_REASON_MAX + 1];
-} push_ring;
+} push_notification;
 
 typedef struct push_job {
     struct push_job *next, **link;
@@ -24,7 +24,7 @@ typedef struct push_job {
     size_t open;    /* devices without a result */
     uint8_t *packed;
     size_t size, n;
-    push_ring notifications[];
+    push_notification notifications[];
 } push_job;
 
 /* Creates a job and adds it to the list. `packed` is the encoded PushJob, which has n devices. */
@@ -33,6 +33,6 @@ void push_job_destroy(push_job **job_p); /* also removes it from its list */
 /* Decodes the job's message into arena. */
 const Mesh__Msg *push_job_read(const push_job *job, mesh_arena *arena);
 /* Sends the delivery results to the store, if it is still connected. */
-void push_job_answer(const push_job *job, mesh_arena *arena, mesh_time now, mesh_out *out);
+void push_job_respond(const push_job *job, mesh_arena *arena, mesh_time now, mesh_out *out);
 
 #endif

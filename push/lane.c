@@ -54,7 +54,7 @@ void push_lane_fini(push_lanes *lanes)
     lanes->n = 0;
 }
 
-void push_lane_put(push_lane *lane, push_ring *notification)
+void push_lane_put(push_lane *lane, push_notification *notification)
 {
     notification->lane = lane;
     notification->next = NULL;
@@ -62,9 +62,9 @@ void push_lane_put(push_lane *lane, push_ring *notification)
     lane->last = &notification->next;
 }
 
-push_ring *push_lane_take(push_lane *lane)
+push_notification *push_lane_take(push_lane *lane)
 {
-    push_ring *notification = lane->first;
+    push_notification *notification = lane->first;
     lane->first = notification->next;
     if (!lane->first) {
         lane->last = &lane->first;

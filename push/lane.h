@@ -8,10 +8,10 @@
 
 typedef struct push_lane {
     push_sender sender;
-    push_ring *first, **last;      /* queued notifications */
-    char why[PUSH_REASON_MAX + 1]; /* the last error, reported for notifications deferred by a pause */
+    push_notification *first, **last; /* queued notifications */
+    char why[PUSH_REASON_MAX + 1];    /* the last error, reported for notifications deferred by a pause */
     /* FCM only: access token state. Times are monotonic. */
-    push_ring access; /* ticket of the access token request */
+    push_notification access; /* ticket of the access token request */
     bool fetching;
     mesh_ms access_came_at, access_ends_at, fetch_at;
 } push_lane;
@@ -25,7 +25,7 @@ typedef struct push_lanes {
  * if all PUSH_SENDERS_MAX lanes are busy. */
 push_lane *push_lane_get(push_lanes *lanes, const char *name, Mesh__PushPlatform platform, mesh_time now);
 void push_lane_fini(push_lanes *lanes);
-void push_lane_put(push_lane *lane, push_ring *notification); /* appends to the queue */
-push_ring *push_lane_take(push_lane *lane);                   /* removes the first; the queue must not be empty */
+void push_lane_put(push_lane *lane, push_notification *notification); /* appends to the queue */
+push_notification *push_lane_take(push_lane *lane); /* removes the first; the queue must not be empty */
 
 #endif

@@ -34,12 +34,12 @@ void push_metrics_destroy(push_metrics **stat_p)
     *stat_p = NULL;
 }
 
-void push_metrics_fate(push_metrics *stat, Mesh__PushVerdict verdict)
+void push_metrics_count_result(push_metrics *stat, Mesh__PushVerdict verdict)
 {
     stat->fates[verdict]++;
 }
 
-void push_metrics_answer(push_metrics *stat, Mesh__PushPlatform platform, const char *text)
+void push_metrics_count_response(push_metrics *stat, Mesh__PushPlatform platform, const char *text)
 {
     answer *found = NULL;
     for (size_t i = 0; i < stat->n_answers && !found; i++) {

@@ -70,8 +70,8 @@ static void count_text(const Mesh__PushJob *job, const push_count *count, push_p
                     sizeof note->body);
 }
 
-void push_payload_make(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device, bool previews,
-                       mesh_ms ttl, mesh_ms wall, push_payload *note)
+void push_payload_build(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
+                        bool previews, mesh_ms ttl, mesh_ms wall, push_payload *note)
 {
     *note = (push_payload){ .badge = job->badge, .ttl = mesh_later(count->newest + ttl - wall, 0) };
     push_payload_hash(device->device, mesh_qid_bare(job->user), note->tag);

@@ -29,8 +29,8 @@ typedef struct push_payload {
     mesh_ms ttl;                      /* how long the push service may keep it */
 } push_payload;
 
-void push_payload_make(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device, bool previews,
-                       mesh_ms ttl, mesh_ms wall, push_payload *note);
+void push_payload_build(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
+                        bool previews, mesh_ms ttl, mesh_ms wall, push_payload *note);
 /* Computes the first 16 bytes of SHA-256(device 0x00 id) in hex. Both IDs are given without the tenant, so that an app
  * can compute the same hash for its chats. */
 void push_payload_hash(const char *device, const char *id, char out[PUSH_PAYLOAD_HASH + 1]);

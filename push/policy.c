@@ -79,7 +79,7 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
 /* Returns the earliest time of the device's next notification. */
 static mesh_ms next_allowed_at(const Mesh__PushDevice *device)
 {
-    return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_RING_MS);
+    return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_INTERVAL_MS);
 }
 
 push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,

@@ -4,8 +4,8 @@
  * - Muting: a muted chat triggers notifications only for messages that mention the user.
  * - Expiry: the job is dropped if its newest message is older than push.ttl_s.
  * - Quiet hours: the job is deferred until they end. The store then submits one job for all new messages.
- * - Rate limit: a device gets one notification per PUSH_RING_MS, or one per PUSH_IGNORED_MS if the user has ignored the
- *   last PUSH_IGNORED. Further ones are deferred. */
+ * - Rate limit: a device gets one notification per PUSH_INTERVAL_MS, or one per PUSH_IGNORED_MS if the user has ignored
+ * the last PUSH_IGNORED. Further ones are deferred. */
 #ifndef PUSH_POLICY_H
 #define PUSH_POLICY_H
 
@@ -13,7 +13,7 @@
 #include "mesh/clock.h"
 #include "push/zone.h"
 
-#define PUSH_RING_MS 10000
+#define PUSH_INTERVAL_MS 10000
 #define PUSH_IGNORED 10
 #define PUSH_IGNORED_MS (3 * 60 * 1000)
 #define PUSH_WEEK_MIN (7 * 24 * 60)

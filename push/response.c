@@ -107,7 +107,7 @@ static const rule access_token[] = {
 };
 
 static const rule troubles[] = {
-    /* transport errors, indexed by push_trouble */
+    /* transport errors, indexed by push_transport_error */
     [PUSH_UNREACHABLE] = { 0, 0, "unreachable", RETRY, 10, 60, PUSH_GO_ON, 0 },
     [PUSH_BAD_ADDRESS] = { 0, 0, "address", OVER, 0, 0, PUSH_GO_ON, 0 },
     [PUSH_TIMEOUT] = { 0, 0, "no answer in time", RETRY, 10, 60, PUSH_GO_ON, PUSH_NEW_CONNECTION },
@@ -115,7 +115,7 @@ static const rule troubles[] = {
     [PUSH_NOT_TAKEN] = { 0, 0, "not taken", RETRY, 0, 5, PUSH_GO_ON, PUSH_NEW_CONNECTION },
 };
 
-static const rule *find(const push_facts *facts, int status, const char *code)
+static const rule *find(const push_response_context *facts, int status, const char *code)
 {
     const rule *r = facts->credentials                                  ? access_token
                     : facts->platform == MESH__PUSH_PLATFORM__PUSH_APNS ? apns
@@ -165,7 +165,7 @@ static mesh_ms read_retry_after(const char *text, mesh_ms wall)
 }
 
 /* Notes in the reason if a Web Push service granted less than half of the requested TTL. */
-static void report_short_ttl(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+static void report_short_ttl(const push_reply *reply, const push_response_context *facts, push_response *meaning)
 {
     unsigned long seconds = reply->ttl ? strtoul(reply->ttl, NULL, 10) : ULONG_MAX;
     if (seconds < (unsigned long)(mesh_later(facts->ttl, 0) / SECOND) / 2) {
@@ -174,7 +174,7 @@ static void report_short_ttl(const push_reply *reply, const push_facts *facts, p
 }
 
 /* Reports clock skew as the reason if the Date header shows enough of it to explain rejected tokens. */
-static void report_clock_skew(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+static void report_clock_skew(const push_reply *reply, const push_response_context *facts, push_response *meaning)
 {
     mesh_ms date = read_date(reply->date);
     mesh_ms ahead = facts->wall - date;
@@ -186,21 +186,21 @@ static void report_clock_skew(const push_reply *reply, const push_facts *facts, 
 
 /* ---- cases that depend on context ---- */
 
-static void refuse_all(push_meaning *meaning)
+static void refuse_all(push_response *meaning)
 {
     meaning->outcome = PUSH_KEEP;
     meaning->course = PUSH_PAUSE;
     meaning->also |= PUSH_CONFIG_FAULT;
 }
 
-static void set_wait(push_meaning *meaning, mesh_ms from, mesh_ms to)
+static void set_wait(push_response *meaning, mesh_ms from, mesh_ms to)
 {
     meaning->outcome = PUSH_RETRY;
     meaning->wait_min = from;
     meaning->wait_max = to;
 }
 
-static void classify_rejection(const push_facts *facts, push_meaning *meaning)
+static void classify_rejection(const push_response_context *facts, push_response *meaning)
 {
     if (!facts->accepted_lately) {
         refuse_all(meaning);
@@ -211,7 +211,7 @@ static void classify_rejection(const push_facts *facts, push_meaning *meaning)
         facts->refusals + 1 >= PUSH_REFUSALS_MAX && facts->wall - (mesh_ms)facts->refused_since_ms >= PUSH_REFUSED_MS;
 }
 
-static void classify_expired(const push_facts *facts, push_meaning *meaning)
+static void classify_expired(const push_response_context *facts, push_response *meaning)
 {
     bool apple = facts->platform == MESH__PUSH_PLATFORM__PUSH_APNS;
     if (facts->token_age < (apple ? PUSH_TOKEN_YOUNG_MS : PUSH_ACCESS_YOUNG_MS)) {
@@ -222,7 +222,8 @@ static void classify_expired(const push_facts *facts, push_meaning *meaning)
     meaning->also |= PUSH_NEW_TOKEN;
 }
 
-static void classify_retry(const rule *r, const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+static void classify_retry(const rule *r, const push_reply *reply, const push_response_context *facts,
+                           push_response *meaning)
 {
     mesh_ms asked = read_retry_after(reply->retry_after, facts->wall);
     if (asked > 0) {
@@ -245,12 +246,12 @@ static bool is_trouble(const push_reply *reply)
     return reply->trouble == PUSH_UNREACHABLE || reply->trouble == PUSH_TIMEOUT || reply->trouble == PUSH_CUT;
 }
 
-void push_response_read(const push_reply *reply, const push_facts *facts, push_meaning *meaning)
+void push_response_read(const push_reply *reply, const push_response_context *facts, push_response *meaning)
 {
     push_json_answer body;
     push_json_read_answer(reply->body, &body);
     const rule *r = reply->trouble != PUSH_ANSWERED ? &troubles[reply->trouble] : find(facts, reply->status, body.code);
-    *meaning = (push_meaning){ .outcome = PUSH_OVER, .course = r->course, .also = r->also };
+    *meaning = (push_response){ .outcome = PUSH_OVER, .course = r->course, .also = r->also };
     meaning->trouble = is_trouble(reply);
     if (reply->trouble != PUSH_ANSWERED) {
         snprintf(meaning->reason, sizeof meaning->reason, "%s", r->code);

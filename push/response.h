@@ -21,7 +21,7 @@
 #define PUSH_ACCESS_YOUNG_MS (60 * 1000)            /* the same threshold for Google's access tokens */
 #define PUSH_CLOCK_MS (5 * 60 * 1000)               /* larger clock skew is reported as the cause */
 
-typedef struct push_facts { /* context needed to classify a response */
+typedef struct push_response_context { /* context needed to classify a response */
     Mesh__PushPlatform platform;
     bool credentials;     /* the request was for an access token, not a notification */
     bool accepted_lately; /* the service accepted a notification within the last hour */
@@ -31,7 +31,7 @@ typedef struct push_facts { /* context needed to classify a response */
     uint32_t refusals; /* consecutive rejections before this response */
     uint64_t refused_since_ms;
     mesh_ms wall;
-} push_facts;
+} push_response_context;
 
 typedef enum push_outcome {
     PUSH_ACCEPTED,
@@ -48,7 +48,7 @@ enum push_also {
     PUSH_NEW_TOKEN = 8
 };
 
-typedef struct push_meaning {
+typedef struct push_response {
     push_outcome outcome;
     bool gone;    /* remove the registration */
     bool refused; /* counts as a rejection of this registration */
@@ -57,8 +57,8 @@ typedef struct push_meaning {
     unsigned also;              /* a set of push_also flags */
     mesh_ms wait_min, wait_max; /* range of the retry delay, for PUSH_RETRY */
     char reason[PUSH_REASON_MAX + 1];
-} push_meaning;
+} push_response;
 
-void push_response_read(const push_reply *reply, const push_facts *facts, push_meaning *meaning);
+void push_response_read(const push_reply *reply, const push_response_context *facts, push_response *meaning);
 
 #endif

@@ -41,13 +41,13 @@ static void learn_trouble(push_sender *sender, mesh_ms now)
     }
     sender->window = (sender->window + 1) / 2;
     sender->troubles++;
-    if (sender->troubles >= PUSH_TROUBLES_MAX) {
+    if (sender->troubles >= PUSH_FAILURES_MAX) {
         pause_for(sender, now,
-                  mesh_backoff(PUSH_TROUBLE_MS, PUSH_TROUBLE_MAX_MS, sender->troubles - PUSH_TROUBLES_MAX));
+                  mesh_backoff(PUSH_BACKOFF_MS, PUSH_BACKOFF_MAX_MS, sender->troubles - PUSH_FAILURES_MAX));
     }
 }
 
-void push_sender_learn(push_sender *sender, const push_meaning *meaning, mesh_ms now)
+void push_sender_record(push_sender *sender, const push_response *meaning, mesh_ms now)
 {
     bool web = sender->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
     sender->flying--;

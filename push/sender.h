@@ -5,7 +5,7 @@
  * - It starts at 1, because Apple allows only one request on a new connection until it has accepted a token.
  * - Each accepted notification increases it by 1, up to the service's limit.
  * - A failure or a 429 response halves it.
- * - After PUSH_TROUBLES_MAX consecutive failures, the service is paused with exponential backoff, starting at 2 s.
+ * - After PUSH_FAILURES_MAX consecutive failures, the service is paused with exponential backoff, starting at 2 s.
  * - A configuration error pauses the service for PUSH_PAUSE_MS.
  * - After a pause, one request probes the service. The others wait until a request is accepted. */
 #ifndef PUSH_SENDER_H
@@ -18,9 +18,9 @@
 #define PUSH_WINDOW_MAX 500      /* maximum window for APNs, the APNs sandbox and FCM */
 #define PUSH_WEB_WINDOW_MAX 64   /* maximum window for a Web Push origin */
 #define PUSH_PAUSE_MS (3 * 60 * 1000)
-#define PUSH_TROUBLES_MAX 3
-#define PUSH_TROUBLE_MS 2000 /* first pause after repeated failures; doubles up to PUSH_TROUBLE_MAX_MS */
-#define PUSH_TROUBLE_MAX_MS 60000
+#define PUSH_FAILURES_MAX 3
+#define PUSH_BACKOFF_MS 2000 /* first pause after repeated failures; doubles up to PUSH_BACKOFF_MAX_MS */
+#define PUSH_BACKOFF_MAX_MS 60000
 #define PUSH_ACCEPTED_MS (60 * 60 * 1000) /* period for push_sender_accepted_lately */
 
 typedef struct push_sender {
@@ -40,6 +40,6 @@ bool push_sender_may_send(const push_sender *sender, mesh_ms now);
 bool push_sender_paused(const push_sender *sender, mesh_ms now);
 bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now);
 /* Records a completed request, and adjusts the window or pauses the service. */
-void push_sender_learn(push_sender *sender, const push_meaning *meaning, mesh_ms now);
+void push_sender_record(push_sender *sender, const push_response *meaning, mesh_ms now);
 
 #endif

@@ -22,7 +22,7 @@ typedef struct serve {
     mesh_out *out;
     push_gateway *gateway;
     push_core *core; /* owned by the gateway */
-    push_hooks *hooks;
+    push_webhooks *hooks;
 } serve;
 
 /* Handles an operator command; only drain is supported. The link accepts commands from operators only. */
@@ -49,7 +49,7 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
     if (msg->body_case == MESH__MSG__BODY_PUSH_JOB) {
         push_core_job(s->core, from, msg, packed, now, s->out);
     } else if (msg->body_case == MESH__MSG__BODY_HOOK_JOB) {
-        push_hooks_job(s->hooks, from, msg, now);
+        push_webhook_job(s->hooks, from, msg, now);
     } else if (msg->body_case == MESH__MSG__BODY_OPERATE) {
         handle_command(s, from, msg);
     }
@@ -69,7 +69,7 @@ static void on_down(void *arg, mesh_peer peer, mesh_time now)
     (void)now;
     s->stores_up -= mesh_conf_node(s->conf, peer)->role == MESH_STORE;
     push_core_down(s->core, peer);
-    push_hooks_down(s->hooks, peer);
+    push_webhook_down(s->hooks, peer);
 }
 
 static void print_stats(void *arg, mesh_buf *out)
@@ -95,7 +95,7 @@ static void check_stop(serve *s, mesh_time now)
 
 static bool is_quiet(const serve *s)
 {
-    return push_core_quiet(s->core) && push_hooks_quiet(s->hooks);
+    return push_core_is_idle(s->core) && push_webhook_is_idle(s->hooks);
 }
 
 static mesh_ms turn(void *arg, mesh_time now)
@@ -128,7 +128,7 @@ static mesh_err start(serve *s, mesh_peer self)
         return err;
     }
     s->core = push_gateway_core(s->gateway);
-    err = push_hooks_new(s->loop, s->conf, s->out, &s->hooks);
+    err = push_webhook_new(s->loop, s->conf, s->out, &s->hooks);
     if (err != MESH_OK) {
         return err;
     }
@@ -160,7 +160,7 @@ int push_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
     }
     mesh_link_destroy(&s.link);
     push_gateway_destroy(&s.gateway);
-    push_hooks_destroy(&s.hooks);
+    push_webhook_destroy(&s.hooks);
     mesh_loop_destroy(&s.loop);
     mesh_out_destroy(&s.out);
     return err == MESH_OK ? 0 : 1;

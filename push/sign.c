@@ -18,7 +18,7 @@ static int add_time(jwt_t *jwt, const char *name, int64_t value)
     return value > 0 ? jwt_add_grant_int(jwt, name, (long)value) : 0;
 }
 
-mesh_err push_sign(push_sign_way way, const char *pem, const push_claims *claims, char **token_p)
+mesh_err push_sign(push_sign_algorithm way, const char *pem, const push_claims *claims, char **token_p)
 {
     jwt_t *jwt;
     if (jwt_new(&jwt) != 0) {

@@ -6,7 +6,7 @@
 
 #include "mesh/err.h"
 
-typedef enum push_sign_way { PUSH_ES256, PUSH_RS256 } push_sign_way;
+typedef enum push_sign_algorithm { PUSH_ES256, PUSH_RS256 } push_sign_algorithm;
 
 typedef struct push_claims { /* NULL and 0 values are omitted */
     const char *kid;         /* goes in the JWT header */
@@ -15,6 +15,6 @@ typedef struct push_claims { /* NULL and 0 values are omitted */
 } push_claims;
 
 /* Signs a token. The caller frees *token_p. Returns MESH_MALFORMED if pem is not a private key for this algorithm. */
-MESH_MUST mesh_err push_sign(push_sign_way way, const char *pem, const push_claims *claims, char **token_p);
+MESH_MUST mesh_err push_sign(push_sign_algorithm way, const char *pem, const push_claims *claims, char **token_p);
 
 #endif

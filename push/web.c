@@ -108,7 +108,7 @@ static const char *get_token(push_web *web, const char *origin, const push_web_k
     if (!p->token || now.mono - p->made_at >= PUSH_WEB_TOKEN_MS) {
         const push_claims claims = { .aud = origin,
                                      .sub = web->contact,
-                                     .exp = now.wall / 1000 + PUSH_WEB_TOKEN_GOOD_S };
+                                     .exp = now.wall / 1000 + PUSH_WEB_TOKEN_LIFETIME_S };
         char *token;
         if (push_sign(PUSH_ES256, key->pem, &claims, &token) != MESH_OK) {
             return NULL;

@@ -13,7 +13,7 @@
 #define PUSH_WEB_SMALL 512                    /* payloads are padded to one of two sizes to hide their length */
 #define PUSH_WEB_LARGE 2000                   /* the larger size; a payload that exceeds it is not sent */
 #define PUSH_WEB_TOKEN_MS (6LL * 3600 * 1000) /* how long a VAPID token is reused */
-#define PUSH_WEB_TOKEN_GOOD_S (12 * 3600)     /* lifetime of a VAPID token; the maximum is 24 hours */
+#define PUSH_WEB_TOKEN_LIFETIME_S (12 * 3600) /* lifetime of a VAPID token; the maximum is 24 hours */
 
 typedef struct push_web push_web;
 

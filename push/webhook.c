@@ -16,18 +16,18 @@ typedef struct call {
     char chat[MESH_QID_MAX + 1];
 } call;
 
-struct push_hooks {
+struct push_webhooks {
     const mesh_conf *conf;
     mesh_out *out;
     mesh_allow allow;
     push_http *http;
     call *calls;
     size_t n;
-    push_hook_secret secrets[MESH_HOOKS_MAX]; /* indexed like the webhooks in the config */
-    push_request request;                     /* reused for each request */
+    push_webhook_secret secrets[MESH_HOOKS_MAX]; /* indexed like the webhooks in the config */
+    push_request request;                        /* reused for each request */
 };
 
-static void answer(push_hooks *hooks, mesh_peer to, uint64_t corr, const char *chat, bool ok, bool answered,
+static void answer(push_webhooks *hooks, mesh_peer to, uint64_t corr, const char *chat, bool ok, bool answered,
                    const char *why)
 {
     Mesh__HookAnswer said = MESH__HOOK_ANSWER__INIT;
@@ -44,12 +44,12 @@ static void answer(push_hooks *hooks, mesh_peer to, uint64_t corr, const char *c
 
 static void on_done(void *arg, void *ticket, const push_reply *reply)
 {
-    push_hooks *hooks = arg;
+    push_webhooks *hooks = arg;
     call *c = ticket;
     char why[PUSH_HOOK_WHY + 1] = "";
     bool answered = reply->trouble == PUSH_ANSWERED;
     bool ok = answered && reply->status >= 200 && reply->status < 300;
-    answer(hooks, c->from, c->corr, c->chat, ok, answered, ok ? why : push_hook_why(reply, why));
+    answer(hooks, c->from, c->corr, c->chat, ok, answered, ok ? why : push_webhook_describe_failure(reply, why));
     *c->link = c->next;
     if (c->next != NULL) {
         c->next->link = c->link;
@@ -70,14 +70,14 @@ static size_t find(const mesh_conf *conf, const char *name)
 }
 
 /* Builds the signed request. Returns an error message, or NULL on success. */
-static const char *make_request(push_hooks *hooks, size_t i, const Mesh__HookJob *job, mesh_time now)
+static const char *make_request(push_webhooks *hooks, size_t i, const Mesh__HookJob *job, mesh_time now)
 {
     push_request_clear(&hooks->request);
     push_webhook_json(job, &hooks->request.body);
     return push_webhook_request(mesh_conf_hook(hooks->conf, i), &hooks->secrets[i], now, &hooks->request);
 }
 
-void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
+void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now)
 {
     const Mesh__HookJob *job = msg->hook_job;
     size_t i = find(hooks->conf, job->hook);
@@ -102,10 +102,10 @@ void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mes
 
 /* ---- lifecycle ---- */
 
-mesh_err push_hooks_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_hooks **hooks_p)
+mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_webhooks **hooks_p)
 {
-    push_hooks *hooks = mesh_alloc(sizeof *hooks);
-    if (mesh_ip_filter_allow(mesh_conf_str(conf, "push.allow"), &hooks->allow) != MESH_OK) {
+    push_webhooks *hooks = mesh_alloc(sizeof *hooks);
+    if (mesh_ip_filter_parse(mesh_conf_str(conf, "push.allow"), &hooks->allow) != MESH_OK) {
         free(hooks);
         return MESH_MALFORMED;
     }
@@ -117,15 +117,15 @@ mesh_err push_hooks_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, p
     hooks->out = out;
     hooks->http = push_http_new(loop, &http, on_done, hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
-        push_hook_check_file(mesh_conf_hook(conf, i));
+        push_webhook_check_secret_file(mesh_conf_hook(conf, i));
     }
     *hooks_p = hooks;
     return MESH_OK;
 }
 
-void push_hooks_destroy(push_hooks **hooks_p)
+void push_webhook_destroy(push_webhooks **hooks_p)
 {
-    push_hooks *hooks = *hooks_p;
+    push_webhooks *hooks = *hooks_p;
     if (hooks == NULL) {
         return;
     }
@@ -136,21 +136,21 @@ void push_hooks_destroy(push_hooks **hooks_p)
         free(c);
     }
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
-        push_hook_secret_fini(&hooks->secrets[i]);
+        push_webhook_secret_fini(&hooks->secrets[i]);
     }
     push_request_fini(&hooks->request);
     free(hooks);
     *hooks_p = NULL;
 }
 
-void push_hooks_down(push_hooks *hooks, mesh_peer store)
+void push_webhook_down(push_webhooks *hooks, mesh_peer store)
 {
     for (call *c = hooks->calls; c != NULL; c = c->next) {
         c->from = c->from == store ? MESH_NO_PEER : c->from;
     }
 }
 
-bool push_hooks_quiet(const push_hooks *hooks)
+bool push_webhook_is_idle(const push_webhooks *hooks)
 {
     return hooks->n == 0;
 }

@@ -16,13 +16,13 @@
 #define PUSH_HOOKS_MAX 1000       /* requests in flight; further jobs are rejected as busy */
 #define PUSH_HOOKS_CONNECTIONS 16 /* maximum connections per host */
 
-typedef struct push_hooks push_hooks;
+typedef struct push_webhooks push_webhooks;
 
 /* conf and out must outlive the result. Returns MESH_MALFORMED if push.allow is invalid. */
-MESH_MUST mesh_err push_hooks_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_hooks **hooks_p);
-void push_hooks_destroy(push_hooks **hooks_p);
-void push_hooks_job(push_hooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now);
-void push_hooks_down(push_hooks *hooks, mesh_peer store); /* discards the results for a disconnected store */
-bool push_hooks_quiet(const push_hooks *hooks);           /* true if no request is in flight */
+MESH_MUST mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_webhooks **hooks_p);
+void push_webhook_destroy(push_webhooks **hooks_p);
+void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now);
+void push_webhook_down(push_webhooks *hooks, mesh_peer store); /* discards the results for a disconnected store */
+bool push_webhook_is_idle(const push_webhooks *hooks);         /* true if no request is in flight */
 
 #endif

@@ -71,7 +71,7 @@ static void relay_to_edge(router_command *commands, mesh_peer from, mesh_peer ed
     mesh_out_put(out, edge, onward);
 }
 
-bool router_command_take(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out)
+bool router_command_handle(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out)
 {
     const Mesh__Operate *o = msg->operate;
     bool drain = o->op == MESH__OPERATE_OP__OPERATE_DRAIN;
@@ -94,7 +94,7 @@ bool router_command_take(router_command *commands, mesh_peer from, const Mesh__M
     return false;
 }
 
-bool router_command_answer(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out)
+bool router_command_relay_response(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out)
 {
     command *o = &commands->list[msg->corr % ROUTER_COMMANDS_MAX];
     bool kind = msg->body_case == MESH__MSG__BODY_STATS_TEXT || msg->body_case == MESH__MSG__BODY_DONE ||

@@ -19,9 +19,9 @@ void router_command_down(router_command *commands, mesh_peer peer);
 
 /* Handles an Operate from an operator: relays it to an edge or responds at once. Returns true if this router must
  * drain. */
-bool router_command_take(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out);
+bool router_command_handle(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out);
 /* Inspects a message from an edge. Returns true if it was the response to a command and has been relayed to the
  * operator. */
-bool router_command_answer(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out);
+bool router_command_relay_response(router_command *commands, mesh_peer from, const Mesh__Msg *msg, mesh_out *out);
 
 #endif

@@ -72,8 +72,8 @@ static const mesh_stat_info stat_infos[ROUTER_STATS] = {
     [ROUTER_STAT_FOCUSES] = { "parley_router_focuses", "open chats, summed over all sessions", MESH_GAUGE, NULL },
     [ROUTER_STAT_PRESENCE_USERS] = { "parley_router_presence_users", "users who are online or watched", MESH_GAUGE,
                                      NULL },
-    [ROUTER_STAT_PRESENCE_TOLD] = { "parley_router_presence_told_total", "presence updates sent to edges", MESH_COUNTER,
-                                    NULL },
+    [ROUTER_STAT_PRESENCE_UPDATES] = { "parley_router_presence_told_total", "presence updates sent to edges",
+                                       MESH_COUNTER, NULL },
     [ROUTER_STAT_PRESENCE_TICK] = { "parley_router_presence_tick_ms",
                                     "interval between presence updates; above 1000 when the router is overloaded",
                                     MESH_GAUGE, NULL },
@@ -411,7 +411,7 @@ bool router_core_in_ring(const router_core *core)
     return mesh_ring_boot(core->ring, core->self) == core->boot;
 }
 
-bool router_core_quiet(const router_core *core, mesh_time now)
+bool router_core_is_drained(const router_core *core, mesh_time now)
 {
     (void)now;
     return core->leaving && !mesh_ring_has(core->ring, core->self) && router_requests_count(core->requests) == 0;

@@ -69,7 +69,7 @@ void router_core_leave(router_core *core, mesh_time now, mesh_out *out);
 /* Checks whether the current ring contains this run (boot ID) of the router. */
 bool router_core_in_ring(const router_core *core);
 /* Checks whether draining is complete: out of the ring, with no pending requests. */
-bool router_core_quiet(const router_core *core, mesh_time now);
+bool router_core_is_drained(const router_core *core, mesh_time now);
 mesh_stats *router_core_stats(router_core *core);
 
 #endif

@@ -5,7 +5,7 @@
  * users exist by sending messages to them.
  *
  * Clients retry a request until it gets a response, and stores and routers may fail meanwhile. The user's store
- * therefore remembers recent requests (STORE_SPEND_REQUESTS) and charges each only once. */
+ * therefore remembers recent requests (STORE_QUOTA_REQUESTS) and charges each only once. */
 #ifndef ROUTER_DAILY_QUOTA_H
 #define ROUTER_DAILY_QUOTA_H
 

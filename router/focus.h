@@ -1,7 +1,7 @@
 /* Tracks focuses: which sessions have which chats open. This is soft state that the edges resend.
  *
  * A focus becomes active only after the store confirms that its user is a member of the chat. The confirmation is valid
- * for ROUTER_FOCUS_GOOD_MS. When the router forwards a request that removes members, or by which a member leaves, it
+ * for ROUTER_FOCUS_VALID_MS. When the router forwards a request that removes members, or by which a member leaves, it
  * suspends their focuses until that request has completed and membership has been checked again. */
 #ifndef ROUTER_FOCUS_H
 #define ROUTER_FOCUS_H
@@ -11,10 +11,10 @@
 #include "mesh/table.h"
 #include "router/state.h"
 
-#define ROUTER_FOCUS_MAX 1000000    /* across all sessions; further focuses are ignored */
-#define ROUTER_FOCUS_ASKS_MAX 64    /* concurrent membership checks; the rest are queued */
-#define ROUTER_FOCUS_GOOD_MS 300000 /* membership is checked again after this time */
-#define ROUTER_FOCUS_PAUSE_MS 1000  /* delay after a membership check fails */
+#define ROUTER_FOCUS_MAX 1000000     /* across all sessions; further focuses are ignored */
+#define ROUTER_FOCUS_CHECKS_MAX 64   /* concurrent membership checks; the rest are queued */
+#define ROUTER_FOCUS_VALID_MS 300000 /* membership is checked again after this time */
+#define ROUTER_FOCUS_PAUSE_MS 1000   /* delay after a membership check fails */
 
 typedef struct router_open_chat router_open_chat;
 typedef struct router_focus router_focus;
@@ -70,7 +70,7 @@ typedef struct router_focuses { /* part of the core state */
     struct {
         bool open;
         router_focus *focus; /* NULL if the response is no longer needed */
-    } asks[ROUTER_FOCUS_ASKS_MAX];
+    } asks[ROUTER_FOCUS_CHECKS_MAX];
     unsigned n_asks;
     mesh_ms pause_until;
     size_t *of_edge; /* number of focuses per edge, indexed by peer */

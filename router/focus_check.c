@@ -1,7 +1,7 @@
 /* Verifies with the stores that users who have a chat open are members of it. The number of concurrent checks is
  * limited, so that they do not delay messages.
  *
- * - A member is checked again after ROUTER_FOCUS_GOOD_MS. The focus of a non-member is dropped.
+ * - A member is checked again after ROUTER_FOCUS_VALID_MS. The focus of a non-member is dropped.
  * - A user with an unanswered message request is checked again on typing, in case it has been accepted since.
  * - A user who is being removed counts as a non-member until the removal completes, and is then checked again. */
 #include "router/focus.h"
@@ -70,7 +70,7 @@ mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core)
     while ((f = TAILQ_FIRST(&all->good)) != NULL && f->until <= turn->now.mono) {
         router_focus_queue(core, f);
     }
-    while (all->n_asks < ROUTER_FOCUS_ASKS_MAX && turn->now.mono >= all->pause_until &&
+    while (all->n_asks < ROUTER_FOCUS_CHECKS_MAX && turn->now.mono >= all->pause_until &&
            (f = TAILQ_FIRST(&all->queue)) != NULL) {
         send_check(turn, core, f);
     }
@@ -86,7 +86,7 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
     if (f->silent) {
         router_focus_stop_typing(core, f);
     }
-    f->until = turn->now.mono + ROUTER_FOCUS_GOOD_MS;
+    f->until = turn->now.mono + ROUTER_FOCUS_VALID_MS;
     TAILQ_INSERT_TAIL(&core->focuses->good, f, due);
     if (!f->member) {
         f->member = true;

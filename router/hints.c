@@ -116,8 +116,8 @@ static frame *frame_of(const mesh_turn *turn, router_core *core, mesh_peer edge)
     if (e->frame == NULL) {
         e->frame = mesh_arena_alloc(turn->arena, sizeof *e->frame);
         mesh__hints__init(&e->frame->hints);
-        e->frame->hints.typing = mesh_arena_grab(turn->arena, ROUTER_HINTS_CHATS * sizeof(void *));
-        e->frame->hints.read_by = mesh_arena_grab(turn->arena, ROUTER_HINTS_CHATS * sizeof(void *));
+        e->frame->hints.typing = mesh_arena_alloc_uninit(turn->arena, ROUTER_HINTS_CHATS * sizeof(void *));
+        e->frame->hints.read_by = mesh_arena_alloc_uninit(turn->arena, ROUTER_HINTS_CHATS * sizeof(void *));
     }
     return e->frame;
 }
@@ -151,9 +151,9 @@ Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_p
         to = frame_of(turn, core, edge);
     }
     if (to->hints.people == NULL) {
-        to->hints.people = mesh_arena_grab(turn->arena, ROUTER_HINTS_ELEMENTS * sizeof(void *));
-        to->hints.may_know = mesh_arena_grab(turn->arena, ROUTER_HINTS_ELEMENTS * sizeof(void *));
-        to->hints.again = mesh_arena_grab(turn->arena, ROUTER_HINTS_ELEMENTS * sizeof(void *));
+        to->hints.people = mesh_arena_alloc_uninit(turn->arena, ROUTER_HINTS_ELEMENTS * sizeof(void *));
+        to->hints.may_know = mesh_arena_alloc_uninit(turn->arena, ROUTER_HINTS_ELEMENTS * sizeof(void *));
+        to->hints.again = mesh_arena_alloc_uninit(turn->arena, ROUTER_HINTS_ELEMENTS * sizeof(void *));
     }
     to->elements += elements;
     return &to->hints;
@@ -168,7 +168,7 @@ static int by_edge(const void *a, const void *b)
 static size_t pick(const mesh_turn *turn, const router_open_chat *shown, bool typing, router_focus ***list_p)
 {
     size_t n = 0;
-    router_focus **list = mesh_arena_grab(turn->arena, shown->n_focuses * sizeof(router_focus *));
+    router_focus **list = mesh_arena_alloc_uninit(turn->arena, shown->n_focuses * sizeof(router_focus *));
     for (router_focus *f = TAILQ_FIRST(&shown->focuses); f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         bool told = typing ? f->typing_sent == shown->typing_version : f->read_sent == shown->read_version;
         if (f->member && !told && !(typing && f->silent)) {
@@ -185,8 +185,8 @@ static void list_typing(const mesh_turn *turn, const router_open_chat *shown, Me
 {
     mesh__typing_now__init(now);
     now->chat = (char *)(uintptr_t)shown->chat;
-    now->users = mesh_arena_grab(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->users);
-    now->sessions = mesh_arena_grab(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->sessions);
+    now->users = mesh_arena_alloc_uninit(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->users);
+    now->sessions = mesh_arena_alloc_uninit(turn->arena, ROUTER_TYPING_SHOWN * sizeof *now->sessions);
     if (shown->members == 0 || shown->members > MESH_HINT_SOCKET_MEMBERS_MAX) {
         return;
     }
@@ -201,7 +201,7 @@ static void list_typing(const mesh_turn *turn, const router_open_chat *shown, Me
 
 static void add_typing(const mesh_turn *turn, frame *to, const Mesh__TypingNow *what, uint64_t *sessions, size_t n)
 {
-    Mesh__TypingNow *item = mesh_arena_grab(turn->arena, sizeof *item);
+    Mesh__TypingNow *item = mesh_arena_alloc_uninit(turn->arena, sizeof *item);
     *item = *what;
     item->to = sessions;
     item->n_to = n;
@@ -210,7 +210,7 @@ static void add_typing(const mesh_turn *turn, frame *to, const Mesh__TypingNow *
 
 static void add_read_by(const mesh_turn *turn, frame *to, const router_open_chat *shown, uint64_t *sessions, size_t n)
 {
-    Mesh__ReadBy *item = mesh_arena_grab(turn->arena, sizeof *item);
+    Mesh__ReadBy *item = mesh_arena_alloc_uninit(turn->arena, sizeof *item);
     mesh__read_by__init(item);
     item->chat = (char *)(uintptr_t)shown->chat;
     item->seq = shown->read_seq;
@@ -233,7 +233,7 @@ static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const ro
     }
     n = mesh_min(n, room - more);
     to->elements += more + n;
-    uint64_t *sessions = mesh_arena_grab(turn->arena, n * sizeof *sessions);
+    uint64_t *sessions = mesh_arena_alloc_uninit(turn->arena, n * sizeof *sessions);
     for (size_t i = 0; i < n; i++) {
         sessions[i] = list[i]->key.session;
         *(typing != NULL ? &list[i]->typing_sent : &list[i]->read_sent) =

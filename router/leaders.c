@@ -184,7 +184,7 @@ static void switch_target(router_leaders *leaders, shard *s, mesh_peer hint, mes
         }
     }
     s->at = to == s->n ? s->at : to;
-    s->pause = mesh_backoff_next(ROUTER_PAUSE_MIN_MS, ROUTER_PAUSE_MAX_MS, s->pause);
+    s->pause = mesh_backoff_next(ROUTER_BACKOFF_MIN_MS, ROUTER_BACKOFF_MAX_MS, s->pause);
     s->ready_at = now.mono + s->pause;
 }
 
@@ -220,7 +220,7 @@ void router_leaders_down(router_leaders *leaders, mesh_peer store, mesh_time now
     }
 }
 
-void router_leaders_answered(router_leaders *leaders, mesh_peer store)
+void router_leaders_responded(router_leaders *leaders, mesh_peer store)
 {
     shard *s = shard_of(leaders, store);
     if (is_target(s, store)) {
@@ -236,7 +236,7 @@ void router_leaders_refused(router_leaders *leaders, mesh_peer store, mesh_peer 
     }
 }
 
-void router_leaders_silent(router_leaders *leaders, mesh_peer store, mesh_time now)
+void router_leaders_unresponsive(router_leaders *leaders, mesh_peer store, mesh_time now)
 {
     shard *s = shard_of(leaders, store);
     if (is_target(s, store) && s->n > 1) {

@@ -2,8 +2,8 @@
  *
  * The target is known to be the leader once it has sent Leading or a response. If it rejects a request, goes down or is
  * unresponsive, the target changes to the leader it suggested, if that store is up, or else to the next store that is
- * up. Requests to the shard are then delayed with exponential backoff from ROUTER_PAUSE_MIN_MS to ROUTER_PAUSE_MAX_MS;
- * a response or a Leading resets the backoff.
+ * up. Requests to the shard are then delayed with exponential backoff from ROUTER_BACKOFF_MIN_MS to
+ * ROUTER_BACKOFF_MAX_MS; a response or a Leading resets the backoff.
  *
  * Only events of the current target count, so a burst of rejections from one store changes the target once. A shard's
  * only store is always its target. */
@@ -13,8 +13,8 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 
-#define ROUTER_PAUSE_MIN_MS 20
-#define ROUTER_PAUSE_MAX_MS 500
+#define ROUTER_BACKOFF_MIN_MS 20
+#define ROUTER_BACKOFF_MAX_MS 500
 
 typedef struct router_leaders router_leaders;
 
@@ -37,10 +37,10 @@ uint64_t router_leaders_changes(const router_leaders *leaders); /* total number 
 /* Store events. `store` must be a store in the configuration. */
 void router_leaders_up(router_leaders *leaders, mesh_peer store);
 void router_leaders_down(router_leaders *leaders, mesh_peer store, mesh_time now);
-void router_leaders_answered(router_leaders *leaders, mesh_peer store);
+void router_leaders_responded(router_leaders *leaders, mesh_peer store);
 /* hint is the suggested leader, or MESH_NO_PEER. */
 void router_leaders_refused(router_leaders *leaders, mesh_peer store, mesh_peer hint, mesh_time now);
-void router_leaders_silent(router_leaders *leaders, mesh_peer store, mesh_time now);
+void router_leaders_unresponsive(router_leaders *leaders, mesh_peer store, mesh_time now);
 /* Records whether a store's latest rejection was due to a full disk. Returns true if a majority of the shard's stores
  * have full disks, in which case the shard cannot commit until space is freed. */
 bool router_leaders_full(router_leaders *leaders, mesh_peer store, bool full);

@@ -64,7 +64,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
 {
     bool newer = msg->ring->epoch > mesh_ring_epoch(core->ring);
     bool from_maker = mesh_conf_node(core->conf, from)->shard == LEASE_SHARD;
-    if (newer && (!from_maker || mesh_ring_is_leap(core->ring, msg->ring->epoch))) {
+    if (newer && (!from_maker || mesh_ring_is_epoch_jump(core->ring, msg->ring->epoch))) {
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
@@ -109,7 +109,7 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     }
     if (is_silent(core, store, turn->now)) {
         core->lease_since = MESH_NEVER;
-        router_leaders_silent(core->leaders, store, turn->now);
+        router_leaders_unresponsive(core->leaders, store, turn->now);
         store = router_leaders_target(core->leaders, LEASE_SHARD);
     }
     mesh_ms ready_at = router_leaders_ready_at(core->leaders, LEASE_SHARD);
@@ -140,7 +140,7 @@ bool router_lease_refused(router_core *core, mesh_peer store, uint64_t corr, mes
         core->lease_since = MESH_NEVER;
     }
     mesh_ms ready_at = router_leaders_ready_at(core->leaders, LEASE_SHARD);
-    core->next_lease = mesh_earlier(core->next_lease, mesh_later(ready_at, now.mono + ROUTER_PAUSE_MIN_MS));
+    core->next_lease = mesh_earlier(core->next_lease, mesh_later(ready_at, now.mono + ROUTER_BACKOFF_MIN_MS));
     return true;
 }
 

@@ -128,7 +128,7 @@ static router_subscription *add_subscription(router_core *core, presence_user *u
     return &watched->looks[watched->n_looks++];
 }
 
-void router_presence_look(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell)
+void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell)
 {
     router_subscription *look = find_subscription(core, user->watched, edge);
     if (look == NULL) {
@@ -137,7 +137,7 @@ void router_presence_look(router_core *core, presence_user *user, mesh_peer edge
     if (may != 0 && (tell || (look->may | may) != look->may)) {
         look->may = (look->may | may) & PRESENCE_MAY_ALL;
         look->due |= ROUTER_DUE_NOW;
-        presence_core_hurry(core->presence->core, user);
+        presence_core_queue_urgent(core->presence->core, user);
     }
 }
 
@@ -175,7 +175,7 @@ void router_presence_invalidate(router_core *core, presence_user *user)
         watched->looks[i].may = 0;
         watched->looks[i].due = ROUTER_DUE_AGAIN;
     }
-    presence_core_hurry(core->presence->core, user);
+    presence_core_queue_urgent(core->presence->core, user);
 }
 
 /* ---- custom status ---- */
@@ -230,7 +230,7 @@ void router_presence_end_statuses(router_core *core)
         presence_user *user = status->user;
         drop_status(core, user->watched);
         router_presence_notify_all(user);
-        presence_core_hurry(core->presence->core, user);
+        presence_core_queue_urgent(core->presence->core, user);
     }
 }
 
@@ -349,7 +349,7 @@ static void clean(void *arg, presence_user *user)
         }
     }
     if (due != 0 && !user->hurried) {
-        presence_core_hurry(core->presence->core, user);
+        presence_core_queue_urgent(core->presence->core, user);
     }
     router_presence_release_unused(core, user);
 }

@@ -93,7 +93,7 @@ void router_presence_written(router_core *core, const char *user);
 router_watched *router_presence_watch(router_core *core, presence_user *user);
 /* Subscribes an edge to the user with the permissions `may`. If `tell` is set, the state is sent even if the
  * permissions are not new. */
-void router_presence_look(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell);
+void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell);
 /* Reduces an edge's permissions for the user to `may`. If `nobody` is set, removes the subscription. */
 void router_presence_restrict(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody);
 /* Stores the status and last-seen time from a Permits response. `may` is the union of the permissions in that

@@ -46,7 +46,7 @@ static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *cor
                                    unsigned may)
 {
     const router_watched *watched = user->watched;
-    Mesh__PersonNow *now = mesh_arena_grab(turn->arena, sizeof *now);
+    Mesh__PersonNow *now = mesh_arena_alloc_uninit(turn->arena, sizeof *now);
     mesh__person_now__init(now);
     now->user = mesh_arena_strdup(turn->arena, user->id);
     if ((may & PRESENCE_MAY_ONLINE) != 0) {
@@ -80,7 +80,7 @@ static bool publish_state(const mesh_turn *turn, router_core *core, const presen
     Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1);
     if (frame != NULL) {
         frame->people[frame->n_people++] = person_now(turn, core, user, look->may);
-        mesh_stats_add(core->stats, ROUTER_STAT_PRESENCE_TOLD, 1);
+        mesh_stats_add(core->stats, ROUTER_STAT_PRESENCE_UPDATES, 1);
     }
     return frame != NULL;
 }
@@ -134,7 +134,7 @@ static void publish_changes(const mesh_turn *turn, router_core *core, bool hurri
         if (user->watched == NULL) {
             presence_core_release(people, user);
         } else if (!publish_user(turn, core, user)) {
-            presence_core_put_back(people, user);
+            presence_core_requeue(people, user);
             if (full == user) {
                 return;
             }
@@ -169,9 +169,9 @@ mesh_ms router_presence_next(const router_core *core)
         return core->now.mono;
     }
     switch (presence_core_waiting(core->presence->core)) {
-    case PRESENCE_NOBODY:
+    case PRESENCE_WAITING_NONE:
         return MESH_NEVER;
-    case PRESENCE_HURRIED:
+    case PRESENCE_WAITING_URGENT:
         return core->now.mono;
     default:
         return core->presence->next_tick;

@@ -104,7 +104,7 @@ static void send_all(const mesh_turn *turn, router_core *core, router_request_li
 {
     size_t n = 0;
     router_request **picked =
-        mesh_arena_grab(turn->arena, (router_requests_count(core->requests) + 1) * sizeof(router_request *));
+        mesh_arena_alloc_uninit(turn->arena, (router_requests_count(core->requests) + 1) * sizeof(router_request *));
     for (router_request *req = router_requests_first(core->requests, list); req; req = req->next) {
         if (matches(core, req, store)) {
             picked[n++] = req;
@@ -130,7 +130,7 @@ void router_retry_refused(const mesh_turn *turn, router_core *core, mesh_peer st
         router_retry_send(turn, core, req);
         return;
     }
-    mesh_ms after = mesh_later(mesh_earlier(fault->after_ms, ROUTER_TRY_MS), ROUTER_PAUSE_MIN_MS);
+    mesh_ms after = mesh_later(mesh_earlier(fault->after_ms, ROUTER_TRY_MS), ROUTER_BACKOFF_MIN_MS);
     router_requests_move(core->requests, req, ROUTER_PAUSED, turn->now.mono + after);
 }
 
@@ -171,7 +171,7 @@ mesh_err router_retry_leading(const mesh_turn *turn, router_core *core, mesh_pee
 static void check_silence(const mesh_turn *turn, router_core *core, router_request *req)
 {
     if (core->last_reply_at[req->to] <= req->due - ROUTER_TRY_MS) {
-        router_leaders_silent(core->leaders, req->to, turn->now);
+        router_leaders_unresponsive(core->leaders, req->to, turn->now);
     }
     if (router_leaders_target(core->leaders, req->shard) == req->to) {
         router_requests_move(core->requests, req, ROUTER_TRIED, turn->now.mono + ROUTER_TRY_MS);

@@ -58,13 +58,14 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         return;
     }
     if (msg->body_case == MESH__MSG__BODY_OPERATE) {
-        if (router_command_take(s->commands, from, msg, s->out)) {
+        if (router_command_handle(s->commands, from, msg, s->out)) {
             mesh_log(MESH_INFO, "drained_by", "operator=%s", mesh_conf_node(s->conf, from)->name);
             mesh_loop_stop_all();
         }
         return;
     }
-    if (mesh_conf_node(s->conf, from)->role == MESH_EDGE && router_command_answer(s->commands, from, msg, s->out)) {
+    if (mesh_conf_node(s->conf, from)->role == MESH_EDGE &&
+        router_command_relay_response(s->commands, from, msg, s->out)) {
         return;
     }
     router_core_message(s->core, from, msg, packed, now, s->out);
@@ -152,7 +153,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (s->state != SERVE_RUN) {
         next = mesh_earlier(next, s->stop_at);
     }
-    if (s->state == SERVE_LEAVE && (router_core_quiet(s->core, now) || now.mono >= s->stop_at)) {
+    if (s->state == SERVE_LEAVE && (router_core_is_drained(s->core, now) || now.mono >= s->stop_at)) {
         mesh_loop_stop(s->loop);
         next = MESH_NEVER;
     }
@@ -195,7 +196,7 @@ int router_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
         mesh_admin_join(admin, &node);
         mesh_loop_run(s.loop);
         mesh_admin_leave(admin, s.loop);
-        mesh_log(MESH_INFO, "router_stopped", "quiet=%d", router_core_quiet(s.core, mesh_clock_now()));
+        mesh_log(MESH_INFO, "router_stopped", "quiet=%d", router_core_is_drained(s.core, mesh_clock_now()));
     } else {
         mesh_log(MESH_ERROR, "router_not_started", "error=%s", mesh_err_name(err));
     }

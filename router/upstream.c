@@ -107,7 +107,7 @@ mesh_peer router_upstream_store_of(const router_core *core, const char *key)
 void router_upstream_replied(router_core *core, mesh_peer store, mesh_time now)
 {
     core->last_reply_at[store] = now.mono;
-    router_leaders_answered(core->leaders, store);
+    router_leaders_responded(core->leaders, store);
 }
 
 void router_upstream_respond(const mesh_turn *turn, router_core *core, const router_request *req,

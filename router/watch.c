@@ -35,7 +35,7 @@ void router_watch_free(router_core *core)
     while (!TAILQ_EMPTY(&all->viewers)) {
         destroy(core, TAILQ_FIRST(&all->viewers));
     }
-    for (unsigned i = 0; i < ROUTER_WATCH_ASKS; i++) {
+    for (unsigned i = 0; i < ROUTER_WATCH_QUERIES_MAX; i++) {
         free(all->asks[i]);
     }
     free(all);
@@ -55,7 +55,7 @@ void router_watch_resolve(router_core *core, router_viewer *viewer, presence_use
     if (viewer->edge == MESH_NO_PEER) {
         return; /* the edge is down */
     }
-    router_presence_look(core, user, viewer->edge, may, viewer->again);
+    router_presence_subscribe(core, user, viewer->edge, may, viewer->again);
     viewer->known[viewer->n_known] = (uint8_t)place;
     viewer->known[viewer->n + viewer->n_known++] = (uint8_t)may;
     if (!viewer->ready) {
@@ -87,12 +87,12 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
         if (frame == NULL) {
             continue; /* retry in the next tick */
         }
-        Mesh__MayKnow *item = mesh_arena_grab(turn->arena, sizeof *item);
+        Mesh__MayKnow *item = mesh_arena_alloc_uninit(turn->arena, sizeof *item);
         mesh__may_know__init(item);
         item->session = viewer->session;
         item->number = viewer->number;
         item->places.len = item->may.len = viewer->n_known;
-        item->places.data = mesh_arena_grab(turn->arena, 2 * viewer->n_known + 1);
+        item->places.data = mesh_arena_alloc_uninit(turn->arena, 2 * viewer->n_known + 1);
         item->may.data = item->places.data + viewer->n_known;
         memcpy(item->places.data, viewer->known, viewer->n_known);
         memcpy(item->may.data, viewer->known + viewer->n, viewer->n_known);

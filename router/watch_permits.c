@@ -85,7 +85,7 @@ static bool send_query(const mesh_turn *turn, router_core *core, router_permit_q
     }
     Mesh__Permit permit = MESH__PERMIT__INIT;
     permit.user = query->user->id;
-    permit.watchers = mesh_arena_grab(turn->arena, ROUTER_WATCH_MAX * sizeof *permit.watchers);
+    permit.watchers = mesh_arena_alloc_uninit(turn->arena, ROUTER_WATCH_MAX * sizeof *permit.watchers);
     for (router_pair *p = TAILQ_FIRST(&query->pairs); p != NULL && permit.n_watchers < ROUTER_WATCH_MAX;
          p = TAILQ_NEXT(p, of_user)) {
         permit.watchers[permit.n_watchers++] = p->viewer->name;
@@ -111,7 +111,7 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
         return MESH_NEVER;
     }
     struct router_watches *all = core->presence->watches;
-    while (all->n_asks < ROUTER_WATCH_ASKS && turn->now.mono >= all->pause_until && !TAILQ_EMPTY(&all->queue)) {
+    while (all->n_asks < ROUTER_WATCH_QUERIES_MAX && turn->now.mono >= all->pause_until && !TAILQ_EMPTY(&all->queue)) {
         if (!send_query(turn, core, TAILQ_FIRST(&all->queue))) {
             all->pause_until = turn->now.mono + ROUTER_WATCH_PAUSE_MS;
         }

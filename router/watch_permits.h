@@ -4,9 +4,9 @@
 
 #include "router/presence.h"
 
-#define ROUTER_WATCH_MAX 200       /* maximum users per Watch */
-#define ROUTER_WATCH_ASKS 256      /* concurrent queries to stores; the rest are queued */
-#define ROUTER_WATCH_PAUSE_MS 1000 /* delay after a query fails */
+#define ROUTER_WATCH_MAX 200         /* maximum users per Watch */
+#define ROUTER_WATCH_QUERIES_MAX 256 /* concurrent queries to stores; the rest are queued */
+#define ROUTER_WATCH_PAUSE_MS 1000   /* delay after a query fails */
 
 typedef struct router_viewer router_viewer;
 
@@ -49,7 +49,7 @@ struct router_watches {
     struct router_viewer_list ready;
     struct router_permit_query_list queue;
     size_t waiting; /* number of pending pairs */
-    router_permit_query *asks[ROUTER_WATCH_ASKS];
+    router_permit_query *asks[ROUTER_WATCH_QUERIES_MAX];
     unsigned n_asks;
     mesh_ms pause_until;
 };

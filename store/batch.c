@@ -198,7 +198,7 @@ static void forget_in(zlistx_t *list, mesh_peer peer)
     }
 }
 
-void store_batch_forget(store_batch *batch, mesh_peer peer)
+void store_batch_cancel_peer(store_batch *batch, mesh_peer peer)
 {
     forget_in(batch->open, peer);
     forget_in(batch->submitted, peer);

@@ -50,6 +50,6 @@ store_batch_entry *store_batch_drop(store_batch *batch);
  * store_batch_done. */
 store_batch_entry *store_batch_committed(store_batch *batch);
 void store_batch_done(store_batch *batch, store_batch_entry *entry);
-void store_batch_forget(store_batch *batch, mesh_peer peer); /* cancels all responses to peer */
+void store_batch_cancel_peer(store_batch *batch, mesh_peer peer); /* cancels all responses to peer */
 
 #endif

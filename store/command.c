@@ -55,7 +55,7 @@ void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
     switch (execute(core, command)) {
     case MESH_OK:
-        store_fsm_done(core->arena, &answer);
+        store_entry_respond_done(core->arena, &answer);
         store_core_response(core, from, msg, msg->corr, &answer);
         break;
     case MESH_NOT_FOUND:

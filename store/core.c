@@ -37,7 +37,7 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
     uint64_t boot = core->up[peer];
     core->up[peer] = 0;
     store_group_down(core->group, peer);
-    store_leader_forget(core, peer);
+    store_leader_cancel_peer(core, peer);
     if (mesh_conf_node(core->conf, peer)->role == MESH_ROUTER) {
         store_outbox_down(core->outbox, peer);
         store_slot_move_down(core->slot_move, peer);
@@ -208,7 +208,7 @@ static mesh_ms turn_consensus(store_core *core)
 
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
 {
-    if (store_core_error(core) != MESH_OK || core->verdict != STORE_GO_ON) {
+    if (store_core_error(core) != MESH_OK || core->verdict != STORE_CONTINUE) {
         return MESH_NEVER;
     }
     core->now = now;

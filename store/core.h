@@ -46,7 +46,7 @@ typedef struct store_core_conf {
 
 /* The action that the owner must take on the database. */
 typedef enum store_verdict {
-    STORE_GO_ON,
+    STORE_CONTINUE,
     STORE_REOPEN,       /* destroy the core, close the kv, and reopen both */
     STORE_REOPEN_LATER, /* the same after a delay: the disk could not store a snapshot */
     STORE_SWITCH,       /* reopen, with store_kv_switch in between: a fetched snapshot is complete */

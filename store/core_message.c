@@ -28,13 +28,14 @@ static mesh_fault may_write(const store_core *core, const Mesh__Msg *msg)
 {
     const store_message_type *type = store_message_type_of(msg);
     bool sends = type->uses_outbox != NULL && type->uses_outbox(msg);
-    if (store_fsm_level_of(msg) > known_level(core)) {
+    if (store_message_type_level(msg) > known_level(core)) {
         return FAULT_UNAVAILABLE; /* a voter runs an older release or has not reported its level */
     }
     if (!type->essential && !core->enough_space) {
         return FAULT_DISK_FULL;
     }
-    if (msg->body_case == MESH__MSG__BODY_SLOT_MOVE && store_outbox_items(core->outbox) >= STORE_SLOT_MOVE_OWED_MAX) {
+    if (msg->body_case == MESH__MSG__BODY_SLOT_MOVE &&
+        store_outbox_items(core->outbox) >= STORE_SLOT_MOVE_BACKLOG_MAX) {
         return FAULT_BUSY;
     }
     if (store_batch_bytes(core->batch) >= STORE_BATCH_MAX || store_kv_full(core->kv) ||
@@ -51,7 +52,7 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     } else if (msg->body_case == MESH__MSG__BODY_RING) {
         store_leader_ring(core, msg->ring);
     } else if (msg->body_case == MESH__MSG__BODY_PUSH_AWAKE) {
-        store_pusher_asleep(core->pusher, msg->push_awake);
+        store_pusher_inactive(core->pusher, msg->push_awake);
     } else if (core->leases == NULL) {
         store_core_refuse(core, from, msg, FAULT_NOT_LEADER);
     } else if (store_leases_renew(core->leases, from, msg->lease, core->now) != MESH_OK) {
@@ -74,7 +75,7 @@ static bool stored_elsewhere(const store_core *core, store_kind kind, const Mesh
 static void refuse_elsewhere(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Msg answer = MESH__MSG__INIT;
-    store_fsm_elsewhere(core->arena, &answer);
+    store_entry_respond_elsewhere(core->arena, &answer);
     store_core_response(core, from, msg, msg->corr, &answer);
 }
 
@@ -142,24 +143,25 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
  * older release: they are skipped so that the user is not blocked. */
 static bool needs_no_entry(const store_core *core, const Mesh__Msg *msg)
 {
-    return (msg->body_case == MESH__MSG__BODY_INBOX_ACK && store_push_ack_is_old(core->fsm, msg->inbox_ack)) ||
-           (msg->body_case == MESH__MSG__BODY_SPEND && store_fsm_level_of(msg) > known_level(core));
+    return (msg->body_case == MESH__MSG__BODY_INBOX_ACK &&
+            store_read_push_ack_is_redundant(core->fsm, msg->inbox_ack)) ||
+           (msg->body_case == MESH__MSG__BODY_SPEND && store_message_type_level(msg) > known_level(core));
 }
 
 static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
     if (needs_no_entry(core, msg)) {
         Mesh__Msg answer = MESH__MSG__INIT;
-        store_fsm_done(core->arena, &answer);
+        store_entry_respond_done(core->arena, &answer);
         store_core_response(core, from, msg, msg->corr, &answer);
         return;
     }
-    mesh_fault fault = store_validate_content(msg);
+    mesh_fault fault = store_message_type_check_content(msg);
     fault = fault == FAULT_NONE ? may_write(core, msg) : fault;
     fault = fault == FAULT_NONE && store_former_member_rejects(core->fsm, msg) ? FAULT_NOT_FOUND : fault;
     if (fault == FAULT_NONE) {
         mesh_ms until = msg->ttl_ms > 0 ? core->now.mono + (mesh_ms)msg->ttl_ms : MESH_NEVER;
-        store_waiter waiter = { from, msg->corr, until, store_fsm_more(msg) };
+        store_waiter waiter = { from, msg->corr, until, store_message_type_extra_count(msg) };
         store_batch_put(core->batch, waiter, log_form(core, msg, packed));
     } else {
         mesh_stats_add(core->stats, STORE_M_SPACE_REFUSED, fault == FAULT_DISK_FULL ? 1 : 0);
@@ -172,9 +174,9 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
 static bool is_leap(const store_core *core, const Mesh__Msg *msg)
 {
     const mesh_ring *ring = core->fsm->ring;
-    return (msg->body_case == MESH__MSG__BODY_ATTACH && mesh_ring_is_leap(ring, msg->epoch)) ||
-           (msg->body_case == MESH__MSG__BODY_RING && mesh_ring_is_leap(ring, msg->ring->epoch)) ||
-           (msg->body_case == MESH__MSG__BODY_SLOT_ROWS && mesh_ring_is_leap(ring, msg->slot_rows->fence));
+    return (msg->body_case == MESH__MSG__BODY_ATTACH && mesh_ring_is_epoch_jump(ring, msg->epoch)) ||
+           (msg->body_case == MESH__MSG__BODY_RING && mesh_ring_is_epoch_jump(ring, msg->ring->epoch)) ||
+           (msg->body_case == MESH__MSG__BODY_SLOT_ROWS && mesh_ring_is_epoch_jump(ring, msg->slot_rows->fence));
 }
 
 /* Drops a request addressed to an earlier leader's term. The router resends its pending requests as soon as it learns
@@ -192,11 +194,11 @@ static void on_late(store_core *core, mesh_peer from)
 static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed)
 {
     store_kind kind = store_message_type_of(msg)->kind;
-    if (kind == STORE_KIND_UNKNOWN || packed.size > STORE_MSG_MAX || !store_validate_fields(msg) ||
+    if (kind == STORE_KIND_UNKNOWN || packed.size > STORE_MSG_MAX || !store_message_type_check_fields(msg) ||
         is_leap(core, msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
-    } else if (kind == STORE_KIND_ANSWER) {
+    } else if (kind == STORE_KIND_RESPONSE) {
         if (core->ready) {
             store_slot_move_answered(core->slot_move, msg, core->now);
         }
@@ -222,10 +224,10 @@ static void from_router(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
 static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     bool hook = msg->body_case == MESH__MSG__BODY_HOOK_ANSWER;
-    if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || !store_validate_fields(msg)) {
+    if ((!hook && msg->body_case != MESH__MSG__BODY_PUSH_FATES) || !store_message_type_check_fields(msg)) {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
-        hook ? store_core_hook_answer(core, from, msg) : store_core_push_fates(core, from, msg);
+        hook ? store_core_webhooks_response(core, from, msg) : store_core_push_results(core, from, msg);
     } /* otherwise the next leader reassigns the job */
 }
 
@@ -233,7 +235,7 @@ static mesh_err on_replica(store_core *core, mesh_peer from, const Mesh__Replica
 {
     mesh_err err = store_group_receive(core->group, from, msg);
     if (err == MESH_OK) {
-        store_group_judge(core->group, core->cons, from, msg, core->out);
+        store_group_check_peer(core->group, core->cons, from, msg, core->out);
     }
     if (err == MESH_OK && store_group_is_stale(core->cons, msg)) {
         mesh_log(MESH_ERROR, "data_is_stale", "shard=%u raft_id=%016llx last_index=%llu said_by=%s", core->fsm->shard,
@@ -287,7 +289,7 @@ static void on_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
         store_core_refuse(core, from, msg, FAULT_MALFORMED);
     } else {
-        store_core_push_ask(core, from, msg);
+        store_core_push_query(core, from, msg);
     }
     store_leader_check(core);
 }
@@ -304,7 +306,7 @@ static void on_hooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg
 void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                         mesh_out *out)
 {
-    if (store_core_error(core) != MESH_OK || core->verdict != STORE_GO_ON) {
+    if (store_core_error(core) != MESH_OK || core->verdict != STORE_CONTINUE) {
         return;
     }
     core->now = now;
@@ -332,7 +334,7 @@ void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, 
     } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && msg->body_case == MESH__MSG__BODY_OPERATE) {
         store_core_command(core, from, msg);
         store_leader_check(core);
-    } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && store_transfer_takes(msg)) {
+    } else if (mesh_conf_node(core->conf, from)->role == MESH_OPERATOR && store_transfer_handles(msg)) {
         store_transfer_message(core->transfer, from, msg, now, out);
     } else {
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);

@@ -11,7 +11,7 @@ static void log_fates(store_core *core, Mesh__PushFates *fates)
     store_leader_log(core, &msg);
 }
 
-void store_core_push_fates(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+void store_core_push_results(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__PushFates log;
     if (store_pusher_answered(core->pusher, from, msg->corr, msg->push_fates, core->now, core->arena, &log)) {
@@ -19,11 +19,11 @@ void store_core_push_fates(store_core *core, mesh_peer from, const Mesh__Msg *ms
     }
 }
 
-void store_core_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+void store_core_push_query(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Msg answer = MESH__MSG__INIT;
     const Mesh__PushAsk *ask = msg->push_ask;
-    store_push_tell(core->fsm, core->arena, ask, (uint64_t)core->now.wall, &answer);
+    store_read_push_log(core->fsm, core->arena, ask, (uint64_t)core->now.wall, &answer);
     if (ask->test && answer.body_case == MESH__MSG__BODY_PUSH_TOLD && answer.push_told->n_devices > 0) {
         answer.push_told->why = (char *)(uintptr_t)store_pusher_test(core->pusher, ask->user, core->up, core->now);
     }
@@ -35,7 +35,7 @@ mesh_ms store_core_push_turn(store_core *core)
 {
     Mesh__PushFates log;
     mesh_arena_reset(core->arena);
-    if (store_pusher_aside(core->pusher, core->now, core->arena, &log)) {
+    if (store_pusher_suspend_next(core->pusher, core->now, core->arena, &log)) {
         log_fates(core, &log);
     }
     /* A notification must be recorded or it would be sent again, so send none while writes are not possible. */

@@ -105,7 +105,7 @@ static void send_news(store_core *core, const store_state *state, mesh_peer rout
     mesh_out_put(core->out, router, &msg);
 }
 
-static void send_watcher(store_core *core, const store_presence_news *news, mesh_peer router)
+static void send_watcher(store_core *core, const store_presence_update *news, mesh_peer router)
 {
     Mesh__Permit permit = MESH__PERMIT__INIT;
     char *user = news->user;
@@ -122,7 +122,8 @@ static void send_watcher(store_core *core, const store_presence_news *news, mesh
 
 void store_core_watchers(store_core *core, mesh_peer from)
 {
-    for (const store_presence_news *news = core->fsm->watchers; news != NULL && core->out != NULL; news = news->next) {
+    for (const store_presence_update *news = core->fsm->watchers; news != NULL && core->out != NULL;
+         news = news->next) {
         mesh_peer owner = mesh_ring_router_of(core->fsm->ring, news->user);
         send_watcher(core, news, from);
         if (owner != from) {
@@ -132,7 +133,7 @@ void store_core_watchers(store_core *core, mesh_peer from)
     core->fsm->watchers = NULL;
 }
 
-void store_core_news(store_core *core)
+void store_core_send_state_updates(store_core *core)
 {
     for (const store_state *state = core->fsm->states; state != NULL && core->out != NULL; state = state->next) {
         mesh_peer router = mesh_ring_router_of(core->fsm->ring, state->id);
@@ -145,7 +146,7 @@ void store_core_news(store_core *core)
 void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     Mesh__Msg answer = MESH__MSG__INIT;
-    store_read(core->fsm, core->arena, msg, (uint64_t)core->now.wall, &answer);
+    store_fsm_read(core->fsm, core->arena, msg, (uint64_t)core->now.wall, &answer);
     mesh_stats_add(core->stats, STORE_M_READS, 1);
     store_core_response(core, from, msg, msg->corr, &answer);
     store_fsm_evict(core->fsm);

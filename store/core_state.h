@@ -59,7 +59,7 @@ struct store_core {
     uint64_t sample_applied, sample_ticket; /* once this ticket is durable, safe_applied becomes sample_applied */
     uint64_t trimmed;                       /* the index passed to the last store_consensus_trim */
     mesh_ms forget_ms;                      /* store.forget_s */
-    store_forgetting forgetting;
+    store_purge_state forgetting;
     mesh_err error;
     mesh_buf scratch;
     /* leader state; leader.c resets all of it when leadership changes */
@@ -98,7 +98,7 @@ void store_core_notify_router(store_core *core, mesh_peer router);
  * and, if it is a different one, the user's router. Call it before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
 /* Sends routers the state feed updates caused by the locally submitted entry that was just applied. */
-void store_core_news(store_core *core);
+void store_core_send_state_updates(store_core *core);
 /* Serves a read immediately. The caller has confirmed that this replica is still the leader. */
 void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 
@@ -106,18 +106,18 @@ void store_core_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);
 void store_core_command(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
 
 /* ---- core_push.c: call only on a leader that is ready ---- */
-void store_core_push_fates(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from a push node */
-void store_core_push_ask(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* from an operator */
-mesh_ms store_core_push_turn(store_core *core);                                     /* returns the next deadline */
+void store_core_push_results(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from a push node */
+void store_core_push_query(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* from an operator */
+mesh_ms store_core_push_turn(store_core *core);                                       /* returns the next deadline */
 
 /* ---- core_webhooks.c: call only on a leader that is ready ---- */
-void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg);   /* from a push node */
-void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from an operator */
-mesh_ms store_core_webhooks_turn(store_core *core);                                    /* returns the next deadline */
+void store_core_webhooks_response(store_core *core, mesh_peer from, const Mesh__Msg *msg); /* from a push node */
+void store_core_webhooks_read(store_core *core, mesh_peer from, const Mesh__Msg *msg);     /* from an operator */
+mesh_ms store_core_webhooks_turn(store_core *core); /* returns the next deadline */
 
 /* ---- leader.c ---- */
 void store_leader_log(store_core *core, const Mesh__Msg *msg); /* adds an internal message to the batch */
-void store_leader_log_nothing(store_core *core);               /* adds a no-op message */
+void store_leader_log_noop(store_core *core);                  /* adds a no-op message */
 /* Starts or ends the leader role if Raft's leadership has changed. Call it whenever consensus may have been stepped. */
 void store_leader_check(store_core *core);
 void store_leader_refuse(store_core *core); /* rejects all waiting requests with FAULT_NOT_LEADER */
@@ -129,7 +129,7 @@ void store_leader_ring(store_core *core, const Mesh__Ring *ring); /* shards othe
 /* Queues a read until this replica has confirmed that it is still the leader. Errors: MESH_FULL if the queue would
  * exceed STORE_READS_MAX bytes. */
 MESH_MUST mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slice packed);
-void store_leader_forget(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
+void store_leader_cancel_peer(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
 
 /* ---- purge.c ---- */
 mesh_ms store_purge_turn(store_core *core); /* requires cons; returns the next deadline */

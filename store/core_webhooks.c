@@ -25,7 +25,7 @@ static void log_hooks(store_core *core)
     core->hooks_logged = level;
 }
 
-void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+void store_core_webhooks_response(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     store_webhooks_answered(core->hooks, from, msg->corr, msg->hook_answer, core->now);
 }

@@ -319,8 +319,8 @@ static void check_error(store_database *d, mesh_time now)
 static void check_verdict(store_database *d, mesh_time now)
 {
     char why[WHY_SIZE] = "";
-    store_verdict verdict = d->core != NULL ? store_core_verdict(d->core) : STORE_GO_ON;
-    if (verdict == STORE_GO_ON) {
+    store_verdict verdict = d->core != NULL ? store_core_verdict(d->core) : STORE_CONTINUE;
+    if (verdict == STORE_CONTINUE) {
         return;
     }
     if (verdict == STORE_QUARANTINE) {
@@ -343,7 +343,7 @@ static void check_verdict(store_database *d, mesh_time now)
 static void check_lost(store_database *d)
 {
     if (d->lost && d->core != NULL && store_core_votes(d->core)) {
-        mesh_err err = store_kv_regained(d->path);
+        mesh_err err = store_kv_clear_lost(d->path);
         mesh_log(err == MESH_OK ? MESH_INFO : MESH_ERROR, "data_rebuilt", "path=%s error=%s", d->path,
                  mesh_err_name(err));
         d->lost = false;

@@ -95,8 +95,8 @@ static bool is_expired(found *f, const store_key *from, uint64_t before)
     if (store_kv_iter_valid(it)) {
         const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, store_kv_iter_value(it));
         f->first = store_key_number(store_kv_iter_key(it));
-        old = entry != NULL && store_message_retention_stored_ms(entry) < before;
-        bool has_content = old && store_message_retention_speaks(entry);
+        old = entry != NULL && store_retention_rules_stored_ms(entry) < before;
+        bool has_content = old && store_retention_rules_has_content(entry);
         if (old && !has_content) {
             store_kv_iter_next(it);
             old = store_kv_iter_valid(it);
@@ -114,8 +114,8 @@ static bool chat_has_expired(found *f, mesh_slot slot, mesh_slice value)
     if (row == NULL) {
         return false;
     }
-    uint32_t days = store_message_retention_rule(row->keep_days, row->keep_was, row->keep_from_ms, f->now_ms);
-    uint64_t before = store_message_retention_before(f->now_ms, f->e->keep_days, days);
+    uint32_t days = store_retention_rules_period(row->keep_days, row->keep_was, row->keep_from_ms, f->now_ms);
+    uint64_t before = store_retention_rules_cutoff(f->now_ms, f->e->keep_days, days);
     if (before == 0) {
         return false;
     }
@@ -131,7 +131,7 @@ static bool inbox_has_expired(found *f, mesh_slot slot, mesh_slice value)
         return false;
     }
     const store_inbox_retention rules = { row->n_rule_days, row->rule_days, row->rule_until_ms, row->rule_from_ms };
-    uint64_t before = store_inbox_retention_before(f->now_ms, f->e->keep_days, rules);
+    uint64_t before = store_inbox_retention_cutoff(f->now_ms, f->e->keep_days, rules);
     if (before == 0) {
         return false;
     }
@@ -143,7 +143,7 @@ static bool copy_is_expired(found *f, mesh_slice value)
 {
     const Mesh__Entry *entry = (const Mesh__Entry *)unpack(f, &mesh__entry__descriptor, value);
     f->read = true;
-    return entry != NULL && store_message_retention_is_old_copy(entry, f->now_ms, f->e->keep_days);
+    return entry != NULL && store_retention_rules_copy_expired(entry, f->now_ms, f->e->keep_days);
 }
 
 /* Returns true if this row of the table has expired data. */

@@ -32,7 +32,7 @@ void store_leader_log(store_core *core, const Mesh__Msg *msg)
     store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, mesh_buf_slice(&core->scratch));
 }
 
-void store_leader_log_nothing(store_core *core)
+void store_leader_log_noop(store_core *core)
 {
     Mesh__OutboxDone nothing = MESH__OUTBOX_DONE__INIT;
     MESH_MSG(msg, OUTBOX_DONE, outbox_done, &nothing);
@@ -115,9 +115,9 @@ static bool reads_unstamped(const store_core *core)
     return r != NULL;
 }
 
-void store_leader_forget(store_core *core, mesh_peer peer)
+void store_leader_cancel_peer(store_core *core, mesh_peer peer)
 {
-    store_batch_forget(core->batch, peer);
+    store_batch_cancel_peer(core->batch, peer);
     for (store_read_waiting *r = core->reads; r != NULL; r = r->next) {
         r->from = r->from == peer ? MESH_NO_PEER : r->from;
     }
@@ -198,7 +198,7 @@ static void log_opening(store_core *core)
 {
     core->opening_sent = true;
     if (core->fsm->era != 0) {
-        store_leader_log_nothing(core);
+        store_leader_log_noop(core);
         return;
     }
     Mesh__Genesis genesis = MESH__GENESIS__INIT;
@@ -215,7 +215,7 @@ static void become_ready(store_core *core)
     core->ready = true;
     core->error = store_outbox_start(core->outbox);
     store_slot_move_applied(core->slot_move); /* resume a move that an earlier leader started */
-    store_pusher_sweep(core->pusher);
+    store_pusher_scan(core->pusher);
     store_webhooks_scan(core->hooks);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i] != 0 && mesh_conf_node(core->conf, (mesh_peer)i)->role == MESH_ROUTER && core->out != NULL) {
@@ -264,14 +264,14 @@ static void applied_own(store_core *core, uint64_t index)
     if (!core->ready) {
         become_ready(core); /* loads the outbox from its rows, including any row of this entry */
     } else {
-        store_outbox_owe(core->outbox, index, core->now, core->out);
+        store_outbox_enqueue(core->outbox, index, core->now, core->out);
     }
     store_core_watchers(core, MESH_NO_PEER); /* inboxes are written after all responses, and may add notifications */
-    store_core_news(core);
+    store_core_send_state_updates(core);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
     if (core->fsm->slots_changed) {
-        store_pusher_sweep(core->pusher);
+        store_pusher_scan(core->pusher);
         store_webhooks_scan(core->hooks);
         store_outbox_slots(core->outbox);
     }
@@ -416,7 +416,7 @@ static void submit(store_core *core)
         return;
     }
     if (!has_open_entry(core) && reads_unstamped(core)) {
-        store_leader_log_nothing(core);
+        store_leader_log_noop(core);
     }
     while (can_submit(core) && has_open_entry(core)) {
         uint64_t index;

@@ -27,7 +27,7 @@
 /* The worst case is five intervals: a text deleted right after step 2, with a replica holding the log. */
 #define STORE_PURGE_STEPS 6
 
-typedef struct store_forgetting {
+typedef struct store_purge_state {
     bool pending;     /* the files may contain deleted text */
     bool asked;       /* the leader has appended the no-op */
     bool held;        /* step 3 was already postponed once for a replica */
@@ -35,6 +35,6 @@ typedef struct store_forgetting {
     mesh_ms due;      /* time of the next step; immediately after a start */
     bool merging;     /* a LevelDB purge is running and must be polled */
     mesh_ms merge_at; /* time of the next store_kv_purge call */
-} store_forgetting;
+} store_purge_state;
 
 #endif

@@ -295,7 +295,7 @@ void store_slot_move_answered(store_slot_move *slot_move, const Mesh__Msg *msg, 
     slot_move->corr = 0;
     if (msg->body_case == MESH__MSG__BODY_FAULT) {
         mesh_ms after = mesh_earlier((mesh_ms)msg->fault->after_ms, REFUSED_MAX_MS);
-        slot_move->due = now.mono + mesh_later(after, STORE_SLOT_AGAIN_MS);
+        slot_move->due = now.mono + mesh_later(after, STORE_SLOT_RETRY_MS);
     } else if (msg->body_case == MESH__MSG__BODY_DONE) {
         slot_move->due = now.mono + MAP_WAIT_MS;
     } else {

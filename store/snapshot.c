@@ -43,7 +43,7 @@ static void begin(store_core *core)
     store_manifest manifest;
     const char *leader;
     mesh_peer peers[MESH_REPLICAS_MAX];
-    if (!store_consensus_wants_state(core->cons, &manifest, &leader)) {
+    if (!store_consensus_needs_snapshot(core->cons, &manifest, &leader)) {
         return;
     }
     if (core->fsm->applied >= manifest.index) { /* the rows are recent enough; only the log is missing */
@@ -51,7 +51,7 @@ static void begin(store_core *core)
         store_consensus_install_put(core->cons, core->kv, batch);
         mesh_err err = store_kv_wait(core->kv, store_kv_write(core->kv, batch, true));
         store_kv_batch_destroy(&batch);
-        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_GO_ON; /* store_core_error reports an error */
+        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_CONTINUE; /* store_core_error reports an error */
         return;
     }
     if (core->path == NULL) {
@@ -95,7 +95,7 @@ static uint64_t needed_log(const store_core *core, bool *copies_p)
     store_manifest manifest;
     const char *leader;
     *copies_p = false;
-    if (core->cons != NULL && store_consensus_wants_state(core->cons, &manifest, &leader)) {
+    if (core->cons != NULL && store_consensus_needs_snapshot(core->cons, &manifest, &leader)) {
         *copies_p = true;
         return manifest.index; /* the snapshot is installed at this index, even if its rows are newer */
     }
@@ -117,7 +117,7 @@ static mesh_err receive_needed(store_core *core, mesh_peer from, const Mesh__Sta
     if (core->cons != NULL && store_group_removed(core->cons, mesh_conf_node(core->conf, from)->name)) {
         return MESH_OK; /* a removed replica never catches up, so its hold would never end */
     }
-    uint64_t first = core->cons != NULL ? store_consensus_goes_on_from(core->cons) : 0;
+    uint64_t first = core->cons != NULL ? store_consensus_min_catch_up_index(core->cons) : 0;
     return store_retain_receive(core->retain, from, msg, first, core->now);
 }
 
@@ -144,7 +144,7 @@ static void log_dropped(store_core *core, uint64_t index, bool dropped)
 uint64_t store_snapshot_retain(store_core *core)
 {
     uint64_t needed[MESH_REPLICAS_MAX + 1], kept = STORE_RETAIN_NONE, dropped = STORE_RETAIN_NONE;
-    size_t n = store_retain_indexes(core->retain, store_consensus_goes_on_from(core->cons), core->now, needed);
+    size_t n = store_retain_indexes(core->retain, store_consensus_min_catch_up_index(core->cons), core->now, needed);
     needed[n++] = store_transfer_oldest(core->transfer);
     for (size_t i = 0; i < n; i++) {
         uint64_t *least = needed[i] == STORE_TRANSFER_NONE || may_keep(core, needed[i]) ? &kept : &dropped;
@@ -180,13 +180,13 @@ mesh_ms store_snapshot_turn(store_core *core)
 {
     mesh_ms next = store_transfer_turn(core->transfer, core->now, core->out);
     next = mesh_earlier(next, send_needed(core));
-    if (core->cons == NULL || core->verdict != STORE_GO_ON) {
+    if (core->cons == NULL || core->verdict != STORE_CONTINUE) {
         return next;
     }
     if (core->fetch == NULL) {
         begin(core);
     }
-    if (core->verdict != STORE_GO_ON) {
+    if (core->verdict != STORE_CONTINUE) {
         return next;
     }
     if (core->fetch != NULL) {
@@ -204,11 +204,11 @@ mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Ms
     if (msg->body_case == MESH__MSG__BODY_STATE_HOLD) {
         return receive_needed(core, from, msg->state_hold);
     }
-    if (store_transfer_takes(msg)) {
+    if (store_transfer_handles(msg)) {
         store_transfer_message(core->transfer, from, msg, core->now, core->out);
         return MESH_OK;
     }
-    if (core->fetch != NULL && store_fetch_takes(core->fetch, msg)) {
+    if (core->fetch != NULL && store_fetch_handles(core->fetch, msg)) {
         store_fetch_message(core->fetch, from, msg, core->now, core->out);
         return MESH_OK;
     }

@@ -53,7 +53,7 @@ int cmd_init_run(int argc, char **argv)
                            .push = (unsigned)n_push,
                            .port = (int)number };
     char why[512];
-    mesh_err err = cmd_data_make(&plan, why, sizeof why);
+    mesh_err err = cmd_data_create(&plan, why, sizeof why);
     if (err != MESH_OK) {
         cmd_args_fail("%s", why);
         return 1;

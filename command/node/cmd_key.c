@@ -98,7 +98,7 @@ static int make_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *k
     strcpy(key.user, cli->user);
     strcpy(key.tenant, cli->tenant);
     today(key.made);
-    edge_api_key_make(&key, text);
+    edge_api_key_generate(&key, text);
     keys->all[keys->n++] = key;
     bool done = write_file(cli, "key-make", conf, keys);
     if (done) {

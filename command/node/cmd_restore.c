@@ -101,7 +101,7 @@ static bool make_data(const char *data, const store_backup *backup)
         cmd_args_fail("%s has no cluster.conf: create one with `parley init --shards %zu`", data, backup->n_shards);
         return false;
     }
-    if (cmd_data_make(&plan, why, sizeof why) != MESH_OK) {
+    if (cmd_data_create(&plan, why, sizeof why) != MESH_OK) {
         cmd_args_fail("%s", why);
         return false;
     }
@@ -121,7 +121,7 @@ static int run(const char *dir, const char *data, const char *conf_path)
         cmd_args_fail("restore failed: %s", why);
     } else if (conf_path != NULL || cmd_data_exists(data, "cluster.conf") || make_data(data, backup)) {
         mesh_conf *conf = cmd_data_conf(path);
-        if (conf != NULL && cmd_roles_place(conf, data) && cmd_audit(data, "restore", dir, "asked")) {
+        if (conf != NULL && cmd_roles_set_store_path(conf, data) && cmd_audit(data, "restore", dir, "asked")) {
             code = adopt(conf, path, backup) ? restore(conf, dir, mesh_conf_str(conf, "store.path")) : 1;
             (void)cmd_audit_end(data, "restore", dir, code);
         }

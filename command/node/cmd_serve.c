@@ -194,7 +194,7 @@ static bool make_data(const char *dir, int port)
     bool ok = mesh_conf_set(conf, "edge.port", number) == MESH_OK && port_is_free(conf);
     mesh_conf_destroy(&conf);
     char *media = cmd_data_path(dir, "media");
-    if (ok && (cmd_data_make(&plan, why, sizeof why) != MESH_OK || mesh_file_make_dirs(media) != MESH_OK)) {
+    if (ok && (cmd_data_create(&plan, why, sizeof why) != MESH_OK || mesh_file_make_dirs(media) != MESH_OK)) {
         cmd_args_fail("%s", why[0] != '\0' ? why : strerror(errno));
         ok = false;
     }
@@ -211,7 +211,7 @@ static mesh_conf *prepare(const char *dir, int64_t port)
     mesh_conf *conf = cmd_data_conf_of(dir);
     char number[24];
     snprintf(number, sizeof number, "%lld", (long long)port);
-    bool ok = conf && cmd_roles_place(conf, dir) && default_media_dir(conf, dir) &&
+    bool ok = conf && cmd_roles_set_store_path(conf, dir) && default_media_dir(conf, dir) &&
               mesh_conf_set(conf, "edge.drain_ms", DRAIN_MS) == MESH_OK &&
               /* Do not share the port with another process. */
               mesh_conf_set(conf, "edge.reuse_port", "0") == MESH_OK &&

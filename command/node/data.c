@@ -148,7 +148,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     return err;
 }
 
-mesh_err cmd_data_make(const cmd_data_plan *plan, char *why, size_t why_size)
+mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size)
 {
     char *conf_path = cmd_data_path(plan->dir, "cluster.conf");
     char *keys = cmd_data_path(plan->dir, "keys");
@@ -193,7 +193,7 @@ static void warn(void *arg, const char *what)
 void cmd_data_warn_open(const char *path)
 {
     unsigned mode;
-    if (mesh_file_is_open(path, &mode)) {
+    if (mesh_file_is_world_accessible(path, &mode)) {
         fprintf(stderr, "parley: warning: %s is accessible to all users on this host (mode %04o); run chmod o-rwx %s\n",
                 path, mode, path);
     }

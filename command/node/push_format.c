@@ -9,20 +9,20 @@ static const char *word(const char *const *words, size_t n, unsigned i)
     return i < n ? words[i] : "?";
 }
 
-const char *cmd_push_verdict(unsigned verdict)
+const char *cmd_push_format_result(unsigned verdict)
 {
     static const char *const verdicts[] = { "?", "accepted by the push service", "held", "dropped",
                                             "registration removed" };
     return word(verdicts, sizeof verdicts / sizeof *verdicts, verdict);
 }
 
-const char *cmd_push_platform(unsigned platform)
+const char *cmd_push_format_platform(unsigned platform)
 {
     static const char *const platforms[] = { "?", "apns", "fcm", "web" };
     return word(platforms, sizeof platforms / sizeof *platforms, platform);
 }
 
-const char *cmd_push_sentence(const char *why)
+const char *cmd_push_format_reason(const char *why)
 {
     static const char *const sentences[][2] = {
         { "not_registered", "no device of this user is registered for push notifications" },

@@ -8,7 +8,7 @@
 #include "router/serve.h"
 #include "store/serve.h"
 
-bool cmd_roles_place(mesh_conf *conf, const char *dir)
+bool cmd_roles_set_store_path(mesh_conf *conf, const char *dir)
 {
     if (mesh_conf_str(conf, "store.path")[0] != '\0') {
         return true;

@@ -9,7 +9,7 @@
 
 /* Sets store.path to dir unless the config already sets it. Each store uses a subdirectory named after itself. Returns
  * false after printing an error. */
-bool cmd_roles_place(mesh_conf *conf, const char *dir);
+bool cmd_roles_set_store_path(mesh_conf *conf, const char *dir);
 /* Opens the admin port at address `at` for a process that runs `nodes` nodes. Returns false and logs the reason if the
  * port cannot be opened.
  *

@@ -29,10 +29,10 @@ void cmd_cluster_close(cmd_cluster *c)
     cmd_operator_close(&c->op);
 }
 
-void cmd_cluster_look(cmd_cluster *c)
+void cmd_cluster_poll(cmd_cluster *c)
 {
     cmd_view_destroy(&c->view);
-    c->view = cmd_view_new(c->conf, cmd_operator_look(c->op));
+    c->view = cmd_view_new(c->conf, cmd_operator_poll(c->op));
 }
 
 mesh_peer cmd_cluster_node(const cmd_cluster *c, const char *name, mesh_role role)
@@ -65,7 +65,7 @@ static int fail(const char *what, const char *node, const char *why)
 int cmd_cluster_status(cmd_cluster *c, bool json)
 {
     mesh_buf out = { 0 };
-    cmd_cluster_look(c);
+    cmd_cluster_poll(c);
     if (json) {
         cmd_view_json(c->view, &out);
     } else {
@@ -81,18 +81,18 @@ int cmd_cluster_status(cmd_cluster *c, bool json)
 int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer)
 {
     const char *name = name_of(c, peer);
-    cmd_cluster_look(c);
+    cmd_cluster_poll(c);
     uint64_t started = cmd_view_node(c->view, peer)->started_ms;
     if (!cmd_view_node(c->view, peer)->up) {
         return fail("drain", name, "the node is down");
     }
-    cmd_answer answer = cmd_operator_command(c->op, peer, MESH__OPERATE_OP__OPERATE_DRAIN, name);
+    cmd_operator_response answer = cmd_operator_command(c->op, peer, MESH__OPERATE_OP__OPERATE_DRAIN, name);
     if (!answer.done) {
         return fail("drain", name, answer.detail);
     }
     mesh_ms begin = mesh_clock_now().mono;
     for (;;) {
-        cmd_cluster_look(c);
+        cmd_cluster_poll(c);
         const cmd_node_view *n = cmd_view_node(c->view, peer);
         if (!n->up || n->started_ms != started) {
             break;
@@ -115,17 +115,17 @@ static mesh_peer leader_of(const cmd_cluster *c, uint32_t shard)
 }
 
 /* Sends a command to the leader of a shard. If it does not succeed, is_final decides whether to retry. */
-static cmd_answer send_to_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
+static cmd_operator_response send_to_leader(cmd_cluster *c, uint32_t shard, Mesh__OperateOp op, const char *node)
 {
     mesh_peer leader = leader_of(c, shard);
     if (leader == MESH_NO_PEER) {
-        return (cmd_answer){ .detail = "the shard has no leader" };
+        return (cmd_operator_response){ .detail = "the shard has no leader" };
     }
     return cmd_operator_command(c->op, leader, op, node);
 }
 
 /* Returns true if the command was rejected and a retry would be rejected too. */
-static bool is_final(const cmd_answer *answer)
+static bool is_final(const cmd_operator_response *answer)
 {
     return answer->answered && !answer->done &&
            (answer->code == FAULT_NOT_FOUND || answer->code == FAULT_DENIED || answer->code == FAULT_UNKNOWN_TYPE);
@@ -135,10 +135,10 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
 {
     char what[32];
     snprintf(what, sizeof what, "shard %" PRIu32, shard);
-    cmd_cluster_look(c);
+    cmd_cluster_poll(c);
     mesh_peer before = leader_of(c, shard);
     mesh_peer wanted = to[0] != '\0' ? mesh_conf_find(c->conf, to) : MESH_NO_PEER;
-    cmd_answer answer = { 0 };
+    cmd_operator_response answer = { 0 };
     mesh_ms begin = mesh_clock_now().mono;
     if (before != MESH_NO_PEER && before == wanted) {
         printf("%s leads shard %" PRIu32 " already\n", to, shard);
@@ -152,7 +152,7 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
         if (is_final(&answer)) {
             break;
         }
-        cmd_cluster_look(c);
+        cmd_cluster_poll(c);
         mesh_peer now = leader_of(c, shard);
         if (now != MESH_NO_PEER && now != before && (wanted == MESH_NO_PEER || now == wanted)) {
             printf("%s leads shard %" PRIu32 " now\n", name_of(c, now), shard);
@@ -167,13 +167,13 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to)
 }
 
 /* Sends the next command needed to remove a store from its Raft group. A leader must transfer leadership first. */
-static cmd_answer request_removal(cmd_cluster *c, mesh_peer store)
+static cmd_operator_response request_removal(cmd_cluster *c, mesh_peer store)
 {
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
     if (leader_of(c, node->shard) != store) {
         return send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_REMOVE, node->name);
     }
-    cmd_answer answer = send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
+    cmd_operator_response answer = send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_TRANSFER, "");
     if (is_final(&answer)) {
         snprintf(answer.detail, sizeof answer.detail, "the store is the leader and the last voter");
     }
@@ -183,15 +183,15 @@ static cmd_answer request_removal(cmd_cluster *c, mesh_peer store)
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
 {
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
-    cmd_answer answer = { 0 };
+    cmd_operator_response answer = { 0 };
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_CHANGE_MS;
     /* The leader's last log index when it first reported the store as removed. The removal is final once that index is
      * committed. */
     uint64_t change = 0;
     for (; !timed_out(end); cmd_operator_sleep(c->op, RETRY_MS)) {
-        cmd_cluster_look(c);
+        cmd_cluster_poll(c);
         mesh_peer leader = leader_of(c, node->shard);
-        bool out = leader != MESH_NO_PEER && cmd_view_node(c->view, store)->role == CMD_TAKEN_OUT;
+        bool out = leader != MESH_NO_PEER && cmd_view_node(c->view, store)->role == CMD_REMOVED_MEMBER;
         if (out && change != 0 && cmd_view_node(c->view, leader)->commit >= change) {
             const cmd_shard_view *shard = cmd_view_shard(c->view, node->shard);
             printf("%s was removed from shard %" PRIu32 ", which now has %u voters\n", node->name, node->shard,
@@ -214,11 +214,11 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
 {
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
-    cmd_answer answer = { 0 };
+    cmd_operator_response answer = { 0 };
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_JOIN_MS;
     uint64_t shown = UINT64_MAX;
     for (; !timed_out(end); cmd_operator_sleep(c->op, RETRY_MS)) {
-        cmd_cluster_look(c);
+        cmd_cluster_poll(c);
         const cmd_node_view *n = cmd_view_node(c->view, store);
         bool known = leader_of(c, node->shard) != MESH_NO_PEER;
         if (known && n->role == CMD_VOTER) {
@@ -230,10 +230,10 @@ int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store)
             printf("%s is catching up: %" PRIu64 " entries behind\n", node->name, n->lag);
             (void)fflush(stdout);
         }
-        if (known && n->role == CMD_TAKEN_OUT) {
+        if (known && n->role == CMD_REMOVED_MEMBER) {
             answer = send_to_leader(c, node->shard, MESH__OPERATE_OP__OPERATE_ADD, node->name);
         }
-        if (known && n->role != CMD_TAKEN_OUT && !n->up) {
+        if (known && n->role != CMD_REMOVED_MEMBER && !n->up) {
             return fail("add-store", node->name,
                         "the store is allowed to join but is down; start it and it will join automatically");
         }

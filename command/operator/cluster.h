@@ -23,7 +23,7 @@ typedef struct cmd_cluster {
 /* Returns false after printing an error. */
 bool cmd_cluster_open(cmd_cluster *c, const char *dir);
 void cmd_cluster_close(cmd_cluster *c);
-void cmd_cluster_look(cmd_cluster *c);
+void cmd_cluster_poll(cmd_cluster *c);
 /* Returns the node with this name and role, or MESH_NO_PEER. The role MESH_ROLES matches any role except operator. */
 mesh_peer cmd_cluster_node(const cmd_cluster *c, const char *name, mesh_role role);
 

@@ -37,7 +37,7 @@ static bool is_green(cmd_cluster *c, mesh_ms ms, bool all)
 {
     mesh_ms end = mesh_clock_now().mono + ms;
     for (;;) {
-        cmd_cluster_look(c);
+        cmd_cluster_poll(c);
         if ((all ? cmd_view_problems(c->view) : cmd_view_serious(c->view)) == 0) {
             return true;
         }

@@ -47,7 +47,7 @@ unsigned cmd_cluster_next_slot(const cmd_view *view, uint32_t shard, cmd_slots s
     return MESH_SLOTS;
 }
 
-static bool is_final(const cmd_answer *answer)
+static bool is_final(const cmd_operator_response *answer)
 {
     return answer->answered && !answer->done &&
            (answer->code == FAULT_INVALID || answer->code == FAULT_DENIED || answer->code == FAULT_MALFORMED ||
@@ -55,11 +55,11 @@ static bool is_final(const cmd_answer *answer)
 }
 
 /* Requests one move and waits until the slot map shows it. Returns false if the move is rejected or times out. */
-static bool move_one(cmd_cluster *c, mesh_slot slot, uint32_t shard, cmd_answer *answer)
+static bool move_one(cmd_cluster *c, mesh_slot slot, uint32_t shard, cmd_operator_response *answer)
 {
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_SLOT_MS;
     for (bool accepted = false; mesh_clock_now().mono < end && !mesh_loop_stopping();) {
-        cmd_cluster_look(c);
+        cmd_cluster_poll(c);
         uint32_t at = cmd_view_shard_of(c->view, slot);
         if (at == shard) {
             return true;
@@ -81,8 +81,8 @@ int cmd_cluster_move(cmd_cluster *c, uint32_t shard, cmd_slots slots)
 {
     unsigned moved = 0, slot = MESH_SLOTS;
     mesh_ms shown = mesh_clock_now().mono;
-    cmd_answer answer = { 0 };
-    cmd_cluster_look(c);
+    cmd_operator_response answer = { 0 };
+    cmd_cluster_poll(c);
     if (cmd_view_shard_of(c->view, 0) == CMD_VIEW_NO_SHARD) {
         cmd_args_fail("move-slots: shard 0, which holds the slot map, has no leader");
         return 1;

@@ -140,7 +140,7 @@ static void end_shard(backup_job *c, mesh_err err, mesh_time now)
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
     backup_job *c = arg;
-    if (c->fetch != NULL && store_fetch_takes(c->fetch, msg)) {
+    if (c->fetch != NULL && store_fetch_handles(c->fetch, msg)) {
         store_fetch_message(c->fetch, from, msg, now, out);
     }
 }
@@ -181,7 +181,7 @@ static void wait_for_leaders(backup_job *c)
 {
     mesh_ms end = mesh_clock_now().mono + LEADER_MS;
     for (bool waits = false;; waits = true) {
-        c->texts = cmd_operator_look(c->op);
+        c->texts = cmd_operator_poll(c->op);
         cmd_view_destroy(&c->view);
         c->view = cmd_view_new(c->conf, c->texts);
         if (can_begin(c) || mesh_clock_now().mono >= end || mesh_loop_stopping()) {

@@ -45,7 +45,7 @@ typedef struct console {
 
 static void put_cluster(console *c, mesh_buf *out)
 {
-    c->texts = cmd_operator_look(c->op);
+    c->texts = cmd_operator_poll(c->op);
     cmd_view *view = cmd_view_new(cmd_operator_conf(c->op), c->texts);
     cmd_view_json(view, out);
     cmd_view_destroy(&view);
@@ -55,7 +55,7 @@ static void put_cluster(console *c, mesh_buf *out)
 static void put_metrics(console *c, mesh_buf *out)
 {
     size_t n = 0, nodes = mesh_conf_nodes(cmd_operator_conf(c->op));
-    c->texts = c->texts != NULL ? c->texts : cmd_operator_look(c->op);
+    c->texts = c->texts != NULL ? c->texts : cmd_operator_poll(c->op);
     mesh_buf *pages = mesh_alloc(nodes * sizeof *pages);
     for (size_t i = 0; i < nodes; i++) {
         if (c->texts[i] != NULL) {

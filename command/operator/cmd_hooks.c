@@ -184,7 +184,7 @@ static void print_moderation(const hooks_query *a, const mesh_hook_conf *hook, c
     fputs("moderation webhook; ", stdout);
     if (failing > 0) {
         printf("failing for %s: %u of %u edges %s", print_span(a->wall - (int64_t)line.failing_ms, span), failing,
-               edges, hook->before_default == MESH_BEFORE_ALLOW ? "allow messages" : "reject messages");
+               edges, hook->before_default == MESH_MODERATION_ALLOW ? "allow messages" : "reject messages");
     } else {
         fputs(edges == 0 ? "no edge is reporting" : line.ok_ms == 0 ? "no response yet" : "ok", stdout);
     }
@@ -236,7 +236,7 @@ static int query_shards(cmd_operator *op, const cmd_view *view, const char *cons
     printf("%-20s  %-20s  %8s  %10s  %s\n", "HOOK", "LAST SUCCESS", "CHATS", "ANSWERS IN", "STATE");
     for (size_t i = 0; i < mesh_conf_webhooks(a.conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(a.conf, i);
-        if (hook->before_default != MESH_BEFORE_NONE) {
+        if (hook->before_default != MESH_MODERATION_NONE) {
             print_moderation(&a, hook, texts);
         } else {
             print_line(&a, i);
@@ -250,7 +250,7 @@ static bool may_retry(const mesh_conf *conf, const char *name)
 {
     size_t i = 0;
     while (i < mesh_conf_webhooks(conf) && (strcmp(mesh_conf_hook(conf, i)->name, name) != 0 ||
-                                            mesh_conf_hook(conf, i)->before_default != MESH_BEFORE_NONE)) {
+                                            mesh_conf_hook(conf, i)->before_default != MESH_MODERATION_NONE)) {
         i++;
     }
     return name[0] == '\0' || i < mesh_conf_webhooks(conf);
@@ -284,7 +284,7 @@ int cmd_hooks_run(int argc, char **argv)
         cmd_args_fail("--retry: the config has no event webhook named %s", retry);
         status = 1;
     } else {
-        const char *const *texts = cmd_operator_look(op);
+        const char *const *texts = cmd_operator_poll(op);
         cmd_view *view = cmd_view_new(cmd_operator_conf(op), texts);
         status = query_shards(op, view, texts, retry);
         cmd_view_destroy(&view);

@@ -48,7 +48,7 @@ static const char *time_text(uint64_t ms, char text[32])
 static void print_line(FILE *to, const Mesh__PushLine *line)
 {
     char at[32], until[32];
-    fprintf(to, "%s  %-12s %s", time_text(line->at_ms, at), line->device, cmd_push_verdict(line->verdict));
+    fprintf(to, "%s  %-12s %s", time_text(line->at_ms, at), line->device, cmd_push_format_result(line->verdict));
     if (line->verdict == MESH__PUSH_VERDICT__PUSH_HELD) {
         fprintf(to, " until %s", time_text(line->until_ms, until));
     }
@@ -60,7 +60,7 @@ static void print_devices(FILE *to, const Mesh__PushTold *report)
     char at[32];
     for (size_t i = 0; i < report->n_devices; i++) {
         const Mesh__PushDevice *device = report->devices[i];
-        fprintf(to, "%-12s %s%s%s%s, registered %s", device->device, cmd_push_platform(device->target->platform),
+        fprintf(to, "%-12s %s%s%s%s, registered %s", device->device, cmd_push_format_platform(device->target->platform),
                 device->target->app[0] != '\0' ? " " : "", device->target->app,
                 device->target->sandbox ? " sandbox" : "", time_text(device->registered_ms, at));
         fprintf(to, device->rang_ms > 0 ? ", last notified %s" : ", never notified%s",
@@ -76,7 +76,7 @@ static void print_report(FILE *to, const Mesh__PushTold *report, bool devices)
 {
     char until[32];
     if (strcmp(report->why, "lines") != 0) {
-        fprintf(to, "%s", cmd_push_sentence(report->why));
+        fprintf(to, "%s", cmd_push_format_reason(report->why));
         fprintf(to, report->until_ms > 0 ? " until %s\n" : "%s\n",
                 report->until_ms > 0 ? time_text(report->until_ms, until) : "");
     } else if (report->n_lines == 0) {
@@ -118,7 +118,7 @@ static void on_test(push_query *q, const Mesh__PushTold *report, mesh_time now)
         q->since_ms = report->n_lines > 0 ? report->lines[0]->at_ms : 0;
         q->test_ends = now.mono + TEST_MS;
     } else {
-        q->problem = cmd_push_sentence(report->why);
+        q->problem = cmd_push_format_reason(report->why);
         q->over = true;
     }
     q->until = now.mono + POLL_MS;
@@ -172,7 +172,7 @@ static bool turn(void *arg, mesh_time now, mesh_out *out)
 
 static void ask(cmd_operator *op, push_query *q)
 {
-    cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_look(op));
+    cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_poll(op));
     uint32_t shard = cmd_view_shard_of(view, mesh_id_slot(mesh_conf_hash_key(cmd_operator_conf(op)), q->ask.user));
     q->leader = shard != CMD_VIEW_NO_SHARD ? cmd_view_shard(view, shard)->leader : MESH_NO_PEER;
     if (q->leader != MESH_NO_PEER) {

@@ -214,7 +214,7 @@ int cmd_reports_run(int argc, char **argv)
     if (op == NULL) {
         return 1;
     }
-    cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_look(op));
+    cmd_view *view = cmd_view_new(cmd_operator_conf(op), cmd_operator_poll(op));
     status = n == 2 ? resolve(op, view, words[0], seq) : list(op, view);
     cmd_view_destroy(&view);
     cmd_operator_close(&op);

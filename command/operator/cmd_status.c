@@ -183,7 +183,7 @@ static int ask_and_print(const mesh_conf *conf, cmd_operator *op, bool raw)
     node_metrics a = { .conf = conf };
     a.texts = mesh_alloc(n * sizeof *a.texts + 1);
     a.http = mesh_alloc(n * sizeof *a.http + 1);
-    memcpy(a.texts, cmd_operator_look(op), n * sizeof *a.texts);
+    memcpy(a.texts, cmd_operator_poll(op), n * sizeof *a.texts);
     ask_edges(&a);
     int code = 0;
     if (raw) {

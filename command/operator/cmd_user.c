@@ -68,7 +68,7 @@ static int run(const char *what, const char *dir, char *user, const char *to)
     if (!cmd_cluster_open(&u.cluster, dir)) {
         return 1;
     }
-    cmd_cluster_look(&u.cluster);
+    cmd_cluster_poll(&u.cluster);
     u.corr = (uint64_t)mesh_clock_now().wall << 8;
     int status = erases ? erase(&u, user) : cmd_user_export(&u, user, to);
     cmd_cluster_close(&u.cluster);

@@ -33,7 +33,7 @@ struct cmd_operator {
     bool *up;     /* indexed by node */
     char **texts; /* metrics, indexed by node */
     uint64_t order_corr;
-    cmd_answer answer;
+    cmd_operator_response answer;
     const cmd_operator_task *task; /* set while cmd_operator_run is active */
 };
 
@@ -184,7 +184,7 @@ static bool answered(cmd_operator *op)
     return op->answer.answered;
 }
 
-const char *const *cmd_operator_look(cmd_operator *op)
+const char *const *cmd_operator_poll(cmd_operator *op)
 {
     wait_for_links(op);
     op->round++;
@@ -199,7 +199,7 @@ const char *const *cmd_operator_look(cmd_operator *op)
             ask(op, (mesh_peer)i);
         }
     }
-    drive(op, op->polled_at + CMD_OPERATOR_ASK_MS, all_responded);
+    drive(op, op->polled_at + CMD_OPERATOR_POLL_TIMEOUT_MS, all_responded);
     op->polling = false;
     return (const char *const *)op->texts;
 }
@@ -210,23 +210,23 @@ static void send_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
 {
     op->round++;
     msg->corr = op->order_corr = corr_of(op, to);
-    op->answer = (cmd_answer){ 0 };
+    op->answer = (cmd_operator_response){ 0 };
     mesh_out_put(op->out, to, msg);
-    drive(op, mesh_clock_now().mono + CMD_OPERATOR_ORDER_MS, answered);
+    drive(op, mesh_clock_now().mono + CMD_OPERATOR_COMMAND_TIMEOUT_MS, answered);
     op->order_corr = 0;
     if (!op->answer.answered) {
         snprintf(op->answer.detail, sizeof op->answer.detail, "no response");
     }
 }
 
-cmd_answer cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp command, const char *node)
+cmd_operator_response cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp command, const char *node)
 {
     bool edge = role_of(op, to) == MESH_EDGE;
     Mesh__Operate operate = MESH__OPERATE__INIT;
     operate.op = command;
     operate.node = (char *)(uintptr_t)node;
     MESH_MSG(msg, OPERATE, operate, &operate);
-    op->answer = (cmd_answer){ .detail = "the node is unreachable" };
+    op->answer = (cmd_operator_response){ .detail = "the node is unreachable" };
     wait_for_links(op);
     for (size_t i = 0; i < mesh_conf_nodes(op->conf) && !op->answer.done; i++) {
         bool takes = edge ? role_of(op, i) == MESH_ROUTER : i == to;
@@ -237,7 +237,7 @@ cmd_answer cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp 
     return op->answer;
 }
 
-cmd_answer cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot, uint32_t shard)
+cmd_operator_response cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot, uint32_t shard)
 {
     Mesh__SlotMove move = MESH__SLOT_MOVE__INIT;
     move.slot = slot;

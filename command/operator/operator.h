@@ -9,18 +9,18 @@
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 
-#define CMD_OPERATOR_UP_MS 1500  /* A node that has not responded to the handshake by then is considered down. */
-#define CMD_OPERATOR_ASK_MS 1500 /* timeout of a metrics poll */
-#define CMD_OPERATOR_ORDER_MS 3000
+#define CMD_OPERATOR_UP_MS 1500 /* A node that has not responded to the handshake by then is considered down. */
+#define CMD_OPERATOR_POLL_TIMEOUT_MS 1500 /* timeout of a metrics poll */
+#define CMD_OPERATOR_COMMAND_TIMEOUT_MS 3000
 
 typedef struct cmd_operator cmd_operator;
 
-typedef struct cmd_answer {
+typedef struct cmd_operator_response {
     bool answered, done;
     uint32_t code; /* error code from mesh/fault.h */
     char detail[256];
     char leader[MESH_NODE_NAME_MAX + 1]; /* set with FAULT_NOT_LEADER */
-} cmd_answer;
+} cmd_operator_response;
 
 /* Loads dir/cluster.conf and opens the links with dir/keys/operator.key. Returns NULL after printing an error. */
 cmd_operator *cmd_operator_open(const char *dir);
@@ -29,11 +29,11 @@ const mesh_conf *cmd_operator_conf(const cmd_operator *op); /* borrowed */
 
 /* Polls the metrics of every node. Returns an array indexed by node, with NULL for nodes that timed out. The array is
  * valid until the next poll. */
-const char *const *cmd_operator_look(cmd_operator *op);
+const char *const *cmd_operator_poll(cmd_operator *op);
 /* Sends a command to a node and waits for the response. Commands for an edge are relayed by a router. */
-cmd_answer cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp command, const char *node);
+cmd_operator_response cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh__OperateOp command, const char *node);
 /* Requests a slot's move to `shard`. `leader` is the leader of the shard that currently owns the slot. */
-cmd_answer cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot, uint32_t shard);
+cmd_operator_response cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot, uint32_t shard);
 void cmd_operator_sleep(cmd_operator *op, mesh_ms ms); /* keeps the links alive while sleeping */
 
 /* A custom exchange over the links. `message` receives every message from the nodes. `turn` is called afterwards, and

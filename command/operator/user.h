@@ -6,7 +6,7 @@
 #include "command/operator/cluster.h"
 #include "mesh/fault.h"
 
-#define CMD_USER_GIVE_UP_MS 30000 /* timeout for a shard that has no leader or does not respond */
+#define CMD_USER_TIMEOUT_MS 30000 /* timeout for a shard that has no leader or does not respond */
 
 typedef struct cmd_user {
     cmd_cluster cluster;
@@ -14,11 +14,11 @@ typedef struct cmd_user {
 } cmd_user;
 
 /* Response callback. The response is valid only during the call. */
-typedef void cmd_user_take(void *arg, const Mesh__Msg *answer);
+typedef void cmd_user_callback(void *arg, const Mesh__Msg *answer);
 /* Sends msg to the shard that owns msg->key and retries until it responds. On success, calls the callback once and
  * returns FAULT_NONE. On an error, does not call it. Returns FAULT_UNAVAILABLE after printing an error if the request
  * times out. */
-mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, void *arg);
+mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg);
 
 /* Exports the data of a user, given as a qualified ID. Returns the exit status: 0 on success, 1 on failure. */
 int cmd_user_export(cmd_user *u, char *user, const char *file);

@@ -95,7 +95,7 @@ static void take_history(void *arg, const Mesh__Msg *answer)
 
 /* ---- requests ---- */
 
-static mesh_fault ask(export *e, Mesh__Msg *msg, cmd_user_take *take)
+static mesh_fault ask(export *e, Mesh__Msg *msg, cmd_user_callback *take)
 {
     mesh_arena_reset(e->arena);
     e->more = false;

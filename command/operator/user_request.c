@@ -14,7 +14,7 @@
 typedef struct shard_request {
     mesh_peer to;
     Mesh__Msg *msg;
-    cmd_user_take *take;
+    cmd_user_callback *take;
     void *arg;
     mesh_ms until; /* response deadline; 0 until the request is sent */
     bool answered;
@@ -60,9 +60,9 @@ static bool is_final(mesh_fault fault)
            fault == FAULT_INVALID;
 }
 
-mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, void *arg)
+mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_callback *take, void *arg)
 {
-    mesh_ms end = mesh_clock_now().mono + CMD_USER_GIVE_UP_MS;
+    mesh_ms end = mesh_clock_now().mono + CMD_USER_TIMEOUT_MS;
     while (mesh_clock_now().mono < end && !mesh_loop_stopping()) {
         shard_request q = { .to = leader_of(u, msg->key), .msg = msg, .take = take, .arg = arg };
         const cmd_operator_task task = { on_message, turn, &q };
@@ -74,7 +74,7 @@ mesh_fault cmd_user_request(cmd_user *u, Mesh__Msg *msg, cmd_user_take *take, vo
             return q.fault;
         }
         cmd_operator_sleep(u->cluster.op, RETRY_MS);
-        cmd_cluster_look(&u->cluster);
+        cmd_cluster_poll(&u->cluster);
     }
     if (!mesh_loop_stopping()) {
         cmd_args_fail("the shard of %s does not respond; try again", msg->key);

@@ -57,14 +57,14 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
 /* Any other role is "spare", which is how a Raft group lists a removed store (see store/replica/group.h). */
 static cmd_member_role role_named(const char *name)
 {
-    return strcmp(name, "voter") == 0 ? CMD_VOTER : strcmp(name, "standby") == 0 ? CMD_STANDBY : CMD_TAKEN_OUT;
+    return strcmp(name, "voter") == 0 ? CMD_VOTER : strcmp(name, "standby") == 0 ? CMD_STANDBY : CMD_REMOVED_MEMBER;
 }
 
 /* Compares member roles. A store that rejoins with fresh data is briefly listed twice, as its old and its new replica;
  * the higher-ranked role wins. */
 static bool is_better(cmd_member_role role, cmd_member_role than)
 {
-    static const int rank[] = { [CMD_NO_MEMBER] = 0, [CMD_STANDBY] = 1, [CMD_TAKEN_OUT] = 2, [CMD_VOTER] = 3 };
+    static const int rank[] = { [CMD_NO_MEMBER] = 0, [CMD_STANDBY] = 1, [CMD_REMOVED_MEMBER] = 2, [CMD_VOTER] = 3 };
     return rank[role] > rank[than];
 }
 
@@ -206,7 +206,7 @@ static void check_member(cmd_view *view, const cmd_node_view *n)
     case CMD_NO_MEMBER:
         add_problem(view, !n->fresh, "%s is not a member of shard %u", name, shard);
         break;
-    case CMD_TAKEN_OUT:
+    case CMD_REMOVED_MEMBER:
         add_problem(view, true, "%s was removed from shard %u (add-store %s adds it back)", name, shard, name);
         break;
     case CMD_STANDBY:
@@ -292,7 +292,7 @@ cmd_view *cmd_view_new(const mesh_conf *conf, const char *const *texts)
 {
     cmd_view *view = mesh_alloc(sizeof *view);
     char sum[16];
-    snprintf(sum, sizeof sum, "%08" PRIx32, mesh_conf_sum(conf));
+    snprintf(sum, sizeof sum, "%08" PRIx32, mesh_conf_checksum(conf));
     view->conf = conf;
     view->n_nodes = mesh_conf_nodes(conf);
     memset(view->map, 0xff, sizeof view->map);

@@ -9,8 +9,8 @@
 #define CMD_VIEW_LAG_MAX 2000 /* A replica that lags by more log entries than this is reported as a problem. */
 
 typedef enum cmd_member_role {
-    CMD_NO_MEMBER, /* not listed by the leader, or the shard has no leader */
-    CMD_TAKEN_OUT, /* removed by an operator */
+    CMD_NO_MEMBER,      /* not listed by the leader, or the shard has no leader */
+    CMD_REMOVED_MEMBER, /* removed by an operator */
     CMD_STANDBY,
     CMD_VOTER
 } cmd_member_role;

@@ -32,7 +32,7 @@ void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_j
     memcpy(d->key, key->name, sizeof d->key);
     (void)snprintf(d->user, sizeof d->user, "%s/%s", key->tenant, user);
     (void)snprintf(d->action, sizeof d->action, "%.*s", (int)type.size, (const char *)type.data);
-    (void)snprintf(d->on, sizeof d->on, "%s", edge_json_about(request));
+    (void)snprintf(d->on, sizeof d->on, "%s", edge_json_target_id(request));
     s->web->audit = d;
 }
 

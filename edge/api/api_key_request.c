@@ -39,7 +39,7 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     const char *user = as->user != NULL ? as->user : key->user;
     mesh_qid qid;
     if (mesh_qid_make(key->tenant, user, &qid) != MESH_OK) {
-        edge_session_error(turn, core, s, 0, FAULT_INVALID, "as: " EDGE_ID_IS);
+        edge_session_error(turn, core, s, 0, FAULT_INVALID, "as: " EDGE_INVALID_ID);
         return false;
     }
     if (as->name != NULL && !mesh_content_name(as->name, MESH_USER_NAME_MAX)) {

@@ -18,7 +18,7 @@ static char *qualify_user(const edge_ctx *ctx, const char *user)
 {
     char *qid = edge_upstream_qualify(ctx, user);
     if (qid == NULL) {
-        edge_upstream_invalid(ctx, "user: " EDGE_ID_IS);
+        edge_upstream_invalid(ctx, "user: " EDGE_INVALID_ID);
     }
     return qid;
 }
@@ -44,9 +44,9 @@ void edge_api_users_set(const edge_ctx *ctx, const Client__UserSet *set)
     to.user = qualify_user(ctx, set->user);
     to.name = set->name;
     to.card = &fields;
-    to.no_avatar = edge_json_names_empty(set->avatar);
-    to.no_locale = edge_json_names_empty(set->locale);
-    to.no_zone = edge_json_names_empty(set->zone);
+    to.no_avatar = edge_json_is_explicit_empty(set->avatar);
+    to.no_locale = edge_json_is_explicit_empty(set->locale);
+    to.no_zone = edge_json_is_explicit_empty(set->zone);
     MESH_MSG(msg, USER_ADD, user_add, &to);
     if (to.no_avatar || to.no_locale || to.no_zone) {
         msg.body_case = MESH__MSG__BODY_USER_PUT;

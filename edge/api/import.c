@@ -38,7 +38,7 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
     to->chat = chat;
     to->user_name = old->as_name;
     if (to->user == NULL) {
-        return "as: " EDGE_ID_IS;
+        return "as: " EDGE_INVALID_ID;
     }
     if (!own && (ctx->session->rights & EDGE_RIGHT_AS) == 0) {
         *fault = FAULT_DENIED;

@@ -44,6 +44,6 @@ void edge_login_drop(edge_core *core, edge_session *s); /* called when the sessi
 /* ---- for the I/O layer ---- */
 edge_password_job *edge_login_next(edge_core *core); /* the caller owns the job; NULL if there is none */
 /* Continues the request of a finished job, and frees the job. */
-void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out);
+void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out);
 
 #endif

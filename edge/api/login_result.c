@@ -22,7 +22,7 @@ static void take_account(struct edge_login_request *in, const Mesh__Account *acc
         free(in->name);
         in->name = mesh_strdup(mesh_content_name(account->name, MESH_USER_NAME_MAX) ? account->name : "");
     }
-    const char *hash = in->exists ? account->password : EDGE_PASSWORD_NOBODY;
+    const char *hash = in->exists ? account->password : EDGE_PASSWORD_DUMMY_HASH;
     (void)snprintf(in->hash, sizeof in->hash, "%s", hash);
 }
 
@@ -169,7 +169,7 @@ static void change_account(const edge_ctx *ctx, char *hash)
     edge_login_send(ctx, ctx->session->user, &msg, MESH__MSG__BODY_DONE);
 }
 
-void edge_login_worked(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out)
+void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out)
 {
     edge_password_job *job = *job_p;
     const mesh_turn turn = { now, out, core->arena };

@@ -15,7 +15,7 @@
 static const char HEAD[] = "# API keys: name, tenant, user, permissions, creation date, hash. Written by `parley key`; "
                            "the keys themselves are not stored.\n";
 
-bool edge_api_key_is_one(mesh_slice text)
+bool edge_api_key_has_prefix(mesh_slice text)
 {
     return text.size > PREFIX_SIZE && memcmp(text.data, PREFIX, PREFIX_SIZE) == 0;
 }
@@ -91,7 +91,7 @@ const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice tex
 {
     char name[EDGE_API_KEY_NAME_MAX + 1];
     uint8_t hash[EDGE_API_KEY_HASH];
-    if (!edge_api_key_is_one(text) || text.size > EDGE_API_KEY_MAX) {
+    if (!edge_api_key_has_prefix(text) || text.size > EDGE_API_KEY_MAX) {
         return NULL;
     }
     const char *from = (const char *)text.data + PREFIX_SIZE;
@@ -200,7 +200,7 @@ void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out)
     }
 }
 
-void edge_api_key_make(edge_api_key *key, char text[EDGE_API_KEY_MAX + 1])
+void edge_api_key_generate(edge_api_key *key, char text[EDGE_API_KEY_MAX + 1])
 {
     uint8_t secret[SECRET];
     char hex[2 * SECRET + 1];

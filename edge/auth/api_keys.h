@@ -41,7 +41,7 @@ typedef struct edge_api_keys { /* zero-initialized means empty */
 } edge_api_keys;
 
 /* Returns true if text has the prefix of an API key, and so is not a user token. */
-bool edge_api_key_is_one(mesh_slice text);
+bool edge_api_key_has_prefix(mesh_slice text);
 /* Authenticates the text of a key. Returns the matching key, or NULL. */
 const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice text);
 const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL if not found */
@@ -61,6 +61,6 @@ MESH_MUST mesh_err edge_api_keys_read(const char *path, edge_api_keys *keys, uns
 void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out);
 
 /* Generates a secret, writes the key to `text` and sets key->hash. The caller sets the other fields of *key first. */
-void edge_api_key_make(edge_api_key *key, char text[EDGE_API_KEY_MAX + 1]);
+void edge_api_key_generate(edge_api_key *key, char text[EDGE_API_KEY_MAX + 1]);
 
 #endif

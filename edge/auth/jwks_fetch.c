@@ -125,7 +125,7 @@ edge_jwks_fetch *edge_jwks_fetch_new(mesh_loop *loop, const mesh_conf *conf, edg
     f->ca_file = mesh_conf_str(conf, "edge.token_jwks_ca_file");
     f->fetched = fetched;
     f->arg = arg;
-    if (mesh_ip_filter_allow(mesh_conf_str(conf, "edge.token_jwks_allow"), &f->allow) != MESH_OK) {
+    if (mesh_ip_filter_parse(mesh_conf_str(conf, "edge.token_jwks_allow"), &f->allow) != MESH_OK) {
         mesh_log(MESH_ERROR, "token_keys_not_fetched",
                  "setting=edge.token_jwks_allow error=must be addresses or ADDRESS/BITS, separated by spaces");
         f->allow.n = 0;

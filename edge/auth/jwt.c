@@ -375,9 +375,9 @@ mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms 
     char trimmed[EDGE_JWT_MAX + 1];
     bool sound = trim(token, trimmed) && well_formed(trimmed);
     mesh_slice text = { (const uint8_t *)token, strlen(token) };
-    *reason = sound                       ? validate(trimmed, rules, now_ms, &claims)
-              : edge_api_key_is_one(text) ? EDGE_JWT_API_KEY
-                                          : EDGE_JWT_MALFORMED;
+    *reason = sound                           ? validate(trimmed, rules, now_ms, &claims)
+              : edge_api_key_has_prefix(text) ? EDGE_JWT_API_KEY
+                                              : EDGE_JWT_MALFORMED;
     if (*reason != EDGE_JWT_GOOD) {
         return MESH_DENIED;
     }

@@ -13,7 +13,7 @@ static_assert(EDGE_PASSWORD_HASH == crypto_pwhash_argon2id_STRBYTES,
               "EDGE_PASSWORD_HASH must match libsodium's hash size");
 
 /* The cost parameters must match those in edge_password_work. */
-const char EDGE_PASSWORD_NOBODY[] =
+const char EDGE_PASSWORD_DUMMY_HASH[] =
     "$argon2id$v=19$m=65536,t=2,p=1$1KAsg3xO3wlk0LE0WhnWHQ$rX9xIhvmUTOKmXBEZmktIqBXctFlZInhcMJcrDKkI28";
 
 void edge_password_work(edge_password_job *job)

@@ -14,7 +14,7 @@
 #define EDGE_PASSWORD_HASH 128 /* size of an encoded hash, including the NUL */
 
 /* Dummy hash for unknown accounts. No password matches it, and verifying it takes as long as for a real hash. */
-extern const char EDGE_PASSWORD_NOBODY[];
+extern const char EDGE_PASSWORD_DUMMY_HASH[];
 
 typedef struct edge_password_job {
     uint64_t session;              /* the session that waits for the result */

@@ -33,13 +33,13 @@ MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescri
 /* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get` is
  * true, the fields come from the query string. Otherwise `body` is a JSON object or empty. `as` and errors are as for
  * edge_json_parse. */
-MESH_MUST mesh_err edge_json_call(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
-                                  Client__Request **request_p, edge_json_as *as, edge_json_error *error);
+MESH_MUST mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
+                                        Client__Request **request_p, edge_json_as *as, edge_json_error *error);
 
 /* Returns the ID of the chat or user that a request targets, or "" if there is none. Borrowed from the request. */
-const char *edge_json_about(const Client__Request *request);
+const char *edge_json_target_id(const Client__Request *request);
 /* Returns true if the client explicitly set this string field to "", rather than omitting it. */
-bool edge_json_names_empty(const char *text);
+bool edge_json_is_explicit_empty(const char *text);
 
 /* Returns the member of Request.body or Event.body for a JSON type name ("chat.create" is chat_create), or NULL. */
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type);

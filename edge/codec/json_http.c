@@ -144,8 +144,8 @@ static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena,
     return err;
 }
 
-mesh_err edge_json_call(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
-                        Client__Request **request_p, edge_json_as *as, edge_json_error *error)
+mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
+                              Client__Request **request_p, edge_json_as *as, edge_json_error *error)
 {
     char name[TYPE_MAX + 1];
     if (!copy_type(type, name)) {
@@ -169,7 +169,7 @@ mesh_err edge_json_call(mesh_slice type, bool get, mesh_slice query, mesh_slice 
     return err;
 }
 
-const char *edge_json_about(const Client__Request *request)
+const char *edge_json_target_id(const Client__Request *request)
 {
     static const char *const names[] = { "chat", "to", "user" };
     const ProtobufCFieldDescriptor *member =
@@ -191,7 +191,7 @@ const char *edge_json_about(const Client__Request *request)
 }
 
 /* protobuf-c points every absent string field at protobuf_c_empty_string. */
-bool edge_json_names_empty(const char *text)
+bool edge_json_is_explicit_empty(const char *text)
 {
     return text[0] == '\0' && text != protobuf_c_empty_string;
 }

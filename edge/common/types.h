@@ -11,7 +11,7 @@
 #define EDGE_HELLO_FRAME_MAX (8u * 1024)
 #define EDGE_FRAMES_PER_MESSAGE 256 /* frames in one WebSocket message */
 /* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries and reads them from the store again
- * once half of the queue is written. Responses may fill the queue up to EDGE_ANSWERS_MAX. */
+ * once half of the queue is written. Responses may fill the queue up to EDGE_SENDQ_HARD_MAX. */
 #define EDGE_SENDQ_MAX (1024u * 1024)
 #define EDGE_HELLO_MS 10000      /* time for a new client to send hello */
 #define EDGE_REQUESTS_MAX 128    /* requests in flight per session; further ones get FAULT_BUSY */

@@ -39,7 +39,7 @@ void edge_api_request_refuse(uint32_t fault, const char *detail, edge_reply *rep
     edge_codec_put_event(EDGE_JSON, &event, &reply->body);
 }
 
-bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address, mesh_time now)
+bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now)
 {
     char text[EDGE_CALL_TOKEN_MAX + 1];
     edge_jwt_claims claims;
@@ -47,7 +47,7 @@ bool edge_api_request_knows(edge_core *core, mesh_slice token, uint64_t address,
     if (token.size == 0 || token.size > EDGE_CALL_TOKEN_MAX) {
         return false;
     }
-    if (edge_api_key_is_one(token)) {
+    if (edge_api_key_has_prefix(token)) {
         return edge_api_keys_find(&core->api_keys, token) != NULL;
     }
     memcpy(text, token.data, token.size);
@@ -101,7 +101,8 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     char detail[96] = "";
     edge_json_error error = { FAULT_NONE, detail, sizeof detail };
     Client__Request *request;
-    if (edge_json_call(call->name, call->get, call->query, call->body, turn->arena, &request, as, &error) != MESH_OK) {
+    if (edge_json_http_parse(call->name, call->get, call->query, call->body, turn->arena, &request, as, &error) !=
+        MESH_OK) {
         mesh_stats_add(core->stats, EDGE_METRIC_MALFORMED, 1);
         edge_session_error(turn, core, s, 0, error.fault, detail);
         return NULL;
@@ -210,7 +211,7 @@ static mesh_err take_call(const mesh_turn *turn, edge_core *core, const edge_api
     if (take_public(turn, core, s, call)) {
         return MESH_OK;
     }
-    if (edge_api_key_is_one(call->token)) {
+    if (edge_api_key_has_prefix(call->token)) {
         take_by_key(turn, core, s, call);
     } else {
         take_by_token(turn, core, s, call);

@@ -22,7 +22,7 @@
 
 static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *ring)
 {
-    if (mesh_ring_is_leap(core->ring, ring->epoch)) {
+    if (mesh_ring_is_epoch_jump(core->ring, ring->epoch)) {
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
         return;
     }

@@ -13,8 +13,8 @@
  * sets `hello.patient`, and the edge defers `welcome` until it has another event. Each response then costs an attach,
  * but messages arrive as quickly as with a single edge.
  *
- * A session holds its send queue (EDGE_SENDQ_MAX, EDGE_ANSWERS_MAX) and its last response, which can be as large, for
- * at most EDGE_LONG_POLL_GAP_MS.
+ * A session holds its send queue (EDGE_SENDQ_MAX, EDGE_SENDQ_HARD_MAX) and its last response, which can be as large,
+ * for at most EDGE_LONG_POLL_GAP_MS.
  *
  * A poll returns as soon as there is an event, or after EDGE_LONG_POLL_WAIT_MS, because proxies time out after 30 to 60
  * s. A newer poll of the same session ends the open one with the error `replaced`. */

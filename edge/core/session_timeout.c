@@ -49,7 +49,7 @@ static void check_open(const mesh_turn *turn, edge_core *core, edge_session *s)
         ask_to_reconnect(turn, core, s);
     } else if (s->attach_state == EDGE_ATTACH_WAIT && turn->now.mono >= s->attach_at) {
         edge_attach_again(core, s);
-    } else if (s->attach_state == EDGE_ATTACH_DONE && turn->now.mono >= s->router_seen_at + EDGE_UNHEARD_MS) {
+    } else if (s->attach_state == EDGE_ATTACH_DONE && turn->now.mono >= s->router_seen_at + EDGE_ROUTER_SILENCE_MS) {
         mesh_stats_add(core->stats, EDGE_METRIC_UNHEARD, 1);
         edge_attach_again(core, s);
     }

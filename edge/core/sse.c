@@ -39,7 +39,8 @@ void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mes
     mesh_slice hello = { (const uint8_t *)name, sizeof name - 1 };
     Client__Request *request;
     event_id id;
-    if (edge_json_call(hello, true, call->query, (mesh_slice){ 0 }, turn->arena, &request, NULL, &error) != MESH_OK) {
+    if (edge_json_http_parse(hello, true, call->query, (mesh_slice){ 0 }, turn->arena, &request, NULL, &error) !=
+        MESH_OK) {
         mesh_buf_puts(out, "{}"); /* an invalid frame, so that the client gets an error */
         return;
     }

@@ -45,7 +45,7 @@ bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, co
 static const char *validate_create(const Client__ChatCreate *create)
 {
     if (!mesh_id_valid(create->client_msg_id)) {
-        return "client_msg_id: " EDGE_ID_IS;
+        return "client_msg_id: " EDGE_INVALID_ID;
     }
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->n_members != 1) {
         return "members: a direct chat must list exactly one user";
@@ -152,7 +152,7 @@ static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdat
     Client__Send names = CLIENT__SEND__INIT;
     names.n_attachments = 1;
     names.attachments = (Client__Attachment **)(uintptr_t)&update->picture;
-    const char *error = mesh_content_wrong_file(file->ref, file->name, file->content_type);
+    const char *error = mesh_content_attachment_error(file->ref, file->name, file->content_type);
     return error != NULL ? error : edge_handle_media_validate(ctx->turn, ctx->core, ctx->session->user, chat, &names);
 }
 

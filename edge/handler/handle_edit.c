@@ -48,7 +48,7 @@ static uint64_t limit_ms(const edge_core *core, const edge_session *s, const cha
 void edge_handle_message_edit(const edge_ctx *ctx, const Client__MessageEdit *edit)
 {
     Mesh__Change to = MESH__CHANGE__INIT;
-    if (mesh_content_text((mesh_slice){ (const uint8_t *)edit->body, strlen(edit->body) }) != MESH_TEXT_GOOD) {
+    if (mesh_content_text((mesh_slice){ (const uint8_t *)edit->body, strlen(edit->body) }) != MESH_TEXT_VALID) {
         edge_ctx_error(ctx, FAULT_TEXT_TOO_LONG, NULL);
         return;
     }

@@ -19,7 +19,7 @@ void edge_handle_media_open(edge_core *core, const edge_media *media)
     core->media = media;
 }
 
-void edge_handle_media_date(edge_core *core, mesh_time calendar)
+void edge_handle_media_set_clock(edge_core *core, mesh_time calendar)
 {
     core->media_clock = calendar;
 }
@@ -77,8 +77,8 @@ static void put_upload(const edge_ctx *ctx, const Client__Upload *upload)
                              .type = upload->content_type,
                              .size = upload->size };
     const uint64_t random[2] = { mesh_rand_next(&ctx->core->rand), mesh_rand_next(&ctx->core->rand) };
-    edge_media_ref_make(edge_media_key(ctx->core->media), &file, random, edge_media_is_cleaned(ctx->core->media),
-                        date(ctx->turn, ctx->core), ref);
+    edge_media_ref_create(edge_media_key(ctx->core->media), &file, random, edge_media_is_cleaned(ctx->core->media),
+                          date(ctx->turn, ctx->core), ref);
     bool ours = edge_media_ref_id(ref, name);
     assert(ours);
     mesh_ms until = edge_media_put_upload(ctx->core->media, name, file.type, file.size, ctx->turn->now.wall, &url);
@@ -132,7 +132,7 @@ void edge_handle_media_upload(const edge_ctx *ctx, const Client__Upload *upload)
     }
     char *chat = chat_of(ctx, upload->chat, upload->to);
     const char *error = chat == NULL ? "chat, to: exactly one must be set, and it must be a valid ID"
-                                     : edge_media_wrong_file(ctx->core->media, upload->content_type, upload->size);
+                                     : edge_media_validate_upload(ctx->core->media, upload->content_type, upload->size);
     if (error != NULL) {
         edge_upstream_invalid(ctx, error);
         return;
@@ -233,10 +233,10 @@ const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *c
         edge_media_file file = {
             .user = (char *)(uintptr_t)user, .chat = chat, .type = at->content_type, .size = at->size
         };
-        if (edge_media_ref_is_one(at->ref)) {
+        if (edge_media_ref_has_prefix(at->ref)) {
             error = core->media == NULL
                         ? NO_FILES
-                        : edge_media_ref_wrong(edge_media_key(core->media), &file, at->ref, date(turn, core));
+                        : edge_media_ref_verify(edge_media_key(core->media), &file, at->ref, date(turn, core));
         }
     }
     return error;
@@ -306,11 +306,11 @@ uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_
 
 void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg)
 {
-    const edge_media_told told = { msg->corr, msg->file_named->named };
+    const edge_media_use_result told = { msg->corr, msg->file_named->named };
     mesh_buf_put(&core->file_use_results, &told, core->media != NULL ? sizeof told : 0);
 }
 
-bool edge_handle_media_heard(edge_core *core, edge_media_told *told)
+bool edge_handle_media_next_use_result(edge_core *core, edge_media_use_result *told)
 {
     return shift(&core->file_use_results, told, sizeof *told);
 }

@@ -32,21 +32,21 @@ bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core,
 void edge_handle_media_open(edge_core *core, const edge_media *media);
 
 /* Sets the clock for file timestamps, which replaces the edge's own clock (edge/media/media_clock.h). */
-void edge_handle_media_date(edge_core *core, mesh_time calendar);
+void edge_handle_media_set_clock(edge_core *core, mesh_time calendar);
 
 /* Gets the next file to mark as in use. Returns false if there is none. */
 bool edge_handle_media_next(edge_core *core, edge_media_named *named);
 
-typedef struct edge_media_told { /* result of a file usage query */
+typedef struct edge_media_use_result { /* result of a file usage query */
     uint64_t corr;
     bool is_used;
-} edge_media_told;
+} edge_media_use_result;
 
 /* Asks the chat's store whether a message still references a file. Returns the correlation ID under which
- * edge_handle_media_heard reports the result, or 0 if the router is down. The result may never arrive. */
+ * edge_handle_media_next_use_result reports the result, or 0 if the router is down. The result may never arrive. */
 uint64_t edge_handle_media_use(edge_core *core, const edge_media_use *use, mesh_out *out);
 void edge_handle_media_on_use_result(edge_core *core, const Mesh__Msg *msg);
 /* Gets the next result of a file usage query. Returns false if there is none. */
-bool edge_handle_media_heard(edge_core *core, edge_media_told *told);
+bool edge_handle_media_next_use_result(edge_core *core, edge_media_use_result *told);
 
 #endif

@@ -25,7 +25,7 @@ static const char *validate_send(const Client__Send *send)
         return "chat, to: exactly one must be set";
     }
     if (!mesh_id_valid(send->client_msg_id)) {
-        return "client_msg_id: " EDGE_ID_IS;
+        return "client_msg_id: " EDGE_INVALID_ID;
     }
     if (!mesh_content_type(send->content_type)) {
         return "content_type: must have at most 64 printable ASCII characters";
@@ -41,7 +41,7 @@ static const char *validate_send(const Client__Send *send)
     }
     for (size_t i = 0; i < send->n_attachments; i++) {
         const Client__Attachment *file = send->attachments[i];
-        const char *error = mesh_content_wrong_file(file->ref, file->name, file->content_type);
+        const char *error = mesh_content_attachment_error(file->ref, file->name, file->content_type);
         if (error != NULL) {
             return error;
         }
@@ -72,10 +72,10 @@ const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, M
     const char *error = validate_send(send);
     *fault = FAULT_INVALID;
     if (error == NULL && to->chat == NULL) {
-        error = send->to[0] != '\0' ? "to: " EDGE_ID_IS : "chat: " EDGE_ID_IS;
+        error = send->to[0] != '\0' ? "to: " EDGE_INVALID_ID : "chat: " EDGE_INVALID_ID;
     }
     if (error == NULL &&
-        mesh_content_text((mesh_slice){ (const uint8_t *)send->body, strlen(send->body) }) != MESH_TEXT_GOOD) {
+        mesh_content_text((mesh_slice){ (const uint8_t *)send->body, strlen(send->body) }) != MESH_TEXT_VALID) {
         *fault = FAULT_TEXT_TOO_LONG;
         return "";
     }

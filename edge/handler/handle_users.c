@@ -109,7 +109,7 @@ void edge_handle_report(const edge_ctx *ctx, const Client__Report *report)
 
 const char *edge_handle_validate_card(const edge_core *core, const Client__CardSet *card)
 {
-    return card->avatar[0] != '\0' && mesh_content_wrong_file(card->avatar, "", "") != NULL
+    return card->avatar[0] != '\0' && mesh_content_attachment_error(card->avatar, "", "") != NULL
                ? "avatar: must have at most 1,024 bytes"
            : !edge_handle_is_locale(card->locale)   ? "locale: must be a language tag such as de or pt-BR"
            : !edge_handle_is_zone(core, card->zone) ? "zone: unknown time zone"

@@ -35,7 +35,7 @@ struct edge_held_message {
 void edge_moderation_init(edge_core *core)
 {
     edge_moderation *b = core->moderation = mesh_alloc(sizeof *b);
-    b->hook = mesh_conf_before(core->conf);
+    b->hook = mesh_conf_moderation_hook(core->conf);
     b->tickets = mesh_table_new(mesh_conf_hash_key(core->conf));
     TAILQ_INIT(&b->asked);
     TAILQ_INIT(&b->calls);
@@ -102,7 +102,7 @@ static void report_error(edge_core *core, const char *why, mesh_time now)
     b->error_at = now.wall;
     (void)snprintf(b->error, sizeof b->error, "%s", why);
     mesh_log(MESH_WARN, "before_hook_error", "hook=%s reason=%s before_default=%s", b->hook->name, why,
-             b->hook->before_default == MESH_BEFORE_ALLOW ? "allow" : "refuse");
+             b->hook->before_default == MESH_MODERATION_ALLOW ? "allow" : "refuse");
 }
 
 static void fail(edge_core *core, const char *why, mesh_time now)
@@ -117,11 +117,11 @@ static void fail(edge_core *core, const char *why, mesh_time now)
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
         mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s", b->hook->name, why,
-                 b->hook->before_default == MESH_BEFORE_ALLOW ? "messages are allowed without moderation"
-                                                              : "messages are rejected until the webhook recovers");
+                 b->hook->before_default == MESH_MODERATION_ALLOW ? "messages are allowed without moderation"
+                                                                  : "messages are rejected until the webhook recovers");
     }
     size_t doublings = b->failures - EDGE_MODERATION_FAILURES;
-    b->paused_until = now.mono + mesh_backoff(EDGE_MODERATION_PAUSE_MS, EDGE_MODERATION_PAUSE_MAX_MS, doublings);
+    b->paused_until = now.mono + mesh_backoff(EDGE_MODERATION_BACKOFF_MS, EDGE_MODERATION_BACKOFF_MAX_MS, doublings);
     mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILING, 1);
 }
 
@@ -222,11 +222,11 @@ static void decide_by_default(const edge_ctx *ctx, Mesh__Msg *msg)
 {
     const edge_moderation *b = ctx->core->moderation;
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_BEFORE_DEFAULT, 1);
-    if (b->hook->before_default == MESH_BEFORE_ALLOW) {
+    if (b->hook->before_default == MESH_MODERATION_ALLOW) {
         (void)pass(ctx, msg);
     } else { /* the client keeps the message and retries, so it is not lost */
         mesh_ms left = is_paused(b, ctx->turn->now.mono) ? b->paused_until - ctx->turn->now.mono : 0;
-        edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_PAUSE_MS));
+        edge_ctx_error_after(ctx, FAULT_UNAVAILABLE, (uint32_t)mesh_later(left, EDGE_MODERATION_BACKOFF_MS));
     }
 }
 
@@ -403,11 +403,11 @@ static bool is_valid_text(const Mesh__Msg *msg, const char *text)
     }
     bool has_files = !is_change(msg) && msg->send->n_attachments > 0;
     bool forwarded = !is_change(msg) && msg->send->forwarded != NULL;
-    return !forwarded && mesh_content_text(body) == MESH_TEXT_GOOD && (body.size > 0 || has_files);
+    return !forwarded && mesh_content_text(body) == MESH_TEXT_VALID && (body.size > 0 || has_files);
 }
 
-void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
-                              mesh_out *out)
+void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
+                                mesh_out *out)
 {
     const mesh_turn turn = { now, out, core->arena };
     edge_held_message *held = mesh_table_get(core->moderation->tickets, mesh_table_u64(&ticket));

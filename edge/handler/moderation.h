@@ -6,8 +6,8 @@
  * sessions do not wait for them.
  *
  * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
- * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_answered. The message is then sent
- * unchanged, or as send_judged if it was changed or rejected.
+ * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. The message is then
+ * sent unchanged, or as send_judged if it was changed or rejected.
  *
  * A client that gets no response retries, and the webhook may then decide differently. The stored result must win.
  * send_judged therefore carries the hash of the client's original message (mesh/msg/dedupe_hash.h), and even a rejected
@@ -26,8 +26,8 @@
 #define EDGE_MODERATION_MAX 1000                  /* held messages in total; further ones get FAULT_BUSY */
 #define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* limit on their total size */
 #define EDGE_MODERATION_FAILURES 5
-#define EDGE_MODERATION_PAUSE_MS 1000 /* first backoff delay; doubles with each failure */
-#define EDGE_MODERATION_PAUSE_MAX_MS 30000
+#define EDGE_MODERATION_BACKOFF_MS 1000 /* first backoff delay; doubles with each failure */
+#define EDGE_MODERATION_BACKOFF_MAX_MS 30000
 #define EDGE_MODERATION_REASON 200    /* code points of the rejection reason shown to the client */
 #define EDGE_MODERATION_ERROR_MAX 100 /* bytes kept of the last error message */
 
@@ -72,7 +72,7 @@ void edge_moderation_print(const edge_core *core, const char *node, mesh_buf *ou
 /* ---- for the I/O layer ---- */
 /* Gets the next message to submit to the webhook, or returns false. *msg_p is valid until the next call on core. */
 bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg **msg_p);
-void edge_moderation_answered(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
-                              mesh_out *out);
+void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_verdict *verdict, mesh_time now,
+                                mesh_out *out);
 
 #endif

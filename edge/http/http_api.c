@@ -13,7 +13,7 @@ void edge_http_api_end(edge_http_conn *c)
 {
     edge_http_call *call = c->call;
     if (call != NULL) {
-        if (c->state == EDGE_HTTP_ASKED) {
+        if (c->state == EDGE_HTTP_WAITING) {
             mesh_table_remove(c->set->callers, mesh_table_u64(&call->caller));
         }
         c->set->bodies -= call->body.bytes.size;
@@ -30,8 +30,8 @@ static void write_call_reply(edge_http_conn *c, edge_reply *reply)
     c->call->keep_alive = c->call->keep_alive && !c->set->draining;
     mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_REPLIES, 1);
     mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_REFUSED, reply->status >= 400);
-    edge_http_static_answer_call(reply, c->call->origin, c->call->keep_alive, &c->reply);
-    edge_http_conn_move(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS);
+    edge_http_static_respond_api(reply, c->call->origin, c->call->keep_alive, &c->reply);
+    edge_http_conn_set_state(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS);
     edge_http_conn_write(c);
 }
 
@@ -55,14 +55,14 @@ static void submit_request(edge_http_conn *c, const edge_http_head *head, mesh_s
     edge_http_body_close(&c->call->body);
     mesh_buf kept = { 0 };
     mesh_buf_put(&kept, rest.data, rest.size); /* rest may point into c->in */
-    edge_http_conn_forget_input(c);
+    edge_http_conn_clear_input(c);
     c->in = kept;
     set->held += kept.size;
     if (!accepted) {
         refuse_call(c, FAULT_BUSY, "this node is at capacity; try another node");
         return;
     }
-    edge_http_conn_move(c, EDGE_HTTP_ASKED, 0);
+    edge_http_conn_set_state(c, EDGE_HTTP_WAITING, 0);
     c->deadline = MESH_NEVER; /* the core enforces the timeout */
     mesh_table_put(set->callers, mesh_table_u64(&c->call->caller), c);
     edge_http_conn_watch(c, UV_DISCONNECT);
@@ -74,7 +74,7 @@ static void consume_body(edge_http_conn *c, mesh_slice bytes)
     edge_http_call *call = c->call;
     size_t used;
     size_t before = call->body.bytes.size;
-    mesh_err err = edge_http_body_take(&call->body, bytes, &used);
+    mesh_err err = edge_http_body_consume(&call->body, bytes, &used);
     set->bodies += call->body.bytes.size - before;
     if (err == MESH_OK) {
         edge_http_head head;
@@ -100,7 +100,7 @@ void edge_http_api_read(edge_http_conn *c)
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
         edge_http_conn_watch(c, UV_READABLE);
     } else if (n <= 0) {
-        edge_http_conn_hang_up(c);
+        edge_http_conn_close(c);
     } else {
         consume_body(c, (mesh_slice){ .data = piece, .size = (size_t)n });
     }
@@ -111,11 +111,11 @@ static void open_call(edge_http_conn *c, const edge_http_head *head)
     c->call = mesh_alloc(sizeof *c->call);
     c->call->caller = ++c->set->last_caller;
     c->call->keep_alive = head->keep_alive;
-    mesh_slice name = edge_http_head_call(head);
+    mesh_slice name = edge_http_head_api_path(head);
     c->call->polls = edge_http_head_is(name, "poll") || edge_http_head_is(name, "events");
 }
 
-/* Sends the error status that edge_http_head_judge returned. */
+/* Sends the error status that edge_http_head_route returned. */
 void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status)
 {
     static const char foreign[] = "this origin is not allowed; add it to edge.origins";
@@ -151,14 +151,14 @@ void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_sli
     }
     mesh_buf_put(&c->call->head, head_bytes.data, head_bytes.size);
     edge_http_body_open(&c->call->body, head->length, max);
-    edge_http_conn_move(c, EDGE_HTTP_BODY, EDGE_HTTP_CONN_BODY_MS);
+    edge_http_conn_set_state(c, EDGE_HTTP_BODY, EDGE_HTTP_CONN_BODY_MS);
     if (head->awaits_continue && rest.size == 0) {
         /* if this fails, the client sends the body anyway */
         (void)send(c->fd, continue_100, sizeof continue_100 - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
     }
     mesh_buf first = { 0 };
     mesh_buf_put(&first, rest.data, rest.size);
-    edge_http_conn_forget_input(c);
+    edge_http_conn_clear_input(c);
     consume_body(c, mesh_buf_slice(&first));
     mesh_buf_fini(&first);
 }

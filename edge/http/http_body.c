@@ -91,7 +91,7 @@ static mesh_err take_chunks(edge_http_body *body, mesh_slice bytes, size_t *used
     }
 }
 
-mesh_err edge_http_body_take(edge_http_body *body, mesh_slice bytes, size_t *used_p)
+mesh_err edge_http_body_consume(edge_http_body *body, mesh_slice bytes, size_t *used_p)
 {
     if (bytes.size == 0) {
         return MESH_AGAIN;

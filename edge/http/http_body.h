@@ -17,7 +17,7 @@ typedef struct edge_http_body { /* must not be moved after edge_http_body_open *
     size_t max;
     bool too_big;
     uint64_t length;     /* Content-Length, or 0 if chunked */
-    const char *framing; /* during edge_http_body_take: the first byte that has not been checked */
+    const char *framing; /* during edge_http_body_consume: the first byte that has not been checked */
     bool after_cr;       /* the last framing byte was a CR */
 } edge_http_body;
 
@@ -28,6 +28,6 @@ void edge_http_body_close(edge_http_body *body);
 /* Consumes the next bytes of the connection. Returns MESH_OK when the body is complete, and sets *used_p to the number
  * of bytes that belonged to it.
  * Errors: MESH_AGAIN if all bytes were consumed and more are needed; MESH_TOO_BIG; MESH_MALFORMED. */
-MESH_MUST mesh_err edge_http_body_take(edge_http_body *body, mesh_slice bytes, size_t *used_p);
+MESH_MUST mesh_err edge_http_body_consume(edge_http_body *body, mesh_slice bytes, size_t *used_p);
 
 #endif

@@ -39,7 +39,7 @@ static const mesh_stat_info STAT_INFOS[EDGE_HTTP_STATS] = {
 
 static void on_event(uv_poll_t *poll, int status, int events);
 
-void edge_http_conn_forget_input(edge_http_conn *c)
+void edge_http_conn_clear_input(edge_http_conn *c)
 {
     c->set->held -= c->in.size;
     mesh_buf_fini(&c->in);
@@ -56,7 +56,7 @@ static void end(edge_http_conn *c)
 {
     edge_http_conns *set = c->set;
     edge_http_api_end(c);
-    edge_http_conn_forget_input(c);
+    edge_http_conn_clear_input(c);
     mesh_buf_fini(&c->reply.head);
     if (c->prev) {
         c->prev->next = c->next;
@@ -74,12 +74,12 @@ static void end(edge_http_conn *c)
     }
 }
 
-void edge_http_conn_hang_up(edge_http_conn *c)
+void edge_http_conn_close(edge_http_conn *c)
 {
     edge_http_conns *set = c->set;
     edge_conn_limit *address = c->address;
     int fd = c->fd;
-    if (c->state == EDGE_HTTP_ASKED) {
+    if (c->state == EDGE_HTTP_WAITING) {
         set->conf.handler->gone(set->conf.handler_arg, c->call->caller);
     }
     end(c);
@@ -92,18 +92,18 @@ void edge_http_conn_watch(edge_http_conn *c, int events)
 {
     if (!c->polling) {
         if (uv_poll_init(c->set->conf.uv, &c->poll, c->fd) != 0) {
-            edge_http_conn_hang_up(c);
+            edge_http_conn_close(c);
             return;
         }
         c->polling = true;
         c->poll.data = c;
     }
     if (uv_poll_start(&c->poll, events, on_event) != 0) {
-        edge_http_conn_hang_up(c);
+        edge_http_conn_close(c);
     }
 }
 
-void edge_http_conn_move(edge_http_conn *c, edge_http_conn_state state, mesh_ms ms)
+void edge_http_conn_set_state(edge_http_conn *c, edge_http_conn_state state, mesh_ms ms)
 {
     c->state = state;
     c->deadline = mesh_clock_now().mono + ms;
@@ -120,7 +120,7 @@ static void linger(edge_http_conn *c)
             break;
         }
         if (n <= 0) {
-            edge_http_conn_hang_up(c);
+            edge_http_conn_close(c);
             return;
         }
     }
@@ -154,7 +154,7 @@ static void read_next(edge_http_conn *c)
     mesh_buf_fini(&c->reply.head);
     c->reply = (edge_http_static_reply){ 0 };
     c->sent = 0;
-    edge_http_conn_move(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_IDLE_MS);
+    edge_http_conn_set_state(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_IDLE_MS);
     if (c->in.size > 0) {
         dispatch_request(c, mesh_buf_slice(&c->in));
     } else {
@@ -174,18 +174,18 @@ void edge_http_conn_write(edge_http_conn *c)
             return;
         }
         if (n < 0) {
-            edge_http_conn_hang_up(c);
+            edge_http_conn_close(c);
             return;
         }
         c->sent += (size_t)n;
-        edge_http_conn_move(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS); /* progress resets the timeout */
+        edge_http_conn_set_state(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS); /* progress resets the timeout */
     }
     if (c->reply.keep_alive || (c->call != NULL && c->call->keep_alive)) {
         read_next(c);
         return;
     }
     shutdown(c->fd, SHUT_WR);
-    edge_http_conn_move(c, EDGE_HTTP_LINGER, EDGE_HTTP_CONN_LINGER_MS);
+    edge_http_conn_set_state(c, EDGE_HTTP_LINGER, EDGE_HTTP_CONN_LINGER_MS);
     linger(c);
 }
 
@@ -195,20 +195,20 @@ static void reply(edge_http_conn *c, const edge_http_head *head, unsigned status
     edge_http_conns *set = c->set;
     const edge_http_conn_handler *handler = set->conf.handler;
     bool ready = handler->ready == NULL || handler->ready(set->conf.handler_arg);
-    edge_http_static_asker asker = { .loopback = edge_conn_limit_loopback(c->address),
-                                     .ready = ready && !set->draining && !c->refuse,
-                                     .more = more,
-                                     .fd = c->fd,
-                                     .admin_url = set->conf.admin_url,
-                                     .metrics = handler->metrics,
-                                     .arg = set->conf.handler_arg };
-    edge_http_static_answer(set->conf.http, head, status, &asker, &c->reply);
+    edge_http_static_client asker = { .loopback = edge_conn_limit_loopback(c->address),
+                                      .ready = ready && !set->draining && !c->refuse,
+                                      .more = more,
+                                      .fd = c->fd,
+                                      .admin_url = set->conf.admin_url,
+                                      .metrics = handler->metrics,
+                                      .arg = set->conf.handler_arg };
+    edge_http_static_respond(set->conf.http, head, status, &asker, &c->reply);
     mesh_stats_add(set->stats, EDGE_HTTP_STAT_REPLIES, 1);
     if (status != 200) {
         mesh_stats_add(set->stats, EDGE_HTTP_STAT_REFUSED, 1);
     }
-    edge_http_conn_forget_input(c); /* this invalidates head */
-    edge_http_conn_move(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS);
+    edge_http_conn_clear_input(c); /* this invalidates head */
+    edge_http_conn_set_state(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS);
     edge_http_conn_write(c);
 }
 
@@ -292,18 +292,18 @@ static void read_proxy_header(edge_http_conn *c, mesh_slice bytes)
     if (err == MESH_FULL) {
         mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_ADDRESS_FULL, 1);
         c->refuse = 429;
-        err = edge_conn_limit_forward_told(&c->address, (struct sockaddr *)&client);
+        err = edge_conn_limit_forward_excess(&c->address, (struct sockaddr *)&client);
     }
     if (err != MESH_OK) {
         mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_BAD_PROXIES, err != MESH_FULL);
-        edge_http_conn_hang_up(c);
+        edge_http_conn_close(c);
         return;
     }
     c->expects_proxy_header = false;
     c->trusted = edge_conn_limit_trusted(c->address);
     mesh_buf rest = { 0 };
     mesh_buf_put(&rest, bytes.data + size, bytes.size - size); /* bytes may point into c->in */
-    edge_http_conn_forget_input(c);
+    edge_http_conn_clear_input(c);
     c->in = rest;
     c->set->held += rest.size;
     if (rest.size > 0) {
@@ -359,7 +359,7 @@ static void dispatch_request(edge_http_conn *c, mesh_slice bytes)
         reply(c, NULL, err == MESH_TOO_BIG ? 431 : 400, false);
         return;
     }
-    unsigned verdict = edge_http_head_judge(&head, set->conf.origins);
+    unsigned verdict = edge_http_head_route(&head, set->conf.origins);
     bool within_limit = apply_forwarded_for(c, &head) && c->refuse != 429;
     head.address = edge_conn_limit_key(c->address);
     if (!within_limit) {
@@ -373,7 +373,7 @@ static void dispatch_request(edge_http_conn *c, mesh_slice bytes)
         hand_over_file(c, &head, bytes);
     } else if (verdict == 100) {
         edge_http_api_start(c, &head, (mesh_slice){ .data = bytes.data, .size = size }, rest);
-    } else if (verdict >= 400 && !head.upgrade && edge_http_head_call(&head).data != NULL) {
+    } else if (verdict >= 400 && !head.upgrade && edge_http_head_api_path(&head).data != NULL) {
         edge_http_api_refuse(c, &head, verdict);
     } else {
         if (head.upgrade) {
@@ -391,7 +391,7 @@ static void read_head(edge_http_conn *c)
     if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
         edge_http_conn_watch(c, UV_READABLE);
     } else if (n <= 0) {
-        edge_http_conn_hang_up(c);
+        edge_http_conn_close(c);
     } else if (c->in.size == 0) {
         dispatch_request(c, (mesh_slice){ .data = piece, .size = (size_t)n });
     } else {
@@ -406,15 +406,15 @@ static void on_event(uv_poll_t *poll, int status, int events)
     (void)events;
     edge_http_conn *c = poll->data;
     if (status < 0) {
-        edge_http_conn_hang_up(c);
+        edge_http_conn_close(c);
     } else if (c->state == EDGE_HTTP_HEAD) {
         read_head(c);
     } else if (c->state == EDGE_HTTP_BODY) {
         edge_http_api_read(c);
-    } else if (c->state == EDGE_HTTP_ASKED && !c->call->polls) { /* the client has half-closed or disconnected */
+    } else if (c->state == EDGE_HTTP_WAITING && !c->call->polls) { /* the client has half-closed or disconnected */
         uv_poll_stop(poll);
-    } else if (c->state == EDGE_HTTP_ASKED) {
-        edge_http_conn_hang_up(c);
+    } else if (c->state == EDGE_HTTP_WAITING) {
+        edge_http_conn_close(c);
     } else if (c->state == EDGE_HTTP_REPLY) {
         edge_http_conn_write(c);
     } else {
@@ -437,7 +437,7 @@ void edge_http_conns_destroy(edge_http_conns **conns_p)
     edge_http_conns *set = *conns_p;
     if (set) {
         while (set->first) {
-            edge_http_conn_hang_up(set->first);
+            edge_http_conn_close(set->first);
         }
         mesh_table_destroy(&set->callers);
         mesh_stats_destroy(&set->stats);
@@ -456,7 +456,7 @@ void edge_http_conns_add(edge_http_conns *set, int fd, edge_conn_limit *address,
     c->trusted = edge_conn_limit_trusted(address);
     c->expects_proxy_header = c->trusted && set->conf.proxy_protocol;
     mesh_buf_init(&c->in);
-    edge_http_conn_move(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_HEAD_MS);
+    edge_http_conn_set_state(c, EDGE_HTTP_HEAD, EDGE_HTTP_CONN_HEAD_MS);
     c->next = set->first;
     if (c->next) {
         c->next->prev = c;
@@ -483,7 +483,7 @@ mesh_ms edge_http_conns_tick(edge_http_conns *set, mesh_ms now)
         after = c->next;
         if (now >= c->deadline) {
             mesh_stats_add(set->stats, EDGE_HTTP_STAT_TIMEOUTS, 1);
-            edge_http_conn_hang_up(c);
+            edge_http_conn_close(c);
         }
     }
     set->scan_at = set->first ? now + EDGE_HTTP_CONN_SCAN_MS : MESH_NEVER;

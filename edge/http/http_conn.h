@@ -60,8 +60,8 @@ typedef struct edge_http_conn_handler {
 typedef struct edge_http_conn_conf {
     uv_loop_t *uv; /* this and all pointers below must outlive the edge_http_conns */
     const edge_http_static *http;
-    const char *admin_url; /* see edge_http_static_asker */
-    const char *origins;   /* allowed origins; see edge_http_head_judge */
+    const char *admin_url; /* see edge_http_static_client */
+    const char *origins;   /* allowed origins; see edge_http_head_route */
     bool proxy_protocol;   /* connections from trusted proxies start with a PROXY protocol header */
     const edge_http_conn_handler *handler;
     void *handler_arg;

@@ -22,7 +22,7 @@ enum {
 typedef enum edge_http_conn_state {
     EDGE_HTTP_HEAD,
     EDGE_HTTP_BODY,
-    EDGE_HTTP_ASKED,
+    EDGE_HTTP_WAITING,
     EDGE_HTTP_REPLY,
     EDGE_HTTP_LINGER
 } edge_http_conn_state;
@@ -70,18 +70,18 @@ struct edge_http_conns {
 };
 
 /* ---- http_conn.c ---- */
-void edge_http_conn_hang_up(edge_http_conn *c); /* closes and frees c */
+void edge_http_conn_close(edge_http_conn *c); /* closes and frees c */
 /* Waits for the given socket events. Closes and frees c if libuv fails. */
 void edge_http_conn_watch(edge_http_conn *c, int events);
-void edge_http_conn_move(edge_http_conn *c, edge_http_conn_state state, mesh_ms ms);
-void edge_http_conn_forget_input(edge_http_conn *c);
+void edge_http_conn_set_state(edge_http_conn *c, edge_http_conn_state state, mesh_ms ms);
+void edge_http_conn_clear_input(edge_http_conn *c);
 void edge_http_conn_write(edge_http_conn *c); /* writes the rest of c->reply; may free c */
 
 /* ---- http_api.c ---- */
 /* Starts an API request. `head` points into head_bytes, and `rest` holds the bytes received after the head. */
 void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest);
 void edge_http_api_read(edge_http_conn *c); /* reads more of the body */
-/* Sends the error status that edge_http_head_judge returned. */
+/* Sends the error status that edge_http_head_route returned. */
 void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigned status);
 void edge_http_api_end(edge_http_conn *c); /* frees c->call, if set */
 

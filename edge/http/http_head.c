@@ -403,7 +403,7 @@ static unsigned route_upgrade(edge_http_head *head, const char *origins)
     return origin_allowed(head, origins) ? 101 : 403;
 }
 
-mesh_slice edge_http_head_call(const edge_http_head *head)
+mesh_slice edge_http_head_api_path(const edge_http_head *head)
 {
     mesh_slice path = head->path;
     bool api = path.size > 4 && memcmp(path.data, "/v1/", 4) == 0 && !is_path(path, "/v1/ws") &&
@@ -430,7 +430,7 @@ static unsigned route_api_request(edge_http_head *head, const char *origins)
     return file ? 102 : 100;
 }
 
-unsigned edge_http_head_judge(edge_http_head *head, const char *origins)
+unsigned edge_http_head_route(edge_http_head *head, const char *origins)
 {
     bool ws_path = is_path(head->path, "/v1/ws");
     head->why = NULL;
@@ -444,7 +444,7 @@ unsigned edge_http_head_judge(edge_http_head *head, const char *origins)
     if (head->upgrade) {
         return ws_path ? route_upgrade(head, origins) : refuse(head, 404, "the WebSocket endpoint is /v1/ws");
     }
-    if (edge_http_head_call(head).data != NULL) {
+    if (edge_http_head_api_path(head).data != NULL) {
         return route_api_request(head, origins);
     }
     if (head->method == EDGE_OTHER_METHOD || head->method == EDGE_POST || head->method == EDGE_PUT) {

@@ -49,7 +49,7 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     bool awaits_continue; /* Expect: 100-continue */
     bool preflight;       /* CORS preflight request */
     bool http10;
-    const char *why; /* why edge_http_head_judge rejected the request; NULL for the status's default text */
+    const char *why; /* why edge_http_head_route rejected the request; NULL for the status's default text */
 } edge_http_head;
 
 /* Parses the head at the start of `bytes`, and sets *size_p to its length including the empty line.
@@ -69,13 +69,13 @@ MESH_MUST mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, 
  *
  * `origins` lists the allowed origins other than our own (mesh/origin.h). Host and X-Forwarded-Host are trusted because
  * a web page cannot set them. */
-unsigned edge_http_head_judge(edge_http_head *head, const char *origins);
+unsigned edge_http_head_route(edge_http_head *head, const char *origins);
 
-/* Appends the handshake request for libwebsockets. It contains only values that edge_http_head_judge validated. */
+/* Appends the handshake request for libwebsockets. It contains only values that edge_http_head_route validated. */
 void edge_http_head_put_upgrade(const edge_http_head *head, mesh_buf *out);
 
 /* Returns the part of the path after /v1/, or a slice with NULL data if this is not an API request. */
-mesh_slice edge_http_head_call(const edge_http_head *head);
+mesh_slice edge_http_head_api_path(const edge_http_head *head);
 
 bool edge_http_head_is(mesh_slice s, const char *text); /* case-insensitive equality */
 

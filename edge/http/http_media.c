@@ -129,7 +129,7 @@ static void on_socket(uv_poll_t *poll, int status, int events)
 
 static void await_socket(transfer *t)
 {
-    bool reads = t->m.stage == EDGE_MEDIA_TAKE || t->m.stage == EDGE_MEDIA_LINGER;
+    bool reads = t->m.stage == EDGE_MEDIA_RECEIVE || t->m.stage == EDGE_MEDIA_LINGER;
     if (uv_poll_start(&t->poll, reads ? UV_READABLE : UV_WRITABLE, on_socket) != 0) {
         move(t, EDGE_MEDIA_CLOSE);
         return;
@@ -145,7 +145,7 @@ static void refuse(transfer *t, uint32_t fault, unsigned status, const char *det
     mesh_stats_add(t->set->stats, STAT_REFUSED, 1);
     edge_http_media_response_put_error(fault, status, detail, t->head.origin, &t->m.reply);
     t->m.span = (edge_media_span){ 0 };
-    move(t, EDGE_MEDIA_TELL);
+    move(t, EDGE_MEDIA_RESPOND);
 }
 
 static void refuse_by_disk(transfer *t)
@@ -166,7 +166,7 @@ static void begin_upload(transfer *t)
                    MSG_NOSIGNAL | MSG_DONTWAIT); /* if this fails, the client sends the body anyway */
     }
     t->m.span = (edge_media_span){ 0, t->m.link.size };
-    move(t, EDGE_MEDIA_TAKE);
+    move(t, EDGE_MEDIA_RECEIVE);
 }
 
 static void begin_download(transfer *t)
@@ -180,7 +180,7 @@ static void begin_download(transfer *t)
     if (t->head.method == EDGE_HEAD) {
         t->m.span = (edge_media_span){ 0 };
     }
-    move(t, EDGE_MEDIA_TELL);
+    move(t, EDGE_MEDIA_RESPOND);
 }
 
 /* Advances to the next stage after t->m.stage has completed. */
@@ -190,7 +190,7 @@ static void advance(transfer *t)
     case EDGE_MEDIA_OPEN:
         t->m.link.upload ? begin_upload(t) : begin_download(t);
         break;
-    case EDGE_MEDIA_TAKE:
+    case EDGE_MEDIA_RECEIVE:
         move(t, EDGE_MEDIA_FINISH);
         break;
     case EDGE_MEDIA_FINISH:
@@ -198,15 +198,15 @@ static void advance(transfer *t)
         mesh_stats_add(t->set->stats, STAT_UPLOADS, 1);
         edge_http_media_response_put_done(t->head.origin, &t->m.reply);
         t->m.span = (edge_media_span){ 0 };
-        move(t, EDGE_MEDIA_TELL);
+        move(t, EDGE_MEDIA_RESPOND);
         break;
-    case EDGE_MEDIA_TELL:
-    case EDGE_MEDIA_GIVE:
+    case EDGE_MEDIA_RESPOND:
+    case EDGE_MEDIA_SEND:
         if (t->m.span.from < t->m.span.to) {
-            move(t, EDGE_MEDIA_GIVE);
+            move(t, EDGE_MEDIA_SEND);
             break;
         }
-        mesh_stats_add(t->set->stats, STAT_DOWNLOADS, t->m.stage == EDGE_MEDIA_GIVE);
+        mesh_stats_add(t->set->stats, STAT_DOWNLOADS, t->m.stage == EDGE_MEDIA_SEND);
         (void)shutdown(t->m.fd, SHUT_WR);
         t->deadline = mesh_clock_now().mono + EDGE_MEDIA_LINGER_MS;
         move(t, EDGE_MEDIA_LINGER);
@@ -278,7 +278,7 @@ static void validate_request(transfer *t)
         refuse(t, FAULT_DENIED, 0, error);
     } else if (upload && t->head.length != t->m.link.size) {
         refuse(t, FAULT_INVALID, 0, "Content-Length must equal the size given in the upload request");
-    } else if (upload && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_SAME) {
+    } else if (upload && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_UPLOADS_PER_URL) {
         refuse(t, FAULT_BUSY, 0, "too many concurrent uploads to this URL");
     } else {
         t->reserves_space = upload;

@@ -17,8 +17,8 @@
 #include "edge/media/media.h"
 #include "edge/net/conn_limit.h"
 
-#define EDGE_MEDIA_JOBS 2 /* leaves two of libuv's four threads for other blocking work */
-#define EDGE_MEDIA_SAME 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */
+#define EDGE_MEDIA_JOBS 2            /* leaves two of libuv's four threads for other blocking work */
+#define EDGE_MEDIA_UPLOADS_PER_URL 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */
 #define EDGE_MEDIA_IDLE_MS 30000
 #define EDGE_MEDIA_LINGER_MS 5000
 #define EDGE_MEDIA_SCAN_MS 1000 /* interval between timeout checks */

@@ -114,8 +114,8 @@ static edge_media_end close_piece(edge_http_media_io *m)
 edge_media_end edge_http_media_io_work(edge_http_media_io *m)
 {
     static edge_media_end (*const pieces[])(edge_http_media_io *) = {
-        [EDGE_MEDIA_OPEN] = open_piece,    [EDGE_MEDIA_TAKE] = receive_piece, [EDGE_MEDIA_FINISH] = finish_piece,
-        [EDGE_MEDIA_TELL] = respond_piece, [EDGE_MEDIA_GIVE] = send_piece,    [EDGE_MEDIA_LINGER] = linger_piece,
+        [EDGE_MEDIA_OPEN] = open_piece,       [EDGE_MEDIA_RECEIVE] = receive_piece, [EDGE_MEDIA_FINISH] = finish_piece,
+        [EDGE_MEDIA_RESPOND] = respond_piece, [EDGE_MEDIA_SEND] = send_piece,       [EDGE_MEDIA_LINGER] = linger_piece,
         [EDGE_MEDIA_CLOSE] = close_piece,
     };
     return pieces[m->stage](m);

@@ -20,10 +20,10 @@
 
 typedef enum edge_media_stage {
     EDGE_MEDIA_OPEN,
-    EDGE_MEDIA_TAKE,
+    EDGE_MEDIA_RECEIVE,
     EDGE_MEDIA_FINISH,
-    EDGE_MEDIA_TELL,
-    EDGE_MEDIA_GIVE,
+    EDGE_MEDIA_RESPOND,
+    EDGE_MEDIA_SEND,
     EDGE_MEDIA_LINGER,
     EDGE_MEDIA_CLOSE
 } edge_media_stage;

@@ -88,7 +88,7 @@ void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_m
     }
     mesh_buf_printf(out,
                     "Content-Length: %" PRIu64 "\r\nContent-Type: %s\r\nContent-Disposition: ", span.to - span.from,
-                    edge_media_is_shown(link->type) ? link->type : "application/octet-stream");
+                    edge_media_is_inline(link->type) ? link->type : "application/octet-stream");
     edge_media_put_disposition(link->type, link->name, out);
     mesh_buf_printf(out,
                     "\r\nETag: %s\r\nAccept-Ranges: bytes\r\nCache-Control: private, max-age=%d, immutable\r\n"
@@ -108,7 +108,7 @@ static void put_answer(edge_reply *reply, mesh_slice origin, mesh_buf *out)
     mesh_buf page = { 0 };
     mesh_buf_put(&page, origin.data, origin.size);
     mesh_buf_put(&page, "", 1);
-    edge_http_static_answer_call(reply, origin.data != NULL ? (const char *)page.data : NULL, false, &http);
+    edge_http_static_respond_api(reply, origin.data != NULL ? (const char *)page.data : NULL, false, &http);
     mesh_buf_put(out, http.head.data, http.head.size);
     mesh_buf_fini(&http.head);
     mesh_buf_fini(&page);

@@ -316,7 +316,7 @@ static size_t row_of(unsigned status)
     return i;
 }
 
-void edge_http_static_answer_call(edge_reply *from, const char *origin, bool keep_alive, edge_http_static_reply *reply)
+void edge_http_static_respond_api(edge_reply *from, const char *origin, bool keep_alive, edge_http_static_reply *reply)
 {
     *reply = (edge_http_static_reply){ 0 };
     mesh_buf *out = &reply->head;
@@ -372,7 +372,7 @@ static bool accepts_gzip(mesh_slice accepted)
 }
 
 static void answer_file(const edge_http_static *http, const web_file *file, const edge_http_head *head,
-                        const edge_http_static_asker *asker, edge_http_static_reply *reply)
+                        const edge_http_static_client *asker, edge_http_static_reply *reply)
 {
     mesh_buf *out = &reply->head;
     bool gzipped = file->gzipped.size > 0 && accepts_gzip(head->accept_encoding);
@@ -405,7 +405,7 @@ static void redirect_metrics(const char *url, bool with_body, mesh_buf *out)
     mesh_buf_puts(out, with_body ? text : "");
 }
 
-static void answer_metrics(const edge_http_static_asker *asker, bool with_body, mesh_buf *out)
+static void answer_metrics(const edge_http_static_client *asker, bool with_body, mesh_buf *out)
 {
     if (!edge_peer_uid_is_self(asker->fd)) {
         if (asker->admin_url == NULL) {
@@ -425,8 +425,8 @@ static void answer_metrics(const edge_http_static_asker *asker, bool with_body, 
     mesh_buf_fini(&text);
 }
 
-void edge_http_static_answer(const edge_http_static *http, const edge_http_head *head, unsigned status,
-                             const edge_http_static_asker *asker, edge_http_static_reply *reply)
+void edge_http_static_respond(const edge_http_static *http, const edge_http_head *head, unsigned status,
+                              const edge_http_static_client *asker, edge_http_static_reply *reply)
 {
     *reply = (edge_http_static_reply){ 0 };
     mesh_buf_init(&reply->head);

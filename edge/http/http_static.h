@@ -26,7 +26,7 @@ typedef struct edge_http_static_reply {
     bool keep_alive; /* the connection stays open for another request */
 } edge_http_static_reply;
 
-typedef struct edge_http_static_asker {
+typedef struct edge_http_static_client {
     bool loopback;                             /* the peer has a loopback address */
     bool ready;                                /* false makes /healthz return 503 */
     bool more;                                 /* more bytes followed the request, which disables keep-alive */
@@ -34,7 +34,7 @@ typedef struct edge_http_static_asker {
     const char *admin_url;                     /* redirect target of /metrics for other OS users, or NULL */
     void (*metrics)(void *arg, mesh_buf *out); /* prints the /metrics page */
     void *arg;
-} edge_http_static_asker;
+} edge_http_static_client;
 
 /* Loads the files under web_dir, or none if it is the empty string. Skips hidden files, symbolic links and names that
  * would need URL escaping.
@@ -47,11 +47,11 @@ size_t edge_http_static_files(const edge_http_static *http);
 
 /* Builds the complete response to an API request. Moves the body of `from` into reply->head. `origin` is the origin to
  * allow through CORS, or NULL. */
-void edge_http_static_answer_call(edge_reply *from, const char *origin, bool keep_alive, edge_http_static_reply *reply);
+void edge_http_static_respond_api(edge_reply *from, const char *origin, bool keep_alive, edge_http_static_reply *reply);
 
 /* Builds the complete response. A status of 200 looks up the path. Any other status is sent as an error, in which case
  * head may be NULL. */
-void edge_http_static_answer(const edge_http_static *http, const edge_http_head *head, unsigned status,
-                             const edge_http_static_asker *asker, edge_http_static_reply *reply);
+void edge_http_static_respond(const edge_http_static *http, const edge_http_head *head, unsigned status,
+                              const edge_http_static_client *asker, edge_http_static_reply *reply);
 
 #endif

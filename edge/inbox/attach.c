@@ -128,7 +128,7 @@ static void put_rates(const edge_core *core, const edge_session *s, Client__Limi
     limits->rate = (uint32_t)core->rate;
     limits->burst = (uint32_t)core->burst;
     limits->new_chats = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_CHATS);
-    limits->invitations = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_PEOPLE);
+    limits->invitations = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_INVITATIONS);
     limits->lookups = directory ? (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_LOOKUPS) : 0;
     limits->upload_mib = core->media != NULL ? (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_UPLOADS) : 0;
     limits->requests = EDGE_REQUESTS_MAX;

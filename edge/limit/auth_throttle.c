@@ -17,18 +17,18 @@ void edge_auth_throttle_set_limits(edge_core *core)
         [EDGE_ADDRESS_REFUSED] = mesh_conf_int(core->limits, "edge.address_refused"),
         [EDGE_ADDRESS_PASSWORD] = mesh_conf_int(core->limits, "edge.address_passwords"),
     };
-    edge_address_rates_set(core->address_rates, per_s);
+    edge_rate_ip_set(core->address_rates, per_s);
 }
 
 void edge_auth_throttle_init(edge_core *core)
 {
-    core->address_rates = edge_address_rates_new();
+    core->address_rates = edge_rate_ip_new();
     core->known_tokens = mesh_alloc(EDGE_AUTH_THROTTLE_KNOWN * sizeof *core->known_tokens);
 }
 
 void edge_auth_throttle_fini(edge_core *core)
 {
-    edge_address_rates_destroy(&core->address_rates);
+    edge_rate_ip_destroy(&core->address_rates);
     free(core->known_tokens);
 }
 
@@ -40,10 +40,10 @@ static bool allow(const mesh_turn *turn, edge_core *core, edge_session *s, uint6
                                                             [EDGE_ADDRESS_REFUSED] = EDGE_METRIC_ADDRESS_TOKENS,
                                                             [EDGE_ADDRESS_PASSWORD] = EDGE_METRIC_ADDRESS_PASSWORDS };
     uint32_t after_ms;
-    if (edge_address_rates_has(core->address_rates, s->address, kind, n, turn->now.mono, &after_ms)) {
+    if (edge_rate_ip_allows(core->address_rates, s->address, kind, n, turn->now.mono, &after_ms)) {
         return true;
     }
-    after_ms += 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_AUTH_THROTTLE_AGAIN_MS);
+    after_ms += 1000 + (uint32_t)mesh_rand_below(&core->rand, EDGE_AUTH_THROTTLE_JITTER_MS);
     mesh_stats_add(core->stats, stats[kind], 1);
     edge_session_error_after(turn, core, s, id, FAULT_RATE_LIMITED, after_ms);
     return false;
@@ -54,7 +54,7 @@ bool edge_auth_throttle_hello(const mesh_turn *turn, edge_core *core, edge_sessi
     if (!allow(turn, core, s, id, EDGE_ADDRESS_HELLO, 1)) {
         return false;
     }
-    edge_address_rates_pay(core->address_rates, s->address, EDGE_ADDRESS_HELLO, 1, turn->now.mono);
+    edge_rate_ip_charge(core->address_rates, s->address, EDGE_ADDRESS_HELLO, 1, turn->now.mono);
     return true;
 }
 
@@ -79,7 +79,7 @@ bool edge_auth_throttle_allows(const edge_core *core, uint64_t address, const ch
 {
     uint32_t ignored;
     return was_accepted(core, token) ||
-           edge_address_rates_has(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono, &ignored);
+           edge_rate_ip_allows(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono, &ignored);
 }
 
 void edge_auth_throttle_record(edge_core *core, uint64_t address, const char *token, bool good, mesh_time now)
@@ -92,7 +92,7 @@ void edge_auth_throttle_record(edge_core *core, uint64_t address, const char *to
         *row = 0; /* the token is no longer valid */
     }
     if (!good) {
-        edge_address_rates_pay(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono);
+        edge_rate_ip_charge(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono);
     }
 }
 
@@ -102,6 +102,6 @@ bool edge_auth_throttle_password(const mesh_turn *turn, edge_core *core, edge_se
     if (!allow(turn, core, s, EDGE_JSON_CALL_ID, EDGE_ADDRESS_PASSWORD, n)) {
         return false;
     }
-    edge_address_rates_pay(core->address_rates, s->address, EDGE_ADDRESS_PASSWORD, n, turn->now.mono);
+    edge_rate_ip_charge(core->address_rates, s->address, EDGE_ADDRESS_PASSWORD, n, turn->now.mono);
     return true;
 }

@@ -1,6 +1,6 @@
 /* Throttles expensive authentication work per IP address (edge/limit/rate_ip.h). A client over the limit gets
  * `rate_limited` before any signature or password is checked. The retry delay is jittered over
- * EDGE_AUTH_THROTTLE_AGAIN_MS.
+ * EDGE_AUTH_THROTTLE_JITTER_MS.
  *
  * Many users can share an address with one program that retries an invalid token forever. A token that this edge has
  * accepted before is therefore exempt from the limit on rejected tokens. */
@@ -9,7 +9,7 @@
 
 #include "edge/session/session.h"
 
-#define EDGE_AUTH_THROTTLE_AGAIN_MS 10000
+#define EDGE_AUTH_THROTTLE_JITTER_MS 10000
 #define EDGE_AUTH_THROTTLE_KNOWN 65536 /* cached valid tokens, 8 bytes each */
 #define EDGE_AUTH_THROTTLE_SIGNUP 5    /* cost of a sign-up, in logins; higher because the account is permanent */
 

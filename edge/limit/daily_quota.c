@@ -48,7 +48,7 @@ void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const 
     Mesh__Begin begin = MESH__BEGIN__INIT;
     size_t n = 0;
     begin.chats = chat ? edge_daily_quota_limit(s, MESH_TENANT_CHATS) : 0;
-    begin.people = people ? edge_daily_quota_limit(s, MESH_TENANT_PEOPLE) : 0;
+    begin.people = people ? edge_daily_quota_limit(s, MESH_TENANT_INVITATIONS) : 0;
     if (core->api_keys.n > 0) {
         char **others = people_of(msg, &n);
         add_app(turn, core, s->user, &begin);
@@ -73,7 +73,7 @@ const char *edge_daily_quota_over(const mesh_turn *turn, const edge_core *core, 
         [MESH__SPEND_KIND__SPEND_UPLOADS] = { EDGE_METRIC_DAY_UPLOADS, MESH_TENANT_UPLOADS, "MiB of uploads" },
         [MESH__SPEND_KIND__SPEND_LOOKUPS] = { EDGE_METRIC_DAY_LOOKUPS, MESH_TENANT_LOOKUPS, "user lookups" },
         [MESH__SPEND_KIND__SPEND_CHATS] = { EDGE_METRIC_DAY_CHATS, MESH_TENANT_CHATS, "new chats" },
-        [MESH__SPEND_KIND__SPEND_PEOPLE] = { EDGE_METRIC_DAY_PEOPLE, MESH_TENANT_PEOPLE, "group invitations" },
+        [MESH__SPEND_KIND__SPEND_PEOPLE] = { EDGE_METRIC_DAY_PEOPLE, MESH_TENANT_INVITATIONS, "group invitations" },
     };
     if (fault->day == MESH__SPEND_KIND__SPEND_NONE) {
         return NULL;

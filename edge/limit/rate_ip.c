@@ -14,22 +14,22 @@ typedef struct row {
     int64_t until[EDGE_ADDRESS_KINDS]; /* when each bucket is full again */
 } row;
 
-struct edge_address_rates {
+struct edge_rate_ip {
     int64_t per_s[EDGE_ADDRESS_KINDS];
     row rows[EDGE_ADDRESS_ROWS];
 };
 
-edge_address_rates *edge_address_rates_new(void)
+edge_rate_ip *edge_rate_ip_new(void)
 {
-    return mesh_alloc(sizeof(edge_address_rates));
+    return mesh_alloc(sizeof(edge_rate_ip));
 }
 
-void edge_address_rates_set(edge_address_rates *rates, const int64_t per_s[EDGE_ADDRESS_KINDS])
+void edge_rate_ip_set(edge_rate_ip *rates, const int64_t per_s[EDGE_ADDRESS_KINDS])
 {
     memcpy(rates->per_s, per_s, sizeof rates->per_s);
 }
 
-void edge_address_rates_destroy(edge_address_rates **rates_p)
+void edge_rate_ip_destroy(edge_rate_ip **rates_p)
 {
     free(*rates_p);
     *rates_p = NULL;
@@ -40,7 +40,7 @@ static size_t first_way(uint64_t address)
     return address % (EDGE_ADDRESS_ROWS / EDGE_ADDRESS_WAYS) * EDGE_ADDRESS_WAYS;
 }
 
-static const row *find(const edge_address_rates *rates, uint64_t address)
+static const row *find(const edge_rate_ip *rates, uint64_t address)
 {
     const row *ways = &rates->rows[first_way(address)];
     for (size_t i = 0; i < EDGE_ADDRESS_WAYS; i++) {
@@ -61,7 +61,7 @@ static int64_t free_at(const row *r)
 }
 
 /* Returns the row of the address. If it has none, evicts the row whose buckets are full again soonest. */
-static row *take(edge_address_rates *rates, uint64_t address)
+static row *take(edge_rate_ip *rates, uint64_t address)
 {
     row *ways = &rates->rows[first_way(address)];
     row *soonest = ways;
@@ -75,8 +75,8 @@ static row *take(edge_address_rates *rates, uint64_t address)
     return soonest;
 }
 
-bool edge_address_rates_has(const edge_address_rates *rates, uint64_t address, edge_address_kind kind, unsigned n,
-                            mesh_ms now, uint32_t *after_ms)
+bool edge_rate_ip_allows(const edge_rate_ip *rates, uint64_t address, edge_address_kind kind, unsigned n, mesh_ms now,
+                         uint32_t *after_ms)
 {
     int64_t per_s = rates->per_s[kind];
     const row *r = address != 0 && per_s > 0 ? find(rates, address) : NULL;
@@ -91,8 +91,7 @@ bool edge_address_rates_has(const edge_address_rates *rates, uint64_t address, e
     return false;
 }
 
-void edge_address_rates_pay(edge_address_rates *rates, uint64_t address, edge_address_kind kind, unsigned n,
-                            mesh_ms now)
+void edge_rate_ip_charge(edge_rate_ip *rates, uint64_t address, edge_address_kind kind, unsigned n, mesh_ms now)
 {
     int64_t per_s = rates->per_s[kind];
     if (address != 0 && per_s > 0) {

@@ -25,18 +25,17 @@ typedef enum edge_address_kind {
     EDGE_ADDRESS_KINDS
 } edge_address_kind;
 
-typedef struct edge_address_rates edge_address_rates;
+typedef struct edge_rate_ip edge_rate_ip;
 
-edge_address_rates *edge_address_rates_new(void); /* initially without limits */
-void edge_address_rates_destroy(edge_address_rates **rates_p);
+edge_rate_ip *edge_rate_ip_new(void); /* initially without limits */
+void edge_rate_ip_destroy(edge_rate_ip **rates_p);
 /* Sets the rate per second of each kind; 0 means unlimited. */
-void edge_address_rates_set(edge_address_rates *rates, const int64_t per_s[EDGE_ADDRESS_KINDS]);
+void edge_rate_ip_set(edge_rate_ip *rates, const int64_t per_s[EDGE_ADDRESS_KINDS]);
 
 /* Returns whether the address (see edge_conn_limit_key) may do n more operations of this kind. If not, *after_ms is the
  * time until it may. Address 0 has no limit. */
-bool edge_address_rates_has(const edge_address_rates *rates, uint64_t address, edge_address_kind kind, unsigned n,
-                            mesh_ms now, uint32_t *after_ms);
-void edge_address_rates_pay(edge_address_rates *rates, uint64_t address, edge_address_kind kind, unsigned n,
-                            mesh_ms now);
+bool edge_rate_ip_allows(const edge_rate_ip *rates, uint64_t address, edge_address_kind kind, unsigned n, mesh_ms now,
+                         uint32_t *after_ms);
+void edge_rate_ip_charge(edge_rate_ip *rates, uint64_t address, edge_address_kind kind, unsigned n, mesh_ms now);
 
 #endif

@@ -32,7 +32,7 @@ static void set_limits(const edge_core *core, edge_rate_tenant *t)
     for (unsigned i = 0; i < MESH_TENANT_LIMITS; i++) {
         t->limits[i] = mesh_conf_tenant(core->limits, t->name, (mesh_tenant_limit)i);
     }
-    if (t->limits[MESH_TENANT_SOCKETS] == MESH_TENANT_UNSAID) {
+    if (t->limits[MESH_TENANT_SOCKETS] == MESH_TENANT_UNSET) {
         t->limits[MESH_TENANT_SOCKETS] = (int64_t)share(core);
     }
 }

@@ -106,10 +106,10 @@ static int64_t request_cost(const Mesh__Msg *msg)
                    : msg->body_case == MESH__MSG__BODY_CARDS     ? msg->cards->n_users
                                                                  : 0;
     size_t old = msg->body_case == MESH__MSG__BODY_SEND_MANY ? msg->send_many->n_sends : 0;
-    size_t above = size > EDGE_PRICE_BYTES ? size - EDGE_PRICE_BYTES : 0;
-    return EDGE_TOKEN_BUCKET_REQUEST + (int64_t)(above * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_BYTES) +
-           (int64_t)(users * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_USERS) +
-           (int64_t)(old * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_OLD);
+    size_t above = size > EDGE_COST_BYTES ? size - EDGE_COST_BYTES : 0;
+    return EDGE_TOKEN_BUCKET_REQUEST + (int64_t)(above * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_BYTES) +
+           (int64_t)(users * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_USERS) +
+           (int64_t)(old * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_IMPORTED);
 }
 
 static int64_t response_cost(const Mesh__Msg *answer, size_t size)
@@ -117,9 +117,9 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
     size_t rows = 0;
     switch (answer->body_case) {
     case MESH__MSG__BODY_SENT:
-        rows = answer->sent->members > EDGE_PRICE_ROWS ? answer->sent->members - EDGE_PRICE_ROWS : 0;
-        return (int64_t)(rows * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS +
-                         (size_t)answer->sent->bytes * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_BYTES);
+        rows = answer->sent->members > EDGE_COST_ROWS ? answer->sent->members - EDGE_COST_ROWS : 0;
+        return (int64_t)(rows * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_ROWS +
+                         (size_t)answer->sent->bytes * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_BYTES);
     case MESH__MSG__BODY_PAGE:
         rows = answer->page->n_entries;
         break;
@@ -144,8 +144,8 @@ static int64_t response_cost(const Mesh__Msg *answer, size_t size)
     default:
         return 0;
     }
-    return (int64_t)(rows * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS +
-                     size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_READ_BYTES);
+    return (int64_t)(rows * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_ROWS +
+                     size * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_READ_BYTES);
 }
 
 /* Whether s is an API key acting as its own user. */
@@ -203,16 +203,16 @@ void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms)
 {
     edge_rate_user *a = find_or_add(turn, core, s->user);
-    return edge_token_bucket_take(&a->logins, core->rate, core->burst, EDGE_PRICE_LOGIN * EDGE_TOKEN_BUCKET_REQUEST,
+    return edge_token_bucket_take(&a->logins, core->rate, core->burst, EDGE_COST_LOGIN * EDGE_TOKEN_BUCKET_REQUEST,
                                   turn->now.mono, after_ms);
 }
 
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)
 {
     edge_rate_user *a = find_or_add(turn, core, s->user);
-    int64_t most = 2 * core->burst * EDGE_PRICE_ROWS; /* the balance cannot fall by more than this */
+    int64_t most = 2 * core->burst * EDGE_COST_ROWS; /* the balance cannot fall by more than this */
     int64_t paid = rows < (uint64_t)most ? (int64_t)rows : most;
-    edge_token_bucket_charge(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_PRICE_ROWS);
+    edge_token_bucket_charge(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_ROWS);
 }
 
 void edge_rate_user_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, int64_t cost,

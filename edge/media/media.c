@@ -134,7 +134,7 @@ bool edge_media_is_cleaned(const edge_media *media)
     return media->in_bucket && edge_media_bucket_is_cleaned(media->bucket);
 }
 
-bool edge_media_is_noted(const edge_media *media, const char *id)
+bool edge_media_is_tracked(const edge_media *media, const char *id)
 {
     return media != NULL && (!media->in_bucket || edge_media_id_is_cleaned(id));
 }
@@ -168,7 +168,7 @@ void edge_media_put_limits(const edge_media *media, Client__Limits *limits)
     }
 }
 
-const char *edge_media_wrong_file(const edge_media *media, const char *type, uint64_t size)
+const char *edge_media_validate_upload(const edge_media *media, const char *type, uint64_t size)
 {
     const char *slash = strchr(type, '/');
     if (!mesh_content_type(type) || slash == NULL || slash == type || slash[1] == '\0' || strchr(type, ' ') != NULL) {
@@ -182,7 +182,7 @@ const char *edge_media_wrong_file(const edge_media *media, const char *type, uin
                                     : NULL;
 }
 
-bool edge_media_is_shown(const char *type)
+bool edge_media_is_inline(const char *type)
 {
     bool kind = strncasecmp(type, "image/", 6) == 0 || strncasecmp(type, "audio/", 6) == 0 ||
                 strncasecmp(type, "video/", 6) == 0;
@@ -225,7 +225,7 @@ void edge_media_put_disposition(const char *type, const char *name, mesh_buf *ou
     }
     mesh_buf_put(&clean, "", 1);
     const char *shown = clean.size > 1 ? (const char *)clean.data : "file";
-    mesh_buf_printf(out, "%s; filename=\"", edge_media_is_shown(type) ? "inline" : "attachment");
+    mesh_buf_printf(out, "%s; filename=\"", edge_media_is_inline(type) ? "inline" : "attachment");
     for (const char *p = shown; *p != '\0'; p++) {
         bool plain = isalnum((unsigned char)*p) || (*p != '\0' && strchr("._- ", *p) != NULL);
         mesh_buf_put(out, plain ? p : "_", 1);
@@ -274,7 +274,7 @@ static void put_bucket_download(const edge_media *media, const char *id, const c
                                       .name = id,
                                       .wall = begin,
                                       .seconds = 2 * EDGE_MEDIA_SIGNED_URL_MS / 1000,
-                                      .as_type = edge_media_is_shown(type) ? type : "application/octet-stream",
+                                      .as_type = edge_media_is_inline(type) ? type : "application/octet-stream",
                                       .as_disposition = (const char *)disposition.data };
     edge_media_s3_put_url(&media->s3, &request, url);
     mesh_buf_fini(&disposition);

@@ -24,10 +24,10 @@ const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL unles
 edge_media_bucket *edge_media_get_bucket(const edge_media *media); /* NULL unless the backend is a bucket */
 bool edge_media_is_cleaned(const edge_media *media);               /* true for a bucket with `media.s3_clean` set */
 /* Returns true if the messages that reference this file must be recorded for garbage collection. */
-bool edge_media_is_noted(const edge_media *media, const char *id);
+bool edge_media_is_tracked(const edge_media *media, const char *id);
 
 /* Validates the type and size of an upload. Returns an error message for the client, or NULL if it is allowed. */
-const char *edge_media_wrong_file(const edge_media *media, const char *type, uint64_t size);
+const char *edge_media_validate_upload(const edge_media *media, const char *type, uint64_t size);
 /* Fills in the upload limits, unless media is NULL. The strings are borrowed from media. */
 void edge_media_put_limits(const edge_media *media, Client__Limits *limits);
 /* Returns the key that signs file references and the URLs of the directory backend. */
@@ -43,7 +43,7 @@ mesh_ms edge_media_put_download(const edge_media *media, const char *id, const c
 
 /* Returns true if a browser may display this type inline: images, audio and video, except SVG, which can contain
  * scripts. */
-bool edge_media_is_shown(const char *type);
+bool edge_media_is_inline(const char *type);
 /* Appends the value of the Content-Disposition header. */
 void edge_media_put_disposition(const char *type, const char *name, mesh_buf *out);
 

@@ -104,17 +104,17 @@ void edge_media_bucket_mark(edge_media_bucket *b, const edge_media_named *named,
 
 /* ---- one file ---- */
 
-static edge_media_retention decide_retention(const edge_media_bucket *b, const edge_media_facts *file, mesh_ms wall)
+static edge_media_retention decide_retention(const edge_media_bucket *b, const edge_media_metadata *file, mesh_ms wall)
 {
     bool is_noted = edge_media_id_is_cleaned(file->id) || edge_media_id_is_old(file->id, b->keep_ms, wall);
-    return is_noted ? edge_media_judge(file, b->keep_ms, wall) : EDGE_MEDIA_STAYS;
+    return is_noted ? edge_media_retention_classify(file, b->keep_ms, wall) : EDGE_MEDIA_RETENTION_KEEP;
 }
 
 /* Lists the objects of one file. Returns false if the request fails or finds none. */
-static bool list_file(edge_media_bucket *b, const char *id, edge_media_call *call, edge_media_facts *file)
+static bool list_file(edge_media_bucket *b, const char *id, edge_media_call *call, edge_media_metadata *file)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE];
-    *file = (edge_media_facts){ 0 };
+    *file = (edge_media_metadata){ 0 };
     if (!list(b, id, "", call)) {
         return false;
     }
@@ -129,11 +129,11 @@ static bool list_file(edge_media_bucket *b, const char *id, edge_media_call *cal
 static bool drop_all(edge_media_bucket *b, edge_media_call *listing, const char *id, const char *note)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE] = "";
-    edge_media_facts own = { 0 }; /* restricts deletion to this file, whatever the listing contains */
+    edge_media_metadata own = { 0 }; /* restricts deletion to this file, whatever the listing contains */
     bool good = edge_media_s3_list_add(&own, id);
     for (bool has_more = true; good && has_more;) {
         mesh_slice xml = mesh_buf_slice(&listing->answer);
-        has_more = edge_media_s3_list_goes_on(xml);
+        has_more = edge_media_s3_list_is_truncated(xml);
         while (good && edge_media_s3_list_next(&xml, name)) {
             if (edge_media_s3_list_add(&own, name) && strncmp(name + EDGE_MEDIA_ID, note, strlen(note)) == 0) {
                 good = drop(b, name);
@@ -148,20 +148,20 @@ static bool drop_all(edge_media_bucket *b, edge_media_call *listing, const char 
 static bool delete_if_expired(edge_media_bucket *b, const char *id, mesh_ms wall)
 {
     edge_media_call call = { 0 };
-    edge_media_facts file;
-    bool gone = list_file(b, id, &call, &file) && decide_retention(b, &file, wall) == EDGE_MEDIA_GOES &&
+    edge_media_metadata file;
+    bool gone = list_file(b, id, &call, &file) && decide_retention(b, &file, wall) == EDGE_MEDIA_RETENTION_DELETE &&
                 drop_all(b, &call, id, "") && file.is_there;
     edge_media_call_fini(&call);
     return gone;
 }
 
-void edge_media_bucket_read(edge_media_bucket *b, const edge_media_use *last, edge_media_facts *file)
+void edge_media_bucket_read(edge_media_bucket *b, const edge_media_use *last, edge_media_metadata *file)
 {
     edge_media_call call = { 0 };
     char prefix[EDGE_MEDIA_ID + 8], name[EDGE_MEDIA_OBJECT_SIZE];
     snprintf(prefix, sizeof prefix, "%s.named.", last->id);
     edge_media_s3_list_put_use(last, name);
-    *file = (edge_media_facts){ 0 };
+    *file = (edge_media_metadata){ 0 };
     file->is_unclear = !list(b, prefix, name, &call);
     for (mesh_slice xml = mesh_buf_slice(&call.answer); edge_media_s3_list_next(&xml, name);) {
         (void)edge_media_s3_list_add(file, name);
@@ -175,11 +175,11 @@ bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used
         return false; /* the common case, which needs no request */
     }
     edge_media_call call = { 0 };
-    edge_media_facts file;
+    edge_media_metadata file;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     bool deleted = false;
     bool known = list_file(b, id, &call, &file) && file.is_there; /* otherwise another edge is deleting it */
-    edge_media_found found = known ? edge_media_decide(file.gone, is_used, wall) : EDGE_MEDIA_AS_BEFORE;
+    edge_media_found found = known ? edge_media_retention_decide(file.gone, is_used, wall) : EDGE_MEDIA_UNCHANGED;
     if (found == EDGE_MEDIA_FORGET_GONE) {
         (void)drop_all(b, &call, id, ".gone.");
     } else if (found == EDGE_MEDIA_NOTE_GONE) {
@@ -207,7 +207,7 @@ typedef struct sweep {
 static bool read_cursor(sweep *s)
 {
     edge_media_call call = { 0 };
-    long status = send_request(s->b, &call, "GET", EDGE_MEDIA_BUCKET_PLACE, NULL);
+    long status = send_request(s->b, &call, "GET", EDGE_MEDIA_BUCKET_CURSOR, NULL);
     mesh_buf_put(&call.answer, "", 1);
     if (status == 200) {
         char *rest = NULL;
@@ -222,16 +222,16 @@ static void save_cursor(const sweep *s)
 {
     char text[EDGE_MEDIA_OBJECT_SIZE + 24];
     snprintf(text, sizeof text, "%" PRId64 " %s", (int64_t)s->begun, s->after);
-    (void)put(s->b, EDGE_MEDIA_BUCKET_PLACE, text);
+    (void)put(s->b, EDGE_MEDIA_BUCKET_CURSOR, text);
 }
 
 /* Processes one file. Returns false if its references do not fit in the batch, which leaves it for the next sweep. */
-static bool scan_file(sweep *s, const edge_media_facts *file)
+static bool scan_file(sweep *s, const edge_media_metadata *file)
 {
-    edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_STAYS;
-    if (is == EDGE_MEDIA_GOES) {
+    edge_media_retention is = file->id[0] != '\0' ? decide_retention(s->b, file, s->wall) : EDGE_MEDIA_RETENTION_KEEP;
+    if (is == EDGE_MEDIA_RETENTION_DELETE) {
         s->deleted += delete_if_expired(s->b, file->id, s->wall);
-    } else if (is == EDGE_MEDIA_LOOK) {
+    } else if (is == EDGE_MEDIA_RETENTION_CHECK) {
         if (s->n_uses + file->n_uses > s->max) {
             return false;
         }
@@ -246,9 +246,9 @@ static bool scan_file(sweep *s, const edge_media_facts *file)
  * that file alone fills the page. Returns false if the sweep should stop. */
 static bool scan_page(sweep *s, mesh_slice xml)
 {
-    edge_media_facts file = { 0 };
+    edge_media_metadata file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE], last[EDGE_MEDIA_OBJECT_SIZE] = "";
-    const bool has_more = edge_media_s3_list_goes_on(xml);
+    const bool has_more = edge_media_s3_list_is_truncated(xml);
     bool has_ended = false; /* at least one file ended on this page */
     while (edge_media_s3_list_next(&xml, name)) {
         if (!edge_media_s3_list_add(&file, name)) {
@@ -257,7 +257,7 @@ static bool scan_page(sweep *s, mesh_slice xml)
             }
             has_ended = true;
             memcpy(s->after, last, sizeof last);
-            file = (edge_media_facts){ 0 };
+            file = (edge_media_metadata){ 0 };
             (void)edge_media_s3_list_add(&file, name);
         }
         memcpy(last, name, sizeof last);
@@ -280,7 +280,7 @@ size_t edge_media_bucket_sweep(edge_media_bucket *b, mesh_ms wall, edge_media_us
     edge_media_call call = { 0 };
     b->status = 200;
     mesh_buf_clear(&b->gone);
-    bool has_more = read_cursor(&s) && (s.after[0] != '\0' || wall - s.begun >= EDGE_MEDIA_LOOK_MS);
+    bool has_more = read_cursor(&s) && (s.after[0] != '\0' || wall - s.begun >= EDGE_MEDIA_CHECK_MS);
     if (has_more) {
         bool listed = false;
         s.begun = s.after[0] == '\0' ? wall : s.begun;
@@ -313,7 +313,7 @@ edge_media_bucket *edge_media_bucket_new(const edge_media_s3 *s3, bool is_cleane
     return b;
 }
 
-void edge_media_bucket_give_up(edge_media_bucket *b)
+void edge_media_bucket_abort(edge_media_bucket *b)
 {
     atomic_store(&b->give_up, true);
 }

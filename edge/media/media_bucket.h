@@ -7,7 +7,7 @@
  * `media.keep_days`.
  *
  * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). All objects are scanned once
- * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_BUCKET_PLACE), so edges share the work and a restart
+ * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_BUCKET_CURSOR), so edges share the work and a restart
  * loses no progress. It is harmless if two edges scan the same range. A file is always listed again on its own
  * immediately before it is deleted.
  *
@@ -19,7 +19,7 @@
 #include "edge/media/media_s3_presign.h"
 #include "edge/media/media_usage.h"
 
-#define EDGE_MEDIA_BUCKET_PLACE "parley.sweep"
+#define EDGE_MEDIA_BUCKET_CURSOR "parley.sweep"
 #define EDGE_MEDIA_BUCKET_PAGES 8 /* list requests per sweep, enough for 11 million objects a day */
 
 typedef struct edge_media_bucket edge_media_bucket;
@@ -27,13 +27,13 @@ typedef struct edge_media_bucket edge_media_bucket;
 /* s3 must outlive the bucket. keep_ms is the retention period, or 0 for unlimited. */
 edge_media_bucket *edge_media_bucket_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms);
 void edge_media_bucket_destroy(edge_media_bucket **bucket_p);
-void edge_media_bucket_give_up(edge_media_bucket *bucket); /* aborts current and future requests */
+void edge_media_bucket_abort(edge_media_bucket *bucket); /* aborts current and future requests */
 bool edge_media_bucket_is_cleaned(const edge_media_bucket *bucket);
 
 /* Records n references. Sets errs[i] to MESH_OK or MESH_IO for each. */
 void edge_media_bucket_mark(edge_media_bucket *bucket, const edge_media_named *named, size_t n, mesh_err *errs);
 /* Reads the file's references that follow `last`. Sets file->is_unclear if the request fails. */
-void edge_media_bucket_read(edge_media_bucket *bucket, const edge_media_use *last, edge_media_facts *file);
+void edge_media_bucket_read(edge_media_bucket *bucket, const edge_media_use *last, edge_media_metadata *file);
 /* Resumes the scan and collects up to `max` references to check. It adds all references that it read for a file, or
  * none. Returns their number. Sets *deleted to the number of deleted files, and *status to the HTTP status of the last
  * failed request, or 200. */

@@ -11,23 +11,24 @@
 
 #define LINE 42 /* two 20-digit numbers; the fixed size lets edges overwrite the file concurrently */
 
-edge_media_calendar edge_media_clock_tick(edge_media_calendar c, mesh_ms own, mesh_ms wall)
+edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall)
 {
     const mesh_ms now = mesh_later(c.now, own);
     if (c.now == 0) {
-        return (edge_media_calendar){ .now = wall };
+        return (edge_media_clock){ .now = wall };
     }
-    if (wall - now <= EDGE_MEDIA_LEAP_MS && now - wall <= EDGE_MEDIA_LEAP_MS) {
-        return (edge_media_calendar){ .now = mesh_later(c.now, wall) };
+    if (wall - now <= EDGE_MEDIA_CLOCK_JUMP_MS && now - wall <= EDGE_MEDIA_CLOCK_JUMP_MS) {
+        return (edge_media_clock){ .now = mesh_later(c.now, wall) };
     }
     const mesh_ms from = c.doubted_from != 0 ? c.doubted_from : now;
-    return now - from < EDGE_MEDIA_DOUBT_MS ? (edge_media_calendar){ now, from } : (edge_media_calendar){ .now = wall };
+    return now - from < EDGE_MEDIA_CLOCK_DISTRUST_MS ? (edge_media_clock){ now, from }
+                                                     : (edge_media_clock){ .now = wall };
 }
 
 mesh_ms edge_media_clock_now(const edge_media_dir *dir, mesh_ms own, mesh_ms wall)
 {
     char line[LINE + 1] = "";
-    edge_media_calendar c = { 0 };
+    edge_media_clock c = { 0 };
     int fd = openat(dir->fd, "clock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
         return wall;
@@ -37,7 +38,7 @@ mesh_ms edge_media_clock_now(const edge_media_dir *dir, mesh_ms own, mesh_ms wal
         c.now = (mesh_ms)strtoll(line, &rest, 10);
         c.doubted_from = (mesh_ms)strtoll(rest, NULL, 10);
     }
-    const edge_media_calendar next = edge_media_clock_tick(c, own, wall);
+    const edge_media_clock next = edge_media_clock_tick(c, own, wall);
     snprintf(line, sizeof line, "%020" PRId64 " %020" PRId64 "\n", (int64_t)next.now, (int64_t)next.doubted_from);
     bool written = pwrite(fd, line, LINE, 0) == LINE;
     (void)close(fd);

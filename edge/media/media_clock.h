@@ -5,9 +5,9 @@
  * that boots in 1970 and synchronizes later would create files that expire immediately.
  *
  * The retention clock follows the system clock but does not follow small steps backwards. If the two differ by more
- * than EDGE_MEDIA_LEAP_MS in either direction, it advances only by the edge's elapsed running time. Any edge whose
- * system clock agrees with it ends this state. If none does for EDGE_MEDIA_DOUBT_MS, the system clock is trusted:
- * either the hosts were down that long, or the retention clock was incorrect.
+ * than EDGE_MEDIA_CLOCK_JUMP_MS in either direction, it advances only by the edge's elapsed running time. Any edge
+ * whose system clock agrees with it ends this state. If none does for EDGE_MEDIA_CLOCK_DISTRUST_MS, the system clock is
+ * trusted: either the hosts were down that long, or the retention clock was incorrect.
  *
  * Messages use similar rules (store/apply/common/retention_clock.h). A bucket does not need them, because S3 rejects
  * signatures that have expired or are dated more than 15 minutes ahead. */
@@ -16,17 +16,17 @@
 
 #include "edge/media/media_dir.h"
 
-#define EDGE_MEDIA_LEAP_MS ((mesh_ms)25 * 3600 * 1000)  /* allows for hosts that were off overnight */
-#define EDGE_MEDIA_DOUBT_MS ((mesh_ms)72 * 3600 * 1000) /* covers an unattended weekend */
+#define EDGE_MEDIA_CLOCK_JUMP_MS ((mesh_ms)25 * 3600 * 1000)     /* allows for hosts that were off overnight */
+#define EDGE_MEDIA_CLOCK_DISTRUST_MS ((mesh_ms)72 * 3600 * 1000) /* covers an unattended weekend */
 
-typedef struct edge_media_calendar {
+typedef struct edge_media_clock {
     mesh_ms now;          /* 0 if the clock has not been initialized */
     mesh_ms doubted_from; /* when the system clock started to disagree; 0 while it is trusted */
-} edge_media_calendar;
+} edge_media_clock;
 
 /* Computes the next state, without I/O. `own` is the time last returned to this edge plus the monotonic time elapsed
  * since, or 0 on the first call. */
-edge_media_calendar edge_media_clock_tick(edge_media_calendar c, mesh_ms own, mesh_ms wall);
+edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall);
 /* Advances the directory's retention clock and returns its time. Returns `wall` if the clock file cannot be read or
  * written. */
 mesh_ms edge_media_clock_now(const edge_media_dir *dir, mesh_ms own, mesh_ms wall);

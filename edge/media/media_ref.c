@@ -35,7 +35,7 @@ bool edge_media_id_is_cleaned(const char *id)
     return id[CLEANED_AT] == EDGE_MEDIA_CLEANED;
 }
 
-mesh_ms edge_media_id_made(const char *id)
+mesh_ms edge_media_id_created_at(const char *id)
 {
     char seconds[9];
     snprintf(seconds, sizeof seconds, "%.8s", id);
@@ -44,12 +44,12 @@ mesh_ms edge_media_id_made(const char *id)
 
 bool edge_media_id_is_settled(const char *id, mesh_ms wall)
 {
-    return wall - edge_media_id_made(id) > EDGE_MEDIA_NAME_MS + EDGE_MEDIA_GRACE_MS;
+    return wall - edge_media_id_created_at(id) > EDGE_MEDIA_ATTACH_MS + EDGE_MEDIA_GRACE_MS;
 }
 
 bool edge_media_id_is_old(const char *id, mesh_ms keep_ms, mesh_ms wall)
 {
-    return keep_ms > 0 && wall - edge_media_id_made(id) > keep_ms;
+    return keep_ms > 0 && wall - edge_media_id_created_at(id) > keep_ms;
 }
 
 static void put_proof(mesh_slice key, const edge_media_file *file, const char *id, char proof[2 * PROOF_BYTES + 1])
@@ -62,8 +62,8 @@ static void put_proof(mesh_slice key, const edge_media_file *file, const char *i
     mesh_buf_fini(&text);
 }
 
-void edge_media_ref_make(mesh_slice key, const edge_media_file *file, const uint64_t random[2], bool is_cleaned,
-                         mesh_ms wall, char ref[EDGE_MEDIA_REF_SIZE])
+void edge_media_ref_create(mesh_slice key, const edge_media_file *file, const uint64_t random[2], bool is_cleaned,
+                           mesh_ms wall, char ref[EDGE_MEDIA_REF_SIZE])
 {
     char id[EDGE_MEDIA_ID + 1];
     char proof[2 * PROOF_BYTES + 1];
@@ -76,22 +76,22 @@ void edge_media_ref_make(mesh_slice key, const edge_media_file *file, const uint
     snprintf(ref, EDGE_MEDIA_REF_SIZE, "%s%s.%s", START, id, proof);
 }
 
-bool edge_media_ref_is_one(const char *ref)
+bool edge_media_ref_has_prefix(const char *ref)
 {
     return strncmp(ref, START, START_SIZE) == 0;
 }
 
 bool edge_media_ref_id(const char *ref, char id[EDGE_MEDIA_ID + 1])
 {
-    if (!edge_media_ref_is_one(ref) || strlen(ref) != EDGE_MEDIA_REF_SIZE - 1 || !begins_with_id(ref + START_SIZE) ||
-        ref[START_SIZE + EDGE_MEDIA_ID] != '.') {
+    if (!edge_media_ref_has_prefix(ref) || strlen(ref) != EDGE_MEDIA_REF_SIZE - 1 ||
+        !begins_with_id(ref + START_SIZE) || ref[START_SIZE + EDGE_MEDIA_ID] != '.') {
         return false;
     }
     snprintf(id, EDGE_MEDIA_ID + 1, "%s", ref + START_SIZE);
     return true;
 }
 
-const char *edge_media_ref_wrong(mesh_slice key, const edge_media_file *file, const char *ref, mesh_ms wall)
+const char *edge_media_ref_verify(mesh_slice key, const edge_media_file *file, const char *ref, mesh_ms wall)
 {
     char id[EDGE_MEDIA_ID + 1];
     char proof[2 * PROOF_BYTES + 1];
@@ -102,7 +102,7 @@ const char *edge_media_ref_wrong(mesh_slice key, const edge_media_file *file, co
     if (sodium_memcmp(proof, ref + START_SIZE + EDGE_MEDIA_ID + 1, 2 * PROOF_BYTES) != 0) {
         return "attachments: this ref was issued for another user, chat, type or size";
     }
-    return wall > edge_media_id_made(id) + EDGE_MEDIA_NAME_MS
+    return wall > edge_media_id_created_at(id) + EDGE_MEDIA_ATTACH_MS
                ? "attachments: this ref expired after 24 hours; upload the file again"
                : NULL;
 }

@@ -20,7 +20,7 @@
 #define EDGE_MEDIA_REF_SIZE 73 /* including the NUL */
 /* Time after the upload request during which a message can attach the file. Files that are still unreferenced are
  * deleted EDGE_MEDIA_GRACE_MS later (edge/media/media_retention.h). */
-#define EDGE_MEDIA_NAME_MS (24 * 3600 * 1000)
+#define EDGE_MEDIA_ATTACH_MS (24 * 3600 * 1000)
 #define EDGE_MEDIA_GRACE_MS (3600 * 1000)
 #define EDGE_MEDIA_CLEANED 'm'
 
@@ -31,16 +31,16 @@ typedef struct edge_media_file {
 } edge_media_file;
 
 /* Creates the reference for a new upload. Uses 96 bits of `random`. */
-void edge_media_ref_make(mesh_slice key, const edge_media_file *file, const uint64_t random[2], bool is_cleaned,
-                         mesh_ms wall, char ref[EDGE_MEDIA_REF_SIZE]);
-bool edge_media_ref_is_one(const char *ref); /* false for an application-defined reference */
+void edge_media_ref_create(mesh_slice key, const edge_media_file *file, const uint64_t random[2], bool is_cleaned,
+                           mesh_ms wall, char ref[EDGE_MEDIA_REF_SIZE]);
+bool edge_media_ref_has_prefix(const char *ref); /* false for an application-defined reference */
 /* Extracts the file ID from a reference. Returns false if the reference is malformed. */
 bool edge_media_ref_id(const char *ref, char id[EDGE_MEDIA_ID + 1]);
 /* Verifies a reference. Returns an error message for the client, or NULL if the message may attach the file. */
-const char *edge_media_ref_wrong(mesh_slice key, const edge_media_file *file, const char *ref, mesh_ms wall);
+const char *edge_media_ref_verify(mesh_slice key, const edge_media_file *file, const char *ref, mesh_ms wall);
 
-bool edge_media_id_valid(const char *id);   /* only valid IDs may be used as file names */
-mesh_ms edge_media_id_made(const char *id); /* creation time (wall clock), rounded down to a second */
+bool edge_media_id_valid(const char *id);         /* only valid IDs may be used as file names */
+mesh_ms edge_media_id_created_at(const char *id); /* creation time (wall clock), rounded down to a second */
 bool edge_media_id_is_cleaned(const char *id);
 /* Returns true once the file can no longer be uploaded or attached for the first time. */
 bool edge_media_id_is_settled(const char *id, mesh_ms wall);

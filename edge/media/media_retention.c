@@ -1,32 +1,32 @@
 /* Decides when an uploaded file is deleted. */
 #include "edge/media/media_retention.h"
 
-bool edge_media_is_named(const edge_media_facts *file)
+bool edge_media_retention_is_referenced(const edge_media_metadata *file)
 {
     return file->n_uses > 0 || file->open != 0 || file->is_unclear;
 }
 
-edge_media_retention edge_media_judge(const edge_media_facts *file, mesh_ms keep_ms, mesh_ms wall)
+edge_media_retention edge_media_retention_classify(const edge_media_metadata *file, mesh_ms keep_ms, mesh_ms wall)
 {
     if (edge_media_id_is_old(file->id, keep_ms, wall)) {
-        return EDGE_MEDIA_GOES;
+        return EDGE_MEDIA_RETENTION_DELETE;
     }
     if (!edge_media_id_is_settled(file->id, wall)) {
-        return EDGE_MEDIA_STAYS;
+        return EDGE_MEDIA_RETENTION_KEEP;
     }
-    if (!file->is_there || !edge_media_is_named(file)) {
-        return EDGE_MEDIA_GOES;
+    if (!file->is_there || !edge_media_retention_is_referenced(file)) {
+        return EDGE_MEDIA_RETENTION_DELETE;
     }
-    return file->n_uses > 0 && !file->is_unclear ? EDGE_MEDIA_LOOK : EDGE_MEDIA_STAYS;
+    return file->n_uses > 0 && !file->is_unclear ? EDGE_MEDIA_RETENTION_CHECK : EDGE_MEDIA_RETENTION_KEEP;
 }
 
-edge_media_found edge_media_decide(mesh_ms gone, bool is_used, mesh_ms wall)
+edge_media_found edge_media_retention_decide(mesh_ms gone, bool is_used, mesh_ms wall)
 {
     if (is_used) {
-        return gone > 0 ? EDGE_MEDIA_FORGET_GONE : EDGE_MEDIA_AS_BEFORE;
+        return gone > 0 ? EDGE_MEDIA_FORGET_GONE : EDGE_MEDIA_UNCHANGED;
     }
     if (gone == 0) {
         return EDGE_MEDIA_NOTE_GONE;
     }
-    return wall - gone >= EDGE_MEDIA_GONE_MS ? EDGE_MEDIA_DELETE : EDGE_MEDIA_AS_BEFORE;
+    return wall - gone >= EDGE_MEDIA_GONE_MS ? EDGE_MEDIA_DELETE : EDGE_MEDIA_UNCHANGED;
 }

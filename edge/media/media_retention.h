@@ -1,10 +1,10 @@
 /* Retention rules for uploaded files, shared by the directory and bucket backends. Does no I/O.
  *
  * A file is deleted in these cases:
- * - No message referenced it within EDGE_MEDIA_NAME_MS plus an hour, or all such messages were rejected.
+ * - No message referenced it within EDGE_MEDIA_ATTACH_MS plus an hour, or all such messages were rejected.
  * - It is older than `media.keep_days`, whether it is referenced or not.
  * - All messages that reference it have been missing for EDGE_MEDIA_GONE_MS. The delay gives a cluster that lost its
- *   data time to restore a backup. The messages are checked every EDGE_MEDIA_LOOK_MS. */
+ *   data time to restore a backup. The messages are checked every EDGE_MEDIA_CHECK_MS. */
 #ifndef EDGE_MEDIA_RETENTION_H
 #define EDGE_MEDIA_RETENTION_H
 
@@ -12,7 +12,7 @@
 #include "mesh/id.h"
 
 #define EDGE_MEDIA_USES 64 /* references of one file that are checked per batch */
-#define EDGE_MEDIA_LOOK_MS ((mesh_ms)24 * 3600 * 1000)
+#define EDGE_MEDIA_CHECK_MS ((mesh_ms)24 * 3600 * 1000)
 #define EDGE_MEDIA_GONE_MS ((mesh_ms)3 * 24 * 3600 * 1000)
 
 /* A reference from a message to the file `id`. It is recorded before the message leaves the edge, so it identifies the
@@ -27,7 +27,7 @@ typedef struct edge_media_use {
     uint64_t next; /* directory backend: offset of the next reference in <id>.named */
 } edge_media_use;
 
-typedef struct edge_media_facts { /* a file and its metadata; zero-initialize it */
+typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize it */
     char id[EDGE_MEDIA_ID + 1];
     bool is_there;
     bool is_unclear; /* some metadata is unreadable */
@@ -35,24 +35,24 @@ typedef struct edge_media_facts { /* a file and its metadata; zero-initialize it
     mesh_ms gone;    /* when all its messages were found missing (wall clock), or 0 */
     size_t n_uses;   /* number of references read; the file may have more */
     edge_media_use uses[EDGE_MEDIA_USES];
-} edge_media_facts;
+} edge_media_metadata;
 
 /* Returns true if a message references the file, or if that is unknown. */
-bool edge_media_is_named(const edge_media_facts *file);
+bool edge_media_retention_is_referenced(const edge_media_metadata *file);
 
 typedef enum edge_media_retention {
-    EDGE_MEDIA_STAYS,
-    EDGE_MEDIA_GOES, /* delete the file and its metadata */
-    EDGE_MEDIA_LOOK  /* keep the file, and check whether its messages still exist */
+    EDGE_MEDIA_RETENTION_KEEP,
+    EDGE_MEDIA_RETENTION_DELETE, /* delete the file and its metadata */
+    EDGE_MEDIA_RETENTION_CHECK   /* keep the file, and check whether its messages still exist */
 } edge_media_retention;
-edge_media_retention edge_media_judge(const edge_media_facts *file, mesh_ms keep_ms, mesh_ms wall);
+edge_media_retention edge_media_retention_classify(const edge_media_metadata *file, mesh_ms keep_ms, mesh_ms wall);
 
 typedef enum edge_media_found { /* action to take after checking a file's messages */
-                                EDGE_MEDIA_AS_BEFORE,
+                                EDGE_MEDIA_UNCHANGED,
                                 EDGE_MEDIA_NOTE_GONE,
                                 EDGE_MEDIA_FORGET_GONE,
                                 EDGE_MEDIA_DELETE
 } edge_media_found;
-edge_media_found edge_media_decide(mesh_ms gone, bool is_used, mesh_ms wall);
+edge_media_found edge_media_retention_decide(mesh_ms gone, bool is_used, mesh_ms wall);
 
 #endif

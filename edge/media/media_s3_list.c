@@ -74,7 +74,7 @@ bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
     return true;
 }
 
-bool edge_media_s3_list_goes_on(mesh_slice xml)
+bool edge_media_s3_list_is_truncated(mesh_slice xml)
 {
     return find(xml, "<IsTruncated>true</IsTruncated>") != NULL;
 }
@@ -142,7 +142,7 @@ static bool is_end(const char *end)
            after(end, ".named.") != NULL || after(end, ".gone.") != NULL;
 }
 
-bool edge_media_s3_list_add(edge_media_facts *file, const char *name)
+bool edge_media_s3_list_add(edge_media_metadata *file, const char *name)
 {
     char id[EDGE_MEDIA_ID + 1];
     const char *rest;

@@ -21,12 +21,12 @@
 
 /* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE]);
-bool edge_media_s3_list_goes_on(mesh_slice xml); /* true if the listing is truncated */
+bool edge_media_s3_list_is_truncated(mesh_slice xml); /* true if the listing is truncated */
 
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE]);
 void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE]);
 
 /* Adds an object name to the file's metadata, keeping at most EDGE_MEDIA_USES references. Returns false, and changes
  * nothing, if the object does not belong to this file. */
-bool edge_media_s3_list_add(edge_media_facts *file, const char *name);
+bool edge_media_s3_list_add(edge_media_metadata *file, const char *name);
 #endif

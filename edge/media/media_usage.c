@@ -56,7 +56,7 @@ static bool read_use(char *line, edge_media_use *use)
 }
 
 /* Parses complete lines, up to EDGE_MEDIA_USES references. */
-static void read_lines(char *text, size_t size, uint64_t from, edge_media_facts *file)
+static void read_lines(char *text, size_t size, uint64_t from, edge_media_metadata *file)
 {
     char *end;
     for (char *line = text; file->n_uses < EDGE_MEDIA_USES; line = end + 1) {
@@ -81,10 +81,10 @@ static void read_lines(char *text, size_t size, uint64_t from, edge_media_facts 
     }
 }
 
-void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_facts *file)
+void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_metadata *file)
 {
     char name[EDGE_MEDIA_NAME_SIZE], text[TEXT_MAX + 1];
-    *file = (edge_media_facts){ 0 };
+    *file = (edge_media_metadata){ 0 };
     snprintf(file->id, sizeof file->id, "%s", id);
     edge_media_dir_path(id, "", name);
     file->is_there = faccessat(dir->fd, name, F_OK, 0) == 0;
@@ -122,7 +122,7 @@ static void list_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, me
         if (ours && edge_media_id_is_settled(file.id, wall) &&
             fstatat(dirfd(list), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0) {
             file.checked_at = (mesh_ms)st.st_mtim.tv_sec * 1000;
-            mesh_buf_put(files, &file, wall - file.checked_at >= EDGE_MEDIA_LOOK_MS ? sizeof file : 0);
+            mesh_buf_put(files, &file, wall - file.checked_at >= EDGE_MEDIA_CHECK_MS ? sizeof file : 0);
         }
     }
     if (list != NULL) {
@@ -141,9 +141,10 @@ size_t edge_media_usage_due(const edge_media_dir *dir, unsigned shelf, mesh_ms w
         qsort(file, count, sizeof *file, compare);
     }
     for (size_t i = 0; i < count && n < max; i++) {
-        edge_media_facts facts;
+        edge_media_metadata facts;
         edge_media_usage_read(dir, file[i].id, 0, &facts);
-        if (edge_media_judge(&facts, dir->keep_ms, wall) == EDGE_MEDIA_LOOK && n + facts.n_uses <= max) {
+        if (edge_media_retention_classify(&facts, dir->keep_ms, wall) == EDGE_MEDIA_RETENTION_CHECK &&
+            n + facts.n_uses <= max) {
             memcpy(uses + n, facts.uses, facts.n_uses * sizeof *uses);
             n += facts.n_uses;
         }
@@ -168,7 +169,7 @@ bool edge_media_usage_settle(const edge_media_dir *dir, const char *id, bool is_
     edge_media_dir_path(id, EDGE_MEDIA_NAMED, named);
     edge_media_dir_path(id, EDGE_MEDIA_GONE, gone);
     mesh_ms was_gone = fstatat(dir->fd, gone, &st, AT_SYMLINK_NOFOLLOW) == 0 ? (mesh_ms)st.st_mtim.tv_sec * 1000 : 0;
-    edge_media_found found = edge_media_decide(was_gone, is_used, wall);
+    edge_media_found found = edge_media_retention_decide(was_gone, is_used, wall);
     if (found == EDGE_MEDIA_DELETE) {
         bool deleted = unlinkat(dir->fd, file, 0) == 0 || errno == ENOENT;
         return deleted && unlinkat(dir->fd, named, 0) == 0 && unlinkat(dir->fd, gone, 0) == 0;
@@ -204,9 +205,9 @@ static bool should_delete(const edge_media_dir *dir, int shelf, const char *name
     if (*end != '\0' && strcmp(end, EDGE_MEDIA_NAMED) != 0 && strcmp(end, EDGE_MEDIA_GONE) != 0) {
         return false;
     }
-    edge_media_facts file;
+    edge_media_metadata file;
     edge_media_usage_read(dir, id, 0, &file);
-    return edge_media_judge(&file, dir->keep_ms, wall) == EDGE_MEDIA_GOES;
+    return edge_media_retention_classify(&file, dir->keep_ms, wall) == EDGE_MEDIA_RETENTION_DELETE;
 }
 
 size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms wall)

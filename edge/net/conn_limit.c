@@ -97,10 +97,10 @@ mesh_err edge_conn_limit_hold(edge_conn_limit_table *table, const struct sockadd
     return hold(table, peer, table->max_per_address, address_p);
 }
 
-mesh_err edge_conn_limit_hold_told(edge_conn_limit_table *table, const struct sockaddr *peer,
-                                   edge_conn_limit **address_p)
+mesh_err edge_conn_limit_hold_excess(edge_conn_limit_table *table, const struct sockaddr *peer,
+                                     edge_conn_limit **address_p)
 {
-    return hold(table, peer, table->max_per_address + EDGE_CONN_LIMIT_TOLD, address_p);
+    return hold(table, peer, table->max_per_address + EDGE_CONN_LIMIT_EXCESS, address_p);
 }
 
 uint64_t edge_conn_limit_key(const edge_conn_limit *address)
@@ -162,9 +162,9 @@ mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct socka
     return forward(address_p, client, 0);
 }
 
-mesh_err edge_conn_limit_forward_told(edge_conn_limit **address_p, const struct sockaddr *client)
+mesh_err edge_conn_limit_forward_excess(edge_conn_limit **address_p, const struct sockaddr *client)
 {
-    return forward(address_p, client, EDGE_CONN_LIMIT_TOLD);
+    return forward(address_p, client, EDGE_CONN_LIMIT_EXCESS);
 }
 
 size_t edge_conn_limit_count(const edge_conn_limit_table *table)

@@ -13,7 +13,7 @@
 #include "mesh/err.h"
 #include "mesh/ip_filter.h"
 
-#define EDGE_CONN_LIMIT_TOLD 16 /* sockets over the limit that get a 429 response; further ones are closed */
+#define EDGE_CONN_LIMIT_EXCESS 16 /* sockets over the limit that get a 429 response; further ones are closed */
 
 typedef struct edge_conn_limit edge_conn_limit;
 typedef struct edge_conn_limit_table edge_conn_limit_table;
@@ -27,9 +27,9 @@ MESH_MUST mesh_err edge_conn_limit_hold(edge_conn_limit_table *table, const stru
                                         edge_conn_limit **address_p);
 void edge_conn_limit_drop(edge_conn_limit_table *table, edge_conn_limit *address); /* releases one socket */
 /* Counts a socket over the limit that will only receive a 429 response. Returns MESH_FULL if the address already has
- * EDGE_CONN_LIMIT_TOLD such sockets. */
-MESH_MUST mesh_err edge_conn_limit_hold_told(edge_conn_limit_table *table, const struct sockaddr *peer,
-                                             edge_conn_limit **address_p);
+ * EDGE_CONN_LIMIT_EXCESS such sockets. */
+MESH_MUST mesh_err edge_conn_limit_hold_excess(edge_conn_limit_table *table, const struct sockaddr *peer,
+                                               edge_conn_limit **address_p);
 /* Returns a hash of the address for use as a table key, or 0 for exempt addresses (loopback and trusted proxies). */
 uint64_t edge_conn_limit_key(const edge_conn_limit *address);
 bool edge_conn_limit_loopback(const edge_conn_limit *address);
@@ -39,8 +39,8 @@ const mesh_allow *edge_conn_limit_proxies(const edge_conn_limit *address); /* th
 /* Moves a socket from a trusted proxy's address to the client address that the proxy reported. Does nothing if client
  * is AF_UNSPEC or a loopback address. Returns MESH_FULL, and changes nothing, if the client is at its limit. */
 MESH_MUST mesh_err edge_conn_limit_forward(edge_conn_limit **address_p, const struct sockaddr *client);
-/* Like edge_conn_limit_forward, with the extra allowance of edge_conn_limit_hold_told. */
-MESH_MUST mesh_err edge_conn_limit_forward_told(edge_conn_limit **address_p, const struct sockaddr *client);
+/* Like edge_conn_limit_forward, with the extra allowance of edge_conn_limit_hold_excess. */
+MESH_MUST mesh_err edge_conn_limit_forward_excess(edge_conn_limit **address_p, const struct sockaddr *client);
 size_t edge_conn_limit_count(const edge_conn_limit_table *table);
 
 #endif

@@ -237,7 +237,7 @@ void edge_tls_reload(edge_tls *tls)
 {
     tls->retry_at = MESH_NEVER;
     if (load(tls) != MESH_OK) {
-        tls->retry_at = mesh_clock_now().mono + EDGE_TLS_AGAIN_MS;
+        tls->retry_at = mesh_clock_now().mono + EDGE_TLS_RETRY_MS;
         mesh_log(MESH_ERROR, "tls_certificate_kept", "reason=%s", "see the previous log line");
     }
 }
@@ -248,7 +248,7 @@ mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now)
         if (have_changed(tls) || now >= tls->retry_at) {
             edge_tls_reload(tls);
         }
-        tls->check_at = now + EDGE_TLS_LOOK_MS;
+        tls->check_at = now + EDGE_TLS_CHECK_MS;
     }
     return tls->check_at;
 }

@@ -19,8 +19,8 @@
 
 #define EDGE_TLS_FILES 3          /* descriptors per client: its socket and the socket pair */
 #define EDGE_TLS_SPARE_FILES 2000 /* descriptors reserved for closed connections that are still flushing */
-#define EDGE_TLS_LOOK_MS 10000    /* interval between checks for changed certificate files */
-#define EDGE_TLS_AGAIN_MS 60000   /* retry interval after a failed load, which may have been transient */
+#define EDGE_TLS_CHECK_MS 10000   /* interval between checks for changed certificate files */
+#define EDGE_TLS_RETRY_MS 60000   /* retry interval after a failed load, which may have been transient */
 
 typedef struct edge_tls edge_tls;
 

@@ -80,7 +80,7 @@ static int write_edge(edge_tls_client *c, const uint8_t *from, size_t size)
 typedef int read_from(edge_tls_client *c, uint8_t *to);
 typedef int write_to(edge_tls_client *c, const uint8_t *from, size_t size);
 
-static void clear_buffer(edge_tls_way *w)
+static void clear_buffer(edge_tls_direction *w)
 {
     free(w->rest);
     w->rest = NULL;
@@ -88,7 +88,7 @@ static void clear_buffer(edge_tls_way *w)
 }
 
 /* Flushes the buffered data. Returns false if the receiver would block or has closed. */
-static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
+static bool write_rest(edge_tls_client *c, edge_tls_direction *w, write_to *give)
 {
     while (w->at < w->size) {
         int n = give(c, w->rest + w->at, w->size - w->at);
@@ -106,7 +106,7 @@ static bool write_rest(edge_tls_client *c, edge_tls_way *w, write_to *give)
 }
 
 /* Relays up to EDGE_TLS_PIECES chunks. Returns false if it stopped at that limit and more data may be ready. */
-static bool move(edge_tls_client *c, edge_tls_way *w, read_from *take, write_to *give)
+static bool move(edge_tls_client *c, edge_tls_direction *w, read_from *take, write_to *give)
 {
     uint8_t piece[EDGE_TLS_PIECE];
     for (int i = 0; i < EDGE_TLS_PIECES; i++) {
@@ -216,7 +216,7 @@ static void forward_eof(edge_tls_client *c)
     }
 }
 
-edge_tls_next edge_tls_client_go_on(edge_tls_client *c)
+edge_tls_next edge_tls_client_relay(edge_tls_client *c)
 {
     bool done = true;
     if (!c->open) {

@@ -14,13 +14,13 @@
 #define EDGE_TLS_PIECE 16384 /* bytes per read: one TLS record (RFC 8446, 5.1) */
 #define EDGE_TLS_PIECES 8    /* reads per direction in one turn */
 
-typedef struct edge_tls_way { /* state of one direction */
-    uint8_t *rest;            /* data read but not yet written; empty if size is 0 */
+typedef struct edge_tls_direction { /* state of one direction */
+    uint8_t *rest;                  /* data read but not yet written; empty if size is 0 */
     size_t at, size;
     bool ready; /* there may be more to read */
     bool ended; /* the source has reached EOF */
     bool told;  /* the EOF has been forwarded */
-} edge_tls_way;
+} edge_tls_direction;
 
 enum {                         /* flags for how a connection may start */
        EDGE_TLS_PLAIN_TOO = 1, /* plaintext is allowed as well as TLS */
@@ -28,14 +28,14 @@ enum {                         /* flags for how a connection may start */
 };
 
 typedef struct edge_tls_client {
-    SSL *ssl;              /* NULL for a plaintext client */
-    int outside, inside;   /* the client's socket, and the relay's end of the socket pair */
-    edge_tls_way up, down; /* client to edge, and edge to client */
-    uint64_t taken;        /* bytes written to the client so far */
-    unsigned how;          /* the flags above that still apply */
-    bool open;             /* the handshake is done */
-    bool left;             /* the edge has closed its end */
-    bool broken;           /* the client connection has failed */
+    SSL *ssl;                    /* NULL for a plaintext client */
+    int outside, inside;         /* the client's socket, and the relay's end of the socket pair */
+    edge_tls_direction up, down; /* client to edge, and edge to client */
+    uint64_t taken;              /* bytes written to the client so far */
+    unsigned how;                /* the flags above that still apply */
+    bool open;                   /* the handshake is done */
+    bool left;                   /* the edge has closed its end */
+    bool broken;                 /* the client connection has failed */
 } edge_tls_client;
 
 typedef enum edge_tls_next {
@@ -46,7 +46,7 @@ typedef enum edge_tls_next {
 
 /* Relays the available data. After a socket event, the caller first sets `ready` on the direction that reads from that
  * socket, and sets `left` if the edge has closed its end. */
-edge_tls_next edge_tls_client_go_on(edge_tls_client *client);
+edge_tls_next edge_tls_client_relay(edge_tls_client *client);
 void edge_tls_client_close(edge_tls_client *client); /* closes both sockets and frees the buffers */
 
 #endif

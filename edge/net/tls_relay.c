@@ -117,7 +117,7 @@ static void await_end(edge_tls_relay *r, entry *e)
 static void serve_client(edge_tls_relay *r, entry *e)
 {
     bool was_open = e->client.open;
-    edge_tls_next next = edge_tls_client_go_on(&e->client);
+    edge_tls_next next = edge_tls_client_relay(&e->client);
     if (e->client.open && !was_open) {
         atomic_fetch_add(e->client.ssl != NULL ? &r->handshakes : &r->plain, 1);
     }

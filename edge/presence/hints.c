@@ -148,7 +148,7 @@ void edge_hints_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
 static void schedule_resubscribe(const mesh_turn *turn, edge_hint_source *from)
 {
     if (from->resubscribe_at == MESH_NEVER) {
-        from->resubscribe_at = mesh_later(turn->now.mono, from->resubscribed_at + EDGE_HINTS_AGAIN_MS);
+        from->resubscribe_at = mesh_later(turn->now.mono, from->resubscribed_at + EDGE_HINTS_RESUBSCRIBE_MS);
     }
 }
 

@@ -19,7 +19,7 @@
 #define EDGE_WATCH_PERIOD_MS 10000
 #define EDGE_WATCH_PER_TICK 256 /* lists sent to routers per tick */
 #define EDGE_WATCH_TICK_MS 20
-#define EDGE_WATCH_LESS_MS 250           /* interval between batches of downgrades */
+#define EDGE_WATCH_DOWNGRADE_MS 250      /* interval between batches of downgrades */
 #define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* users in one batch of downgrades */
 #define EDGE_WATCH_LISTS (1u << 24)      /* maximum number of lists on one edge (asserted) */
 

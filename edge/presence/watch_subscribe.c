@@ -130,7 +130,7 @@ static void flush_downgrades(const mesh_turn *turn, edge_core *core)
     }
     all->n_downgrades -= n;
     memmove(all->downgrades, all->downgrades + n, all->n_downgrades * sizeof(edge_watched_user *));
-    all->next_downgrade = turn->now.mono + EDGE_WATCH_LESS_MS;
+    all->next_downgrade = turn->now.mono + EDGE_WATCH_DOWNGRADE_MS;
 }
 
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id)

@@ -162,7 +162,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     }
     Mesh__Entry good = *from;
     const Mesh__Entry *entry = &good;
-    mesh_content_mend(&good, arena); /* older store versions committed content without validating it */
+    mesh_content_repair(&good, arena); /* older store versions committed content without validating it */
     client__message__init(out);
     out->chat = edge_client_event_bare(entry->chat);
     out->seq = entry->seq;
@@ -249,7 +249,7 @@ static Client__ChatState *chat_state(mesh_arena *arena, unsigned features, const
     to->archived = from->archived;
     to->marked_unread = from->marked_unread;
     mesh_slice draft = { from->draft.data, from->draft.len };
-    if (draft.size > 0 && mesh_content_text(draft) == MESH_TEXT_GOOD) {
+    if (draft.size > 0 && mesh_content_text(draft) == MESH_TEXT_VALID) {
         to->draft = mesh_arena_alloc(arena, draft.size + 1);
         memcpy(to->draft, draft.data, draft.size);
     }

@@ -31,7 +31,7 @@ struct edge_core {
     const struct edge_media *media; /* NULL if file storage is disabled */
     mesh_time media_clock;          /* clock for file timestamps; if wall is 0, the edge's clock is used */
     mesh_buf named;                 /* queue of edge_media_named: attachments to mark as in use */
-    mesh_buf file_use_results;      /* queue of edge_media_told: results of file usage queries */
+    mesh_buf file_use_results;      /* queue of edge_media_use_result: results of file usage queries */
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
     edge_api_keys api_keys;
@@ -68,9 +68,9 @@ struct edge_core {
     struct edge_token_cache_entry *token_cache;                                /* edge/session/token_cache.h */
     /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
     size_t held_bytes;
-    struct edge_logins *logins;               /* password checks in progress: edge/api/login.h */
-    struct edge_moderation *moderation;       /* edge/handler/moderation.h */
-    struct edge_address_rates *address_rates; /* edge/limit/auth_throttle.h */
+    struct edge_logins *logins;         /* password checks in progress: edge/api/login.h */
+    struct edge_moderation *moderation; /* edge/handler/moderation.h */
+    struct edge_rate_ip *address_rates; /* edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
     mesh_table *tenants;              /* edge/limit/rate_tenant.h */
     struct edge_discovery *discovery; /* load of the other edges: edge/handler/discovery.h */

@@ -111,7 +111,7 @@ static mesh_ms due(const edge_core *core, const edge_session *s)
     if (s->attach_state == EDGE_ATTACH_WAIT) {
         at = mesh_earlier(at, s->attach_at);
     } else if (s->attach_state == EDGE_ATTACH_DONE) {
-        at = mesh_earlier(at, s->router_seen_at + EDGE_UNHEARD_MS);
+        at = mesh_earlier(at, s->router_seen_at + EDGE_ROUTER_SILENCE_MS);
     }
     if (edge_sendq_size(&s->queue) > 0) {
         at = mesh_earlier(at, s->progress_at + 2 * core->heartbeat_ms);
@@ -162,7 +162,7 @@ static bool begin_put(const mesh_turn *turn, edge_session *s)
 
 static void end_put(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
-    if (edge_sendq_size(&s->queue) > EDGE_ANSWERS_MAX) {
+    if (edge_sendq_size(&s->queue) > EDGE_SENDQ_HARD_MAX) {
         edge_sendq_drop(&s->queue);
         edge_session_close(turn, core, s, EDGE_CLOSE_SLOW);
         return;

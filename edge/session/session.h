@@ -29,14 +29,14 @@
 
 /* Hard limit of the send queue: EDGE_SENDQ_MAX plus the largest page in JSON. Only a client that sends requests without
  * reading the responses can exceed it, and is then closed as slow. */
-#define EDGE_ANSWERS_MAX (EDGE_SENDQ_MAX + 4096u * 1024)
+#define EDGE_SENDQ_HARD_MAX (EDGE_SENDQ_MAX + 4096u * 1024)
 /* Burst of rate-limited frames that a session may cause, refilled at edge.rate. Beyond it, the session is closed as a
  * flood. */
 #define EDGE_LIMITED_MAX 1000
 #define EDGE_CLOSE_MS 30000 /* time to flush the queue of a closed session */
 #define EDGE_PINGS_PER_HEARTBEAT 3
 /* Re-attach if the router has not mentioned the session for this long (three rounds of SessionHeads). */
-#define EDGE_UNHEARD_MS 15000
+#define EDGE_ROUTER_SILENCE_MS 15000
 
 typedef enum edge_state {
     EDGE_HELLO,
@@ -204,7 +204,8 @@ void edge_session_queue_ack(edge_core *core, edge_session *s); /* no effect if a
 bool edge_session_is_active(const edge_session *s);
 
 /* ---- sending events ---- */
-/* Queues an event, unless the session is closed. If the queue exceeds EDGE_ANSWERS_MAX, closes the session as slow. */
+/* Queues an event, unless the session is closed. If the queue exceeds EDGE_SENDQ_HARD_MAX, closes the session as slow.
+ */
 void edge_session_put(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Event *event);
 /* Like edge_session_put, for events already encoded in the session's codec. */
 void edge_session_put_ready(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_slice frames);

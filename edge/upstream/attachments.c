@@ -12,8 +12,9 @@ static unsigned queue_files(edge_core *core, uint64_t corr, const edge_media_use
     unsigned named = 0;
     for (size_t i = 0; i < n; i++) {
         edge_media_named one = { .corr = corr, .use = *by };
-        if (edge_media_ref_id(files[i]->ref, one.use.id) && edge_media_is_noted(core->media, one.use.id)) {
-            mesh_buf_put(&core->named, &one, core->named.size < EDGE_MEDIA_ASK_NAMED * sizeof one ? sizeof one : 0);
+        if (edge_media_ref_id(files[i]->ref, one.use.id) && edge_media_is_tracked(core->media, one.use.id)) {
+            mesh_buf_put(&core->named, &one,
+                         core->named.size < EDGE_ATTACHMENTS_QUEUE_MAX * sizeof one ? sizeof one : 0);
             named++;
         }
     }

@@ -9,7 +9,7 @@
 
 /* Maximum number of files waiting to be marked. The queue fills if the disk or object storage stalls. Further files are
  * not marked, so their messages time out and the clients retry. */
-#define EDGE_MEDIA_ASK_NAMED 4096
+#define EDGE_ATTACHMENTS_QUEUE_MAX 4096
 
 /* Queues the files that msg references, on behalf of request corr. Returns the number that must be marked. */
 unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg);

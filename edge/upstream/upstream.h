@@ -7,7 +7,7 @@
 #include "edge/upstream/pending.h"
 
 /* Spells out the symust be a valid ID: 1 to 64 characters from A-Z a-z 0-9 _ . : -ydress sees why it fails. */
-#define EDGE_ID_IS "must be a valid ID: 1 to 64 characters of A-Z a-z 0-9 _ . : -"
+#define EDGE_INVALID_ID "must be a valid ID: 1 to 64 characters of A-Z a-z 0-9 _ . : -"
 
 /* Returns id qualified with the session's tenant, in the turn's arena, or NULL if id is invalid. */
 char *edge_upstream_qualify(const edge_ctx *ctx, const char *id);

@@ -23,7 +23,7 @@
 #define EDGE_WS_PIECE (64u * 1024) /* fits in one lws send, including the frame header */
 #define EDGE_WS_PIECES_PER_TURN 8  /* per session */
 #define EDGE_WS_CLOSE_MS 5000      /* timeout for the closing handshake */
-#define EDGE_WS_LOOK_MS 1000       /* how often blocked sockets are checked */
+#define EDGE_WS_CHECK_MS 1000      /* how often blocked sockets are checked */
 #define EDGE_WS_KILLS_PER_TURN 256
 /* Backpressure threshold, in bytes queued for the mesh. Above it, reading pauses for the rest of the turn. */
 #define EDGE_WS_OUT_HIGH (8u * 1024 * 1024)

@@ -202,10 +202,10 @@ mesh_ms edge_ws_tick(edge_ws *ws, mesh_time now)
     if (mesh_table_size(ws->blocked) == 0) {
         ws->check_at = MESH_NEVER;
     } else if (ws->check_at == MESH_NEVER) {
-        ws->check_at = now.mono + EDGE_WS_LOOK_MS;
+        ws->check_at = now.mono + EDGE_WS_CHECK_MS;
     } else if (now.mono >= ws->check_at) {
         check_blocked(ws, now);
-        ws->check_at = now.mono + EDGE_WS_LOOK_MS;
+        ws->check_at = now.mono + EDGE_WS_CHECK_MS;
     }
     return mesh_earlier(next, ws->check_at);
 }

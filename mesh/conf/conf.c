@@ -360,7 +360,7 @@ static bool value_valid(const mesh_setting *setting, const char *text, int64_t *
     case MESH_SETTING_TENANTS:
         return tenants_valid(text);
     case MESH_SETTING_RANGES:
-        return mesh_ip_filter_allow(text, &ranges) == MESH_OK;
+        return mesh_ip_filter_parse(text, &ranges) == MESH_OK;
     case MESH_SETTING_ORIGINS:
         return mesh_origin_list_valid(text);
     case MESH_SETTING_LEVEL:

@@ -72,7 +72,7 @@ typedef enum mesh_setting_type {
     MESH_SETTING_HEX,     /* 32 hex digits */
     MESH_SETTING_TENANTS, /* space-separated, at least one */
     MESH_SETTING_ORIGINS, /* see mesh/origin.h */
-    MESH_SETTING_RANGES,  /* see mesh_ip_filter_allow */
+    MESH_SETTING_RANGES,  /* see mesh_ip_filter_parse */
     MESH_SETTING_LEVEL,   /* debug, info, warn, error */
     MESH_SETTING_SWITCH,  /* on (1) or off (0) */
     MESH_SETTING_USERS,   /* known (1) or any (0) */
@@ -85,25 +85,25 @@ typedef enum mesh_setting_type {
 #define MESH_HOOKS_MAX 8
 #define MESH_HOOK_KINDS 9 /* bits in mesh_hook_conf.events, including the unused bit 0 */
 #define MESH_HOOK_UNDELIVERED (1u << 8)
-#define MESH_BEFORE_MS 1000 /* default timeout of the moderation webhook (before_ms) */
-#define MESH_BEFORE_MS_MIN 50
-#define MESH_BEFORE_MS_MAX 5000
+#define MESH_MODERATION_MS 1000 /* default timeout of the moderation webhook (before_ms) */
+#define MESH_MODERATION_MS_MIN 50
+#define MESH_MODERATION_MS_MAX 5000
 #define MESH_UNDELIVERED_S_MIN 10
 #define MESH_UNDELIVERED_S_MAX (30 * 24 * 3600)
 
 /* What happens to a message when the moderation webhook does not respond. */
-typedef enum mesh_before {
-    MESH_BEFORE_NONE, /* not a moderation webhook */
-    MESH_BEFORE_ALLOW,
-    MESH_BEFORE_REFUSE
-} mesh_before;
+typedef enum mesh_moderation_default {
+    MESH_MODERATION_NONE, /* not a moderation webhook */
+    MESH_MODERATION_ALLOW,
+    MESH_MODERATION_REFUSE
+} mesh_moderation_default;
 
 typedef struct mesh_hook_conf {
     char name[MESH_NODE_NAME_MAX + 1]; /* same syntax as a node name */
     char url[MESH_SETTING_MAX + 1];    /* http or https */
     char secret_file[MESH_SETTING_MAX + 1];
     uint32_t events; /* bit 1 << K for each HookKind K in proto/mesh.proto; 0 for the moderation webhook */
-    mesh_before before_default;
+    mesh_moderation_default before_default;
     uint32_t before_ms;
     uint32_t before_chats;            /* 1: also moderates group names and avatars */
     uint32_t undelivered_s;           /* delay of `undelivered` events; 0 disables them */
@@ -111,13 +111,13 @@ typedef struct mesh_hook_conf {
 } mesh_hook_conf;
 
 #define MESH_TENANTS_MAX 256 /* tenants with their own limits */
-#define MESH_TENANT_UNSAID (-1)
+#define MESH_TENANT_UNSET (-1)
 
 typedef enum mesh_tenant_limit {
     MESH_TENANT_SOCKETS, /* connections per edge */
     MESH_TENANT_RATE,    /* messages per second, for all its users on one edge */
     MESH_TENANT_CHATS,   /* this and the following: daily quotas per user */
-    MESH_TENANT_PEOPLE,
+    MESH_TENANT_INVITATIONS,
     MESH_TENANT_LOOKUPS,
     MESH_TENANT_UPLOADS, /* MiB */
     MESH_TENANT_LIMITS
@@ -154,7 +154,7 @@ size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *
 
 /* Returns a checksum of the cluster name, tenants and nodes, ignoring all other settings. It is the same on all nodes
  * of a cluster. */
-uint32_t mesh_conf_sum(const mesh_conf *conf);
+uint32_t mesh_conf_checksum(const mesh_conf *conf);
 
 void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* prints every setting with its value and description */
 
@@ -196,7 +196,7 @@ const char *mesh_role_name(mesh_role role);
 /* Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid tenant name or value; MESH_FULL. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
 /* Returns the tenant's own limit, or else the global setting. MESH_TENANT_SOCKETS has no global setting and returns
- * MESH_TENANT_UNSAID if unset. */
+ * MESH_TENANT_UNSET if unset. */
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit);
 /* Returns the name of tenant i among those with their own limits, or NULL past the end. */
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
@@ -209,10 +209,10 @@ MESH_MUST mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hoo
 size_t mesh_conf_webhooks(const mesh_conf *conf);
 const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i);                 /* NULL past the end */
 MESH_MUST mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path); /* Errors: MESH_MALFORMED. */
-const mesh_hook_conf *mesh_conf_before(const mesh_conf *conf); /* the moderation webhook, or NULL */
+const mesh_hook_conf *mesh_conf_moderation_hook(const mesh_conf *conf); /* the moderation webhook, or NULL */
 /* Parses an event list such as "message joined left". Errors: MESH_MALFORMED if the list is empty or has an unknown
  * event; *events_p is then unchanged. */
-MESH_MUST mesh_err mesh_hook_parse(const char *text, uint32_t *events_p);
-const char *mesh_hook_kind(unsigned kind); /* the event's name in the config; empty if it has none */
+MESH_MUST mesh_err mesh_conf_webhooks_parse_events(const char *text, uint32_t *events_p);
+const char *mesh_conf_webhooks_event_name(unsigned kind); /* the event's name in the config; empty if it has none */
 
 #endif

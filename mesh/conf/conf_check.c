@@ -282,7 +282,7 @@ static uint32_t add_text(uint32_t sum, const char *text)
     return sum;
 }
 
-uint32_t mesh_conf_sum(const mesh_conf *conf)
+uint32_t mesh_conf_checksum(const mesh_conf *conf)
 {
     uint32_t sum = add_text(2166136261u, mesh_conf_str(conf, "cluster.name"));
     sum = add_text(sum, mesh_conf_str(conf, "cluster.tenants"));

@@ -273,9 +273,10 @@ static mesh_err load_hook(load *l, zconfig_t *item)
         if (is_duplicate(first, key)) {
             return reject(l, "%s: %s given twice", where, zconfig_name(key));
         }
-        if (!mesh_hook_key(&hook, zconfig_name(key), zconfig_value(key), &known) || zconfig_child(key) != NULL) {
+        if (!mesh_conf_webhooks_set_key(&hook, zconfig_name(key), zconfig_value(key), &known) ||
+            zconfig_child(key) != NULL) {
             return reject(l, "%s: %s: %s%s", where, zconfig_name(key), known ? "invalid value: " : "unknown key",
-                          known ? mesh_hook_wants(zconfig_name(key)) : "");
+                          known ? mesh_conf_webhooks_expected(zconfig_name(key)) : "");
         }
     }
     switch (mesh_conf_add_hook(l->conf, &hook)) {
@@ -442,7 +443,7 @@ void mesh_conf_dump(const mesh_conf *conf, FILE *to)
     }
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         (void)fprintf(to, "%s", i == 0 ? "hook\n" : "");
-        mesh_hook_dump(mesh_conf_hook(conf, i), to);
+        mesh_conf_webhooks_dump(mesh_conf_hook(conf, i), to);
     }
     mesh_conf_dump_tenants(conf, to);
     size_t n = mesh_conf_nodes(conf);

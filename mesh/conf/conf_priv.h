@@ -39,9 +39,9 @@ bool mesh_conf_url_valid(const char *url);   /* http or https, with a host */
 const char *mesh_conf_text_clean(mesh_buf *text, unsigned *line);
 
 /* Applies one key of a webhook section to hook. Returns false on error. Sets *known to whether the key exists. */
-bool mesh_hook_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known);
-const char *mesh_hook_wants(const char *key); /* describes the valid values of a known key */
-void mesh_hook_dump(const mesh_hook_conf *hook, FILE *to);
+bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known);
+const char *mesh_conf_webhooks_expected(const char *key); /* describes the valid values of a known key */
+void mesh_conf_webhooks_dump(const mesh_hook_conf *hook, FILE *to);
 void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to);
 void mesh_conf_dump_value(FILE *to, const char *key, const char *value);
 

@@ -16,7 +16,7 @@ static const struct {
     [MESH_TENANT_SOCKETS] = { "sockets", NULL },
     [MESH_TENANT_RATE] = { "rate", "edge.tenant_rate" },
     [MESH_TENANT_CHATS] = { "new_chats", "edge.new_chats" },
-    [MESH_TENANT_PEOPLE] = { "invitations", "edge.invitations" },
+    [MESH_TENANT_INVITATIONS] = { "invitations", "edge.invitations" },
     [MESH_TENANT_LOOKUPS] = { "lookups", "edge.lookups" },
     [MESH_TENANT_UPLOADS] = { "user_mib", "media.user_mib" },
 };
@@ -58,7 +58,7 @@ static mesh_tenant_conf *add(mesh_conf *conf, const char *tenant)
     mesh_tenant_conf *t = &conf->tenants[conf->n_tenants++];
     memcpy(t->name, tenant, strlen(tenant) + 1);
     for (unsigned i = 0; i < MESH_TENANT_LIMITS; i++) {
-        t->limits[i] = MESH_TENANT_UNSAID;
+        t->limits[i] = MESH_TENANT_UNSET;
     }
     return t;
 }
@@ -88,9 +88,9 @@ mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *k
 int64_t mesh_conf_tenant(const mesh_conf *conf, const char *tenant, mesh_tenant_limit limit)
 {
     const mesh_tenant_conf *t = find(conf, tenant);
-    return t != NULL && t->limits[limit] != MESH_TENANT_UNSAID ? t->limits[limit]
-           : limits[limit].setting != NULL                     ? mesh_conf_int(conf, limits[limit].setting)
-                                                               : MESH_TENANT_UNSAID;
+    return t != NULL && t->limits[limit] != MESH_TENANT_UNSET ? t->limits[limit]
+           : limits[limit].setting != NULL                    ? mesh_conf_int(conf, limits[limit].setting)
+                                                              : MESH_TENANT_UNSET;
 }
 
 const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i)
@@ -104,7 +104,7 @@ void mesh_conf_dump_tenants(const mesh_conf *conf, FILE *to)
         const mesh_tenant_conf *t = &conf->tenants[i];
         (void)fprintf(to, "%s    %s\n", i == 0 ? "tenant\n" : "", t->name);
         for (unsigned limit = 0; limit < MESH_TENANT_LIMITS; limit++) {
-            if (t->limits[limit] != MESH_TENANT_UNSAID) {
+            if (t->limits[limit] != MESH_TENANT_UNSET) {
                 (void)fprintf(to, "        %s = %lld\n", limits[limit].key, (long long)t->limits[limit]);
             }
         }

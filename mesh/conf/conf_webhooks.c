@@ -12,7 +12,7 @@ static const char *const kinds[MESH_HOOK_KINDS] = {
     [1] = "message", [2] = "changed", [3] = "joined", [4] = "left", [5] = "chat", [6] = "read", [7] = "reported"
 };
 
-const char *mesh_hook_kind(unsigned kind)
+const char *mesh_conf_webhooks_event_name(unsigned kind)
 {
     return kind < MESH_HOOK_KINDS && kinds[kind] != NULL ? kinds[kind] : "";
 }
@@ -28,7 +28,7 @@ static bool parse_word(const char *word, size_t n, uint32_t *events)
     return false;
 }
 
-mesh_err mesh_hook_parse(const char *text, uint32_t *events_p)
+mesh_err mesh_conf_webhooks_parse_events(const char *text, uint32_t *events_p)
 {
     uint32_t events = 0;
     for (text += strspn(text, " "); *text != '\0'; text += strspn(text, " ")) {
@@ -56,7 +56,7 @@ bool mesh_conf_url_valid(const char *url)
  * differ. */
 static bool purpose_valid(const mesh_hook_conf *hook)
 {
-    bool moderates = hook->before_default != MESH_BEFORE_NONE;
+    bool moderates = hook->before_default != MESH_MODERATION_NONE;
     return moderates ? hook->events == 0 && hook->undelivered_s == 0 && hook->tenant[0] == '\0'
                      : (hook->events != 0 || hook->undelivered_s != 0) && hook->before_chats == 0;
 }
@@ -64,7 +64,7 @@ static bool purpose_valid(const mesh_hook_conf *hook)
 static bool are_in_conflict(const mesh_hook_conf *a, const mesh_hook_conf *b)
 {
     return strcmp(a->name, b->name) == 0 ||
-           (a->before_default != MESH_BEFORE_NONE && b->before_default != MESH_BEFORE_NONE) ||
+           (a->before_default != MESH_MODERATION_NONE && b->before_default != MESH_MODERATION_NONE) ||
            (a->undelivered_s != 0 && b->undelivered_s != 0);
 }
 
@@ -88,14 +88,14 @@ mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook)
     mesh_hook_conf *new = &conf->hooks[conf->n_hooks++];
     *new = *hook;
     new->events |= hook->undelivered_s != 0 ? MESH_HOOK_UNDELIVERED : 0;
-    new->before_ms = hook->before_ms != 0 ? hook->before_ms : MESH_BEFORE_MS;
+    new->before_ms = hook->before_ms != 0 ? hook->before_ms : MESH_MODERATION_MS;
     return MESH_OK;
 }
 
-const mesh_hook_conf *mesh_conf_before(const mesh_conf *conf)
+const mesh_hook_conf *mesh_conf_moderation_hook(const mesh_conf *conf)
 {
     size_t i = 0;
-    while (i < conf->n_hooks && conf->hooks[i].before_default == MESH_BEFORE_NONE) {
+    while (i < conf->n_hooks && conf->hooks[i].before_default == MESH_MODERATION_NONE) {
         i++;
     }
     return i < conf->n_hooks ? &conf->hooks[i] : NULL;
@@ -152,7 +152,7 @@ static bool number_field(uint32_t *to, uint32_t min, uint32_t max, const char *v
     return true;
 }
 
-bool mesh_hook_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known)
+bool mesh_conf_webhooks_set_key(mesh_hook_conf *hook, const char *key, const char *value, bool *known)
 {
     *known = true;
     if (is(key, "url")) {
@@ -162,7 +162,7 @@ bool mesh_hook_key(mesh_hook_conf *hook, const char *key, const char *value, boo
         return copy_field(hook->secret_file, sizeof hook->secret_file, value);
     }
     if (is(key, "events")) {
-        return mesh_hook_parse(value, &hook->events) == MESH_OK;
+        return mesh_conf_webhooks_parse_events(value, &hook->events) == MESH_OK;
     }
     if (is(key, "undelivered")) {
         return number_field(&hook->undelivered_s, MESH_UNDELIVERED_S_MIN, MESH_UNDELIVERED_S_MAX, value);
@@ -171,22 +171,22 @@ bool mesh_hook_key(mesh_hook_conf *hook, const char *key, const char *value, boo
         return mesh_tenant_valid(value) && copy_field(hook->tenant, sizeof hook->tenant, value);
     }
     if (is(key, "before_ms")) {
-        return number_field(&hook->before_ms, MESH_BEFORE_MS_MIN, MESH_BEFORE_MS_MAX, value);
+        return number_field(&hook->before_ms, MESH_MODERATION_MS_MIN, MESH_MODERATION_MS_MAX, value);
     }
     if (is(key, "before_chats")) {
         return number_field(&hook->before_chats, 0, 1, value);
     }
     if (is(key, "before_default")) {
-        hook->before_default = is(value, "allow")    ? MESH_BEFORE_ALLOW
-                               : is(value, "refuse") ? MESH_BEFORE_REFUSE
-                                                     : MESH_BEFORE_NONE;
-        return hook->before_default != MESH_BEFORE_NONE;
+        hook->before_default = is(value, "allow")    ? MESH_MODERATION_ALLOW
+                               : is(value, "refuse") ? MESH_MODERATION_REFUSE
+                                                     : MESH_MODERATION_NONE;
+        return hook->before_default != MESH_MODERATION_NONE;
     }
     *known = false;
     return false;
 }
 
-const char *mesh_hook_wants(const char *key)
+const char *mesh_conf_webhooks_expected(const char *key)
 {
     return is(key, "events") ? "expected a space-separated list from `message changed joined left chat read reported`"
            : is(key, "undelivered")    ? "expected 10 to 2592000 seconds"
@@ -201,21 +201,21 @@ static void dump_events(FILE *to, uint32_t events)
 {
     (void)fprintf(to, "        events = \"");
     for (unsigned k = 1, n = 0; k < MESH_HOOK_KINDS; k++) {
-        if ((events & 1u << k) != 0 && mesh_hook_kind(k)[0] != '\0') {
-            (void)fprintf(to, "%s%s", n++ > 0 ? " " : "", mesh_hook_kind(k));
+        if ((events & 1u << k) != 0 && mesh_conf_webhooks_event_name(k)[0] != '\0') {
+            (void)fprintf(to, "%s%s", n++ > 0 ? " " : "", mesh_conf_webhooks_event_name(k));
         }
     }
     (void)fprintf(to, "\"\n");
 }
 
-void mesh_hook_dump(const mesh_hook_conf *hook, FILE *to)
+void mesh_conf_webhooks_dump(const mesh_hook_conf *hook, FILE *to)
 {
     (void)fprintf(to, "    %s\n", hook->name);
     mesh_conf_dump_value(to, "        url", hook->url);
     mesh_conf_dump_value(to, "        secret_file", hook->secret_file);
-    if (hook->before_default != MESH_BEFORE_NONE) {
+    if (hook->before_default != MESH_MODERATION_NONE) {
         (void)fprintf(to, "        before_default = %s\n        before_ms = %u\n",
-                      hook->before_default == MESH_BEFORE_ALLOW ? "allow" : "refuse", hook->before_ms);
+                      hook->before_default == MESH_MODERATION_ALLOW ? "allow" : "refuse", hook->before_ms);
         (void)fprintf(to, "%s", hook->before_chats != 0 ? "        before_chats = 1\n" : "");
     }
     if (hook->tenant[0] != '\0') {

@@ -306,6 +306,6 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
                     "# HELP parley_uptime_seconds Seconds since the node opened its links.\n"
                     "# TYPE parley_uptime_seconds gauge\n"
                     "parley_uptime_seconds{node=\"%s\"} %" PRId64 "\n",
-                    node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_sum(link->conf), node,
+                    node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_checksum(link->conf), node,
                     mesh_log_lost(), node, (int64_t)link->began.wall, node, (int64_t)(uptime / 1000));
 }

@@ -63,14 +63,14 @@ static void refuse(mesh_link *link, unsigned stat, const char *claimed, const ch
     mesh_log(MESH_WARN, "hello_refused", "claimed=%s key_of=%s reason=%s", claimed, user != NULL ? user : "", reason);
 }
 
-bool mesh_link_hello_versions_meet(const Mesh__NodeHello *hello)
+bool mesh_link_hello_is_compatible(const Mesh__NodeHello *hello)
 {
     return hello->min_version <= LINK_VERSION && hello->max_version >= LINK_VERSION_MIN;
 }
 
 static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHello *hello)
 {
-    if (!mesh_link_hello_versions_meet(hello)) {
+    if (!mesh_link_hello_is_compatible(hello)) {
         char reason[128];
         snprintf(reason, sizeof reason,
                  "the peer supports node protocol versions %" PRIu32 " to %" PRIu32

@@ -207,8 +207,8 @@ static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const
     return peer;
 }
 
-mesh_link_peer *mesh_link_peer_take_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
-                                          const Mesh__NodeHello *hello, mesh_time now)
+mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
+                                            const Mesh__NodeHello *hello, mesh_time now)
 {
     if (dialed != NULL) {
         /* If the peer is broken, this response came over a lost connection. The next connection gets a new identity. */
@@ -225,7 +225,7 @@ mesh_link_peer *mesh_link_peer_take_hello(mesh_link *link, mesh_link_peer *diale
     }
     uint64_t number;
     mesh_link_peer *peer = mesh_link_hello_inbound(link, rid, user, hello, &number);
-    if (peer == NULL && !mesh_link_hello_versions_meet(hello)) {
+    if (peer == NULL && !mesh_link_hello_is_compatible(hello)) {
         show_versions(link, rid);
     }
     return peer != NULL ? accept_hello(link, peer, rid, hello->by, hello->boot, number, now) : NULL;

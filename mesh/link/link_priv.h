@@ -131,7 +131,7 @@ bool mesh_link_hello_is(const mesh_link *link, const char *user, const char *nam
 mesh_link_peer *mesh_link_hello_inbound(mesh_link *link, const char *rid, const char *user,
                                         const Mesh__NodeHello *hello, uint64_t *number_p);
 /* Returns true if this node and the sender of hello support a common node protocol version. */
-bool mesh_link_hello_versions_meet(const Mesh__NodeHello *hello);
+bool mesh_link_hello_is_compatible(const Mesh__NodeHello *hello);
 /* Validates the hello with which a dialed peer responds. A rejected hello is counted and logged, and returns false. */
 bool mesh_link_hello_answer(mesh_link *link, const mesh_link_peer *peer, const Mesh__NodeHello *hello);
 
@@ -176,7 +176,7 @@ void mesh_link_peer_hang_up(mesh_link *link, mesh_link_peer *peer, int linger_ms
 void mesh_link_peer_down(mesh_link *link, mesh_link_peer *peer, mesh_time now, const char *reason);
 /* Handles a hello. `dialed` is the dialed peer that responded, or NULL if the listener received the hello; rid and user
  * are then as in mesh_link_hello_inbound. Returns the peer if it is now up, otherwise NULL. */
-mesh_link_peer *mesh_link_peer_take_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
-                                          const Mesh__NodeHello *hello, mesh_time now);
+mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
+                                            const Mesh__NodeHello *hello, mesh_time now);
 
 #endif

@@ -154,7 +154,7 @@ static void handle_frame(mesh_link *link, mesh_link_peer *peer, const char *rid,
     for (long i = 0; i < n; i++) {
         const Mesh__Msg *msg = link->inbox[i].msg;
         if (msg->body_case == MESH__MSG__BODY_NODE_HELLO) {
-            peer = mesh_link_peer_take_hello(link, dialed, rid, user, msg->node_hello, now);
+            peer = mesh_link_peer_handle_hello(link, dialed, rid, user, msg->node_hello, now);
             continue;
         }
         if (peer == NULL || peer->state != LINK_UP) {

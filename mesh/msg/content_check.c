@@ -9,12 +9,12 @@ mesh_text_state mesh_content_text(mesh_slice body)
 {
     size_t code_points = 0;
     if (body.size == 0) {
-        return MESH_TEXT_GOOD;
+        return MESH_TEXT_VALID;
     }
     if (memchr(body.data, 0, body.size) != NULL || !mesh_utf8_valid(body.data, body.size, &code_points)) {
-        return MESH_TEXT_BROKEN;
+        return MESH_TEXT_INVALID;
     }
-    return code_points > MESH_TEXT_MAX ? MESH_TEXT_TOO_LONG : MESH_TEXT_GOOD;
+    return code_points > MESH_TEXT_MAX ? MESH_TEXT_TOO_LONG : MESH_TEXT_VALID;
 }
 
 bool mesh_content_name(const char *name, size_t max)
@@ -49,7 +49,7 @@ bool mesh_content_type(const char *type)
     return true;
 }
 
-const char *mesh_content_wrong_file(const char *ref, const char *name, const char *type)
+const char *mesh_content_attachment_error(const char *ref, const char *name, const char *type)
 {
     if (ref[0] == '\0' || longer(ref, MESH_ATTACHMENT_REF)) {
         return "attachments.ref: must be 1 to 1024 bytes";
@@ -69,7 +69,7 @@ bool mesh_content_reaction(const char *reaction)
 
 static bool is_valid_attachment(const Mesh__Attachment *file)
 {
-    return mesh_content_wrong_file(file->ref, file->name, file->content_type) == NULL;
+    return mesh_content_attachment_error(file->ref, file->name, file->content_type) == NULL;
 }
 
 /* Drops invalid attachments. Builds a new list, because the old one may be shared. */
@@ -94,13 +94,13 @@ static void drop_invalid_attachments(Mesh__Entry *entry, mesh_arena *arena)
     }
 }
 
-void mesh_content_mend(Mesh__Entry *entry, mesh_arena *arena)
+void mesh_content_repair(Mesh__Entry *entry, mesh_arena *arena)
 {
     static char plain[] = "text/plain";
     mesh_slice body = { entry->body.data, entry->body.len };
-    if (mesh_content_text(body) != MESH_TEXT_GOOD) {
-        entry->body.data = mesh_arena_grab(arena, MESH_UTF8_MENDED(body.size));
-        entry->body.len = mesh_utf8_mend(body.data, body.size, MESH_TEXT_MAX, entry->body.data);
+    if (mesh_content_text(body) != MESH_TEXT_VALID) {
+        entry->body.data = mesh_arena_alloc_uninit(arena, MESH_UTF8_REPAIRED_MAX(body.size));
+        entry->body.len = mesh_utf8_repair(body.data, body.size, MESH_TEXT_MAX, entry->body.data);
     }
     if (!mesh_content_type(entry->content_type)) {
         entry->content_type = plain;

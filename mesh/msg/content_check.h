@@ -31,9 +31,9 @@
 #define MESH_ATTACHMENT_NAME 255 /* bytes */
 
 typedef enum mesh_text_state {
-    MESH_TEXT_GOOD,
+    MESH_TEXT_VALID,
     MESH_TEXT_TOO_LONG, /* more than MESH_TEXT_MAX code points */
-    MESH_TEXT_BROKEN    /* invalid UTF-8, or contains NUL */
+    MESH_TEXT_INVALID   /* invalid UTF-8, or contains NUL */
 } mesh_text_state;
 
 mesh_text_state mesh_content_text(mesh_slice body);
@@ -42,12 +42,12 @@ bool mesh_content_name(const char *name, size_t max);
 bool mesh_content_type(const char *type);         /* printable ASCII, or empty */
 bool mesh_content_reaction(const char *reaction); /* 1 to 32 bytes without control characters */
 /* Validates an attachment. Returns NULL if it is valid, or else an error message for the client. */
-const char *mesh_content_wrong_file(const char *ref, const char *name, const char *type);
+const char *mesh_content_attachment_error(const char *ref, const char *name, const char *type);
 
 /* Repairs an entry so that every node can send it and every client can parse it. A valid entry is unchanged. In the
  * body, each invalid UTF-8 byte and each NUL becomes U+FFFD, and text beyond MESH_TEXT_MAX is cut off. Attachments that
  * exceed a limit are dropped. New data is allocated from arena. */
-void mesh_content_mend(Mesh__Entry *entry, mesh_arena *arena);
+void mesh_content_repair(Mesh__Entry *entry, mesh_arena *arena);
 
 /* Prefix of attachment refs for files that parley stores (edge/media/media_ref.h). All other refs belong to the
  * application. */

@@ -193,9 +193,9 @@ void mesh_ring_even_map(uint32_t shards, mesh_arena *arena, Mesh__RingSet *set)
     }
 }
 
-bool mesh_ring_is_leap(const mesh_ring *ring, uint64_t epoch)
+bool mesh_ring_is_epoch_jump(const mesh_ring *ring, uint64_t epoch)
 {
-    return ring->epoch != 0 && epoch > ring->epoch && epoch - ring->epoch > MESH_RING_LEAP;
+    return ring->epoch != 0 && epoch > ring->epoch && epoch - ring->epoch > MESH_RING_EPOCH_JUMP_MAX;
 }
 
 uint64_t mesh_ring_epoch(const mesh_ring *ring)

@@ -19,7 +19,7 @@ static curl_socket_t open_public(void *arg, curlsocktype purpose, struct curl_so
 {
     push_easy *request = arg;
     (void)purpose;
-    if (request->bad_address || !mesh_ip_filter_good(request->allow, &address->addr)) {
+    if (request->bad_address || !mesh_ip_filter_permits(request->allow, &address->addr)) {
         request->bad_address = true;
         return CURL_SOCKET_BAD;
     }

@@ -99,7 +99,7 @@ static void transfer_destroy(transfer *t)
     free(t);
 }
 
-static void finish(transfer *t, push_trouble trouble, int status)
+static void finish(transfer *t, push_transport_error trouble, int status)
 {
     const push_reply reply = { .trouble = trouble,
                                .status = status,
@@ -114,7 +114,7 @@ static void finish(transfer *t, push_trouble trouble, int status)
     transfer_destroy(t);
 }
 
-static push_trouble trouble_of(const transfer *t, CURLcode code)
+static push_transport_error trouble_of(const transfer *t, CURLcode code)
 {
     if (t->options.bad_address) {
         return PUSH_BAD_ADDRESS;
@@ -160,7 +160,7 @@ static void collect(push_http *http)
         curl_multi_remove_handle(http->multi, easy);
         t->is_whole = came_whole(t, code, status);
         /* The status alone decides the result of a notification, even if the body is too long or incomplete. */
-        push_trouble trouble = status >= 200 ? PUSH_ANSWERED : trouble_of(t, code);
+        push_transport_error trouble = status >= 200 ? PUSH_ANSWERED : trouble_of(t, code);
         t->tls_failed = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CONNECT_ERROR;
         if (trouble != PUSH_ANSWERED) {
             mesh_log(MESH_DEBUG, "push_no_answer", "error=%s", curl_easy_strerror(code));
@@ -307,7 +307,7 @@ static void start(transfer *t)
     assert(code == CURLM_OK);
 }
 
-static void on_resolved(void *arg, push_trouble trouble, const char *pins)
+static void on_resolved(void *arg, push_transport_error trouble, const char *pins)
 {
     transfer *t = arg;
     if (trouble != PUSH_ANSWERED) {

@@ -5,17 +5,17 @@
 #include "mesh/buf.h"
 #include "mesh/clock.h"
 
-typedef enum push_trouble {
+typedef enum push_transport_error {
     PUSH_ANSWERED,    /* no transport error; `status` is set */
     PUSH_UNREACHABLE, /* DNS, connection or certificate failure */
     PUSH_BAD_ADDRESS, /* blocked by the address filter (mesh/ip_filter.h) */
     PUSH_TIMEOUT,
     PUSH_CUT,      /* connection lost; the server may or may not have processed the request */
     PUSH_NOT_TAKEN /* the server reported that it did not process the request */
-} push_trouble;
+} push_transport_error;
 
 typedef struct push_reply { /* valid during the callback only */
-    push_trouble trouble;
+    push_transport_error trouble;
     int status;
     const char *tls;         /* TLS or certificate error message, or NULL */
     bool is_whole;           /* the complete body was received */

@@ -100,11 +100,11 @@ static const char *remember(push_resolver *resolver, const char *head, const str
 static void conclude(lookup *l, int status, const struct addrinfo *list)
 {
     push_resolver *resolver = l->resolver;
-    push_trouble trouble = PUSH_ANSWERED;
+    push_transport_error trouble = PUSH_ANSWERED;
     const char *pins = NULL;
     if (status != 0) {
         trouble = PUSH_UNREACHABLE; /* a cached result stays valid until it expires */
-    } else if (mesh_ip_filter_all_good(resolver->allow, list)) {
+    } else if (mesh_ip_filter_permits_all(resolver->allow, list)) {
         pins = remember(resolver, l->head, list);
     } else {
         name *known = find(resolver, l->head);

@@ -338,7 +338,7 @@ static json_t *moderation_of_create(const Mesh__ChatCreate *create)
     return payload;
 }
 
-void push_webhook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
+void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out)
 {
     const char *chat;
     json_t *payload;
@@ -413,7 +413,7 @@ static bool read_field(const json_t *root, const char *name, char **text_p)
 }
 
 /* Returns why the response is invalid, or NULL. */
-static const char *read_verdict(const json_t *root, push_hook_verdict *verdict)
+static const char *read_verdict(const json_t *root, push_webhook_verdict *verdict)
 {
     if (!json_is_object(root)) {
         return "the response is not a valid JSON object with unique keys";
@@ -427,9 +427,9 @@ static const char *read_verdict(const json_t *root, push_hook_verdict *verdict)
     return NULL;
 }
 
-mesh_err push_webhook_json_read(mesh_slice answer, push_hook_verdict *verdict)
+mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict)
 {
-    *verdict = (push_hook_verdict){ 0 };
+    *verdict = (push_webhook_verdict){ 0 };
     if (answer.size == 0) {
         return MESH_OK;
     }

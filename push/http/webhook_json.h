@@ -9,15 +9,15 @@
 
 void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the request body for a job */
 /* Appends the request body of the moderation webhook. `msg` is a send, change, chat_edit or chat_create. */
-void push_webhook_json_before(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
+void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
 
-typedef struct push_hook_verdict { /* the caller frees body and refuse; both NULL allows the message */
-    char *body;                    /* replacement text */
-    char *refuse;                  /* rejection reason, which may be empty */
-    const char *invalid;           /* static: why the response was not understood */
-} push_hook_verdict;
+typedef struct push_webhook_verdict { /* the caller frees body and refuse; both NULL allows the message */
+    char *body;                       /* replacement text */
+    char *refuse;                     /* rejection reason, which may be empty */
+    const char *invalid;              /* static: why the response was not understood */
+} push_webhook_verdict;
 /* Parses the backend's response. null and "" mean absent, and a rejection wins over every other field.
  * Errors: MESH_MALFORMED; then only verdict->invalid is set. */
-MESH_MUST mesh_err push_webhook_json_read(mesh_slice answer, push_hook_verdict *verdict);
+MESH_MUST mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict);
 
 #endif

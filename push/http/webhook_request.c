@@ -9,13 +9,13 @@
 
 #define SECRET_FILE_MAX 1024
 
-void push_hook_secret_fini(push_hook_secret *secret)
+void push_webhook_secret_fini(push_webhook_secret *secret)
 {
     mesh_buf_fini(&secret->text);
 }
 
 /* Returns the contents of the webhook's secret file. If it cannot be read, the previous contents are used. */
-static mesh_slice read_secret(const mesh_hook_conf *hook, push_hook_secret *secret, mesh_time now)
+static mesh_slice read_secret(const mesh_hook_conf *hook, push_webhook_secret *secret, mesh_time now)
 {
     mesh_buf text = { 0 };
     if (secret->read_at != 0 && now.mono < secret->read_at + PUSH_HOOK_SECRET_MS) {
@@ -31,14 +31,14 @@ static mesh_slice read_secret(const mesh_hook_conf *hook, push_hook_secret *secr
     return mesh_buf_slice(&secret->text);
 }
 
-const char *push_webhook_request(const mesh_hook_conf *hook, push_hook_secret *secret, mesh_time now,
+const char *push_webhook_request(const mesh_hook_conf *hook, push_webhook_secret *secret, mesh_time now,
                                  push_request *request)
 {
     char id[PUSH_HOOK_ID];
     mesh_buf signature = { 0 };
     request->foreign = true;
     mesh_buf_puts(&request->url, hook->url);
-    push_hook_id(mesh_buf_slice(&request->body), id);
+    push_webhook_id(mesh_buf_slice(&request->body), id);
     mesh_err err = push_webhook_sign(read_secret(hook, secret, now), id, now.wall / 1000,
                                      mesh_buf_slice(&request->body), &signature);
     if (err == MESH_OK) {
@@ -51,7 +51,7 @@ const char *push_webhook_request(const mesh_hook_conf *hook, push_hook_secret *s
     return err == MESH_OK ? NULL : "its secret_file is unreadable or has no valid secret";
 }
 
-static const char *describe_failure(push_trouble trouble)
+static const char *describe_failure(push_transport_error trouble)
 {
     switch (trouble) {
     case PUSH_BAD_ADDRESS:
@@ -74,7 +74,7 @@ static const char *hint_of(int status)
                                             : "";
 }
 
-const char *push_hook_why(const push_reply *reply, char text[PUSH_HOOK_WHY + 1])
+const char *push_webhook_describe_failure(const push_reply *reply, char text[PUSH_HOOK_WHY + 1])
 {
     if (reply->trouble == PUSH_ANSWERED) {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "answered %d%s", reply->status, hint_of(reply->status));
@@ -86,10 +86,10 @@ const char *push_hook_why(const push_reply *reply, char text[PUSH_HOOK_WHY + 1])
     return text;
 }
 
-void push_hook_check_file(const mesh_hook_conf *hook)
+void push_webhook_check_secret_file(const mesh_hook_conf *hook)
 {
     unsigned mode;
-    if (mesh_file_is_open(hook->secret_file, &mode)) {
+    if (mesh_file_is_world_accessible(hook->secret_file, &mode)) {
         mesh_log(MESH_WARN, "push_key_open_to_others", "file=%s mode=%04o", hook->secret_file, mode);
     }
 }

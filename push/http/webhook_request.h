@@ -9,17 +9,17 @@
 #define PUSH_HOOK_WHY 100              /* maximum length of a failure reason */
 #define PUSH_HOOK_SECRET_MS (5 * 1000) /* reload interval of the secret file, so rotation needs no restart */
 
-typedef struct push_hook_secret { /* cached secret file of one webhook; zero-initialize it */
+typedef struct push_webhook_secret { /* cached secret file of one webhook; zero-initialize it */
     mesh_buf text;
     mesh_ms read_at; /* monotonic time; 0 if never read */
-} push_hook_secret;
-void push_hook_secret_fini(push_hook_secret *secret);
+} push_webhook_secret;
+void push_webhook_secret_fini(push_webhook_secret *secret);
 
 /* Adds the URL and signature headers to a request whose body is set. Returns an error message, or NULL on success. */
-const char *push_webhook_request(const mesh_hook_conf *hook, push_hook_secret *secret, mesh_time now,
+const char *push_webhook_request(const mesh_hook_conf *hook, push_webhook_secret *secret, mesh_time now,
                                  push_request *request);
 /* Describes why a request failed, for `parley hooks`. Returns `text`. */
-const char *push_hook_why(const push_reply *reply, char text[PUSH_HOOK_WHY + 1]);
-void push_hook_check_file(const mesh_hook_conf *hook); /* warns if other users can read the secret file */
+const char *push_webhook_describe_failure(const push_reply *reply, char text[PUSH_HOOK_WHY + 1]);
+void push_webhook_check_secret_file(const mesh_hook_conf *hook); /* warns if other users can read the secret file */
 
 #endif

@@ -9,7 +9,7 @@
 #define PREFIX "whsec_"
 #define MAC_TEXT 45 /* 32 bytes in base64, including the NUL */
 
-void push_hook_id(mesh_slice body, char id[PUSH_HOOK_ID])
+void push_webhook_id(mesh_slice body, char id[PUSH_HOOK_ID])
 {
     unsigned char hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(hash, body.data, body.size);

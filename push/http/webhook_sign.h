@@ -16,7 +16,7 @@
 #define PUSH_HOOK_ID 37 /* "msg_", 32 hex digits and a NUL */
 
 /* Derives the webhook ID from the body, so that a retry with the same body has the same ID. */
-void push_hook_id(mesh_slice body, char id[PUSH_HOOK_ID]);
+void push_webhook_id(mesh_slice body, char id[PUSH_HOOK_ID]);
 /* Appends one signature for each line of the secret file, separated by spaces. Returns MESH_MALFORMED if a line is not
  * a valid secret, or if there are no secrets or more than PUSH_HOOK_SECRETS. */
 MESH_MUST mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, mesh_slice body,

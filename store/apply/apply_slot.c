@@ -25,25 +25,25 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     mesh_slot slot = (mesh_slot)m->slot;
     store_slot *s = &fsm->slots[slot];
     if (s->state == STORE_SLOT_LEAVING && s->shard == m->shard) {
-        store_fsm_done(fsm->arena, answer); /* retry of the same request */
+        store_entry_respond_done(fsm->arena, answer); /* retry of the same request */
     } else if (m->shard == fsm->shard) {
-        store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
     } else if (store_slot_leaving(fsm) < MESH_SLOTS) {
-        store_fsm_fault(fsm->arena, answer, FAULT_BUSY); /* only one slot may leave at a time */
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY); /* only one slot may leave at a time */
     } else if (!store_fsm_owns(fsm, slot)) {
-        store_fsm_fault(fsm->arena, answer, FAULT_NOT_FOUND);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard) {
         /* The slot has just arrived, and the map must reflect that before it can move again. */
-        store_fsm_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
     } else if (store_placeholder_user_wake_slot(fsm->users, fsm->kv, slot, fsm->rows) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
         s->state = STORE_SLOT_LEAVING;
         s->shard = m->shard;
         s->move++;
         store_slot_save(fsm, slot);
         store_slot_touch(fsm, slot);
-        store_fsm_done(fsm->arena, answer);
+        store_entry_respond_done(fsm->arena, answer);
     }
 }
 
@@ -208,7 +208,7 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     store_slot *s = &fsm->slots[slot];
     bool arriving = s->state == STORE_SLOT_ARRIVING;
     if (part->shard != fsm->shard) {
-        store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         return;
     }
     if (part->move < s->move || (part->move == s->move && (!arriving || is_touched(fsm, slot)))) {
@@ -217,11 +217,11 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
     if (part->move > s->move) {
         if (s->state == STORE_SLOT_LEAVING) { /* the rows from the previous move must be deleted first */
-            store_fsm_elsewhere(fsm->arena, answer);
+            store_entry_respond_elsewhere(fsm->arena, answer);
             return;
         }
         if (s->state == STORE_SLOT_HELD || arriving) {
-            store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
+            store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
             return;
         }
         s->state = STORE_SLOT_ARRIVING;
@@ -272,19 +272,19 @@ static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
         return MESH_CORRUPT;
     }
     const Store__OutboxRow *row = (const Store__OutboxRow *)message;
-    for (size_t i = 0; i < row->n_items && i < STORE_SLOT_OWED; i++) {
+    for (size_t i = 0; i < row->n_items && i < STORE_SLOT_OUTBOX_ITEMS; i++) {
         const Store__OutboxItem *item = row->items[i];
         Mesh__Entry *entry;
         mesh_err err =
-            store_fsm_entry(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, item->chat), item->chat, item->seq, &entry);
+            store_entry_read(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, item->chat), item->chat, item->seq, &entry);
         if (err == MESH_NOT_FOUND) {
-            store_fsm_absent(fsm, item->chat, item->seq);
+            store_entry_log_missing(fsm, item->chat, item->seq);
             continue;
         }
         if (err != MESH_OK || rewrite_inbox_copies(fsm, entry) != MESH_OK) {
             return MESH_CORRUPT;
         }
-        fsm->owed[fsm->n_owed++] = (store_owed){ .entry = entry };
+        fsm->owed[fsm->n_owed++] = (store_pending_entry){ .entry = entry };
     }
     return MESH_OK;
 }
@@ -302,7 +302,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     store_kv_iter_first(it);
     mesh_err err = MESH_OK;
     if (store_kv_iter_valid(it)) {
-        store_key_owed(&key, slot, store_key_number(store_kv_iter_key(it)));
+        store_key_moved_delivery(&key, slot, store_key_number(store_kv_iter_key(it)));
         err = adopt_outbox_items(fsm, store_kv_iter_value(it));
         store_rows_delete(fsm->rows, &key);
         fsm->took_owed = true;
@@ -337,10 +337,10 @@ void store_apply_map_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     const Mesh__MapSet *set = msg->map_set;
     mesh_slot slot = (mesh_slot)set->slot;
     if (fsm->shard != 0 || mesh_ring_epoch(fsm->ring) == 0) {
-        store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         return;
     }
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
     if (set->move <= fsm->slots[slot].mapped) {
         return;
     }

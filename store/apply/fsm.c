@@ -34,7 +34,7 @@ static void pack_notices(store_fsm *fsm, const Mesh__Entry *entry, Store__Outbox
     mesh_buf_clear(&fsm->scratch);
     mesh_wire_pack(entry, &fsm->scratch);
     item->marks.len = fsm->scratch.size;
-    item->marks.data = mesh_arena_grab(fsm->arena, fsm->scratch.size);
+    item->marks.data = mesh_arena_alloc_uninit(fsm->arena, fsm->scratch.size);
     memcpy(item->marks.data, fsm->scratch.data, fsm->scratch.size);
 }
 
@@ -85,11 +85,11 @@ static void write_applied_row(store_fsm *fsm)
 static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_message_type *type, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
-    if (!store_validate_fields(msg)) {
+    if (!store_message_type_check_fields(msg)) {
         mesh_stats_add(fsm->stats, STORE_M_BAD_MESSAGES, 1);
-        store_fsm_fault(fsm->arena, answer, FAULT_MALFORMED);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_MALFORMED);
     } else if (type->keyed && !store_fsm_owns(fsm, fsm->slot)) {
-        store_fsm_elsewhere(fsm->arena, answer);
+        store_entry_respond_elsewhere(fsm->arena, answer);
     } else {
         fsm->trace = msg->trace;
         fsm->room = msg->room;
@@ -109,7 +109,7 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
 }
 
 /* Passes each message of the frame to its handler. */
-static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered *answered, void *arg)
+static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_response *answered, void *arg)
 {
     mesh_frame_reader reader;
     size_t more = 0;
@@ -122,7 +122,7 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
         }
         const store_message_type *type = store_message_type_of(msg);
         Mesh__Msg answer = MESH__MSG__INIT;
-        if (at + more + store_fsm_more(msg) >= STORE_ENTRY_OPS) {
+        if (at + more + store_message_type_extra_count(msg) >= STORE_ENTRY_OPS) {
             return MESH_CORRUPT;
         }
         /* Do not skip the message: replicas running a newer version apply it, so the rows would diverge. */
@@ -132,10 +132,10 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
                      "downgrade is not possible: run that version, or restore a backup");
             return MESH_UNSUPPORTED;
         }
-        uint32_t level = store_fsm_level_of(msg);
+        uint32_t level = store_message_type_level(msg);
         fsm->level = level > fsm->level ? level : fsm->level;
         fsm->at = at + more;
-        more += store_fsm_more(msg);
+        more += store_message_type_extra_count(msg);
         apply_message(fsm, msg, type, &answer);
         if (fsm->error != MESH_OK) {
             return fsm->error;
@@ -147,7 +147,7 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_answered
 }
 
 mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
-                         store_fsm_answered *answered, void *arg)
+                         store_fsm_on_response *answered, void *arg)
 {
     if (fsm->error != MESH_OK) {
         return fsm->error;
@@ -176,18 +176,18 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     mesh_slice frame = { payload.data + STORE_STAMP_SIZE, payload.size - STORE_STAMP_SIZE };
     mesh_err err = apply_frame(fsm, frame, answered, arg);
     if (err == MESH_OK) {
-        store_erase_settle(fsm);
+        store_erase_chat_settle(fsm);
         store_apply_inboxes(fsm);
-        store_marks_settle(fsm);
+        store_notice_dispatch_settle(fsm);
         store_message_retention_settle(fsm); /* may create more notices */
-        store_marks_settle(fsm);
-        store_state_save(fsm);
+        store_notice_dispatch_settle(fsm);
+        store_state_feed_save(fsm);
         store_push_settle(fsm);
         err = fsm->error;
     }
     for (size_t i = 0; i < fsm->n_owed; i++) {
         /* The rows keep the original; recipients get a sanitized copy. */
-        mesh_content_mend(fsm->owed[i].entry, fsm->arena);
+        mesh_content_repair(fsm->owed[i].entry, fsm->arena);
     }
     if (err != MESH_OK) {
         return fsm->error = err;
@@ -202,23 +202,23 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     if (fsm->needs_purge) {
         /* Older versions do not write this field, and the row must be identical on all replicas. */
         fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
-        store_rows_forgets(fsm->rows);
+        store_rows_needs_purge(fsm->rows);
     }
     write_applied_row(fsm);
     fsm->ticket = store_rows_commit(fsm->rows);
-    store_slot_forget(fsm);
+    store_slot_evict(fsm);
     store_fsm_evict(fsm);
     mesh_stats_add(fsm->stats, STORE_M_ENTRIES, 1);
     return MESH_OK;
 }
 
-void store_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer)
+void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
     fsm->read_ms = now_ms;
     if (store_fsm_owns(fsm, fsm->slot)) {
         store_message_type_of(msg)->read(fsm, arena, msg, answer);
     } else {
-        store_fsm_elsewhere(arena, answer);
+        store_entry_respond_elsewhere(arena, answer);
     }
 }

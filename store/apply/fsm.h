@@ -14,16 +14,16 @@ void store_fsm_destroy(store_fsm **fsm_p);
 
 /* Called for each message of a log entry, in order. `at` is the message's index. `answer` has no corr, and has no body
  * if the message produces no response. */
-typedef void store_fsm_answered(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer);
+typedef void store_fsm_on_response(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer);
 
 /* Applies one log entry, or skips it if its index is at most fsm->applied. Errors are also stored in fsm->error:
  * MESH_CORRUPT; MESH_UNSUPPORTED if the entry contains a message from a newer version, in which case none of the entry
  * is written. */
 MESH_MUST mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_slice payload,
-                                   store_fsm_answered *answered, void *arg);
+                                   store_fsm_on_response *answered, void *arg);
 
 /* Responds to a validated request of STORE_KIND_READ (store/apply/message_types.h). The response borrows from arena.
  * now_ms is the wall-clock time. */
-void store_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer);
+void store_fsm_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, uint64_t now_ms, Mesh__Msg *answer);
 
 #endif

@@ -189,13 +189,13 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_ACCOUNT_ASK] = {
         .kind = STORE_KIND_READ, .read = store_account_read, .validate = store_validate_account_ask },
     [MESH__MSG__BODY_BLOCKS] = {
-        .kind = STORE_KIND_READ, .read = store_people_read, .validate = store_validate_blocks },
+        .kind = STORE_KIND_READ, .read = store_blocks_read, .validate = store_validate_blocks },
     [MESH__MSG__BODY_CARDS] = {
-        .kind = STORE_KIND_READ, .read = store_account_cards, .validate = store_validate_cards },
+        .kind = STORE_KIND_READ, .read = store_account_read_profiles, .validate = store_validate_cards },
     [MESH__MSG__BODY_CARD_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_account_card, .validate = store_validate_card_ask },
+        .kind = STORE_KIND_READ, .read = store_account_read_profile, .validate = store_validate_card_ask },
     [MESH__MSG__BODY_CONTACTS] = {
-        .kind = STORE_KIND_READ, .read = store_presence_contacts, .validate = store_validate_contacts },
+        .kind = STORE_KIND_READ, .read = store_read_contacts, .validate = store_validate_contacts },
     [MESH__MSG__BODY_FILE_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_file, .validate = store_validate_file_ask },
     [MESH__MSG__BODY_FILE_ASK_SENT] = {
@@ -209,11 +209,11 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_MEMBERS] = {
         .kind = STORE_KIND_READ, .read = store_read_members, .validate = store_validate_members },
     [MESH__MSG__BODY_PERMIT] = {
-        .kind = STORE_KIND_READ, .read = store_presence_permit, .validate = store_validate_permit },
+        .kind = STORE_KIND_READ, .read = store_read_permit, .validate = store_validate_permit },
     [MESH__MSG__BODY_PUSH_ASK] = {
         .kind = STORE_KIND_READ, .read = store_read_push_ask, .validate = store_validate_push_ask },
     [MESH__MSG__BODY_ROOM_ASK] = {
-        .kind = STORE_KIND_READ, .read = store_fsm_room_read, .validate = store_validate_room_ask },
+        .kind = STORE_KIND_READ, .read = store_chat_quota_read, .validate = store_validate_room_ask },
     [MESH__MSG__BODY_STATE_READ] = {
         .kind = STORE_KIND_READ, .read = store_read_state, .validate = store_validate_state_read,
         .from_operator = true },
@@ -229,13 +229,13 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_RING] = { .kind = STORE_KIND_OTHER, .apply = store_apply_ring, .validate = always },
 
     /* Responses from other shards */
-    [MESH__MSG__BODY_SLOT_TAKEN] = { .kind = STORE_KIND_ANSWER, .validate = store_validate_slot_taken },
-    [MESH__MSG__BODY_DONE] = { .kind = STORE_KIND_ANSWER, .validate = always },
-    [MESH__MSG__BODY_FAULT] = { .kind = STORE_KIND_ANSWER, .validate = always },
+    [MESH__MSG__BODY_SLOT_TAKEN] = { .kind = STORE_KIND_RESPONSE, .validate = store_validate_slot_taken },
+    [MESH__MSG__BODY_DONE] = { .kind = STORE_KIND_RESPONSE, .validate = always },
+    [MESH__MSG__BODY_FAULT] = { .kind = STORE_KIND_RESPONSE, .validate = always },
 
     /* Messages from push nodes */
     [MESH__MSG__BODY_PUSH_FATES] = {
-        .apply = store_apply_push_fates, .keyed = true, .validate = store_validate_push_fates,
+        .apply = store_apply_push_results, .keyed = true, .validate = store_validate_push_results,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_HOOK_ANSWER] = { .validate = store_validate_hook_answer },
 
@@ -250,13 +250,13 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_SLOT_GONE] = { .apply = store_apply_slot_gone, .validate = store_validate_slot_gone },
     [MESH__MSG__BODY_SLOT_OWED] = { .apply = store_apply_slot_owed, .validate = store_validate_slot_owed },
     [MESH__MSG__BODY_HOOKS] = {
-        .apply = store_apply_hooks, .validate = store_validate_hooks, .level = STORE_GROUP_LEVEL_CONVERSATION,
+        .apply = store_apply_webhooks, .validate = store_validate_hooks, .level = STORE_GROUP_LEVEL_CONVERSATION,
         .body_level = hooks_level },
     [MESH__MSG__BODY_HOOK_DONE] = {
-        .apply = store_apply_hook_done, .keyed = true, .validate = store_validate_hook_done,
+        .apply = store_apply_webhook_done, .keyed = true, .validate = store_validate_hook_done,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_HOOK_MISSED] = {
-        .apply = store_apply_hook_missed, .keyed = true, .validate = store_validate_hook_missed,
+        .apply = store_apply_webhook_missed, .keyed = true, .validate = store_validate_hook_missed,
         .level = STORE_GROUP_LEVEL_CONVERSATION },
     [MESH__MSG__BODY_EXPIRE] = {
         .apply = store_apply_expire, .validate = store_validate_expire, .level = STORE_GROUP_LEVEL_CONVERSATION },
@@ -271,19 +271,19 @@ const store_message_type *store_message_type_of(const Mesh__Msg *msg)
     return index < sizeof types / sizeof *types ? &types[index] : &unknown;
 }
 
-bool store_validate_fields(const Mesh__Msg *msg)
+bool store_message_type_check_fields(const Mesh__Msg *msg)
 {
     const store_message_type *type = store_message_type_of(msg);
     return type->validate != NULL && type->validate(msg);
 }
 
-mesh_fault store_validate_content(const Mesh__Msg *msg)
+mesh_fault store_message_type_check_content(const Mesh__Msg *msg)
 {
     const store_message_type *type = store_message_type_of(msg);
     return type->content != NULL ? type->content(msg) : FAULT_NONE;
 }
 
-uint32_t store_fsm_level_of(const Mesh__Msg *msg)
+uint32_t store_message_type_level(const Mesh__Msg *msg)
 {
     if (msg->begin != NULL && msg->begin->apps_known) {
         return STORE_GROUP_LEVEL_APPS;
@@ -293,7 +293,7 @@ uint32_t store_fsm_level_of(const Mesh__Msg *msg)
     return level > type->level ? level : type->level;
 }
 
-size_t store_fsm_more(const Mesh__Msg *msg)
+size_t store_message_type_extra_count(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_SEND_MANY && msg->send_many->n_sends > 0 ? msg->send_many->n_sends - 1 : 0;
 }

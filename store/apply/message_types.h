@@ -11,7 +11,7 @@ typedef enum store_kind {
     STORE_KIND_WRITE,   /* replicated through the log */
     STORE_KIND_READ,    /* served from the rows, once this replica has confirmed that it is the leader */
     STORE_KIND_OTHER,   /* control message, handled in store/core_message.c */
-    STORE_KIND_ANSWER   /* response to a request that this store sent to another shard (store/slot_move.h) */
+    STORE_KIND_RESPONSE /* response to a request that this store sent to another shard (store/slot_move.h) */
 } store_kind;
 
 typedef struct store_message_type {
@@ -33,15 +33,15 @@ typedef struct store_message_type {
 const store_message_type *store_message_type_of(const Mesh__Msg *msg);
 
 /* Runs the type's field validator. Returns false for an unknown type. */
-bool store_validate_fields(const Mesh__Msg *msg);
+bool store_message_type_check_fields(const Mesh__Msg *msg);
 
 /* Runs the type's content validator. Returns FAULT_NONE if the message may be committed. */
-mesh_fault store_validate_content(const Mesh__Msg *msg);
+mesh_fault store_message_type_check_content(const Mesh__Msg *msg);
 
 /* Returns the lowest STORE_GROUP_LEVEL that supports this message and its contents, or 0 if every version does. */
-uint32_t store_fsm_level_of(const Mesh__Msg *msg);
+uint32_t store_message_type_level(const Mesh__Msg *msg);
 
 /* Returns the number of messages that msg contains beyond the first. Only a send_many contains several. */
-size_t store_fsm_more(const Mesh__Msg *msg);
+size_t store_message_type_extra_count(const Mesh__Msg *msg);
 
 #endif

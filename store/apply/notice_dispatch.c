@@ -16,13 +16,13 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 {
     fsm->notice_work++;
     if (marks->claim != NULL) {
-        store_push_claimed(fsm, marks);
+        store_push_apply_claim(fsm, marks);
     } else if (marks->erasing != NULL) {
-        store_erase_take(fsm, marks);
+        store_erase_chat_apply_notice(fsm, marks);
     } else if (marks->user[0] != '\0') {
-        store_marks_take_chat(fsm, marks);
+        store_receipts_chat_apply(fsm, marks);
     } else {
-        store_marks_take_user(fsm, marks);
+        store_receipts_user_apply(fsm, marks);
     }
 }
 
@@ -35,7 +35,7 @@ static void apply_local(store_fsm *fsm)
     for (size_t i = 0; i < fsm->n_notices && fsm->error == MESH_OK; i++) { /* applying a notice may queue more */
         Mesh__Marks *marks = fsm->notices[i];
         if (marks->sweep == NULL && marks->erasing == NULL && marks->person[0] == '\0' &&
-            store_fsm_owns_id(fsm, marks->to) && !store_people_left_early(fsm, marks)) {
+            store_fsm_owns_id(fsm, marks->to) && !store_blocks_leave_is_early(fsm, marks)) {
             store_notice_dispatch(fsm, marks);
         } else {
             fsm->notices[kept++] = marks;
@@ -44,18 +44,18 @@ static void apply_local(store_fsm *fsm)
     fsm->n_notices = kept;
 }
 
-void store_marks_settle(store_fsm *fsm)
+void store_notice_dispatch_settle(store_fsm *fsm)
 {
     apply_local(fsm);
-    for (size_t at = 0; at < fsm->n_notices; at += STORE_MARKS_ONE) {
+    for (size_t at = 0; at < fsm->n_notices; at += STORE_NOTICES_PER_ITEM) {
         Mesh__Entry *entry = mesh_arena_alloc(fsm->arena, sizeof *entry);
         mesh__entry__init(entry);
-        entry->n_marks = mesh_min(fsm->n_notices - at, STORE_MARKS_ONE);
+        entry->n_marks = mesh_min(fsm->n_notices - at, STORE_NOTICES_PER_ITEM);
         entry->marks = mesh_arena_alloc(fsm->arena, entry->n_marks * sizeof *entry->marks);
         memcpy(entry->marks, fsm->notices + at, entry->n_marks * sizeof *entry->marks);
         entry->chat = entry->marks[0]->to; /* routers require a valid ID here */
         entry->ts_ms = fsm->stamp;
-        store_fsm_owe(fsm, entry);
+        store_entry_enqueue(fsm, entry);
     }
     fsm->n_notices = 0;
 }

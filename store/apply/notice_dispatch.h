@@ -8,6 +8,6 @@
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Runs at the end of a log entry. Applies the queued notices for this shard and moves the rest to fsm->owed. */
-void store_marks_settle(store_fsm *fsm);
+void store_notice_dispatch_settle(store_fsm *fsm);
 
 #endif

@@ -96,8 +96,8 @@ typedef struct collector { /* writes the 'w' rows of a slot */
     store_fsm *fsm;
     mesh_slot slot;
     uint64_t number; /* number of the next row */
-    Store__OutboxItem items[STORE_SLOT_OWED];
-    Store__OutboxItem *list[STORE_SLOT_OWED];
+    Store__OutboxItem items[STORE_SLOT_OUTBOX_ITEMS];
+    Store__OutboxItem *list[STORE_SLOT_OUTBOX_ITEMS];
     size_t n;
 } collector;
 
@@ -108,7 +108,7 @@ static void write_pending(collector *c)
     if (c->n > 0) {
         row.n_items = c->n;
         row.items = c->list;
-        store_key_owed(&key, c->slot, c->number++);
+        store_key_moved_delivery(&key, c->slot, c->number++);
         store_rows_pack(c->fsm->rows, &key, &row, STORE_ROW_ONLY);
     }
     c->n = 0;
@@ -124,7 +124,7 @@ static void collect(collector *c, const char *chat, uint64_t seq)
     item->chat = mesh_arena_strdup(c->fsm->arena, chat);
     item->seq = seq;
     c->list[c->n++] = item;
-    if (c->n == STORE_SLOT_OWED) {
+    if (c->n == STORE_SLOT_OUTBOX_ITEMS) {
         write_pending(c);
     }
 }
@@ -193,12 +193,12 @@ void store_slot_settle(store_fsm *fsm)
     }
 }
 
-void store_slot_forget(store_fsm *fsm)
+void store_slot_evict(store_fsm *fsm)
 {
     for (size_t i = 0; i < fsm->n_moved; i++) {
-        store_chats_forget(fsm->chats, fsm->moved[i]);
-        store_users_forget(fsm->users, fsm->moved[i]);
-        store_rows_forget(fsm->rows, fsm->moved[i]);
+        store_chats_evict_slot(fsm->chats, fsm->moved[i]);
+        store_users_evict_slot(fsm->users, fsm->moved[i]);
+        store_rows_evict_slot(fsm->rows, fsm->moved[i]);
     }
 }
 
@@ -217,12 +217,12 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
     entry = (Mesh__Entry *)message;
     uint64_t before = entry->before;
     if (entry->body_elsewhere) {
-        mesh_err err = store_fsm_long_entry(fsm, arena, entry->chat, entry->seq, &entry);
+        mesh_err err = store_entry_read_referenced(fsm, arena, entry->chat, entry->seq, &entry);
         if (err == MESH_OK) {
             err = store_entry_resolve_inbox(fsm, arena, id, entry);
         }
         if (err == MESH_NOT_FOUND) {
-            store_fsm_absent(fsm, entry->chat, entry->seq);
+            store_entry_log_missing(fsm, entry->chat, entry->seq);
             entry->body_elsewhere = false; /* the new shard will not have it either */
         } else if (err != MESH_OK) {
             return MESH_CORRUPT;
@@ -232,7 +232,7 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
         entry->shared = entry->noted = false;
         entry->before = before;
     }
-    mesh_content_mend(entry, arena);
+    mesh_content_repair(entry, arena);
     mesh_buf_clear(whole);
     mesh_wire_pack(entry, whole);
     return MESH_OK;

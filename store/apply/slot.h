@@ -12,7 +12,7 @@ void store_slot_save(store_fsm *fsm, mesh_slot slot);
 /* Returns the slot that is leaving, or MESH_SLOTS if none is. Only one slot leaves at a time. */
 mesh_slot store_slot_leaving(const store_fsm *fsm);
 
-/* Marks the slot as changed by the current log entry, for store_slot_settle and store_slot_forget. */
+/* Marks the slot as changed by the current log entry, for store_slot_settle and store_slot_evict. */
 void store_slot_touch(store_fsm *fsm, mesh_slot slot);
 
 /* Runs at the end of a log entry, before its rows are queued. Takes ownership of slots that have arrived. For a slot
@@ -20,7 +20,7 @@ void store_slot_touch(store_fsm *fsm, mesh_slot slot);
 void store_slot_settle(store_fsm *fsm);
 
 /* Evicts the changed slots from all caches. Call it after the rows are queued. */
-void store_slot_forget(store_fsm *fsm);
+void store_slot_evict(store_fsm *fsm);
 
 /* Returns true if the row with this key moves with the slot. */
 bool store_slot_has(mesh_slot slot, mesh_slice key);

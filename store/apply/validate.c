@@ -251,7 +251,7 @@ bool store_validate_push_set(const Mesh__Msg *msg)
            (m->target == NULL || mesh_wire_size(m->target) <= TARGET_MAX_BYTES);
 }
 
-bool store_validate_push_fates(const Mesh__Msg *msg)
+bool store_validate_push_results(const Mesh__Msg *msg)
 {
     const Mesh__PushFates *m = msg->push_fates;
     for (size_t i = 0; i < m->n_fates; i++) {

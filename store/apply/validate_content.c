@@ -33,7 +33,7 @@ static mesh_fault change_content(const Mesh__Change *m)
     if (text == MESH_TEXT_TOO_LONG) {
         return FAULT_TEXT_TOO_LONG;
     }
-    return text == MESH_TEXT_GOOD && mesh_content_reaction(m->reaction) == reacts &&
+    return text == MESH_TEXT_VALID && mesh_content_reaction(m->reaction) == reacts &&
                    name_or_none(m->user_name, MESH_USER_NAME_MAX)
                ? FAULT_NONE
                : FAULT_INVALID;
@@ -45,11 +45,11 @@ static mesh_fault send_content(const Mesh__Send *m)
     if (text == MESH_TEXT_TOO_LONG) {
         return FAULT_TEXT_TOO_LONG;
     }
-    bool good = text == MESH_TEXT_GOOD && mesh_content_type(m->content_type) &&
+    bool good = text == MESH_TEXT_VALID && mesh_content_type(m->content_type) &&
                 m->n_attachments <= MESH_ATTACHMENTS_MAX && name_or_none(m->user_name, MESH_USER_NAME_MAX);
     for (size_t i = 0; i < m->n_attachments && good; i++) {
         const Mesh__Attachment *file = m->attachments[i];
-        good = mesh_content_wrong_file(file->ref, file->name, file->content_type) == NULL;
+        good = mesh_content_attachment_error(file->ref, file->name, file->content_type) == NULL;
     }
     return good ? FAULT_NONE : FAULT_INVALID;
 }
@@ -58,7 +58,7 @@ static bool is_valid_avatar(const Mesh__ChatEdit *m)
 {
     const Mesh__Attachment *file = m->picture;
     return file == NULL || (m->op == MESH__EDIT_OP__EDIT_PICTURE &&
-                            mesh_content_wrong_file(file->ref, file->name, file->content_type) == NULL);
+                            mesh_content_attachment_error(file->ref, file->name, file->content_type) == NULL);
 }
 
 static mesh_fault imported_content(const Mesh__Send *m)
@@ -78,7 +78,7 @@ static mesh_fault many_content(const Mesh__SendMany *m)
 static mesh_fault state_content(const Mesh__StateSet *m)
 {
     size_t points = 0;
-    if (mesh_content_text((mesh_slice){ m->text.data, m->text.len }) != MESH_TEXT_GOOD ||
+    if (mesh_content_text((mesh_slice){ m->text.data, m->text.len }) != MESH_TEXT_VALID ||
         !name_or_none(m->name, MESH_USER_NAME_MAX) ||
         (m->status != NULL && !name_or_none(m->status->text, MESH_STATUS_MAX))) {
         return FAULT_INVALID;

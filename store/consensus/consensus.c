@@ -223,7 +223,7 @@ uint64_t store_consensus_first(const store_consensus *cons)
     return cons->log.first;
 }
 
-uint64_t store_consensus_goes_on_from(const store_consensus *cons)
+uint64_t store_consensus_min_catch_up_index(const store_consensus *cons)
 {
     return cons->snapshot.index + 1 == cons->log.first ? cons->snapshot.index : cons->log.first;
 }
@@ -251,7 +251,7 @@ bool store_consensus_follows(const store_consensus *cons)
 store_role store_consensus_role(const store_consensus *cons)
 {
     if (cons->wants_state) {
-        return STORE_WANTS_STATE;
+        return STORE_NEEDS_SNAPSHOT;
     }
     enum raft_state state = raft_state(consensus_core(cons));
     return state == RAFT_LEADER ? STORE_LEADER : state == RAFT_CANDIDATE ? STORE_CANDIDATE : STORE_FOLLOWER;

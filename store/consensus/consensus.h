@@ -16,7 +16,7 @@
  * store_consensus_receive. Messages may be lost, duplicated, delayed or reordered.
  *
  * If the leader has already compacted entries that a replica is missing, the replica needs a snapshot; see
- * store_consensus_wants_state.
+ * store_consensus_needs_snapshot.
  *
  * Only store/consensus/ calls libraft (exactly version 0.22.1), through its pure core, raft_step. The term, vote, log
  * and snapshot metadata are rows in the same store_kv as the data. */
@@ -126,7 +126,7 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
 
 /* ---- status ---- */
 
-typedef enum store_role { STORE_FOLLOWER, STORE_CANDIDATE, STORE_LEADER, STORE_WANTS_STATE } store_role;
+typedef enum store_role { STORE_FOLLOWER, STORE_CANDIDATE, STORE_LEADER, STORE_NEEDS_SNAPSHOT } store_role;
 
 store_role store_consensus_role(const store_consensus *cons);
 bool store_consensus_leader(const store_consensus *cons); /* role is STORE_LEADER */
@@ -151,7 +151,7 @@ uint64_t store_consensus_commit(const store_consensus *cons);
 uint64_t store_consensus_first(const store_consensus *cons); /* index of the first log entry */
 /* Returns the lowest last index from which a replica can catch up using this log. A replica with a shorter log needs a
  * snapshot. */
-uint64_t store_consensus_goes_on_from(const store_consensus *cons);
+uint64_t store_consensus_min_catch_up_index(const store_consensus *cons);
 /* Returns the size of the entries after index, accurate to 1/STORE_LOG_MARKS of `trail`. */
 uint64_t store_consensus_log_bytes(const store_consensus *cons, uint64_t index);
 uint64_t store_consensus_log_written(const store_consensus *cons); /* total bytes of all entries since the open */
@@ -184,11 +184,12 @@ size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirme
 /* Records a confirmed index reported by another replica. It is ignored if it is not higher than the known one or if
  * raft_id is not a member. */
 void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t index);
-void store_consensus_take_stock(store_consensus *cons); /* leader only: updates the confirmed index of every member */
+void store_consensus_update_confirmed(
+    store_consensus *cons); /* leader only: updates the confirmed index of every member */
 uint64_t store_consensus_learnt(const store_consensus *cons); /* increases whenever a confirmed index changes */
 /* Returns true if this replica's log ends before its own confirmed index. It must then neither vote nor acknowledge
  * entries. */
-bool store_consensus_forgot(const store_consensus *cons);
+bool store_consensus_lost_entries(const store_consensus *cons);
 
 /* ---- membership ---- */
 
@@ -244,10 +245,10 @@ typedef struct store_manifest {
  *     least manifest->index, adds the rows of store_consensus_install_put to the last batch, closes consensus
  *     and opens it on the new database.
  *   - If the fetch fails, it closes consensus and reopens it on the old database, which clears this state. */
-bool store_consensus_wants_state(const store_consensus *cons, store_manifest *manifest, const char **leader_address);
+bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest *manifest, const char **leader_address);
 /* Adds the rows that turn a snapshot into this replica's database: its ID, term and vote, the manifest, and an empty
  * log. own is NULL for a fetched snapshot; otherwise it is the live database, whose log is deleted.
- * store_consensus_wants_state must be true. Write the batch with sync. */
+ * store_consensus_needs_snapshot must be true. Write the batch with sync. */
 void store_consensus_install_put(const store_consensus *cons, store_kv *own, store_kv_batch *batch);
 
 /* ---- disaster recovery: founding a new group and inspecting an old one ---- */
@@ -258,7 +259,7 @@ void store_consensus_install_put(const store_consensus *cons, store_kv *own, sto
 void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index, uint64_t term, store_kv_batch *batch);
 /* The Raft state found in the database of a stopped replica. The commit index is not stored on disk, so only a majority
  * could determine it exactly. */
-typedef struct store_remains {
+typedef struct store_raft_summary {
     uint64_t raft_id, term; /* term is the highest term that the replica has seen */
     uint64_t last;          /* its last index, in the log or applied */
     /* entries up to here are committed; those after it, up to last, may or may not be */
@@ -266,11 +267,11 @@ typedef struct store_remains {
     unsigned voters;                  /* voters in the last configuration of the log; 0 if there is none */
     bool alone;                       /* it is the only voter, so all of its entries are committed */
     char address[STORE_ADDRESS_SIZE]; /* its address in that configuration; "" if it is not a member */
-} store_remains;
+} store_raft_summary;
 /* Reads the Raft state of a stopped replica. applied is the applied index of its rows. Errors: MESH_CORRUPT if the log
  * has a gap, the rows are inconsistent, or this is not a store database; MESH_UNSUPPORTED for another format;
  * MESH_IO. */
-MESH_MUST mesh_err store_consensus_remains(store_kv *kv, uint64_t applied, store_remains *remains, char *why,
+MESH_MUST mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *remains, char *why,
                                            size_t why_size);
 
 #endif

@@ -43,7 +43,7 @@ uint64_t store_consensus_learnt(const store_consensus *cons)
     return cons->learnt;
 }
 
-bool store_consensus_forgot(const store_consensus *cons)
+bool store_consensus_lost_entries(const store_consensus *cons)
 {
     return store_consensus_confirmed(cons, cons->raft.id) > store_consensus_last_index(cons);
 }
@@ -73,7 +73,7 @@ void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t ind
     cons->learnt++;
 }
 
-void store_consensus_take_stock(store_consensus *cons)
+void store_consensus_update_confirmed(store_consensus *cons)
 {
     if (!store_consensus_leader(cons) || cons->raft.configuration.n < 2) {
         return;

@@ -26,7 +26,7 @@ void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index,
 
 /* ---- inspecting a stopped replica ---- */
 
-static void read_members(const consensus_log *log, const consensus_snapshot *snapshot, store_remains *remains)
+static void read_members(const consensus_log *log, const consensus_snapshot *snapshot, store_raft_summary *remains)
 {
     struct raft_configuration c;
     if (!consensus_conf_decode(consensus_log_last_change(log, snapshot), &c)) {
@@ -53,7 +53,7 @@ static uint64_t proven_by_log(const consensus_log *log)
     return changes->n > 1 ? changes->items[changes->n - 2].index : log->first == 1 && log->last > 0 ? 1 : 0;
 }
 
-static mesh_err read_log(store_kv *kv, uint64_t applied, store_remains *remains, char *why, size_t why_size)
+static mesh_err read_log(store_kv *kv, uint64_t applied, store_raft_summary *remains, char *why, size_t why_size)
 {
     consensus_log log;
     consensus_snapshot snapshot = { 0 };
@@ -78,11 +78,12 @@ static mesh_err read_log(store_kv *kv, uint64_t applied, store_remains *remains,
     return err;
 }
 
-mesh_err store_consensus_remains(store_kv *kv, uint64_t applied, store_remains *remains, char *why, size_t why_size)
+mesh_err store_consensus_inspect(store_kv *kv, uint64_t applied, store_raft_summary *remains, char *why,
+                                 size_t why_size)
 {
     consensus_hard hard = { 0 };
     char *cluster = NULL;
-    *remains = (store_remains){ 0 };
+    *remains = (store_raft_summary){ 0 };
     mesh_err err = consensus_hard_get(kv, &hard, &cluster, why, why_size);
     free(cluster);
     if (err == MESH_NOT_FOUND) {

@@ -363,7 +363,7 @@ void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *
     raft_free(buf.base);
 }
 
-bool store_consensus_wants_state(const store_consensus *cons, store_manifest *manifest, const char **leader_address)
+bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest *manifest, const char **leader_address)
 {
     if (cons->wants_state) {
         const consensus_snapshot *w = &cons->wanted;

@@ -36,7 +36,7 @@ static size_t put_entries(store_consensus *cons, Mesh__Raft *msg, uint64_t n, si
         e->payload.len = entry.payload.size;
         e->payload.data = (uint8_t *)(uintptr_t)entry.payload.data;
         if (row.size > 0) {
-            e->payload.data = mesh_arena_grab(cons->arena, entry.payload.size + 1);
+            e->payload.data = mesh_arena_alloc_uninit(cons->arena, entry.payload.size + 1);
             memcpy(e->payload.data, entry.payload.data, entry.payload.size);
             mesh_buf_clear(&row);
         }

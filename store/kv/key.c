@@ -200,7 +200,7 @@ void store_key_slot_rows(store_key *key, char table, mesh_slot slot)
     put_slot(key, slot);
 }
 
-void store_key_owed(store_key *key, mesh_slot slot, uint64_t number)
+void store_key_moved_delivery(store_key *key, mesh_slot slot, uint64_t number)
 {
     store_key_slot_rows(key, 'w', slot);
     put_number(key, number);
@@ -263,37 +263,37 @@ void store_key_token(store_key *key, mesh_slot slot, const char *token)
     one(key, 'a', slot, token);
 }
 
-void store_key_fate(store_key *key, mesh_slot slot, const char *user, uint64_t number)
+void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number)
 {
     numbered(key, 'j', slot, user, number);
 }
 
-void store_key_fates(store_key *key, mesh_slot slot, const char *user)
+void store_key_push_results(store_key *key, mesh_slot slot, const char *user)
 {
     prefix(key, 'j', slot, user);
 }
 
-void store_key_hook(store_key *key, mesh_slot slot, const char *chat, const char *hook)
+void store_key_webhook(store_key *key, mesh_slot slot, const char *chat, const char *hook)
 {
     prefix(key, 'H', slot, chat);
     put_id_end(key, hook);
 }
 
-void store_key_hook_news(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
-                         const char *user, uint64_t seq)
+void store_key_webhook_update(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
+                              const char *user, uint64_t seq)
 {
-    store_key_hook(key, slot, chat, hook);
+    store_key_webhook(key, slot, chat, hook);
     put_bytes(key, (uint8_t[1]){ (uint8_t)kind }, 1);
     put_id_end(key, user);
     put_number(key, seq);
 }
 
-void store_key_hooked(store_key *key)
+void store_key_webhook_queues(store_key *key)
 {
     start(key, 'H');
 }
 
-void store_key_hooks(store_key *key)
+void store_key_webhooks(store_key *key)
 {
     start(key, 'G');
 }

@@ -47,7 +47,7 @@ void store_key_blocker(store_key *key, mesh_slot slot, const char *user, const c
 void store_key_slot(store_key *key, mesh_slot slot);
 void store_key_slots(store_key *key);
 void store_key_slot_rows(store_key *key, char table, mesh_slot slot); /* the prefix of a slot's rows in a table */
-void store_key_owed(store_key *key, mesh_slot slot, uint64_t number);
+void store_key_moved_delivery(store_key *key, mesh_slot slot, uint64_t number);
 void store_key_copied(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_report(store_key *key, mesh_slot slot, const char *chat, uint64_t seq);
 void store_key_reports(store_key *key);
@@ -59,15 +59,15 @@ void store_key_replies(store_key *key, mesh_slot slot, const char *chat, uint64_
 void store_key_target(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_targets(store_key *key);
 void store_key_token(store_key *key, mesh_slot slot, const char *token);
-void store_key_fate(store_key *key, mesh_slot slot, const char *user, uint64_t number);
-void store_key_fates(store_key *key, mesh_slot slot, const char *user);
+void store_key_push_result(store_key *key, mesh_slot slot, const char *user, uint64_t number);
+void store_key_push_results(store_key *key, mesh_slot slot, const char *user);
 /* The key of a chat's pending deliveries for one webhook. It is also the prefix of the queued updates that follow it;
  * see store/apply/common/webhook_queue.h. */
-void store_key_hook(store_key *key, mesh_slot slot, const char *chat, const char *hook);
-void store_key_hook_news(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
-                         const char *user, uint64_t seq);
-void store_key_hooked(store_key *key); /* the prefix of all webhook queue rows */
-void store_key_hooks(store_key *key);  /* the list of webhooks */
+void store_key_webhook(store_key *key, mesh_slot slot, const char *chat, const char *hook);
+void store_key_webhook_update(store_key *key, mesh_slot slot, const char *chat, const char *hook, unsigned kind,
+                              const char *user, uint64_t seq);
+void store_key_webhook_queues(store_key *key); /* the prefix of all webhook queue rows */
+void store_key_webhooks(store_key *key);       /* the list of webhooks */
 void store_key_person(store_key *key, mesh_slot slot, const char *user);
 void store_key_outbox(store_key *key, uint64_t index);
 void store_key_outboxes(store_key *key);

@@ -122,7 +122,7 @@ static mesh_err get_from_leveldb(store_kv *kv, mesh_slice key, mesh_buf *out)
     size_t size = 0;
     char *value = leveldb_get(kv->base.db, kv->base.read, (const char *)key.data, key.size, &size, &message);
     if (message != NULL) {
-        mesh_err err = store_kv_leveldb_take(message);
+        mesh_err err = store_kv_leveldb_error(message);
         store_kv_fail(kv, err);
         return err;
     }

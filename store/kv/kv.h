@@ -83,7 +83,7 @@ void store_kv_batch_add(store_kv_batch *batch, mesh_slice key, mesh_slice value)
 void store_kv_batch_delete(store_kv_batch *batch, mesh_slice key);
 size_t store_kv_batch_rows(const store_kv_batch *batch);
 /* Marks the batch as replacing or deleting message text that must be purged from the disk. See store_kv_purge. */
-void store_kv_batch_forgets(store_kv_batch *batch);
+void store_kv_batch_needs_purge(store_kv_batch *batch);
 
 /* Queues a batch and returns its ticket. Tickets count up from 1. The rows move into the queue, which leaves batch
  * empty and reusable. With sync, the rows are flushed as soon as possible. Without it, they are flushed together with
@@ -119,8 +119,8 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes);
 
 /* Overwritten and deleted values remain in LevelDB's files until a compaction, which may never happen in an idle store.
  * The next two functions purge the values that were overwritten or deleted by batches marked with
- * store_kv_batch_forgets. The record of what to purge is stored on disk and survives a crash. */
-bool store_kv_remembers(const store_kv *kv); /* true if such a value may still be in a file */
+ * store_kv_batch_needs_purge. The record of what to purge is stored on disk and survives a crash. */
+bool store_kv_purge_pending(const store_kv *kv); /* true if such a value may still be in a file */
 /* Compacts the SSTables that contain such values, in the background. Call it about once per second until it returns
  * true; everything that was marked before the first call is then gone from all files. The compaction starts once the
  * rows are durable and no view exists, because a view pins the data that it sees. It finishes in within_ms if the disk
@@ -220,7 +220,7 @@ bool store_kv_unreadable(const char *path, char *why, size_t why_size);
  * kept. Files that a switch left in <path>/outgoing are also kept; <path>/incoming is deleted. No handle may be open.
  * If a crash interrupts the move, the next open restores path to its previous state.
  *
- * store_kv_is_lost returns true from this call until store_kv_regained. This lets a store with an empty database
+ * store_kv_is_lost returns true from this call until store_kv_clear_lost. This lets a store with an empty database
  * distinguish data loss from a first start.
  *
  * Errors: MESH_FULL if STORE_QUARANTINES_MAX quarantines already exist (nothing is changed); MESH_IO or MESH_NO_SPACE
@@ -228,6 +228,7 @@ bool store_kv_unreadable(const char *path, char *why, size_t why_size);
 MESH_MUST mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, size_t kept_size);
 /* Checks for the marker file <path>/LOST, or <path>.lost, which the previous version uses. */
 bool store_kv_is_lost(const char *path);
-MESH_MUST mesh_err store_kv_regained(const char *path); /* deletes the markers once the data is back. Errors: MESH_IO */
+MESH_MUST mesh_err
+store_kv_clear_lost(const char *path); /* deletes the markers once the data is back. Errors: MESH_IO */
 
 #endif

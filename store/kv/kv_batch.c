@@ -59,7 +59,7 @@ size_t store_kv_batch_rows(const store_kv_batch *batch)
     return batch->count;
 }
 
-void store_kv_batch_forgets(store_kv_batch *batch)
+void store_kv_batch_needs_purge(store_kv_batch *batch)
 {
     batch->forgets = true;
 }

@@ -4,7 +4,7 @@
  * compacts only key ranges that receive new writes. An idle store would never reclaim the space.
  *
  * This thread waits until deletions stop and then compacts one key range at a time. A range is limited to about
- * KV_TIDY_BYTES, so that LevelDB can run its own compactions in between and a close does not wait long. A range in
+ * KV_COMPACT_BYTES, so that LevelDB can run its own compactions in between and a close does not wait long. A range in
  * which less than 1/KV_COMPACT_SHARE of the bytes were deleted is postponed, because compacting it would write more
  * than it frees.
  *
@@ -25,7 +25,7 @@
 static uint32_t prefix_of(mesh_slice key)
 {
     uint32_t prefix = 0;
-    for (size_t i = 0; i < KV_TIDY_PREFIX; i++) {
+    for (size_t i = 0; i < KV_COMPACT_PREFIX; i++) {
         prefix = prefix << 8 | (i < key.size ? key.data[i] : 0);
     }
     return prefix;
@@ -61,18 +61,18 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes)
 
 /* ---- the thread ---- */
 
-void store_kv_put_prefix(char out[KV_TIDY_PREFIX], uint32_t prefix)
+void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix)
 {
-    for (size_t i = KV_TIDY_PREFIX; i-- > 0; prefix >>= 8) {
+    for (size_t i = KV_COMPACT_PREFIX; i-- > 0; prefix >>= 8) {
         out[i] = (char)(prefix & 0xff);
     }
 }
 
 uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last)
 {
-    char from[KV_TIDY_PREFIX], to[KV_TIDY_PREFIX];
+    char from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX];
     const char *starts[] = { from }, *limits[] = { to };
-    const size_t size = KV_TIDY_PREFIX;
+    const size_t size = KV_COMPACT_PREFIX;
     uint64_t bytes = 0;
     store_kv_put_prefix(from, first);
     store_kv_put_prefix(to, last + 1);
@@ -80,9 +80,9 @@ uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last)
     return bytes;
 }
 
-void store_kv_merge(store_kv *kv, uint32_t first, uint32_t last)
+void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last)
 {
-    char from[KV_TIDY_PREFIX], to[KV_TIDY_PREFIX];
+    char from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX];
     store_kv_put_prefix(from, first);
     store_kv_put_prefix(to, last + 1);
     leveldb_compact_range(kv->base.db, from, sizeof from, to, sizeof to);
@@ -94,14 +94,14 @@ static void compact_next_range(store_kv *kv, const kv_deleted_list *list, size_t
     uint64_t bytes = 0;
     size_t from = *at;
     bool worth = true;
-    while (*at < list->n && worth && bytes < KV_TIDY_BYTES) {
+    while (*at < list->n && worth && bytes < KV_COMPACT_BYTES) {
         uint64_t size = store_kv_size(kv, list->items[*at].prefix, list->items[*at].prefix);
         worth = list->items[*at].bytes >= size / KV_COMPACT_SHARE;
         bytes += size;
         *at += worth ? 1 : 0;
     }
     if (*at > from) {
-        store_kv_merge(kv, list->items[from].prefix, list->items[*at - 1].prefix);
+        store_kv_compact_range(kv, list->items[from].prefix, list->items[*at - 1].prefix);
     }
     if (!worth) {
         pthread_mutex_lock(&kv->lock);
@@ -135,7 +135,7 @@ void *store_kv_compact_main(void *arg)
     while (kv->error == MESH_OK && !kv->closing) {
         if (kv->merge == KV_MERGE_RUNS) {
             pthread_mutex_unlock(&kv->lock);
-            store_kv_purge_merge(kv);
+            store_kv_purge_compact(kv);
             pthread_mutex_lock(&kv->lock);
             kv->merge = KV_MERGE_DONE; /* if interrupted, the handle is closing and the purge record stays on disk */
             continue;

@@ -27,7 +27,7 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
     char *message = NULL;
     leveldb_write(kv->base.db, kv->base.write, kv->group, &message);
     leveldb_writebatch_clear(kv->group);
-    mesh_err err = store_kv_leveldb_take(message);
+    mesh_err err = store_kv_leveldb_error(message);
     return err == MESH_OK && part->log_file != 0 ? kv_log_delete_before(kv->path, part->log_file) : err;
 }
 
@@ -44,7 +44,7 @@ static void wait_for_rows(store_kv *kv)
     if (mesh_clock_us() >= until_us || pthread_cond_timedwait(&kv->flush, &kv->lock, &until) == ETIMEDOUT) {
         kv->flush_due = kv->held_since != 0 && mesh_clock_us() >= kv->held_since + STORE_KV_HOLD_MS * 1000;
         if (kv->flush_due) {
-            store_kv_tell_loop(kv);
+            store_kv_wake_loop(kv);
         }
     }
 }
@@ -72,7 +72,7 @@ void *store_kv_flush_main(void *arg)
         } else if (kv->error == MESH_OK) {
             kv->error = err;
         }
-        store_kv_tell_loop(kv);
+        store_kv_wake_loop(kv);
     }
     pthread_mutex_unlock(&kv->lock);
     return NULL;

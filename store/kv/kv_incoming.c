@@ -61,14 +61,14 @@ static mesh_err load(store_kv_incoming *in)
         keep(&in->note, (mesh_slice){ (const uint8_t *)note, size });
         leveldb_free(note);
     }
-    return store_kv_leveldb_take(message);
+    return store_kv_leveldb_error(message);
 }
 
 mesh_err store_kv_incoming_open(const char *path, const store_kv_options *options, store_kv_incoming **in_p, char *why,
                                 size_t why_size)
 {
     char beside[STORE_KV_PATH];
-    store_kv_path_beside(beside, path, KV_INCOMING);
+    store_kv_path_concat(beside, path, KV_INCOMING);
     if (store_kv_is_finished(path)) {
         snprintf(why, why_size, "%s is already finished", beside);
         return MESH_CONFLICT;
@@ -112,7 +112,7 @@ static mesh_err write_group(store_kv_incoming *in)
 {
     char *message = NULL;
     leveldb_write(in->base.db, in->base.write, in->group, &message);
-    return store_kv_leveldb_take(message);
+    return store_kv_leveldb_error(message);
 }
 
 mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slice note)

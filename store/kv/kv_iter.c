@@ -317,7 +317,7 @@ mesh_err store_kv_iter_status(const store_kv_iter *it)
 {
     char *message = NULL;
     leveldb_iter_get_error(it->db, &message);
-    mesh_err err = store_kv_leveldb_take(message);
+    mesh_err err = store_kv_leveldb_error(message);
     err = err == MESH_OK ? it->entry_error : err;
     if (err != MESH_OK) {
         store_kv_fail(it->kv, err);

@@ -46,8 +46,8 @@ typedef struct kv_part {
     uint64_t log_file;    /* log files below this number can be deleted after the flush; 0 if unchanged */
 } kv_part;
 
-#define KV_TIDY_PREFIX 3                  /* length of a key prefix: table and slot */
-#define KV_TIDY_BYTES (16u * 1024 * 1024) /* SSTable bytes per compaction step */
+#define KV_COMPACT_PREFIX 3                  /* length of a key prefix: table and slot */
+#define KV_COMPACT_BYTES (16u * 1024 * 1024) /* SSTable bytes per compaction step */
 
 typedef struct kv_deleted { /* bytes deleted under one key prefix */
     uint32_t prefix;
@@ -121,13 +121,13 @@ MESH_MUST mesh_err store_kv_database_open(kv_database *base, const char *path, c
                                           char *why, size_t why_size);
 void store_kv_database_close(kv_database *base);
 /* Converts a LevelDB error message to an error code and frees the message. Returns MESH_OK for NULL. */
-MESH_MUST mesh_err store_kv_leveldb_take(char *message);
+MESH_MUST mesh_err store_kv_leveldb_error(char *message);
 /* Completes or rolls back an interrupted switch (store/kv/kv_plan.h). Errors: MESH_IO, with the reason in why. */
 MESH_MUST mesh_err store_kv_settle(const char *path, char *why, size_t why_size);
 /* Marks <path>/incoming as finished. Errors: MESH_IO. */
 MESH_MUST mesh_err store_kv_mark_finished(const char *path);
 bool store_kv_is_finished(const char *path);
-void store_kv_path_beside(char out[STORE_KV_PATH], const char *path, const char *suffix); /* out = path + suffix */
+void store_kv_path_concat(char out[STORE_KV_PATH], const char *path, const char *suffix); /* out = path + suffix */
 /* Fails the handle with err, unless it has already failed. */
 void store_kv_fail(store_kv *kv, mesh_err err);
 
@@ -137,13 +137,13 @@ MESH_MUST mesh_err store_kv_start_threads(store_kv *kv); /* kv_writer.c */
 void store_kv_stop_threads(store_kv *kv);                /* they finish their current writes, then exit */
 void *store_kv_flush_main(void *kv);                     /* kv_flush.c */
 void *store_kv_compact_main(void *kv);                   /* kv_compact.c */
-void store_kv_tell_loop(store_kv *kv);                   /* wakes the loop thread; call with the lock held */
+void store_kv_wake_loop(store_kv *kv);                   /* wakes the loop thread; call with the lock held */
 
 /* ---- kv_compact.c ---- */
 
-void store_kv_put_prefix(char out[KV_TIDY_PREFIX], uint32_t prefix);
-/* Compacts the key range from prefix first through prefix last. A prefix is KV_TIDY_PREFIX bytes long. */
-void store_kv_merge(store_kv *kv, uint32_t first, uint32_t last);
+void store_kv_put_prefix(char out[KV_COMPACT_PREFIX], uint32_t prefix);
+/* Compacts the key range from prefix first through prefix last. A prefix is KV_COMPACT_PREFIX bytes long. */
+void store_kv_compact_range(store_kv *kv, uint32_t first, uint32_t last);
 uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approximate size of the range on disk */
 
 /* ---- kv_purge.c ---- */
@@ -154,7 +154,7 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
 /* Returns the compaction rate, in bytes per second, that purges `bytes` in time. If within_ms is 0, returns the default
  * background rate. */
 uint64_t store_kv_purge_rate(uint64_t bytes, uint64_t within_ms);
-void store_kv_purge_merge(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
+void store_kv_purge_compact(store_kv *kv); /* compacts kv->merging; runs on the compaction thread */
 
 /* ---- kv_queue.c ---- */
 

@@ -1,5 +1,5 @@
 /* Stores the Raft log in append-only segment files next to LevelDB's files. Private to store/kv/, except for
- * kv_log_mend.
+ * kv_log_repair.
  *
  * LevelDB writes each row to its write-ahead log, then to an SSTable, rewrites it in compactions and finally deletes
  * it. Raft entries need none of this: they are appended once, rarely read, and removed from the front. Rows with a log
@@ -73,7 +73,7 @@ MESH_MUST mesh_err kv_log_delete_before(const char *dir, uint64_t first);
 /* Truncates the very last frame if it is damaged in any way. Salvage calls this on a copy of the database. A bad frame
  * that is followed by valid ones, and any other corruption, is left for the open to reject. cut describes what was
  * removed ("" if nothing), or the error. Errors: MESH_CORRUPT, MESH_IO. */
-MESH_MUST mesh_err kv_log_mend(const char *dir, char *cut, size_t cut_size);
+MESH_MUST mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size);
 
 /* ---- index of entry positions ---- */
 

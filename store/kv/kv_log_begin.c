@@ -29,7 +29,7 @@ mesh_err store_kv_log_open(store_kv *kv, char *why, size_t why_size)
     char *value = leveldb_get(kv->base.db, kv->base.read, (const char *)file_key, sizeof file_key, &size, &message);
     snprintf(why, why_size, "%s: cannot read the number of the first log file: %s", kv->path,
              message != NULL ? message : "invalid row size");
-    mesh_err err = store_kv_leveldb_take(message);
+    mesh_err err = store_kv_leveldb_error(message);
     if (err != MESH_OK || (value != NULL && size != 8)) {
         err = err != MESH_OK ? err : MESH_CORRUPT;
     } else {
@@ -90,7 +90,7 @@ static mesh_err move_old_entries(conversion *m)
     char *message = NULL;
     leveldb_iter_get_error(it, &message);
     leveldb_iter_destroy(it);
-    mesh_err read = store_kv_leveldb_take(message);
+    mesh_err read = store_kv_leveldb_error(message);
     return read != MESH_OK ? read : err;
 }
 
@@ -129,7 +129,7 @@ mesh_err store_kv_log_begin(store_kv *kv, store_kv_batch *batch)
     if (err == MESH_OK) {
         char *message = NULL;
         leveldb_write(kv->base.db, kv->base.write, kv->group, &message);
-        err = store_kv_leveldb_take(message);
+        err = store_kv_leveldb_error(message);
     }
     mesh_buf_clear(&batch->rows);
     batch->count = 0;

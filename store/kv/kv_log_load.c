@@ -186,7 +186,7 @@ mesh_err kv_log_check(const char *dir, char *why, size_t why_size)
     return err;
 }
 
-mesh_err kv_log_mend(const char *dir, char *cut, size_t cut_size)
+mesh_err kv_log_repair(const char *dir, char *cut, size_t cut_size)
 {
     store_kv_crc crc;
     kv_log_head head;

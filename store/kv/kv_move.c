@@ -23,7 +23,7 @@
 static bool exists(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, suffix);
+    store_kv_path_concat(name, path, suffix);
     return access(name, F_OK) == 0;
 }
 
@@ -35,7 +35,7 @@ kv_moving store_kv_move_state(const char *path)
 static mesh_err mark(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, suffix);
+    store_kv_path_concat(name, path, suffix);
     int fd = open(name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600); /* the marker has no content */
     return fd >= 0 && close(fd) == 0 ? mesh_file_sync_parent(name) : mesh_file_error();
 }
@@ -43,7 +43,7 @@ static mesh_err mark(const char *path, const char *suffix)
 static mesh_err delete_mark(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, suffix);
+    store_kv_path_concat(name, path, suffix);
     return unlink(name) == 0 || errno == ENOENT ? MESH_OK : mesh_file_error();
 }
 
@@ -57,8 +57,8 @@ mesh_err store_kv_move_stop(const char *path)
 mesh_err store_kv_move_turn(const char *path)
 {
     char leaving[STORE_KV_PATH], arriving[STORE_KV_PATH];
-    store_kv_path_beside(leaving, path, LEAVING);
-    store_kv_path_beside(arriving, path, ARRIVING);
+    store_kv_path_concat(leaving, path, LEAVING);
+    store_kv_path_concat(arriving, path, ARRIVING);
     return mesh_file_rename(leaving, arriving);
 }
 
@@ -118,7 +118,7 @@ static mesh_err move_others(const char *from, const char *to)
 mesh_err store_kv_move_out(const char *path)
 {
     char to[STORE_KV_PATH];
-    store_kv_path_beside(to, path, KV_OUTGOING);
+    store_kv_path_concat(to, path, KV_OUTGOING);
     mesh_err err = mkdir(to, 0700) == 0 || errno == EEXIST ? MESH_OK : mesh_file_error();
     err = err == MESH_OK ? mark(path, LEAVING) : err;
     err = err == MESH_OK ? move_current(path, to) : err;
@@ -128,7 +128,7 @@ mesh_err store_kv_move_out(const char *path)
 mesh_err store_kv_move_in(const char *path, const char *from)
 {
     char dir[STORE_KV_PATH], name[256];
-    store_kv_path_beside(dir, path, from);
+    store_kv_path_concat(dir, path, from);
     mesh_err err = MESH_OK;
     if (store_kv_move_state(path) == KV_STILL) {
         if (store_kv_files_any(path, name, sizeof name)) {

@@ -45,7 +45,7 @@ static mesh_err error_of(const char *message)
     return strncmp(message, "Corruption", 10) == 0 || cannot_be_read(message) ? MESH_CORRUPT : MESH_IO;
 }
 
-mesh_err store_kv_leveldb_take(char *message)
+mesh_err store_kv_leveldb_error(char *message)
 {
     if (message == NULL) {
         return MESH_OK;

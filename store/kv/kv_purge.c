@@ -123,7 +123,7 @@ static void set_merge(store_kv *kv, kv_merge state)
     pthread_mutex_unlock(&kv->lock);
 }
 
-bool store_kv_remembers(const store_kv *kv)
+bool store_kv_purge_pending(const store_kv *kv)
 {
     return merge_state(kv) != KV_MERGE_NONE || !is_empty(&kv->purge_slots);
 }
@@ -184,7 +184,7 @@ static void flush_memtable(store_kv *kv)
 {
     uint64_t before = current_wal(kv);
     for (unsigned tries = 0; tries < KV_TABLE_TRIES; tries++) {
-        store_kv_merge(kv, 0, 0);
+        store_kv_compact_range(kv, 0, 0);
         if (current_wal(kv) != before) {
             return;
         }
@@ -200,7 +200,7 @@ static void flush_memtable(store_kv *kv)
  * an older snapshot exists, so hold one. That snapshot pins no text, because it is taken after the text was deleted. */
 static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
 {
-    char from[KV_TIDY_PREFIX], to[KV_TIDY_PREFIX], *message = NULL;
+    char from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX], *message = NULL;
     const leveldb_snapshot_t *snapshot = leveldb_create_snapshot(kv->base.db);
     leveldb_writebatch_t *ends = leveldb_writebatch_create();
     store_kv_put_prefix(from, first);
@@ -209,10 +209,10 @@ static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
     leveldb_writebatch_delete(ends, to, sizeof to);
     leveldb_write(kv->base.db, kv->base.write, ends, &message);
     leveldb_writebatch_destroy(ends);
-    mesh_err err = store_kv_leveldb_take(message);
+    mesh_err err = store_kv_leveldb_error(message);
     if (err == MESH_OK) {
         flush_memtable(kv);
-        store_kv_merge(kv, first, last);
+        store_kv_compact_range(kv, first, last);
     } else {
         store_kv_fail(kv, err);
     }
@@ -258,7 +258,7 @@ static bool merge(store_kv *kv, uint32_t first, uint32_t last, uint64_t rate)
     return more;
 }
 
-void store_kv_purge_merge(store_kv *kv)
+void store_kv_purge_compact(store_kv *kv)
 {
     uint32_t first = 0, last = 0; /* the next range to compact; 0 if none */
     flush_memtable(kv);
@@ -269,7 +269,7 @@ void store_kv_purge_merge(store_kv *kv)
             if (!may_have(kv, *table, slot)) {
                 continue;
             }
-            if (first != 0 && store_kv_size(kv, first, prefix) > KV_TIDY_BYTES) {
+            if (first != 0 && store_kv_size(kv, first, prefix) > KV_COMPACT_BYTES) {
                 if (!merge(kv, first, last, rate)) {
                     return;
                 }

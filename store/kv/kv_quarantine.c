@@ -44,9 +44,9 @@ static size_t count_names(const char *dir_name, const char *prefix)
 static size_t count_quarantines(const char *path)
 {
     char parent[STORE_KV_PATH], prefix[STORE_KV_PATH];
-    store_kv_path_beside(parent, path, "");
+    store_kv_path_concat(parent, path, "");
     char *slash = strrchr(parent, '/');
-    store_kv_path_beside(prefix, slash != NULL ? slash + 1 : path, "." QUARANTINE);
+    store_kv_path_concat(prefix, slash != NULL ? slash + 1 : path, "." QUARANTINE);
     if (slash != NULL) {
         slash[slash == parent] = '\0';
     }
@@ -56,10 +56,10 @@ static size_t count_quarantines(const char *path)
 static mesh_err mark_lost(const char *path)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, LOST_BESIDE);
+    store_kv_path_concat(name, path, LOST_BESIDE);
     mesh_err beside = mesh_file_write(name, 0600, (mesh_slice){ 0 });
     (void)beside; /* best effort: the parent directory may not be writable */
-    store_kv_path_beside(name, path, LOST);
+    store_kv_path_concat(name, path, LOST);
     return mesh_file_write(name, 0600, (mesh_slice){ 0 });
 }
 
@@ -86,7 +86,7 @@ static bool choose_name(const char *path, const char *stamp, char name[STORE_KV_
 static mesh_err keep_outgoing(const char *path, const char *to)
 {
     char outgoing[STORE_KV_PATH];
-    store_kv_path_beside(outgoing, path, KV_OUTGOING);
+    store_kv_path_concat(outgoing, path, KV_OUTGOING);
     mesh_err err = mesh_file_rename(outgoing, to);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
@@ -124,7 +124,7 @@ mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, si
 static bool exists(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, suffix);
+    store_kv_path_concat(name, path, suffix);
     return access(name, F_OK) == 0;
 }
 
@@ -136,11 +136,11 @@ bool store_kv_is_lost(const char *path)
 static mesh_err unmark(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, suffix);
+    store_kv_path_concat(name, path, suffix);
     return unlink(name) == 0 ? mesh_file_sync_parent(name) : errno == ENOENT ? MESH_OK : MESH_IO;
 }
 
-mesh_err store_kv_regained(const char *path)
+mesh_err store_kv_clear_lost(const char *path)
 {
     mesh_err err = unmark(path, LOST_BESIDE);
     return err == MESH_OK ? unmark(path, LOST) : err;

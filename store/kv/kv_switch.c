@@ -24,7 +24,7 @@
 #define BESIDE_OLD ".old"
 #define DELETE_FDS 16
 
-void store_kv_path_beside(char out[STORE_KV_PATH], const char *path, const char *suffix)
+void store_kv_path_concat(char out[STORE_KV_PATH], const char *path, const char *suffix)
 {
     int n = snprintf(out, STORE_KV_PATH, "%s%s", path, suffix);
     assert(n > 0 && n < STORE_KV_PATH);
@@ -33,7 +33,7 @@ void store_kv_path_beside(char out[STORE_KV_PATH], const char *path, const char 
 static bool exists(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, suffix);
+    store_kv_path_concat(name, path, suffix);
     return access(name, F_OK) == 0;
 }
 
@@ -45,9 +45,9 @@ bool store_kv_is_finished(const char *path)
 mesh_err store_kv_mark_finished(const char *path)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, FINISHED);
+    store_kv_path_concat(name, path, FINISHED);
     mesh_err err = mesh_file_write(name, 0600, (mesh_slice){ 0 });
-    store_kv_path_beside(name, path, KV_INCOMING);
+    store_kv_path_concat(name, path, KV_INCOMING);
     if (err == MESH_OK) {
         err = mesh_file_sync(name);
     }
@@ -73,7 +73,7 @@ static int delete_one(const char *name, const struct stat *st, int type, struct 
 static mesh_err delete_tree(const char *path, const char *suffix)
 {
     char name[STORE_KV_PATH];
-    store_kv_path_beside(name, path, suffix);
+    store_kv_path_concat(name, path, suffix);
     bool gone = nftw(name, delete_one, DELETE_FDS, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT;
     return gone ? mesh_file_sync_parent(name) : MESH_IO;
 }
@@ -88,11 +88,11 @@ mesh_err store_kv_incoming_discard(const char *path)
         return MESH_OK;
     }
     if (store_kv_is_finished(path)) {
-        store_kv_path_beside(name, path, FINISHED);
+        store_kv_path_concat(name, path, FINISHED);
         if (unlink(name) != 0) {
             return MESH_IO;
         }
-        store_kv_path_beside(name, path, KV_INCOMING);
+        store_kv_path_concat(name, path, KV_INCOMING);
         mesh_err err = mesh_file_sync(name);
         if (err != MESH_OK) {
             return err;
@@ -109,8 +109,8 @@ static mesh_err move_inside(const char *path, const char *beside, const char *in
     if (!exists(path, beside)) {
         return MESH_OK;
     }
-    store_kv_path_beside(from, path, beside);
-    store_kv_path_beside(to, path, inside);
+    store_kv_path_concat(from, path, beside);
+    store_kv_path_concat(to, path, inside);
     if ((mkdir(path, 0700) != 0 && errno != EEXIST) || (exists(path, inside) && delete_tree(path, inside) != 0)) {
         return mesh_file_error();
     }
@@ -205,7 +205,7 @@ mesh_err store_kv_switch(const char *path, char *why, size_t why_size)
 {
     char incoming[STORE_KV_PATH];
     kv_places places = look(path);
-    store_kv_path_beside(incoming, path, KV_INCOMING);
+    store_kv_path_concat(incoming, path, KV_INCOMING);
     if (!places.finished) {
         snprintf(why, why_size, "%s is missing or not finished", incoming);
         return MESH_NOT_FOUND;

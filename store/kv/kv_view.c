@@ -51,7 +51,7 @@ mesh_err store_kv_view_get(store_kv_view *view, mesh_slice key, mesh_buf *out)
     size_t size = 0;
     char *value = leveldb_get(view->kv->base.db, view->read, (const char *)key.data, key.size, &size, &message);
     if (message != NULL) {
-        return store_kv_leveldb_take(message);
+        return store_kv_leveldb_error(message);
     }
     if (value == NULL) {
         return MESH_NOT_FOUND;
@@ -99,7 +99,7 @@ mesh_err store_kv_view_read(store_kv_view *view, mesh_slice after, size_t max_by
     leveldb_iter_get_error(view->it, &message);
     if (message != NULL) {
         rows->size = before;
-        return store_kv_leveldb_take(message);
+        return store_kv_leveldb_error(message);
     }
     *end_p = leveldb_iter_valid(view->it) == 0;
     return MESH_OK;

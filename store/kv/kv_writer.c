@@ -13,7 +13,7 @@
 
 #define KV_GROUP_BYTES (1024u * 1024) /* limit for one write; larger groups would only add latency */
 
-void store_kv_tell_loop(store_kv *kv)
+void store_kv_wake_loop(store_kv *kv)
 {
     uint64_t one = 1;
     ssize_t n = write(kv->fd, &one, sizeof one); /* EAGAIN: the counter is full, so the fd is readable anyway */
@@ -85,7 +85,7 @@ static void *writer_main(void *arg)
         if (kv->to_flush != NULL) {
             pthread_cond_signal(&kv->flush); /* the flush may be waiting for these entries */
         }
-        store_kv_tell_loop(kv);
+        store_kv_wake_loop(kv);
     }
     pthread_mutex_unlock(&kv->lock);
     return NULL;

@@ -25,14 +25,14 @@ static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row,
 
 /* Dispatches a new item. It is sent immediately on routes that have an empty queue and an open window, and queued on
  * the others. */
-static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_owed *owed, mesh_time now,
-                     mesh_out *out)
+static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_pending_entry *owed,
+                     mesh_time now, mesh_out *out)
 {
     size_t n;
     uint64_t id = row->index << STORE_OUTBOX_ROW_SHIFT | position;
     const store_share *shares =
         owed->entry->n_marks > 0
-            ? store_outbox_share_marks(ob, owed->entry, STORE_SPLIT_ALL, &n)
+            ? store_outbox_share_notices(ob, owed->entry, STORE_SPLIT_ALL, &n)
             : store_outbox_share(ob, owed->entry->chat, owed->entry->seq, STORE_SPLIT_ALL, owed->inbox_seqs, &n);
     for (size_t i = 0; i < n; i++) {
         store_outbox_hold(row, id);
@@ -46,7 +46,7 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
     }
 }
 
-void store_outbox_owe(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out)
+void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out)
 {
     const store_fsm *fsm = ob->fsm;
     if (!ob->started || fsm->n_owed == 0) {
@@ -58,7 +58,7 @@ void store_outbox_owe(store_outbox *ob, uint64_t index, mesh_time now, mesh_out 
         return;
     }
     store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_owed);
-    row->ts_ms = store_message_retention_stored_ms(fsm->owed[0].entry);
+    row->ts_ms = store_retention_rules_stored_ms(fsm->owed[0].entry);
     for (size_t i = 0; i < fsm->n_owed && fsm->error == MESH_OK; i++) {
         if (fsm->owed[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->owed[i].entry->chat)) {
             dispatch(ob, row, i, &fsm->owed[i], now, out);
@@ -101,11 +101,11 @@ static uint64_t time_of(store_outbox *ob, const Store__OutboxItem *item)
     mesh_arena_reset(ob->arena);
     if (item->marks.len > 0) {
         entry = store_outbox_notices(ob, item);
-        return entry != NULL ? store_message_retention_stored_ms(entry) : 0;
+        return entry != NULL ? store_retention_rules_stored_ms(entry) : 0;
     }
     mesh_slot slot = mesh_ring_slot(ob->fsm->ring, item->chat);
-    return store_fsm_entry(ob->fsm, ob->arena, slot, item->chat, item->seq, &entry) == MESH_OK
-               ? store_message_retention_stored_ms(entry)
+    return store_entry_read(ob->fsm, ob->arena, slot, item->chat, item->seq, &entry) == MESH_OK
+               ? store_retention_rules_stored_ms(entry)
                : 0;
 }
 
@@ -118,7 +118,7 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
     mesh_arena_reset(ob->arena);
     const Mesh__Entry *marks = item->marks.len > 0 ? store_outbox_notices(ob, item) : NULL;
     if (marks != NULL) {
-        shares = store_outbox_share_marks(ob, marks, STORE_SPLIT_ALL, &n);
+        shares = store_outbox_share_notices(ob, marks, STORE_SPLIT_ALL, &n);
     } else if (store_fsm_owns_id(ob->fsm, item->chat)) { /* otherwise another shard delivers it */
         shares = store_outbox_share(ob, item->chat, item->seq, STORE_SPLIT_ALL, NULL, &n);
     }
@@ -196,7 +196,7 @@ void store_outbox_down(store_outbox *ob, mesh_peer router)
 {
     for (size_t i = 0; i < ob->n_routes; i++) {
         if (store_outbox_router_of(ob, i) == router) {
-            store_outbox_go_back(ob, i, 0);
+            store_outbox_rewind(ob, i, 0);
         }
     }
     ob->routers[router].up = false;
@@ -219,7 +219,7 @@ void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out)
 {
     if (ob->started) {
         store_outbox_routes_ring(ob);
-        store_outbox_hurry(ob, now); /* a router may have been waiting for this ring */
+        store_outbox_retry_now(ob, now); /* a router may have been waiting for this ring */
         store_outbox_send_due(ob, now, out);
         (void)store_outbox_advance(ob, now, out);
     }
@@ -249,7 +249,7 @@ mesh_ms store_outbox_turn(store_outbox *ob, mesh_time now, mesh_out *out)
         return MESH_NEVER;
     }
     bool more = false;
-    store_outbox_look(ob, now);
+    store_outbox_detect_stalls(ob, now);
     if (ob->unread > 0 && ob->n_waiting < STORE_OUTBOX_BACKLOG_MAX && ob->fsm->error == MESH_OK) {
         more = load(ob);
     }

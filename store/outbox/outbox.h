@@ -9,7 +9,7 @@
  * Flow control. A blocked route does not delay the others:
  *   - While a router is down, all deliveries on its routes wait.
  *   - While a router has STORE_OUTBOX_FLIGHT_MAX bytes in flight, further deliveries to it wait.
- *   - A route without an acknowledgement for STORE_OUTBOX_SICK_MS is stalled. It keeps only STORE_OUTBOX_PROBES
+ *   - A route without an acknowledgement for STORE_OUTBOX_STALL_MS is stalled. It keeps only STORE_OUTBOX_PROBES
  *     deliveries open and retries them with backoff. Once it recovers, it regains full speed in a few round trips.
  *
  * Failure handling:
@@ -31,10 +31,10 @@
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
 #define STORE_OUTBOX_OPEN_MAX 16384                /* window: unacknowledged deliveries per route */
 #define STORE_OUTBOX_START 256 /* initial window after a router connects; grows by one per acknowledgement */
-#define STORE_OUTBOX_PROBES 4  /* window of a route that has been stalled for STORE_OUTBOX_SICK_MS */
-#define STORE_OUTBOX_SICK_MS 1500
-#define STORE_OUTBOX_SICK_FULL_MS 500 /* shorter stall timeout while the route blocks others at its router */
-#define STORE_RESEND_MS 1000          /* response timeout of a delivery; doubles up to 8 times this value */
+#define STORE_OUTBOX_PROBES 4  /* window of a route that has been stalled for STORE_OUTBOX_STALL_MS */
+#define STORE_OUTBOX_STALL_MS 1500
+#define STORE_OUTBOX_STALL_FULL_MS 500 /* shorter stall timeout while the route blocks others at its router */
+#define STORE_RESEND_MS 1000           /* response timeout of a delivery; doubles up to 8 times this value */
 
 typedef struct store_outbox store_outbox;
 
@@ -45,7 +45,7 @@ void store_outbox_destroy(store_outbox **ob_p);
 MESH_MUST mesh_err store_outbox_start(store_outbox *ob);
 /* Queues the items in fsm->owed, which the just-applied log entry at index has produced. Does nothing before
  * store_outbox_start. */
-void store_outbox_owe(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out);
+void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out);
 /* Handles a router's response to a delivery. Responses to deliveries that are no longer open are ignored. */
 void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delivered *delivered, mesh_time now,
                             mesh_out *out);

@@ -57,8 +57,8 @@ static uint64_t lowest_next(const lagging *who, size_t n, uint64_t end)
     return seq;
 }
 
-/* Sends one entry to all users who need it next. A missing entry (store_fsm_absent) is skipped, and the next entry's
- * `prev` then points to the one before it. Returns the bytes sent. */
+/* Sends one entry to all users who need it next. A missing entry (store_entry_log_missing) is skipped, and the next
+ * entry's `prev` then points to the one before it. Returns the bytes sent. */
 static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, lagging *who, size_t n, mesh_out *out)
 {
     Mesh__Recipient *users = mesh_arena_alloc(ob->arena, n * sizeof *users);

@@ -15,7 +15,7 @@ Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *ite
     return (Mesh__Entry *)message;
 }
 
-store_share *store_outbox_share_marks(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p)
+store_share *store_outbox_share_notices(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p)
 {
     store_split_begin(ob->split, only);
     for (size_t i = 0; i < entry->n_marks; i++) {
@@ -52,7 +52,7 @@ const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem 
     size_t n = 0;
     if (item->marks.len > 0) {
         Mesh__Entry *marks = store_outbox_notices(ob, item);
-        const store_share *share = marks != NULL ? store_outbox_share_marks(ob, marks, route, &n) : NULL;
+        const store_share *share = marks != NULL ? store_outbox_share_notices(ob, marks, route, &n) : NULL;
         *entry_p = n > 0 ? store_outbox_notices_of(ob, marks, route) : NULL;
         return n > 0 ? share : NULL;
     }

@@ -4,7 +4,7 @@
  * cursor are open (sent but not acknowledged), and items after it are queued.
  *
  * Failure handling:
- *   - No acknowledgement for STORE_OUTBOX_SICK_MS: the cursor rewinds, and only STORE_OUTBOX_PROBES deliveries stay
+ *   - No acknowledgement for STORE_OUTBOX_STALL_MS: the cursor rewinds, and only STORE_OUTBOX_PROBES deliveries stay
  *     open. Each acknowledgement then widens the window by one, which doubles it every round trip (slow start).
  *   - The link goes down: the cursor rewinds to the oldest open delivery.
  *   - Users move to another router or shard: their new route also takes over the old route's pending items. */
@@ -130,7 +130,7 @@ static uint64_t *open_ids(const store_delivery *d, size_t most, size_t *n_p)
     return ids;
 }
 
-void store_outbox_go_back(store_outbox *ob, size_t which, size_t kept)
+void store_outbox_rewind(store_outbox *ob, size_t which, size_t kept)
 {
     route *r = &ob->routes[which];
     store_delivery *d = r->oldest;
@@ -141,7 +141,7 @@ void store_outbox_go_back(store_outbox *ob, size_t which, size_t kept)
     uint64_t *ids = open_ids(d, r->n_open, &n);
     while (d != NULL) {
         store_delivery *next = d->after;
-        store_outbox_forget(ob, d);
+        store_outbox_close_delivery(ob, d);
         d = next;
     }
     join(ob, which, ids, n);
@@ -155,7 +155,7 @@ void store_outbox_progress(store_outbox *ob, size_t which, mesh_time now)
     route *r = &ob->routes[which];
     r->since = now.mono;
     r->limit += r->limit < STORE_OUTBOX_OPEN_MAX ? 1 : 0;
-    ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_SICK_MS);
+    ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_STALL_MS);
 }
 
 static void mark_stalled(store_outbox *ob, size_t which)
@@ -163,7 +163,7 @@ static void mark_stalled(store_outbox *ob, size_t which)
     size_t before = ob->n_waiting;
     mesh_peer router = store_outbox_router_of(ob, which);
     ob->routes[which].limit = STORE_OUTBOX_PROBES;
-    store_outbox_go_back(ob, which, STORE_OUTBOX_PROBES);
+    store_outbox_rewind(ob, which, STORE_OUTBOX_PROBES);
     if (ob->n_waiting > before) {
         mesh_log(MESH_WARN, "deliveries_aside", "router=%s shard=%zu deliveries=%zu",
                  mesh_conf_node(ob->fsm->conf, router)->name, which / width(ob), ob->n_waiting - before);
@@ -192,7 +192,7 @@ static bool some_router_is_full(const store_outbox *ob)
     return i < ob->n_routers;
 }
 
-void store_outbox_look(store_outbox *ob, mesh_time now)
+void store_outbox_detect_stalls(store_outbox *ob, mesh_time now)
 {
     if (now.mono < ob->next_look && !some_router_is_full(ob)) {
         return;
@@ -203,7 +203,7 @@ void store_outbox_look(store_outbox *ob, mesh_time now)
         if (r->n_open == 0 || r->limit == STORE_OUTBOX_PROBES) {
             continue;
         }
-        mesh_ms end = r->since + (blocks_other_routes(ob, i) ? STORE_OUTBOX_SICK_FULL_MS : STORE_OUTBOX_SICK_MS);
+        mesh_ms end = r->since + (blocks_other_routes(ob, i) ? STORE_OUTBOX_STALL_FULL_MS : STORE_OUTBOX_STALL_MS);
         if (now.mono >= end) {
             mark_stalled(ob, i);
         } else {
@@ -267,7 +267,7 @@ static void join_held(store_outbox *ob, size_t which, const uint64_t *ids, size_
 static void drop_all(store_outbox *ob, size_t which)
 {
     route *r = &ob->routes[which];
-    store_outbox_go_back(ob, which, 0);
+    store_outbox_rewind(ob, which, 0);
     while (r->n > 0) {
         uint64_t id = take_first(ob, r);
         store_outbox_release(ob, store_outbox_row_of(ob, id), id);

@@ -98,7 +98,7 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
 {
     store_chat *members;
     Mesh__Entry *entry;
-    mesh_err err = store_fsm_entry(ob->fsm, ob->arena, mesh_ring_slot(ob->fsm->ring, chat), chat, seq, &entry);
+    mesh_err err = store_entry_read(ob->fsm, ob->arena, mesh_ring_slot(ob->fsm->ring, chat), chat, seq, &entry);
     if (err == MESH_OK && (entry->edited_seq > 0 || entry->quote != NULL)) {
         err = store_chats_get(ob->fsm->chats, chat, &members);
         if (err == MESH_OK) {
@@ -106,11 +106,11 @@ Mesh__Entry *store_outbox_entry(store_outbox *ob, const char *chat, uint64_t seq
         }
     }
     if (err == MESH_NOT_FOUND) {
-        store_fsm_absent(ob->fsm, chat, seq);
+        store_entry_log_missing(ob->fsm, chat, seq);
     } else if (err != MESH_OK) {
         ob->fsm->error = MESH_CORRUPT;
     } else {
-        mesh_content_mend(entry, ob->arena);
+        mesh_content_repair(entry, ob->arena);
     }
     return err == MESH_OK ? entry : NULL;
 }
@@ -148,7 +148,7 @@ static bool needs_delivery(store_outbox *ob, const char *chat, uint64_t seq, Mes
     if (!store_fsm_owns(ob->fsm, slot)) {
         return true;
     }
-    if (store_fsm_position(ob->fsm, ob->arena, slot, user->user, chat, &last, &inbox_seq) != MESH_OK) {
+    if (store_entry_position(ob->fsm, ob->arena, slot, user->user, chat, &last, &inbox_seq) != MESH_OK) {
         ob->fsm->error = MESH_CORRUPT;
         return false;
     }

@@ -56,12 +56,12 @@ static store_delivery *open_one(store_outbox *ob, size_t route, store_outbox_row
     ob->n_open++;
     if (r->n_open++ == 0) {
         r->since = now.mono;
-        ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_SICK_MS);
+        ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_STALL_MS);
     }
     return d;
 }
 
-void store_outbox_forget(store_outbox *ob, store_delivery *d)
+void store_outbox_close_delivery(store_outbox *ob, store_delivery *d)
 {
     store_outbox_route *r = &ob->routes[d->route];
     clear_in_flight(ob, d);
@@ -78,7 +78,7 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 {
     store_outbox_route *r = &ob->routes[d->route];
     store_outbox_release(ob, d->row, d->key.item);
-    store_outbox_forget(ob, d);
+    store_outbox_close_delivery(ob, d);
     r->limit = r->n_open == 0 && r->n == 0 ? STORE_OUTBOX_OPEN_MAX : r->limit;
 }
 
@@ -160,7 +160,7 @@ void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out)
     store_chats_evict(ob->fsm->chats);
 }
 
-void store_outbox_hurry(store_outbox *ob, mesh_time now)
+void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 {
     for (size_t i = 0; i < ob->n_routes; i++) {
         for (store_delivery *d = ob->routes[i].oldest; d != NULL; d = d->after) {

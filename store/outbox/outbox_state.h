@@ -115,7 +115,7 @@ store_share *store_outbox_share_again(store_outbox *ob, const char *chat, uint64
 /* Decodes the item's notices into the arena. On corruption, returns NULL and sets fsm->error. */
 Mesh__Entry *store_outbox_notices(store_outbox *ob, const Store__OutboxItem *item);
 /* Returns the recipients grouped by route, with one recipient per notice. */
-store_share *store_outbox_share_marks(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p);
+store_share *store_outbox_share_notices(store_outbox *ob, const Mesh__Entry *entry, size_t only, size_t *n_p);
 /* Returns the entry with only the notices for this route's recipients. An entry without notices is returned
  * unchanged. */
 Mesh__Entry *store_outbox_notices_of(store_outbox *ob, Mesh__Entry *entry, size_t route);
@@ -133,9 +133,9 @@ bool store_outbox_reachable(const store_outbox *ob, size_t route);
 bool store_outbox_may_send(const store_outbox *ob, size_t route);
 void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id); /* queues id, which must be held and the highest */
 /* Moves all but the oldest `kept` open deliveries back to the route's queue. */
-void store_outbox_go_back(store_outbox *ob, size_t route, size_t kept);
+void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
-void store_outbox_look(store_outbox *ob, mesh_time now); /* detects stalled routes */
+void store_outbox_detect_stalls(store_outbox *ob, mesh_time now); /* detects stalled routes */
 /* Sends queued items as far as the windows allow. Returns true if the per-turn limit was reached and more may
  * remain. */
 bool store_outbox_advance(store_outbox *ob, mesh_time now, mesh_out *out);
@@ -150,9 +150,9 @@ void store_outbox_send(store_outbox *ob, const store_share *share, store_outbox_
                        Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out);
 void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out);
 void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out);
-void store_outbox_hurry(store_outbox *ob, mesh_time now);       /* makes all rejected deliveries due now */
-void store_outbox_forget(store_outbox *ob, store_delivery *d);  /* closes d but keeps its item held */
-void store_outbox_confirm(store_outbox *ob, store_delivery *d); /* closes d and releases its item */
+void store_outbox_retry_now(store_outbox *ob, mesh_time now);          /* makes all rejected deliveries due now */
+void store_outbox_close_delivery(store_outbox *ob, store_delivery *d); /* closes d but keeps its item held */
+void store_outbox_confirm(store_outbox *ob, store_delivery *d);        /* closes d and releases its item */
 /* Sends d to the recipients in share. */
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,
                       mesh_out *out);

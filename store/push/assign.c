@@ -31,7 +31,7 @@ static void send_job(store_pusher *p, push_user *user, mesh_peer to, Mesh__PushJ
     TAILQ_INSERT_TAIL(&node->out, user, link);
     node->n++;
     node->alone = user->crashes > 1;
-    store_push_heap_put(&p->heap, user, now.mono + STORE_PUSH_ANSWER_MS);
+    store_push_heap_put(&p->heap, user, now.mono + STORE_PUSH_TIMEOUT_MS);
     MESH_MSG(msg, PUSH_JOB, push_job, job);
     msg.corr = user->corr;
     msg.key = job->user;
@@ -48,9 +48,10 @@ static void assign_job(store_pusher *p, push_user *user, mesh_peer to, mesh_time
     mesh_arena_reset(arena);
     bool test = user->test;
     user->test = false;
-    if (store_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, test, &job, &later_ms, &user->looked) != MESH_OK) {
+    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, test, &job, &later_ms, &user->looked) !=
+        MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
-        store_push_forget(p, user);
+        store_pusher_remove_user(p, user);
     } else if (job != NULL) {
         send_job(p, user, to, job, now, out);
     } else if (later_ms != 0) {
@@ -81,7 +82,7 @@ static void assign_isolated_job(store_pusher *p, const uint64_t *up, mesh_time n
     }
 }
 
-mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
+mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     assign_isolated_job(p, up, now, arena, out);
     for (size_t n = 0; n < STORE_PUSH_TURN && !TAILQ_EMPTY(&p->ready); n++) {

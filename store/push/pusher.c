@@ -67,7 +67,7 @@ void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time 
 {
     if (until > now.mono + STORE_PUSH_HOLD_MS && mesh_table_size(p->users) > STORE_PUSH_USERS / 2) {
         p->scan_at = mesh_earlier(p->scan_at, until);
-        store_push_forget(p, user);
+        store_pusher_remove_user(p, user);
         return;
     }
     user->state = PUSH_WAITS;
@@ -75,7 +75,7 @@ void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time 
     store_push_heap_put(&p->heap, user, until);
 }
 
-void store_push_forget(store_pusher *p, push_user *user)
+void store_pusher_remove_user(store_pusher *p, push_user *user)
 {
     store_push_heap_remove(&p->heap, user);
     if (user->unasked) {
@@ -108,12 +108,12 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
 
 void store_pusher_noted(store_pusher *p, mesh_time now)
 {
-    for (const store_ring *ring = p->fsm->rings; ring != NULL; ring = ring->next) {
+    for (const store_push_candidate *ring = p->fsm->rings; ring != NULL; ring = ring->next) {
         store_pusher_add(p, ring->id, now);
     }
 }
 
-void store_pusher_asleep(store_pusher *p, const Mesh__PushAwake *awake)
+void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake)
 {
     for (size_t i = 0; i < awake->n_users; i++) {
         push_user *user = mesh_table_get(p->users, mesh_table_str(awake->users[i]));
@@ -125,7 +125,7 @@ void store_pusher_asleep(store_pusher *p, const Mesh__PushAwake *awake)
 }
 
 /* Queues a user who is due and is not in any list. A job that has crashed push nodes runs in isolation or is suspended
- * (store_pusher_aside). */
+ * (store_pusher_suspend_next). */
 static void make_ready(store_pusher *p, push_user *user, mesh_time now)
 {
     struct push_list *list = user->crashes < 2 ? &p->ready : user->crashes == 2 ? &p->alone : &p->aside;
@@ -174,7 +174,7 @@ static mesh_ms filter_results(const Mesh__PushFates *fates, bool late, mesh_time
             log->fates[log->n_fates++] = fate;
         }
         if (fate->verdict == MESH__PUSH_VERDICT__PUSH_VERDICT_NONE || holds) {
-            held = mesh_earlier(held, now.mono + mesh_later(more, STORE_PUSH_BACK_MS));
+            held = mesh_earlier(held, now.mono + mesh_later(more, STORE_PUSH_RETRY_MS));
         }
     }
     return held;
@@ -197,7 +197,7 @@ bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const
     user->crashes = 0;
     user->blamed = MESH_NO_PEER;
     if (fates->n_fates < user->devices) { /* some devices have no result */
-        held = mesh_earlier(held, now.mono + STORE_PUSH_BACK_MS);
+        held = mesh_earlier(held, now.mono + STORE_PUSH_RETRY_MS);
     }
     user->held = held;
     if (log->n_fates > 0) {
@@ -221,7 +221,7 @@ void store_pusher_applied(store_pusher *p, const Mesh__PushFates *fates, mesh_ti
     } else if (user->held != MESH_NEVER) {
         store_push_wait(p, user, user->held, now);
     } else {
-        store_push_forget(p, user);
+        store_pusher_remove_user(p, user);
     }
 }
 
@@ -266,7 +266,7 @@ void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot)
     }
 }
 
-bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log)
+bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log)
 {
     push_user *user = TAILQ_FIRST(&p->aside);
     Mesh__PushJob *job = NULL;
@@ -276,7 +276,7 @@ bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh_
         return false;
     }
     TAILQ_REMOVE(&p->aside, user, link);
-    if (store_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, false, &job, &later, &looked) != MESH_OK) {
+    if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, false, &job, &later, &looked) != MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
     }
     mesh__push_fates__init(log);
@@ -291,11 +291,11 @@ bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh_
         fate->number = job->devices[i]->number;
         fate->verdict = MESH__PUSH_VERDICT__PUSH_HELD;
         fate->reason = (char *)(uintptr_t) "push_nodes_died";
-        fate->until_ms = (uint64_t)(now.wall + STORE_PUSH_ASIDE_MS);
+        fate->until_ms = (uint64_t)(now.wall + STORE_PUSH_SUSPEND_MS);
     }
     user->crashes = 2; /* allows one more attempt, in isolation, after the suspension */
     user->blamed = MESH_NO_PEER;
-    store_push_wait(p, user, now.mono + STORE_PUSH_ASIDE_MS, now);
+    store_push_wait(p, user, now.mono + STORE_PUSH_SUSPEND_MS, now);
     return log->n_fates > 0;
 }
 
@@ -303,10 +303,10 @@ bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__
 {
     for (push_user *user; (user = TAILQ_FIRST(&p->idle)) != NULL;) {
         TAILQ_REMOVE(&p->idle, user, link);
-        if (store_push_idle(p->fsm, arena, user->id, (uint64_t)now.wall, log)) {
+        if (store_read_push_idle(p->fsm, arena, user->id, (uint64_t)now.wall, log)) {
             return true;
         }
-        store_push_forget(p, user);
+        store_pusher_remove_user(p, user);
     }
     return false;
 }
@@ -352,10 +352,10 @@ static void take_due(store_pusher *p, mesh_time now)
 
 mesh_ms store_pusher_turn(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
-    mesh_ms next = store_pusher_sweep_turn(p, now);
+    mesh_ms next = store_pusher_scan_turn(p, now);
     ask_routers(p, up, arena, out);
     take_due(p, now);
-    next = mesh_earlier(next, store_push_hand_out(p, up, now, arena, out));
+    next = mesh_earlier(next, store_push_assign_jobs(p, up, now, arena, out));
     return p->heap.n > 0 ? mesh_earlier(next, p->heap.users[0]->due) : next;
 }
 

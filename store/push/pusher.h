@@ -6,10 +6,10 @@
  *     the user is due after STORE_PUSH_WAIT_MS. If so, or without a response, the delay is STORE_PUSH_ACTIVE_MS, so
  *     that the session can acknowledge the message and make the notification unnecessary.
  *   - ready: the user is due. As soon as a push node has capacity, it gets a PushJob built from the current rows.
- *   - out: a push node has the job, for at most STORE_PUSH_ANSWER_MS.
+ *   - out: a push node has the job, for at most STORE_PUSH_TIMEOUT_MS.
  *   - logged: the node has responded. Its results (PushFates) are in the log and will advance the devices' cursors.
  *
- * This state is not persistent. A new leader rebuilds it by scanning all device registrations, STORE_PUSH_SWEEP per
+ * This state is not persistent. A new leader rebuilds it by scanning all device registrations, STORE_PUSH_SCAN_ROWS per
  * turn (store/push/scan.c). It also scans after slots arrive from another shard, and after users were dropped because
  * more than STORE_PUSH_USERS were due at once. Memory is therefore bounded, and an outage of all push nodes does not
  * affect messaging.
@@ -18,7 +18,7 @@
  *   - A push node times out or crashes: its jobs are reassigned. A device may be notified twice; the second
  *     notification replaces the first on the screen.
  *   - Nodes have crashed twice with the same job: the job may be the cause, so it runs in isolation from then on.
- *   - After a third crash, the user's notifications are suspended for STORE_PUSH_ASIDE_MS, and the notification log
+ *   - After a third crash, the user's notifications are suspended for STORE_PUSH_SUSPEND_MS, and the notification log
  *     records this. */
 #ifndef STORE_PUSHER_H
 #define STORE_PUSHER_H
@@ -28,27 +28,27 @@
 
 #define STORE_PUSH_WAIT_MS 2000
 #define STORE_PUSH_ACTIVE_MS 10000
-#define STORE_PUSH_ANSWER_MS 60000
+#define STORE_PUSH_TIMEOUT_MS 60000
 #define STORE_PUSH_OUT_MAX 1000  /* jobs in flight per push node */
 #define STORE_PUSH_USERS 100000  /* maximum users in memory */
-#define STORE_PUSH_SWEEP 100     /* registrations scanned per turn */
+#define STORE_PUSH_SCAN_ROWS 100 /* registrations scanned per turn */
 #define STORE_PUSH_TURN 4        /* jobs built per turn; kept low so that messages are not delayed */
 #define STORE_PUSH_ASK 1000      /* users per PushAwake query */
 #define STORE_PUSH_HOLD_MS 60000 /* longer deferrals are logged, so that later leaders know of them */
-#define STORE_PUSH_BACK_MS 1000  /* retry delay for a job that a push node returned */
+#define STORE_PUSH_RETRY_MS 1000 /* retry delay for a job that a push node returned */
 #define STORE_PUSH_ALONE_MS 5000 /* how long an isolated job waits for an idle node before reserving one */
-#define STORE_PUSH_ASIDE_MS (24LL * 3600 * 1000)
+#define STORE_PUSH_SUSPEND_MS (24LL * 3600 * 1000)
 
 typedef struct store_pusher store_pusher;
 
 store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowed; seed is for correlation IDs */
 void store_pusher_destroy(store_pusher **p_p);
 
-void store_pusher_sweep(store_pusher *p); /* starts a scan of all registrations */
+void store_pusher_scan(store_pusher *p); /* starts a scan of all registrations */
 /* Schedules a check of the users in fsm->rings. Call it after applying a locally submitted entry. */
 void store_pusher_noted(store_pusher *p, mesh_time now);
 /* Handles a router's response, which lists the users that have no active session. */
-void store_pusher_asleep(store_pusher *p, const Mesh__PushAwake *awake);
+void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake);
 /* Handles the results of job `corr` from push node `from`. Returns true if there are results to log, and stores them in
  * log, which points into arena and fates. */
 bool store_pusher_answered(store_pusher *p, mesh_peer from, uint64_t corr, const Mesh__PushFates *fates, mesh_time now,
@@ -63,7 +63,7 @@ void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot);
 void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time now);
 /* Suspends the next user whose job has repeatedly crashed push nodes. Returns true if log contains results to append to
  * the Raft log. */
-bool store_pusher_aside(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
+bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 /* Returns true and fills log if a user had nothing pending and its cursors lag far enough to be worth advancing.
  * Call it after each store_pusher_turn until it returns false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);

@@ -7,7 +7,7 @@
 #include "store/apply/user/push.h"
 #include "store/push/state.h"
 
-void store_pusher_sweep(store_pusher *p)
+void store_pusher_scan(store_pusher *p)
 {
     if (p->scanning && p->after.size > 0) {
         p->rescan = true; /* finish the current scan first; restarting could starve it */
@@ -28,7 +28,7 @@ static const char *user_of(mesh_slice key)
 static mesh_err look(store_pusher *p, const char *user, mesh_time now)
 {
     bool may;
-    mesh_err err = store_push_may_owe(p->fsm, user, &may);
+    mesh_err err = store_read_push_may_be_pending(p->fsm, user, &may);
     if (err == MESH_OK && may) {
         store_pusher_add(p, user, now);
     }
@@ -48,7 +48,7 @@ static void scan_step(store_pusher *p, mesh_time now)
     } else {
         store_kv_iter_first(it);
     }
-    for (; err == MESH_OK && store_kv_iter_valid(it) && n < STORE_PUSH_SWEEP; store_kv_iter_next(it), n++) {
+    for (; err == MESH_OK && store_kv_iter_valid(it) && n < STORE_PUSH_SCAN_ROWS; store_kv_iter_next(it), n++) {
         mesh_slice key = store_kv_iter_key(it);
         mesh_buf_clear(&p->after);
         mesh_buf_put(&p->after, key.data, key.size);
@@ -65,11 +65,11 @@ static void scan_step(store_pusher *p, mesh_time now)
     p->fsm->error = err == MESH_OK ? p->fsm->error : MESH_CORRUPT;
 }
 
-mesh_ms store_pusher_sweep_turn(store_pusher *p, mesh_time now)
+mesh_ms store_pusher_scan_turn(store_pusher *p, mesh_time now)
 {
     bool room = mesh_table_size(p->users) < STORE_PUSH_USERS / 2;
     if (!p->scanning && room && (p->rescan || now.mono >= p->scan_at)) {
-        store_pusher_sweep(p);
+        store_pusher_scan(p);
     }
     if (p->scanning && room) {
         scan_step(p, now);

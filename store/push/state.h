@@ -21,7 +21,7 @@ typedef struct push_user {
     unsigned crashes;            /* number of push nodes that went down with this job */
     mesh_peer blamed;            /* the last of them; MESH_NO_PEER if none, or if only its link failed */
     bool again;                  /* OUT, LOGGED: another message has arrived */
-    bool looked;                 /* OUT: set by store_push_job */
+    bool looked;                 /* OUT: set by store_read_push_job */
     bool test;                   /* WAITS, READY: the next job is an operator's test notification */
     bool unasked;                /* WAITS: in `asks`, because the router has not been queried yet */
     TAILQ_ENTRY(push_user) link; /* list: `asks` if unasked; READY: `ready`, `alone` or `aside`; OUT: the node's */
@@ -68,16 +68,17 @@ void store_pusher_add(store_pusher *p, const char *user, mesh_time now); /* sche
 /* Schedules a check of the user at `until`. The user must not be in any list. For a long wait the user may be freed,
  * and a later scan finds it again. */
 void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time now);
-void store_push_forget(store_pusher *p, push_user *user); /* frees the user, who may be in no list except `asks` */
+void store_pusher_remove_user(store_pusher *p,
+                              push_user *user); /* frees the user, who may be in no list except `asks` */
 
 /* assign.c */
 /* Returns the push node with the fewest jobs among those with capacity, or MESH_NO_PEER. With idle, the node must have
  * no jobs. */
 mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle);
 /* Assigns the jobs of ready users. Returns the next deadline. */
-mesh_ms store_push_hand_out(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
+mesh_ms store_push_assign_jobs(store_pusher *p, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
 
 /* scan.c: returns the next deadline */
-mesh_ms store_pusher_sweep_turn(store_pusher *p, mesh_time now);
+mesh_ms store_pusher_scan_turn(store_pusher *p, mesh_time now);
 
 #endif

@@ -343,7 +343,7 @@ static mesh_err repair_shard(repairer *m)
     return err;
 }
 
-mesh_err restore_mend(const mesh_ring *ring, restore_shard *shards, size_t n, store_restore_counts *counts)
+mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, size_t n, store_restore_counts *counts)
 {
     mesh_err err = MESH_OK;
     repairer *m = mesh_alloc(sizeof *m);

@@ -220,7 +220,7 @@ static mesh_err put_own(restore *r, size_t i, uint64_t epoch)
 
 mesh_err restore_rows_make(restore *r, uint64_t epoch)
 {
-    mesh_err err = restore_mend(r->ring, r->shards, r->n, r->counts);
+    mesh_err err = restore_repair_shards(r->ring, r->shards, r->n, r->counts);
     if (err != MESH_OK) {
         snprintf(r->why, r->why_size, "the rows cannot be read: %s", mesh_err_name(err));
     }

@@ -95,7 +95,7 @@ static mesh_err repair_file(const char *file, bool newest, FILE *report)
 static mesh_err repair_raft_log(const char *path, FILE *report)
 {
     char cut[PATH_MAX_HERE + 128];
-    mesh_err err = kv_log_mend(path, cut, sizeof cut);
+    mesh_err err = kv_log_repair(path, cut, sizeof cut);
     if (err != MESH_OK) {
         fprintf(report, "refused: %s\n", cut[0] != '\0' ? cut : strerror(errno));
     } else if (cut[0] != '\0') {

@@ -20,7 +20,7 @@
 
 #define ENTRY_COMMAND 1 /* TYPE_COMMAND in store/consensus/consensus_log.c; other types have nothing to apply */
 
-mesh_err store_salvage_remains(store_kv *kv, store_remains *remains, char *why, size_t why_size)
+mesh_err store_salvage_inspect(store_kv *kv, store_raft_summary *remains, char *why, size_t why_size)
 {
     mesh_buf value = { 0 };
     mesh_arena *arena = mesh_arena_new();
@@ -39,7 +39,7 @@ mesh_err store_salvage_remains(store_kv *kv, store_remains *remains, char *why, 
     if (err != MESH_OK) {
         snprintf(why, why_size, "the applied index cannot be read");
     } else {
-        err = store_consensus_remains(kv, applied, remains, why, why_size);
+        err = store_consensus_inspect(kv, applied, remains, why, why_size);
     }
     mesh_arena_destroy(&arena);
     mesh_buf_fini(&value);
@@ -59,7 +59,8 @@ static void no_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
 }
 
 /* Applies the log, waiting for each entry to be durable so that the write queue stays small. */
-static mesh_err apply(store_fsm *fsm, const store_remains *remains, bool cut, replayed *n, char *why, size_t why_size)
+static mesh_err apply(store_fsm *fsm, const store_raft_summary *remains, bool cut, replayed *n, char *why,
+                      size_t why_size)
 {
     mesh_buf row = { 0 };
     mesh_err err = MESH_OK;
@@ -89,7 +90,7 @@ static mesh_err apply(store_fsm *fsm, const store_remains *remains, bool cut, re
  *
  * The group starts from the highest term that the old replica knew. Otherwise a returning old replica could have a
  * higher term and would ignore the new leader's notice that it is no longer a member. */
-static mesh_err put_group(const mesh_conf *conf, const char *node, const store_remains *remains, store_fsm *fsm)
+static mesh_err put_group(const mesh_conf *conf, const char *node, const store_raft_summary *remains, store_fsm *fsm)
 {
     char address[STORE_GROUP_ADDRESS];
     uint64_t index = mesh_max(fsm->applied, 1); /* if nothing was applied, use entry 1, the configuration */
@@ -115,8 +116,8 @@ static mesh_err put_group(const mesh_conf *conf, const char *node, const store_r
     return err;
 }
 
-static void report_all(const store_salvage_replica *r, const char *node, uint32_t shard, const store_remains *remains,
-                       const replayed *n, uint64_t index)
+static void report_all(const store_salvage_replica *r, const char *node, uint32_t shard,
+                       const store_raft_summary *remains, const replayed *n, uint64_t index)
 {
     FILE *out = r->report;
     if (out == NULL) {
@@ -137,7 +138,7 @@ static void report_all(const store_salvage_replica *r, const char *node, uint32_
             node, index, node, shard);
 }
 
-mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_remains *remains,
+mesh_err store_salvage_single(const store_salvage_replica *r, mesh_peer self, const store_raft_summary *remains,
                               store_kv *kv, char *why, size_t why_size)
 {
     const mesh_node_conf *node = mesh_conf_node(r->conf, self);

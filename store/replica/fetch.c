@@ -163,7 +163,7 @@ static void next_peer(store_fetch *fetch, mesh_time now, mesh_out *out)
     fetch->session = 0;
     if (++fetch->refusals >= fetch->n) {
         fetch->refusals = 0;
-        fetch->deadline = now.mono + STORE_FETCH_REST_MS;
+        fetch->deadline = now.mono + STORE_FETCH_BACKOFF_MS;
         move(fetch, FETCH_BACKOFF);
     } else {
         begin(fetch, now);
@@ -196,7 +196,7 @@ static void send_request(store_fetch *fetch, mesh_time now, mesh_out *out)
     mesh_out_put(out, fetch->peers[fetch->at], &msg);
     fetch->tries++;
     fetch->counts.asks++;
-    fetch->deadline = now.mono + STORE_FETCH_ASK_MS;
+    fetch->deadline = now.mono + STORE_FETCH_TIMEOUT_MS;
 }
 
 store_fetch *store_fetch_new(const store_fetch_conf *conf, const mesh_peer *peers, size_t n, uint64_t wanted,
@@ -350,7 +350,7 @@ static void on_fault(store_fetch *fetch, const Mesh__Fault *fault, mesh_time now
     }
 }
 
-bool store_fetch_takes(const store_fetch *fetch, const Mesh__Msg *msg)
+bool store_fetch_handles(const store_fetch *fetch, const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_STATE_CHUNK ||
            (msg->body_case == MESH__MSG__BODY_FAULT && fetch->state == FETCH_REQUESTING && msg->corr == fetch->corr);

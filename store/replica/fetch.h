@@ -5,11 +5,11 @@
  * one is requested. A receiver that restarts resumes from this note, provided that the sender still has the session.
  *
  * Failure handling:
- *   - No response: retry after STORE_FETCH_ASK_MS. After STORE_FETCH_TRIES requests, try the next peer.
+ *   - No response: retry after STORE_FETCH_TIMEOUT_MS. After STORE_FETCH_TRIES requests, try the next peer.
  *   - The peer rejects the request, or its rows are too old: try the next peer.
  *   - The peer has restarted and lost the session: start over with the same peer.
  *   - A checksum, the digest or the rows are invalid: count the error and start over with the next peer.
- *   - All peers have failed: wait for STORE_FETCH_REST_MS, then start over.
+ *   - All peers have failed: wait for STORE_FETCH_BACKOFF_MS, then start over.
  *   - The local disk fails or is full: stop, and store_fetch_state returns the error. No other failure ends a fetch. */
 #ifndef STORE_FETCH_H
 #define STORE_FETCH_H
@@ -19,9 +19,9 @@
 #include "mesh/msg/out.h"
 #include "store/kv/kv.h"
 
-#define STORE_FETCH_ASK_MS 2000
+#define STORE_FETCH_TIMEOUT_MS 2000
 #define STORE_FETCH_TRIES 5
-#define STORE_FETCH_REST_MS 1000
+#define STORE_FETCH_BACKOFF_MS 1000
 #define STORE_FETCH_PEERS 16
 
 typedef struct store_fetch store_fetch;
@@ -53,7 +53,7 @@ void store_fetch_offer(store_fetch *fetch, mesh_peer peer);
 void store_fetch_destroy(store_fetch **fetch_p);
 
 /* Returns true if msg is for store_fetch_message: a StateChunk, or a Fault in response to the pending request. */
-bool store_fetch_takes(const store_fetch *fetch, const Mesh__Msg *msg);
+bool store_fetch_handles(const store_fetch *fetch, const Mesh__Msg *msg);
 /* Handles such a message. Late and duplicate messages are ignored. Blocks until the chunk is synced to disk. */
 void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out);
 /* Sends requests and handles timeouts. Returns the next deadline, or MESH_NEVER once the fetch has ended. */

@@ -105,9 +105,9 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
 void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
 /* Call after store_group_receive, in any role. Merges the peer's confirmed indexes, and notifies the peer if its log is
  * missing entries that it had confirmed. */
-void store_group_judge(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
-                       mesh_out *out);
-/* Call after store_group_judge. Returns true if msg proves that this replica's own data is stale and must be
+void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
+                            mesh_out *out);
+/* Call after store_group_check_peer. Returns true if msg proves that this replica's own data is stale and must be
  * quarantined. */
 bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg);
 

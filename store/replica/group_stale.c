@@ -78,7 +78,7 @@ static bool learnt_more(const store_group *group, store_consensus *cons)
     if (cons == NULL || !store_consensus_leader(cons)) {
         return false;
     }
-    store_consensus_take_stock(cons);
+    store_consensus_update_confirmed(cons);
     return store_consensus_learnt(cons) != group->sent_learnt;
 }
 
@@ -174,8 +174,8 @@ static void report_stale(const store_group *group, const store_consensus *cons, 
     }
 }
 
-void store_group_judge(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
-                       mesh_out *out)
+void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
+                            mesh_out *out)
 {
     if (cons == NULL) {
         return;
@@ -198,9 +198,9 @@ void store_group_judge(store_group *group, store_consensus *cons, mesh_peer peer
 
 bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg)
 {
-    return cons != NULL &&
-           (store_consensus_forgot(cons) || (msg->unfit != 0 && msg->unfit == store_consensus_id(cons) &&
-                                             msg->term >= store_consensus_term(cons) && !store_consensus_leader(cons)));
+    return cons != NULL && (store_consensus_lost_entries(cons) ||
+                            (msg->unfit != 0 && msg->unfit == store_consensus_id(cons) &&
+                             msg->term >= store_consensus_term(cons) && !store_consensus_leader(cons)));
 }
 
 /* ---- voting ---- */
@@ -292,7 +292,7 @@ static const char *advice(const store_group *group)
 static bool is_silent(const store_group *group, const store_consensus *cons)
 {
     bool nothing =
-        cons == NULL || (store_consensus_last_index(cons) == 0 && store_consensus_role(cons) != STORE_WANTS_STATE);
+        cons == NULL || (store_consensus_last_index(cons) == 0 && store_consensus_role(cons) != STORE_NEEDS_SNAPSHOT);
     return nothing && !store_group_all_lost(group, cons); /* store/core.c logs the all-lost case */
 }
 

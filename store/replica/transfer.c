@@ -246,7 +246,7 @@ static void on_request(store_transfer *transfer, mesh_peer from, uint64_t corr, 
     s->used_at = now.mono;
 }
 
-bool store_transfer_takes(const Mesh__Msg *msg)
+bool store_transfer_handles(const Mesh__Msg *msg)
 {
     return msg->body_case == MESH__MSG__BODY_STATE_ASK || msg->body_case == MESH__MSG__BODY_STATE_DONE;
 }
@@ -254,7 +254,7 @@ bool store_transfer_takes(const Mesh__Msg *msg)
 void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh__Msg *msg, mesh_time now,
                             mesh_out *out)
 {
-    assert(store_transfer_takes(msg));
+    assert(store_transfer_handles(msg));
     const mesh_conf *conf = transfer->conf.conf;
     bool known =
         store_transfer_is_replica(conf, transfer->conf.self, from) || mesh_conf_node(conf, from)->role == MESH_OPERATOR;

@@ -59,7 +59,7 @@ store_transfer *store_transfer_new(const store_transfer_conf *conf, store_kv *kv
 void store_transfer_destroy(store_transfer **transfer_p);
 
 /* Returns true if msg is for store_transfer_message: a StateAsk or StateDone. */
-bool store_transfer_takes(const Mesh__Msg *msg);
+bool store_transfer_handles(const Mesh__Msg *msg);
 /* Handles such a message. Faults are sent immediately; chunks are sent by store_transfer_turn. msg is not retained. */
 void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh__Msg *msg, mesh_time now,
                             mesh_out *out);

@@ -170,7 +170,7 @@ void store_webhooks_destroy(store_webhooks **h_p)
 
 void store_webhooks_noted(store_webhooks *h)
 {
-    for (const store_hooked *hooked = h->fsm->hooked; hooked != NULL; hooked = hooked->next) {
+    for (const store_webhook_pending *hooked = h->fsm->hooked; hooked != NULL; hooked = hooked->next) {
         hook_queue *q = find(h, hooked->hook);
         if (q != NULL) { /* otherwise the next turn opens the queue and its scan finds this row */
             store_webhooks_add(h, q, hooked->chat);
@@ -183,8 +183,8 @@ void store_webhooks_noted(store_webhooks *h)
 static mesh_ms backoff_ms(store_webhooks *h, const hook_queue *q, unsigned failures, mesh_time now)
 {
     bool dead = q->failing_since != 0 && now.wall - q->failing_since >= STORE_WEBHOOKS_DEAD_MS;
-    mesh_ms pause = dead ? STORE_WEBHOOKS_DEAD_PAUSE_MS
-                         : mesh_backoff(STORE_WEBHOOKS_PAUSE_MS, STORE_WEBHOOKS_PAUSE_MAX_MS, failures - 1);
+    mesh_ms pause = dead ? STORE_WEBHOOKS_DEAD_BACKOFF_MS
+                         : mesh_backoff(STORE_WEBHOOKS_BACKOFF_MS, STORE_WEBHOOKS_BACKOFF_MAX_MS, failures - 1);
     return pause + (mesh_ms)mesh_rand_below(&h->rand, (uint64_t)pause / 4 + 1);
 }
 
@@ -266,7 +266,7 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
         }
         if (chat != NULL && answer->ok) {
             recover(q);
-            note_answer(q, now.mono - (chat->due - STORE_WEBHOOKS_ANSWER_MS), now);
+            note_answer(q, now.mono - (chat->due - STORE_WEBHOOKS_TIMEOUT_MS), now);
             chat->failures = 0;
             mesh_stats_add(h->fsm->stats, STORE_M_HOOK_EVENTS, chat->events);
             move(q, chat, HOOK_TO_LOG, 0);
@@ -345,7 +345,7 @@ static void send_job(store_webhooks *h, hook_queue *q, hook_chat *chat, mesh_pee
     chat->node = to;
     chat->corr = ++h->corr != 0 ? h->corr : ++h->corr;
     chat->events = job->n_entries + job->n_news;
-    move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_ANSWER_MS);
+    move(q, chat, HOOK_OUT, now.mono + STORE_WEBHOOKS_TIMEOUT_MS);
     MESH_MSG(msg, HOOK_JOB, hook_job, job);
     msg.corr = chat->corr;
     msg.key = job->chat;
@@ -421,7 +421,7 @@ static mesh_ms turn_queue(store_webhooks *h, hook_queue *q, const uint64_t *up, 
 mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out)
 {
     sync_queues(h);
-    mesh_ms next = mesh_earlier(store_hooks_clean_turn(h, now), store_webhooks_undelivered_turn(h, now));
+    mesh_ms next = mesh_earlier(store_webhooks_clean_turn(h, now), store_webhooks_undelivered_turn(h, now));
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         if (h->queues[i].name[0] != '\0') {
             next = mesh_earlier(next, turn_queue(h, &h->queues[i], up, now, arena, out));

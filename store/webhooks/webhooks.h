@@ -5,7 +5,7 @@
  * next. A chat is in one of these states:
  *   - ready: it may have pending events. As soon as a push node and the webhook have capacity, the node gets a
  *     HookJob built from the current rows.
- *   - out: a push node has the job, for at most STORE_WEBHOOKS_ANSWER_MS. No other job is sent for this chat, so the
+ *   - out: a push node has the job, for at most STORE_WEBHOOKS_TIMEOUT_MS. No other job is sent for this chat, so the
  *     backend receives its events in order.
  *   - logged: the backend has accepted the job, and HookDone is in the log. The chat then becomes ready again and is
  *     dropped if nothing more is pending.
@@ -14,8 +14,8 @@
  * Each webhook has its own queues, concurrency limit and backoff. A failing webhook does not delay the others, and
  * messages never wait for webhooks. An event that the backend always rejects blocks only its own chat.
  *
- * This state is not persistent. A new leader rebuilds it by scanning all rows, STORE_HOOKS_SWEEP per turn. It also
- * scans after slots arrive from another shard, and after chats were dropped because a webhook had more than
+ * This state is not persistent. A new leader rebuilds it by scanning all rows, STORE_WEBHOOKS_SCAN_ROWS per turn. It
+ * also scans after slots arrive from another shard, and after chats were dropped because a webhook had more than
  * STORE_WEBHOOKS_CHATS pending.
  *
  * Failure handling:
@@ -30,17 +30,17 @@
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_WEBHOOKS_CHATS 10000     /* chats in memory per webhook */
-#define STORE_WEBHOOKS_OUT 16          /* jobs in flight per webhook */
-#define STORE_HOOKS_SWEEP 100          /* rows scanned per turn and webhook */
-#define STORE_WEBHOOKS_TURN 4          /* jobs built per turn and webhook; kept low so that messages are not delayed */
-#define STORE_HOOKS_MISSED_PART 20     /* scans for undelivered messages per `undelivered` period */
-#define STORE_WEBHOOKS_ANSWER_MS 60000 /* job timeout; the push node's own request times out after 20 s */
+#define STORE_WEBHOOKS_CHATS 10000   /* chats in memory per webhook */
+#define STORE_WEBHOOKS_OUT 16        /* jobs in flight per webhook */
+#define STORE_WEBHOOKS_SCAN_ROWS 100 /* rows scanned per turn and webhook */
+#define STORE_WEBHOOKS_TURN 4        /* jobs built per turn and webhook; kept low so that messages are not delayed */
+#define STORE_WEBHOOKS_UNDELIVERED_SCANS 20 /* scans for undelivered messages per `undelivered` period */
+#define STORE_WEBHOOKS_TIMEOUT_MS 60000     /* job timeout; the push node's own request times out after 20 s */
 #define STORE_WEBHOOKS_FAILURES 3
-#define STORE_WEBHOOKS_PAUSE_MS 1000 /* backoff after the first failure; doubles up to the next value */
-#define STORE_WEBHOOKS_PAUSE_MAX_MS (5 * 60 * 1000)
+#define STORE_WEBHOOKS_BACKOFF_MS 1000 /* backoff after the first failure; doubles up to the next value */
+#define STORE_WEBHOOKS_BACKOFF_MAX_MS (5 * 60 * 1000)
 #define STORE_WEBHOOKS_DEAD_MS (3LL * 24 * 3600 * 1000)
-#define STORE_WEBHOOKS_DEAD_PAUSE_MS (3600 * 1000)
+#define STORE_WEBHOOKS_DEAD_BACKOFF_MS (3600 * 1000)
 
 typedef struct store_webhooks store_webhooks;
 

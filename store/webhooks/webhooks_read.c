@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-static bool is_same(const store_webhook_queue *known, const mesh_hook_conf *hook)
+static bool is_same(const store_webhook *known, const mesh_hook_conf *hook)
 {
     return known != NULL && known->kinds == hook->events && known->undelivered_s == hook->undelivered_s &&
            strcmp(known->tenant, hook->tenant) == 0;
@@ -20,7 +20,8 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     log->hooks = mesh_arena_alloc(arena, MESH_HOOKS_MAX * sizeof *log->hooks);
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
-        if (hook->before_default != MESH_BEFORE_NONE || /* edges call moderation webhooks: edge/handler/moderation.h */
+        if (hook->before_default !=
+                MESH_MODERATION_NONE || /* edges call moderation webhooks: edge/handler/moderation.h */
             (hook->tenant[0] != '\0' && !tenants)) {
             continue;
         }
@@ -52,7 +53,7 @@ static void read_refused(const struct hook_list *list, Mesh__HookState *state)
 
 static void read_queue(const store_webhooks *h, const hook_queue *q, mesh_time now, Mesh__HookState *state)
 {
-    const store_webhook_queue *hook = store_webhook_queue_find(h->fsm, q->name);
+    const store_webhook *hook = store_webhook_queue_find(h->fsm, q->name);
     state->name = (char *)(uintptr_t)q->name;
     state->ok_ms = mesh_max((uint64_t)q->ok_at, hook != NULL ? hook->ok_ms : 0);
     state->chats = mesh_table_size(q->chats);

@@ -14,25 +14,25 @@ void store_webhooks_scan(store_webhooks *h)
     mesh_buf_clear(&h->clean_after);
 }
 
-const char *store_hooks_chat_of(mesh_slice key, const char **hook_p)
+const char *store_webhooks_chat_of(mesh_slice key, const char **hook_p)
 {
     const char *chat = (const char *)key.data + STORE_KEY_SLOT;
     *hook_p = chat + strlen(chat) + 1;
     return chat;
 }
 
-unsigned store_hooks_kind_of(mesh_slice key)
+unsigned store_webhooks_kind_of(mesh_slice key)
 {
     const char *hook;
-    (void)store_hooks_chat_of(key, &hook);
+    (void)store_webhooks_chat_of(key, &hook);
     const uint8_t *kind = (const uint8_t *)hook + strlen(hook) + 1;
     return kind < key.data + key.size ? *kind : 0;
 }
 
-store_kv_iter *store_hooks_rows_after(const store_webhooks *h, const mesh_buf *after)
+store_kv_iter *store_webhooks_rows_after(const store_webhooks *h, const mesh_buf *after)
 {
     store_key all;
-    store_key_hooked(&all);
+    store_key_webhook_queues(&all);
     store_kv_iter *it = store_kv_iter_new(h->fsm->kv, store_key_slice(&all));
     if (after->size > 0) {
         store_kv_iter_seek(it, mesh_buf_slice(after)); /* revisits the last key if it still exists */
@@ -42,7 +42,7 @@ store_kv_iter *store_hooks_rows_after(const store_webhooks *h, const mesh_buf *a
     return it;
 }
 
-bool store_hooks_close_rows(store_webhooks *h, store_kv_iter **it_p)
+bool store_webhooks_close_rows(store_webhooks *h, store_kv_iter **it_p)
 {
     bool end = !store_kv_iter_valid(*it_p);
     if (end && store_kv_iter_status(*it_p) != MESH_OK) {
@@ -52,7 +52,7 @@ bool store_hooks_close_rows(store_webhooks *h, store_kv_iter **it_p)
     return end;
 }
 
-void store_hooks_remember(mesh_buf *after, mesh_slice key)
+void store_webhooks_save_position(mesh_buf *after, mesh_slice key)
 {
     mesh_buf_clear(after);
     mesh_buf_put(after, key.data, key.size);
@@ -71,16 +71,16 @@ mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now
     if (!q->scanning) {
         return MESH_NEVER;
     }
-    store_kv_iter *it = store_hooks_rows_after(h, &q->after);
-    for (size_t n = 0; n < STORE_HOOKS_SWEEP && store_kv_iter_valid(it); store_kv_iter_next(it), n++) {
+    store_kv_iter *it = store_webhooks_rows_after(h, &q->after);
+    for (size_t n = 0; n < STORE_WEBHOOKS_SCAN_ROWS && store_kv_iter_valid(it); store_kv_iter_next(it), n++) {
         const char *hook;
-        const char *chat = store_hooks_chat_of(store_kv_iter_key(it), &hook);
-        if (strcmp(hook, q->name) == 0 && store_hooks_kind_of(store_kv_iter_key(it)) < STORE_WEBHOOK_QUEUE_DUE) {
+        const char *chat = store_webhooks_chat_of(store_kv_iter_key(it), &hook);
+        if (strcmp(hook, q->name) == 0 && store_webhooks_kind_of(store_kv_iter_key(it)) < STORE_WEBHOOK_QUEUE_DUE) {
             store_webhooks_add(h, q, chat);
         }
-        store_hooks_remember(&q->after, store_kv_iter_key(it));
+        store_webhooks_save_position(&q->after, store_kv_iter_key(it));
     }
-    q->scanning = !store_hooks_close_rows(h, &it);
+    q->scanning = !store_webhooks_close_rows(h, &it);
     return q->scanning || q->rescan ? now.mono + 1 : MESH_NEVER; /* yield to message traffic */
 }
 
@@ -97,17 +97,17 @@ static void log_gone(store_webhooks *h, const char *chat, const char *hook)
     mesh_wire_pack(&msg, &h->gone);
 }
 
-mesh_ms store_hooks_clean_turn(store_webhooks *h, mesh_time now)
+mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
 {
     if (!h->cleans || h->gone.size > 0) {
         return MESH_NEVER;
     }
-    store_kv_iter *it = store_hooks_rows_after(h, &h->clean_after);
-    for (size_t n = 0; n < STORE_HOOKS_SWEEP && h->gone.size == 0 && store_kv_iter_valid(it); n++) {
+    store_kv_iter *it = store_webhooks_rows_after(h, &h->clean_after);
+    for (size_t n = 0; n < STORE_WEBHOOKS_SCAN_ROWS && h->gone.size == 0 && store_kv_iter_valid(it); n++) {
         mesh_slice key = store_kv_iter_key(it);
         const char *hook;
-        const char *chat = store_hooks_chat_of(key, &hook);
-        store_hooks_remember(&h->clean_after, key);
+        const char *chat = store_webhooks_chat_of(key, &hook);
+        store_webhooks_save_position(&h->clean_after, key);
         if (store_webhook_queue_find(h->fsm, hook) == NULL) {
             log_gone(h, chat, hook);
             h->cleaned = true;
@@ -116,7 +116,7 @@ mesh_ms store_hooks_clean_turn(store_webhooks *h, mesh_time now)
         }
         store_kv_iter_next(it);
     }
-    h->cleans = !store_hooks_close_rows(h, &it);
+    h->cleans = !store_webhooks_close_rows(h, &it);
     if (!h->cleans && h->cleaned) { /* a log entry deletes a limited number of rows, so scan again */
         h->cleaned = false;
         h->cleans = true;

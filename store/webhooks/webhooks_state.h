@@ -9,7 +9,7 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/webhooks/webhooks.h"
 
-#define STORE_HOOKS_WHY 100 /* maximum length of a stored error text */
+#define STORE_WEBHOOKS_ERROR_MAX 100 /* maximum length of a stored error text */
 
 typedef enum hook_state { HOOK_READY, HOOK_WAITS, HOOK_OUT, HOOK_TO_LOG, HOOK_LOGGED } hook_state;
 
@@ -37,7 +37,7 @@ typedef struct hook_queue {                     /* the state of one webhook */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
     mesh_ms ok_at, error_at; /* wall time; 0 if none during this leadership */
     mesh_ms answer_ms;       /* moving average of the backend's response time */
-    char error[STORE_HOOKS_WHY + 1];
+    char error[STORE_WEBHOOKS_ERROR_MAX + 1];
     /* webhooks_scan.c */
     bool scanning, rescan;
     mesh_buf after; /* the last key scanned */
@@ -66,15 +66,15 @@ void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *chat);
 
 /* webhooks_scan.c: returns the next deadline */
 mesh_ms store_webhooks_scan_turn(store_webhooks *h, hook_queue *q, mesh_time now);
-mesh_ms store_hooks_clean_turn(store_webhooks *h, mesh_time now);
+mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now);
 /* Returns the chat ID in a row's key and sets *hook_p to the webhook name. Both are NUL-terminated strings inside the
  * key. */
-const char *store_hooks_chat_of(mesh_slice key, const char **hook_p);
-unsigned store_hooks_kind_of(mesh_slice key); /* the kind of update; 0 for the row that tracks the chat's entries */
+const char *store_webhooks_chat_of(mesh_slice key, const char **hook_p);
+unsigned store_webhooks_kind_of(mesh_slice key); /* the kind of update; 0 for the row that tracks the chat's entries */
 /* Returns an iterator over the webhook queue rows, starting at `after`, or at the first row if `after` is empty. */
-store_kv_iter *store_hooks_rows_after(const store_webhooks *h, const mesh_buf *after);
-bool store_hooks_close_rows(store_webhooks *h, store_kv_iter **it_p); /* true if the iterator had reached the end */
-void store_hooks_remember(mesh_buf *after, mesh_slice key);
+store_kv_iter *store_webhooks_rows_after(const store_webhooks *h, const mesh_buf *after);
+bool store_webhooks_close_rows(store_webhooks *h, store_kv_iter **it_p); /* true if the iterator had reached the end */
+void store_webhooks_save_position(mesh_buf *after, mesh_slice key);
 
 /* webhooks_undelivered.c: returns the next deadline */
 mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now);

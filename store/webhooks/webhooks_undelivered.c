@@ -8,13 +8,13 @@
 
 /* Returns the chat ID if the iterator is on a STORE_WEBHOOK_QUEUE_DUE row of this webhook that is due, or NULL
  * otherwise. The result points into the key. */
-static const char *due_chat(const store_webhooks *h, const store_webhook_queue *hook, store_kv_iter *it, mesh_time now)
+static const char *due_chat(const store_webhooks *h, const store_webhook *hook, store_kv_iter *it, mesh_time now)
 {
     const char *name;
     ProtobufCMessage *row;
     mesh_slice key = store_kv_iter_key(it);
-    const char *chat = store_hooks_chat_of(key, &name);
-    if (store_hooks_kind_of(key) != STORE_WEBHOOK_QUEUE_DUE || strcmp(name, hook->name) != 0) {
+    const char *chat = store_webhooks_chat_of(key, &name);
+    if (store_webhooks_kind_of(key) != STORE_WEBHOOK_QUEUE_DUE || strcmp(name, hook->name) != 0) {
         return NULL;
     }
     if (mesh_wire_unpack(&mesh__hook_news__descriptor, store_kv_iter_value(it), h->fsm->arena, &row) != MESH_OK) {
@@ -37,24 +37,25 @@ static void log_missed(store_webhooks *h, const char *chat)
 
 mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
 {
-    const store_webhook_queue *hook = store_webhook_queue_undelivered(h->fsm);
+    const store_webhook *hook = store_webhook_queue_undelivered(h->fsm);
     if (hook == NULL || now.mono < h->missed_at) {
         return hook == NULL ? MESH_NEVER : h->missed_at;
     }
-    store_kv_iter *it = store_hooks_rows_after(h, &h->missed_after);
-    for (size_t n = 0; n < STORE_HOOKS_SWEEP && h->n_missed < STORE_WEBHOOKS_TURN && store_kv_iter_valid(it); n++) {
+    store_kv_iter *it = store_webhooks_rows_after(h, &h->missed_after);
+    for (size_t n = 0; n < STORE_WEBHOOKS_SCAN_ROWS && h->n_missed < STORE_WEBHOOKS_TURN && store_kv_iter_valid(it);
+         n++) {
         const char *chat = due_chat(h, hook, it, now);
         if (chat != NULL) {
             log_missed(h, chat);
         }
-        store_hooks_remember(&h->missed_after, store_kv_iter_key(it));
+        store_webhooks_save_position(&h->missed_after, store_kv_iter_key(it));
         mesh_buf_put(&h->missed_after, "", 1); /* resume just after this row */
         store_kv_iter_next(it);
     }
-    if (!store_hooks_close_rows(h, &it)) {
+    if (!store_webhooks_close_rows(h, &it)) {
         return now.mono + 1; /* yield to message traffic */
     }
     mesh_buf_clear(&h->missed_after);
-    h->missed_at = now.mono + mesh_later(1000 * (mesh_ms)hook->undelivered_s / STORE_HOOKS_MISSED_PART, 1000);
+    h->missed_at = now.mono + mesh_later(1000 * (mesh_ms)hook->undelivered_s / STORE_WEBHOOKS_UNDELIVERED_SCANS, 1000);
     return h->missed_at;
 }

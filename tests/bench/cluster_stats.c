@@ -28,7 +28,7 @@ static status status_query(const cluster *c)
         die("cannot query the nodes");
     }
     l.conf = cmd_operator_conf(l.op);
-    l.texts = cmd_operator_look(l.op);
+    l.texts = cmd_operator_poll(l.op);
     l.view = cmd_view_new(l.conf, l.texts);
     return l;
 }

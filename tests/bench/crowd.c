@@ -412,7 +412,7 @@ uint64_t crowd_updates(const crowd *c)
     uint64_t n = 0;
     for (size_t i = 0; i < c->n_nodes; i++) {
         n += c->nodes[i].role == MESH_ROUTER
-                 ? mesh_stats_get(router_core_stats(c->nodes[i].router), ROUTER_STAT_PRESENCE_TOLD)
+                 ? mesh_stats_get(router_core_stats(c->nodes[i].router), ROUTER_STAT_PRESENCE_UPDATES)
                  : 0;
     }
     return n;

@@ -102,7 +102,7 @@ static bool grow_body(ProtobufCBinaryData *body, mesh_arena *arena)
     }
     size_t size = mesh_min(16u * (size_t)(body->data[1] | body->data[2] << 8), GROWN_MAX);
     size_t part = body->len - 3;
-    uint8_t *grown = mesh_arena_grab(arena, size + 1);
+    uint8_t *grown = mesh_arena_alloc_uninit(arena, size + 1);
     for (size_t i = 0; i < size; i++) {
         grown[i] = body->data[3 + i % part];
     }
@@ -132,7 +132,7 @@ void fuzz_grow(Mesh__Msg *msg, mesh_slice *packed, mesh_arena *arena)
                  (msg->body_case == MESH__MSG__BODY_CHAT_CREATE && grow_members(msg->chat_create, arena));
     if (grown) {
         size_t size = mesh_wire_size(msg);
-        uint8_t *bytes = mesh_arena_grab(arena, size);
+        uint8_t *bytes = mesh_arena_alloc_uninit(arena, size);
         mesh_wire_pack_to(msg, bytes, size);
         *packed = (mesh_slice){ bytes, size };
     }

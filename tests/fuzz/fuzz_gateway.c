@@ -8,9 +8,9 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/response.h"
 
-static void interpret(const push_reply *reply, const push_facts *facts)
+static void interpret(const push_reply *reply, const push_response_context *facts)
 {
-    push_meaning meaning;
+    push_response meaning;
     push_response_read(reply, facts, &meaning);
     for (const char *c = meaning.reason; *c != '\0'; c++) {
         assert(*c >= ' ' && *c < 0x7f); /* the reason is logged */
@@ -23,12 +23,12 @@ static void interpret(const push_reply *reply, const push_facts *facts)
 static void check(const push_reply *reply)
 {
     for (int healthy = 0; healthy < 2; healthy++) {
-        push_facts facts = { .accepted_lately = healthy,
-                             .token_age = healthy ? PUSH_TOKEN_YOUNG_MS : 0,
-                             .ttl = 1000000,
-                             .registered_ms = 1750000000000,
-                             .refusals = PUSH_REFUSALS_MAX,
-                             .wall = 1760000000000 };
+        push_response_context facts = { .accepted_lately = healthy,
+                                        .token_age = healthy ? PUSH_TOKEN_YOUNG_MS : 0,
+                                        .ttl = 1000000,
+                                        .registered_ms = 1750000000000,
+                                        .refusals = PUSH_REFUSALS_MAX,
+                                        .wall = 1760000000000 };
         for (int platform = 1; platform <= 3; platform++) {
             facts.platform = (Mesh__PushPlatform)platform;
             interpret(reply, &facts);

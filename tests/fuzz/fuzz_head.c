@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t n = 0;
     if (edge_http_head_parse((mesh_slice){ data, size }, &head, &n) == MESH_OK) {
         assert(n <= size && n <= EDGE_HTTP_HEAD_MAX);
-        unsigned status = edge_http_head_judge(&head, "https://example.org");
+        unsigned status = edge_http_head_route(&head, "https://example.org");
         if (status == 101) {
             edge_http_head again;
             mesh_buf out = { 0 };

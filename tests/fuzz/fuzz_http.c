@@ -25,7 +25,7 @@ static void ask(edge_under_test *e, const edge_http_head *head, mesh_slice body)
 {
     edge_api_request call = { .caller = ++e->caller,
                               .get = head->method == EDGE_GET,
-                              .name = edge_http_head_call(head),
+                              .name = edge_http_head_api_path(head),
                               .query = head->query,
                               .token = { (const uint8_t *)e->token, strlen(e->token) },
                               .last_event = head->last_event,
@@ -46,7 +46,7 @@ static size_t take_request(edge_under_test *e, mesh_slice bytes)
 {
     edge_http_head head;
     size_t size;
-    if (edge_http_head_parse(bytes, &head, &size) != MESH_OK || edge_http_head_judge(&head, "*") != 100) {
+    if (edge_http_head_parse(bytes, &head, &size) != MESH_OK || edge_http_head_route(&head, "*") != 100) {
         return 0;
     }
     mesh_slice rest = { bytes.data + size, bytes.size - size };
@@ -58,9 +58,9 @@ static size_t take_request(edge_under_test *e, mesh_slice bytes)
     size_t used = 0;
     size_t half = rest.size / 2;
     edge_http_body_open(&body, head.length, EDGE_FRAME_MAX);
-    mesh_err err = edge_http_body_take(&body, (mesh_slice){ rest.data, half }, &used);
+    mesh_err err = edge_http_body_consume(&body, (mesh_slice){ rest.data, half }, &used);
     if (err == MESH_AGAIN) {
-        err = edge_http_body_take(&body, (mesh_slice){ rest.data + half, rest.size - half }, &used);
+        err = edge_http_body_consume(&body, (mesh_slice){ rest.data + half, rest.size - half }, &used);
         used += half;
     }
     if (err == MESH_OK) {

@@ -47,7 +47,7 @@ static void read_all(store_fsm *fsm, mesh_arena *arena)
     for (size_t i = 0; i < fsm->n_owed; i++) {
         const Mesh__Entry *entry = fsm->owed[i].entry;
         if (mesh_wire_size(entry) > MESH_MSG_MAX - 256u * 1024 || /* leaves space for a thousand recipients */
-            mesh_content_text((mesh_slice){ entry->body.data, entry->body.len }) != MESH_TEXT_GOOD) {
+            mesh_content_text((mesh_slice){ entry->body.data, entry->body.len }) != MESH_TEXT_VALID) {
             abort();
         }
         Mesh__History ask = MESH__HISTORY__INIT;
@@ -57,7 +57,7 @@ static void read_all(store_fsm *fsm, mesh_arena *arena)
         MESH_MSG(msg, HISTORY, history, &ask);
         msg.key = ask.chat;
         mesh_arena_reset(arena);
-        store_read(fsm, arena, &msg, 1, &answer);
+        store_fsm_read(fsm, arena, &msg, 1, &answer);
         if (mesh_wire_size(&answer) > MESH_MSG_MAX) {
             abort();
         }

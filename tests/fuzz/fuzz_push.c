@@ -40,11 +40,11 @@ static void read_answer(Mesh__PushPlatform platform, mesh_slice body)
     char header[64] = "";
     memcpy(header, body.data, body.size < 63 ? body.size : 63);
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
-        const push_facts facts = {
+        const push_response_context facts = {
             .platform = platform, .ttl = 1000000, .wall = 1760000000000, .accepted_lately = i % 2
         };
         const push_reply reply = { .status = statuses[i], .retry_after = header, .date = header, .body = body };
-        push_meaning meaning;
+        push_response meaning;
         push_response_read(&reply, &facts, &meaning);
         assert(strlen(meaning.reason) <= PUSH_REASON_MAX);
         assert(meaning.wait_min >= 0 && meaning.wait_min <= meaning.wait_max);

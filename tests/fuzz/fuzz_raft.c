@@ -69,7 +69,7 @@ static void learn(fuzzed *f, mesh_slice bytes)
     for (size_t i = 0; i + 1 < bytes.size; i += 2) {
         store_consensus_learn(f->cons, bytes.data[i] % 6, bytes.data[i + 1]);
     }
-    store_consensus_take_stock(f->cons);
+    store_consensus_update_confirmed(f->cons);
     size_t n = store_consensus_confirmed_all(f->cons, list);
     for (size_t i = 0; i < n; i++) {
         for (size_t j = 0; j < i; j++) {

@@ -8,15 +8,15 @@
 #define WALL 1900000000000
 #define KEEP_MS (30LL * 24 * 3600 * 1000)
 
-static void decide(const edge_media_facts *file)
+static void decide(const edge_media_metadata *file)
 {
     if (file->id[0] == '\0') {
         return;
     }
     assert(edge_media_id_valid(file->id) && file->n_uses <= EDGE_MEDIA_USES && file->gone >= 0);
-    (void)edge_media_judge(file, KEEP_MS, WALL);
-    (void)edge_media_decide(file->gone, false, WALL);
-    if (edge_media_judge(file, 0, WALL) != EDGE_MEDIA_LOOK) {
+    (void)edge_media_retention_classify(file, KEEP_MS, WALL);
+    (void)edge_media_retention_decide(file->gone, false, WALL);
+    if (edge_media_retention_classify(file, 0, WALL) != EDGE_MEDIA_RETENTION_CHECK) {
         return;
     }
     for (size_t i = 0; i < file->n_uses; i++) { /* these are sent to stores and used as the listing cursor */
@@ -32,14 +32,14 @@ static void decide(const edge_media_facts *file)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     mesh_slice xml = { data, size };
-    edge_media_facts file = { 0 };
+    edge_media_metadata file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE];
-    (void)edge_media_s3_list_goes_on(xml);
+    (void)edge_media_s3_list_is_truncated(xml);
     for (size_t before = xml.size; edge_media_s3_list_next(&xml, name); before = xml.size) {
         assert(xml.size < before && xml.data + xml.size == data + size);
         if (!edge_media_s3_list_add(&file, name)) {
             decide(&file);
-            file = (edge_media_facts){ 0 };
+            file = (edge_media_metadata){ 0 };
             (void)edge_media_s3_list_add(&file, name);
         }
     }

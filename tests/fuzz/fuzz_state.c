@@ -101,7 +101,7 @@ static void send_to_receiver(world *w, Mesh__Msg *msg, bool right)
     if (right && msg->body_case == MESH__MSG__BODY_STATE_CHUNK) {
         fix_checksums(w, msg, sum);
     }
-    if (store_fetch_takes(w->fetch, msg)) {
+    if (store_fetch_handles(w->fetch, msg)) {
         store_fetch_message(w->fetch, SENDER, msg, w->now, w->out);
     }
     store_fetch_counts counts = store_fetch_counted(w->fetch);
@@ -146,7 +146,7 @@ static void one(world *w, uint8_t what, mesh_slice bytes)
             send_to_receiver(w, msg, what == 3);
         } else if (msg->body_case == MESH__MSG__BODY_STATE_HOLD) {
             send_hold(w, msg);
-        } else if (store_transfer_takes(msg)) {
+        } else if (store_transfer_handles(msg)) {
             store_transfer_message(w->transfer, msg->key[0] == 'x' ? OTHER : RECEIVER, msg, w->now, w->out);
         }
     }

@@ -69,7 +69,7 @@ static void run_input(store_core *core, sim_disk *disk, mesh_time now, mesh_slic
         store_core_up(core, speakers[i], 7, now, out);
     }
     mesh_slice packed;
-    while (store_core_verdict(core) == STORE_GO_ON && fuzz_chunk(&rest, &packed)) {
+    while (store_core_verdict(core) == STORE_CONTINUE && fuzz_chunk(&rest, &packed)) {
         if (packed.size == 0) {
             continue;
         }

@@ -13,10 +13,10 @@
 static void check(const push_reply *reply)
 {
     char why[PUSH_HOOK_WHY + 1];
-    size_t size = strlen(push_hook_why(reply, why));
+    size_t size = strlen(push_webhook_describe_failure(reply, why));
     assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY)); /* the text is logged and sent to a store */
 
-    push_hook_verdict verdict = { 0 };
+    push_webhook_verdict verdict = { 0 };
     if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
         assert(verdict.body == NULL && verdict.refuse == NULL);
         return;

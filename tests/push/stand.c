@@ -217,7 +217,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     print_out(s);
     if (s->ended) {
         mesh_loop_unwatch_fd(s->loop, STDIN_FILENO);
-        if (push_core_quiet(core)) {
+        if (push_core_is_idle(core)) {
             mesh_loop_stop(s->loop);
         }
     }

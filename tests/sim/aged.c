@@ -82,7 +82,7 @@ static bool is_expired(const sim_node *n, store_kv_iter *it, uint64_t before, me
         return true;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    if (store_message_retention_stored_ms(entry) >= before || entry->kind == MESH__ENTRY_KIND__ENTRY_NONE) {
+    if (store_retention_rules_stored_ms(entry) >= before || entry->kind == MESH__ENTRY_KIND__ENTRY_NONE) {
         return false; /* ENTRY_NONE only marks the start of an inbox (store/apply/model/placeholder_user.c) */
     }
     mesh_buf_put(&prefix, key.data, key.size - 8);
@@ -91,7 +91,7 @@ static bool is_expired(const sim_node *n, store_kv_iter *it, uint64_t before, me
     bool is_last = store_key_number(store_kv_iter_key(last)) == store_key_number(key);
     store_kv_iter_destroy(&last);
     mesh_buf_fini(&prefix);
-    return key.data[0] == 'x' || !is_last || store_message_retention_speaks(entry);
+    return key.data[0] == 'x' || !is_last || store_retention_rules_has_content(entry);
 }
 
 /* Looks for an expired row that still exists and describes it in `found` as "table id number". */
@@ -113,7 +113,7 @@ static bool find_expired(sim *s, const sim_node *n, char *found, size_t size)
         bool here = table == 'x' || store_fsm_owns(fsm, slot);
         mesh_arena_reset(arena);
         old = here && (strchr("mix", table) ? is_expired(n, it, before, arena)
-                                            : at.number > 0 && store_message_retention_took(fsm, at.id, at.number));
+                                            : at.number > 0 && store_retention_rules_is_expired(fsm, at.id, at.number));
         if (old) {
             snprintf(found, size, "%s: %c %s %" PRIu64, n->name, table, at.id, at.number);
         }

@@ -48,7 +48,7 @@ void sim_call_work(sim_node *edge, mesh_time now)
     while ((job = edge_login_next(edge->edge))) {
         job->good = !job->password || strcmp(job->password, job->hash) == 0;
         snprintf(job->made, sizeof job->made, "%s", job->fresh ? job->fresh : "");
-        edge_login_worked(edge->edge, &job, now, edge->out);
+        edge_login_job_done(edge->edge, &job, now, edge->out);
     }
 }
 

@@ -457,7 +457,7 @@ void store_kv_log_next_file(store_kv *kv)
     (void)kv;
 }
 
-bool store_kv_remembers(const store_kv *kv)
+bool store_kv_purge_pending(const store_kv *kv)
 {
     (void)kv;
     return false;

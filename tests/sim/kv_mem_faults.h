@@ -120,7 +120,7 @@ bool store_kv_is_lost(const char *path)
     return disk != NULL && disk->lost;
 }
 
-mesh_err store_kv_regained(const char *path)
+mesh_err store_kv_clear_lost(const char *path)
 {
     sim_disk *disk = find_disk(path);
     assert(disk != NULL);

@@ -22,7 +22,7 @@ static void answer(sim *s, void *arg, uint64_t boot)
     question *q = arg;
     const edge_verdict verdict = { q->kind, q->text };
     if (q->edge->alive && q->edge->boot == boot) {
-        edge_moderation_answered(q->edge->edge, q->ticket, &verdict, sim_time(s), q->edge->out);
+        edge_moderation_on_verdict(q->edge->edge, q->ticket, &verdict, sim_time(s), q->edge->out);
         sim_node_wake(q->edge, s->now);
     }
     free(q);

@@ -262,7 +262,8 @@ static void maybe_stop(sim_node *n)
     if (!n->draining) {
         return;
     }
-    if ((n->edge && edge_core_sessions(n->edge) == 0) || (n->router && router_core_quiet(n->router, sim_time(n->s)))) {
+    if ((n->edge && edge_core_sessions(n->edge) == 0) ||
+        (n->router && router_core_is_drained(n->router, sim_time(n->s)))) {
         sim_trace(n->s, "%s: drained", n->name);
         sim_node_die(n);
     }
@@ -299,12 +300,12 @@ static void turn(sim *s, void *arg, uint64_t tag)
             return;
         }
         if (store_core_votes(n->store) && store_kv_is_lost(n->disk_path)) {
-            mesh_err err = store_kv_regained(n->disk_path);
+            mesh_err err = store_kv_clear_lost(n->disk_path);
             assert(!err);
             sim_trace(s, "%s: has recovered its data", n->name);
         }
         store_verdict verdict = store_core_verdict(n->store);
-        if (verdict != STORE_GO_ON) {
+        if (verdict != STORE_CONTINUE) {
             store_replaced(n, verdict);
             return;
         }

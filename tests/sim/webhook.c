@@ -116,9 +116,9 @@ void sim_hook_conf(sim *s)
         .name = "app", .url = "http://backend.test/", .secret_file = "none", .undelivered_s = s->conf.undelivered_s
     };
     const mesh_hook_conf before = {
-        .name = "judge", .url = "http://backend.test/", .secret_file = "none", .before_default = MESH_BEFORE_ALLOW
+        .name = "judge", .url = "http://backend.test/", .secret_file = "none", .before_default = MESH_MODERATION_ALLOW
     };
-    mesh_err err = mesh_hook_parse("message changed joined left chat read reported", &hook.events);
+    mesh_err err = mesh_conf_webhooks_parse_events("message changed joined left chat read reported", &hook.events);
     assert(!err);
     err = s->conf.hook ? mesh_conf_add_hook(s->mesh, &hook) : MESH_OK;
     assert(!err);

@@ -23,7 +23,7 @@ static unsigned permitted(sim *s, const char *user, const char *watcher)
     MESH_MSG(msg, PERMIT, permit, &ask);
     msg.key = t;
     mesh_arena *arena = mesh_arena_new();
-    store_presence_permit(sim_store_at(s, sim_leader(s, sim_shard(s, t)))->fsm, arena, &msg, &answer);
+    store_read_permit(sim_store_at(s, sim_leader(s, sim_shard(s, t)))->fsm, arena, &msg, &answer);
     assert_int_equal(answer.body_case, MESH__MSG__BODY_PERMITS);
     unsigned may = answer.permits->may[0];
     mesh_arena_destroy(&arena);

@@ -172,7 +172,7 @@ TEST(lost_hint_frame_is_detected_and_repaired)
     EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
     sim_lose(r.s, "edge2", NULL, MESH__MSG__BODY_HINTS, 1);
     sim_typing(r.ann, r.chat, false); /* this update is lost, and the next frame reveals the gap */
-    EXPECT_EVENT(r.s, ROUTER_HINTS_BEAT_MS + EDGE_HINTS_AGAIN_MS + 1000, r.bob, r.nobody_types);
+    EXPECT_EVENT(r.s, ROUTER_HINTS_BEAT_MS + EDGE_HINTS_RESUBSCRIBE_MS + 1000, r.bob, r.nobody_types);
     assert_int_equal(scenario_edge_metric(r.s, "edge2", "parley_edge_hints_missed_total"), 1);
     scenario_end(&r.s);
 }

@@ -104,13 +104,13 @@ TEST(unresponsive_moderation_webhook_is_suspended)
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_moderation_silent(s, 100);
     for (unsigned i = 0; i < EDGE_MODERATION_FAILURES; i++) {
-        scenario_acked(s, sim_send(ann, "bob", "hi"), MESH_BEFORE_MS + 500);
+        scenario_acked(s, sim_send(ann, "bob", "hi"), MESH_MODERATION_MS + 500);
     }
     for (unsigned i = 0; i < 20; i++) {
         scenario_acked(s, sim_send(ann, "bob", "hi"), 200);
     }
     sim_moderation_silent(s, 0);
-    sim_run(s, EDGE_MODERATION_PAUSE_MAX_MS);
+    sim_run(s, EDGE_MODERATION_BACKOFF_MAX_MS);
     unsigned asked = sim_moderation_calls(s);
     scenario_acked(s, sim_send(ann, "bob", "hi"), 500);
     scenario_acked(s, sim_send(ann, "bob", "hi"), 500);

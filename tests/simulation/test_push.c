@@ -33,7 +33,7 @@ TEST(offline_device_is_notified_once_per_message)
     const sim_notification *ring = sim_last_notification(s, "bob", "phone");
     assert_int_equal(ring->messages, 1);
     assert_int_equal(ring->badge, 1);
-    sim_run(s, 2 * STORE_PUSH_ANSWER_MS);
+    sim_run(s, 2 * STORE_PUSH_TIMEOUT_MS);
     assert_int_equal(sim_notified(s, "bob", "phone"), 1);
     sim_send(ann, "bob", "are you there?");
     sim_run(s, NOTIFY_MS);

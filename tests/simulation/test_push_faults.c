@@ -5,7 +5,7 @@
 #include "store/push/pusher.h"
 
 /* Every failure is recovered within this time. */
-#define RECOVERY_MS (STORE_PUSH_ANSWER_MS + STORE_PUSH_ACTIVE_MS + 10000)
+#define RECOVERY_MS (STORE_PUSH_TIMEOUT_MS + STORE_PUSH_ACTIVE_MS + 10000)
 
 static sim_client *offline_phone(sim *s, const char *user, const char *token)
 {
@@ -152,7 +152,7 @@ TEST(poison_job_is_deferred_without_blocking_others)
     }
     assert_int_equal(sim_notified(s, "bob", "phone"), 0);
     sim_push_poison(s, NULL);
-    sim_run(s, STORE_PUSH_ASIDE_MS);
+    sim_run(s, STORE_PUSH_SUSPEND_MS);
     assert_int_equal(sim_notified(s, "bob", "phone"), 1); /* retried a day later */
     scenario_end(&s);
 }

@@ -46,7 +46,7 @@ TEST(edge_reattaches_sessions_that_the_router_no_longer_reports)
     scenario_acked(s, sim_send(ann, "bob", "after"), 1000);
     sim_run(s, 1000);
     assert_int_equal(bob->n_got, 1);
-    WITHIN(s, EDGE_UNHEARD_MS + 1000, bob->n_got == 2 && ann->n_got == 2);
+    WITHIN(s, EDGE_ROUTER_SILENCE_MS + 1000, bob->n_got == 2 && ann->n_got == 2);
     assert_in_range(scenario_edge_metric(s, "edge1", "parley_edge_unheard_total"), 2, 3);
     assert_int_equal(bob->resyncs, 1);
     scenario_end(&s);

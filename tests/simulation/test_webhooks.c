@@ -63,7 +63,7 @@ TEST(failing_backend_is_retried_with_backoff_and_misses_nothing)
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_owed"), 2);
     assert_true(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms") > 3500 * 1000);
     sim_hook_refuse(s, 0);
-    WITHIN(s, 2 * STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 201);
+    WITHIN(s, 2 * STORE_WEBHOOKS_BACKOFF_MAX_MS, sim_hook_find(s, chat)->seq == 201);
     WITHIN(s, 1000, scenario_store_metric(s, "store1", "parley_store_hook_owed") == 0);
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms"), 0);
     assert_int_equal(sim_hook_repeats(s), 0);
@@ -100,7 +100,7 @@ static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
         sim_start(s, name);
         sim_run(s, (mesh_ms)sim_random(s, 1000));
     }
-    WITHIN(s, STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 31);
+    WITHIN(s, STORE_WEBHOOKS_BACKOFF_MAX_MS, sim_hook_find(s, chat)->seq == 31);
     scenario_end(&s);
 }
 

@@ -45,10 +45,10 @@ void talk_chat_destroy(talk_chat **chat_p)
     }
     mesh_table_destroy(&chat->rooms);
     mesh_table_destroy(&chat->own);
-    talk_people_fini(chat);
+    talk_presence_fini(chat);
     free(chat->status);
     while (chat->asks) {
-        talk_ask *next = chat->asks->next;
+        talk_pending *next = chat->asks->next;
         free(chat->asks->text);
         free(chat->asks);
         chat->asks = next;
@@ -68,27 +68,27 @@ void talk_chat_set_session(talk_chat *chat, client_session *session)
 
 /* ---- time ---- */
 
-uint64_t talk_chat_wall(const talk_chat *chat)
+uint64_t talk_chat_server_time(const talk_chat *chat)
 {
     return chat->wall_ms + (chat->wall_at ? (uint64_t)(chat->now - chat->wall_at) : 0);
 }
 
 static void update_server_time(talk_chat *chat, uint64_t wall_ms)
 {
-    if (wall_ms > talk_chat_wall(chat)) {
+    if (wall_ms > talk_chat_server_time(chat)) {
         chat->wall_ms = wall_ms;
         chat->wall_at = 0;
     }
 }
 
-void talk_chat_touched(talk_chat *chat, mesh_ms now)
+void talk_chat_set_active(talk_chat *chat, mesh_ms now)
 {
     chat->touched_at = now;
     chat->away = false;
     client_session_activity(chat->session, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
 }
 
-void talk_chat_left(talk_chat *chat)
+void talk_chat_set_away(talk_chat *chat)
 {
     chat->away = true;
     client_session_activity(chat->session, CLIENT__ACTIVITY__ACTIVITY_AWAY);
@@ -103,7 +103,7 @@ static mesh_ms check_idle(talk_chat *chat, mesh_ms now)
     if (now < chat->touched_at + TALK_CHAT_AWAY_MS) {
         return chat->touched_at + TALK_CHAT_AWAY_MS;
     }
-    talk_chat_left(chat);
+    talk_chat_set_away(chat);
     return MESH_NEVER;
 }
 
@@ -111,7 +111,7 @@ mesh_ms talk_chat_turn(talk_chat *chat, mesh_ms now)
 {
     chat->now = now;
     chat->wall_at = chat->wall_at ? chat->wall_at : now;
-    mesh_ms next = mesh_earlier(check_idle(chat, now), talk_people_turn(chat, now));
+    mesh_ms next = mesh_earlier(check_idle(chat, now), talk_presence_turn(chat, now));
     return mesh_earlier(next, talk_chat_list_turn(chat, now));
 }
 
@@ -135,11 +135,11 @@ static void say(talk_chat *chat, const char *mark, const char *format, va_list l
     vsnprintf(text, sizeof text, format, list);
     mesh_buf *line = talk_chat_begin(chat);
     mesh_buf_puts(line, mark);
-    talk_term_clean(text, NULL, line);
+    talk_term_sanitize(text, NULL, line);
     talk_chat_end(chat);
 }
 
-void talk_chat_say(talk_chat *chat, const char *format, ...)
+void talk_chat_print(talk_chat *chat, const char *format, ...)
 {
     va_list list;
     va_start(list, format);
@@ -216,7 +216,7 @@ static void on_message(void *arg, const Client__Message *m)
     if (own) {
         disown(chat, m->client_msg_id);
     }
-    bool show = talk_unread_take(chat, room, m, own);
+    bool show = talk_unread_record(chat, room, m, own);
     talk_chat_note(chat, room, m);
     update_server_time(chat, m->ts_ms);
     if (strcmp(chat->typer, m->sender) == 0) {
@@ -247,9 +247,9 @@ static void on_state(void *arg, client_state state)
     }
     if (state == CLIENT_WAITING && !chat->offline) {
         chat->offline = true;
-        talk_chat_say(chat, "(offline: %s; reconnecting)", why);
+        talk_chat_print(chat, "(offline: %s; reconnecting)", why);
     } else if (state == CLIENT_STOPPED && client_session_stop_code(chat->session) != 1000) {
-        talk_chat_say(chat, "(the server rejected the session: %s)", why);
+        talk_chat_print(chat, "(the server rejected the session: %s)", why);
     }
 }
 
@@ -261,15 +261,15 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
     update_server_time(chat, welcome->server_time_ms);
     if (!chat->greeted) {
         chat->greeted = true;
-        talk_term_day(talk_chat_wall(chat), chat->day);
-        talk_chat_say(chat, "(logged in as %s%s%s; type /help for a list of commands)", welcome->name,
-                      welcome->name[0] ? " as @" : "@", welcome->user);
+        talk_term_day(talk_chat_server_time(chat), chat->day);
+        talk_chat_print(chat, "(logged in as %s%s%s; type /help for a list of commands)", welcome->name,
+                        welcome->name[0] ? " as @" : "@", welcome->user);
         if (client_session_cursor(chat->session).known) {
             /* The server sends the chat list unrequested only if the session has no cursor. */
-            talk_chat_ask_list(chat, 0);
+            talk_chat_request_list(chat, 0);
         }
     } else if (chat->offline) {
-        talk_chat_say(chat, "(reconnected)");
+        talk_chat_print(chat, "(reconnected)");
     }
     chat->offline = false;
 }
@@ -277,7 +277,7 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
 static void on_changes(void *arg, const Client__StateChanges *changes)
 {
     talk_chat *chat = arg;
-    talk_self_take(chat, changes);
+    talk_status_update(chat, changes);
     for (size_t i = 0; i < changes->n_chats; i++) {
         talk_room *room = talk_chat_room(chat, changes->chats[i]->chat);
         bool asks = changes->chats[i]->request && !room->own.request;
@@ -286,8 +286,8 @@ static void on_changes(void *arg, const Client__StateChanges *changes)
         /* The user may have read the chat on another device. */
         room->unread = room->last > 0 && room->own.read_seq >= room->last ? 0 : room->unread;
         if (asks) {
-            talk_chat_say(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,
-                          room->peer[0] ? room->name : room->id);
+            talk_chat_print(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,
+                            room->peer[0] ? room->name : room->id);
         }
     }
 }
@@ -302,12 +302,12 @@ static void on_typing(void *arg, const Client__TypingNow *typing)
 
 static void on_presence(void *arg, const Client__Presence *presence)
 {
-    talk_people_take(arg, presence);
+    talk_presence_update(arg, presence);
 }
 
 void talk_chat_typing(talk_chat *chat, bool on, mesh_ms now)
 {
-    if (on != chat->types || (on && now >= chat->types_at + TALK_CHAT_TYPES_MS)) {
+    if (on != chat->types || (on && now >= chat->types_at + TALK_CHAT_TYPING_MS)) {
         client_session_typing(chat->session, chat->open, !on);
         chat->types = on;
         chat->types_at = now;
@@ -323,13 +323,13 @@ static void on_resync(void *arg, const Client__Resync *resync)
     }
 }
 
-talk_ask *talk_chat_ask(talk_chat *chat, talk_ask_kind kind, uint64_t id, const char *text)
+talk_pending *talk_chat_add_pending(talk_chat *chat, talk_pending_kind kind, uint64_t id, const char *text)
 {
-    talk_ask *ask = mesh_alloc(sizeof *ask);
+    talk_pending *ask = mesh_alloc(sizeof *ask);
     ask->kind = kind;
     ask->id = id;
     ask->text = mesh_strdup(text);
-    talk_ask **end = &chat->asks;
+    talk_pending **end = &chat->asks;
     while (*end) {
         end = &(*end)->next;
     }
@@ -337,11 +337,11 @@ talk_ask *talk_chat_ask(talk_chat *chat, talk_ask_kind kind, uint64_t id, const 
     return ask;
 }
 
-static talk_ask *take_ask(talk_chat *chat, uint64_t id)
+static talk_pending *take_ask(talk_chat *chat, uint64_t id)
 {
-    for (talk_ask **p = &chat->asks; *p; p = &(*p)->next) {
+    for (talk_pending **p = &chat->asks; *p; p = &(*p)->next) {
         if ((*p)->id == id) {
-            talk_ask *ask = *p;
+            talk_pending *ask = *p;
             *p = ask->next;
             return ask;
         }
@@ -349,18 +349,18 @@ static talk_ask *take_ask(talk_chat *chat, uint64_t id)
     return NULL;
 }
 
-static void on_sent(talk_chat *chat, const talk_ask *ask, const Client__Sent *sent)
+static void on_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent *sent)
 {
     talk_room *room = talk_chat_room(chat, sent->chat);
-    if (ask->kind == TALK_ASK_NEW) {
+    if (ask->kind == TALK_PENDING_NEW) {
         talk_chat_name_room(room, ask->text);
         talk_chat_open(chat, room);
         return;
     }
-    if (ask->kind == TALK_ASK_SAY) {
-        talk_chat_say(chat, "(%s)", ask->text);
+    if (ask->kind == TALK_PENDING_CONFIRM) {
+        talk_chat_print(chat, "(%s)", ask->text);
     }
-    if (ask->kind != TALK_ASK_SEND) {
+    if (ask->kind != TALK_PENDING_SEND) {
         return; /* Other changes are displayed when their entry arrives in the inbox. */
     }
     if (ask->peer[0] && strcmp(room->name, room->id) == 0) {
@@ -378,30 +378,30 @@ static void on_sent(talk_chat *chat, const talk_ask *ask, const Client__Sent *se
 }
 
 /* Returns true if the response to this request opens a chat. */
-static bool opens(const talk_ask *ask)
+static bool opens(const talk_pending *ask)
 {
-    return ask->kind == TALK_ASK_NEW || (ask->kind == TALK_ASK_OPEN && ask->text[0]);
+    return ask->kind == TALK_PENDING_NEW || (ask->kind == TALK_PENDING_OPEN && ask->text[0]);
 }
 
 static void on_answer(void *arg, uint64_t id, const Client__Event *event)
 {
     talk_chat *chat = arg;
-    talk_ask *ask = take_ask(chat, id);
+    talk_pending *ask = take_ask(chat, id);
     if (!ask) {
         return;
     }
     switch ((int)event->body_case) {
     case CLIENT__EVENT__BODY_ERROR: {
-        if (ask->kind == TALK_ASK_AGAIN) {
-            talk_chat_listed_again(chat, NULL, true);
+        if (ask->kind == TALK_PENDING_REFRESH) {
+            talk_chat_list_refreshed(chat, NULL, true);
             break;
         }
         disown(chat, ask->msg_id);
-        if (ask->kind == TALK_ASK_OPEN) {
-            talk_chat_leave_it(chat);
+        if (ask->kind == TALK_PENDING_OPEN) {
+            talk_chat_open_failed(chat);
         }
-        /* For TALK_ASK_SAY, the text is a success message and must not be shown. */
-        bool repeats = ask->text[0] && ask->kind != TALK_ASK_SAY;
+        /* For TALK_PENDING_CONFIRM, the text is a success message and must not be shown. */
+        bool repeats = ask->text[0] && ask->kind != TALK_PENDING_CONFIRM;
         talk_chat_fail(chat, "%s (%s)%s%s", event->error->message, event->error->name, repeats ? ": " : "",
                        repeats ? ask->text : "");
         break;
@@ -410,28 +410,28 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         on_sent(chat, ask, event->ack);
         break;
     case CLIENT__EVENT__BODY_CHATS:
-        if (ask->kind == TALK_ASK_AGAIN) {
-            talk_chat_listed_again(chat, event->chats, ask->text[0] == '\0');
+        if (ask->kind == TALK_PENDING_REFRESH) {
+            talk_chat_list_refreshed(chat, event->chats, ask->text[0] == '\0');
             break;
         }
         talk_chat_show_list(chat, event->chats->chats, event->chats->n_chats, event->chats->has_more,
                             ask->text[0] == '\0');
         break;
     case CLIENT__EVENT__BODY_PAGE:
-        if (ask->kind == TALK_ASK_OPEN && !opens(ask) && strcmp(chat->open, event->page->chat) != 0) {
+        if (ask->kind == TALK_PENDING_OPEN && !opens(ask) && strcmp(chat->open, event->page->chat) != 0) {
             break; /* Ignore a late response if another chat has been opened since. */
         }
-        talk_chat_show_page(chat, event->page, ask->kind == TALK_ASK_OPEN);
+        talk_chat_show_page(chat, event->page, ask->kind == TALK_PENDING_OPEN);
         break;
     case CLIENT__EVENT__BODY_MEMBERS:
         talk_chat_show_members(chat, event->members);
         break;
     case CLIENT__EVENT__BODY_DONE:
-        if (ask->kind == TALK_ASK_NAME) {
+        if (ask->kind == TALK_PENDING_NAME) {
             snprintf(chat->name, sizeof chat->name, "%s", ask->text);
-            talk_chat_say(chat, "(you are now %s)", ask->text);
-        } else if (ask->kind == TALK_ASK_SAY) {
-            talk_chat_say(chat, "(%s)", ask->text);
+            talk_chat_print(chat, "(you are now %s)", ask->text);
+        } else if (ask->kind == TALK_PENDING_CONFIRM) {
+            talk_chat_print(chat, "(%s)", ask->text);
         }
         break;
     case CLIENT__EVENT__BODY_WHO:
@@ -470,12 +470,12 @@ const client_handler *talk_chat_handler(void)
 
 /* Returns true if this pending request must complete before the next input line is processed. On a terminal, plain text
  * only needs the open chat to be known, but a command may depend on the response. */
-static bool blocks_input(const talk_chat *chat, const talk_ask *ask, bool command)
+static bool blocks_input(const talk_chat *chat, const talk_pending *ask, bool command)
 {
-    if (ask->kind == TALK_ASK_AGAIN) {
+    if (ask->kind == TALK_PENDING_REFRESH) {
         return false;
     }
-    if (ask->kind == TALK_ASK_SEND) {
+    if (ask->kind == TALK_PENDING_SEND) {
         return !chat->open[0] || command;
     }
     return !chat->conf.tty || command || opens(ask);
@@ -487,7 +487,7 @@ static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 {
     static const char open[] = "/open ", quit[] = "/quit";
     bool free = chat->conf.tty && chat->greeted && chat->listed_once;
-    for (const talk_ask *ask = chat->asks; ask; ask = ask->next) {
+    for (const talk_pending *ask = chat->asks; ask; ask = ask->next) {
         free = free && !opens(ask);
     }
     return (free && line.size >= sizeof open && memcmp(line.data, open, sizeof open - 1) == 0) ||
@@ -497,7 +497,7 @@ static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line)
 {
     bool busy = !chat->greeted || !chat->listed_once;
-    for (const talk_ask *ask = chat->asks; ask && !busy; ask = ask->next) {
+    for (const talk_pending *ask = chat->asks; ask && !busy; ask = ask->next) {
         busy = blocks_input(chat, ask, line.size > 0 && line.data[0] == '/');
     }
     return busy && !bypasses_wait(chat, line);

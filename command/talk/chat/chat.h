@@ -31,8 +31,8 @@ bool talk_chat_line(talk_chat *chat, const char *line);
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);
 /* Marks the user as active; call it after each key press. After TALK_CHAT_AWAY_MS without one, the user is away and
  * incoming messages are not marked as read. */
-void talk_chat_touched(talk_chat *chat, mesh_ms now);
-void talk_chat_left(talk_chat *chat); /* marks the user as away until the next key press */
+void talk_chat_set_active(talk_chat *chat, mesh_ms now);
+void talk_chat_set_away(talk_chat *chat); /* marks the user as away until the next key press */
 /* Updates the typing indicator shown to other members who have the chat open. Call it after each key press. */
 void talk_chat_typing(talk_chat *chat, bool on, mesh_ms now);
 /* Appends the name of the open chat for the prompt, or nothing if no chat is open. */

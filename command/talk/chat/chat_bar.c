@@ -18,7 +18,7 @@ static void put_other(const talk_chat *chat, mesh_buf *out)
         mesh_buf_printf(out, "@%s is typing", chat->typer);
     } else if (peer[0]) {
         mesh_buf_printf(out, "@%s: ", peer);
-        if (!talk_people_put(chat, peer, out)) {
+        if (!talk_presence_put(chat, peer, out)) {
             mesh_buf_clear(out); /* The user's presence is unknown. */
         }
     }
@@ -27,7 +27,7 @@ static void put_other(const talk_chat *chat, mesh_buf *out)
 static void put_self(const talk_chat *chat, mesh_buf *out)
 {
     mesh_buf_puts(out, "you: ");
-    if (!talk_self_put(chat, out)) {
+    if (!talk_status_put(chat, out)) {
         mesh_buf_clear(out);
     }
 }

@@ -24,7 +24,7 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
         talk_chat_open(chat, room);
     }
     if (only_new && page->has_more && chat->conf.tty) {
-        talk_chat_say(chat, "(/more shows older messages)");
+        talk_chat_print(chat, "(/more shows older messages)");
     }
     if (strcmp(chat->open, room->id) == 0) {
         chat->older = page->has_more && page->n_messages > 0 ? page->messages[0]->seq : 0;
@@ -35,7 +35,7 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
         bool shown = own || talk_unread_is_on_screen(chat, room, m->seq);
         talk_chat_note(chat, room, m);
         if (news && !shown && m->seq > room->own.read_seq && strcmp(m->sender, chat->user) != 0) {
-            talk_chat_say(chat, "---- new ----");
+            talk_chat_print(chat, "---- new ----");
             news = false;
         }
         if ((!only_new || !shown) && !talk_chat_is_change(m)) {
@@ -48,7 +48,7 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
     if (only_new) {
         talk_unread_opened(chat, room, page);
     } else {
-        talk_chat_say(chat, page->has_more ? "| (/more shows older messages)" : "| (start of the chat)");
+        talk_chat_print(chat, page->has_more ? "| (/more shows older messages)" : "| (start of the chat)");
     }
 }
 
@@ -56,24 +56,25 @@ void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list)
 {
     static const char *const roles[] = { "none", "owner", "admin", "member" };
     char text[2 * MESH_ID_MAX + 300];
-    talk_people_begin(chat);
+    talk_presence_begin(chat);
     for (size_t i = 0; i < list->n_members; i++) {
         const Client__Member *member = list->members[i];
         unsigned role = (unsigned)member->role;
         const char *name = chat->conf.tty ? member->name : "";
         snprintf(text, sizeof text, "  @%s  %s%s%s", member->user, role < 4 ? roles[role] : "?", name[0] ? "  " : "",
                  name);
-        talk_people_row(chat, member->user, text);
+        talk_presence_row(chat, member->user, text);
     }
     if (list->has_more) {
-        talk_people_row(chat, "", "  ... and more");
+        talk_presence_row(chat, "", "  ... and more");
     }
-    talk_people_end(chat);
+    talk_presence_end(chat);
 }
 
 /* ---- requests ---- */
 
-void talk_chat_request(talk_chat *chat, Client__Request *r, talk_ask_kind kind, const char *text, const char *msg_id)
+void talk_chat_request(talk_chat *chat, Client__Request *r, talk_pending_kind kind, const char *text,
+                       const char *msg_id)
 {
     uint64_t id;
     mesh_err err = client_session_request(chat->session, r, &id);
@@ -81,9 +82,9 @@ void talk_chat_request(talk_chat *chat, Client__Request *r, talk_ask_kind kind, 
         talk_chat_fail(chat, "not sent (%s): %s", err == MESH_FULL ? "too many pending requests" : "closed", text);
         return;
     }
-    talk_ask *ask = talk_chat_ask(chat, kind, id, text);
+    talk_pending *ask = talk_chat_add_pending(chat, kind, id, text);
     snprintf(ask->msg_id, sizeof ask->msg_id, "%s", msg_id);
-    if (kind == TALK_ASK_SEND) {
+    if (kind == TALK_PENDING_SEND) {
         if (!mesh_table_get(chat->own, mesh_table_str(msg_id))) {
             char *copy = mesh_strdup(msg_id);
             mesh_table_put(chat->own, mesh_table_str(copy), copy);
@@ -93,7 +94,7 @@ void talk_chat_request(talk_chat *chat, Client__Request *r, talk_ask_kind kind, 
 }
 
 /* Requests a page of history. `text` is appended to the error message if the request fails. */
-static void ask_page(talk_chat *chat, const char *id, uint64_t before, uint32_t limit, talk_ask_kind kind,
+static void ask_page(talk_chat *chat, const char *id, uint64_t before, uint32_t limit, talk_pending_kind kind,
                      const char *text)
 {
     Client__History history = CLIENT__HISTORY__INIT;
@@ -120,16 +121,16 @@ void talk_chat_set_open(talk_chat *chat, const char *id)
     snprintf(chat->open, sizeof chat->open, "%s", id);
     chat->open_peer[0] = chat->typer[0] = '\0';
     chat->older = 0;
-    talk_people_watch(chat);
+    talk_presence_watch(chat);
 }
 
 void talk_chat_open(talk_chat *chat, talk_room *room)
 {
     talk_chat_set_open(chat, room->id);
-    talk_chat_say(chat, "-- %s --", room->name);
+    talk_chat_print(chat, "-- %s --", room->name);
 }
 
-void talk_chat_leave_it(talk_chat *chat)
+void talk_chat_open_failed(talk_chat *chat)
 {
     if (!chat->conf.tty) {
         talk_chat_set_open(chat, "");
@@ -165,7 +166,7 @@ void talk_chat_send(talk_chat *chat, const char *text, uint64_t reply_to)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_SEND;
     r.send = &send;
-    talk_chat_request(chat, &r, TALK_ASK_SEND, text, msg_id);
+    talk_chat_request(chat, &r, TALK_PENDING_SEND, text, msg_id);
 }
 
 /* ---- commands: each receives the rest of its input line ---- */
@@ -173,7 +174,7 @@ void talk_chat_send(talk_chat *chat, const char *text, uint64_t reply_to)
 static bool do_list(talk_chat *chat, char *rest)
 {
     chat->list_all = strcmp(rest, "all") == 0;
-    talk_chat_ask_list(chat, 0);
+    talk_chat_request_list(chat, 0);
     return true;
 }
 
@@ -220,20 +221,20 @@ static bool do_open(talk_chat *chat, char *rest)
     if (room) {
         uint64_t all_unread = room->unread + OPEN_PAGE / 2;
         talk_chat_open(chat, room);
-        ask_page(chat, room->id, 0, (uint32_t)mesh_min(mesh_max(OPEN_PAGE, all_unread), HISTORY_MAX), TALK_ASK_OPEN,
+        ask_page(chat, room->id, 0, (uint32_t)mesh_min(mesh_max(OPEN_PAGE, all_unread), HISTORY_MAX), TALK_PENDING_OPEN,
                  "");
     } else if (next) {
-        talk_chat_say(chat, "(no unread messages)");
+        talk_chat_print(chat, "(no unread messages)");
     } else if (rest[0] == '@' && mesh_id_valid(rest + 1)) {
         talk_chat_set_open(chat, "");
         snprintf(chat->open_peer, sizeof chat->open_peer, "%s", rest + 1);
-        talk_people_watch(chat);
-        talk_chat_say(chat, "-- %s --", rest);
+        talk_presence_watch(chat);
+        talk_chat_print(chat, "-- %s --", rest);
         /* The chat may exist although it is not listed; it is opened if its history loads. */
     } else if (mesh_id_valid(rest)) {
-        ask_page(chat, rest, 0, OPEN_PAGE, TALK_ASK_OPEN, rest);
+        ask_page(chat, rest, 0, OPEN_PAGE, TALK_PENDING_OPEN, rest);
     } else {
-        talk_chat_leave_it(chat);
+        talk_chat_open_failed(chat);
         talk_chat_fail(chat, "usage: /open CHAT, /open @user, or /open NUMBER from /list");
     }
     return true;
@@ -248,7 +249,7 @@ static bool do_who(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_MEMBERS;
         r.members = &members;
-        talk_chat_request(chat, &r, TALK_ASK_WHO, "", "");
+        talk_chat_request(chat, &r, TALK_PENDING_WHO, "", "");
     }
     return true;
 }
@@ -259,7 +260,7 @@ static bool do_history(talk_chat *chat, char *rest)
     if (n < 1 || n > HISTORY_MAX) {
         talk_chat_fail(chat, "usage: /history N, where N is 1 to 200");
     } else if (talk_chat_need_open(chat)) {
-        ask_page(chat, chat->open, 0, (uint32_t)n, TALK_ASK_HISTORY, "");
+        ask_page(chat, chat->open, 0, (uint32_t)n, TALK_PENDING_HISTORY, "");
     }
     return true;
 }
@@ -268,9 +269,9 @@ static bool do_more(talk_chat *chat, char *rest)
 {
     (void)rest;
     if (talk_chat_need_open(chat) && chat->older > 0) {
-        ask_page(chat, chat->open, chat->older, OPEN_PAGE, TALK_ASK_HISTORY, "");
+        ask_page(chat, chat->open, chat->older, OPEN_PAGE, TALK_PENDING_HISTORY, "");
     } else if (chat->open[0]) {
-        talk_chat_say(chat, "| (start of the chat)");
+        talk_chat_print(chat, "| (start of the chat)");
     }
     return true;
 }
@@ -286,7 +287,7 @@ static bool do_name(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_PROFILE;
     r.profile = &profile;
-    talk_chat_request(chat, &r, TALK_ASK_NAME, rest, "");
+    talk_chat_request(chat, &r, TALK_PENDING_NAME, rest, "");
     return true;
 }
 
@@ -373,27 +374,27 @@ static bool do_help(talk_chat *chat, char *rest)
     if (rest[0]) {
         size_t i = find_command(chat, rest + (rest[0] == '/'));
         if (i < COMMANDS) {
-            talk_chat_say(chat, "  %s", commands[i].help);
+            talk_chat_print(chat, "  %s", commands[i].help);
         }
         return true;
     }
     char others[HELP_COLUMNS] = "  and";
     for (size_t i = 0; i < COMMANDS; i++) {
         if (!commands[i].rare) {
-            talk_chat_say(chat, "  %s", commands[i].help);
+            talk_chat_print(chat, "  %s", commands[i].help);
         }
     }
     for (size_t i = 0; i < COMMANDS; i++) {
         size_t n = strlen(others);
         if (commands[i].rare && n + strlen(commands[i].name) + 3 > sizeof others) {
-            talk_chat_say(chat, "%s", others);
+            talk_chat_print(chat, "%s", others);
             n = (size_t)snprintf(others, sizeof others, "     ");
         }
         if (commands[i].rare) {
             snprintf(others + n, sizeof others - n, " /%s", commands[i].name);
         }
     }
-    talk_chat_say(chat, "%s", others);
+    talk_chat_print(chat, "%s", others);
     return true;
 }
 

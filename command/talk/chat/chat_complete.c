@@ -44,7 +44,7 @@ static void consider(guess *g, const char *word)
 static bool is_harmless(const char *name)
 {
     mesh_buf clean = { 0 };
-    talk_term_clean(name, NULL, &clean);
+    talk_term_sanitize(name, NULL, &clean);
     bool same = clean.size == strlen(name) && memcmp(clean.data, name, clean.size) == 0;
     mesh_buf_fini(&clean);
     return same;

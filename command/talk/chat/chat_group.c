@@ -5,7 +5,7 @@
 
 #define PEOPLE_MAX 1001 /* one more than the group size limit, so that the server reports the error */
 
-size_t talk_chat_take_people(char *text, char **people, size_t max)
+size_t talk_chat_parse_users(char *text, char **people, size_t max)
 {
     size_t n = 0;
     char *first = strchr(text, '@');
@@ -23,7 +23,7 @@ size_t talk_chat_take_people(char *text, char **people, size_t max)
     return n;
 }
 
-bool talk_chat_people_valid(talk_chat *chat, char **people, size_t n)
+bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         if (!mesh_id_valid(people[i])) {
@@ -37,10 +37,10 @@ bool talk_chat_people_valid(talk_chat *chat, char **people, size_t n)
 bool talk_chat_do_new(talk_chat *chat, char *rest)
 {
     char *people[PEOPLE_MAX];
-    size_t n = talk_chat_take_people(rest, people, PEOPLE_MAX);
+    size_t n = talk_chat_parse_users(rest, people, PEOPLE_MAX);
     if (!rest[0]) {
         talk_chat_fail(chat, "usage: /new NAME @user @user ...");
-    } else if (talk_chat_people_valid(chat, people, n)) {
+    } else if (talk_chat_users_valid(chat, people, n)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
         Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
@@ -51,7 +51,7 @@ bool talk_chat_do_new(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_CREATE;
         r.chat_create = &create;
-        talk_chat_request(chat, &r, TALK_ASK_NEW, rest, msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_NEW, rest, msg_id);
     }
     return true;
 }
@@ -59,11 +59,11 @@ bool talk_chat_do_new(talk_chat *chat, char *rest)
 /* Parses the @user arguments of a command for the open chat. Returns their count, or 0 after printing an error. */
 static size_t people_of_open(talk_chat *chat, char *rest, char *people[PEOPLE_MAX], const char *command)
 {
-    size_t n = talk_chat_take_people(rest, people, PEOPLE_MAX);
+    size_t n = talk_chat_parse_users(rest, people, PEOPLE_MAX);
     if (n == 0) {
         talk_chat_fail(chat, "usage: %s @user ...", command);
     }
-    return n > 0 && talk_chat_need_open(chat) && talk_chat_people_valid(chat, people, n) ? n : 0;
+    return n > 0 && talk_chat_need_open(chat) && talk_chat_users_valid(chat, people, n) ? n : 0;
 }
 
 bool talk_chat_do_add(talk_chat *chat, char *rest)
@@ -80,7 +80,7 @@ bool talk_chat_do_add(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_ADD;
         r.chat_add = &add;
-        talk_chat_request(chat, &r, TALK_ASK_EDIT, "/add", msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_EDIT, "/add", msg_id);
     }
     return true;
 }
@@ -99,7 +99,7 @@ bool talk_chat_do_remove(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_REMOVE;
         r.chat_remove = &remove;
-        talk_chat_request(chat, &r, TALK_ASK_EDIT, "/remove", msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_EDIT, "/remove", msg_id);
     }
     return true;
 }
@@ -116,7 +116,7 @@ bool talk_chat_do_leave(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_LEAVE;
         r.chat_leave = &leave;
-        talk_chat_request(chat, &r, TALK_ASK_EDIT, "/leave", msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_EDIT, "/leave", msg_id);
         /* Close the chat: a former member cannot write to a group, and writing to a direct chat
          * would rejoin it. */
         talk_chat_set_open(chat, "");
@@ -138,7 +138,7 @@ bool talk_chat_do_rename(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_UPDATE;
         r.chat_update = &update;
-        talk_chat_request(chat, &r, TALK_ASK_EDIT, "/rename", msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_EDIT, "/rename", msg_id);
     }
     return true;
 }
@@ -184,7 +184,7 @@ bool talk_chat_do_rules(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_RULES;
         r.chat_rules = &rules;
-        talk_chat_request(chat, &r, TALK_ASK_EDIT, "/rules", msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_EDIT, "/rules", msg_id);
     }
     return true;
 }
@@ -200,7 +200,7 @@ bool talk_chat_do_role(talk_chat *chat, char *rest)
     }
     *end = '\0';
     char *user = rest + 1;
-    if (talk_chat_need_open(chat) && talk_chat_people_valid(chat, &user, 1)) {
+    if (talk_chat_need_open(chat) && talk_chat_users_valid(chat, &user, 1)) {
         char msg_id[33];
         client_session_msg_id(chat->session, msg_id);
         role.chat = chat->open;
@@ -209,7 +209,7 @@ bool talk_chat_do_role(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_ROLE;
         r.chat_role = &role;
-        talk_chat_request(chat, &r, TALK_ASK_EDIT, "/role", msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_EDIT, "/role", msg_id);
     }
     return true;
 }

@@ -12,7 +12,7 @@
 #define IN_VIEW 30 /* number of listed users whose presence is watched; a longer list scrolls off the screen */
 #define AT_ONCE 15 /* number of chats shown in interactive mode; more would scroll the newest off the screen */
 
-static void ask_page(talk_chat *chat, talk_ask_kind kind, uint64_t before)
+static void ask_page(talk_chat *chat, talk_pending_kind kind, uint64_t before)
 {
     Client__Chats chats = CLIENT__CHATS__INIT;
     chats.before = before;
@@ -22,14 +22,14 @@ static void ask_page(talk_chat *chat, talk_ask_kind kind, uint64_t before)
     request.chats = &chats;
     uint64_t id;
     if (client_session_request(chat->session, &request, &id) == MESH_OK) {
-        talk_chat_ask(chat, kind, id, before ? "more" : "");
-        chat->asking_again = chat->asking_again || kind == TALK_ASK_AGAIN;
+        talk_chat_add_pending(chat, kind, id, before ? "more" : "");
+        chat->asking_again = chat->asking_again || kind == TALK_PENDING_REFRESH;
     }
 }
 
-void talk_chat_ask_list(talk_chat *chat, uint64_t before)
+void talk_chat_request_list(talk_chat *chat, uint64_t before)
 {
-    ask_page(chat, TALK_ASK_LIST, before);
+    ask_page(chat, TALK_PENDING_LIST, before);
 }
 
 /* Returns the smallest inbox_seq on a page, which is the cursor for the next page. */
@@ -76,7 +76,7 @@ static void put_last(const talk_chat *chat, mesh_buf *line, const Client__Messag
 {
     char when[7];
     if (chat->conf.tty) {
-        talk_term_when(last->ts_ms, talk_chat_wall(chat), when);
+        talk_term_when(last->ts_ms, talk_chat_server_time(chat), when);
     } else {
         talk_term_time(last->ts_ms, when);
     }
@@ -85,10 +85,10 @@ static void put_last(const talk_chat *chat, mesh_buf *line, const Client__Messag
         talk_chat_put_event(line, last);
         return;
     }
-    talk_term_clean(last->sender_name[0] ? last->sender_name : last->sender, NULL, line);
+    talk_term_sanitize(last->sender_name[0] ? last->sender_name : last->sender, NULL, line);
     if (last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
         mesh_buf_puts(line, ": ");
-        talk_term_short(last->deleted ? "(deleted)" : last->body, PREVIEW, line);
+        talk_term_truncate(last->deleted ? "(deleted)" : last->body, PREVIEW, line);
     }
 }
 
@@ -110,7 +110,7 @@ static void put_labels(const talk_chat *chat, mesh_buf *line, const Client__Chat
     } labels[] = {
         { own->request, " (message request: /accept, /decline or /block)" },
         { own->pinned, " (pinned)" },
-        { own->muted_until_ms > talk_chat_wall(chat), " (muted)" },
+        { own->muted_until_ms > talk_chat_server_time(chat), " (muted)" },
         { own->archived, " (archived)" },
         { own->marked_unread, " (marked as unread)" },
     };
@@ -122,8 +122,8 @@ static void put_labels(const talk_chat *chat, mesh_buf *line, const Client__Chat
 static void put_chat(const talk_chat *chat, mesh_buf *line, const talk_room *room, const Client__Summary *summary)
 {
     mesh_buf how = { 0 };
-    talk_term_clean(room->name, NULL, line);
-    if (room->peer[0] && talk_people_put(chat, room->peer, &how)) {
+    talk_term_sanitize(room->name, NULL, line);
+    if (room->peer[0] && talk_presence_put(chat, room->peer, &how)) {
         mesh_buf_printf(line, " (%.*s)", (int)how.size, (const char *)how.data);
     }
     mesh_buf_fini(&how);
@@ -160,7 +160,7 @@ static void show_chat(talk_chat *chat, const Client__Summary *summary)
     put_chat(chat, line, room, summary);
     talk_chat_end(chat);
     if (chat->n_shown < IN_VIEW) {
-        talk_people_add(chat, room->peer);
+        talk_presence_add(chat, room->peer);
     }
 }
 
@@ -169,29 +169,29 @@ void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool
     if (first) {
         chat->n_listed = chat->n_hidden = 0;
         chat->n_unavailable = 0;
-        talk_people_begin(chat);
-        talk_chat_say(chat, n ? "chats:" : "(no chats yet: /open @user or /new NAME @user @user)");
+        talk_presence_begin(chat);
+        talk_chat_print(chat, n ? "chats:" : "(no chats yet: /open @user or /new NAME @user @user)");
     }
     for (size_t i = 0; i < n; i++) {
         (void)apply_summary(chat, list[i]);
         show_chat(chat, list[i]);
     }
-    talk_people_watch(chat);
+    talk_presence_watch(chat);
     chat->listed_once = true;
     uint64_t least = page_cursor(list, n);
     if (has_more && least > 0) {
-        talk_chat_ask_list(chat, least);
+        talk_chat_request_list(chat, least);
         return;
     }
     if (chat->n_hidden > 0) {
-        talk_chat_say(chat, "  ... and %zu more: /list all", chat->n_hidden);
+        talk_chat_print(chat, "  ... and %zu more: /list all", chat->n_hidden);
     }
     chat->list_all = false;
 }
 
 /* ---- background refresh ---- */
 
-void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool first)
+void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, bool first)
 {
     chat->asking_again = false;
     if (list == NULL) {
@@ -209,11 +209,11 @@ void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool 
         }
     }
     if (n > AT_ONCE && chat->conf.tty) {
-        talk_chat_say(chat, "(and %zu more)", n - AT_ONCE);
+        talk_chat_print(chat, "(and %zu more)", n - AT_ONCE);
     }
     uint64_t least = page_cursor(list->chats, list->n_chats);
     if (list->has_more && least > 0) {
-        ask_page(chat, TALK_ASK_AGAIN, least);
+        ask_page(chat, TALK_PENDING_REFRESH, least);
     }
 }
 
@@ -227,13 +227,13 @@ mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now)
         return MESH_NEVER; /* The response or the reconnect triggers the next turn. */
     }
     if (chat->again_at == 0) {
-        chat->again_ms = mesh_backoff_next(TALK_CHAT_AGAIN_MS, TALK_CHAT_AGAIN_MAX_MS, chat->again_ms);
+        chat->again_ms = mesh_backoff_next(TALK_CHAT_BACKOFF_MS, TALK_CHAT_BACKOFF_MAX_MS, chat->again_ms);
         chat->again_at = now + chat->again_ms;
     }
     if (now < chat->again_at) {
         return chat->again_at;
     }
     chat->again_at = 0;
-    ask_page(chat, TALK_ASK_AGAIN, 0);
+    ask_page(chat, TALK_PENDING_REFRESH, 0);
     return MESH_NEVER;
 }

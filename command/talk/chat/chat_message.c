@@ -24,7 +24,7 @@ static uint64_t take_number(talk_chat *chat, char **rest, uint64_t last)
 static void remember(talk_chat *chat, mesh_err err, uint64_t id, const char *text)
 {
     if (err == MESH_OK) {
-        (void)talk_chat_ask(chat, TALK_ASK_EDIT, id, text);
+        (void)talk_chat_add_pending(chat, TALK_PENDING_EDIT, id, text);
     } else {
         talk_chat_fail(chat, "not sent (%s): %s", err == MESH_FULL ? "too many pending requests" : "closed", text);
     }
@@ -89,7 +89,7 @@ bool talk_chat_do_edit(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_MESSAGE_EDIT;
         r.message_edit = &edit;
-        talk_chat_request(chat, &r, TALK_ASK_EDIT, "/edit", msg_id);
+        talk_chat_request(chat, &r, TALK_PENDING_EDIT, "/edit", msg_id);
     } else if (edit.seq > 0) {
         talk_chat_fail(chat, "usage: /edit [#N] TEXT");
     }
@@ -167,7 +167,7 @@ bool talk_chat_do_forward(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_SEND;
     r.send = &send;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, "forwarded", msg_id);
+    talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, "forwarded", msg_id);
     return true;
 }
 
@@ -182,7 +182,7 @@ bool talk_chat_do_report(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_REPORT;
         r.report = &report;
-        talk_chat_request(chat, &r, TALK_ASK_SAY, "reported", "");
+        talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, "reported", "");
     }
     return true;
 }
@@ -197,7 +197,7 @@ bool talk_chat_do_seen(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_WHO;
         r.who = &who;
-        talk_chat_request(chat, &r, TALK_ASK_SEEN, "", "");
+        talk_chat_request(chat, &r, TALK_PENDING_SEEN, "", "");
     }
     return true;
 }
@@ -207,9 +207,9 @@ void talk_chat_show_seen(talk_chat *chat, const Client__WhoList *list)
     for (size_t i = 0; i < list->n_users; i++) {
         const Client__WhoHas *user = list->users[i];
         const char *has = user->read ? "read" : user->delivered ? "delivered" : "sent";
-        talk_chat_say(chat, "  @%s  %s", user->user, has);
+        talk_chat_print(chat, "  @%s  %s", user->user, has);
     }
     if (list->has_more) {
-        talk_chat_say(chat, "  ... and more");
+        talk_chat_print(chat, "  ... and more");
     }
 }

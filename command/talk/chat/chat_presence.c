@@ -10,7 +10,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-static void free_person(talk_person *person)
+static void free_person(talk_presence *person)
 {
     if (person) {
         free(person->text);
@@ -18,9 +18,9 @@ static void free_person(talk_person *person)
     }
 }
 
-void talk_people_fini(talk_chat *chat)
+void talk_presence_fini(talk_chat *chat)
 {
-    for (talk_person *person; (person = mesh_table_take(chat->people));) {
+    for (talk_presence *person; (person = mesh_table_take(chat->people));) {
         free_person(person);
     }
     mesh_table_destroy(&chat->people);
@@ -31,11 +31,11 @@ void talk_people_fini(talk_chat *chat)
 
 /* ---- presence state ---- */
 
-void talk_people_take(talk_chat *chat, const Client__Presence *presence)
+void talk_presence_update(talk_chat *chat, const Client__Presence *presence)
 {
     for (size_t i = 0; i < presence->n_users && chat->conf.tty; i++) {
         const Client__PersonNow *now = presence->users[i];
-        talk_person *person = mesh_alloc(sizeof *person);
+        talk_presence *person = mesh_alloc(sizeof *person);
         snprintf(person->user, sizeof person->user, "%s", now->user);
         person->state = now->state;
         person->last_seen_ms = now->last_seen_ms;
@@ -46,13 +46,13 @@ void talk_people_take(talk_chat *chat, const Client__Presence *presence)
     }
 }
 
-bool talk_people_put(const talk_chat *chat, const char *user, mesh_buf *out)
+bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out)
 {
     static const char *const states[] = { [CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE] = "offline",
                                           [CLIENT__PRESENCE_STATE__PRESENCE_STATE_AWAY] = "away",
                                           [CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE] = "online",
                                           [CLIENT__PRESENCE_STATE__PRESENCE_STATE_BUSY] = "busy" };
-    const talk_person *person = mesh_table_get(chat->people, mesh_table_str(user));
+    const talk_presence *person = mesh_table_get(chat->people, mesh_table_str(user));
     size_t state = person ? (size_t)person->state : 0;
     if (state == 0 || state >= sizeof states / sizeof *states) {
         return false;
@@ -62,21 +62,21 @@ bool talk_people_put(const talk_chat *chat, const char *user, mesh_buf *out)
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE) {
         char when[7];
-        talk_term_when(person->last_seen_ms, talk_chat_wall(chat), when);
+        talk_term_when(person->last_seen_ms, talk_chat_server_time(chat), when);
         mesh_buf_printf(out, "last seen %s", when);
     } else {
         mesh_buf_puts(out, states[state]);
     }
-    if (person->text[0] && (person->until_ms == 0 || person->until_ms > talk_chat_wall(chat))) {
+    if (person->text[0] && (person->until_ms == 0 || person->until_ms > talk_chat_server_time(chat))) {
         mesh_buf_puts(out, ", ");
-        talk_term_clean(person->text, NULL, out);
+        talk_term_sanitize(person->text, NULL, out);
     }
     return true;
 }
 
 /* ---- watched users ---- */
 
-void talk_people_watch(talk_chat *chat)
+void talk_presence_watch(talk_chat *chat)
 {
     const char *users[CLIENT_WATCH_MAX];
     size_t n = 0;
@@ -95,12 +95,12 @@ void talk_people_watch(talk_chat *chat)
     }
     mesh_table *kept = mesh_table_new(NULL);
     for (size_t i = 0; i < n; i++) {
-        talk_person *person = mesh_table_remove(chat->people, mesh_table_str(users[i]));
+        talk_presence *person = mesh_table_remove(chat->people, mesh_table_str(users[i]));
         if (person) {
             mesh_table_put(kept, mesh_table_str(person->user), person);
         }
     }
-    for (talk_person *person; (person = mesh_table_take(chat->people));) {
+    for (talk_presence *person; (person = mesh_table_take(chat->people));) {
         free_person(person);
     }
     mesh_table_destroy(&chat->people);
@@ -111,12 +111,12 @@ void talk_people_watch(talk_chat *chat)
     chat->watches = n > 0;
 }
 
-void talk_people_begin(talk_chat *chat)
+void talk_presence_begin(talk_chat *chat)
 {
     chat->n_shown = 0;
 }
 
-void talk_people_add(talk_chat *chat, const char *user)
+void talk_presence_add(talk_chat *chat, const char *user)
 {
     if (user[0] && chat->n_shown < TALK_CHAT_SHOWN) {
         snprintf(chat->shown[chat->n_shown++], sizeof chat->shown[0], "%s", user);
@@ -133,7 +133,7 @@ static void show_rows(talk_chat *chat)
         mesh_buf_puts(line, row->text);
         size_t size = line->size;
         mesh_buf_puts(line, "  (");
-        if (talk_people_put(chat, row->user, line)) {
+        if (talk_presence_put(chat, row->user, line)) {
             mesh_buf_puts(line, ")");
         } else {
             line->size = size;
@@ -144,32 +144,32 @@ static void show_rows(talk_chat *chat)
     chat->n_rows = 0;
 }
 
-void talk_people_row(talk_chat *chat, const char *user, const char *text)
+void talk_presence_row(talk_chat *chat, const char *user, const char *text)
 {
     if (chat->n_rows == TALK_CHAT_SHOWN) {
         show_rows(chat);
     }
     mesh_buf clean = { 0 };
-    talk_term_clean(text, NULL, &clean);
+    talk_term_sanitize(text, NULL, &clean);
     mesh_buf_put(&clean, "", 1);
     talk_row *row = &chat->rows[chat->n_rows++];
     snprintf(row->user, sizeof row->user, "%s", user);
     row->text = mesh_strdup((const char *)clean.data);
     mesh_buf_fini(&clean);
-    talk_people_add(chat, user);
+    talk_presence_add(chat, user);
 }
 
-void talk_people_end(talk_chat *chat)
+void talk_presence_end(talk_chat *chat)
 {
     chat->rows_at = 0;
     if (chat->conf.tty) {
-        talk_people_watch(chat);
+        talk_presence_watch(chat);
     } else {
         show_rows(chat);
     }
 }
 
-mesh_ms talk_people_turn(talk_chat *chat, mesh_ms now)
+mesh_ms talk_presence_turn(talk_chat *chat, mesh_ms now)
 {
     size_t known = 0;
     while (known < chat->n_rows &&
@@ -179,7 +179,7 @@ mesh_ms talk_people_turn(talk_chat *chat, mesh_ms now)
     if (chat->n_rows == 0) {
         return MESH_NEVER;
     }
-    chat->rows_at = chat->rows_at ? chat->rows_at : now + TALK_CHAT_PEOPLE_MS;
+    chat->rows_at = chat->rows_at ? chat->rows_at : now + TALK_CHAT_PRESENCE_WAIT_MS;
     if (known < chat->n_rows && now < chat->rows_at) {
         return chat->rows_at;
     }
@@ -219,7 +219,7 @@ bool talk_chat_do_contact(talk_chat *chat, char *rest)
     } else {
         r.contact_add = &add;
     }
-    talk_chat_request(chat, &r, TALK_ASK_SAY, off ? "contact removed" : "contact added", "");
+    talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, off ? "contact removed" : "contact added", "");
     return true;
 }
 
@@ -235,25 +235,25 @@ bool talk_chat_do_contacts(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_CONTACTS;
     r.contacts = &contacts;
-    talk_chat_request(chat, &r, TALK_ASK_CONTACTS, "", "");
+    talk_chat_request(chat, &r, TALK_PENDING_CONTACTS, "", "");
     return true;
 }
 
 void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list)
 {
     char text[2 * MESH_ID_MAX + 300];
-    talk_people_begin(chat);
+    talk_presence_begin(chat);
     if (list->n_contacts == 0) {
-        talk_chat_say(chat, "(no contacts; add one with /contact @user)");
+        talk_chat_print(chat, "(no contacts; add one with /contact @user)");
     }
     for (size_t i = 0; i < list->n_contacts; i++) {
         const Client__Contact *contact = list->contacts[i];
         snprintf(text, sizeof text, "  @%s%s%s", contact->user, contact->name[0] ? "  " : "", contact->name);
-        talk_people_row(chat, contact->user, text);
+        talk_presence_row(chat, contact->user, text);
     }
     if (list->has_more && list->n_contacts > 0) {
         snprintf(text, sizeof text, "  ... and more: /contacts @%s", list->contacts[list->n_contacts - 1]->user);
-        talk_people_row(chat, "", text);
+        talk_presence_row(chat, "", text);
     }
-    talk_people_end(chat);
+    talk_presence_end(chat);
 }

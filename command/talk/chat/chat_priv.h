@@ -8,13 +8,13 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/table.h"
 
-#define TALK_CHAT_LISTED 1000        /* maximum number of chats that /open can select by number */
-#define TALK_CHAT_SHOWN 199          /* maximum number of watched users from the last list */
-#define TALK_CHAT_PEOPLE_MS 1500     /* how long a user list waits for presence updates */
-#define TALK_CHAT_AWAY_MS 120000     /* idle time after which the user is away */
-#define TALK_CHAT_TYPES_MS 3000      /* interval at which the typing indicator is refreshed */
-#define TALK_CHAT_AGAIN_MS 2000      /* initial backoff before an incomplete chat list is requested again */
-#define TALK_CHAT_AGAIN_MAX_MS 60000 /* maximum backoff; the delay doubles each time */
+#define TALK_CHAT_LISTED 1000           /* maximum number of chats that /open can select by number */
+#define TALK_CHAT_SHOWN 199             /* maximum number of watched users from the last list */
+#define TALK_CHAT_PRESENCE_WAIT_MS 1500 /* how long a user list waits for presence updates */
+#define TALK_CHAT_AWAY_MS 120000        /* idle time after which the user is away */
+#define TALK_CHAT_TYPING_MS 3000        /* interval at which the typing indicator is refreshed */
+#define TALK_CHAT_BACKOFF_MS 2000       /* initial backoff before an incomplete chat list is requested again */
+#define TALK_CHAT_BACKOFF_MAX_MS 60000  /* maximum backoff; the delay doubles each time */
 
 typedef struct talk_room { /* local state of one chat */
     char id[MESH_ID_MAX + 1];
@@ -33,12 +33,12 @@ typedef struct talk_room { /* local state of one chat */
     Client__ChatState own;         /* the user's own state in the chat, without its strings */
 } talk_room;
 
-typedef struct talk_person { /* presence of a watched user */
+typedef struct talk_presence { /* presence of a watched user */
     char user[MESH_ID_MAX + 1];
     Client__PresenceState state;
     uint64_t last_seen_ms, until_ms;
     char *text;
-} talk_person;
+} talk_presence;
 
 typedef struct talk_row { /* a row of a user list that is waiting to be printed */
     char user[MESH_ID_MAX + 1];
@@ -51,31 +51,31 @@ typedef struct talk_mentions { /* the users @mentioned in a text */
     char ids[MESH_MENTIONS_MAX][MESH_ID_MAX + 1];
 } talk_mentions;
 
-typedef enum talk_ask_kind {
-    TALK_ASK_SEND,
-    TALK_ASK_NEW,
-    TALK_ASK_EDIT,
-    TALK_ASK_LIST,
-    TALK_ASK_AGAIN, /* background refresh of the chat list; shows only chats that became available */
-    TALK_ASK_OPEN,
-    TALK_ASK_HISTORY,
-    TALK_ASK_WHO,
-    TALK_ASK_NAME,
-    TALK_ASK_SEEN,
-    TALK_ASK_BLOCKS,
-    TALK_ASK_CONTACTS,
-    TALK_ASK_PUSHES,
-    TALK_ASK_SAY /* on success, print the request's text as a confirmation */
-} talk_ask_kind;
+typedef enum talk_pending_kind {
+    TALK_PENDING_SEND,
+    TALK_PENDING_NEW,
+    TALK_PENDING_EDIT,
+    TALK_PENDING_LIST,
+    TALK_PENDING_REFRESH, /* background refresh of the chat list; shows only chats that became available */
+    TALK_PENDING_OPEN,
+    TALK_PENDING_HISTORY,
+    TALK_PENDING_WHO,
+    TALK_PENDING_NAME,
+    TALK_PENDING_SEEN,
+    TALK_PENDING_BLOCKS,
+    TALK_PENDING_CONTACTS,
+    TALK_PENDING_PUSHES,
+    TALK_PENDING_CONFIRM /* on success, print the request's text as a confirmation */
+} talk_pending_kind;
 
-typedef struct talk_ask { /* a pending request */
-    struct talk_ask *next;
-    talk_ask_kind kind;
+typedef struct talk_pending { /* a pending request */
+    struct talk_pending *next;
+    talk_pending_kind kind;
     uint64_t id;
     char *text; /* input or confirmation text */
     char msg_id[33];
     char peer[MESH_ID_MAX + 1];
-} talk_ask;
+} talk_pending;
 
 struct talk_chat {
     talk_chat_conf conf;
@@ -104,7 +104,7 @@ struct talk_chat {
     uint64_t status_until_ms;
     Client__Circle online, last_seen;             /* presence visibility settings */
     size_t n_except;                              /* number of exceptions to those settings */
-    mesh_table *people;                           /* user -> talk_person */
+    mesh_table *people;                           /* user -> talk_presence */
     char shown[TALK_CHAT_SHOWN][MESH_ID_MAX + 1]; /* users in the last list */
     size_t n_shown;
     bool watches; /* at least one user is watched */
@@ -115,7 +115,7 @@ struct talk_chat {
     char open_peer[MESH_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
     mesh_table *rooms;               /* chat ID -> talk_room */
     mesh_table *own;                 /* client_msg_ids of sent messages whose inbox entry has not arrived */
-    talk_ask *asks;
+    talk_pending *asks;
     char listed[TALK_CHAT_LISTED][MESH_ID_MAX + 1]; /* chat IDs in the order of the last list */
     size_t n_listed;
     size_t n_unavailable; /* number of unavailable chats in the last list */
@@ -127,20 +127,20 @@ struct talk_chat {
 /* chat.c */
 mesh_buf *talk_chat_begin(talk_chat *chat); /* starts an output line; talk_chat_end prints it */
 void talk_chat_end(talk_chat *chat);
-void talk_chat_say(talk_chat *chat, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void talk_chat_print(talk_chat *chat, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Prints an error, prefixed with "!", and counts the input line as failed. */
 void talk_chat_fail(talk_chat *chat, const char *format, ...) __attribute__((format(printf, 2, 3)));
-uint64_t talk_chat_wall(const talk_chat *chat);             /* estimated server time, in ms */
+uint64_t talk_chat_server_time(const talk_chat *chat);      /* estimated server time, in ms */
 talk_room *talk_chat_room(talk_chat *chat, const char *id); /* creates the entry if the chat is unknown */
 void talk_chat_name_room(talk_room *room, const char *name);
-talk_ask *talk_chat_ask(talk_chat *chat, talk_ask_kind kind, uint64_t id, const char *text);
+talk_pending *talk_chat_add_pending(talk_chat *chat, talk_pending_kind kind, uint64_t id, const char *text);
 
 /* chat_show.c */
 void talk_chat_show(talk_chat *chat, const talk_room *room, const Client__Message *m, const char *mark);
 /* Appends a description of a non-text entry, such as "ann added bob". */
 void talk_chat_put_event(mesh_buf *line, const Client__Message *m);
 /* Displays a message sent from this client, after the server has acknowledged it as stored. */
-void talk_chat_show_sent(talk_chat *chat, const talk_ask *ask, const Client__Sent *sent);
+void talk_chat_show_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent *sent);
 /* Records the message as the chat's latest from this user or from others. */
 void talk_chat_note(const talk_chat *chat, talk_room *room, const Client__Message *m);
 /* Returns true if the entry only modifies another message. History pages omit such entries, because they show messages
@@ -162,7 +162,7 @@ void talk_chat_mentions(const char *text, talk_mentions *out);
 /* chat_unread.c */
 /* Records an entry from the inbox and returns true if it should be displayed now. `own` is true if this client sent
  * it. */
-bool talk_unread_take(talk_chat *chat, talk_room *room, const Client__Message *m, bool own);
+bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own);
 /* These two do the same bookkeeping for the history page that is displayed when a chat is opened. */
 bool talk_unread_is_on_screen(const talk_chat *chat, const talk_room *room, uint64_t seq);
 void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *page);
@@ -171,29 +171,29 @@ talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before);
 void talk_unread_put(const talk_chat *chat, mesh_buf *out); /* appends the unread chats, if any */
 
 /* chat_presence.c */
-void talk_people_fini(talk_chat *chat);
-void talk_people_take(talk_chat *chat, const Client__Presence *presence);
+void talk_presence_fini(talk_chat *chat);
+void talk_presence_update(talk_chat *chat, const Client__Presence *presence);
 /* Appends a user's presence. Returns false if it is unknown or the user is not watched. */
-bool talk_people_put(const talk_chat *chat, const char *user, mesh_buf *out);
-/* Watches the other user of the open chat and the users in the last list. For a new list, call talk_people_begin,
- * talk_people_add for each user, then talk_people_watch. */
-void talk_people_watch(talk_chat *chat);
-void talk_people_begin(talk_chat *chat);
-void talk_people_add(talk_chat *chat, const char *user);
-/* Prints a list with one row per user, followed by that user's presence. Call talk_people_begin, talk_people_row for
- * each row, then talk_people_end. user may be "". */
-void talk_people_row(talk_chat *chat, const char *user, const char *text);
-void talk_people_end(talk_chat *chat);
-mesh_ms talk_people_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
+bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out);
+/* Watches the other user of the open chat and the users in the last list. For a new list, call talk_presence_begin,
+ * talk_presence_add for each user, then talk_presence_watch. */
+void talk_presence_watch(talk_chat *chat);
+void talk_presence_begin(talk_chat *chat);
+void talk_presence_add(talk_chat *chat, const char *user);
+/* Prints a list with one row per user, followed by that user's presence. Call talk_presence_begin, talk_presence_row
+ * for each row, then talk_presence_end. user may be "". */
+void talk_presence_row(talk_chat *chat, const char *user, const char *text);
+void talk_presence_end(talk_chat *chat);
+mesh_ms talk_presence_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
 bool talk_chat_do_contact(talk_chat *chat, char *rest);
 bool talk_chat_do_contacts(talk_chat *chat, char *rest);
 void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list);
 
 /* chat_status.c */
-void talk_self_take(talk_chat *chat, const Client__StateChanges *changes);
-bool talk_self_put(const talk_chat *chat, mesh_buf *out); /* returns false if no status is set */
+void talk_status_update(talk_chat *chat, const Client__StateChanges *changes);
+bool talk_status_put(const talk_chat *chat, mesh_buf *out); /* returns false if no status is set */
 /* Consumes a leading duration such as "90m", "2h" or "3d" and returns it in ms, or 0 if there is none. */
-uint64_t talk_chat_take_duration(char **rest);
+uint64_t talk_chat_parse_duration(char **rest);
 bool talk_chat_do_status(talk_chat *chat, char *rest);
 bool talk_chat_do_visible(talk_chat *chat, char *rest);
 
@@ -204,8 +204,8 @@ void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list);
 /* chat_group.c */
 /* Splits the @user arguments off text and returns their count. The results point into text. text keeps the part before
  * them, without trailing spaces. */
-size_t talk_chat_take_people(char *text, char **people, size_t max);
-bool talk_chat_people_valid(talk_chat *chat, char **people, size_t n); /* prints an error if an ID is invalid */
+size_t talk_chat_parse_users(char *text, char **people, size_t max);
+bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n); /* prints an error if an ID is invalid */
 bool talk_chat_do_new(talk_chat *chat, char *rest);
 bool talk_chat_do_add(talk_chat *chat, char *rest);
 bool talk_chat_do_remove(talk_chat *chat, char *rest);
@@ -226,7 +226,8 @@ void talk_chat_show_blocks(talk_chat *chat, const Client__BlockList *list);
 
 /* chat_commands.c */
 /* Sends the request and records it as pending, with its input text. msg_id is its client_msg_id, or "". */
-void talk_chat_request(talk_chat *chat, Client__Request *r, talk_ask_kind kind, const char *text, const char *msg_id);
+void talk_chat_request(talk_chat *chat, Client__Request *r, talk_pending_kind kind, const char *text,
+                       const char *msg_id);
 void talk_chat_send(talk_chat *chat, const char *text, uint64_t reply_to);
 /* Returns true if a chat is open. Otherwise prints an error. */
 bool talk_chat_need_open(talk_chat *chat);
@@ -236,17 +237,17 @@ void talk_chat_set_open(talk_chat *chat, const char *id); /* an empty ID closes 
 void talk_chat_open(talk_chat *chat, talk_room *room);    /* also prints the chat's heading */
 /* Handles a failure to open a chat. In a pipe, closes the previous chat so that it does not receive lines meant for the
  * new one. In interactive mode it stays open, because the prompt shows the current chat. */
-void talk_chat_leave_it(talk_chat *chat);
+void talk_chat_open_failed(talk_chat *chat);
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new);
 void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list);
 
 const char *talk_chat_command(size_t i); /* returns the name of command i, or NULL past the end */
 
 /* chat_list.c */
-void talk_chat_ask_list(talk_chat *chat, uint64_t before);
+void talk_chat_request_list(talk_chat *chat, uint64_t before);
 void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool has_more, bool first);
 /* list is NULL if the request failed */
-void talk_chat_listed_again(talk_chat *chat, const Client__ChatList *list, bool first);
+void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, bool first);
 mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
 
 #endif

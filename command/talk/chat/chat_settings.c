@@ -20,15 +20,15 @@ static bool is_switch(talk_chat *chat, const char *rest, const char *command)
 
 bool talk_chat_do_mute(talk_chat *chat, char *rest)
 {
-    uint64_t lasts = talk_chat_take_duration(&rest);
+    uint64_t lasts = talk_chat_parse_duration(&rest);
     if (is_switch(chat, rest, "/mute [30m|2h|3d]")) {
         Client__ChatMute mute = CLIENT__CHAT_MUTE__INIT;
         mute.chat = chat->open;
-        mute.until_ms = rest[0] ? 0 : lasts ? talk_chat_wall(chat) + lasts : FOR_EVER_MS;
+        mute.until_ms = rest[0] ? 0 : lasts ? talk_chat_server_time(chat) + lasts : FOR_EVER_MS;
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_MUTE;
         r.chat_mute = &mute;
-        talk_chat_request(chat, &r, TALK_ASK_SAY, rest[0] ? "unmuted" : "muted", "");
+        talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, rest[0] ? "unmuted" : "muted", "");
     }
     return true;
 }
@@ -42,7 +42,7 @@ bool talk_chat_do_top(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_PIN;
         r.chat_pin = &pin;
-        talk_chat_request(chat, &r, TALK_ASK_SAY, pin.off ? "unpinned" : "pinned", "");
+        talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, pin.off ? "unpinned" : "pinned", "");
     }
     return true;
 }
@@ -56,7 +56,7 @@ bool talk_chat_do_archive(talk_chat *chat, char *rest)
         Client__Request r = CLIENT__REQUEST__INIT;
         r.body_case = CLIENT__REQUEST__BODY_CHAT_ARCHIVE;
         r.chat_archive = &archive;
-        talk_chat_request(chat, &r, TALK_ASK_SAY, archive.off ? "unarchived" : "archived", "");
+        talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, archive.off ? "unarchived" : "archived", "");
     }
     return true;
 }
@@ -71,7 +71,7 @@ static void answer(talk_chat *chat, Client__ChatVerdict verdict, const char *sai
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_CHAT_ANSWER;
     r.chat_answer = &to;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, said, "");
+    talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, said, "");
     if (verdict == CLIENT__CHAT_VERDICT__CHAT_VERDICT_DECLINE) {
         talk_chat_set_open(chat, ""); /* Close the chat, because writing to it would accept the request. */
     }
@@ -105,7 +105,7 @@ static void block(talk_chat *chat, const char *user, bool off)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_BLOCK;
     r.block = &to;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, off ? "unblocked" : "blocked", "");
+    talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, off ? "unblocked" : "blocked", "");
 }
 
 bool talk_chat_do_block(talk_chat *chat, char *rest)
@@ -143,17 +143,17 @@ bool talk_chat_do_unblock(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_BLOCKS;
     r.blocks = &blocks;
-    talk_chat_request(chat, &r, TALK_ASK_BLOCKS, "", "");
+    talk_chat_request(chat, &r, TALK_PENDING_BLOCKS, "", "");
     return true;
 }
 
 void talk_chat_show_blocks(talk_chat *chat, const Client__BlockList *list)
 {
-    talk_chat_say(chat, list->n_users ? "blocked:" : "(no blocked users)");
+    talk_chat_print(chat, list->n_users ? "blocked:" : "(no blocked users)");
     for (size_t i = 0; i < list->n_users; i++) {
-        talk_chat_say(chat, "  @%s", list->users[i]);
+        talk_chat_print(chat, "  @%s", list->users[i]);
     }
     if (list->has_more) {
-        talk_chat_say(chat, "  ... and more");
+        talk_chat_print(chat, "  ... and more");
     }
 }

@@ -18,7 +18,7 @@ static void put_users(mesh_buf *line, const Client__Message *m)
 {
     for (size_t i = 0; i < m->n_users; i++) {
         mesh_buf_puts(line, i ? ", " : "");
-        talk_term_clean(m->users[i], NULL, line);
+        talk_term_sanitize(m->users[i], NULL, line);
     }
 }
 
@@ -32,11 +32,11 @@ static void put_change(mesh_buf *line, const Client__Message *m)
         mesh_buf_printf(line, " %s #%llu", m->off ? "unpinned" : "pinned", seq);
     } else if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED) {
         mesh_buf_puts(line, m->off ? " removed the reaction " : ": ");
-        talk_term_clean(m->reaction, NULL, line);
+        talk_term_sanitize(m->reaction, NULL, line);
         mesh_buf_printf(line, " to #%llu", seq);
     } else {
         mesh_buf_printf(line, " edited #%llu%s", seq, m->body[0] ? ": " : "");
-        talk_term_clean(m->body, "      ", line);
+        talk_term_sanitize(m->body, "      ", line);
     }
 }
 
@@ -89,11 +89,11 @@ static void put_rules(mesh_buf *line, const Client__ChatRules *rules)
 
 void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
 {
-    talk_term_clean(author(m), NULL, line);
+    talk_term_sanitize(author(m), NULL, line);
     switch ((int)m->kind) {
     case CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED:
         mesh_buf_puts(line, m->name[0] ? " created this chat: " : " created this chat");
-        talk_term_clean(m->name, NULL, line);
+        talk_term_sanitize(m->name, NULL, line);
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED:
         mesh_buf_puts(line, " added ");
@@ -108,7 +108,7 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_RENAMED:
         mesh_buf_puts(line, m->n_attachments > 0 || m->off ? " changed the avatar of " : " renamed this chat to ");
-        talk_term_clean(m->name, NULL, line);
+        talk_term_sanitize(m->name, NULL, line);
         break;
     case CLIENT__ENTRY_KIND__ENTRY_KIND_ROLE:
         put_role(line, m);
@@ -142,12 +142,12 @@ static void put_context(const talk_chat *chat, mesh_buf *line, const Client__Mes
 {
     if (chat->conf.tty && m->forwarded != NULL) {
         mesh_buf_puts(line, " (forwarded from ");
-        talk_term_clean(m->forwarded->sender_name[0] ? m->forwarded->sender_name : m->forwarded->sender, NULL, line);
+        talk_term_sanitize(m->forwarded->sender_name[0] ? m->forwarded->sender_name : m->forwarded->sender, NULL, line);
         mesh_buf_puts(line, ")");
     }
     if (chat->conf.tty && m->quote != NULL) {
         mesh_buf_printf(line, " (to #%llu \"", (unsigned long long)m->quote->seq);
-        talk_term_short(m->quote->deleted ? "deleted" : m->quote->body, QUOTE, line);
+        talk_term_truncate(m->quote->deleted ? "deleted" : m->quote->body, QUOTE, line);
         mesh_buf_puts(line, "\")");
     }
 }
@@ -157,23 +157,23 @@ static void put_text(const talk_chat *chat, mesh_buf *line, const Client__Messag
     bool action = strcmp(m->content_type, "text/x-irc-action") == 0;
     put_number(chat, line, m->seq);
     mesh_buf_puts(line, action ? "* " : "");
-    talk_term_clean(author(m), NULL, line);
+    talk_term_sanitize(author(m), NULL, line);
     put_context(chat, line, m);
     mesh_buf_puts(line, action ? " " : ": ");
-    talk_term_clean(m->deleted ? "(deleted)" : m->body, "      ", line);
+    talk_term_sanitize(m->deleted ? "(deleted)" : m->body, "      ", line);
     mesh_buf_puts(line, chat->conf.tty && m->edited_ms ? " (edited)" : "");
     for (size_t i = 0; i < m->n_attachments; i++) {
         if (m->attachments[i]->preview) {
             continue; /* a thumbnail of the previous attachment */
         }
         mesh_buf_puts(line, "\n      attached: ");
-        talk_term_clean(m->attachments[i]->name, NULL, line);
+        talk_term_sanitize(m->attachments[i]->name, NULL, line);
         mesh_buf_puts(line, " ");
-        talk_term_clean(m->attachments[i]->ref, NULL, line);
+        talk_term_sanitize(m->attachments[i]->ref, NULL, line);
     }
     for (size_t i = 0; i < m->n_reactions && chat->conf.tty; i++) {
         mesh_buf_puts(line, i == 0 ? "  [" : " ");
-        talk_term_clean(m->reactions[i]->reaction, NULL, line);
+        talk_term_sanitize(m->reactions[i]->reaction, NULL, line);
         mesh_buf_printf(line, " %u%s", m->reactions[i]->count, i + 1 == m->n_reactions ? "]" : "");
     }
 }
@@ -182,7 +182,7 @@ static void put_place(const talk_chat *chat, mesh_buf *line, const talk_room *ro
 {
     if (strcmp(room->id, chat->open) != 0) {
         mesh_buf_puts(line, "[");
-        talk_term_clean(room->name, NULL, line);
+        talk_term_sanitize(room->name, NULL, line);
         mesh_buf_puts(line, "] ");
     }
 }
@@ -191,7 +191,7 @@ void talk_chat_put_place(const talk_chat *chat, mesh_buf *out)
 {
     const talk_room *room = chat->open[0] ? mesh_table_get(chat->rooms, mesh_table_str(chat->open)) : NULL;
     if (room) {
-        talk_term_short(room->name, PLACE, out);
+        talk_term_truncate(room->name, PLACE, out);
     } else if (chat->open_peer[0]) {
         mesh_buf_printf(out, "@%s", chat->open_peer);
     }
@@ -204,7 +204,7 @@ static void show_day(talk_chat *chat, uint64_t ts_ms)
     talk_term_day(ts_ms, day);
     if (chat->conf.tty && strcmp(day, chat->day) != 0) {
         snprintf(chat->day, sizeof chat->day, "%s", day);
-        talk_chat_say(chat, "---- %s ----", day);
+        talk_chat_print(chat, "---- %s ----", day);
     }
 }
 
@@ -242,7 +242,7 @@ bool talk_chat_is_change(const Client__Message *m)
            m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_PINNED;
 }
 
-void talk_chat_show_sent(talk_chat *chat, const talk_ask *ask, const Client__Sent *sent)
+void talk_chat_show_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent *sent)
 {
     const talk_room *room = talk_chat_room(chat, sent->chat);
     show_day(chat, sent->ts_ms);
@@ -254,9 +254,9 @@ void talk_chat_show_sent(talk_chat *chat, const talk_ask *ask, const Client__Sen
         mesh_buf_printf(line, "#%llu \xe2\x9c\x93", (unsigned long long)sent->seq);
     } else {
         put_place(chat, line, room);
-        talk_term_clean(chat->name[0] ? chat->name : chat->user, NULL, line);
+        talk_term_sanitize(chat->name[0] ? chat->name : chat->user, NULL, line);
         mesh_buf_puts(line, ": ");
-        talk_term_clean(ask->text, "      ", line);
+        talk_term_sanitize(ask->text, "      ", line);
         mesh_buf_puts(line, " \xe2\x9c\x93");
     }
     talk_chat_end(chat);

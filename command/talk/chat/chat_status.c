@@ -37,7 +37,7 @@ static char *take_word(char **rest)
     return word;
 }
 
-void talk_self_take(talk_chat *chat, const Client__StateChanges *changes)
+void talk_status_update(talk_chat *chat, const Client__StateChanges *changes)
 {
     if (changes->status) {
         free(chat->status);
@@ -55,9 +55,9 @@ void talk_self_take(talk_chat *chat, const Client__StateChanges *changes)
 
 /* ---- status ---- */
 
-bool talk_self_put(const talk_chat *chat, mesh_buf *out)
+bool talk_status_put(const talk_chat *chat, mesh_buf *out)
 {
-    bool over = chat->status_until_ms > 0 && chat->status_until_ms <= talk_chat_wall(chat);
+    bool over = chat->status_until_ms > 0 && chat->status_until_ms <= talk_chat_server_time(chat);
     const char *text = chat->status ? chat->status : "";
     if (over || (chat->show == CLIENT__STATUS_SHOW__STATUS_SHOW_AUTO && !text[0]) ||
         (size_t)chat->show >= COUNT(shows)) {
@@ -66,16 +66,16 @@ bool talk_self_put(const talk_chat *chat, mesh_buf *out)
     bool shown = chat->show != CLIENT__STATUS_SHOW__STATUS_SHOW_AUTO;
     mesh_buf_puts(out, shown ? shows[chat->show] : "");
     mesh_buf_puts(out, shown && text[0] ? ", " : "");
-    talk_term_clean(text, NULL, out);
+    talk_term_sanitize(text, NULL, out);
     if (chat->status_until_ms > 0) {
         char when[7];
-        talk_term_when(chat->status_until_ms, talk_chat_wall(chat), when);
+        talk_term_when(chat->status_until_ms, talk_chat_server_time(chat), when);
         mesh_buf_printf(out, " until %s", when);
     }
     return true;
 }
 
-uint64_t talk_chat_take_duration(char **rest)
+uint64_t talk_chat_parse_duration(char **rest)
 {
     static const char units[] = "mhd";
     static const uint64_t unit_ms[] = { 60000, 3600000, 86400000 };
@@ -93,7 +93,7 @@ static void show_status(talk_chat *chat)
 {
     mesh_buf *line = talk_chat_begin(chat);
     mesh_buf_puts(line, "(others see ");
-    if (!talk_self_put(chat, line)) {
+    if (!talk_status_put(chat, line)) {
         mesh_buf_puts(line, "your online status");
     }
     mesh_buf_puts(line, ")");
@@ -111,15 +111,15 @@ bool talk_chat_do_status(talk_chat *chat, char *rest)
         talk_chat_fail(chat, "usage: /status auto|away|busy|invisible [30m|2h|3d] [TEXT]");
         return true;
     }
-    uint64_t lasts = talk_chat_take_duration(&rest);
+    uint64_t lasts = talk_chat_parse_duration(&rest);
     Client__Status status = CLIENT__STATUS__INIT;
     status.show = (Client__StatusShow)show;
-    status.until_ms = lasts ? talk_chat_wall(chat) + lasts : 0;
+    status.until_ms = lasts ? talk_chat_server_time(chat) + lasts : 0;
     status.text = rest;
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_STATUS;
     r.status = &status;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, "status updated", "");
+    talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, "status updated", "");
     return true;
 }
 
@@ -127,8 +127,8 @@ bool talk_chat_do_status(talk_chat *chat, char *rest)
 
 static void show_visible(talk_chat *chat)
 {
-    talk_chat_say(chat, "(online status visible to: %s; last seen visible to: %s%s)", circles[chat->online],
-                  circles[chat->last_seen], chat->n_except ? "; with exceptions" : "");
+    talk_chat_print(chat, "(online status visible to: %s; last seen visible to: %s%s)", circles[chat->online],
+                    circles[chat->last_seen], chat->n_except ? "; with exceptions" : "");
 }
 
 /* The server replaces both visibility settings at once, so both are always sent. A single argument sets both. */
@@ -140,7 +140,7 @@ bool talk_chat_do_visible(talk_chat *chat, char *rest)
         show_visible(chat);
         return true;
     }
-    size_t n = talk_chat_take_people(rest, people, MESH_EXCEPT_MAX + 1);
+    size_t n = talk_chat_parse_users(rest, people, MESH_EXCEPT_MAX + 1);
     size_t online = find(circles, COUNT(circles), take_word(&words));
     size_t last_seen = words[0] ? find(circles, COUNT(circles), take_word(&words)) : online;
     if (online == COUNT(circles) || last_seen == COUNT(circles) || words[0]) {
@@ -148,7 +148,7 @@ bool talk_chat_do_visible(talk_chat *chat, char *rest)
                        "usage: /visible known|contacts|nobody [known|contacts|nobody, for last seen] [@except ...]");
         return true;
     }
-    if (!talk_chat_people_valid(chat, people, n)) {
+    if (!talk_chat_users_valid(chat, people, n)) {
         return true;
     }
     Client__Shown shown[2] = { CLIENT__SHOWN__INIT, CLIENT__SHOWN__INIT };
@@ -162,6 +162,6 @@ bool talk_chat_do_visible(talk_chat *chat, char *rest)
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_AUDIENCE;
     r.audience = &audience;
-    talk_chat_request(chat, &r, TALK_ASK_SAY, "visibility updated", "");
+    talk_chat_request(chat, &r, TALK_PENDING_CONFIRM, "visibility updated", "");
     return true;
 }

@@ -50,7 +50,7 @@ static void put_on_screen(talk_room *room, uint64_t seq)
     room->high = seq;
 }
 
-bool talk_unread_take(talk_chat *chat, talk_room *room, const Client__Message *m, bool own)
+bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own)
 {
     if (!chat->conf.tty) {
         return take_for_pipe(room, m, own);
@@ -96,7 +96,7 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
 static bool has_unread(const talk_chat *chat, const talk_room *room, uint64_t before)
 {
     return room->unread > 0 && room->news < before && !is_open(chat, room) && !room->own.archived &&
-           room->own.muted_until_ms <= talk_chat_wall(chat);
+           room->own.muted_until_ms <= talk_chat_server_time(chat);
 }
 
 talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before)
@@ -117,7 +117,7 @@ void talk_unread_put(const talk_chat *chat, mesh_buf *out)
     for (unsigned n = 0; n < NAMES && (room = talk_unread_newest(chat, before)); n++) {
         before = room->news;
         mesh_buf_puts(out, n ? ", " : "unread: ");
-        talk_term_short(room->name, NAME, out);
+        talk_term_truncate(room->name, NAME, out);
         mesh_buf_printf(out, " %llu", (unsigned long long)room->unread);
     }
     unsigned others = 0;

@@ -227,10 +227,10 @@ static void read_input(shell *sh)
             return;
         }
         char first = talk_line_editor_first(sh->edit);
-        if (talk_line_editor_is_left(sh->edit)) {
-            talk_chat_left(sh->chat);
+        if (talk_line_editor_lost_focus(sh->edit)) {
+            talk_chat_set_away(sh->chat);
         } else {
-            talk_chat_touched(sh->chat, mesh_clock_now().mono);
+            talk_chat_set_active(sh->chat, mesh_clock_now().mono);
         }
         talk_chat_typing(sh->chat, first != '\0' && first != '/', mesh_clock_now().mono);
         return;

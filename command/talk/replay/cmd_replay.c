@@ -61,8 +61,8 @@ static bool add_file(player *p, const char *path, const char *expect)
 static int report(const talk_replay *replay, mesh_ms took)
 {
     talk_replay_result r = talk_replay_result_get(replay);
-    if (talk_replay_trouble(replay)[0]) {
-        fprintf(stderr, "parley: %s\n", talk_replay_trouble(replay));
+    if (talk_replay_error(replay)[0]) {
+        fprintf(stderr, "parley: %s\n", talk_replay_error(replay));
     }
     if (r.unsent || r.changed) {
         fprintf(stderr, "%llu lines not acknowledged, %llu deliveries with wrong content\n",

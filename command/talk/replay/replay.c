@@ -20,7 +20,7 @@
 
 #define NONE ((size_t)-1)
 
-void talk_replay_note(talk_replay *r, const char *format, ...)
+void talk_replay_set_error(talk_replay *r, const char *format, ...)
 {
     if (!r->trouble[0]) {
         va_list list;
@@ -41,7 +41,7 @@ static void on_message(void *arg, const Client__Message *m)
     }
     for (size_t i = 0; i < g->log.n_users; i++) {
         if (g->members[i].who == p) {
-            talk_replay_take(r, g, &g->members[i], m);
+            talk_replay_check_message(r, g, &g->members[i], m);
         }
     }
 }
@@ -59,7 +59,7 @@ static void on_resync(void *arg, const Client__Resync *resync)
     (void)resync;
     talk_replay_person *p = arg;
     if (p->ready) {
-        talk_replay_note(p->replay, "%s had to resync", p->user.id);
+        talk_replay_set_error(p->replay, "%s had to resync", p->user.id);
     }
 }
 
@@ -67,7 +67,7 @@ static void on_state(void *arg, client_state state)
 {
     talk_replay_person *p = arg;
     if (state == CLIENT_STOPPED) {
-        talk_replay_note(p->replay, "%s was disconnected: %s", p->user.id, client_session_why(p->session));
+        talk_replay_set_error(p->replay, "%s was disconnected: %s", p->user.id, client_session_why(p->session));
         p->replay->phase = PHASE_DONE;
     }
 }
@@ -77,7 +77,7 @@ static void on_state(void *arg, client_state state)
 static void refused(talk_replay *r, const char *what, const Client__Event *event)
 {
     const Client__Error *e = event->body_case == CLIENT__EVENT__BODY_ERROR ? event->error : NULL;
-    talk_replay_note(r, "%s was rejected: %s", what, e ? e->message : "unexpected response type");
+    talk_replay_set_error(r, "%s was rejected: %s", what, e ? e->message : "unexpected response type");
     r->phase = PHASE_DONE;
 }
 
@@ -91,8 +91,8 @@ static void on_line_acked(talk_replay *r, talk_replay_group *g, talk_replay_pers
     }
     if (event->ack->seq <= g->last_seq) {
         r->result.reordered++;
-        talk_replay_note(r, "line %zu has seq %llu, but the previous line has seq %llu", g->sent,
-                         (unsigned long long)event->ack->seq, (unsigned long long)g->last_seq);
+        talk_replay_set_error(r, "line %zu has seq %llu, but the previous line has seq %llu", g->sent,
+                              (unsigned long long)event->ack->seq, (unsigned long long)g->last_seq);
     }
     g->last_seq = event->ack->seq;
     g->sent++;
@@ -167,7 +167,7 @@ static void create_group(talk_replay *r, talk_replay_group *g)
     request.chat_create = &create;
     mesh_err err = client_session_request(r->people[g->people[0]]->session, &request, &g->create_id);
     if (err != MESH_OK) {
-        talk_replay_note(r, "cannot send the request: %s", mesh_err_name(err));
+        talk_replay_set_error(r, "cannot send the request: %s", mesh_err_name(err));
         r->phase = PHASE_DONE;
     }
     free(others);
@@ -308,10 +308,10 @@ mesh_ms talk_replay_turn(talk_replay *r, mesh_ms now)
     }
     step(r, now);
     if (r->phase != PHASE_DONE && now - r->progress_at > r->conf.patience) {
-        talk_replay_note(r, "no progress for %lld s (%s)", (long long)(r->conf.patience / 1000),
-                         r->phase == PHASE_CONNECT  ? "connecting"
-                         : r->phase == PHASE_CREATE ? "creating groups"
-                                                    : "playing");
+        talk_replay_set_error(r, "no progress for %lld s (%s)", (long long)(r->conf.patience / 1000),
+                              r->phase == PHASE_CONNECT  ? "connecting"
+                              : r->phase == PHASE_CREATE ? "creating groups"
+                                                         : "playing");
         r->phase = PHASE_DONE;
     }
     if (r->phase == PHASE_PLAY && r->conf.speed > 0) {
@@ -327,7 +327,7 @@ bool talk_replay_done(const talk_replay *r)
     return r->phase == PHASE_DONE;
 }
 
-const char *talk_replay_trouble(const talk_replay *r)
+const char *talk_replay_error(const talk_replay *r)
 {
     return r->trouble;
 }

@@ -46,6 +46,6 @@ MESH_MUST mesh_err talk_replay_add(talk_replay *replay, talk_irc_log *log, const
 mesh_ms talk_replay_turn(talk_replay *replay, mesh_ms now);
 bool talk_replay_done(const talk_replay *replay);
 talk_replay_result talk_replay_result_get(const talk_replay *replay);
-const char *talk_replay_trouble(const talk_replay *replay); /* the first error, or "" */
+const char *talk_replay_error(const talk_replay *replay); /* the first error, or "" */
 
 #endif

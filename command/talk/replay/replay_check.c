@@ -109,25 +109,26 @@ static bool line_same(const talk_replay *r, const talk_replay_line *l, const Cli
            strcmp(m->sender, r->people[l->person]->user.id) == 0;
 }
 
-void talk_replay_take(talk_replay *r, const talk_replay_group *g, talk_replay_member *to, const Client__Message *m)
+void talk_replay_check_message(talk_replay *r, const talk_replay_group *g, talk_replay_member *to,
+                               const Client__Message *m)
 {
     const char *dash = strrchr(m->client_msg_id, '-');
     size_t i = dash ? strtoull(dash + 1, NULL, 10) : NONE;
     if (i >= g->n_expect || !line_same(r, &g->expect[i], m)) {
         r->result.changed++;
-        talk_replay_note(r, "%s received wrong content for line %zu: seq %llu '%.60s'", to->who->user.id, i,
-                         (unsigned long long)m->seq, m->body);
+        talk_replay_set_error(r, "%s received wrong content for line %zu: seq %llu '%.60s'", to->who->user.id, i,
+                              (unsigned long long)m->seq, m->body);
         return;
     }
     if (to->seen[i / 8] & (1u << (i % 8))) {
         r->result.doubled++;
-        talk_replay_note(r, "%s received line %zu twice", to->who->user.id, i);
+        talk_replay_set_error(r, "%s received line %zu twice", to->who->user.id, i);
         return;
     }
     if (i < to->next || m->seq <= to->seq) {
         r->result.reordered++;
-        talk_replay_note(r, "%s received line %zu (seq %llu) after line %zu (seq %llu)", to->who->user.id, i,
-                         (unsigned long long)m->seq, to->next, (unsigned long long)to->seq);
+        talk_replay_set_error(r, "%s received line %zu (seq %llu) after line %zu (seq %llu)", to->who->user.id, i,
+                              (unsigned long long)m->seq, to->next, (unsigned long long)to->seq);
     }
     to->seen[i / 8] = (uint8_t)(to->seen[i / 8] | 1u << (i % 8));
     to->next = mesh_max(to->next, i + 1);

@@ -72,7 +72,7 @@ struct talk_replay {
 };
 
 /* Records an error message. Only the first one is kept. */
-void talk_replay_note(talk_replay *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void talk_replay_set_error(talk_replay *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* These two build the list of expected messages, from the log itself or from a file. On MESH_IO or MESH_MALFORMED, why
  * describes the error and its line. */
@@ -80,6 +80,7 @@ void talk_replay_expect_log(talk_replay_group *g);
 MESH_MUST mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const char *path, char *why,
                                            size_t why_size);
 /* Verifies a message that arrived at a member's device and updates the result counters. */
-void talk_replay_take(talk_replay *r, const talk_replay_group *g, talk_replay_member *to, const Client__Message *m);
+void talk_replay_check_message(talk_replay *r, const talk_replay_group *g, talk_replay_member *to,
+                               const Client__Message *m);
 
 #endif

@@ -18,7 +18,7 @@ typedef struct place {
     int column;
 } place;
 
-bool talk_draw_begins(const char *text, size_t size, size_t at)
+bool talk_draw_is_glyph_start(const char *text, size_t size, size_t at)
 {
     static const char joiner[] = JOINER_UTF8;
     size_t n = sizeof joiner - 1;
@@ -110,7 +110,7 @@ static place put_cursor(const talk_view *view, place end, int width, mesh_buf *o
         mesh_buf_printf(out, "\x1b[%dD", rest);
         return (place){ end.row, end.column - rest };
     }
-    while (!talk_draw_begins(view->text, view->size, at)) {
+    while (!talk_draw_is_glyph_start(view->text, view->size, at)) {
         at--; /* Rewriting only part of a joined emoji would overwrite the complete one. */
     }
     up(end.row, out);
@@ -118,7 +118,7 @@ static place put_cursor(const talk_view *view, place end, int width, mesh_buf *o
     return settle(out, put_line(view, at, width, out), width);
 }
 
-void talk_draw_wipe(talk_draw *d, mesh_buf *out)
+void talk_draw_erase(talk_draw *d, mesh_buf *out)
 {
     up(d->row, out);
     mesh_buf_puts(out, "\r\x1b[J");

@@ -24,7 +24,7 @@ typedef struct talk_draw { /* state of the screen; zero-initialize it */
 } talk_draw;
 
 /* Erases what was drawn last and moves the cursor to where it began. */
-void talk_draw_wipe(talk_draw *d, mesh_buf *out);
+void talk_draw_erase(talk_draw *d, mesh_buf *out);
 /* Draws the view at the cursor, on a terminal that is `width` columns wide. */
 void talk_draw_put(talk_draw *d, const talk_view *view, int width, mesh_buf *out);
 /* Updates the screen state after the terminal was resized and has reflowed its contents. */
@@ -33,6 +33,6 @@ void talk_draw_resized(talk_draw *d, const talk_view *view, int width);
 void talk_draw_finished(const talk_view *view, int width, mesh_buf *out);
 
 /* Returns true if a new glyph starts at byte `at`, so that no terminal combines it with the preceding character. */
-bool talk_draw_begins(const char *text, size_t size, size_t at);
+bool talk_draw_is_glyph_start(const char *text, size_t size, size_t at);
 
 #endif

@@ -97,7 +97,7 @@ static void redraw(talk_line_editor *edit, const char *text)
 {
     mesh_buf out = { 0 };
     talk_view view = view_of(edit);
-    talk_draw_wipe(&edit->drawn, &out);
+    talk_draw_erase(&edit->drawn, &out);
     mesh_buf_puts(&out, edit->cleared ? CLEAR : "");
     edit->cleared = false;
     mesh_buf_puts(&out, text);
@@ -158,7 +158,7 @@ static unsigned char move(EditLine *el, int by)
     do {
         at += (size_t)by;
         n += at == size || ((unsigned char)line->buffer[at] & 0xc0) != 0x80;
-    } while (!talk_draw_begins(line->buffer, size, at));
+    } while (!talk_draw_is_glyph_start(line->buffer, size, at));
     el_cursor(el, n * by);
     return CC_CURSOR;
 }
@@ -389,7 +389,7 @@ void talk_line_editor_destroy(talk_line_editor **edit_p)
         return;
     }
     mesh_buf out = { 0 };
-    talk_draw_wipe(&edit->drawn, &out);
+    talk_draw_erase(&edit->drawn, &out);
     mesh_buf_puts(&out, DISABLE_REPORTS);
     show(&out);
     el_set(edit->el, EL_UNBUFFERED, 0);
@@ -433,7 +433,7 @@ static void finish_line(talk_line_editor *edit, const char *line, size_t size, m
     remember(edit, line, size - 1);
     talk_view view = view_of(edit); /* invalidates `line` */
     view.size = size - 1;
-    talk_draw_wipe(&edit->drawn, &out);
+    talk_draw_erase(&edit->drawn, &out);
     talk_draw_finished(&view, width_of(), &out);
     show(&out);
     begin_line(edit);
@@ -490,7 +490,7 @@ bool talk_line_editor_read(talk_line_editor *edit, mesh_buf *lines)
     return true;
 }
 
-bool talk_line_editor_is_left(const talk_line_editor *edit)
+bool talk_line_editor_lost_focus(const talk_line_editor *edit)
 {
     return edit->left;
 }

@@ -27,7 +27,7 @@ bool talk_line_editor_read(talk_line_editor *edit, mesh_buf *lines);
 /* Returns the first character of the line being typed, or NUL if it is empty. */
 char talk_line_editor_first(const talk_line_editor *edit);
 /* Returns true if the terminal has reported losing focus. Many terminals never report it. */
-bool talk_line_editor_is_left(const talk_line_editor *edit);
+bool talk_line_editor_lost_focus(const talk_line_editor *edit);
 /* Prints complete lines above the input line. */
 void talk_line_editor_print(talk_line_editor *edit, const char *text);
 /* Sets the prompt and the status line above it. The status line is truncated to the terminal's width and omitted if it

@@ -44,7 +44,7 @@ static bool harmful(uint32_t before, uint32_t c, unsigned char next)
            (c >= 0x2060 && c <= 0x206f) || c == 0x061c || c == 0xfeff;
 }
 
-void talk_term_clean(const char *text, const char *indent, mesh_buf *out)
+void talk_term_sanitize(const char *text, const char *indent, mesh_buf *out)
 {
     const unsigned char *p = (const unsigned char *)text;
     uint32_t before = 0;
@@ -75,7 +75,7 @@ static bool may_cut(const char *text, size_t n)
            strncmp(text + n, variant, size) != 0 && (n < size || memcmp(text + n - size, joiner, size) != 0);
 }
 
-void talk_term_short(const char *text, size_t max, mesh_buf *out)
+void talk_term_truncate(const char *text, size_t max, mesh_buf *out)
 {
     size_t n = strnlen(text, max + 1);
     bool cut = n > max;
@@ -84,7 +84,7 @@ void talk_term_short(const char *text, size_t max, mesh_buf *out)
     }
     char *start = mesh_alloc(n + 1);
     memcpy(start, text, n);
-    talk_term_clean(start, NULL, out);
+    talk_term_sanitize(start, NULL, out);
     mesh_buf_puts(out, cut ? "..." : "");
     free(start);
 }

@@ -12,10 +12,10 @@
  * direction: C0 and C1 controls, DEL, bidi controls, zero-width characters, line separators and invalid UTF-8. Joiners
  * between non-ASCII characters are kept, as in a family emoji. If indent is not NULL, each newline is kept and followed
  * by indent; otherwise newlines are replaced too. */
-void talk_term_clean(const char *text, const char *indent, mesh_buf *out);
+void talk_term_sanitize(const char *text, const char *indent, mesh_buf *out);
 
 /* Appends at most max bytes of sanitized text, truncated at a character boundary and followed by "..." if truncated. */
-void talk_term_short(const char *text, size_t max, mesh_buf *out);
+void talk_term_truncate(const char *text, size_t max, mesh_buf *out);
 
 /* Formats the local time as "HH:MM". */
 void talk_term_time(uint64_t ts_ms, char out[6]);

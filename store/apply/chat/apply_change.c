@@ -77,9 +77,9 @@ static mesh_fault check(const store_fsm *fsm, const change *c)
 static void rewrite_message(store_fsm *fsm, change *c)
 {
     store_inbox_rewrite w = store_inbox_rewrite_begin(fsm, c->entry, c->chat->n_members);
-    store_entry_resolve_renew(fsm->arena, c->message, &w.now);
-    store_fsm_save_entry(fsm, c->chat, c->message);
-    store_inbox_rewrite_owed(&w, c->chat);
+    store_entry_resolve_update_copy(fsm->arena, c->message, &w.now);
+    store_entry_save(fsm, c->chat, c->message);
+    store_inbox_rewrite_pending(&w, c->chat);
     for (size_t i = 0; i < c->chat->n_members && !c->message->shared && fsm->error == MESH_OK; i++) {
         const store_member *member = c->chat->members[i];
         bool follows = w.now.deleted || store_member_present(member);
@@ -111,7 +111,7 @@ static mesh_fault edit(store_fsm *fsm, change *c)
 static mesh_fault erase(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
-    store_reactions_clear(fsm, (store_note){ c->chat, c->message });
+    store_reactions_clear(fsm, (store_message_ref){ c->chat, c->message });
     rewrite_message(fsm, c);
     if (store_chat_has_pin(c->chat, c->request->seq)) {
         store_chat_unpin(c->chat, c->request->seq);
@@ -129,7 +129,8 @@ static mesh_fault hide(store_fsm *fsm, change *c)
     c->entry->users = mesh_arena_alloc(fsm->arena, sizeof *c->entry->users);
     c->entry->users[0] = c->request->user;
     c->entry->n_users = 1;
-    mesh_fault fault = store_reactions_hide(fsm, (store_note){ c->chat, c->message }, c->request->user, &c->changed);
+    mesh_fault fault =
+        store_reactions_hide(fsm, (store_message_ref){ c->chat, c->message }, c->request->user, &c->changed);
     c->changed = c->changed && store_member_present(c->by);
     return fault;
 }
@@ -139,8 +140,8 @@ static mesh_fault react(store_fsm *fsm, change *c)
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_REACTED;
     c->entry->reaction = c->request->reaction;
     c->entry->off = c->request->off;
-    return store_reactions_react(fsm, (store_note){ c->chat, c->message }, c->request->user, c->request->reaction,
-                                 c->request->off, &c->changed);
+    return store_reactions_react(fsm, (store_message_ref){ c->chat, c->message }, c->request->user,
+                                 c->request->reaction, c->request->off, &c->changed);
 }
 
 static mesh_fault pin(store_fsm *fsm, change *c)
@@ -177,17 +178,17 @@ static mesh_fault perform(store_fsm *fsm, change *c)
     }
 }
 
-size_t store_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message)
+size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Entry *message)
 {
     Mesh__Change request = MESH__CHANGE__INIT;
     change c = { .request = &request, .chat = chat, .message = message };
     request.seq = message->seq;
-    c.entry = store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_DELETED, user, empty, empty);
+    c.entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_DELETED, user, empty, empty);
     c.entry->ref_seq = message->seq;
     c.entry->chat = chat->id;
     c.entry->erased = true;
     (void)erase(fsm, &c); /* cannot be rejected */
-    store_fsm_store(fsm, chat, c.entry);
+    store_entry_append(fsm, chat, c.entry);
     return c.copies;
 }
 
@@ -212,7 +213,7 @@ static mesh_fault find(store_fsm *fsm, change *c)
     if (fault != FAULT_NONE || c->message->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
         return fault;
     }
-    bool picture = c->request->op == MESH__CHANGE_OP__CHANGE_DELETE && store_group_avatar_is(c->message);
+    bool picture = c->request->op == MESH__CHANGE_OP__CHANGE_DELETE && store_group_avatar_is_entry(c->message);
     return picture ? FAULT_NONE : FAULT_NOT_FOUND;
 }
 
@@ -239,34 +240,34 @@ void store_apply_change(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Change *request = msg->change;
     uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
-    if (store_fsm_seen(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
+    if (store_entry_dedupe_check(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;
     }
     if (request->refused) {
-        store_fsm_fault(fsm->arena, answer, FAULT_REFUSED);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_REFUSED);
         return;
     }
     change c = { .request = request };
-    c.entry = store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_NONE, request->user, request->user_name,
-                                  request->client_msg_id);
+    c.entry =
+        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_NONE, request->user, request->user_name, request->client_msg_id);
     c.entry->ref_seq = request->seq;
     c.entry->chat = request->chat;
     mesh_fault fault = find(fsm, &c);
     fault = fault == FAULT_NONE ? change_message(fsm, &c) : fault;
     if (fault != FAULT_NONE) {
         static char late[] = FAULT_DETAIL_LATE;
-        store_fsm_fault(fsm->arena, answer, fault);
+        store_entry_respond_fault(fsm->arena, answer, fault);
         answer->fault->detail = fault == FAULT_DENIED && is_late(fsm, &c) ? late : answer->fault->detail;
         return;
     }
     uint64_t seq = c.chat->head_seq;
     if (c.changed) {
-        store_fsm_store(fsm, c.chat, c.entry);
+        store_entry_append(fsm, c.chat, c.entry);
         seq = c.entry->seq;
-        store_fsm_sent(fsm, c.entry, request->client_msg_id, false, answer);
+        store_entry_respond_sent(fsm, c.entry, request->client_msg_id, false, answer);
         answer->sent->members = c.chat->member_count;
     } else {
-        store_fsm_sent_head(fsm, c.chat, request->client_msg_id, answer);
+        store_entry_respond_head(fsm, c.chat, request->client_msg_id, answer);
     }
-    store_fsm_remember(fsm, request->chat, request->user, request->client_msg_id, hash, seq);
+    store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, seq);
 }

@@ -24,29 +24,30 @@ static void create_chat(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_t
     bool direct = create->kind == MESH__CHAT_KIND__CHAT_DIRECT;
     const char *const *ids = (const char *const *)users;
     uint32_t blocks[2] = { 0 };
-    mesh_fault fault = direct ? store_people_begin(fsm, create->chat, ids, n, blocks) : FAULT_NONE;
-    fault = fault == FAULT_NONE ? store_fsm_room(fsm, create->user, ids, blocks[1] % 2 == 1 ? 1 : n, !direct) : fault;
+    mesh_fault fault = direct ? store_direct_chat_prepare(fsm, create->chat, ids, n, blocks) : FAULT_NONE;
+    fault = fault == FAULT_NONE ? store_chat_quota_check(fsm, create->user, ids, blocks[1] % 2 == 1 ? 1 : n, !direct)
+                                : fault;
     if (fault != FAULT_NONE) {
-        store_fsm_fault(fsm->arena, answer, fault);
+        store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
     store_chat *chat = store_chats_add(fsm->chats, create->chat, create->kind, create->history,
                                        direct ? "" : create->name, create->user, fsm->stamp);
     for (size_t i = 0; i < n; i++) {
         Mesh__Role role = i == 0 && !direct ? MESH__ROLE__ROLE_OWNER : MESH__ROLE__ROLE_MEMBER;
-        store_people_enter(fsm, chat, users[i], role, direct ? blocks[i] : 0);
+        store_direct_chat_add_member(fsm, chat, users[i], role, direct ? blocks[i] : 0);
     }
     store_chat_save(chat, fsm->rows);
-    Mesh__Entry *entry = store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_CREATED, create->user, create->user_name,
-                                             create->client_msg_id);
+    Mesh__Entry *entry =
+        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_CREATED, create->user, create->user_name, create->client_msg_id);
     entry->name = chat->name;
     entry->users = users;
     entry->n_users = n;
     entry->chat_kind = create->kind;
-    store_fsm_store(fsm, chat, entry);
+    store_entry_append(fsm, chat, entry);
     entry->name = mesh_arena_strdup(fsm->arena, chat->name);
-    store_fsm_remember(fsm, create->chat, create->user, create->client_msg_id, hash, entry->seq);
-    store_fsm_sent(fsm, entry, create->client_msg_id, false, answer);
+    store_entry_dedupe_save(fsm, create->chat, create->user, create->client_msg_id, hash, entry->seq);
+    store_entry_respond_sent(fsm, entry, create->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
 }
 
@@ -54,28 +55,28 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
 {
     mesh_qid direct;
     if (create->n_members != 1) {
-        store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         return;
     }
     mesh_id_direct(create->user, create->members[0], &direct);
     if (strcmp(direct.s, create->chat) != 0) {
-        store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         return;
     }
     store_chat *chat;
     Mesh__Entry *first;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && chat->gone > 0) {
-        store_fsm_sent_head(fsm, chat, create->client_msg_id, answer);
+        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
     } else if (err == MESH_OK) {
-        err = store_fsm_entry(fsm, fsm->arena, chat->slot, create->chat, 1, &first);
+        err = store_entry_read(fsm, fsm->arena, chat->slot, create->chat, 1, &first);
         if (err == MESH_OK) {
-            store_fsm_sent(fsm, first, create->client_msg_id, true, answer);
+            store_entry_respond_sent(fsm, first, create->client_msg_id, true, answer);
         } else {
-            store_fsm_missing(fsm, err, create->chat, 1, answer);
+            store_entry_respond_missing(fsm, err, create->chat, 1, answer);
         }
     } else if (err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
         bool notes = strcmp(create->user, create->members[0]) == 0;
         char **users = mesh_arena_alloc(fsm->arena, 2 * sizeof *users);
@@ -107,24 +108,24 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && chat->gone > 0 && strcmp(chat->creator, create->user) == 0) {
-        store_fsm_sent_head(fsm, chat, create->client_msg_id, answer); /* a retry whose entry has expired */
+        store_entry_respond_head(fsm, chat, create->client_msg_id, answer); /* a retry whose entry has expired */
         return;
     }
     if (err == MESH_OK) {
-        store_fsm_fault(fsm->arena, answer, FAULT_CONFLICT);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
         return;
     }
     if (err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     if (mesh_id_is_direct(create->chat)) {
-        store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
         return;
     }
     char **users = distinct_members(fsm, create, &n);
     if (n > MESH_GROUP_MAX) {
-        store_fsm_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_TOO_MANY_MEMBERS);
         return;
     }
     create_chat(fsm, create, hash, users, n, answer);
@@ -135,8 +136,8 @@ void store_apply_chat_create(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     const Mesh__ChatCreate *create = msg->chat_create;
     Mesh__ChatCreate content = *create;
     content.user_name = empty;
-    uint64_t hash = store_fsm_hash(fsm, msg->body_case, &content);
-    if (store_fsm_seen(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
+    uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
+    if (store_entry_dedupe_check(fsm, create->chat, create->user, create->client_msg_id, hash, answer)) {
         return;
     }
     if (create->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
@@ -191,7 +192,7 @@ static mesh_fault check_add(store_fsm *fsm, edit *e)
     if (e->chat->n_members + fresh > STORE_MEMBER_ROWS_MAX) {
         return FAULT_TOO_MANY_MEMBERS;
     }
-    return store_fsm_room(fsm, e->request->user, (const char *const *)e->users, e->n_users, true);
+    return store_chat_quota_check(fsm, e->request->user, (const char *const *)e->users, e->n_users, true);
 }
 
 /* Checks a removal, and collects the requested users who are members in e->users. */
@@ -255,7 +256,7 @@ static mesh_fault check_edit(store_fsm *fsm, edit *e)
         return FAULT_NONE;
     case MESH__EDIT_OP__EDIT_ROLE:
     case MESH__EDIT_OP__EDIT_RULES:
-        return store_rules_check(e->chat, e->by, e->request, &e->changes);
+        return store_apply_rules_check(e->chat, e->by, e->request, &e->changes);
     default:
         return FAULT_INVALID;
     }
@@ -309,13 +310,13 @@ static store_member *pass_ownership(store_fsm *fsm, store_chat *chat)
 static void announce_owner(store_fsm *fsm, const edit *e, store_member *successor)
 {
     Mesh__Entry *entry =
-        store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_ROLE, e->request->user, e->request->user_name, empty);
+        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_ROLE, e->request->user, e->request->user_name, empty);
     entry->users = mesh_arena_alloc(fsm->arena, sizeof *entry->users);
     entry->users[0] = mesh_arena_strdup(fsm->arena, successor->user);
     entry->n_users = 1;
     entry->role = MESH__ROLE__ROLE_OWNER;
     entry->name = mesh_arena_strdup(fsm->arena, e->chat->name);
-    store_fsm_store(fsm, e->chat, entry);
+    store_entry_append(fsm, e->chat, entry);
 }
 
 /* Applies the changes to members, name and avatar. Spans start or end at the entry's seq. check_edit has ruled out all
@@ -323,9 +324,9 @@ static void announce_owner(store_fsm *fsm, const edit *e, store_member *successo
 static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *entry)
 {
     bool add = e->request->op == MESH__EDIT_OP__EDIT_ADD;
-    store_marks_change marks;
+    store_receipts_change marks;
     if (e->n_users > 0) {
-        store_marks_begin(e->chat, NULL, &marks);
+        store_receipts_chat_begin(e->chat, NULL, &marks);
     }
     bool owner_leaves = leaves(e->request) && e->by->role == MESH__ROLE__ROLE_OWNER;
     for (size_t i = 0; i < e->n_users; i++) {
@@ -337,18 +338,18 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
             if (member->read_count < entry->count) {
                 member->read_count = entry->count; /* earlier messages are not unread for a new member */
             }
-            member->app = store_fsm_is_app(fsm, member->user);
+            member->app = store_chat_quota_is_app(fsm, member->user);
         } else {
             store_chat_part(e->chat, member, entry->seq);
         }
         store_chat_save_member(e->chat, member, fsm->rows);
     }
     if (e->n_users > 0 && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        store_marks_members(fsm, e->chat, &marks, e->users, e->n_users);
+        store_receipts_chat_members_changed(fsm, e->chat, &marks, e->users, e->n_users);
     }
     store_member *successor = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
     if (successor != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
-        fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) {
+        fsm->n_owed <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         announce_owner(fsm, e, successor);
     }
     if (e->request->op == MESH__EDIT_OP__EDIT_RENAME) {
@@ -369,7 +370,7 @@ static bool leaves_silently(store_fsm *fsm, const edit *e)
         return false;
     }
     if (e->chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
-        store_people_leave(fsm, e->chat, e->request->user);
+        store_direct_chat_leave(fsm, e->chat, e->request->user);
         return true;
     }
     return e->request->op == MESH__EDIT_OP__EDIT_DECLINE && !store_member_present(e->by);
@@ -387,44 +388,45 @@ static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Ent
 void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
-    if (store_marks_full(fsm)) { /* a member who leaves can trigger receipts */
-        store_fsm_fault(fsm->arena, answer, FAULT_BUSY);
+    if (store_notice_budget_spent(fsm)) { /* a member who leaves can trigger receipts */
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
     Mesh__ChatEdit content = *request;
     content.user_name = empty;
-    uint64_t hash = store_fsm_hash(fsm, msg->body_case, &content);
+    uint64_t hash = store_entry_dedupe_hash(fsm, msg->body_case, &content);
     /* A decline has no request ID of its own, and is idempotent. */
     bool declines = request->op == MESH__EDIT_OP__EDIT_DECLINE;
-    if (!declines && store_fsm_seen(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
+    if (!declines &&
+        store_entry_dedupe_check(fsm, request->chat, request->user, request->client_msg_id, hash, answer)) {
         return;
     }
     edit e = { .request = request };
     mesh_err err = store_chats_get(fsm->chats, request->chat, &e.chat);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     e.by = err == MESH_OK ? store_chat_member(e.chat, request->user) : NULL;
     if (leaves_silently(fsm, &e)) {
-        store_fsm_remember(fsm, request->chat, request->user, request->client_msg_id, hash, e.chat->head_seq);
-        store_fsm_sent_head(fsm, e.chat, request->client_msg_id, answer);
+        store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, e.chat->head_seq);
+        store_entry_respond_head(fsm, e.chat, request->client_msg_id, answer);
         return;
     }
     mesh_fault fault = e.by == NULL                  ? FAULT_NOT_FOUND
                        : !store_member_present(e.by) ? FAULT_DENIED
                                                      : check_edit(fsm, &e);
     if (fault != FAULT_NONE) {
-        store_fsm_fault(fsm->arena, answer, fault);
+        store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
     if (e.n_users == 0 && !e.changes) {
-        store_fsm_remember(fsm, request->chat, request->user, request->client_msg_id, hash, e.chat->head_seq);
-        store_fsm_sent_head(fsm, e.chat, request->client_msg_id, answer);
+        store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, e.chat->head_seq);
+        store_entry_respond_head(fsm, e.chat, request->client_msg_id, answer);
         return;
     }
     Mesh__Entry *entry =
-        store_fsm_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
+        store_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
     entry->users = e.users;
     entry->n_users = e.n_users;
     /* The entry carries the chat's name. A new member may not see any other entry with the name, and a removed member
@@ -432,14 +434,14 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     entry->name =
         request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e.chat->name);
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {
-        store_rules_change(fsm, e.chat, e.by, request, entry);
+        store_apply_rules_change(fsm, e.chat, e.by, request, entry);
     }
     if (request->op == MESH__EDIT_OP__EDIT_PICTURE) {
         put_picture(fsm, request, entry);
     }
-    store_fsm_store(fsm, e.chat, entry);
+    store_entry_append(fsm, e.chat, entry);
     change_members(fsm, &e, entry);
-    store_fsm_remember(fsm, request->chat, request->user, request->client_msg_id, hash, entry->seq);
-    store_fsm_sent(fsm, entry, request->client_msg_id, false, answer);
+    store_entry_dedupe_save(fsm, request->chat, request->user, request->client_msg_id, hash, entry->seq);
+    store_entry_respond_sent(fsm, entry, request->client_msg_id, false, answer);
     answer->sent->members = e.chat->member_count;
 }

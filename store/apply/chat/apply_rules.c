@@ -90,7 +90,8 @@ static mesh_fault check_rules(const store_chat *chat, const store_member *by, co
     return FAULT_NONE;
 }
 
-mesh_fault store_rules_check(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
+mesh_fault store_apply_rules_check(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
+                                   bool *changes)
 {
     *changes = false;
     if (chat->kind == MESH__CHAT_KIND__CHAT_DIRECT) {
@@ -111,8 +112,8 @@ static void change_role(store_fsm *fsm, store_chat *chat, store_member *by, cons
     }
 }
 
-void store_rules_change(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit,
-                        Mesh__Entry *entry)
+void store_apply_rules_change(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit,
+                              Mesh__Entry *entry)
 {
     if (edit->op == MESH__EDIT_OP__EDIT_ROLE) {
         change_role(fsm, chat, by, edit);

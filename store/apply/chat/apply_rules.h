@@ -6,9 +6,10 @@
 
 /* Checks whether `by` may make this change. *changes is false if it would have no effect. Returns FAULT_NOT_FOUND if
  * the target user is not a member. */
-mesh_fault store_rules_check(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes);
-/* Applies a change that passed store_rules_check, and describes it in the entry for the members. */
-void store_rules_change(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit,
-                        Mesh__Entry *entry);
+mesh_fault store_apply_rules_check(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit,
+                                   bool *changes);
+/* Applies a change that passed store_apply_rules_check, and describes it in the entry for the members. */
+void store_apply_rules_change(store_fsm *fsm, store_chat *chat, store_member *by, const Mesh__ChatEdit *edit,
+                              Mesh__Entry *entry);
 
 #endif

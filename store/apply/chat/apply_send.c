@@ -28,8 +28,9 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
     }
     const char *const users[2] = { send->user, send->peer };
     uint32_t blocks[2];
-    mesh_fault fault = store_people_begin(fsm, send->chat, users, 2, blocks);
-    fault = fault == FAULT_NONE ? store_fsm_room(fsm, send->user, users, blocks[1] % 2 == 1 ? 1 : 2, false) : fault;
+    mesh_fault fault = store_direct_chat_prepare(fsm, send->chat, users, 2, blocks);
+    fault =
+        fault == FAULT_NONE ? store_chat_quota_check(fsm, send->user, users, blocks[1] % 2 == 1 ? 1 : 2, false) : fault;
     if (fault != FAULT_NONE) {
         return fault;
     }
@@ -37,7 +38,7 @@ static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_ch
                                        MESH__HISTORY_RULE__HISTORY_ALL, "", send->user, fsm->stamp);
     for (unsigned i = 0; i < 2; i++) {
         if (store_chat_member(chat, users[i]) == NULL) {
-            store_people_enter(fsm, chat, users[i], MESH__ROLE__ROLE_MEMBER, blocks[i]);
+            store_direct_chat_add_member(fsm, chat, users[i], MESH__ROLE__ROLE_MEMBER, blocks[i]);
         }
     }
     store_chat_save(chat, fsm->rows);
@@ -56,7 +57,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
         return FAULT_UNAVAILABLE;
     }
     if ((*chat_p)->kind == MESH__CHAT_KIND__CHAT_DIRECT && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        return store_people_may_write(*chat_p, send->user);
+        return store_direct_chat_may_write(*chat_p, send->user);
     }
     const store_member *member = store_chat_member(*chat_p, send->user);
     if (member == NULL) {
@@ -70,7 +71,7 @@ static mesh_fault find_chat(store_fsm *fsm, const Mesh__Send *send, store_chat *
 static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mesh__Msg *answer)
 {
     static char blocked[] = FAULT_DETAIL_BLOCKED;
-    store_fsm_fault(fsm->arena, answer, fault);
+    store_entry_respond_fault(fsm->arena, answer, fault);
     if (fault == FAULT_DENIED && mesh_id_is_direct(send->chat)) {
         answer->fault->detail = blocked;
     }
@@ -80,11 +81,11 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Send *send = msg->send;
     uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
-    if (store_fsm_seen(fsm, send->chat, send->user, send->client_msg_id, hash, answer)) {
+    if (store_entry_dedupe_check(fsm, send->chat, send->user, send->client_msg_id, hash, answer)) {
         return;
     }
     if (send->refused) {
-        store_fsm_fault(fsm->arena, answer, FAULT_REFUSED);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_REFUSED);
         return;
     }
     store_chat *chat;
@@ -101,31 +102,31 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     /* Imports must precede all live messages. They then have count 0, so none is unread or triggers a notification. */
     if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
-        store_fsm_fault(fsm->arena, answer, FAULT_DENIED);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
         answer->fault->detail = begun;
         return;
     }
     Mesh__Entry *entry =
-        store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_TEXT, send->user, send->user_name, send->client_msg_id);
+        store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_TEXT, send->user, send->user_name, send->client_msg_id);
     entry->ts_ms = past ? send->past_ms : 0;
     entry->content_type = send->content_type;
     entry->body = send->body;
     entry->n_attachments = send->n_attachments;
     entry->attachments = send->attachments;
     if (msg->body_case != MESH__MSG__BODY_SEND) {
-        fault = store_reply_prepare(fsm, chat, store_chat_note(chat, send->user), send, entry);
+        fault = store_reply_prepare(fsm, chat, store_chat_ensure_member(chat, send->user), send, entry);
     }
     if (fault != FAULT_NONE) {
-        store_fsm_fault(fsm->arena, answer, fault);
+        store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        store_people_write(fsm, chat, send->user);
+        store_direct_chat_on_write(fsm, chat, send->user);
     }
-    store_fsm_store(fsm, chat, entry);
+    store_entry_append(fsm, chat, entry);
     store_reply_count(fsm, chat, entry);
-    store_fsm_remember(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
-    store_fsm_sent(fsm, entry, send->client_msg_id, false, answer);
+    store_entry_dedupe_save(fsm, send->chat, send->user, send->client_msg_id, hash, entry->seq);
+    store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
     answer->sent->bytes = send->forwarded != NULL ? (uint32_t)send->body.len : 0;
 }
@@ -161,21 +162,22 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     mesh_err err = store_chats_get(fsm->chats, read->chat, &chat);
     store_member *member = err == MESH_OK ? store_chat_member(chat, read->user) : NULL;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else if (member == NULL) {
-        store_fsm_fault(fsm->arena, answer, FAULT_NOT_FOUND);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (read->seq > store_member_end(member, chat->head_seq)) {
-        store_fsm_fault(fsm->arena, answer, FAULT_INVALID);
-    } else if (read->marks && store_marks_full(fsm)) {
-        store_fsm_fault(fsm->arena, answer, FAULT_BUSY);
-    } else if (read->seq > member->read_seq && store_marks_read(fsm, chat, member, read->seq, read->marks) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_INVALID);
+    } else if (read->marks && store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
+    } else if (read->seq > member->read_seq &&
+               store_receipts_chat_read(fsm, chat, member, read->seq, read->marks) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
         if (read->marks && read->seq == member->read_seq) {
             /* Notify even if the position is unchanged, because the user may have marked the chat as unread. */
-            store_marks_own(fsm, chat, member, read->seen);
+            store_receipts_chat_notify_member(fsm, chat, member, read->seen);
         }
-        store_fsm_done(fsm->arena, answer);
+        store_entry_respond_done(fsm->arena, answer);
     }
     if (answer->body_case == MESH__MSG__BODY_DONE) {
         answer->done->read_by = store_read_count(chat, fsm->arena);

@@ -65,7 +65,7 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
     merge_oldest_spans(member);
     if (store_chat_join(chat, member->user, MESH__ROLE__ROLE_MEMBER, chat->head_seq + 1, &member) == MESH_OK) {
         member->read_count = mesh_max(member->read_count, chat->head_count); /* missed messages are not unread */
-        store_marks_own(fsm, chat, member, false);
+        store_receipts_chat_notify_member(fsm, chat, member, false);
     }
 }
 
@@ -85,12 +85,12 @@ static void update_membership(store_fsm *fsm, store_chat *chat, store_member *me
     store_chat_save(chat, fsm->rows);
 }
 
-bool store_people_away(const store_chat *chat, const store_member *member)
+bool store_direct_chat_is_away(const store_chat *chat, const store_member *member)
 {
     return is_direct(chat) && !store_member_present(member);
 }
 
-bool store_people_listed(const store_chat *chat, const store_member *member)
+bool store_direct_chat_is_listed(const store_chat *chat, const store_member *member)
 {
     return is_direct(chat) || store_member_present(member);
 }
@@ -113,7 +113,8 @@ static mesh_err load_row(store_fsm *fsm, const store_key *key, Store__MemberRow 
     return MESH_OK;
 }
 
-mesh_fault store_people_begin(store_fsm *fsm, const char *chat, const char *const *users, size_t n, uint32_t *blocks)
+mesh_fault store_direct_chat_prepare(store_fsm *fsm, const char *chat, const char *const *users, size_t n,
+                                     uint32_t *blocks)
 {
     memset(blocks, 0, n * sizeof *blocks);
     for (size_t i = 0; i < n && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION; i++) {
@@ -129,11 +130,11 @@ mesh_fault store_people_begin(store_fsm *fsm, const char *chat, const char *cons
     return is_odd(blocks[0]) ? FAULT_DENIED : FAULT_NONE;
 }
 
-void store_people_enter(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint32_t block)
+void store_direct_chat_add_member(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint32_t block)
 {
-    store_member *member = store_chat_note(chat, user);
+    store_member *member = store_chat_ensure_member(chat, user);
     member->block = block;
-    member->app = store_fsm_is_app(fsm, user);
+    member->app = store_chat_quota_is_app(fsm, user);
     if (!is_odd(block) && store_chat_join(chat, user, role, 1, &member) != MESH_OK) {
         return; /* unreachable: a new chat is below the limits */
     }
@@ -142,7 +143,7 @@ void store_people_enter(store_fsm *fsm, store_chat *chat, const char *user, Mesh
 
 /* ---- writing and leaving ---- */
 
-mesh_fault store_people_may_write(const store_chat *chat, const char *user)
+mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user)
 {
     const store_member *member = find(chat, user);
     if (member == NULL) {
@@ -154,16 +155,16 @@ mesh_fault store_people_may_write(const store_chat *chat, const char *user)
 /* Sets the member's request counter, which hides or reveals the member's delivery and read receipts. */
 static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t request)
 {
-    store_marks_change change;
-    store_marks_begin(chat, member, &change);
+    store_receipts_change change;
+    store_receipts_chat_begin(chat, member, &change);
     member->request = request;
     store_chat_save_member(chat, member, fsm->rows);
-    store_marks_end(fsm, chat, &change);
+    store_receipts_chat_end(fsm, chat, &change);
 }
 
-void store_people_write(store_fsm *fsm, store_chat *chat, const char *user)
+void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *user)
 {
-    store_member *member = store_chat_note(chat, user);
+    store_member *member = store_chat_ensure_member(chat, user);
     if (member->left) {
         member->left = false;
         update_membership(fsm, chat, member);
@@ -171,13 +172,13 @@ void store_people_write(store_fsm *fsm, store_chat *chat, const char *user)
     if (is_odd(member->request)) {
         set_request(fsm, chat, member, member->request + 1);
     }
-    if (!member->app && store_fsm_is_app(fsm, user)) { /* the member row predates the `app` flag */
+    if (!member->app && store_chat_quota_is_app(fsm, user)) { /* the member row predates the `app` flag */
         member->app = true;
         store_chat_save_member(chat, member, fsm->rows);
     }
 }
 
-void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user)
+void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user)
 {
     store_member *member = find(chat, user);
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -187,7 +188,7 @@ void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user)
     marks.chat = chat->id;
     marks.left_seq = store_member_end(member, chat->head_seq);
     if (marks.left_seq > 0) {
-        store_marks_owe(fsm, &marks); /* deferred: earlier entries may still be in flight to the inbox */
+        store_notice_enqueue(fsm, &marks); /* deferred: earlier entries may still be in flight to the inbox */
     }
 }
 
@@ -197,7 +198,7 @@ static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mar
 {
     Store__MemberRow row;
     store_key key;
-    store_member *member = chat != NULL ? store_chat_note(chat, marks->user) : NULL;
+    store_member *member = chat != NULL ? store_chat_ensure_member(chat, marks->user) : NULL;
     if (member != NULL && marks->block > member->block) {
         member->block = marks->block;
         update_membership(fsm, chat, member);
@@ -214,7 +215,7 @@ static void apply_block(store_fsm *fsm, store_chat *chat, const Mesh__Marks *mar
     }
 }
 
-void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
+void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks)
 {
     if (marks->block > 0 && mesh_id_is_direct(marks->to)) {
         apply_block(fsm, chat, marks);

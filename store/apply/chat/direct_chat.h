@@ -5,28 +5,29 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Call before creating a direct chat. Fills `blocks` with each user's block counter, to be passed to
- * store_people_enter. Returns FAULT_DENIED if the first user blocks the second. */
-mesh_fault store_people_begin(store_fsm *fsm, const char *chat, const char *const *users, size_t n, uint32_t *blocks);
+ * store_direct_chat_add_member. Returns FAULT_DENIED if the first user blocks the second. */
+mesh_fault store_direct_chat_prepare(store_fsm *fsm, const char *chat, const char *const *users, size_t n,
+                                     uint32_t *blocks);
 
 /* Adds a member to a new chat, starting at its first entry. */
-void store_people_enter(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint32_t block);
+void store_direct_chat_add_member(store_fsm *fsm, store_chat *chat, const char *user, Mesh__Role role, uint32_t block);
 
 /* Checks whether the user may write in this direct chat. Returns FAULT_DENIED while the user blocks the peer. */
-mesh_fault store_people_may_write(const store_chat *chat, const char *user);
+mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user);
 
 /* Call when the user writes in the chat. This accepts a message request, and rejoins a direct chat that the user had
  * left. */
-void store_people_write(store_fsm *fsm, store_chat *chat, const char *user);
+void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *user);
 
 /* Makes the user leave a direct chat. */
-void store_people_leave(store_fsm *fsm, store_chat *chat, const char *user);
+void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user);
 
 /* Applies the block, message request and name in a notice from a user. `chat` is NULL if it does not exist yet. */
-void store_people_take_chat(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks);
+void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh__Marks *marks);
 /* Returns true if the member has left this direct chat or blocks the peer. */
-bool store_people_away(const store_chat *chat, const store_member *member);
+bool store_direct_chat_is_away(const store_chat *chat, const store_member *member);
 
 /* Returns true if others see the member in the member list. A member who is away from a direct chat is still listed. */
-bool store_people_listed(const store_chat *chat, const store_member *member);
+bool store_direct_chat_is_listed(const store_chat *chat, const store_member *member);
 
 #endif

@@ -22,10 +22,10 @@ typedef struct budget { /* the remaining budget of the current log entry */
     size_t rows, bytes, texts, copies;
 } budget;
 
-void store_erase_take(store_fsm *fsm, const Mesh__Marks *marks)
+void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
 {
     if (marks->user[0] == '\0') {
-        store_erase_user_take(fsm, marks);
+        store_erase_user_apply_notice(fsm, marks);
         return;
     }
     store_erase_job *job = mesh_arena_alloc(fsm->arena, sizeof *job);
@@ -86,14 +86,14 @@ static bool clean(Mesh__Entry *entry, const char *user)
 /* Returns true if the entry has text or an avatar to delete. */
 static bool has_content(const Mesh__Entry *entry)
 {
-    return (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || store_group_avatar_is(entry)) && !entry->deleted;
+    return (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || store_group_avatar_is_entry(entry)) && !entry->deleted;
 }
 
 static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint64_t seq, budget *left)
 {
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = store_fsm_entry_row(fsm, fsm->row_arena, chat->id, seq, &entry);
+    mesh_err err = store_entry_read_row(fsm, fsm->row_arena, chat->id, seq, &entry);
     left->rows--;
     if (err != MESH_OK) { /* a missing entry has no text to delete */
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
@@ -102,12 +102,12 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     left->bytes = subtract(left->bytes, mesh_wire_size(entry));
     if (has_content(entry) && is_of(entry, user)) {
         /* Read it again into the arena that lasts for the whole log entry. */
-        err = store_fsm_entry_row(fsm, fsm->arena, chat->id, seq, &entry);
+        err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
-        left->copies = err == MESH_OK ? subtract(left->copies, store_change_erase(fsm, chat, user, entry)) : 0;
+        left->copies = err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, entry)) : 0;
         left->texts--;
     } else if (clean(entry, user)) {
-        store_fsm_save_entry(fsm, chat, entry);
+        store_entry_save(fsm, chat, entry);
     }
 }
 
@@ -115,7 +115,7 @@ static void queue_continuation(store_fsm *fsm, const Mesh__Marks *marks, Mesh__E
 {
     Mesh__Marks again = *marks;
     again.erasing = &rest;
-    store_marks_owe(fsm, &again);
+    store_notice_enqueue(fsm, &again);
 }
 
 static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
@@ -124,7 +124,7 @@ static void report_done(store_fsm *fsm, const Mesh__Marks *marks)
     done.to = marks->user;
     done.chat = marks->to;
     done.erasing = marks->erasing;
-    store_marks_owe(fsm, &done);
+    store_notice_enqueue(fsm, &done);
 }
 
 static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
@@ -147,7 +147,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
         at.from = 1;
         at.upto = chat->head_seq;
     }
-    if (at.from > 0 && store_group_avatar_stays(chat, chat->picture_seq)) {
+    if (at.from > 0 && store_group_avatar_is_retained(chat, chat->picture_seq)) {
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
     }
     at.from = at.from > 0 ? mesh_max(at.from, chat->gone + 1) : 0; /* earlier entries have already expired */
@@ -162,7 +162,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     }
 }
 
-void store_erase_settle(store_fsm *fsm)
+void store_erase_chat_settle(store_fsm *fsm)
 {
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
     if (fsm->n_owed + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) { /* a member who leaves can create two entries */

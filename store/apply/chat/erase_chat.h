@@ -4,10 +4,10 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Applies an erasure notice. Work on a chat is deferred until store_erase_settle. */
-void store_erase_take(store_fsm *fsm, const Mesh__Marks *marks);
+/* Applies an erasure notice. Work on a chat is deferred until store_erase_chat_settle. */
+void store_erase_chat_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Runs the deferred erasure work. Call it after all messages of a log entry, and before appending to the inboxes. */
-void store_erase_settle(store_fsm *fsm);
+void store_erase_chat_settle(store_fsm *fsm);
 
 #endif

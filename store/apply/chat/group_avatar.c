@@ -3,25 +3,25 @@
 
 #include "store/apply/common/entry.h"
 
-bool store_group_avatar_is(const Mesh__Entry *entry)
+bool store_group_avatar_is_entry(const Mesh__Entry *entry)
 {
     return entry->kind == MESH__ENTRY_KIND__ENTRY_RENAMED && (entry->n_attachments > 0 || entry->deleted);
 }
 
-bool store_group_avatar_stays(const store_chat *chat, uint64_t seq)
+bool store_group_avatar_is_retained(const store_chat *chat, uint64_t seq)
 {
     return seq != 0 && seq == chat->picture_seq && seq <= chat->gone;
 }
 
 void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref)
 {
-    if (store_group_avatar_stays(chat, chat->picture_seq)) {
+    if (store_group_avatar_is_retained(chat, chat->picture_seq)) {
         store_key key;
         store_key_entry(&key, chat->slot, chat->id, chat->picture_seq);
         store_rows_delete(fsm->rows, &key);
         store_kv_deleted(fsm->kv, store_key_slice(&key), key.size);
     }
-    store_chat_set_picture(chat, seq, ref);
+    store_chat_set_avatar(chat, seq, ref);
 }
 
 void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, const Mesh__Entry *by)
@@ -33,11 +33,10 @@ void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, 
     store_group_avatar_set(fsm, chat, 0, NULL);
     store_chat_save(chat, fsm->rows);
     /* An erasure reserves space for both entries (store/apply/chat/erase_chat.c). */
-    if (by->erased || fsm->n_owed <= fsm->at + STORE_ENTRY_HEIRS) {
-        Mesh__Entry *entry =
-            store_fsm_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RENAMED, by->sender, by->sender_name, none);
+    if (by->erased || fsm->n_owed <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
+        Mesh__Entry *entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RENAMED, by->sender, by->sender_name, none);
         entry->name = mesh_arena_strdup(fsm->arena, chat->name);
         entry->off = true;
-        store_fsm_store(fsm, chat, entry);
+        store_entry_append(fsm, chat, entry);
     }
 }

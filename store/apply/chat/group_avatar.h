@@ -10,9 +10,9 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Returns true if the entry set an avatar, even if it was deleted later. */
-bool store_group_avatar_is(const Mesh__Entry *entry);
+bool store_group_avatar_is_entry(const Mesh__Entry *entry);
 /* Returns true if seq is the entry of the current avatar, and is kept although it has expired. */
-bool store_group_avatar_stays(const store_chat *chat, uint64_t seq);
+bool store_group_avatar_is_retained(const store_chat *chat, uint64_t seq);
 /* Sets the group's avatar, or removes it if seq is 0. Copies ref. The caller saves the chat. */
 void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref);
 /* Call when message seq is deleted by the entry `by`, which is not stored yet. If the message was the current avatar,

@@ -23,7 +23,7 @@ typedef struct store_message_retention_job {
 
 static uint32_t rule_of(const store_chat *chat, uint64_t now_ms)
 {
-    return store_message_retention_rule(chat->keep_days, chat->keep_was, chat->keep_from_ms, now_ms);
+    return store_retention_rules_period(chat->keep_days, chat->keep_was, chat->keep_from_ms, now_ms);
 }
 
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days)
@@ -33,7 +33,7 @@ void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t
     bool waits = days != 0 && (counts == 0 || days < counts);
     chat->keep_days = days;
     chat->keep_was = waits ? counts : 0;
-    chat->keep_from_ms = waits ? now + STORE_MESSAGE_RETENTION_NOTICE_MS : 0;
+    chat->keep_from_ms = waits ? now + STORE_RETENTION_RULES_GRACE_MS : 0;
 }
 
 void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat)
@@ -46,7 +46,7 @@ void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat)
     if (blocked && chat->keep_from_ms > now) {
         chat->keep_from_ms = UINT64_MAX;
     } else if (!blocked && chat->keep_from_ms == UINT64_MAX) {
-        chat->keep_from_ms = now + STORE_MESSAGE_RETENTION_NOTICE_MS;
+        chat->keep_from_ms = now + STORE_RETENTION_RULES_GRACE_MS;
     }
 }
 
@@ -141,8 +141,8 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     drop_thread_row(fsm, chat, entry);
     fsm->needs_purge = true;
-    store_message_retention_silence(entry);
-    store_fsm_save_entry(fsm, chat, entry);
+    store_retention_rules_tombstone(entry);
+    store_entry_save(fsm, chat, entry);
     chat->gone_count = entry->count;
     chat->plain_seq = chat->head_seq;
 }
@@ -164,7 +164,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
     store_key_entry(&first, chat->slot, chat->id, chat->gone + 1);
     store_kv_iter_seek(it, store_key_slice(&first));
     for (; store_kv_iter_valid(it) && rows < STORE_MESSAGE_RETENTION_ROWS && bytes < STORE_MESSAGE_RETENTION_BYTES &&
-           noted < STORE_MESSAGE_RETENTION_NOTES;
+           noted < STORE_MESSAGE_RETENTION_REACTIONS;
          store_kv_iter_next(it)) {
         ProtobufCMessage *message;
         mesh_slice value = store_kv_iter_value(it);
@@ -177,7 +177,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         Mesh__Entry *entry = (Mesh__Entry *)message;
         entry->seq = seq;
         bool stays = seq == chat->head_seq;
-        if (store_message_retention_stored_ms(entry) >= before || (stays && !store_message_retention_speaks(entry))) {
+        if (store_retention_rules_stored_ms(entry) >= before || (stays && !store_retention_rules_has_content(entry))) {
             break;
         }
         changed = true;
@@ -202,11 +202,11 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
         return;
     }
     uint64_t now = store_retention_clock_now(fsm);
-    if (is_changing(fsm, chat->id) || store_marks_full(fsm) ||
-        !drop_entries(fsm, chat, store_message_retention_before(now, ask->keep_days, rule_of(chat, now)))) {
+    if (is_changing(fsm, chat->id) || store_notice_budget_spent(fsm) ||
+        !drop_entries(fsm, chat, store_retention_rules_cutoff(now, ask->keep_days, rule_of(chat, now)))) {
         return;
     }
-    store_marks_gone(fsm, chat);
+    store_receipts_chat_expired(fsm, chat);
     for (size_t i = chat->n_pinned; i-- > 0;) {
         if (chat->pinned[i] <= chat->gone) {
             store_chat_unpin(chat, chat->pinned[i]);
@@ -225,7 +225,7 @@ static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
         return;
     }
     const store_inbox_retention rules = { user->n_rules, user->rule_days, user->rule_until_ms, user->rule_from_ms };
-    uint64_t before = store_inbox_retention_before(store_retention_clock_now(fsm), ask->keep_days, rules);
+    uint64_t before = store_inbox_retention_cutoff(store_retention_clock_now(fsm), ask->keep_days, rules);
     if (before > 0 && !user->asleep) {
         store_inbox_expire(fsm, user, before, STORE_MESSAGE_RETENTION_INBOX);
     }
@@ -245,8 +245,8 @@ static void expire_copies(store_fsm *fsm, const Mesh__Expire *ask)
             fsm->error = MESH_CORRUPT;
             break;
         }
-        if (!store_message_retention_is_old_copy((const Mesh__Entry *)message, store_retention_clock_now(fsm),
-                                                 ask->keep_days)) {
+        if (!store_retention_rules_copy_expired((const Mesh__Entry *)message, store_retention_clock_now(fsm),
+                                                ask->keep_days)) {
             break;
         }
         store_key_copied(&key, mesh_id_slot(fsm->hash_key, ask->id), ask->id, store_key_number(store_kv_iter_key(it)));

@@ -6,7 +6,7 @@
  * the leader repeats until nothing is left.
  *
  * Danger: an owner may mistype a period, and deleted messages cannot be restored. A shorter period therefore takes
- * effect only after STORE_MESSAGE_RETENTION_NOTICE_MS, while a longer one applies immediately. An entry informs the
+ * effect only after STORE_RETENTION_RULES_GRACE_MS, while a longer one applies immediately. An entry informs the
  * members, and the change can be reverted. In a direct chat, either user may set the period. It does not take effect
  * while one blocks the other, so that a blocked user cannot delete messages that the other may need as evidence.
  *
@@ -22,7 +22,7 @@
  *
  * Inbox rows are copies, and expire by the strictest rule among the inbox's chats (store/apply/user/inbox_retention.h).
  * The inbox loses its oldest rows, and a device that was offline for longer resyncs from the chat list. A shard's
- * copies of long entries from other shards expire STORE_MESSAGE_RETENTION_COPIES_DAYS later, when no inbox references
+ * copies of long entries from other shards expire STORE_RETENTION_RULES_COPIES_DAYS later, when no inbox references
  * them any more.
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
@@ -35,8 +35,9 @@
 #define STORE_KEEP_DAYS_MAX 36500                        /* a chat's period of this length or more means no limit */
 #define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
 #define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
-#define STORE_MESSAGE_RETENTION_NOTES 20000 /* a batch ends with the message that reaches this many reaction rows */
-#define STORE_MESSAGE_RETENTION_INBOX 2000  /* inbox rows deleted per log entry */
+#define STORE_MESSAGE_RETENTION_REACTIONS 20000 /* a batch ends with the message that reaches this many reaction rows  \
+                                                 */
+#define STORE_MESSAGE_RETENTION_INBOX 2000      /* inbox rows deleted per log entry */
 
 /* Sets the chat's retention period, with a grace period if it is shorter. The caller saves the chat. */
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);

@@ -45,18 +45,18 @@ static mesh_err load_own(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, cons
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-static void save_note(store_fsm *fsm, store_note note, const Store__NoteRow *row)
+static void save_note(store_fsm *fsm, store_message_ref note, const Store__NoteRow *row)
 {
     store_key key;
     store_key_note(&key, note.chat->slot, note.chat->id, note.message->seq);
     store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
     if (!note.message->noted) {
         note.message->noted = true;
-        store_fsm_save_entry(fsm, note.chat, note.message);
+        store_entry_save(fsm, note.chat, note.message);
     }
 }
 
-static void save_own(store_fsm *fsm, store_note note, const char *user, const Store__OwnNoteRow *row)
+static void save_own(store_fsm *fsm, store_message_ref note, const char *user, const Store__OwnNoteRow *row)
 {
     store_key key;
     store_key_own_note(&key, note.chat->slot, note.chat->id, note.message->seq, user);
@@ -113,7 +113,7 @@ static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off
     return true;
 }
 
-mesh_fault store_reactions_react(store_fsm *fsm, store_note at, const char *user, const char *reaction, bool off,
+mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, const char *reaction, bool off,
                                  bool *changed)
 {
     Store__OwnNoteRow own;
@@ -151,7 +151,7 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_note at, const char *user
 
 /* ---- hiding, replies and deletion ---- */
 
-mesh_fault store_reactions_hide(store_fsm *fsm, store_note at, const char *user, bool *changed)
+mesh_fault store_reactions_hide(store_fsm *fsm, store_message_ref at, const char *user, bool *changed)
 {
     Store__OwnNoteRow own;
     Store__NoteRow note;
@@ -170,7 +170,7 @@ mesh_fault store_reactions_hide(store_fsm *fsm, store_note at, const char *user,
     return FAULT_NONE;
 }
 
-mesh_fault store_reactions_reply(store_fsm *fsm, store_note at)
+mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref at)
 {
     Store__NoteRow note;
     if (load_note(fsm, fsm->arena, at.chat->slot, at.chat->id, at.message->seq, &note) != MESH_OK) {
@@ -182,7 +182,7 @@ mesh_fault store_reactions_reply(store_fsm *fsm, store_note at)
 }
 
 /* Member rows written earlier in this log entry are not deleted. They contain no text and are never read again. */
-void store_reactions_clear(store_fsm *fsm, store_note at)
+void store_reactions_clear(store_fsm *fsm, store_message_ref at)
 {
     Store__NoteRow note;
     store_key key;
@@ -244,7 +244,7 @@ mesh_err store_reactions_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot,
     if (own.hidden) {
         Mesh__Entry gone = *message;
         gone.deleted = true;
-        store_entry_resolve_renew(arena, message, &gone);
+        store_entry_resolve_update_copy(arena, message, &gone);
     } else {
         fill_reactions(arena, &note, &own, message);
     }

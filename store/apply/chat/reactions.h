@@ -12,21 +12,21 @@
 #define STORE_REACTIONS_OWN 3  /* reactions per member and message, then FAULT_INVALID */
 #define STORE_REACTIONS_MAX 20 /* distinct reactions per message, then FAULT_INVALID */
 
-typedef struct store_note { /* a message and its chat */
+typedef struct store_message_ref { /* a message and its chat */
     const store_chat *chat;
     Mesh__Entry *message;
-} store_note;
+} store_message_ref;
 
 /* Adds the user's reaction, or removes it if `off` is set. *changed is false if that had no effect. For
  * FAULT_UNAVAILABLE, see fsm->error. */
-mesh_fault store_reactions_react(store_fsm *fsm, store_note note, const char *user, const char *reaction, bool off,
-                                 bool *changed);
+mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref note, const char *user, const char *reaction,
+                                 bool off, bool *changed);
 /* Deletes the message for this user only. */
-mesh_fault store_reactions_hide(store_fsm *fsm, store_note note, const char *user, bool *changed);
+mesh_fault store_reactions_hide(store_fsm *fsm, store_message_ref note, const char *user, bool *changed);
 /* Increments the reply count of the thread that starts at this message. */
-mesh_fault store_reactions_reply(store_fsm *fsm, store_note note);
+mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref note);
 /* Deletes the reactions of a message that was deleted for everyone. */
-void store_reactions_clear(store_fsm *fsm, store_note note);
+void store_reactions_clear(store_fsm *fsm, store_message_ref note);
 
 /* Fills in the reactions and reply count as this user sees them, or marks the message as deleted if the user has hidden
  * it. Errors: MESH_CORRUPT. */

@@ -125,7 +125,7 @@ static void find_rise(rise *r, const store_lowest *before, const store_lowest *a
     }
 }
 
-static void notify_author(store_fsm *fsm, const store_chat *chat, const store_marks_change *change,
+static void notify_author(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change,
                           const store_member *author)
 {
     uint64_t delivered = delivered_of(author), read = read_of(author);
@@ -140,7 +140,7 @@ static void notify_author(store_fsm *fsm, const store_chat *chat, const store_ma
     if (marks.others_delivered_seq != 0 || marks.others_read_seq != 0) {
         marks.to = (char *)(uintptr_t)author->user;
         marks.chat = chat->id;
-        store_marks_give(fsm, &marks);
+        store_notice_send(fsm, &marks);
     }
 }
 
@@ -150,7 +150,7 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
     Mesh__Entry *entry;
     mesh_arena_reset(fsm->row_arena);
     fsm->notice_work++;
-    mesh_err err = store_fsm_entry(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
+    mesh_err err = store_entry_read(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }
@@ -158,9 +158,9 @@ static const store_member *author_of(store_fsm *fsm, const store_chat *chat, uin
                                                                          : NULL;
 }
 
-static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_marks_change *change, const rise *r)
+static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_receipts_change *change, const rise *r)
 {
-    const store_member *notified[STORE_MARKS_AUTHORS];
+    const store_member *notified[STORE_RECEIPTS_AUTHORS];
     size_t n = 0;
     for (uint64_t seq = r->above + 1; seq <= r->upto && fsm->error == MESH_OK; seq++) {
         const store_member *author = author_of(fsm, chat, seq);
@@ -177,7 +177,7 @@ static void notify_authors(store_fsm *fsm, const store_chat *chat, const store_m
 
 /* ---- changes ---- */
 
-void store_marks_begin(store_chat *chat, const store_member *member, store_marks_change *change)
+void store_receipts_chat_begin(store_chat *chat, const store_member *member, store_receipts_change *change)
 {
     count_members(chat);
     change->delivered = chat->delivered;
@@ -187,7 +187,7 @@ void store_marks_begin(store_chat *chat, const store_member *member, store_marks
     change->member_read = read_of(member);
 }
 
-void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change *change)
+void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_receipts_change *change)
 {
     rise r = { .above = NONE };
     uint64_t delivered = delivered_of(change->member), read = read_of(change->member);
@@ -199,7 +199,7 @@ void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change 
     if (r.upto <= r.above || chat->member_count < 2) {
         return;
     }
-    if (r.upto - r.above <= STORE_MARKS_AUTHORS) {
+    if (r.upto - r.above <= STORE_RECEIPTS_AUTHORS) {
         notify_authors(fsm, chat, change, &r);
         return;
     }
@@ -224,14 +224,14 @@ static void welcome(store_fsm *fsm, const store_chat *chat, const store_member *
         marks.others_read_seq = read != NONE ? read : 0;
     }
     if (marks.read_count > 0 || member->n_spans > 1) {
-        store_marks_give(fsm, &marks);
+        store_notice_send(fsm, &marks);
     }
 }
 
-void store_marks_members(store_fsm *fsm, store_chat *chat, const store_marks_change *change, char *const *users,
-                         size_t n)
+void store_receipts_chat_members_changed(store_fsm *fsm, store_chat *chat, const store_receipts_change *change,
+                                         char *const *users, size_t n)
 {
-    store_marks_end(fsm, chat, change);
+    store_receipts_chat_end(fsm, chat, change);
     for (size_t i = 0; i < n; i++) {
         const store_member *member = store_chat_member(chat, users[i]);
         if (store_member_present(member)) {
@@ -240,7 +240,7 @@ void store_marks_members(store_fsm *fsm, store_chat *chat, const store_marks_cha
     }
 }
 
-void store_marks_own(store_fsm *fsm, const store_chat *chat, const store_member *member, bool seen)
+void store_receipts_chat_notify_member(store_fsm *fsm, const store_chat *chat, const store_member *member, bool seen)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = (char *)(uintptr_t)member->user;
@@ -249,10 +249,10 @@ void store_marks_own(store_fsm *fsm, const store_chat *chat, const store_member 
     marks.read_count = member->read_count;
     marks.read_ms = fsm->stamp;
     marks.seen = seen;
-    store_marks_give(fsm, &marks);
+    store_notice_send(fsm, &marks);
 }
 
-void store_marks_gone(store_fsm *fsm, const store_chat *chat)
+void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.chat = chat->id;
@@ -262,34 +262,34 @@ void store_marks_gone(store_fsm *fsm, const store_chat *chat)
         const store_member *member = chat->members[i];
         if (store_member_present(member) && member->read_count < chat->gone_count) {
             marks.to = (char *)(uintptr_t)member->user;
-            store_marks_give(fsm, &marks);
+            store_notice_send(fsm, &marks);
         }
     }
 }
 
-mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells)
+mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells)
 {
     Mesh__Entry *entry;
-    store_marks_change change;
-    mesh_err err = store_fsm_entry(fsm, fsm->arena, chat->slot, chat->id, seq, &entry);
+    store_receipts_change change;
+    mesh_err err = store_entry_read(fsm, fsm->arena, chat->slot, chat->id, seq, &entry);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         return err;
     }
     if (tells) {
-        store_marks_begin(chat, member, &change);
+        store_receipts_chat_begin(chat, member, &change);
     }
     member->read_seq = seq;
     if (err == MESH_NOT_FOUND) { /* the entry's count is unknown, so the unread count stays as it is */
-        store_fsm_absent(fsm, chat->id, seq);
+        store_entry_log_missing(fsm, chat->id, seq);
     } else if (entry->count > member->read_count) {
         member->read_count = entry->count;
     }
     store_chat_save_member(chat, member, fsm->rows);
     if (tells && member->hide % 2 == 0) {
-        store_webhook_queue_news(fsm, chat, MESH__HOOK_KIND__HOOK_READ, member->user, seq, "");
+        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_READ, member->user, seq, "");
     }
     if (tells) {
-        store_marks_end(fsm, chat, &change);
+        store_receipts_chat_end(fsm, chat, &change);
     } else {
         chat->lowest_known = false;
     }
@@ -300,27 +300,27 @@ mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member
 
 static void apply_delivered(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq)
 {
-    store_marks_change change;
-    if (seq > mesh_max(member->delivered_seq, member->read_seq) && !store_people_away(chat, member)) {
-        store_marks_begin(chat, member, &change);
+    store_receipts_change change;
+    if (seq > mesh_max(member->delivered_seq, member->read_seq) && !store_direct_chat_is_away(chat, member)) {
+        store_receipts_chat_begin(chat, member, &change);
         member->delivered_seq = seq;
         store_chat_save_member(chat, member, fsm->rows);
-        store_marks_end(fsm, chat, &change);
+        store_receipts_chat_end(fsm, chat, &change);
     }
 }
 
 static void apply_hide(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t hide)
 {
-    store_marks_change change;
+    store_receipts_change change;
     if (hide > member->hide) {
-        store_marks_begin(chat, member, &change);
+        store_receipts_chat_begin(chat, member, &change);
         member->hide = hide;
         store_chat_save_member(chat, member, fsm->rows);
-        store_marks_end(fsm, chat, &change);
+        store_receipts_chat_end(fsm, chat, &change);
     }
 }
 
-void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks)
+void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)
 {
     store_chat *chat;
     mesh_err err = store_chats_get(fsm->chats, marks->to, &chat);
@@ -328,7 +328,7 @@ void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks)
         fsm->error = MESH_CORRUPT;
         return;
     }
-    store_people_take_chat(fsm, err == MESH_OK ? chat : NULL, marks);
+    store_direct_chat_apply_notice(fsm, err == MESH_OK ? chat : NULL, marks);
     store_member *member = err == MESH_OK ? store_chat_member(chat, marks->user) : NULL;
     if (member == NULL) {
         return; /* the chat was restored to a time before the user joined */
@@ -338,10 +338,10 @@ void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks)
     apply_delivered(fsm, chat, member, marks->delivered_seq < end ? marks->delivered_seq : end);
     uint64_t read = marks->read_seq < end ? marks->read_seq : end;
     if (read > member->read_seq) {
-        err = store_marks_read(fsm, chat, member, read, true);
+        err = store_receipts_chat_read(fsm, chat, member, read, true);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
     }
     if (read > 0) {
-        store_marks_own(fsm, chat, member, false);
+        store_receipts_chat_notify_member(fsm, chat, member, false);
     }
 }

@@ -14,36 +14,37 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* The state before a change to receipts or membership. Call store_marks_begin, make the change, then call
- * store_marks_end. */
-typedef struct store_marks_change {
+/* The state before a change to receipts or membership. Call store_receipts_chat_begin, make the change, then call
+ * store_receipts_chat_end. */
+typedef struct store_receipts_change {
     store_lowest delivered, read; /* lowest positions before the change */
     const store_member *member;   /* the member whose receipts change; NULL for a membership change */
     uint64_t member_delivered, member_read;
-} store_marks_change;
+} store_receipts_change;
 
-void store_marks_begin(store_chat *chat, const store_member *member, store_marks_change *change);
+void store_receipts_chat_begin(store_chat *chat, const store_member *member, store_receipts_change *change);
 
 /* Notifies the authors whose messages are affected by the change. */
-void store_marks_end(store_fsm *fsm, store_chat *chat, const store_marks_change *change);
+void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_receipts_change *change);
 
-/* Like store_marks_end, after these users have joined or left. Users who left no longer hold back receipts. Users who
- * joined are sent their unread position, and the receipts for any earlier messages of their own. */
-void store_marks_members(store_fsm *fsm, store_chat *chat, const store_marks_change *change, char *const *users,
-                         size_t n);
+/* Like store_receipts_chat_end, after these users have joined or left. Users who left no longer hold back receipts.
+ * Users who joined are sent their unread position, and the receipts for any earlier messages of their own. */
+void store_receipts_chat_members_changed(store_fsm *fsm, store_chat *chat, const store_receipts_change *change,
+                                         char *const *users, size_t n);
 
 /* Sends the member's read position to the member's own devices. `seen` means that the member has just read the chat,
  * which updates the last seen time. */
-void store_marks_own(store_fsm *fsm, const store_chat *chat, const store_member *member, bool seen);
+void store_receipts_chat_notify_member(store_fsm *fsm, const store_chat *chat, const store_member *member, bool seen);
 
 /* Call after messages have expired. Clears them from the unread counts of members who had not read them. */
-void store_marks_gone(store_fsm *fsm, const store_chat *chat);
+void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat);
 
 /* Applies a notice that is addressed to a chat on this shard. */
-void store_marks_take_chat(store_fsm *fsm, const Mesh__Marks *marks);
+void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Advances the member's read marker to seq, which must be above it. If `tells` is set, notifies the authors. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_marks_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq, bool tells);
+MESH_MUST mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member *member, uint64_t seq,
+                                            bool tells);
 
 #endif

@@ -12,15 +12,15 @@ mesh_fault store_reply_entry(store_fsm *fsm, const store_chat *chat, const store
                              Mesh__Entry **entry_p)
 {
     bool may_see = store_chat_is_open(chat) || store_member_entitled(by, seq);
-    if ((seq <= chat->gone && !store_group_avatar_stays(chat, seq)) || seq > chat->head_seq || !may_see) {
+    if ((seq <= chat->gone && !store_group_avatar_is_retained(chat, seq)) || seq > chat->head_seq || !may_see) {
         return FAULT_NOT_FOUND;
     }
-    mesh_err err = store_fsm_entry_row(fsm, fsm->arena, chat->id, seq, entry_p);
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, entry_p);
     if (err == MESH_OK) {
         return FAULT_NONE;
     }
     if (err == MESH_NOT_FOUND) {
-        store_fsm_absent(fsm, chat->id, seq);
+        store_entry_log_missing(fsm, chat->id, seq);
     } else {
         fsm->error = MESH_CORRUPT;
     }
@@ -97,9 +97,9 @@ void store_reply_count(store_fsm *fsm, const store_chat *chat, const Mesh__Entry
     }
     store_key_reply(&key, chat->slot, chat->id, entry->thread, entry->seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
-    mesh_err err = store_fsm_entry_row(fsm, fsm->arena, chat->id, entry->thread, &first);
+    mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, entry->thread, &first);
     if (err == MESH_OK) {
-        (void)store_reactions_reply(fsm, (store_note){ chat, first }); /* a failure is recorded in fsm->error */
+        (void)store_reactions_reply(fsm, (store_message_ref){ chat, first }); /* a failure is recorded in fsm->error */
     } else if (err != MESH_NOT_FOUND) {
         fsm->error = MESH_CORRUPT;
     }

@@ -102,24 +102,24 @@ void store_apply_report(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     Mesh__Entry *entry;
     mesh_err err = store_chats_get(fsm->chats, report->chat, &chat);
     if (err == MESH_NOT_FOUND || (err == MESH_OK && !may_report(chat, report))) {
-        store_fsm_fault(fsm->arena, answer, FAULT_NOT_FOUND);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
         return;
     }
     if (err == MESH_OK) {
-        err = store_fsm_entry(fsm, fsm->arena, chat->slot, report->chat, report->seq, &entry);
+        err = store_entry_read(fsm, fsm->arena, chat->slot, report->chat, report->seq, &entry);
         if (err == MESH_NOT_FOUND) {
-            store_fsm_missing(fsm, err, report->chat, report->seq, answer);
+            store_entry_respond_missing(fsm, err, report->chat, report->seq, answer);
             return;
         }
     }
     if (err == MESH_OK) {
         err = keep(fsm, report, entry);
-        store_webhook_queue_news(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report->reason);
+        store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_REPORTED, report->user, report->seq, report->reason);
     }
     if (err == MESH_OK) {
-        store_fsm_done(fsm->arena, answer);
+        store_entry_respond_done(fsm->arena, answer);
     } else {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
     }
 }
 
@@ -129,11 +129,11 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     Mesh__ReportItem *item;
     Mesh__ReportItem *counter;
     if (load(fsm, done->chat, done->seq, &item) != MESH_OK || load(fsm, done->chat, 0, &counter) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     if (item->entry == NULL) {
-        store_fsm_fault(fsm->arena, answer, FAULT_NOT_FOUND);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
         return;
     }
     store_key key;
@@ -144,7 +144,7 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     fsm->needs_purge = true;
     counter->count -= counter->count > 0 ? 1 : 0;
     save(fsm, done->chat, 0, counter);
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
 }
 
 /* ---- listing ---- */
@@ -196,7 +196,7 @@ void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRe
     mesh_err err = read_page(it, arena, ask, page);
     store_kv_iter_destroy(&it);
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     answer->body_case = MESH__MSG__BODY_REPORT_PAGE;

@@ -3,8 +3,8 @@
  *
  * The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first message that has not been checked. When that message is
  * old enough, every member who lacks an overdue message is reported. A member is reported only once, until one of their
- * devices catches up. A STORE_WEBHOOK_QUEUE_TOLD row per member records this, so that a failover or restart does not
- * repeat the event. */
+ * devices catches up. A STORE_WEBHOOK_QUEUE_REPORTED row per member records this, so that a failover or restart does
+ * not repeat the event. */
 #include "store/apply/chat/webhook_undelivered.h"
 
 #include <string.h>
@@ -22,22 +22,21 @@ typedef struct late {
 } late;
 
 /* Scans the messages from seq onward for overdue ones. Some of them may have expired. */
-static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, uint64_t seq,
-                          late *l)
+static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, uint64_t seq, late *l)
 {
     size_t bytes = 0;
     seq = seq > chat->gone ? seq : chat->gone + 1;
     for (unsigned n = 0; seq <= chat->head_seq; seq++, n++) {
         Mesh__Entry *entry;
         mesh_arena_reset(fsm->row_arena);
-        mesh_err err = store_fsm_entry(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
+        mesh_err err = store_entry_read(fsm, fsm->row_arena, chat->slot, chat->id, seq, &entry);
         if (err == MESH_NOT_FOUND) {
             continue;
         }
         if (err != MESH_OK) {
             return err;
         }
-        if (n >= STORE_WEBHOOK_QUEUE_LOOK || bytes >= STORE_WEBHOOK_QUEUE_BYTES ||
+        if (n >= STORE_WEBHOOK_QUEUE_SCAN || bytes >= STORE_WEBHOOK_QUEUE_BYTES ||
             !store_webhook_queue_is_due(hook, entry->ts_ms, fsm->stamp)) {
             l->next.seq = seq;
             l->next.ts_ms = entry->ts_ms;
@@ -59,7 +58,8 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
  * which have no device. */
 static uint64_t received_upto(const store_chat *chat, const store_member *member)
 {
-    if (!store_member_present(member) || member->request % 2 == 1 || member->app || store_people_away(chat, member)) {
+    if (!store_member_present(member) || member->request % 2 == 1 || member->app ||
+        store_direct_chat_is_away(chat, member)) {
         return UINT64_MAX;
     }
     uint64_t before = member->spans[member->n_spans - 1].from - 1;
@@ -67,31 +67,31 @@ static uint64_t received_upto(const store_chat *chat, const store_member *member
     return got > before ? got : before;
 }
 
-bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news)
+bool store_webhook_undelivered_is_resolved(const store_chat *chat, const Mesh__HookNews *news)
 {
     const store_member *member = store_chat_member(chat, news->user);
     return member == NULL || received_upto(chat, member) >= news->seq;
 }
 
-static mesh_err report_member(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook, const char *user,
+static mesh_err report_member(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, const char *user,
                               uint64_t seq)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     Mesh__HookNews *reported;
     store_key key;
-    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_TOLD, user, 0);
+    store_key_webhook_update(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_REPORTED, user, 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &reported);
-    if (err != MESH_OK || (reported != NULL && !store_webhook_queue_came_back(chat, reported))) {
+    if (err != MESH_OK || (reported != NULL && !store_webhook_undelivered_is_resolved(chat, reported))) {
         return err;
     }
     row.user = (char *)(uintptr_t)user;
     row.seq = seq;
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
-    store_webhook_queue_news(fsm, chat, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, seq, "");
+    store_webhook_queue_event(fsm, chat, MESH__HOOK_KIND__HOOK_UNDELIVERED, user, seq, "");
     return MESH_OK;
 }
 
-static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const store_webhook_queue *hook,
+static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const store_webhook *hook,
                               const Mesh__HookNews *due, late *l)
 {
     mesh_err err = find_late(fsm, chat, hook, due->seq, l);
@@ -105,10 +105,10 @@ static mesh_err check_members(store_fsm *fsm, const store_chat *chat, const stor
     return err;
 }
 
-void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_apply_webhook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const char *id = msg->hook_missed->chat;
-    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
+    const store_webhook *hook = store_webhook_queue_undelivered(fsm);
     late l = { .next = MESH__HOOK_NEWS__INIT };
     Mesh__HookNews *due;
     store_chat *chat;
@@ -117,7 +117,7 @@ void store_apply_hook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     if (hook == NULL) {
         return;
     }
-    store_key_hook_news(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
+    store_key_webhook_update(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &due);
     if (err == MESH_OK && (due == NULL || !store_webhook_queue_is_due(hook, due->ts_ms, fsm->stamp))) {
         return; /* already checked in the meantime */

@@ -4,9 +4,9 @@
 
 #include "store/apply/model/fsm_state.h"
 
-store_fsm_handler store_apply_hook_missed;
+store_fsm_handler store_apply_webhook_missed;
 
 /* For a HOOK_UNDELIVERED event, returns true if the user has since received the message or left the chat. */
-bool store_webhook_queue_came_back(const store_chat *chat, const Mesh__HookNews *news);
+bool store_webhook_undelivered_is_resolved(const store_chat *chat, const Mesh__HookNews *news);
 
 #endif

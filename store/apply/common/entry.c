@@ -23,7 +23,7 @@ static char *borrowed(const char *s)
 
 /* ---- responses ---- */
 
-void store_fsm_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code)
+void store_entry_respond_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code)
 {
     Mesh__Fault *fault = mesh_arena_alloc(arena, sizeof *fault);
     mesh__fault__init(fault);
@@ -33,19 +33,19 @@ void store_fsm_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code)
     answer->fault = fault;
 }
 
-void store_fsm_elsewhere(mesh_arena *arena, Mesh__Msg *answer)
+void store_entry_respond_elsewhere(mesh_arena *arena, Mesh__Msg *answer)
 {
-    store_fsm_fault(arena, answer, FAULT_UNAVAILABLE);
-    answer->fault->after_ms = STORE_SLOT_AGAIN_MS;
+    store_entry_respond_fault(arena, answer, FAULT_UNAVAILABLE);
+    answer->fault->after_ms = STORE_SLOT_RETRY_MS;
 }
 
-void store_fsm_broken(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer)
+void store_entry_respond_corrupt(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer)
 {
     fsm->error = MESH_CORRUPT;
-    store_fsm_fault(arena, answer, FAULT_UNAVAILABLE);
+    store_entry_respond_fault(arena, answer, FAULT_UNAVAILABLE);
 }
 
-void store_fsm_done(mesh_arena *arena, Mesh__Msg *answer)
+void store_entry_respond_done(mesh_arena *arena, Mesh__Msg *answer)
 {
     answer->done = mesh_arena_alloc(arena, sizeof *answer->done);
     mesh__done__init(answer->done);
@@ -54,13 +54,13 @@ void store_fsm_done(mesh_arena *arena, Mesh__Msg *answer)
 
 /* ---- deduplication ---- */
 
-uint64_t store_fsm_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const void *request)
+uint64_t store_entry_dedupe_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const void *request)
 {
     return mesh_dedupe_hash_all(fsm->hash_key, kind, request, &fsm->scratch);
 }
 
-bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
-                    Mesh__Msg *answer)
+bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
+                              uint64_t hash, Mesh__Msg *answer)
 {
     store_key key;
     mesh_slice value;
@@ -71,30 +71,30 @@ bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const ch
         return false;
     }
     if (err != MESH_OK || mesh_wire_unpack(&store__dedupe_row__descriptor, value, fsm->arena, &row) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return true;
     }
     const Store__DedupeRow *old = (const Store__DedupeRow *)row;
     Mesh__Entry *entry;
-    if (store_message_retention_took(fsm, chat, old->seq)) {
+    if (store_retention_rules_is_expired(fsm, chat, old->seq)) {
         return false; /* stale dedupe row: a no-op request has no entry to expire with */
     }
     if (old->hash != hash) {
         mesh_stats_add(fsm->stats, STORE_M_CONFLICTS, 1);
-        store_fsm_fault(fsm->arena, answer, FAULT_CONFLICT);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
         return true;
     }
-    err = store_fsm_entry(fsm, fsm->arena, fsm->slot, chat, old->seq, &entry);
+    err = store_entry_read(fsm, fsm->arena, fsm->slot, chat, old->seq, &entry);
     if (err == MESH_OK) {
-        store_fsm_sent(fsm, entry, client_msg_id, true, answer);
+        store_entry_respond_sent(fsm, entry, client_msg_id, true, answer);
     } else {
-        store_fsm_missing(fsm, err, chat, old->seq, answer);
+        store_entry_respond_missing(fsm, err, chat, old->seq, answer);
     }
     return true;
 }
 
-void store_fsm_remember(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
-                        uint64_t seq)
+void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
+                             uint64_t hash, uint64_t seq)
 {
     Store__DedupeRow row = STORE__DEDUPE_ROW__INIT;
     row.seq = seq;
@@ -117,9 +117,9 @@ static mesh_err confirm_absent(store_fsm *fsm, const store_key *key)
     return err;
 }
 
-void store_fsm_absent(store_fsm *fsm, const char *chat, uint64_t seq)
+void store_entry_log_missing(store_fsm *fsm, const char *chat, uint64_t seq)
 {
-    if (store_message_retention_took(fsm, chat, seq)) {
+    if (store_retention_rules_is_expired(fsm, chat, seq)) {
         return;
     }
     mesh_stats_add(fsm->stats, STORE_M_ABSENT, 1);
@@ -131,14 +131,14 @@ void store_fsm_absent(store_fsm *fsm, const char *chat, uint64_t seq)
     }
 }
 
-void store_fsm_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t seq, Mesh__Msg *answer)
+void store_entry_respond_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t seq, Mesh__Msg *answer)
 {
     if (err == MESH_NOT_FOUND) {
-        store_fsm_absent(fsm, chat, seq);
-        store_fsm_fault(fsm->arena, answer,
-                        store_message_retention_took(fsm, chat, seq) ? FAULT_NOT_FOUND : FAULT_UNAVAILABLE);
+        store_entry_log_missing(fsm, chat, seq);
+        store_entry_respond_fault(
+            fsm->arena, answer, store_retention_rules_is_expired(fsm, chat, seq) ? FAULT_NOT_FOUND : FAULT_UNAVAILABLE);
     } else {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
     }
 }
 
@@ -161,8 +161,8 @@ static mesh_err find_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, co
     return MESH_OK;
 }
 
-mesh_err store_fsm_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                         Mesh__Entry **entry_p)
+mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
+                          Mesh__Entry **entry_p)
 {
     mesh_err err = find_entry(fsm, arena, slot, chat, seq, entry_p);
     if (err == MESH_NOT_FOUND) {
@@ -192,17 +192,18 @@ static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
     return err;
 }
 
-mesh_err store_fsm_entry_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
+mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
 {
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
     mesh_err err = find_entry(fsm, arena, slot, chat, seq, entry_p);
     return err == MESH_NOT_FOUND ? find_copy(fsm, arena, slot, chat, seq, entry_p) : err;
 }
 
-mesh_err store_fsm_long_entry(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq, Mesh__Entry **entry_p)
+mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
+                                     Mesh__Entry **entry_p)
 {
     mesh_slot slot = mesh_id_slot(fsm->hash_key, chat);
-    mesh_err err = store_fsm_entry_row(fsm, arena, chat, seq, entry_p);
+    mesh_err err = store_entry_read_row(fsm, arena, chat, seq, entry_p);
     if (err == MESH_OK) {
         err = store_entry_resolve_fill(fsm, arena, *entry_p);
     } else if (err == MESH_NOT_FOUND) {
@@ -215,8 +216,8 @@ mesh_err store_fsm_long_entry(store_fsm *fsm, mesh_arena *arena, const char *cha
     return err;
 }
 
-Mesh__Entry *store_fsm_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *sender, const char *sender_name,
-                                 const char *client_msg_id)
+Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *sender, const char *sender_name,
+                             const char *client_msg_id)
 {
     Mesh__Entry *entry = mesh_arena_alloc(fsm->arena, sizeof *entry);
     mesh__entry__init(entry);
@@ -227,13 +228,13 @@ Mesh__Entry *store_fsm_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const cha
     return entry;
 }
 
-void store_fsm_owe(store_fsm *fsm, Mesh__Entry *entry)
+void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry)
 {
-    assert(fsm->n_owed < STORE_ENTRY_OWED + STORE_ENTRY_MARKS);
-    fsm->owed[fsm->n_owed++] = (store_owed){ entry, fsm->trace, NULL };
+    assert(fsm->n_owed < STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS);
+    fsm->owed[fsm->n_owed++] = (store_pending_entry){ entry, fsm->trace, NULL };
 }
 
-void store_fsm_save_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
+void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
     static char none[] = "";
     store_key key;
@@ -244,7 +245,7 @@ void store_fsm_save_entry(store_fsm *fsm, const store_chat *chat, const Mesh__En
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
 }
 
-void store_fsm_store(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
+void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t id = fsm->stamp << 22 | (uint64_t)(fsm->shard & 1023) << 12;
     fsm->last_id = id > fsm->last_id ? id : fsm->last_id + 1;
@@ -261,19 +262,19 @@ void store_fsm_store(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     } else {
         chat->plain_seq = entry->seq;
     }
-    store_message_retention_note_rule(fsm, chat, entry);
+    store_retention_rules_copy_to_entry(fsm, chat, entry);
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;
-    store_fsm_save_entry(fsm, chat, entry);
+    store_entry_save(fsm, chat, entry);
     if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
         chat->last_seq = entry->seq;
         chat->last_by = store_chat_member(chat, entry->sender);
     }
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        store_people_named(fsm, chat, entry);
-        store_people_users(fsm, fsm->arena, chat, entry);
+        store_names_record_sender(fsm, chat, entry);
+        store_names_fill_users(fsm, fsm->arena, chat, entry);
     }
     entry->chat = mesh_arena_strdup(fsm->arena, chat->id);
-    store_fsm_owe(fsm, entry);
+    store_entry_enqueue(fsm, entry);
     store_webhook_queue_entry(fsm, chat, entry);
     mesh_stats_add(fsm->stats, STORE_M_MESSAGES, 1);
 }
@@ -290,7 +291,8 @@ static void put_files(mesh_arena *arena, const Mesh__Entry *entry, Mesh__Sent *s
     }
 }
 
-void store_fsm_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client_msg_id, bool dup, Mesh__Msg *answer)
+void store_entry_respond_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client_msg_id, bool dup,
+                              Mesh__Msg *answer)
 {
     Mesh__Sent *sent = mesh_arena_alloc(fsm->arena, sizeof *sent);
     mesh__sent__init(sent);
@@ -309,20 +311,20 @@ void store_fsm_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client
     }
 }
 
-void store_fsm_sent_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer)
+void store_entry_respond_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer)
 {
     Mesh__Entry head = MESH__ENTRY__INIT;
     head.chat = mesh_arena_strdup(fsm->arena, chat->id);
     head.seq = chat->head_seq;
     head.id = chat->head_id;
     head.ts_ms = chat->head_ts;
-    store_fsm_sent(fsm, &head, client_msg_id, true, answer);
+    store_entry_respond_sent(fsm, &head, client_msg_id, true, answer);
 }
 
 /* ---- a user's position in a chat ---- */
 
-mesh_err store_fsm_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
-                             Store__UserChatRow *position)
+mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
+                               Store__UserChatRow *position)
 {
     mesh_slice value;
     ProtobufCMessage *row;
@@ -338,13 +340,13 @@ mesh_err store_fsm_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key 
     return MESH_OK;
 }
 
-mesh_err store_fsm_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,
-                            uint64_t *last_seq_p, uint64_t *inbox_seq_p)
+mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user, const char *chat,
+                              uint64_t *last_seq_p, uint64_t *inbox_seq_p)
 {
     Store__UserChatRow position;
     store_key key;
     store_key_user_chat(&key, slot, user, chat);
-    mesh_err err = store_fsm_user_chat(fsm, arena, &key, false, &position);
+    mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &position);
     *last_seq_p = err == MESH_OK ? position.last_seq : 0;
     *inbox_seq_p = err == MESH_OK ? position.inbox_seq : 0;
     return err;

@@ -7,86 +7,87 @@
 
 /* ---- responses ---- */
 
-void store_fsm_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code);
+void store_entry_respond_fault(mesh_arena *arena, Mesh__Msg *answer, mesh_fault code);
 
 /* Responds that the slot is on another shard. The router retries shortly, with a newer map. */
-void store_fsm_elsewhere(mesh_arena *arena, Mesh__Msg *answer);
+void store_entry_respond_elsewhere(mesh_arena *arena, Mesh__Msg *answer);
 
 /* Handles an unreadable row: sets fsm->error and responds with FAULT_UNAVAILABLE. */
-void store_fsm_broken(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer);
-void store_fsm_done(mesh_arena *arena, Mesh__Msg *answer);
+void store_entry_respond_corrupt(store_fsm *fsm, mesh_arena *arena, Mesh__Msg *answer);
+void store_entry_respond_done(mesh_arena *arena, Mesh__Msg *answer);
 
-/* Records that a row references a missing entry (MESH_NOT_FOUND from store_fsm_entry). Counts every occurrence and logs
- * the first. Does nothing if the entry has expired (store/apply/chat/message_retention.h). */
-void store_fsm_absent(store_fsm *fsm, const char *chat, uint64_t seq);
+/* Records that a row references a missing entry (MESH_NOT_FOUND from store_entry_read). Counts every occurrence and
+ * logs the first. Does nothing if the entry has expired (store/apply/chat/message_retention.h). */
+void store_entry_log_missing(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Turns an error from store_fsm_entry into a response. For MESH_NOT_FOUND it calls store_fsm_absent and responds with
- * FAULT_NOT_FOUND if the entry has expired, or FAULT_UNAVAILABLE otherwise. For any other error it calls
- * store_fsm_broken. */
-void store_fsm_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t seq, Mesh__Msg *answer);
+/* Turns an error from store_entry_read into a response. For MESH_NOT_FOUND it calls store_entry_log_missing and
+ * responds with FAULT_NOT_FOUND if the entry has expired, or FAULT_UNAVAILABLE otherwise. For any other error it calls
+ * store_entry_respond_corrupt. */
+void store_entry_respond_missing(store_fsm *fsm, mesh_err err, const char *chat, uint64_t seq, Mesh__Msg *answer);
 
 /* Responds with a Sent for the entry. `dup` means that this request did not create it. */
-void store_fsm_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client_msg_id, bool dup, Mesh__Msg *answer);
+void store_entry_respond_sent(store_fsm *fsm, const Mesh__Entry *entry, const char *client_msg_id, bool dup,
+                              Mesh__Msg *answer);
 
 /* Responds with the chat's last entry, for a request that changes nothing and so creates no entry. */
-void store_fsm_sent_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer);
+void store_entry_respond_head(store_fsm *fsm, const store_chat *chat, const char *client_msg_id, Mesh__Msg *answer);
 
 /* ---- deduplication ---- */
 
 /* Hashes a request for its dedupe row. Pass a copy in which the fields that may differ between retries are cleared. */
-uint64_t store_fsm_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const void *request);
+uint64_t store_entry_dedupe_hash(store_fsm *fsm, Mesh__Msg__BodyCase kind, const void *request);
 
 /* Returns true if this request was already stored. In that case `answer` is the original Sent, or FAULT_CONFLICT if the
  * content differs. */
-bool store_fsm_seen(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
-                    Mesh__Msg *answer);
+bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
+                              uint64_t hash, Mesh__Msg *answer);
 
 /* Writes the dedupe row of a request. seq is the entry to report for its retries. */
-void store_fsm_remember(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id, uint64_t hash,
-                        uint64_t seq);
+void store_entry_dedupe_save(store_fsm *fsm, const char *chat, const char *user, const char *client_msg_id,
+                             uint64_t hash, uint64_t seq);
 
 /* ---- chat entries ---- */
 
 /* Reads a chat entry and fills in its chat ID and its references to other messages
  * (store/apply/common/entry_resolve.h). The entry is allocated in arena. Errors: MESH_NOT_FOUND if the entry is missing
  * although all database files are present; MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_entry(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
-                                   Mesh__Entry **entry_p);
+MESH_MUST mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
+                                    Mesh__Entry **entry_p);
 
-/* Like store_fsm_entry, for an inbox row that only references its entry. If the chat is not on this shard, reads the
+/* Like store_entry_read, for an inbox row that only references its entry. If the chat is not on this shard, reads the
  * local copy of the entry. */
-MESH_MUST mesh_err store_fsm_long_entry(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                        Mesh__Entry **entry_p);
+MESH_MUST mesh_err store_entry_read_referenced(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
+                                               Mesh__Entry **entry_p);
 
 /* Reads an entry exactly as stored, from the chat's row or else from the local copy. Errors: MESH_NOT_FOUND, which a
  * missing database file also causes; MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_entry_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
-                                       Mesh__Entry **entry_p);
+MESH_MUST mesh_err store_entry_read_row(store_fsm *fsm, mesh_arena *arena, const char *chat, uint64_t seq,
+                                        Mesh__Entry **entry_p);
 
 /* Rewrites the row of an existing entry. */
-void store_fsm_save_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
+void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 
 /* Allocates an entry in the arena and sets its kind, sender and request ID. The caller sets the other fields. */
-Mesh__Entry *store_fsm_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *sender, const char *sender_name,
-                                 const char *client_msg_id);
+Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *sender, const char *sender_name,
+                             const char *client_msg_id);
 
 /* Appends the entry to the chat: assigns the next seq, ID, count and timestamp, writes its row, and queues it for the
  * outbox. An entry that already has a timestamp is imported history, which keeps its timestamp and is not counted. The
  * caller saves the chat and its members. Pointers such as entry->users must stay valid until the next log entry. */
-void store_fsm_store(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
+void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry);
 /* Queues the entry for the outbox. It must stay valid until the next log entry. */
-void store_fsm_owe(store_fsm *fsm, Mesh__Entry *entry);
+void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry);
 
 /* ---- a user's position in a chat ---- */
 
 /* Finds the chat's last entry in the inbox of a user on this shard. Stores its seq (0 if there is none) and its
  * inbox_seq. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
-                                      const char *chat, uint64_t *last_seq_p, uint64_t *inbox_seq_p);
+MESH_MUST mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
+                                        const char *chat, uint64_t *last_seq_p, uint64_t *inbox_seq_p);
 
 /* Reads the user's whole row for a chat. If it does not exist, all fields are 0. For `hot`, see store_rows_get. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_fsm_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
-                                       Store__UserChatRow *row);
+MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
+                                         Store__UserChatRow *row);
 
 #endif

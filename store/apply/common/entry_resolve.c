@@ -128,7 +128,7 @@ void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_
 void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end)
 {
     store_entry_resolve_withhold(arena, entry, end);
-    store_former_member_hide_edit_time(entry, end);
+    store_entry_resolve_hide_edit_time(entry, end);
     entry->n_reactions = 0;
     entry->replies = 0;
     entry->n_user_names = 0;
@@ -141,7 +141,7 @@ mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char
         return MESH_OK;
     }
     mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
-    mesh_err err = store_fsm_position(fsm, arena, slot, user, entry->chat, &last, &ignored);
+    mesh_err err = store_entry_position(fsm, arena, slot, user, entry->chat, &last, &ignored);
     if (err == MESH_OK) {
         store_entry_resolve_withhold(arena, entry, last);
     }
@@ -161,7 +161,7 @@ void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__E
     }
 }
 
-void store_entry_resolve_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now)
+void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now)
 {
     static char none[] = "";
     if (copy->quote != NULL && copy->quote->seq == now->seq && !copy->quote->closed) {
@@ -216,7 +216,7 @@ static mesh_err fill_names(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry
     }
     mesh_err err = store_chats_get(fsm->chats, entry->chat, &chat);
     if (err == MESH_OK) {
-        store_people_users(fsm, arena, chat, entry);
+        store_names_fill_users(fsm, arena, chat, entry);
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
@@ -228,7 +228,7 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry
     if (!edit && (entry->quote == NULL || entry->quote->closed)) {
         return fill_names(fsm, arena, entry);
     }
-    mesh_err err = store_fsm_entry_row(fsm, arena, entry->chat, edit ? entry->ref_seq : entry->quote->seq, &of);
+    mesh_err err = store_entry_read_row(fsm, arena, entry->chat, edit ? entry->ref_seq : entry->quote->seq, &of);
     if (err == MESH_NOT_FOUND) {
         entry->off = entry->off || edit;
         return MESH_OK;
@@ -241,7 +241,7 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry
     return err;
 }
 
-void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end)
+void store_entry_resolve_hide_edit_time(Mesh__Entry *entry, uint64_t end)
 {
     if (entry->edited_seq > end) {
         entry->edited_ms = entry->ts_ms; /* not 0: clients still mark the message, whose text is withheld, as edited */

@@ -40,9 +40,9 @@ Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now);
 /* Updates such a copy with the message's current text, or marks it as deleted. The copy borrows from `now` and
  * arena. */
-void store_entry_resolve_renew(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now);
+void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now);
 
 /* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */
-void store_former_member_hide_edit_time(Mesh__Entry *entry, uint64_t end);
+void store_entry_resolve_hide_edit_time(Mesh__Entry *entry, uint64_t end);
 
 #endif

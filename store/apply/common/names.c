@@ -5,7 +5,7 @@
 
 #include "mesh/num.h"
 
-char *store_read_name(store_fsm *fsm, mesh_arena *arena, const char *user)
+char *store_names_user(store_fsm *fsm, mesh_arena *arena, const char *user)
 {
     static char none[] = "";
     mesh_slot slot = mesh_id_slot(fsm->hash_key, user);
@@ -19,7 +19,7 @@ char *store_read_name(store_fsm *fsm, mesh_arena *arena, const char *user)
     return ((const Store__UserRow *)row)->name;
 }
 
-void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
+void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry)
 {
     store_member *member = store_chat_member(chat, entry->sender);
     const char *name = entry->sender_name;
@@ -30,12 +30,12 @@ void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *ent
     }
 }
 
-char *store_people_name(store_fsm *fsm, mesh_arena *arena, const store_member *member)
+char *store_names_member(store_fsm *fsm, mesh_arena *arena, const store_member *member)
 {
-    return member->name != NULL ? mesh_arena_strdup(arena, member->name) : store_read_name(fsm, arena, member->user);
+    return member->name != NULL ? mesh_arena_strdup(arena, member->name) : store_names_user(fsm, arena, member->user);
 }
 
-void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
+void store_names_fill_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
 {
     const store_member *member = entry->sender_name[0] == '\0' ? store_chat_member(chat, entry->sender) : NULL;
     if (member != NULL && member->name != NULL && !entry->deleted) {
@@ -49,7 +49,7 @@ static bool is_membership_entry(const Mesh__Entry *entry)
            entry->kind == MESH__ENTRY_KIND__ENTRY_ROLE;
 }
 
-void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
+void store_names_fill_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry)
 {
     size_t n = is_membership_entry(entry) ? mesh_min(entry->n_users, STORE_NAMED_USERS) : 0;
     bool known = false;
@@ -57,7 +57,7 @@ void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *cha
     for (size_t i = 0; i < n; i++) {
         const store_member *member = store_chat_member(chat, entry->users[i]);
         names[i] =
-            member != NULL ? store_people_name(fsm, arena, member) : store_read_name(fsm, arena, entry->users[i]);
+            member != NULL ? store_names_member(fsm, arena, member) : store_names_user(fsm, arena, entry->users[i]);
         known = known || names[i][0] != '\0';
     }
     entry->user_names = names;

@@ -10,19 +10,19 @@
 
 /* Returns a user's display name, or an empty string if there is none or the user is on another shard. Borrows from
  * arena. */
-char *store_read_name(store_fsm *fsm, mesh_arena *arena, const char *user);
+char *store_names_user(store_fsm *fsm, mesh_arena *arena, const char *user);
 
 /* Returns the member's display name, or an empty string if it is unknown. Borrows from arena. */
-char *store_people_name(store_fsm *fsm, mesh_arena *arena, const store_member *member);
+char *store_names_member(store_fsm *fsm, mesh_arena *arena, const store_member *member);
 
 /* Records the sender name of a new entry as the member's name, unless the member has a profile name. */
-void store_people_named(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry);
+void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entry);
 
 /* Fills in the current display names of the first STORE_NAMED_USERS users of a membership entry. */
-void store_people_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
+void store_names_fill_users(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 /* Fills in the sender's current name if the message has none, as in imported history. The result must not be written to
  * a row. */
-void store_people_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
+void store_names_fill_sender(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 #endif

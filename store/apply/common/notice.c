@@ -5,21 +5,21 @@
 #include "mesh/array.h"
 #include "store/apply/model/metrics.h"
 
-bool store_marks_full(const store_fsm *fsm)
+bool store_notice_budget_spent(const store_fsm *fsm)
 {
-    return fsm->notice_work >= STORE_MARKS_WORK || fsm->notice_bytes >= STORE_MARKS_BYTES;
+    return fsm->notice_work >= STORE_NOTICE_WORK || fsm->notice_bytes >= STORE_NOTICE_BYTES;
 }
 
-void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks)
+void store_notice_send(store_fsm *fsm, const Mesh__Marks *marks)
 {
     if (fsm->error == MESH_OK && store_fsm_owns_id(fsm, marks->to)) {
         fsm->apply_notice(fsm, marks);
     } else if (fsm->error == MESH_OK) {
-        store_marks_owe(fsm, marks);
+        store_notice_enqueue(fsm, marks);
     }
 }
 
-void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks)
+void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks)
 {
     MESH_ARRAY_GROW(fsm->notices, fsm->n_notices, fsm->cap_notices, 64);
     Mesh__Marks *copy = mesh_arena_alloc(fsm->arena, sizeof *copy);

@@ -11,22 +11,22 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_MARKS_AUTHORS 256 /* messages searched for their authors; for more, all members are notified */
+#define STORE_RECEIPTS_AUTHORS 256 /* messages searched for their authors; for more, all members are notified */
 /* The notice budget of one log entry: messages read plus notices applied, and bytes of notices queued. Once either is
  * used up, requests that would create notices fail with FAULT_BUSY, and notices from other shards are retried. */
-#define STORE_MARKS_WORK 20000
-#define STORE_MARKS_BYTES (256u * 1024)
-#define STORE_MARKS_ONE 1000   /* notices per outbox item */
-#define STORE_MARKS_INBOX 1024 /* inbox entries read for one ack; for more, the user's chats are scanned instead */
-#define STORE_SWEEP_CHATS 100  /* chats notified per scan step */
-#define STORE_SWEEP_ROWS 2000  /* chats examined per scan step */
-#define STORE_MENTIONS_MAX 100 /* unread mentions counted per user and chat; later ones are ignored */
+#define STORE_NOTICE_WORK 20000
+#define STORE_NOTICE_BYTES (256u * 1024)
+#define STORE_NOTICES_PER_ITEM 1000 /* notices per outbox item */
+#define STORE_RECEIPTS_INBOX 1024   /* inbox entries read for one ack; for more, the user's chats are scanned instead */
+#define STORE_SCAN_CHATS 100        /* chats notified per scan step */
+#define STORE_SCAN_ROWS 2000        /* chats examined per scan step */
+#define STORE_MENTIONS_MAX 100      /* unread mentions counted per user and chat; later ones are ignored */
 
 /* Returns true if the current log entry has used up its notice budget. */
-bool store_marks_full(const store_fsm *fsm);
+bool store_notice_budget_spent(const store_fsm *fsm);
 /* Sends a notice to marks->to: applies it now if the recipient is on this shard, and otherwise queues a copy. */
-void store_marks_give(store_fsm *fsm, const Mesh__Marks *marks);
+void store_notice_send(store_fsm *fsm, const Mesh__Marks *marks);
 /* Queues a copy of the notice until the end of the log entry, even if the recipient is on this shard. */
-void store_marks_owe(store_fsm *fsm, const Mesh__Marks *marks);
+void store_notice_enqueue(store_fsm *fsm, const Mesh__Marks *marks);
 
 #endif

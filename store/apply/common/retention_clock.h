@@ -3,11 +3,11 @@
  * Danger: a clock can be wrong by a month, and deleted messages cannot be restored. The leader's clock is therefore not
  * trusted on its own. Once an hour the leader logs a Tick with its running time since the previous one. The entry's
  * stamp is the leader's wall clock. The retention clock follows the stamp, depending on how far it has jumped:
- * - Ahead by at most STORE_RETENTION_CLOCK_LEAP_MS beyond the running time: trusted. The hosts may have been off
+ * - Ahead by at most STORE_RETENTION_CLOCK_JUMP_MS beyond the running time: trusted. The hosts may have been off
  *   overnight.
  * - Ahead by more: not trusted, and the retention clock advances only by the leaders' running time. If the difference
- *   persists for STORE_RETENTION_CLOCK_DOUBT_MS of running time, the stamp is trusted, on the assumption that the hosts
- *   were off for longer.
+ *   persists for STORE_RETENTION_CLOCK_DISTRUST_MS of running time, the stamp is trusted, on the assumption that the
+ * hosts were off for longer.
  * - Backward: trusted, because that only keeps messages longer.
  *
  * The retention clock is stored in the applied row, so it survives leader changes and all replicas delete the same
@@ -21,9 +21,9 @@
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 /* One day, plus the interval between two ticks. */
-#define STORE_RETENTION_CLOCK_LEAP_MS (25 * STORE_RETENTION_CLOCK_HOUR_MS)
+#define STORE_RETENTION_CLOCK_JUMP_MS (25 * STORE_RETENTION_CLOCK_HOUR_MS)
 /* Long enough to cover an unattended weekend. */
-#define STORE_RETENTION_CLOCK_DOUBT_MS (72 * STORE_RETENTION_CLOCK_HOUR_MS)
+#define STORE_RETENTION_CLOCK_DISTRUST_MS (72 * STORE_RETENTION_CLOCK_HOUR_MS)
 
 /* Returns the current time for all retention decisions. */
 uint64_t store_retention_clock_now(const store_fsm *fsm);

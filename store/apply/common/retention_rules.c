@@ -11,53 +11,53 @@ static uint32_t shorter(uint32_t a, uint32_t b)
     return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
-uint32_t store_message_retention_rule(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms)
+uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms)
 {
     return now_ms < keep_from_ms ? keep_was : keep_days;
 }
 
 /* A block suspends a pending rule (keep_from_ms is UINT64_MAX) in the chat only. Inboxes hold mere copies, so they
  * apply the rule after the usual grace period. */
-void store_message_retention_note_rule(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
+void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);
     entry->keep_days = chat->keep_days;
     entry->keep_from_ms =
-        now < chat->keep_from_ms ? mesh_min(chat->keep_from_ms, now + STORE_MESSAGE_RETENTION_NOTICE_MS) : 0;
+        now < chat->keep_from_ms ? mesh_min(chat->keep_from_ms, now + STORE_RETENTION_RULES_GRACE_MS) : 0;
 }
 
-uint64_t store_message_retention_before(uint64_t now_ms, uint32_t keep_days, uint32_t own_days)
+uint64_t store_retention_rules_cutoff(uint64_t now_ms, uint32_t keep_days, uint32_t own_days)
 {
     uint64_t keep_ms = shorter(keep_days, own_days) * DAY_MS;
     return keep_ms > 0 && now_ms > keep_ms ? now_ms - keep_ms : 0;
 }
 
-/* An imported message keeps its original timestamp, but its ID encodes when it was stored (store_fsm_store). */
-uint64_t store_message_retention_stored_ms(const Mesh__Entry *entry)
+/* An imported message keeps its original timestamp, but its ID encodes when it was stored (store_entry_append). */
+uint64_t store_retention_rules_stored_ms(const Mesh__Entry *entry)
 {
     return entry->id != 0 ? entry->id >> 22 : entry->ts_ms;
 }
 
-bool store_message_retention_is_old_copy(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days)
+bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_ms, uint32_t keep_days)
 {
     uint64_t before =
-        store_message_retention_before(now_ms, keep_days, now_ms < entry->keep_from_ms ? 0 : entry->keep_days);
-    return store_message_retention_stored_ms(entry) + STORE_MESSAGE_RETENTION_COPIES_DAYS * DAY_MS < before;
+        store_retention_rules_cutoff(now_ms, keep_days, now_ms < entry->keep_from_ms ? 0 : entry->keep_days);
+    return store_retention_rules_stored_ms(entry) + STORE_RETENTION_RULES_COPIES_DAYS * DAY_MS < before;
 }
 
-bool store_message_retention_took(store_fsm *fsm, const char *chat_id, uint64_t seq)
+bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat_id, uint64_t seq)
 {
     store_chat *chat;
     return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
 }
 
 /* An entry that changes a message refers to one that has expired, so it becomes a tombstone too. */
-bool store_message_retention_speaks(const Mesh__Entry *row)
+bool store_retention_rules_has_content(const Mesh__Entry *row)
 {
     return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;
 }
 
-void store_message_retention_silence(Mesh__Entry *row)
+void store_retention_rules_tombstone(Mesh__Entry *row)
 {
     static char none[] = "";
     row->kind = MESH__ENTRY_KIND__ENTRY_TEXT;

@@ -9,7 +9,7 @@
 
 /* ---- the head ---- */
 
-mesh_err store_state_head(store_fsm *fsm, store_user *user, uint64_t *head_p)
+mesh_err store_state_feed_head(store_fsm *fsm, store_user *user, uint64_t *head_p)
 {
     mesh_err err = MESH_OK;
     if (!user->state_known) {
@@ -52,7 +52,7 @@ static mesh_err load_row(store_fsm *fsm, mesh_arena *arena, const store_user *us
     return load_key(fsm, arena, &key, row);
 }
 
-mesh_err store_state_read(store_fsm *fsm, mesh_arena *arena, const store_key *key, Mesh__StateItem *row)
+mesh_err store_state_feed_read(store_fsm *fsm, mesh_arena *arena, const store_key *key, Mesh__StateItem *row)
 {
     mesh__state_item__init(row);
     mesh_err err = load_key(fsm, arena, key, row);
@@ -66,7 +66,7 @@ static store_state *state_of(store_fsm *fsm, store_user *user)
     if (user->state != NULL) {
         return user->state;
     }
-    if (store_state_head(fsm, user, &head) != MESH_OK) {
+    if (store_state_feed_head(fsm, user, &head) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return NULL;
     }
@@ -101,7 +101,7 @@ static store_state_item *item_of(store_fsm *fsm, store_user *user, const char *n
     return state->items = item;
 }
 
-store_state_item *store_state_chat(store_fsm *fsm, store_user *user, const char *chat)
+store_state_item *store_state_feed_chat(store_fsm *fsm, store_user *user, const char *chat)
 {
     store_state_item *item = item_of(fsm, user, chat);
     if (item != NULL && item->row.chat == NULL) {
@@ -112,7 +112,7 @@ store_state_item *store_state_chat(store_fsm *fsm, store_user *user, const char 
     return item;
 }
 
-store_state_item *store_state_settings(store_fsm *fsm, store_user *user)
+store_state_item *store_state_feed_settings(store_fsm *fsm, store_user *user)
 {
     store_state_item *item = item_of(fsm, user, STORE_STATE_SETTINGS);
     if (item != NULL && item->row.settings == NULL) {
@@ -122,7 +122,7 @@ store_state_item *store_state_settings(store_fsm *fsm, store_user *user)
     return item;
 }
 
-store_state_item *store_state_audience(store_fsm *fsm, store_user *user)
+store_state_item *store_state_feed_audience(store_fsm *fsm, store_user *user)
 {
     store_state_item *item = item_of(fsm, user, STORE_STATE_AUDIENCE);
     if (item != NULL && item->row.audience == NULL) {
@@ -132,7 +132,7 @@ store_state_item *store_state_audience(store_fsm *fsm, store_user *user)
     return item;
 }
 
-store_state_item *store_state_status(store_fsm *fsm, store_user *user)
+store_state_item *store_state_feed_status(store_fsm *fsm, store_user *user)
 {
     store_state_item *item = item_of(fsm, user, STORE_STATE_STATUS);
     if (item != NULL && item->row.status == NULL) {
@@ -150,17 +150,17 @@ static const char *person_name(char table, const char *person, char *out, size_t
     return out;
 }
 
-void store_state_person_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person)
+void store_state_feed_user_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person)
 {
     char name[MESH_QID_MAX + 2];
     store_key_state(key, slot, user, person_name(table, person, name, sizeof name));
 }
 
-store_kv_iter *store_state_people(store_fsm *fsm, const char *user, char table, const char *after)
+store_kv_iter *store_state_feed_iter_users(store_fsm *fsm, const char *user, char table, const char *after)
 {
     store_key prefix, last;
-    store_state_person_key(&prefix, fsm->slot, user, table, "");
-    store_state_person_key(&last, fsm->slot, user, table, after);
+    store_state_feed_user_key(&prefix, fsm->slot, user, table, "");
+    store_state_feed_user_key(&last, fsm->slot, user, table, after);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
     store_kv_iter_seek(it, store_key_slice(&last));
     if (after[0] != '\0' && store_kv_iter_valid(it) && store_kv_iter_key(it).size == last.size &&
@@ -170,7 +170,7 @@ store_kv_iter *store_state_people(store_fsm *fsm, const char *user, char table, 
     return it;
 }
 
-store_state_item *store_state_person(store_fsm *fsm, store_user *user, const char *person)
+store_state_item *store_state_feed_block(store_fsm *fsm, store_user *user, const char *person)
 {
     char name[MESH_QID_MAX + 2];
     store_state_item *item = item_of(fsm, user, person_name(STORE_STATE_PERSON, person, name, sizeof name));
@@ -182,7 +182,7 @@ store_state_item *store_state_person(store_fsm *fsm, store_user *user, const cha
     return item;
 }
 
-store_state_item *store_state_contact(store_fsm *fsm, store_user *user, const char *person)
+store_state_item *store_state_feed_contact(store_fsm *fsm, store_user *user, const char *person)
 {
     char name[MESH_QID_MAX + 2];
     store_state_item *item = item_of(fsm, user, person_name(STORE_STATE_CONTACT, person, name, sizeof name));
@@ -225,7 +225,7 @@ static void save_item(store_fsm *fsm, store_state *state, store_state_item *item
     mesh_stats_add(fsm->stats, STORE_M_STATE_CHANGES, 1);
 }
 
-void store_state_save(store_fsm *fsm)
+void store_state_feed_save(store_fsm *fsm)
 {
     for (store_state *state = fsm->states; state != NULL; state = state->next) {
         for (store_state_item *item = state->items; item != NULL; item = item->next) {
@@ -258,8 +258,8 @@ static mesh_err read_item(store_fsm *fsm, mesh_arena *arena, const store_user *u
     return err == MESH_OK && row->state_seq != state_seq ? MESH_NOT_FOUND : err;
 }
 
-mesh_err store_state_page(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t after,
-                          Mesh__StatePage *page)
+mesh_err store_state_feed_page(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t after,
+                               Mesh__StatePage *page)
 {
     store_key key;
     store_key_changes(&key, user->slot, user->id);

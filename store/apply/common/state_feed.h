@@ -9,12 +9,12 @@
  *   'l' user, state_seq -> key name
  *
  * A key name is a chat ID, "settings", "audience", "status", '@' plus the ID of a user who is or was blocked, or '+'
- * plus the ID of a contact. The chat limits, STORE_USER_PEOPLE_MAX and STORE_USER_CONTACTS_EVER bound the number of
+ * plus the ID of a contact. The chat limits, STORE_USER_BLOCKS_MAX and STORE_USER_CONTACTS_EVER bound the number of
  * keys, so the feed needs no limit of its own.
  *
- * A log entry changes items in memory, and store_state_save writes each changed item once at its end. The leader then
- * sends StateNews to the user's router. That message may be lost, so a receiver that sees a gap reads the feed to catch
- * up. */
+ * A log entry changes items in memory, and store_state_feed_save writes each changed item once at its end. The leader
+ * then sends StateNews to the user's router. That message may be lost, so a receiver that sees a gap reads the feed to
+ * catch up. */
 #ifndef STORE_STATE_FEED_H
 #define STORE_STATE_FEED_H
 
@@ -49,30 +49,30 @@ typedef struct store_state {
 
 /* These functions return an item to read or change. If it has no row yet, all its values are 0. The item is valid until
  * the end of the log entry. They return NULL and set fsm->error if a row is unreadable. */
-store_state_item *store_state_chat(struct store_fsm *fsm, store_user *user, const char *chat);
-store_state_item *store_state_settings(struct store_fsm *fsm, store_user *user);
-store_state_item *store_state_person(struct store_fsm *fsm, store_user *user, const char *person);
-store_state_item *store_state_contact(struct store_fsm *fsm, store_user *user, const char *person);
-store_state_item *store_state_audience(struct store_fsm *fsm, store_user *user);
-store_state_item *store_state_status(struct store_fsm *fsm, store_user *user);
+store_state_item *store_state_feed_chat(struct store_fsm *fsm, store_user *user, const char *chat);
+store_state_item *store_state_feed_settings(struct store_fsm *fsm, store_user *user);
+store_state_item *store_state_feed_block(struct store_fsm *fsm, store_user *user, const char *person);
+store_state_item *store_state_feed_contact(struct store_fsm *fsm, store_user *user, const char *person);
+store_state_item *store_state_feed_audience(struct store_fsm *fsm, store_user *user);
+store_state_item *store_state_feed_status(struct store_fsm *fsm, store_user *user);
 
 /* Builds the key of the row about another user. `table` is STORE_STATE_PERSON or STORE_STATE_CONTACT. An empty `person`
  * gives the prefix of all such rows. */
-void store_state_person_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person);
+void store_state_feed_user_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person);
 /* Returns an iterator over those rows in ID order, starting after `after`, or at the first row if it is empty. */
-store_kv_iter *store_state_people(struct store_fsm *fsm, const char *user, char table, const char *after);
+store_kv_iter *store_state_feed_iter_users(struct store_fsm *fsm, const char *user, char table, const char *after);
 /* Reads one row outside of a log entry. If the row does not exist, no field of *row is set. Borrows from arena. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_state_read(struct store_fsm *fsm, mesh_arena *arena, const store_key *key,
-                                    Mesh__StateItem *row);
+MESH_MUST mesh_err store_state_feed_read(struct store_fsm *fsm, mesh_arena *arena, const store_key *key,
+                                         Mesh__StateItem *row);
 
 /* Stores the state_seq of the user's latest change in *head_p. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_state_head(struct store_fsm *fsm, store_user *user, uint64_t *head_p);
+MESH_MUST mesh_err store_state_feed_head(struct store_fsm *fsm, store_user *user, uint64_t *head_p);
 /* Runs at the end of a log entry and writes the changed items. They stay in fsm->states until the next entry. */
-void store_state_save(struct store_fsm *fsm);
+void store_state_feed_save(struct store_fsm *fsm);
 
 /* Fills a page with the items whose state_seq is above `after`, in ascending order. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_state_page(struct store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t after,
-                                    Mesh__StatePage *page);
+MESH_MUST mesh_err store_state_feed_page(struct store_fsm *fsm, mesh_arena *arena, const store_user *user,
+                                         uint64_t after, Mesh__StatePage *page);
 
 #endif

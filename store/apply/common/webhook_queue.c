@@ -7,7 +7,7 @@
 
 /* ---- configured webhooks ---- */
 
-const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name)
+const store_webhook *store_webhook_queue_find(const store_fsm *fsm, const char *name)
 {
     size_t i = 0;
     while (i < fsm->n_hooks && strcmp(fsm->hooks[i].name, name) != 0) {
@@ -18,10 +18,10 @@ const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const 
 
 static void set_list(store_fsm *fsm, const Mesh__Hooks *list)
 {
-    store_webhook_queue hooks[MESH_HOOKS_MAX];
+    store_webhook hooks[MESH_HOOKS_MAX];
     memset(hooks, 0, sizeof hooks);
     for (size_t i = 0; i < list->n_hooks; i++) {
-        const store_webhook_queue *before = store_webhook_queue_find(fsm, list->hooks[i]->name);
+        const store_webhook *before = store_webhook_queue_find(fsm, list->hooks[i]->name);
         (void)snprintf(hooks[i].name, sizeof hooks[i].name, "%s", list->hooks[i]->name);
         hooks[i].kinds = list->hooks[i]->kinds;
         hooks[i].undelivered_s = list->hooks[i]->undelivered_s;
@@ -49,7 +49,7 @@ static void save_list(store_fsm *fsm)
     }
     row.n_hooks = fsm->n_hooks;
     row.hooks = list;
-    store_key_hooks(&key);
+    store_key_webhooks(&key);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
 }
 
@@ -57,7 +57,7 @@ mesh_err store_webhook_queue_load(store_fsm *fsm)
 {
     store_key key;
     ProtobufCMessage *row;
-    store_key_hooks(&key);
+    store_key_webhooks(&key);
     mesh_err err = store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch);
     if (err != MESH_OK) {
         return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -70,7 +70,7 @@ mesh_err store_webhook_queue_load(store_fsm *fsm)
     return MESH_OK;
 }
 
-void store_apply_hooks(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_apply_webhooks(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;
     set_list(fsm, msg->hooks);
@@ -84,7 +84,7 @@ static void event_key(store_key *key, const store_fsm *fsm, const char *chat, co
                       const Mesh__HookNews *news)
 {
     uint64_t seq = news->kind == MESH__HOOK_KIND__HOOK_REPORTED ? news->seq : 0;
-    store_key_hook_news(key, mesh_id_slot(fsm->hash_key, chat), chat, hook, (unsigned)news->kind, news->user, seq);
+    store_key_webhook_update(key, mesh_id_slot(fsm->hash_key, chat), chat, hook, (unsigned)news->kind, news->user, seq);
 }
 
 mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p)
@@ -111,11 +111,11 @@ void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 }
 
 /* Lists the chat in fsm->hooked, so that the leader schedules a job for it once this log entry is applied. */
-static void schedule(store_fsm *fsm, const store_webhook_queue *hook, const char *chat)
+static void schedule(store_fsm *fsm, const store_webhook *hook, const char *chat)
 {
-    store_hooked *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
-    *hooked =
-        (store_hooked){ fsm->hooked, mesh_arena_strdup(fsm->arena, hook->name), mesh_arena_strdup(fsm->arena, chat) };
+    store_webhook_pending *hooked = mesh_arena_alloc(fsm->arena, sizeof *hooked);
+    *hooked = (store_webhook_pending){ fsm->hooked, mesh_arena_strdup(fsm->arena, hook->name),
+                                       mesh_arena_strdup(fsm->arena, chat) };
     fsm->hooked = hooked;
 }
 
@@ -140,18 +140,18 @@ static Mesh__HookKind kind_of(const Mesh__Entry *entry)
     }
 }
 
-bool store_webhook_queue_wants(const store_webhook_queue *hook, const Mesh__Entry *entry)
+bool store_webhook_queue_wants(const store_webhook *hook, const Mesh__Entry *entry)
 {
     return (hook->kinds & 1u << kind_of(entry)) != 0;
 }
 
-bool store_webhook_queue_may_know(const store_webhook_queue *hook, const char *chat)
+bool store_webhook_queue_covers_chat(const store_webhook *hook, const char *chat)
 {
     size_t size = strlen(hook->tenant);
     return size == 0 || (strncmp(chat, hook->tenant, size) == 0 && chat[size] == '/');
 }
 
-const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm)
+const store_webhook *store_webhook_queue_undelivered(const store_fsm *fsm)
 {
     size_t i = 0;
     while (i < fsm->n_hooks && fsm->hooks[i].undelivered_s == 0) {
@@ -160,7 +160,7 @@ const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm)
     return i < fsm->n_hooks ? &fsm->hooks[i] : NULL;
 }
 
-bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms)
+bool store_webhook_queue_is_due(const store_webhook *hook, uint64_t ts_ms, uint64_t now_ms)
 {
     return ts_ms + 1000 * (uint64_t)hook->undelivered_s <= now_ms;
 }
@@ -173,14 +173,15 @@ bool store_webhook_queue_is_new_message(const Mesh__Entry *entry)
 /* Records a new message, so that its delivery is checked later for the `undelivered` event. */
 static void watch_delivery(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
 {
-    const store_webhook_queue *hook = store_webhook_queue_undelivered(fsm);
+    const store_webhook *hook = store_webhook_queue_undelivered(fsm);
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     Mesh__HookNews *before;
     store_key key;
-    if (hook == NULL || !store_webhook_queue_may_know(hook, chat->id) || !store_webhook_queue_is_new_message(entry)) {
+    if (hook == NULL || !store_webhook_queue_covers_chat(hook, chat->id) ||
+        !store_webhook_queue_is_new_message(entry)) {
         return;
     }
-    store_key_hook_news(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
+    store_key_webhook_update(&key, chat->slot, chat->id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
     if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (before == NULL) {
@@ -194,14 +195,14 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
 {
     watch_delivery(fsm, chat, entry);
     for (size_t i = 0; i < fsm->n_hooks; i++) {
-        const store_webhook_queue *hook = &fsm->hooks[i];
+        const store_webhook *hook = &fsm->hooks[i];
         Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
         Mesh__HookNews *before;
         store_key key;
-        if (!store_webhook_queue_wants(hook, entry) || !store_webhook_queue_may_know(hook, chat->id)) {
+        if (!store_webhook_queue_wants(hook, entry) || !store_webhook_queue_covers_chat(hook, chat->id)) {
             continue;
         }
-        store_key_hook(&key, chat->slot, chat->id, hook->name);
+        store_key_webhook(&key, chat->slot, chat->id, hook->name);
         if (store_webhook_queue_row(fsm, &key, &before) != MESH_OK) {
             fsm->error = MESH_CORRUPT;
             return;
@@ -215,8 +216,8 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
     }
 }
 
-void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
-                              uint64_t seq, const char *reason)
+void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
+                               uint64_t seq, const char *reason)
 {
     Mesh__HookNews row = MESH__HOOK_NEWS__INIT;
     row.kind = kind;
@@ -226,7 +227,7 @@ void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__Hook
     row.reason = (char *)(uintptr_t)reason;
     for (size_t i = 0; i < fsm->n_hooks; i++) {
         store_key key;
-        if ((fsm->hooks[i].kinds & 1u << kind) != 0 && store_webhook_queue_may_know(&fsm->hooks[i], chat->id)) {
+        if ((fsm->hooks[i].kinds & 1u << kind) != 0 && store_webhook_queue_covers_chat(&fsm->hooks[i], chat->id)) {
             event_key(&key, fsm, chat->id, fsm->hooks[i].name, &row);
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
             schedule(fsm, &fsm->hooks[i], chat->id);
@@ -242,7 +243,7 @@ static mesh_err advance_cursor(store_fsm *fsm, const Mesh__HookDone *done)
     store_key key;
     store_chat *chat;
     Mesh__HookNews *row;
-    store_key_hook(&key, fsm->slot, done->chat, done->hook);
+    store_key_webhook(&key, fsm->slot, done->chat, done->hook);
     mesh_err err = store_webhook_queue_row(fsm, &key, &row);
     if (err != MESH_OK || row == NULL) {
         return err;
@@ -279,10 +280,10 @@ static mesh_err delete_events(store_fsm *fsm, const Mesh__HookDone *done)
 static mesh_err delete_queue(store_fsm *fsm, const Mesh__HookDone *done)
 {
     store_key key;
-    store_key_hook(&key, fsm->slot, done->chat, done->hook);
+    store_key_webhook(&key, fsm->slot, done->chat, done->hook);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&key));
     size_t n = 0;
-    for (store_kv_iter_first(it); store_kv_iter_valid(it) && n < STORE_WEBHOOK_QUEUE_GONE;
+    for (store_kv_iter_first(it); store_kv_iter_valid(it) && n < STORE_WEBHOOK_QUEUE_DELETE_ROWS;
          store_kv_iter_next(it), n++) {
         mesh_slice k = store_kv_iter_key(it);
         memcpy(key.data, k.data, k.size);
@@ -297,14 +298,14 @@ static mesh_err delete_queue(store_fsm *fsm, const Mesh__HookDone *done)
 /* Records the time of the webhook's latest successful request. */
 static void note_ok(store_fsm *fsm, const char *name)
 {
-    store_webhook_queue *hook = (store_webhook_queue *)(uintptr_t)store_webhook_queue_find(fsm, name);
+    store_webhook *hook = (store_webhook *)(uintptr_t)store_webhook_queue_find(fsm, name);
     if (hook != NULL && fsm->stamp >= hook->ok_ms + STORE_WEBHOOK_QUEUE_OK_MS) {
         hook->ok_ms = fsm->stamp;
         save_list(fsm);
     }
 }
 
-void store_apply_hook_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_apply_webhook_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__HookDone *done = msg->hook_done;
     mesh_err err = MESH_OK;

@@ -21,10 +21,10 @@
 
 #define STORE_WEBHOOK_QUEUE_EVENTS 100          /* events per job */
 #define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* bytes of entries per job; a larger entry is sent alone */
-#define STORE_WEBHOOK_QUEUE_LOOK 1000           /* entries examined per job */
+#define STORE_WEBHOOK_QUEUE_SCAN 1000           /* entries examined per job */
 #define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job lists the members of chats up to this size */
 /* Rows deleted by one HookDone. Danger: this value affects how log entries are applied. */
-#define STORE_WEBHOOK_QUEUE_GONE 1000
+#define STORE_WEBHOOK_QUEUE_DELETE_ROWS 1000
 
 /* Kinds of bookkeeping rows for store/apply/chat/webhook_undelivered.c. They are not events, and sort after all values
  * of HookKind. */
@@ -32,27 +32,27 @@
 /* The first message whose delivery has not been checked yet, and when it was stored. */
 #define STORE_WEBHOOK_QUEUE_DUE 0xf0u
 /* The webhook was notified that this user has not received this message. */
-#define STORE_WEBHOOK_QUEUE_TOLD 0xf1u
+#define STORE_WEBHOOK_QUEUE_REPORTED 0xf1u
 
 /* Resolution of Hook.ok_ms. Danger: this value affects how log entries are applied. */
 #define STORE_WEBHOOK_QUEUE_OK_MS (60 * 1000)
 
 /* A chat for which the current log entry queued a webhook event. Allocated in fsm->arena. */
-typedef struct store_hooked {
-    struct store_hooked *next;
+typedef struct store_webhook_pending {
+    struct store_webhook_pending *next;
     const char *hook, *chat;
-} store_hooked;
+} store_webhook_pending;
 
 MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
 /* These two functions queue an event for the webhooks that subscribe to it: a chat entry, or any other event. */
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
-void store_webhook_queue_news(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
-                              uint64_t seq, const char *reason);
+void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
+                               uint64_t seq, const char *reason);
 
 /* Returns the webhook that subscribes to `undelivered` events, or NULL. */
-const store_webhook_queue *store_webhook_queue_undelivered(const store_fsm *fsm);
+const store_webhook *store_webhook_queue_undelivered(const store_fsm *fsm);
 /* Returns true if the webhook's `undelivered` delay has passed for a message stored at ts_ms. */
-bool store_webhook_queue_is_due(const store_webhook_queue *hook, uint64_t ts_ms, uint64_t now_ms);
+bool store_webhook_queue_is_due(const store_webhook *hook, uint64_t ts_ms, uint64_t now_ms);
 
 /* Reads a queue row into the arena. *row_p is NULL if it does not exist. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__HookNews **row_p);
@@ -60,16 +60,16 @@ MESH_MUST mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key,
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key);
 
 /* Returns true if the webhook subscribes to this kind of entry. */
-bool store_webhook_queue_wants(const store_webhook_queue *hook, const Mesh__Entry *entry);
+bool store_webhook_queue_wants(const store_webhook *hook, const Mesh__Entry *entry);
 /* Returns true if the chat belongs to the webhook's tenant, or the webhook covers all tenants. */
-bool store_webhook_queue_may_know(const store_webhook_queue *hook, const char *chat);
+bool store_webhook_queue_covers_chat(const store_webhook *hook, const char *chat);
 /* Returns NULL if there is no webhook with this name. */
-const store_webhook_queue *store_webhook_queue_find(const store_fsm *fsm, const char *name);
+const store_webhook *store_webhook_queue_find(const store_fsm *fsm, const char *name);
 
 /* Returns true for a live message that is not deleted. Imported messages have a count of 0 and are excluded. */
 bool store_webhook_queue_is_new_message(const Mesh__Entry *entry);
 
-store_fsm_handler store_apply_hooks;
-store_fsm_handler store_apply_hook_done;
+store_fsm_handler store_apply_webhooks;
+store_fsm_handler store_apply_webhook_done;
 
 #endif

@@ -84,7 +84,7 @@ void store_chats_evict(store_chats *chats)
     }
 }
 
-void store_chats_forget(store_chats *chats, mesh_slot slot)
+void store_chats_evict_slot(store_chats *chats, mesh_slot slot)
 {
     for (store_chat *chat = mesh_table_first(chats->table); chat != NULL; chat = mesh_table_next(chats->table)) {
         if (chat->slot == slot) {
@@ -126,7 +126,7 @@ store_member *store_chat_member(const store_chat *chat, const char *user)
     return found && chat->members[i]->n_spans > 0 ? chat->members[i] : NULL;
 }
 
-size_t store_chat_place_after(const store_chat *chat, const char *user)
+size_t store_chat_index_after(const store_chat *chat, const char *user)
 {
     bool found;
     size_t i = member_place(chat, user, &found);
@@ -144,7 +144,7 @@ static store_member *member_insert(store_chat *chat, size_t at, const char *user
     return member;
 }
 
-store_member *store_chat_note(store_chat *chat, const char *user)
+store_member *store_chat_ensure_member(store_chat *chat, const char *user)
 {
     bool found;
     size_t at = member_place(chat, user, &found);
@@ -237,7 +237,7 @@ uint64_t store_member_next(const store_member *member, uint64_t seq)
     return 0;
 }
 
-uint64_t store_read_shown(const store_member *member, const char *to)
+uint64_t store_member_visible_read_seq(const store_member *member, const char *to)
 {
     if (strcmp(member->user, to) == 0) {
         return member->read_seq;
@@ -299,7 +299,7 @@ void store_chat_rename(store_chat *chat, const char *name)
     chat->name = mesh_strdup(name);
 }
 
-void store_chat_set_picture(store_chat *chat, uint64_t seq, const char *ref)
+void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref)
 {
     free(chat->picture);
     chat->picture_seq = seq;
@@ -398,7 +398,7 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->keep_from_ms = row->keep_from_ms;
     chat->gone = row->gone;
     chat->gone_count = row->gone_count;
-    store_chat_set_picture(chat, row->picture_seq, row->picture);
+    store_chat_set_avatar(chat, row->picture_seq, row->picture);
     for (size_t i = 0; i < row->n_pinned; i++) {
         store_chat_pin(chat, row->pinned[i]);
     }

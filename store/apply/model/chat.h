@@ -107,11 +107,11 @@ store_chat *store_chats_add(store_chats *chats, const char *id, Mesh__ChatKind k
 /* Shrinks the cache to its limits. Call only between log entries. */
 void store_chats_evict(store_chats *chats);
 /* Evicts everything in a slot. Call only between log entries. */
-void store_chats_forget(store_chats *chats, mesh_slot slot);
+void store_chats_evict_slot(store_chats *chats, mesh_slot slot);
 
 void store_chat_rename(store_chat *chat, const char *name);
 /* Sets the avatar, or removes it if seq is 0. Copies ref. */
-void store_chat_set_picture(store_chat *chat, uint64_t seq, const char *ref);
+void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref);
 void store_chat_save(const store_chat *chat, store_rows *rows);
 void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows);
 
@@ -119,10 +119,10 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
 store_member *store_chat_member(const store_chat *chat, const char *user);
 /* Returns the user's member record, creating it if needed. This includes a user who has only blocked the peer of a
  * direct chat. A new record has no span, so the user is not a member yet. */
-store_member *store_chat_note(store_chat *chat, const char *user);
+store_member *store_chat_ensure_member(store_chat *chat, const char *user);
 void store_member_rename(store_member *member, const char *name);
 /* Returns the index of the first member whose ID sorts after `user`. */
-size_t store_chat_place_after(const store_chat *chat, const char *user);
+size_t store_chat_index_after(const store_chat *chat, const char *user);
 /* Adds or re-adds the user as a member from seq onward. Errors: MESH_FULL if there are too many spans or member
  * rows. */
 MESH_MUST mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, uint64_t seq,
@@ -150,6 +150,6 @@ uint64_t store_member_next(const store_member *member, uint64_t seq);
 uint64_t store_member_end(const store_member *member, uint64_t head);
 
 /* Returns the member's read position as the user `to` may see it. */
-uint64_t store_read_shown(const store_member *member, const char *to);
+uint64_t store_member_visible_read_seq(const store_member *member, const char *to);
 
 #endif

@@ -15,9 +15,9 @@
  *   another replica.
  * - A readable row references an entry that is missing. All replicas have the same rows, so the entry is missing on all
  *   of them. Danger: quarantining the data in this case would take down one replica after another. Instead,
- *   store_fsm_absent counts the problem and logs it once, and processing continues. A request that needs the entry
- *   fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and deliveries omit the entry. The outcome
- *   depends only on the rows, so it is the same on every replica. */
+ *   store_entry_log_missing counts the problem and logs it once, and processing continues. A request that needs the
+ * entry fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and deliveries omit the entry. The
+ * outcome depends only on the rows, so it is the same on every replica. */
 #ifndef STORE_FSM_STATE_H
 #define STORE_FSM_STATE_H
 
@@ -42,13 +42,13 @@
 #define STORE_ENTRY_OPS 4000 /* messages per log entry, including those inside a send_many */
 #define STORE_SEND_MANY 200  /* messages per send_many */
 /* Chat entries that one log entry can pass to the outbox. They form one row, and MESH_WIRE_ELEMENTS allows no more. */
-#define STORE_ENTRY_OWED (STORE_ENTRY_OPS + STORE_SLOT_OWED)
+#define STORE_ENTRY_OUTBOX_ITEMS (STORE_ENTRY_OPS + STORE_SLOT_OUTBOX_ITEMS)
 /* How many of those may be the second chat entry of a message. For example, an owner who leaves creates a second entry
  * that announces the new owner. Beyond this limit the announcement is omitted. Danger: this value affects how log
  * entries are applied. */
-#define STORE_ENTRY_HEIRS 48
+#define STORE_ENTRY_EXTRA_ITEMS 48
 /* Additional outbox items that carry notices. The limits in store/apply/common/notice.h bound their number. */
-#define STORE_ENTRY_MARKS 64
+#define STORE_ENTRY_NOTICE_ITEMS 64
 /* The log entry that creates a chat entry also appends it to this shard's inboxes (store_apply_inboxes), up to this
  * total number of member rows, including former members. The outbox delivers the rest. Danger: this value affects how
  * log entries are applied. To change it, follow rule 6 in proto/README.md. */
@@ -56,28 +56,28 @@
 #define STORE_ROWS_HOT 200000 /* rows cached across log entries: inbox positions per user and chat */
 
 /* A chat entry created by the current log entry, which the outbox must deliver to the chat's members. */
-typedef struct store_owed {
+typedef struct store_pending_entry {
     Mesh__Entry *entry;
     uint64_t trace; /* trace ID of the request that created it */
     /* Indexed like the chat's members: the entry's inbox_seq if the member's inbox already has it, otherwise 0. NULL if
      * no inbox has it. */
     uint64_t *inbox_seqs;
-} store_owed;
+} store_pending_entry;
 
 /* A configured webhook; see store/apply/common/webhook_queue.h. */
-typedef struct store_webhook_queue {
+typedef struct store_webhook {
     char name[MESH_NODE_NAME_MAX + 1];
     uint32_t kinds;
     uint64_t ok_ms;
     uint32_t undelivered_s;           /* delay of the `undelivered` event; 0 if not subscribed */
     char tenant[MESH_TENANT_MAX + 1]; /* only chats of this tenant; empty for all tenants */
-} store_webhook_queue;
+} store_webhook;
 
 /* The retention clock; see store/apply/common/retention_clock.h. */
-typedef struct store_calendar {
+typedef struct store_retention_clock {
     uint64_t ms;              /* Unix time at the last tick; 0 before the first */
     uint64_t doubted_from_ms; /* when the leader's clock became untrusted; 0 while it is trusted */
-} store_calendar;
+} store_retention_clock;
 
 typedef struct store_fsm {
     const mesh_conf *conf; /* borrowed, like kv and stats */
@@ -94,13 +94,13 @@ typedef struct store_fsm {
     store_users *users;
     uint64_t era; /* 0 until genesis is applied */
     uint64_t applied, term, last_id;
-    store_calendar calendar;
+    store_retention_clock calendar;
     uint64_t forgot; /* index of the last log entry that deleted text, or 0; see store/purge.h */
     uint32_t level;  /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
     store_slot *slots;         /* indexed by slot */
     uint64_t eras[MESH_SLOTS]; /* eras of slots that came from another shard; 0 means `era` */
-    store_webhook_queue hooks[MESH_HOOKS_MAX];
+    store_webhook hooks[MESH_HOOKS_MAX];
     size_t n_hooks;
     bool sharded; /* the cluster has several shards; otherwise every slot is stored here */
     mesh_ring *ring;
@@ -108,7 +108,7 @@ typedef struct store_fsm {
     mesh_arena *arena;
     uint64_t stamp;
     uint64_t trace;                 /* trace ID of the current message */
-    Mesh__RoomCheck room;           /* from the current message; see store_fsm_room */
+    Mesh__RoomCheck room;           /* from the current message; see store_chat_quota_check */
     bool known;                     /* the current message may only add registered users to a chat */
     const Mesh__Begin *begin;       /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for an exhausted daily quota, or NULL */
@@ -123,14 +123,14 @@ typedef struct store_fsm {
     size_t n_moved, cap_moved;
     bool took_owed; /* a slot_owed has moved a 'w' row to the outbox */
     bool absent_logged;
-    store_owed *owed; /* chat entries for the outbox, in creation order */
+    store_pending_entry *owed; /* chat entries for the outbox, in creation order */
     size_t n_owed;
-    size_t at;                            /* index of the current message, counting those inside a send_many */
-    struct store_ring *rings;             /* users who may need a push notification; store/apply/user/push.h */
-    struct store_hooked *hooked;          /* chats with new webhook events; store/apply/common/webhook_queue.h */
-    struct store_state *states;           /* state feeds read or changed; store/apply/common/state_feed.h */
-    struct store_presence_news *watchers; /* presence visibility changes; store/apply/user/presence.h */
-    struct store_erase_job *erasing;      /* pending erasure steps; store/apply/user/erase.h */
+    size_t at;                              /* index of the current message, counting those inside a send_many */
+    struct store_push_candidate *rings;     /* users who may need a push notification; store/apply/user/push.h */
+    struct store_webhook_pending *hooked;   /* chats with new webhook events; store/apply/common/webhook_queue.h */
+    struct store_state *states;             /* state feeds read or changed; store/apply/common/state_feed.h */
+    struct store_presence_update *watchers; /* presence visibility changes; store/apply/user/presence.h */
+    struct store_erase_job *erasing;        /* pending erasure steps; store/apply/user/erase.h */
     struct store_message_retention_job *expiring; /* pending expiry; store/apply/chat/message_retention.h */
     Mesh__Marks **notices;                        /* queued notices; store/apply/common/notice.h */
     size_t n_notices, cap_notices;

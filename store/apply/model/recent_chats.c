@@ -108,7 +108,7 @@ void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq,
     append(recent, p);
 }
 
-void store_recent_part(store_recent *recent)
+void store_recent_set_partial(store_recent *recent)
 {
     recent->part = true;
 }

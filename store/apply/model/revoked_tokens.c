@@ -12,7 +12,7 @@ static bool is_same(const store_revoked *r, const char *device, const char *jti)
     return strcmp(r->device, device) == 0 && strcmp(r->jti, jti) == 0;
 }
 
-bool store_revoked_tokens_is(const store_user *user, const char *device, const Mesh__Token *token)
+bool store_revoked_tokens_contains(const store_user *user, const char *device, const Mesh__Token *token)
 {
     uint64_t issued_ms = token != NULL ? token->issued_ms : 0;
     const char *jti = token != NULL ? token->jti : "";
@@ -129,7 +129,7 @@ mesh_fault store_revoked_tokens_use(store_user *user, const Mesh__CodeUse *use, 
             return strcmp(r->by, use->by) == 0 ? FAULT_NONE : FAULT_CONFLICT;
         }
     }
-    if (store_revoked_tokens_is(user, NULL, use->token)) {
+    if (store_revoked_tokens_contains(user, NULL, use->token)) {
         return FAULT_UNAUTHORIZED;
     }
     Store__RevokedRow row = STORE__REVOKED_ROW__INIT;

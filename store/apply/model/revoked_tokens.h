@@ -27,7 +27,7 @@
 
 /* Returns true if the token is revoked. `device` is NULL for an HTTP request. `token` is NULL if nothing is known about
  * it. */
-bool store_revoked_tokens_is(const store_user *user, const char *device, const Mesh__Token *token);
+bool store_revoked_tokens_contains(const store_user *user, const char *device, const Mesh__Token *token);
 /* Returns the issue time up to which this device's tokens are revoked, or 0 if none are. */
 uint64_t store_revoked_tokens_until(const store_user *user, const char *device);
 /* Revokes the matching tokens issued up to now_ms. The caller saves the user. */

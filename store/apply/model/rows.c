@@ -151,9 +151,9 @@ void store_rows_delete(store_rows *rows, const store_key *key)
     store_kv_batch_delete(rows->batch, store_key_slice(key));
 }
 
-void store_rows_forgets(store_rows *rows)
+void store_rows_needs_purge(store_rows *rows)
 {
-    store_kv_batch_forgets(rows->batch);
+    store_kv_batch_needs_purge(rows->batch);
 }
 
 uint64_t store_rows_commit(store_rows *rows)
@@ -175,7 +175,7 @@ uint64_t store_rows_commit(store_rows *rows)
     return store_kv_write(rows->kv, rows->batch, false);
 }
 
-void store_rows_forget(store_rows *rows, mesh_slot slot)
+void store_rows_evict_slot(store_rows *rows, mesh_slot slot)
 {
     for (row *r = mesh_table_first(rows->table); r != NULL; r = mesh_table_next(rows->table)) {
         if (r->key_size > STORE_KEY_SLOT && r->key[1] == slot >> 8 && r->key[2] == (slot & 0xff)) {

@@ -30,13 +30,13 @@
 
 #define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_SLOT_OWED 96        /* items per 'w' row */
-#define STORE_SLOT_GONE_ROWS 2000 /* maximum rows deleted by one SlotGone */
+#define STORE_SLOT_OUTBOX_ITEMS 96 /* items per 'w' row */
+#define STORE_SLOT_GONE_ROWS 2000  /* maximum rows deleted by one SlotGone */
 
 /* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. It reads all outbox rows at once, which
  * takes 10 to 20 ms at this size. */
-#define STORE_SLOT_MOVE_OWED_MAX 20000
-#define STORE_SLOT_AGAIN_MS 50 /* retry delay for a request whose slot is on another shard */
+#define STORE_SLOT_MOVE_BACKLOG_MAX 20000
+#define STORE_SLOT_RETRY_MS 50 /* retry delay for a request whose slot is on another shard */
 /* The tables whose keys contain the slot and that move with it, in ascending order. */
 #define STORE_SLOT_TABLES "Habcdhijklmnpqrtuvwyz"
 

@@ -97,7 +97,7 @@ void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows)
     }
 }
 
-void store_users_forget(store_users *users, mesh_slot slot)
+void store_users_evict_slot(store_users *users, mesh_slot slot)
 {
     for (store_user *user = mesh_table_first(users->table); user != NULL; user = mesh_table_next(users->table)) {
         if (user->slot == slot) {

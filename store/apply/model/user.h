@@ -21,7 +21,7 @@
  * that group invitations cannot crowd out direct messages. */
 #define STORE_USER_INVITED_MAX 4000
 #define STORE_USER_RULES 4          /* retention rules tracked per inbox; see store/apply/user/inbox_retention.h */
-#define STORE_USER_PEOPLE_MAX 10000 /* users that one user has ever blocked, then FAULT_INVALID */
+#define STORE_USER_BLOCKS_MAX 10000 /* users that one user has ever blocked, then FAULT_INVALID */
 /* Limits on current contacts, and on current plus removed ones. Removed contacts are kept so that devices learn of the
  * removal. Exceeding either limit fails with FAULT_INVALID. */
 #define STORE_USER_CONTACTS_MAX 10000
@@ -140,7 +140,7 @@ void store_users_evict(store_users *users);
 /* Converts the slot's cached placeholders to regular users (store/apply/model/placeholder_user.h). */
 void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows);
 /* Evicts everything in a slot. Call only between log entries. */
-void store_users_forget(store_users *users, mesh_slot slot);
+void store_users_evict_slot(store_users *users, mesh_slot slot);
 
 void store_user_rename(store_user *user, const char *name);
 void store_user_save(const store_user *user, store_rows *rows);

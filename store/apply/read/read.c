@@ -36,11 +36,11 @@ void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     mesh_err err = store_chats_get(fsm->chats, ask->chat, &chat);
     const store_member *by = err == MESH_OK ? store_chat_member(chat, ask->user) : NULL;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     if (by == NULL || !store_member_present(by)) {
-        store_fsm_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
+        store_entry_respond_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
         return;
     }
     size_t limit = clamp(ask->limit, STORE_PAGE_ROWS, STORE_PAGE_ROWS);
@@ -48,9 +48,9 @@ void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     mesh__member_list__init(list);
     list->chat = mesh_arena_strdup(arena, chat->id);
     list->members = mesh_arena_alloc(arena, limit * sizeof *list->members);
-    for (size_t i = store_chat_place_after(chat, ask->after); i < chat->n_members; i++) {
+    for (size_t i = store_chat_index_after(chat, ask->after); i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
-        if (!store_people_listed(chat, member)) {
+        if (!store_direct_chat_is_listed(chat, member)) {
             continue;
         }
         if (list->n_members == limit) {
@@ -61,8 +61,8 @@ void store_read_members(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
         mesh__member__init(m);
         m->user = mesh_arena_strdup(arena, member->user);
         m->role = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ? MESH__ROLE__ROLE_MEMBER : member->role;
-        m->read_seq = store_read_shown(member, ask->user);
-        m->name = store_people_name(fsm, arena, member);
+        m->read_seq = store_member_visible_read_seq(member, ask->user);
+        m->name = store_names_member(fsm, arena, member);
         list->members[list->n_members++] = m;
     }
     list->member_count = chat->member_count;
@@ -80,7 +80,7 @@ static void summary_peer(store_fsm *fsm, mesh_arena *arena, const store_chat *ch
     for (size_t i = 0; i < chat->n_members; i++) {
         if (strcmp(chat->members[i]->user, user) != 0 || chat->n_members == 1) {
             summary->peer = mesh_arena_strdup(arena, chat->members[i]->user);
-            summary->peer_name = store_people_name(fsm, arena, chat->members[i]);
+            summary->peer_name = store_names_member(fsm, arena, chat->members[i]);
         }
     }
 }
@@ -91,15 +91,15 @@ static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *
                            Mesh__Entry **last_p)
 {
     uint64_t end = store_member_end(member, chat->head_seq);
-    mesh_err err = store_fsm_entry(fsm, arena, chat->slot, chat->id, end, last_p);
+    mesh_err err = store_entry_read(fsm, arena, chat->slot, chat->id, end, last_p);
     if (err == MESH_OK && (*last_p)->plain != 0 && (*last_p)->plain <= chat->gone) {
-        store_message_retention_silence(*last_p);
+        store_retention_rules_tombstone(*last_p);
     } else if (err == MESH_OK && (*last_p)->plain != 0) {
         end = (*last_p)->plain;
-        err = store_fsm_entry(fsm, arena, chat->slot, chat->id, end, last_p);
+        err = store_entry_read(fsm, arena, chat->slot, chat->id, end, last_p);
     }
     if (err == MESH_NOT_FOUND) {
-        store_fsm_absent(fsm, chat->id, end);
+        store_entry_log_missing(fsm, chat->id, end);
     }
     if (err == MESH_OK) {
         err = store_reactions_fill(fsm, arena, chat->slot, member->user, *last_p);
@@ -107,7 +107,7 @@ static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *
     if (err == MESH_OK && !store_member_present(member)) {
         store_entry_resolve_former(arena, *last_p, store_member_end(member, chat->head_seq));
     } else if (err == MESH_OK) {
-        store_people_sender(arena, chat, *last_p);
+        store_names_fill_sender(arena, chat, *last_p);
     }
     return err;
 }
@@ -136,7 +136,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     if (err != MESH_OK) {
         return err;
     }
-    mesh_content_mend(summary->last, arena);
+    mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
     seen = mesh_max(seen, chat->gone_count); /* expired messages are not unread */
     /* The user's own last entry is never unread. own_count may not reflect it yet, because that value comes from the
@@ -182,7 +182,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
         mesh_err err = store_chats_get(fsm->chats, heads->chats[i]->chat, &chat);
         const store_member *member = err == MESH_OK ? store_chat_member(chat, heads->user) : NULL;
         if (err != MESH_OK && err != MESH_NOT_FOUND) {
-            store_fsm_broken(fsm, arena, answer);
+            store_entry_respond_corrupt(fsm, arena, answer);
             return;
         }
         if (member == NULL || store_member_end(member, chat->head_seq) == 0) {
@@ -194,7 +194,7 @@ void store_read_heads(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
             continue;
         }
         if (err != MESH_OK) {
-            store_fsm_broken(fsm, arena, answer);
+            store_entry_respond_corrupt(fsm, arena, answer);
             return;
         }
         list->chats[list->n_chats++] = summary;
@@ -213,15 +213,15 @@ static mesh_err fill_entry(store_fsm *fsm, mesh_arena *arena, const char *user, 
     if (!(*entry_p)->body_elsewhere) {
         return MESH_OK;
     }
-    mesh_err err = store_fsm_long_entry(fsm, arena, (*entry_p)->chat, (*entry_p)->seq, &whole);
+    mesh_err err = store_entry_read_referenced(fsm, arena, (*entry_p)->chat, (*entry_p)->seq, &whole);
     if (err == MESH_OK) {
         *entry_p = whole;
         err = store_entry_resolve_inbox(fsm, arena, user, whole);
     } else if (err == MESH_NOT_FOUND) {
-        store_fsm_absent(fsm, (*entry_p)->chat, (*entry_p)->seq);
+        store_entry_log_missing(fsm, (*entry_p)->chat, (*entry_p)->seq);
         (*entry_p)->body_elsewhere = false; /* send it without a body, or the reader could never get past it */
         (*entry_p)->deleted =
-            (*entry_p)->deleted || store_message_retention_took(fsm, (*entry_p)->chat, (*entry_p)->seq);
+            (*entry_p)->deleted || store_retention_rules_is_expired(fsm, (*entry_p)->chat, (*entry_p)->seq);
         err = MESH_OK;
     }
     return err;
@@ -234,9 +234,9 @@ static mesh_err hide_edit_time(store_fsm *fsm, mesh_arena *arena, const char *us
     if (entry->edited_seq == 0 || entry->body.len > 0) {
         return MESH_OK;
     }
-    mesh_err err = store_fsm_position(fsm, arena, fsm->slot, user, entry->chat, &last, &ignored);
+    mesh_err err = store_entry_position(fsm, arena, fsm->slot, user, entry->chat, &last, &ignored);
     if (err == MESH_OK) {
-        store_former_member_hide_edit_time(entry, last);
+        store_entry_resolve_hide_edit_time(entry, last);
     }
     return err;
 }
@@ -267,7 +267,7 @@ static mesh_err read_rows(store_fsm *fsm, mesh_arena *arena, const Mesh__InboxRe
         if (err != MESH_OK) {
             break;
         }
-        mesh_content_mend(entry, arena);
+        mesh_content_repair(entry, arena);
         bytes += elsewhere ? mesh_wire_size(entry) : value.size;
         elements += store_read_elements(entry);
         if (page->n_entries > 0 && (bytes > STORE_PAGE_BYTES || elements > STORE_PAGE_ELEMENTS)) {
@@ -291,7 +291,7 @@ void store_read_inbox(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     const Mesh__InboxRead *ask = msg->inbox_read;
     store_user *user;
     if (store_users_get(fsm->users, ask->user, &user) != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     size_t limit = clamp(ask->limit, STORE_PAGE_ROWS, STORE_PAGE_ROWS);
@@ -302,7 +302,7 @@ void store_read_inbox(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     page->trimmed = ask->after < user->trimmed;
     page->entries = mesh_arena_alloc(arena, limit * sizeof *page->entries);
     if (!page->trimmed && ask->after < user->head && read_rows(fsm, arena, ask, limit, page) != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     answer->body_case = MESH__MSG__BODY_INBOX_PAGE;

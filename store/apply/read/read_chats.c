@@ -44,7 +44,7 @@ static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user,
             continue; /* the empty head row of a former placeholder user */
         }
         store_key_user_chat(&key, user->slot, user->id, chat);
-        err = store_fsm_user_chat(fsm, arena, &key, false, &row);
+        err = store_entry_user_chat(fsm, arena, &key, false, &row);
         if (err == MESH_OK && row.inbox_seq == inbox_seq) {
             add(user, (mesh_slice){ (const uint8_t *)chat, strlen(chat) }, &row);
         }
@@ -85,7 +85,7 @@ static mesh_err load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
     mesh_err err = MESH_OK;
     store_recent_new(store_users_recents(fsm->users), &user->recent);
     if (user->chats > STORE_RECENT_LIST_MAX) {
-        store_recent_part(user->recent);
+        store_recent_set_partial(user->recent);
         err = load_newest(fsm, arena, user, &upto);
     }
     err = err == MESH_OK ? load_rows(fsm, arena, user, upto) : err;
@@ -103,7 +103,7 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     Store__UserChatRow row;
     store_key key;
     store_key_user_chat(&key, user->slot, user->id, chat->chat);
-    mesh_err err = store_fsm_user_chat(fsm, arena, &key, false, &row);
+    mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
     chat->mentions = err == MESH_OK ? (uint32_t)row.n_mentions : 0;
     chat->request = err == MESH_OK && row.request % 2 == 1;
     return err == MESH_OK;
@@ -133,7 +133,7 @@ static void read_next_chat(store_fsm *fsm, mesh_arena *arena, const Mesh__UserCh
     mesh_err err = store_kv_iter_status(it);
     store_kv_iter_destroy(&it);
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     answer->body_case = MESH__MSG__BODY_USER_CHAT_PAGE;
@@ -152,7 +152,7 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     store_user *user;
     if (store_users_get(fsm->users, ask->user, &user) != MESH_OK ||
         (user->recent == NULL && load_recent(fsm, arena, user) != MESH_OK)) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     size_t n = store_recent_page(user->recent, ask->before, chats, limit + 1); /* one extra, to detect has_more */
@@ -168,7 +168,7 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
         page->chats[i]->own_count = chats[i].own_count;
         page->chats[i]->inbox_seq = chats[i].inbox_seq;
         if (!fill_ask(fsm, arena, user, page->chats[i])) {
-            store_fsm_broken(fsm, arena, answer);
+            store_entry_respond_corrupt(fsm, arena, answer);
             return;
         }
     }

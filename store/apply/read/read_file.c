@@ -43,9 +43,9 @@ void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Me
         err = find_sent(fsm, arena, ask, &seq);
         err = err == MESH_NOT_FOUND ? find_picture(fsm, ask, &seq) : err;
     }
-    err = err == MESH_OK ? store_fsm_entry(fsm, arena, fsm->slot, ask->chat, seq, &entry) : err;
+    err = err == MESH_OK ? store_entry_read(fsm, arena, fsm->slot, ask->chat, seq, &entry) : err;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     Mesh__FileNamed *named = mesh_arena_alloc(arena, sizeof *named);

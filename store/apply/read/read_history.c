@@ -35,7 +35,7 @@ typedef struct view { /* the part of a chat that one user may see */
 static void add_range(view *v, uint64_t from, uint64_t to)
 {
     uint64_t picture = v->chat->picture_seq;
-    if (from <= picture && picture <= to && store_group_avatar_stays(v->chat, picture)) {
+    if (from <= picture && picture <= to && store_group_avatar_is_retained(v->chat, picture)) {
         v->ranges[v->n_ranges++] = (store_span){ picture, picture };
     }
     from = mesh_max(from, v->chat->gone + 1);
@@ -125,7 +125,7 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
 static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, bool up)
 {
     store_key key;
-    store_fsm_absent(v->fsm, v->chat->id, seq);
+    store_entry_log_missing(v->fsm, v->chat->id, seq);
     store_key_entry(&key, v->chat->slot, v->chat->id, seq);
     store_kv_iter_seek(it, store_key_slice(&key)); /* lands on the first entry above seq */
     if (!up) {
@@ -146,7 +146,7 @@ static mesh_err name_author(const view *v, Mesh__Entry *entry)
         return MESH_OK;
     }
     mesh_arena_reset(v->fsm->row_arena);
-    mesh_err err = store_fsm_entry_row(v->fsm, v->fsm->row_arena, v->chat->id, entry->ref_seq, &message);
+    mesh_err err = store_entry_read_row(v->fsm, v->fsm->row_arena, v->chat->id, entry->ref_seq, &message);
     if (err == MESH_OK && strcmp(message->sender, v->user) == 0) {
         entry->quote = mesh_arena_alloc(v->arena, sizeof *entry->quote);
         mesh__quote__init(entry->quote);
@@ -173,12 +173,12 @@ static mesh_err unpack(const view *v, uint64_t seq, mesh_slice value, Mesh__Entr
     if (err == MESH_OK && v->left != 0) {
         store_entry_resolve_former(v->arena, entry, v->left);
     } else if (err == MESH_OK) {
-        store_people_sender(v->arena, v->chat, entry);
+        store_names_fill_sender(v->arena, v->chat, entry);
     }
     if (err == MESH_OK && v->names) {
         err = name_author(v, entry);
     }
-    mesh_content_mend(entry, v->arena);
+    mesh_content_repair(entry, v->arena);
     return err;
 }
 
@@ -283,11 +283,11 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     mesh_err err = store_chats_get(fsm->chats, history->chat, &chat);
     const store_member *member = err == MESH_OK ? store_chat_member(chat, history->user) : NULL;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     if (member == NULL) {
-        store_fsm_fault(arena, answer, FAULT_NOT_FOUND);
+        store_entry_respond_fault(arena, answer, FAULT_NOT_FOUND);
         return;
     }
     view v = { .fsm = fsm, .arena = arena, .chat = chat, .user = history->user, .thread = history->thread };
@@ -300,7 +300,7 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     page->oldest_available = shown_from(&v, 1);
     page->last_seq = shown_upto(&v, UINT64_MAX);
     if (fill_page(&v, history, page) != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     for (size_t i = 0; i < page->n_entries; i++) {

@@ -26,19 +26,19 @@ static mesh_err relate(store_fsm *fsm, mesh_arena *arena, const store_user *user
     uint32_t blocker;
     store_key key;
     mesh_qid direct;
-    store_state_person_key(&key, user->slot, user->id, STORE_STATE_PERSON, watcher);
-    mesh_err err = store_state_read(fsm, arena, &key, &person);
-    store_state_person_key(&key, user->slot, user->id, STORE_STATE_CONTACT, watcher);
-    err = err == MESH_OK ? store_state_read(fsm, arena, &key, &contact) : err;
+    store_state_feed_user_key(&key, user->slot, user->id, STORE_STATE_PERSON, watcher);
+    mesh_err err = store_state_feed_read(fsm, arena, &key, &person);
+    store_state_feed_user_key(&key, user->slot, user->id, STORE_STATE_CONTACT, watcher);
+    err = err == MESH_OK ? store_state_feed_read(fsm, arena, &key, &contact) : err;
     store_key_blocker(&key, user->slot, user->id, watcher);
     err = err == MESH_OK ? store_presence_blocker(fsm, arena, &key, &blocker) : err;
     mesh_id_direct(user->id, watcher, &direct);
     store_key_user_chat(&key, user->slot, user->id, direct.s);
-    err = err == MESH_OK ? store_fsm_user_chat(fsm, arena, &key, false, &chat) : err;
+    err = err == MESH_OK ? store_entry_user_chat(fsm, arena, &key, false, &chat) : err;
     if (err == MESH_OK) {
         r->blocked = (person.person != NULL && person.person->blocked) || blocker % 2 == 1;
         r->contact = contact.contact != NULL && !contact.contact->off;
-        r->wrote = store_people_wrote(&chat);
+        r->wrote = store_blocks_has_written(&chat);
     }
     return err;
 }
@@ -84,8 +84,8 @@ static mesh_err fill(store_fsm *fsm, mesh_arena *arena, store_user *user, uint32
     uint64_t seen;
     uint64_t step = (uint64_t)mesh_conf_int(fsm->conf, "store.last_seen_step_s") * 1000;
     store_key_state(&key, user->slot, user->id, STORE_STATE_STATUS);
-    mesh_err err = store_state_read(fsm, arena, &key, &item);
-    err = err == MESH_OK ? store_presence_last_seen(fsm, user, &seen) : err;
+    mesh_err err = store_state_feed_read(fsm, arena, &key, &item);
+    err = err == MESH_OK ? store_last_seen_get(fsm, user, &seen) : err;
     if (err == MESH_OK) {
         permits->status = (any & STORE_MAY_ONLINE) != 0 ? item.status : NULL;
         permits->last_seen_ms = (any & STORE_MAY_LAST_SEEN) != 0 ? seen - seen % step : 0;
@@ -93,7 +93,7 @@ static mesh_err fill(store_fsm *fsm, mesh_arena *arena, store_user *user, uint32
     return err;
 }
 
-void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_read_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Permit *ask = msg->permit;
     store_user *user;
@@ -112,7 +112,7 @@ void store_presence_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
     }
     err = err == MESH_OK ? fill(fsm, arena, user, any, permits) : err;
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     /* Erasure resets the visibility settings, and the router may still remember when the user went offline. */
@@ -146,17 +146,17 @@ static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Me
     return store_kv_iter_status(it);
 }
 
-void store_presence_contacts(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_read_contacts(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Contacts *ask = msg->contacts;
-    store_kv_iter *it = store_state_people(fsm, ask->user, STORE_STATE_CONTACT, ask->after);
+    store_kv_iter *it = store_state_feed_iter_users(fsm, ask->user, STORE_STATE_CONTACT, ask->after);
     Mesh__ContactList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__contact_list__init(list);
     mesh_err err =
         read_page(it, arena, mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS), list);
     store_kv_iter_destroy(&it);
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     answer->body_case = MESH__MSG__BODY_CONTACT_LIST;

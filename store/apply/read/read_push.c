@@ -61,7 +61,7 @@ static mesh_err load_chat(builder *m, unseen_chat *w, const char *chat)
     const void *item = NULL;
     store_key key;
     store_key_user_chat(&key, m->user->slot, m->user->id, chat);
-    mesh_err err = store_fsm_user_chat(m->fsm, m->arena, &key, false, &row);
+    mesh_err err = store_entry_user_chat(m->fsm, m->arena, &key, false, &row);
     if (err != MESH_OK) {
         return err;
     }
@@ -97,7 +97,7 @@ static mesh_err chat_of(builder *m, const Mesh__Entry *entry, size_t *at_p)
     return load_chat(m, w, entry->chat);
 }
 
-mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
+mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
 {
     Mesh__Entry *entry;
     *gone_p = row->deleted;
@@ -105,19 +105,19 @@ mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p)
         return MESH_OK;
     }
     mesh_arena_reset(fsm->row_arena);
-    mesh_err err = store_fsm_entry_row(fsm, fsm->row_arena, row->chat, row->seq, &entry);
+    mesh_err err = store_entry_read_row(fsm, fsm->row_arena, row->chat, row->seq, &entry);
     *gone_p = err == MESH_NOT_FOUND || (err == MESH_OK && entry->deleted);
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Like store_push_gone, but looks up only the newest STORE_PUSH_NAMED referenced entries. */
+/* Like store_read_push_is_deleted, but looks up only the newest STORE_PUSH_REFERENCED referenced entries. */
 static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     *gone_p = false;
-    if (row->body_elsewhere && m->named++ >= STORE_PUSH_NAMED) {
+    if (row->body_elsewhere && m->named++ >= STORE_PUSH_REFERENCED) {
         return MESH_OK;
     }
-    return store_push_gone(m->fsm, row, gone_p);
+    return store_read_push_is_deleted(m->fsm, row, gone_p);
 }
 
 static mesh_err add_row(builder *m, mesh_slice key, mesh_slice value)
@@ -224,7 +224,8 @@ static bool may_preview(const builder *m, const Mesh__Entry *entry)
 static ProtobufCBinaryData text_of(const builder *m, const Mesh__Entry *row)
 {
     Mesh__Entry *entry;
-    bool whole = row->body_elsewhere && store_fsm_entry_row(m->fsm, m->arena, row->chat, row->seq, &entry) == MESH_OK &&
+    bool whole = row->body_elsewhere &&
+                 store_entry_read_row(m->fsm, m->arena, row->chat, row->seq, &entry) == MESH_OK &&
                  store_entry_resolve_inbox(m->fsm, m->arena, m->user->id, entry) == MESH_OK;
     return whole ? entry->body : row->body; /* notify even if the preview cannot be read */
 }
@@ -393,8 +394,8 @@ static mesh_err get_user(store_fsm *fsm, const char *id, store_user **user_p)
     return err == MESH_OK && (*user_p)->rung > 0 ? store_users_load_devices(fsm->users, *user_p) : err;
 }
 
-mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, bool test,
-                        Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked)
+mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, bool test,
+                             Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked)
 {
     store_user *user;
     sums all = { 0 };
@@ -444,7 +445,7 @@ mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint6
     return err;
 }
 
-bool store_push_idle(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, Mesh__PushFates *log)
+bool store_read_push_idle(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, Mesh__PushFates *log)
 {
     store_user *user;
     if (get_user(fsm, id, &user) != MESH_OK || user->rung == 0 || !store_fsm_owns(fsm, user->slot) ||
@@ -468,7 +469,7 @@ bool store_push_idle(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t
     return true;
 }
 
-bool store_push_ack_is_old(store_fsm *fsm, const Mesh__InboxAck *ack)
+bool store_read_push_ack_is_redundant(store_fsm *fsm, const Mesh__InboxAck *ack)
 {
     store_user *user;
     if (store_users_get(fsm->users, ack->user, &user) != MESH_OK ||
@@ -480,7 +481,7 @@ bool store_push_ack_is_old(store_fsm *fsm, const Mesh__InboxAck *ack)
            (!ack->active || user->rung == 0 || ack->inbox_seq <= device->seen);
 }
 
-mesh_err store_push_may_owe(store_fsm *fsm, const char *id, bool *may)
+mesh_err store_read_push_may_be_pending(store_fsm *fsm, const char *id, bool *may)
 {
     store_user *user;
     *may = false;

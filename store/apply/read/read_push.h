@@ -9,28 +9,29 @@
  * which a deferred notification becomes due, or 0. Sets *looked if the user has seen everything that earlier
  * notifications covered. With `test`, the job covers all registered devices, even if nothing is pending. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
-                                  Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked);
+MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, bool test,
+                                       Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked);
 
-/* Call after store_push_job found nothing to send. If the devices' positions lag far behind, fills `log` with a message
- * that advances them, so that the next check reads fewer rows. Returns false if that is not needed. */
-bool store_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, Mesh__PushFates *log);
+/* Call after store_read_push_job found nothing to send. If the devices' positions lag far behind, fills `log` with a
+ * message that advances them, so that the next check reads fewer rows. Returns false if that is not needed. */
+bool store_read_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, Mesh__PushFates *log);
 
 /* A quick check for pending notifications. It may give false positives, but never false negatives. Errors:
  * MESH_CORRUPT. */
-MESH_MUST mesh_err store_push_may_owe(store_fsm *fsm, const char *user, bool *may);
+MESH_MUST mesh_err store_read_push_may_be_pending(store_fsm *fsm, const char *user, bool *may);
 
 /* Returns true if the ack changes nothing and need not be logged. Clients send such acks when they gain or lose
  * focus. */
-bool store_push_ack_is_old(store_fsm *fsm, const Mesh__InboxAck *ack);
+bool store_read_push_ack_is_redundant(store_fsm *fsm, const Mesh__InboxAck *ack);
 
 /* Sets *gone_p if the message of this inbox row was deleted or no longer exists. A row that only references its entry
  * does not show that itself. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_push_gone(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p);
+MESH_MUST mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool *gone_p);
 
 /* Serves a push_ask from an operator or the user: reports the user's registrations and notification results. */
-void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms, Mesh__Msg *answer);
+void store_read_push_log(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms,
+                         Mesh__Msg *answer);
 
-store_fsm_reader store_read_push_ask; /* store_push_tell, for a push_ask from a router */
+store_fsm_reader store_read_push_ask; /* store_read_push_log, for a push_ask from a router */
 
 #endif

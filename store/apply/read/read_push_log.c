@@ -22,16 +22,16 @@ typedef struct query {
 static mesh_err read_lines(query *q, uint64_t upto)
 {
     store_key prefix;
-    store_key_fates(&prefix, q->user->slot, q->user->id);
+    store_key_push_results(&prefix, q->user->slot, q->user->id);
     store_kv_iter *it = store_kv_iter_new(q->fsm->kv, store_key_slice(&prefix));
     mesh_err err = MESH_OK;
-    q->told->lines = mesh_arena_alloc(q->arena, STORE_FATES_MAX * sizeof *q->told->lines);
-    for (store_kv_iter_last(it); err == MESH_OK && store_kv_iter_valid(it) && q->told->n_lines < STORE_FATES_MAX;
+    q->told->lines = mesh_arena_alloc(q->arena, STORE_PUSH_LOG_MAX * sizeof *q->told->lines);
+    for (store_kv_iter_last(it); err == MESH_OK && store_kv_iter_valid(it) && q->told->n_lines < STORE_PUSH_LOG_MAX;
          store_kv_iter_prev(it)) {
         ProtobufCMessage *row;
         err = mesh_wire_unpack(&mesh__push_line__descriptor, store_kv_iter_value(it), q->arena, &row);
         Mesh__PushLine *line = (Mesh__PushLine *)row;
-        if (err == MESH_OK && line->upto >= upto && line->at_ms + STORE_FATES_MS > q->now_ms) {
+        if (err == MESH_OK && line->upto >= upto && line->at_ms + STORE_PUSH_LOG_MS > q->now_ms) {
             q->told->lines[q->told->n_lines++] = line;
         }
     }
@@ -178,7 +178,7 @@ static mesh_err explain_message(query *q)
     uint64_t inbox_seq = 0;
     bool gone = false;
     store_key_user_chat(&key, q->user->slot, q->user->id, q->ask->chat);
-    mesh_err err = store_fsm_user_chat(q->fsm, q->arena, &key, false, &row);
+    mesh_err err = store_entry_user_chat(q->fsm, q->arena, &key, false, &row);
     if (err != MESH_OK || row.last_seq < q->ask->seq) {
         q->told->why = (char *)(uintptr_t) "not_in_inbox";
         return err;
@@ -190,7 +190,7 @@ static mesh_err explain_message(query *q)
     }
     err = read_lines(q, inbox_seq);
     err = err == MESH_OK ? read_state(q, &state) : err;
-    err = err == MESH_OK ? store_push_gone(q->fsm, entry, &gone) : err;
+    err = err == MESH_OK ? store_read_push_is_deleted(q->fsm, entry, &gone) : err;
     if (err == MESH_OK) {
         q->told->why =
             (char *)(uintptr_t)(q->told->n_lines > 0 ? "lines" : why_silent(q, &row, state, entry, inbox_seq, gone));
@@ -198,7 +198,8 @@ static mesh_err explain_message(query *q)
     return err;
 }
 
-void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms, Mesh__Msg *answer)
+void store_read_push_log(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask, uint64_t now_ms,
+                         Mesh__Msg *answer)
 {
     query q = { .fsm = fsm, .arena = arena, .ask = ask, .now_ms = now_ms };
     q.told = mesh_arena_alloc(arena, sizeof *q.told);
@@ -213,7 +214,7 @@ void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask
         q.told->why = (char *)(uintptr_t)(q.told->n_devices == 0 ? "not_registered" : "lines");
     }
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     answer->body_case = MESH__MSG__BODY_PUSH_TOLD;
@@ -222,5 +223,5 @@ void store_push_tell(store_fsm *fsm, mesh_arena *arena, const Mesh__PushAsk *ask
 
 void store_read_push_ask(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
-    store_push_tell(fsm, arena, msg->push_ask, fsm->read_ms, answer);
+    store_read_push_log(fsm, arena, msg->push_ask, fsm->read_ms, answer);
 }

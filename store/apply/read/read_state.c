@@ -15,14 +15,14 @@ void store_read_state(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, M
     Mesh__StatePage *page = mesh_arena_alloc(arena, sizeof *page);
     mesh__state_page__init(page);
     if (store_users_get(fsm->users, ask->user, &user) != MESH_OK ||
-        store_state_head(fsm, user, &page->head) != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_state_feed_head(fsm, user, &page->head) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     page->era = store_fsm_era(fsm, user->slot);
     bool goes_on = ask->era == page->era && ask->after <= page->head;
-    if (store_state_page(fsm, arena, user, goes_on ? ask->after : 0, page) != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+    if (store_state_feed_page(fsm, arena, user, goes_on ? ask->after : 0, page) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     answer->body_case = MESH__MSG__BODY_STATE_PAGE;
@@ -34,10 +34,10 @@ static Mesh__WhoHas *who_has(store_fsm *fsm, mesh_arena *arena, const store_memb
     Mesh__WhoHas *has = mesh_arena_alloc(arena, sizeof *has);
     mesh__who_has__init(has);
     has->user = mesh_arena_strdup(arena, member->user);
-    has->name = store_people_name(fsm, arena, member);
+    has->name = store_names_member(fsm, arena, member);
     uint64_t read_seq = store_member_present(member) ? member->read_seq : member->held_seq;
     has->delivered = member->request % 2 == 0 && mesh_max(member->delivered_seq, read_seq) >= ask->seq;
-    has->read = store_read_shown(member, ask->user) >= ask->seq;
+    has->read = store_member_visible_read_seq(member, ask->user) >= ask->seq;
     return has;
 }
 
@@ -47,7 +47,7 @@ static void list_who(store_fsm *fsm, mesh_arena *arena, const store_chat *chat, 
 {
     size_t limit = mesh_min(ask->limit == 0 ? STORE_PAGE_ROWS : ask->limit, STORE_PAGE_ROWS);
     list->users = mesh_arena_alloc(arena, limit * sizeof *list->users);
-    for (size_t i = store_chat_place_after(chat, ask->after); i < chat->n_members; i++) {
+    for (size_t i = store_chat_index_after(chat, ask->after); i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
         bool shown = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT ||
                      (store_member_present(member) && store_member_entitled(member, ask->seq));
@@ -70,20 +70,20 @@ void store_read_who(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mes
     mesh_err err = store_chats_get(fsm->chats, ask->chat, &chat);
     const store_member *by = err == MESH_OK ? store_chat_member(chat, ask->user) : NULL;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     if (by == NULL || !store_member_present(by)) {
-        store_fsm_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
+        store_entry_respond_fault(arena, answer, by == NULL ? FAULT_NOT_FOUND : FAULT_DENIED);
         return;
     }
     if (ask->seq == 0 || ask->seq > chat->head_seq || !store_member_entitled(by, ask->seq)) {
-        store_fsm_fault(arena, answer, FAULT_INVALID);
+        store_entry_respond_fault(arena, answer, FAULT_INVALID);
         return;
     }
-    err = store_fsm_entry(fsm, arena, chat->slot, chat->id, ask->seq, &entry);
+    err = store_entry_read(fsm, arena, chat->slot, chat->id, ask->seq, &entry);
     if (err != MESH_OK) {
-        store_fsm_missing(fsm, err, chat->id, ask->seq, answer);
+        store_entry_respond_missing(fsm, err, chat->id, ask->seq, answer);
         return;
     }
     Mesh__WhoList *list = mesh_arena_alloc(arena, sizeof *list);

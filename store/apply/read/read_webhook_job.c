@@ -18,7 +18,7 @@
 typedef struct builder {
     store_fsm *fsm;
     mesh_arena *arena;
-    const store_webhook_queue *hook;
+    const store_webhook *hook;
     const store_chat *chat; /* NULL if the chat no longer exists */
     bool probe;             /* the only member is MESH_PROBE_USER, so no events are sent */
     Mesh__HookJob *job;
@@ -39,7 +39,7 @@ static bool fits(const builder *m, size_t bytes, size_t elements)
 static mesh_err add_about(builder *m, uint64_t seq, Mesh__Entry **of_p)
 {
     size_t i = 0;
-    mesh_err err = store_fsm_entry_row(m->fsm, m->arena, m->job->chat, seq, of_p);
+    mesh_err err = store_entry_read_row(m->fsm, m->arena, m->job->chat, seq, of_p);
     if (err != MESH_OK) {
         *of_p = NULL;
         return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -78,7 +78,7 @@ static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice v
         return MESH_CORRUPT;
     }
     Mesh__Entry *entry = (Mesh__Entry *)message;
-    if (m->probe || !store_webhook_queue_may_know(m->hook, m->job->chat) ||
+    if (m->probe || !store_webhook_queue_covers_chat(m->hook, m->job->chat) ||
         !store_webhook_queue_wants(m->hook, entry)) {
         return MESH_OK;
     }
@@ -88,7 +88,7 @@ static mesh_err add_entry(builder *m, mesh_slot slot, uint64_t seq, mesh_slice v
     if (err != MESH_OK) {
         return err;
     }
-    mesh_content_mend(entry, m->arena);
+    mesh_content_repair(entry, m->arena);
     size_t bytes = mesh_wire_size(entry);
     size_t elements = store_read_elements(entry);
     *full = !fits(m, bytes, elements);
@@ -111,7 +111,7 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&key));
     store_key_entry(&key, slot, m->job->chat, from);
     store_kv_iter_seek(it, store_key_slice(&key));
-    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_LOOK && err == MESH_OK && store_kv_iter_valid(it); n++) {
+    for (size_t n = 0; n < STORE_WEBHOOK_QUEUE_SCAN && err == MESH_OK && store_kv_iter_valid(it); n++) {
         uint64_t seq = store_key_number(store_kv_iter_key(it));
         err = add_entry(m, slot, seq, store_kv_iter_value(it), &full);
         if (full) {
@@ -138,8 +138,8 @@ static mesh_err add_event(builder *m, mesh_slice value)
     }
     Mesh__HookNews *news = (Mesh__HookNews *)message;
     bool reached = news->kind == MESH__HOOK_KIND__HOOK_UNDELIVERED &&
-                   (m->chat == NULL || store_webhook_queue_came_back(m->chat, news));
-    if (reached || !store_webhook_queue_may_know(m->hook, m->job->chat)) {
+                   (m->chat == NULL || store_webhook_undelivered_is_resolved(m->chat, news));
+    if (reached || !store_webhook_queue_covers_chat(m->hook, m->job->chat)) {
         m->done->news[m->done->n_news++] = news; /* obsolete: acknowledge it without sending */
         return MESH_OK;
     }
@@ -166,12 +166,12 @@ static void add_chat(builder *m)
     m->job->members = mesh_arena_alloc(m->arena, STORE_WEBHOOK_QUEUE_MEMBERS * sizeof *m->job->members);
     for (size_t i = 0; i < chat->n_members && m->job->n_members < STORE_WEBHOOK_QUEUE_MEMBERS; i++) {
         const store_member *member = chat->members[i];
-        if (store_people_listed(chat, member)) {
+        if (store_direct_chat_is_listed(chat, member)) {
             Mesh__Member *one = m->job->members[m->job->n_members++] = mesh_arena_alloc(m->arena, sizeof *one);
             mesh__member__init(one);
             one->user = (char *)(uintptr_t)member->user;
             one->role = direct ? MESH__ROLE__ROLE_MEMBER : member->role;
-            one->name = store_people_name(m->fsm, m->arena, member);
+            one->name = store_names_member(m->fsm, m->arena, member);
         }
     }
 }
@@ -196,7 +196,7 @@ static mesh_err fill(builder *m, mesh_slot slot, bool *pending)
     m->probe =
         err == MESH_OK && chat->n_members == 1 && strcmp(mesh_qid_bare(chat->members[0]->user), MESH_PROBE_USER) == 0;
     err = err == MESH_NOT_FOUND ? MESH_OK : err;
-    store_key_hook(&prefix, slot, m->job->chat, m->hook->name);
+    store_key_webhook(&prefix, slot, m->job->chat, m->hook->name);
     store_kv_iter *it = store_kv_iter_new(m->fsm->kv, store_key_slice(&prefix));
     store_kv_iter_first(it);
     *pending = is_event(it, &prefix);

@@ -51,7 +51,7 @@ static mesh_err is_registered(store_fsm *fsm, store_user *user, const Store__Per
     return row->added ? MESH_OK : used_since(fsm, user, row->gone_ms, came_p);
 }
 
-mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p)
+mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p)
 {
     Store__PersonRow row;
     *came_p = false;
@@ -78,10 +78,10 @@ static bool has_acted(store_fsm *fsm, const store_user *user)
     return has_activity(fsm, user) || user->revoked_ms > 0 || user->n_revoked > 0;
 }
 
-mesh_err store_account_never_came(store_fsm *fsm, store_user *user, bool *never_p)
+mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, bool *never_p)
 {
     bool came;
-    mesh_err err = store_account_came(fsm, fsm->arena, user, &came);
+    mesh_err err = store_account_is_registered(fsm, fsm->arena, user, &came);
     *never_p = err == MESH_OK && !came && !has_activity(fsm, user);
     return err;
 }
@@ -127,11 +127,11 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         may = put ? row.password[0] == '\0' || strcmp(row.password, add->password) == 0 : may;
     }
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     if (!may) {
-        store_fsm_fault(fsm->arena, answer, FAULT_CONFLICT);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_CONFLICT);
         return;
     }
     bool fresh = !row.added || (put && add->password[0] != '\0');
@@ -149,11 +149,11 @@ void store_apply_user_add(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         save(fsm, user, &row);
     }
     if (add->card == NULL) {
-        store_people_lend_name(fsm, user, add->name);
+        store_blocks_set_token_name(fsm, user, add->name);
     } else if (add->name[0] != '\0') {
-        store_people_call(fsm, user, add->name);
+        store_blocks_set_profile_name(fsm, user, add->name);
     }
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
 }
 
 /* ---- accounts ---- */
@@ -166,7 +166,7 @@ void store_account_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     Mesh__Account *account = mesh_arena_alloc(arena, sizeof *account);
     mesh__account__init(account);
     if (store_users_get(fsm->users, ask->user, &user) != MESH_OK || load(fsm, arena, user, &row) != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
     account->password = row.password;
@@ -205,7 +205,7 @@ mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Re
     return FAULT_NONE;
 }
 
-void store_account_forget(store_fsm *fsm, const store_user *user)
+void store_account_erase(store_fsm *fsm, const store_user *user)
 {
     Store__PersonRow row = STORE__PERSON_ROW__INIT;
     row.gone_ms = fsm->stamp;
@@ -224,14 +224,14 @@ void store_apply_card_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         err = load(fsm, fsm->arena, user, &row);
     }
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     row.avatar = card->avatar;
     row.locale = card->locale;
     row.zone = card->zone;
     save(fsm, user, &row);
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
 }
 
 /* Reads a profile. *card_p is NULL if `known` is set and the user is not registered. Errors: MESH_CORRUPT. */
@@ -260,14 +260,14 @@ static mesh_err read_card(store_fsm *fsm, mesh_arena *arena, const char *id, boo
     return err;
 }
 
-void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_account_read_profile(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__CardAsk *ask = msg->card_ask;
     Mesh__Card *card;
     if (read_card(fsm, arena, ask->user, ask->known, &card) != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer);
+        store_entry_respond_corrupt(fsm, arena, answer);
     } else if (card == NULL) {
-        store_fsm_fault(arena, answer, FAULT_NO_SUCH_USER);
+        store_entry_respond_fault(arena, answer, FAULT_NO_SUCH_USER);
     } else {
         answer->body_case = MESH__MSG__BODY_CARD;
         answer->card = card;
@@ -277,7 +277,7 @@ void store_account_card(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
 /* The response borrows from the request's lists, which outlive it. A user whose slot has moved is returned in `rest` to
  * be queried again, like users on other shards. The user in the key is always on this shard, so every response makes
  * progress. */
-void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_account_read_profiles(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Cards *ask = msg->cards;
     Mesh__Cards *response = mesh_arena_alloc(arena, sizeof *response);
@@ -295,7 +295,7 @@ void store_account_cards(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg
         if (!store_fsm_owns_id(fsm, ask->users[i])) {
             response->rest[response->n_rest++] = ask->users[i];
         } else if (read_card(fsm, arena, ask->users[i], true, &card) != MESH_OK) {
-            store_fsm_broken(fsm, arena, answer);
+            store_entry_respond_corrupt(fsm, arena, answer);
             return;
         } else if (card != NULL) {
             response->found[response->n_found++] = card;
@@ -321,7 +321,7 @@ static Store__SpentRow *spent(store_fsm *fsm, Store__PersonRow *row, Mesh__Spend
     row->spent = list;
     row->n_spent = n;
     Store__SpentRow *of = list[kind - 1];
-    if (fsm->stamp >= of->since_ms + STORE_SPEND_MS) {
+    if (fsm->stamp >= of->since_ms + STORE_QUOTA_PERIOD_MS) {
         of->since_ms = fsm->stamp;
         of->amount = 0;
         of->n_requests = 0;
@@ -340,7 +340,7 @@ static bool is_counted(const Store__SpentRow *of, uint64_t request)
 
 static void remember(store_fsm *fsm, Store__SpentRow *of, uint64_t request)
 {
-    size_t kept = mesh_min(of->n_requests, STORE_SPEND_REQUESTS - 1);
+    size_t kept = mesh_min(of->n_requests, STORE_QUOTA_REQUESTS - 1);
     uint64_t *requests = mesh_arena_alloc(fsm->arena, (kept + 1) * sizeof *requests);
     for (size_t i = 0; i < kept; i++) {
         requests[i] = of->requests[of->n_requests - kept + i];
@@ -355,7 +355,7 @@ static mesh_fault reject_over_quota(store_fsm *fsm, const Store__SpentRow *of, M
     Mesh__Fault *over = mesh_arena_alloc(fsm->arena, sizeof *over);
     mesh__fault__init(over);
     over->code = FAULT_RATE_LIMITED;
-    over->after_ms = (uint32_t)(of->since_ms + STORE_SPEND_MS - fsm->stamp);
+    over->after_ms = (uint32_t)(of->since_ms + STORE_QUOTA_PERIOD_MS - fsm->stamp);
     over->day = kind;
     fsm->quota_fault = over;
     return FAULT_RATE_LIMITED;
@@ -384,7 +384,8 @@ static mesh_fault charge(store_fsm *fsm, const Mesh__Spend *spend)
     return FAULT_NONE;
 }
 
-mesh_fault store_account_spend(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount, uint64_t limit)
+mesh_fault store_account_charge_quota(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount,
+                                      uint64_t limit)
 {
     Mesh__Spend spend = MESH__SPEND__INIT;
     spend.user = (char *)(uintptr_t)id;
@@ -398,8 +399,8 @@ void store_apply_spend(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     mesh_fault fault = charge(fsm, msg->spend);
     if (fault == FAULT_NONE) {
-        store_fsm_done(fsm->arena, answer);
+        store_entry_respond_done(fsm->arena, answer);
     } else {
-        store_fsm_fault(fsm->arena, answer, fault);
+        store_entry_respond_fault(fsm->arena, answer, fault);
     }
 }

@@ -1,9 +1,9 @@
 /* Registered users, their password hashes, profiles and daily quotas. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
- * With `cluster.users = known`, only registered users can be sent messages or added to groups (store_fsm_room). Most
- * users register by attaching a device, and the device row is the record of that. A separate row (table 'z') records
- * users who registered without a device: through the token of an HTTP request, by being added by the application, or by
- * creating an account.
+ * With `cluster.users = known`, only registered users can be sent messages or added to groups (store_chat_quota_check).
+ * Most users register by attaching a device, and the device row is the record of that. A separate row (table 'z')
+ * records users who registered without a device: through the token of an HTTP request, by being added by the
+ * application, or by creating an account.
  *
  * The same row tracks daily quotas, such as uploaded bytes and directory lookups. The quotas are therefore shared by
  * all edges, and restarting an edge does not reset them.
@@ -20,23 +20,23 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_SPEND_MS (24u * 3600 * 1000) /* quota period; it starts with the first counted request */
+#define STORE_QUOTA_PERIOD_MS (24u * 3600 * 1000) /* quota period; it starts with the first counted request */
 /* Number of charged requests to remember (8 bytes each), so that a retry is charged only once. A session has at most
  * this many requests in flight (EDGE_REQUESTS_MAX), so everything that it retries during an outage is covered. */
-#define STORE_SPEND_REQUESTS 128
+#define STORE_QUOTA_REQUESTS 128
 
 #define STORE_PASSWORD_MAX 127 /* maximum hash length; libsodium uses 128 bytes including the NUL */
 
 /* Sets *came_p if the user is registered. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_account_came(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p);
+MESH_MUST mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p);
 /* Sets *never_p if this user has never been active, with or without a device. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_account_never_came(store_fsm *fsm, store_user *user, bool *never_p);
+MESH_MUST mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, bool *never_p);
 /* Serves account_ask: returns the user's password hash, name and revocation time. */
 store_fsm_reader store_account_read;
 /* Serves card_ask: returns a user's public profile. */
-store_fsm_reader store_account_card;
+store_fsm_reader store_account_read_profile;
 /* Serves cards: returns the profiles of those listed users who are registered. */
-store_fsm_reader store_account_cards;
+store_fsm_reader store_account_read_profiles;
 /* Applies the password change or account deletion that a revocation may carry. Errors: FAULT_CONFLICT if the password
  * has changed in the meantime; FAULT_NOT_FOUND if there is no account; FAULT_UNAVAILABLE if a row is unreadable (see
  * fsm->error). */
@@ -44,10 +44,11 @@ mesh_fault store_account_change(store_fsm *fsm, store_user *user, const Mesh__Re
 
 /* Charges `amount` to one of the user's daily quotas. Errors: FAULT_RATE_LIMITED if too little remains (see
  * fsm->quota_fault); FAULT_UNAVAILABLE if a row is unreadable (see fsm->error). */
-mesh_fault store_account_spend(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount, uint64_t limit);
+mesh_fault store_account_charge_quota(store_fsm *fsm, const char *id, Mesh__SpendKind kind, uint64_t amount,
+                                      uint64_t limit);
 
 /* Clears the row of an erased user. The ID stays reserved. */
-void store_account_forget(store_fsm *fsm, const store_user *user);
+void store_account_erase(store_fsm *fsm, const store_user *user);
 
 store_fsm_handler store_apply_user_add;
 store_fsm_handler store_apply_card_set;

@@ -33,7 +33,7 @@ static store_user *find_user(store_fsm *fsm, const char *id, bool devices, Mesh_
         err = store_users_load_devices(fsm->users, user);
     }
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return NULL;
     }
     return user;
@@ -64,7 +64,7 @@ static uint64_t acked_by_all(const store_user *user)
 static bool raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t epoch, Mesh__Msg *answer)
 {
     if (fsm->fences[slot] > epoch) {
-        store_fsm_fault(fsm->arena, answer, FAULT_NOT_OWNER);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_OWNER);
         answer->fault->expected = fsm->fences[slot];
         return false;
     }
@@ -124,9 +124,9 @@ static void send_delivery_receipts(store_fsm *fsm, store_user *user, uint64_t ha
     sweep.from = had;
     sweep.upto = has;
     if (!resync) {
-        store_marks_got(fsm, user, had, has);
+        store_receipts_user_delivered(fsm, user, had, has);
     } else if (has > had) {
-        store_marks_sweep(fsm, user, &sweep);
+        store_receipts_scan(fsm, user, &sweep);
     }
 }
 
@@ -136,16 +136,16 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (user == NULL || !raise_fence(fsm, user->slot, epoch, answer)) {
         return;
     }
-    if (store_revoked_tokens_is(user, attach->device, attach->token)) {
+    if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
         fsm->needs_purge =
             fsm->needs_purge || user->erasing != NULL; /* this log entry contains the erased user's name */
-        store_fsm_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
     }
     bool first = user->n_devices == 0;
     store_device *device = claim_device(fsm, user, attach, once);
     if (device == NULL) {
-        store_fsm_fault(fsm->arena, answer, FAULT_REPLACED);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_REPLACED);
         return;
     }
     store_placeholder_user_wake(user, fsm->rows);
@@ -153,7 +153,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
      * replicas ignore those fields, so this version must ignore them too until the level is reached. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
-        store_people_lend_name(fsm, user, attach->user_name);
+        store_blocks_set_token_name(fsm, user, attach->user_name);
     }
     uint64_t had = acked_by_one(user), state_head;
     bool hides;
@@ -178,10 +178,11 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     } else if (first && all_know) {
         /* Mentions from before the first attach are not in the state feed yet. */
         Mesh__Sweep mentions = MESH__SWEEP__INIT;
-        store_marks_sweep(fsm, user, &mentions);
+        store_receipts_scan(fsm, user, &mentions);
     }
-    if (store_state_head(fsm, user, &state_head) != MESH_OK || store_presence_hides(fsm, user, &hides) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+    if (store_state_feed_head(fsm, user, &state_head) != MESH_OK ||
+        store_presence_hides(fsm, user, &hides) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
 
@@ -224,26 +225,26 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     if (fsm->fences[user->slot] > msg->epoch) {
-        store_fsm_fault(fsm->arena, answer, FAULT_NOT_OWNER);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_OWNER);
         return;
     }
     bool never;
-    if (store_account_never_came(fsm, user, &never) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+    if (store_account_is_unused(fsm, user, &never) != MESH_OK) {
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     mesh_fault fault = store_account_change(fsm, user, msg->revoke);
     if (fault != FAULT_NONE) {
-        store_fsm_fault(fsm->arena, answer, fault);
+        store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
     store_revoked_tokens_add(user, msg->revoke, fsm->stamp);
     if (msg->revoke->device[0] != '\0' || msg->revoke->jti[0] == '\0') {
-        store_push_end(fsm, user, msg->revoke->device);
+        store_push_unregister(fsm, user, msg->revoke->device);
     } /* a token ID does not identify a device */
     store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
     answer->done->never_came = never;
 }
 
@@ -255,11 +256,11 @@ void store_apply_code_use(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     }
     mesh_fault fault = store_revoked_tokens_use(user, msg->code_use, fsm->stamp);
     if (fault != FAULT_NONE) {
-        store_fsm_fault(fsm->arena, answer, fault);
+        store_entry_respond_fault(fsm->arena, answer, fault);
         return;
     }
     store_user_save(user, fsm->rows);
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
 }
 
 /* ---- inbox_ack ---- */
@@ -273,15 +274,15 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     }
     store_device *device = store_user_device(user, ack->device);
     if (ack->inbox_seq > user->head) {
-        store_fsm_fault(fsm->arena, answer, FAULT_ACK_BEYOND);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_ACK_BEYOND);
         return;
     }
     if (device == NULL) {
-        store_fsm_fault(fsm->arena, answer, FAULT_NOT_FOUND);
+        store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
         return;
     }
-    if (ack->marks && store_marks_full(fsm)) {
-        store_fsm_fault(fsm->arena, answer, FAULT_BUSY);
+    if (ack->marks && store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
     bool looks = ack->seen && user->rung > 0 && ack->inbox_seq > device->seen;
@@ -291,7 +292,7 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     if (ack->inbox_seq > device->cursor) {
         uint64_t before = device->cursor;
         if (ack->marks) {
-            store_marks_got(fsm, user, acked_by_one(user), ack->inbox_seq);
+            store_receipts_user_delivered(fsm, user, acked_by_one(user), ack->inbox_seq);
         }
         device->cursor = ack->inbox_seq;
         device->used_ms = fsm->stamp;
@@ -309,7 +310,7 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     } else if (looks) {
         store_user_save_device(user, device, fsm->rows);
     }
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
 }
 
 void store_apply_profile(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
@@ -319,6 +320,6 @@ void store_apply_profile(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer
     if (user == NULL) {
         return;
     }
-    store_people_call(fsm, user, profile->name);
-    store_fsm_done(fsm->arena, answer);
+    store_blocks_set_profile_name(fsm, user, profile->name);
+    store_entry_respond_done(fsm->arena, answer);
 }

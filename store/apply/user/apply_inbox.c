@@ -139,9 +139,9 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before, uint6
     store_key_inbox(&key, user->slot, user->id, 0);
     store_kv_deleted(fsm->kv, store_key_slice(&key), (user->trimmed - trimmed) * (key.size + ROW_BYTES));
     Mesh__Entry *row = user->head > 0 && user->trimmed == user->head - 1 ? head_row(fsm, user, &key) : NULL;
-    if (row != NULL && row->ts_ms < before && store_message_retention_speaks(row)) {
+    if (row != NULL && row->ts_ms < before && store_retention_rules_has_content(row)) {
         fsm->needs_purge = true;
-        store_message_retention_silence(row);
+        store_retention_rules_tombstone(row);
         store_rows_pack(fsm->rows, &key, row, STORE_ROW_ENTRY);
     }
 }
@@ -233,7 +233,7 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     Store__UserChatRow position;
     store_key key;
     store_key_user_chat(&key, user->slot, user->id, entry->chat);
-    mesh_err err = store_fsm_user_chat(fsm, fsm->arena, &key, true, &position);
+    mesh_err err = store_entry_user_chat(fsm, fsm->arena, &key, true, &position);
     if (err != MESH_OK) {
         return err;
     }
@@ -262,12 +262,12 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     }
     uint64_t before = position.inbox_seq;
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
-        store_people_entry(fsm, user, entry, &position);
-        store_marks_entry(fsm, user, entry, &position);
+        store_blocks_on_entry(fsm, user, entry, &position);
+        store_receipts_user_on_entry(fsm, user, entry, &position);
         position.count = entry->count;
     }
     if (user->rung > 0 && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && strcmp(entry->sender, user->id) != 0) {
-        store_push_note(fsm, user);
+        store_push_schedule(fsm, user);
     }
     position.last_seq = entry->seq;
     position.inbox_seq = ++user->head;
@@ -342,7 +342,8 @@ static void apply_notices(store_fsm *fsm, const Mesh__Append *append, Mesh__Appe
         const Mesh__Marks *marks = append->entry->marks[i];
         mesh_slot slot = mesh_id_slot(fsm->hash_key, marks->to);
         Mesh__AppendResult *result = appended->results[i];
-        bool takes = store_fsm_owns(fsm, slot) && !store_marks_full(fsm) && !store_people_left_early(fsm, marks);
+        bool takes =
+            store_fsm_owns(fsm, slot) && !store_notice_budget_spent(fsm) && !store_blocks_leave_is_early(fsm, marks);
         result->era = fsm->eras[slot];
         result->state = takes ? MESH__APPEND_STATE__APPEND_DUP : MESH__APPEND_STATE__APPEND_REFUSED;
         if (takes) {
@@ -371,12 +372,12 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     for (size_t i = 0; i < append->n_users && append->entry->n_marks == 0; i++) {
         if (append_unless_fenced(fsm, append->entry, append->users[i], msg->epoch, &fsm->scratch, &results[i]) !=
             MESH_OK) {
-            store_fsm_broken(fsm, fsm->arena, answer);
+            store_entry_respond_corrupt(fsm, fsm->arena, answer);
             return;
         }
     }
     if (rewrite_appended(fsm, append) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     answer->body_case = MESH__MSG__BODY_APPENDED;
@@ -390,7 +391,7 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
  *
  * GAP means that an earlier entry of the chat is still in flight to the inbox. The outbox then delivers both in order.
  * The remaining members probably lack that entry too, so they are left to the outbox without trying. */
-static mesh_err append_own(store_fsm *fsm, store_owed *owed, const store_chat *chat)
+static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const store_chat *chat)
 {
     store_inbox_pack(fsm, owed->entry, chat->n_members, &fsm->scratch);
     owed->inbox_seqs = mesh_arena_alloc(fsm->arena, chat->n_members * sizeof *owed->inbox_seqs);

@@ -11,12 +11,12 @@
 
 /* ---- users for the leader to check ---- */
 
-void store_push_note(store_fsm *fsm, store_user *user)
+void store_push_schedule(store_fsm *fsm, store_user *user)
 {
     if (user->rings) {
         return;
     }
-    store_ring *ring = mesh_arena_alloc(fsm->arena, sizeof *ring);
+    store_push_candidate *ring = mesh_arena_alloc(fsm->arena, sizeof *ring);
     user->rings = true;
     ring->user = user;
     ring->id = mesh_arena_strdup(fsm->arena, user->id);
@@ -36,14 +36,14 @@ void store_push_read(store_fsm *fsm, store_user *user)
     for (size_t i = 0; i < user->n_devices; i++) {
         const store_push *push = user->devices[i].push;
         if (push != NULL && push->unseen > 0 && push->cleared_ms + STORE_PUSH_CLEAR_MS <= fsm->stamp) {
-            store_push_note(fsm, user);
+            store_push_schedule(fsm, user);
         }
     }
 }
 
 void store_push_settle(store_fsm *fsm)
 {
-    for (store_ring *ring = fsm->rings; ring != NULL; ring = ring->next) {
+    for (store_push_candidate *ring = fsm->rings; ring != NULL; ring = ring->next) {
         ring->user->rings = false;
         ring->user = NULL;
     }
@@ -95,7 +95,7 @@ void store_push_release(store_fsm *fsm, store_user *user)
             store_user_save_device(user, &user->devices[i], fsm->rows);
         }
     }
-    store_push_note(fsm, user);
+    store_push_schedule(fsm, user);
 }
 
 /* ---- notification log ---- */
@@ -106,7 +106,7 @@ static mesh_err load_log_head(store_fsm *fsm, store_user *user)
         return MESH_OK;
     }
     store_key prefix;
-    store_key_fates(&prefix, user->slot, user->id);
+    store_key_push_results(&prefix, user->slot, user->id);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
     store_kv_iter_last(it);
     user->fates = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
@@ -123,10 +123,10 @@ static void write_line(store_fsm *fsm, store_user *user, const Mesh__PushLine *l
         fsm->error = MESH_CORRUPT;
         return;
     }
-    store_key_fate(&key, user->slot, user->id, ++user->fates);
+    store_key_push_result(&key, user->slot, user->id, ++user->fates);
     store_rows_pack(fsm->rows, &key, line, STORE_ROW_ONLY);
-    if (user->fates > STORE_FATES_MAX) {
-        store_key_fate(&key, user->slot, user->id, user->fates - STORE_FATES_MAX);
+    if (user->fates > STORE_PUSH_LOG_MAX) {
+        store_key_push_result(&key, user->slot, user->id, user->fates - STORE_PUSH_LOG_MAX);
         store_rows_delete(fsm->rows, &key);
     }
 }
@@ -147,7 +147,7 @@ static void send_claim(store_fsm *fsm, const store_user *user, const store_devic
     claim.off = off;
     marks.to = token.s;
     marks.claim = &claim;
-    store_marks_give(fsm, &marks);
+    store_notice_send(fsm, &marks);
 }
 
 /* Notifies a registration that it has lost its token. */
@@ -160,7 +160,7 @@ static void notify_displaced(store_fsm *fsm, char *user, char *device, uint64_t 
     claim.off = true;
     marks.to = user;
     marks.claim = &claim;
-    store_marks_give(fsm, &marks);
+    store_notice_send(fsm, &marks);
 }
 
 static void claim_token(store_fsm *fsm, const char *token, const Mesh__PushClaim *claim)
@@ -220,7 +220,7 @@ static void lose_token(store_fsm *fsm, const char *id, const Mesh__PushClaim *cl
     store_user_save(user, fsm->rows);
 }
 
-void store_push_claimed(store_fsm *fsm, const Mesh__Marks *marks)
+void store_push_apply_claim(store_fsm *fsm, const Mesh__Marks *marks)
 {
     if (marks->claim->user[0] != '\0') {
         claim_token(fsm, marks->to, marks->claim);
@@ -262,7 +262,7 @@ static void unregister(store_fsm *fsm, store_user *user, store_device *device)
     store_user_unregister(user, device, fsm->rows);
 }
 
-void store_push_end(store_fsm *fsm, store_user *user, const char *device)
+void store_push_unregister(store_fsm *fsm, store_user *user, const char *device)
 {
     if (user->rung == 0) {
         return;
@@ -289,9 +289,9 @@ void store_push_drop(store_fsm *fsm, store_user *user)
         fsm->error = MESH_CORRUPT;
         return;
     }
-    for (uint64_t n = 0; n < STORE_FATES_MAX && user->fates > 0; n++, user->fates--) {
+    for (uint64_t n = 0; n < STORE_PUSH_LOG_MAX && user->fates > 0; n++, user->fates--) {
         store_key key;
-        store_key_fate(&key, user->slot, user->id, user->fates);
+        store_key_push_result(&key, user->slot, user->id, user->fates);
         store_rows_delete(fsm->rows, &key);
     }
     user->fates = 0;
@@ -339,12 +339,12 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     store_user *user;
     if (store_users_get(fsm->users, set->user, &user) != MESH_OK ||
         store_users_load_devices(fsm->users, user) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     store_device *device = store_user_device(user, set->device);
-    if (device == NULL || store_marks_full(fsm)) {
-        store_fsm_fault(fsm->arena, answer, device == NULL ? FAULT_NOT_FOUND : FAULT_BUSY);
+    if (device == NULL || store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, device == NULL ? FAULT_NOT_FOUND : FAULT_BUSY);
         return;
     }
     uint32_t rung = user->rung;
@@ -357,7 +357,7 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     if (user->rung != rung) {
         store_user_save(user, fsm->rows);
     }
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
 }
 
 /* ---- push_fates ---- */
@@ -395,14 +395,14 @@ static bool apply_result(store_fsm *fsm, store_user *user, store_device *device,
         return false;
     }
     if (is_outdated(push, fate)) {
-        store_push_note(fsm, user); /* it went to another token, so this device still needs the notification */
+        store_push_schedule(fsm, user); /* it went to another token, so this device still needs the notification */
         return fate->verdict == MESH__PUSH_VERDICT__PUSH_SENT;
     }
     if (push->number == fate->number && fate->refused) {
         push->refused_since_ms = push->refusals++ == 0 ? fates->at_ms : push->refused_since_ms;
     }
     switch (fate->verdict) {
-    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* from store_push_idle: there was nothing to send */
+    case MESH__PUSH_VERDICT__PUSH_VERDICT_NONE: /* from store_read_push_idle: there was nothing to send */
         push->notified_upto = mesh_max(push->notified_upto, upto);
         return false;
     case MESH__PUSH_VERDICT__PUSH_SENT:
@@ -433,13 +433,13 @@ static bool apply_result(store_fsm *fsm, store_user *user, store_device *device,
     }
 }
 
-void store_apply_push_fates(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_apply_push_results(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__PushFates *fates = msg->push_fates;
     store_user *user;
     if (store_users_get(fsm->users, fates->user, &user) != MESH_OK ||
         store_users_load_devices(fsm->users, user) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     for (size_t i = 0; i < fates->n_fates && fsm->error == MESH_OK; i++) {
@@ -460,5 +460,5 @@ void store_apply_push_fates(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *ans
         }
         store_user_save_device(user, device, fsm->rows);
     }
-    store_fsm_done(fsm->arena, answer);
+    store_entry_respond_done(fsm->arena, answer);
 }

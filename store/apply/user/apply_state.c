@@ -17,7 +17,7 @@ static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *ch
                           Store__UserChatRow *row)
 {
     store_key_user_chat(key, user->slot, user->id, chat);
-    mesh_err err = store_fsm_user_chat(fsm, fsm->arena, key, true, row);
+    mesh_err err = store_entry_user_chat(fsm, fsm->arena, key, true, row);
     return err == MESH_OK && row->last_seq == 0 ? MESH_NOT_FOUND : err;
 }
 
@@ -51,7 +51,7 @@ static mesh_fault set_chat(store_fsm *fsm, store_user *user, const Mesh__StateSe
     store_key key;
     Store__UserChatRow row;
     mesh_err err = find_chat(fsm, user, set->chat, &key, &row);
-    store_state_item *item = err == MESH_OK ? store_state_chat(fsm, user, set->chat) : NULL;
+    store_state_item *item = err == MESH_OK ? store_state_feed_chat(fsm, user, set->chat) : NULL;
     if (item == NULL) {
         fsm->error = err == MESH_NOT_FOUND ? fsm->error : MESH_CORRUPT;
         return err == MESH_NOT_FOUND ? FAULT_NOT_FOUND : FAULT_UNAVAILABLE;
@@ -82,7 +82,7 @@ static mesh_fault set_chat(store_fsm *fsm, store_user *user, const Mesh__StateSe
 
 static mesh_fault set_settings(store_fsm *fsm, store_user *user, const Mesh__Settings *set)
 {
-    store_state_item *item = store_state_settings(fsm, user);
+    store_state_item *item = store_state_feed_settings(fsm, user);
     if (item == NULL) {
         return FAULT_UNAVAILABLE;
     }
@@ -98,7 +98,7 @@ static mesh_fault set_settings(store_fsm *fsm, store_user *user, const Mesh__Set
     if (other_hide) {
         Mesh__Sweep sweep = MESH__SWEEP__INIT;
         sweep.hide = ++settings->hide; /* odd while read receipts are hidden */
-        store_marks_sweep(fsm, user, &sweep);
+        store_receipts_scan(fsm, user, &sweep);
     }
     return FAULT_NONE;
 }
@@ -107,7 +107,7 @@ static void read_all(store_fsm *fsm, store_user *user)
 {
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     sweep.read = true;
-    store_marks_sweep(fsm, user, &sweep);
+    store_receipts_scan(fsm, user, &sweep);
 }
 
 /* Returns true if set->person is present and is not the requesting user. */
@@ -131,9 +131,9 @@ static mesh_fault apply_set(store_fsm *fsm, store_user *user, const Mesh__StateS
         read_all(fsm, user);
         return FAULT_NONE;
     case MESH__STATE_OP__STATE_BLOCK:
-        return names_another(set) ? store_people_block(fsm, user, set->person, set->number != 0) : FAULT_INVALID;
+        return names_another(set) ? store_blocks_set(fsm, user, set->person, set->number != 0) : FAULT_INVALID;
     case MESH__STATE_OP__STATE_ANSWER:
-        return store_people_accept(fsm, user, set->chat);
+        return store_blocks_accept_request(fsm, user, set->chat);
     case MESH__STATE_OP__STATE_CONTACT:
         return names_another(set) ? store_presence_contact(fsm, user, set) : FAULT_INVALID;
     case MESH__STATE_OP__STATE_AUDIENCE:
@@ -150,13 +150,13 @@ void store_apply_state_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     const Mesh__StateSet *set = msg->state_set;
     store_user *user;
     if (store_users_get(fsm->users, set->user, &user) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    mesh_fault fault = store_marks_full(fsm) ? FAULT_BUSY : apply_set(fsm, user, set);
+    mesh_fault fault = store_notice_budget_spent(fsm) ? FAULT_BUSY : apply_set(fsm, user, set);
     if (fault == FAULT_NONE && fsm->error == MESH_OK) {
-        store_fsm_done(fsm->arena, answer);
+        store_entry_respond_done(fsm->arena, answer);
     } else {
-        store_fsm_fault(fsm->arena, answer, fault == FAULT_NONE ? FAULT_UNAVAILABLE : fault);
+        store_entry_respond_fault(fsm->arena, answer, fault == FAULT_NONE ? FAULT_UNAVAILABLE : fault);
     }
 }

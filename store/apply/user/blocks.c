@@ -23,7 +23,7 @@ static bool is_odd(uint32_t number)
 /* ---- standings ---- */
 
 /* Rows that predate standings have no `wrote` flag. In them, only messages advanced own_count. */
-bool store_people_wrote(const Store__UserChatRow *position)
+bool store_blocks_has_written(const Store__UserChatRow *position)
 {
     return position->wrote || (position->standing == STORE_STANDING_OLD && position->own_count > 0);
 }
@@ -39,7 +39,7 @@ static void set_standing(store_fsm *fsm, store_user *user, Store__UserChatRow *p
     if (position->standing == (uint32_t)standing) {
         return;
     }
-    position->wrote = store_people_wrote(position);
+    position->wrote = store_blocks_has_written(position);
     count(&user->answered, position->standing == STORE_STANDING_ANSWERED, standing == STORE_STANDING_ANSWERED);
     count(&user->asked, position->standing == STORE_STANDING_ASKED, standing == STORE_STANDING_ASKED);
     position->standing = (uint32_t)standing;
@@ -56,13 +56,13 @@ static void notify_request(store_fsm *fsm, const store_user *user, const char *c
     marks.to = (char *)(uintptr_t)chat;
     marks.user = user->id;
     marks.request = request;
-    store_marks_owe(fsm, &marks);
+    store_notice_enqueue(fsm, &marks);
 }
 
 /* Updates the chat's `request` and `left` flags in the state feed. */
 static void update_feed(store_fsm *fsm, store_user *user, const char *chat, bool request, bool left)
 {
-    store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, chat);
+    store_state_item *item = user->asleep ? NULL : store_state_feed_chat(fsm, user, chat);
     if (item != NULL && (item->row.chat->request != request || item->row.chat->left != left)) {
         item->row.chat->request = request;
         item->row.chat->left = left;
@@ -95,7 +95,7 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
     }
     mesh_id_direct(user->id, person, &chat);
     store_key_user_chat(&key, user->slot, user->id, chat.s);
-    if (store_fsm_user_chat(fsm, fsm->arena, &key, false, &row) != MESH_OK) {
+    if (store_entry_user_chat(fsm, fsm->arena, &key, false, &row) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return false;
     }
@@ -105,7 +105,7 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
 /* Handles a chat that another user has added this user to, and marks it as a message request if needed. */
 static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
 {
-    const store_state_item *item = user->asleep ? NULL : store_state_settings(fsm, user);
+    const store_state_item *item = user->asleep ? NULL : store_state_feed_settings(fsm, user);
     set_standing(fsm, user, position, STORE_STANDING_ASKED);
     if (item != NULL && item->row.settings->requests && !is_odd(position->request) &&
         is_stranger(fsm, user, entry->sender)) {
@@ -118,13 +118,13 @@ static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Stor
  * from the user's first entry there instead. */
 static void notify_name(store_fsm *fsm, const store_user *user, const char *chat)
 {
-    if (user->name[0] != '\0' && !store_marks_full(fsm)) {
+    if (user->name[0] != '\0' && !store_notice_budget_spent(fsm)) {
         Mesh__Marks marks = MESH__MARKS__INIT;
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.name = user->name;
         marks.named = user->named > 0 ? user->named : 1;
-        store_marks_owe(fsm, &marks);
+        store_notice_enqueue(fsm, &marks);
     }
 }
 
@@ -137,13 +137,13 @@ static bool names(const Mesh__Entry *entry, const char *user)
     return i < entry->n_users;
 }
 
-void store_people_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
+void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
 {
     bool own = strcmp(entry->sender, user->id) == 0;
     bool first = position->last_seq == 0;
     if (own && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && mesh_id_is_direct(entry->chat)) {
-        if (!store_people_wrote(position)) {
-            store_presence_tell(fsm, user->id, true);
+        if (!store_blocks_has_written(position)) {
+            store_presence_notify_router(fsm, user->id, true);
         }
         position->wrote = true;
     }
@@ -167,22 +167,22 @@ static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *ch
                           Store__UserChatRow *row)
 {
     store_key_user_chat(key, user->slot, user->id, chat);
-    mesh_err err = store_fsm_user_chat(fsm, fsm->arena, key, true, row);
+    mesh_err err = store_entry_user_chat(fsm, fsm->arena, key, true, row);
     fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
     return err == MESH_OK && row->last_seq == 0 ? MESH_NOT_FOUND : err;
 }
 
-bool store_people_left_early(store_fsm *fsm, const Mesh__Marks *marks)
+bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks)
 {
     uint64_t last = 0, ignored;
     mesh_err err = marks->left_seq == 0 ? MESH_OK
-                                        : store_fsm_position(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, marks->to),
-                                                             marks->to, marks->chat, &last, &ignored);
+                                        : store_entry_position(fsm, fsm->arena, mesh_id_slot(fsm->hash_key, marks->to),
+                                                               marks->to, marks->chat, &last, &ignored);
     fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
     return last < marks->left_seq;
 }
 
-void store_people_take_left(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
+void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Marks *marks)
 {
     Store__UserChatRow row;
     store_key key;
@@ -192,7 +192,7 @@ void store_people_take_left(store_fsm *fsm, store_user *user, const Mesh__Marks 
     }
 }
 
-mesh_fault store_people_accept(store_fsm *fsm, store_user *user, const char *chat)
+mesh_fault store_blocks_accept_request(store_fsm *fsm, store_user *user, const char *chat)
 {
     Store__UserChatRow row;
     store_key key;
@@ -226,14 +226,14 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
 /* Notifies the chat and the blocked user even if nothing changed, because their shards may have been restored from an
  * older backup. The notice to the blocked user always passes through that user's router, even within one shard
  * (store/apply/user/presence.h). */
-mesh_fault store_people_block(store_fsm *fsm, store_user *user, const char *person, bool on)
+mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on)
 {
     mesh_qid chat;
-    store_state_item *item = store_state_person(fsm, user, person);
+    store_state_item *item = store_state_feed_block(fsm, user, person);
     if (item == NULL) {
         return FAULT_UNAVAILABLE;
     }
-    if (item->row.person->block == 0 && on && user->people >= STORE_USER_PEOPLE_MAX) {
+    if (item->row.person->block == 0 && on && user->people >= STORE_USER_BLOCKS_MAX) {
         return FAULT_INVALID;
     }
     if (item->row.person->blocked != on) {
@@ -247,16 +247,16 @@ mesh_fault store_people_block(store_fsm *fsm, store_user *user, const char *pers
     marks.to = chat.s;
     marks.user = user->id;
     marks.block = item->row.person->block;
-    store_marks_give(fsm, &marks);
+    store_notice_send(fsm, &marks);
     Mesh__Marks hides = MESH__MARKS__INIT;
     hides.to = item->row.person->user;
     hides.person = user->id;
     hides.block = item->row.person->block;
-    store_marks_owe(fsm, &hides);
+    store_notice_enqueue(fsm, &hides);
     return FAULT_NONE;
 }
 
-void store_people_rename(store_fsm *fsm, store_user *user, const char *name)
+void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name)
 {
     bool tells = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (tells) {
@@ -271,24 +271,24 @@ void store_people_rename(store_fsm *fsm, store_user *user, const char *name)
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     sweep.name = user->name;
     sweep.named = user->named;
-    store_marks_sweep(fsm, user, &sweep);
+    store_receipts_scan(fsm, user, &sweep);
 }
 
-void store_people_call(store_fsm *fsm, store_user *user, const char *name)
+void store_blocks_set_profile_name(store_fsm *fsm, store_user *user, const char *name)
 {
     if (strcmp(user->name, name) != 0 || user->lent_name) {
         user->lent_name = false;
         store_placeholder_user_wake(user, fsm->rows);
-        store_people_rename(fsm, user, name);
+        store_blocks_rename_user(fsm, user, name);
     }
 }
 
-void store_people_lend_name(store_fsm *fsm, store_user *user, const char *name)
+void store_blocks_set_token_name(store_fsm *fsm, store_user *user, const char *name)
 {
     if (name[0] != '\0' && strcmp(name, user->name) != 0 && (user->lent_name || user->name[0] == '\0')) {
         user->lent_name = true;
         store_placeholder_user_wake(user, fsm->rows);
-        store_people_rename(fsm, user, name);
+        store_blocks_rename_user(fsm, user, name);
     }
 }
 
@@ -315,21 +315,21 @@ static mesh_err read_page(store_kv_iter *it, mesh_arena *arena, size_t limit, Me
     return store_kv_iter_status(it);
 }
 
-void store_people_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer_p)
+void store_blocks_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer_p)
 {
     const Mesh__Blocks *ask_for = msg->blocks;
     store_user *user;
     bool came = false;
     if ((ask_for->token != NULL && store_users_get(fsm->users, ask_for->user, &user) != MESH_OK) ||
-        (ask_for->token != NULL && ask_for->came && store_account_came(fsm, arena, user, &came) != MESH_OK)) {
-        store_fsm_broken(fsm, arena, answer_p);
+        (ask_for->token != NULL && ask_for->came && store_account_is_registered(fsm, arena, user, &came) != MESH_OK)) {
+        store_entry_respond_corrupt(fsm, arena, answer_p);
         return;
     }
-    if (ask_for->token != NULL && store_revoked_tokens_is(user, NULL, ask_for->token)) {
-        store_fsm_fault(arena, answer_p, FAULT_UNAUTHORIZED);
+    if (ask_for->token != NULL && store_revoked_tokens_contains(user, NULL, ask_for->token)) {
+        store_entry_respond_fault(arena, answer_p, FAULT_UNAUTHORIZED);
         return;
     }
-    store_kv_iter *it = store_state_people(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
+    store_kv_iter *it = store_state_feed_iter_users(fsm, ask_for->user, STORE_STATE_PERSON, ask_for->after);
     Mesh__BlockList *list = mesh_arena_alloc(arena, sizeof *list);
     mesh__block_list__init(list);
     list->came = came;
@@ -338,7 +338,7 @@ void store_people_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
     mesh_err err = read_page(it, arena, limit, list);
     store_kv_iter_destroy(&it);
     if (err != MESH_OK) {
-        store_fsm_broken(fsm, arena, answer_p);
+        store_entry_respond_corrupt(fsm, arena, answer_p);
         return;
     }
     answer_p->body_case = MESH__MSG__BODY_BLOCK_LIST;

@@ -23,25 +23,25 @@
 
 /* Updates the chat's standing when an entry is appended to the user's inbox. Changes `position`, which the caller
  * saves. */
-void store_people_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
+void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
 /* Returns true if the user has written a message in this direct chat. */
-bool store_people_wrote(const Store__UserChatRow *position);
+bool store_blocks_has_written(const Store__UserChatRow *position);
 /* Returns true if the notice reports that the user left a direct chat, but earlier entries of that chat have not
  * reached the inbox yet. It must wait, or those entries would be mistaken for the user's return. */
-bool store_people_left_early(store_fsm *fsm, const Mesh__Marks *marks);
+bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks);
 /* Applies a notice that the user has left a direct chat. */
-void store_people_take_left(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
-/* Blocks or unblocks `person`. Returns FAULT_INVALID beyond STORE_USER_PEOPLE_MAX. */
-mesh_fault store_people_block(store_fsm *fsm, store_user *user, const char *person, bool on);
+void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);
+/* Blocks or unblocks `person`. Returns FAULT_INVALID beyond STORE_USER_BLOCKS_MAX. */
+mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on);
 /* Accepts a message request. Errors: FAULT_NOT_FOUND, FAULT_TOO_MANY_CHATS, FAULT_UNAVAILABLE. */
-mesh_fault store_people_accept(store_fsm *fsm, store_user *user, const char *chat);
+mesh_fault store_blocks_accept_request(store_fsm *fsm, store_user *user, const char *chat);
 /* Sets the user's name from a token, unless the user has a profile name. */
-void store_people_lend_name(store_fsm *fsm, store_user *user, const char *name);
+void store_blocks_set_token_name(store_fsm *fsm, store_user *user, const char *name);
 /* Sets the user's name and notifies all of the user's chats. */
-void store_people_rename(store_fsm *fsm, store_user *user, const char *name);
+void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name);
 /* Sets the user's profile name. Does nothing if the user already has that profile name. */
-void store_people_call(store_fsm *fsm, store_user *user, const char *name);
+void store_blocks_set_profile_name(store_fsm *fsm, store_user *user, const char *name);
 /* Serves blocks: returns a page of the users that the user blocks, in ID order. */
-store_fsm_reader store_people_read;
+store_fsm_reader store_blocks_read;
 
 #endif

@@ -24,7 +24,7 @@ static mesh_fault check_user(store_fsm *fsm, mesh_arena *arena, const char *id, 
     bool came = true; /* the requester has a valid token, so it is registered */
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK && known && !own) {
-        err = store_account_came(fsm, arena, user, &came);
+        err = store_account_is_registered(fsm, arena, user, &came);
     }
     return err != MESH_OK                           ? FAULT_UNAVAILABLE
            : !came                                  ? FAULT_NO_SUCH_USER
@@ -32,7 +32,7 @@ static mesh_fault check_user(store_fsm *fsm, mesh_arena *arena, const char *id, 
                                                     : FAULT_NONE;
 }
 
-bool store_fsm_is_app(const store_fsm *fsm, const char *user)
+bool store_chat_quota_is_app(const store_fsm *fsm, const char *user)
 {
     size_t n = fsm->begin != NULL && fsm->begin->apps_known ? fsm->begin->n_apps : 0;
     size_t i = 0;
@@ -48,7 +48,7 @@ static void list_remote_users(store_fsm *fsm, const char *const *users, size_t n
     fsm->fault_users = mesh_arena_alloc(fsm->arena, (n + 1) * sizeof *fsm->fault_users);
     fsm->n_fault_users = 0;
     for (size_t i = 0; i < n; i++) {
-        if (!store_fsm_owns_id(fsm, users[i]) && !store_fsm_is_app(fsm, users[i])) {
+        if (!store_fsm_owns_id(fsm, users[i]) && !store_chat_quota_is_app(fsm, users[i])) {
             fsm->fault_users[fsm->n_fault_users++] = (char *)(uintptr_t)users[i];
         }
     }
@@ -66,22 +66,22 @@ static mesh_fault charge_quotas(store_fsm *fsm, const char *by, const char *cons
     uint64_t people = !group ? 0 : strcmp(users[0], by) == 0 ? n - 1 : n;
     mesh_fault fault = FAULT_NONE;
     if (fsm->begin->chats > 0) {
-        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->begin->chats);
+        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->begin->chats);
     }
     if (fault == FAULT_NONE && fsm->begin->people > 0 && people > 0) {
-        fault = store_account_spend(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->begin->people);
+        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->begin->people);
     }
     return fault;
 }
 
-mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group)
+mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group)
 {
     bool asks = fsm->room == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     list_remote_users(fsm, users, n);
     bool counts = fsm->begin != NULL && (!fsm->begin->apps_known || fsm->begin->chats > 0 || fsm->begin->people > 0);
     mesh_fault fault = counts && n > 0 ? charge_quotas(fsm, by, users, n, group, asks) : FAULT_NONE;
     for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
-        if (!store_fsm_owns_id(fsm, users[i]) || store_fsm_is_app(fsm, users[i])) {
+        if (!store_fsm_owns_id(fsm, users[i]) || store_chat_quota_is_app(fsm, users[i])) {
             continue;
         }
         fault = check_user(fsm, fsm->arena, users[i], by, group, fsm->known);
@@ -94,7 +94,7 @@ mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *use
     return fault == FAULT_NONE && asks && fsm->n_fault_users > 0 ? FAULT_ASK_ROOM : fault;
 }
 
-void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
+void store_chat_quota_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Room *ask = msg->room_ask;
     for (size_t i = 0; i < ask->n_users; i++) {
@@ -103,15 +103,15 @@ void store_fsm_room_read(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg
         }
         mesh_fault fault = check_user(fsm, arena, ask->users[i], ask->by, ask->group, ask->known);
         if (fault == FAULT_UNAVAILABLE) {
-            store_fsm_broken(fsm, arena, answer);
+            store_entry_respond_corrupt(fsm, arena, answer);
             return;
         }
         if (fault != FAULT_NONE) {
-            store_fsm_fault(arena, answer, fault);
+            store_entry_respond_fault(arena, answer, fault);
             answer->fault->users = &ask->users[i];
             answer->fault->n_users = fault == FAULT_NO_SUCH_USER ? 1 : 0;
             return;
         }
     }
-    store_fsm_done(arena, answer);
+    store_entry_respond_done(arena, answer);
 }

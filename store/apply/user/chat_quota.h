@@ -13,13 +13,13 @@
  * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h).
  * fsm->fault_users lists the users to check.
  * - FAULT_UNAVAILABLE: a row is unreadable; see fsm->error. */
-mesh_fault store_fsm_room(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
+mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
 
 /* Returns true if the current message marks this user as belonging to an API key. Such users have no chat limit,
  * because an application's backend writes to all of its users. */
-bool store_fsm_is_app(const store_fsm *fsm, const char *user);
+bool store_chat_quota_is_app(const store_fsm *fsm, const char *user);
 
 /* Serves room_ask: runs the same check on users of this shard, for a chat that is stored on another shard. */
-store_fsm_reader store_fsm_room_read;
+store_fsm_reader store_chat_quota_read;
 
 #endif

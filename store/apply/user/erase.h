@@ -34,11 +34,11 @@
 
 /* After this time, a new request restarts an unfinished erasure. A restored backup may lack the notices that lead from
  * one batch to the next. */
-#define STORE_ERASE_AGAIN_MS (3600u * 1000)
+#define STORE_ERASE_RESTART_MS (3600u * 1000)
 
 /* Applies an erasure notice to a user: records that a chat is finished, if one is given, and continues with the next
  * batch. */
-void store_erase_user_take(store_fsm *fsm, const Mesh__Marks *marks);
+void store_erase_user_apply_notice(store_fsm *fsm, const Mesh__Marks *marks);
 
 store_fsm_handler store_apply_erase;
 

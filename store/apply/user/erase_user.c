@@ -26,7 +26,7 @@ static void schedule_next_batch(store_fsm *fsm, const store_user *user)
     erasing.number = user->erasing->number;
     marks.to = user->id;
     marks.erasing = &erasing;
-    store_marks_owe(fsm, &marks);
+    store_notice_enqueue(fsm, &marks);
 }
 
 static void enter(store_user *user, store_erase_phase phase)
@@ -46,8 +46,8 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
     store_key prefix;
     size_t n = 0;
     fsm->slot = user->slot;
-    store_state_person_key(&prefix, user->slot, user->id, STORE_STATE_CONTACT, "");
-    store_kv_iter *it = store_state_people(fsm, user->id, STORE_STATE_CONTACT, user->erasing->after);
+    store_state_feed_user_key(&prefix, user->slot, user->id, STORE_STATE_CONTACT, "");
+    store_kv_iter *it = store_state_feed_iter_users(fsm, user->id, STORE_STATE_CONTACT, user->erasing->after);
     for (; store_kv_iter_valid(it) && n < STORE_ERASE_CONTACTS && fsm->error == MESH_OK; store_kv_iter_next(it), n++) {
         Mesh__StateSet off = MESH__STATE_SET__INIT;
         save_cursor(user, store_key_rest(store_kv_iter_key(it), &prefix));
@@ -64,7 +64,7 @@ static void drop_contacts(store_fsm *fsm, store_user *user)
 
 static void drop_draft(store_fsm *fsm, store_user *user, const char *chat)
 {
-    store_state_item *item = store_state_chat(fsm, user, chat);
+    store_state_item *item = store_state_feed_chat(fsm, user, chat);
     if (item != NULL && item->row.chat->draft.len > 0) {
         item->row.chat->draft = (ProtobufCBinaryData){ 0 };
         item->row.chat->draft_reply_to = 0;
@@ -80,7 +80,7 @@ static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__Erasing erasing = MESH__ERASING__INIT;
     store_key_user_chat(&key, user->slot, user->id, chat);
-    if (store_fsm_user_chat(fsm, fsm->arena, &key, true, &row) != MESH_OK) {
+    if (store_entry_user_chat(fsm, fsm->arena, &key, true, &row) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -95,7 +95,7 @@ static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
     marks.to = chat;
     marks.user = user->id;
     marks.erasing = &erasing;
-    store_marks_owe(fsm, &marks);
+    store_notice_enqueue(fsm, &marks);
 }
 
 /* Notifies the next batch of chats. The following batch starts when these have finished. */
@@ -154,7 +154,7 @@ static void chat_done(store_fsm *fsm, store_user *user, const char *chat)
     Store__UserChatRow row;
     store_key key;
     store_key_user_chat(&key, user->slot, user->id, chat);
-    if (store_fsm_user_chat(fsm, fsm->arena, &key, true, &row) != MESH_OK) {
+    if (store_entry_user_chat(fsm, fsm->arena, &key, true, &row) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (row.erase == user->erasing->number && row.erased < row.erase) {
         row.erased = row.erase;
@@ -164,7 +164,7 @@ static void chat_done(store_fsm *fsm, store_user *user, const char *chat)
     }
 }
 
-void store_erase_user_take(store_fsm *fsm, const Mesh__Marks *marks)
+void store_erase_user_apply_notice(store_fsm *fsm, const Mesh__Marks *marks)
 {
     store_user *user;
     if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
@@ -188,7 +188,7 @@ static void drop_settings(store_fsm *fsm, store_user *user)
 {
     static const Mesh__Status no_status = MESH__STATUS__INIT;
     static const Mesh__Audience everybody = MESH__AUDIENCE__INIT;
-    store_state_item *settings = store_state_settings(fsm, user);
+    store_state_item *settings = store_state_feed_settings(fsm, user);
     if (settings != NULL && settings->row.settings->wishes != NULL) {
         settings->row.settings->wishes = NULL;
         settings->changed = true;
@@ -212,8 +212,8 @@ static void begin(store_fsm *fsm, store_user *user)
     drop_settings(fsm, user);
     user->seen_ms = user->hidden_from_ms = user->hidden_until_ms = 0;
     user->lent_name = false;
-    store_people_rename(fsm, user, "");
-    store_account_forget(fsm, user);
+    store_blocks_rename_user(fsm, user, "");
+    store_account_erase(fsm, user);
     run_batch(fsm, user);
 }
 
@@ -236,13 +236,13 @@ void store_apply_erase(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_user *user;
     if (store_users_get(fsm->users, msg->erase->user, &user) != MESH_OK ||
         store_users_load_devices(fsm->users, user) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
     bool runs = user->erasing != NULL && user->erasing->phase != STORE_ERASE_DONE &&
-                fsm->stamp < user->erasing->number + STORE_ERASE_AGAIN_MS;
-    if (!msg->erase->look && !runs && store_marks_full(fsm)) {
-        store_fsm_fault(fsm->arena, answer, FAULT_BUSY);
+                fsm->stamp < user->erasing->number + STORE_ERASE_RESTART_MS;
+    if (!msg->erase->look && !runs && store_notice_budget_spent(fsm)) {
+        store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
     if (!msg->erase->look && !runs) {

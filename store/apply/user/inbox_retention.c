@@ -98,13 +98,13 @@ bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Ent
     return true;
 }
 
-uint64_t store_inbox_retention_before(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules)
+uint64_t store_inbox_retention_cutoff(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules)
 {
-    uint64_t before = keep_days > 0 ? store_message_retention_before(now_ms, keep_days, KEEP_DAYS) : 0;
+    uint64_t before = keep_days > 0 ? store_retention_rules_cutoff(now_ms, keep_days, KEEP_DAYS) : 0;
     for (size_t i = 0; i < rules.n; i++) {
         uint64_t old = rules.from_ms != NULL && now_ms < rules.from_ms[i]
                            ? 0
-                           : store_message_retention_before(now_ms, rules.days[i], KEEP_DAYS);
+                           : store_retention_rules_cutoff(now_ms, rules.days[i], KEEP_DAYS);
         old = old < rules.until_ms[i] ? old : rules.until_ms[i];
         before = before > old ? before : old;
     }

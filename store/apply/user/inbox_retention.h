@@ -24,6 +24,6 @@ typedef struct store_inbox_retention {
 
 /* Returns the time before which inbox rows have expired, or 0 if none have. keep_days is the configured server-wide
  * retention period, or 0 for unlimited. If any rule applies, no row is kept longer than STORE_INBOX_KEEP_MS. */
-uint64_t store_inbox_retention_before(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules);
+uint64_t store_inbox_retention_cutoff(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules);
 
 #endif

@@ -35,7 +35,7 @@ static mesh_err rewrite_copy(store_inbox_rewrite *w, uint64_t seq)
     Mesh__Entry *copy = (Mesh__Entry *)message;
     copy->seq = seq;
     if (store_entry_resolve_concerns(copy, &w->now)) {
-        store_entry_resolve_renew(fsm->arena, copy, &w->now);
+        store_entry_resolve_update_copy(fsm->arena, copy, &w->now);
         copy->chat = none; /* as in the chat's own row */
         store_rows_pack(fsm->rows, &key, copy, STORE_ROW_ENTRY);
     }
@@ -67,13 +67,13 @@ static mesh_err rewrite_row(store_inbox_rewrite *w, const store_key *key, Mesh__
     store_fsm *fsm = w->fsm;
     if (row->body_elsewhere) {
         if (w->now.erased) { /* the row itself contains the sender's name */
-            store_entry_resolve_renew(fsm->arena, row, &w->now);
+            store_entry_resolve_update_copy(fsm->arena, row, &w->now);
             store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
         }
         return rewrite_copy(w, row->seq);
     }
     uint64_t before = row->before;
-    store_entry_resolve_renew(fsm->arena, row, &w->now);
+    store_entry_resolve_update_copy(fsm->arena, row, &w->now);
     store_inbox_pack(fsm, row, w->inboxes, &fsm->scratch);
     store_inbox_link(fsm, &fsm->scratch, before);
     store_rows_put(fsm->rows, key, mesh_buf_slice(&fsm->scratch), STORE_ROW_ENTRY);
@@ -108,7 +108,7 @@ mesh_err store_inbox_rewrite_inbox(store_inbox_rewrite *w, const char *id)
     }
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK) {
-        err = store_fsm_position(fsm, fsm->arena, user->slot, id, w->now.chat, &last, &at);
+        err = store_entry_position(fsm, fsm->arena, user->slot, id, w->now.chat, &last, &at);
     }
     for (size_t left = mesh_min(w->rows, STORE_INBOX_REWRITE_INBOX); err == MESH_OK && left > 0 && at > user->trimmed;
          left--) {
@@ -129,12 +129,12 @@ mesh_err store_inbox_rewrite_inbox(store_inbox_rewrite *w, const char *id)
     return err;
 }
 
-void store_inbox_rewrite_owed(store_inbox_rewrite *w, const store_chat *chat)
+void store_inbox_rewrite_pending(store_inbox_rewrite *w, const store_chat *chat)
 {
     for (size_t i = 0; i < w->fsm->n_owed; i++) {
         Mesh__Entry *entry = w->fsm->owed[i].entry;
         if (strcmp(entry->chat, w->now.chat) == 0 && store_entry_resolve_concerns(entry, &w->now)) {
-            store_entry_resolve_renew(w->fsm->arena, entry, &w->now);
+            store_entry_resolve_update_copy(w->fsm->arena, entry, &w->now);
             store_entry_resolve_send(w->fsm->arena, chat, entry);
         }
     }

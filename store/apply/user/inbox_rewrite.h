@@ -36,6 +36,6 @@ MESH_MUST mesh_err store_inbox_rewrite_inbox(store_inbox_rewrite *w, const char 
  * This includes copies that no inbox references any more. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_inbox_rewrite_copies(store_inbox_rewrite *w);
 /* Rewrites the entries that the current log entry created, which are not in any inbox yet. */
-void store_inbox_rewrite_owed(store_inbox_rewrite *w, const store_chat *chat);
+void store_inbox_rewrite_pending(store_inbox_rewrite *w, const store_chat *chat);
 
 #endif

@@ -18,14 +18,14 @@ bool store_presence_erased(const store_user *user)
     return user->erasing != NULL && user->n_devices == 0;
 }
 
-void store_last_seen(store_fsm *fsm, store_user *user, uint64_t ms)
+void store_last_seen_update(store_fsm *fsm, store_user *user, uint64_t ms)
 {
     uint64_t had;
     ms = mesh_min(ms, fsm->stamp);
     if (user->asleep || !store_presence_visible(user, ms)) {
         return;
     }
-    if (store_presence_last_seen(fsm, user, &had) != MESH_OK) {
+    if (store_last_seen_get(fsm, user, &had) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     } else if (!store_presence_erased(user) && ms / STORE_SEEN_STEP_MS > had / STORE_SEEN_STEP_MS) {
         user->seen_ms = ms;
@@ -53,7 +53,7 @@ void store_presence_unhide(store_fsm *fsm, store_user *user)
     }
 }
 
-mesh_err store_presence_last_seen(store_fsm *fsm, store_user *user, uint64_t *ms_p)
+mesh_err store_last_seen_get(store_fsm *fsm, store_user *user, uint64_t *ms_p)
 {
     mesh_err err = store_users_load_devices(fsm->users, user);
     *ms_p = user->seen_ms;
@@ -67,9 +67,9 @@ void store_apply_last_seen(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
 {
     store_user *user;
     if (store_users_get(fsm->users, msg->last_seen->user, &user) != MESH_OK) {
-        store_fsm_broken(fsm, fsm->arena, answer);
+        store_entry_respond_corrupt(fsm, fsm->arena, answer);
         return;
     }
-    store_last_seen(fsm, user, msg->last_seen->ms);
-    store_fsm_done(fsm->arena, answer);
+    store_last_seen_update(fsm, user, msg->last_seen->ms);
+    store_entry_respond_done(fsm->arena, answer);
 }

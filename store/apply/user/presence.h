@@ -38,11 +38,11 @@
 #define STORE_SEEN_STEP_MS 60000
 
 /* A change in a user's presence visibility that the user's router has not seen as a request. */
-typedef struct store_presence_news {
-    struct store_presence_news *next;
+typedef struct store_presence_update {
+    struct store_presence_update *next;
     char *user;
     bool more; /* visibility only widened, so the update can be skipped while the user is offline */
-} store_presence_news;
+} store_presence_update;
 
 enum { STORE_MAY_ONLINE = 1, STORE_MAY_LAST_SEEN = 2 }; /* bits of Permits.may */
 
@@ -51,9 +51,9 @@ mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__
 mesh_fault store_presence_audience(store_fsm *fsm, store_user *user, const Mesh__Audience *audience);
 mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__Status *status);
 /* Applies a notice that marks->person has blocked or unblocked the user. */
-void store_presence_take_block(store_fsm *fsm, const Mesh__Marks *marks);
-/* Queues a store_presence_news for the user's router. */
-void store_presence_tell(store_fsm *fsm, const char *user, bool more);
+void store_presence_apply_block(store_fsm *fsm, const Mesh__Marks *marks);
+/* Queues a store_presence_update for the user's router. */
+void store_presence_notify_router(store_fsm *fsm, const char *user, bool more);
 
 /* ---- last seen (last_seen.c) ---- */
 /* Returns true unless the user was invisible at that time. */
@@ -63,12 +63,12 @@ bool store_presence_visible(const store_user *user, uint64_t ms);
 bool store_presence_erased(const store_user *user);
 /* Records that the user was online at that time. Writes the user's row only if the time falls in a later minute than
  * the stored one. */
-void store_last_seen(store_fsm *fsm, store_user *user, uint64_t ms);
+void store_last_seen_update(store_fsm *fsm, store_user *user, uint64_t ms);
 /* Makes the user invisible from now until until_ms (0 for indefinitely). store_presence_unhide reverses it. */
 void store_presence_hide(store_fsm *fsm, store_user *user, uint64_t until_ms);
 void store_presence_unhide(store_fsm *fsm, store_user *user);
 /* Stores the user's last seen time in *ms_p, or 0 if the user was never seen. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_presence_last_seen(store_fsm *fsm, store_user *user, uint64_t *ms_p);
+MESH_MUST mesh_err store_last_seen_get(store_fsm *fsm, store_user *user, uint64_t *ms_p);
 
 store_fsm_handler store_apply_last_seen;
 

@@ -22,7 +22,7 @@ static mesh_fault add_contact(store_fsm *fsm, store_user *user, bool before)
 
 mesh_fault store_presence_contact(store_fsm *fsm, store_user *user, const Mesh__StateSet *set)
 {
-    store_state_item *item = store_state_contact(fsm, user, set->person);
+    store_state_item *item = store_state_feed_contact(fsm, user, set->person);
     if (item == NULL) {
         return FAULT_UNAVAILABLE;
     }
@@ -64,7 +64,7 @@ mesh_err store_presence_read_audience(store_fsm *fsm, mesh_arena *arena, const s
     Mesh__StateItem item;
     store_key key;
     store_key_state(&key, user->slot, user->id, STORE_STATE_AUDIENCE);
-    mesh_err err = store_state_read(fsm, arena, &key, &item);
+    mesh_err err = store_state_feed_read(fsm, arena, &key, &item);
     mesh__audience__init(audience);
     if (err == MESH_OK && item.audience != NULL) {
         *audience = *item.audience;
@@ -94,7 +94,7 @@ static bool same_circle(const Mesh__Shown *a, const Mesh__Shown *b)
 
 mesh_fault store_presence_audience(store_fsm *fsm, store_user *user, const Mesh__Audience *audience)
 {
-    store_state_item *item = store_state_audience(fsm, user);
+    store_state_item *item = store_state_feed_audience(fsm, user);
     if (item == NULL) {
         return FAULT_UNAVAILABLE;
     }
@@ -105,16 +105,16 @@ mesh_fault store_presence_audience(store_fsm *fsm, store_user *user, const Mesh_
     return FAULT_NONE;
 }
 
-void store_presence_tell(store_fsm *fsm, const char *user, bool more)
+void store_presence_notify_router(store_fsm *fsm, const char *user, bool more)
 {
-    store_presence_news *news = mesh_arena_alloc(fsm->arena, sizeof *news);
+    store_presence_update *news = mesh_arena_alloc(fsm->arena, sizeof *news);
     news->user = mesh_arena_strdup(fsm->arena, user);
     news->more = more;
     news->next = fsm->watchers;
     fsm->watchers = news;
 }
 
-void store_presence_take_block(store_fsm *fsm, const Mesh__Marks *marks)
+void store_presence_apply_block(store_fsm *fsm, const Mesh__Marks *marks)
 {
     Store__BlockerRow row = STORE__BLOCKER_ROW__INIT;
     store_key key;
@@ -127,7 +127,7 @@ void store_presence_take_block(store_fsm *fsm, const Mesh__Marks *marks)
         row.block = marks->block;
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
     }
-    store_presence_tell(fsm, marks->to, false);
+    store_presence_notify_router(fsm, marks->to, false);
 }
 
 /* ---- status ---- */
@@ -140,7 +140,7 @@ static bool has_expired(const Mesh__Status *status, uint64_t now)
 mesh_fault store_presence_status(store_fsm *fsm, store_user *user, const Mesh__Status *status)
 {
     static const Mesh__Status none = MESH__STATUS__INIT;
-    store_state_item *item = store_state_status(fsm, user);
+    store_state_item *item = store_state_feed_status(fsm, user);
     if (item == NULL) {
         return FAULT_UNAVAILABLE;
     }

@@ -21,33 +21,33 @@
  * notification replaces it or the app is opened. Phones are therefore also sent a silent push to clear it, at most
  * twice an hour. The platform may not deliver it.
  *
- * The notification log ('j' rows) holds the results of each user's last STORE_FATES_MAX notifications. */
+ * The notification log ('j' rows) holds the results of each user's last STORE_PUSH_LOG_MAX notifications. */
 #ifndef STORE_PUSH_H
 #define STORE_PUSH_H
 
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: like the limits in store/apply/model/user.h, these affect how log entries are applied. */
-#define STORE_FATES_MAX 100
+#define STORE_PUSH_LOG_MAX 100
 #define STORE_PUSH_ENTRIES 500 /* newest inbox entries examined per job; acks do not trim them before that */
 
-#define STORE_FATES_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
+#define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
 #define STORE_PUSH_BEHIND 100                /* entries by which notified_upto may lag when there is nothing to send */
-#define STORE_PUSH_NAMED 100                 /* referenced entries (body_elsewhere) read per job */
+#define STORE_PUSH_REFERENCED 100            /* referenced entries (body_elsewhere) read per job */
 #define STORE_PUSH_CHATS 20                  /* chats per job, those with the newest messages */
 #define STORE_PUSH_BADGE_CHATS 1000          /* chats counted for the badge */
 #define STORE_PUSH_CLEAR_MS (30 * 60 * 1000) /* minimum interval between clearing pushes to a device */
 #define STORE_PUSH_PREVIEW 500               /* bytes of the newest message's text, if previews are enabled */
 
 /* A user who received messages in the current log entry and has registered devices. Allocated in fsm->arena. */
-typedef struct store_ring {
-    struct store_ring *next;
+typedef struct store_push_candidate {
+    struct store_push_candidate *next;
     store_user *user; /* valid only until the end of the log entry */
     char *id;
-} store_ring;
+} store_push_candidate;
 
 /* Lists the user in fsm->rings, so that the leader checks for notifications to send. */
-void store_push_note(store_fsm *fsm, store_user *user);
+void store_push_schedule(store_fsm *fsm, store_user *user);
 void store_push_settle(store_fsm *fsm); /* call at the end of a log entry */
 /* Call when the user has read something, so that outdated notifications can be cleared from phones. */
 void store_push_read(store_fsm *fsm, store_user *user);
@@ -62,11 +62,11 @@ void store_push_release(store_fsm *fsm, store_user *user);
 /* Deletes all registrations and the notification log. The devices must be loaded. */
 void store_push_drop(store_fsm *fsm, store_user *user);
 /* Unregisters a device whose tokens were revoked, or all devices if `device` is empty. The caller saves the user. */
-void store_push_end(store_fsm *fsm, store_user *user, const char *device);
+void store_push_unregister(store_fsm *fsm, store_user *user, const char *device);
 /* Applies a notice with a push token claim. */
-void store_push_claimed(store_fsm *fsm, const Mesh__Marks *marks);
+void store_push_apply_claim(store_fsm *fsm, const Mesh__Marks *marks);
 
 store_fsm_handler store_apply_push_set;
-store_fsm_handler store_apply_push_fates;
+store_fsm_handler store_apply_push_results;
 
 #endif

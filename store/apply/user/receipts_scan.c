@@ -13,7 +13,7 @@
 /* Clears the chat's "marked as unread" flag, which can be set even if the chat has no unread messages. */
 static void clear_marked_unread(store_fsm *fsm, store_user *user, const char *chat)
 {
-    store_state_item *item = store_state_chat(fsm, user, chat);
+    store_state_item *item = store_state_feed_chat(fsm, user, chat);
     if (item != NULL && item->row.chat->marked_unread) {
         item->row.chat->marked_unread = false;
         item->row.chat->marked_ms = 0;
@@ -26,7 +26,7 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
                         Mesh__Marks *marks)
 {
     if (position->n_mentions > 0) {
-        store_marks_mentions(fsm, user, marks->to, position);
+        store_receipts_user_mentions(fsm, user, marks->to, position);
     }
     marks->hide = sweep->hide;
     marks->name = sweep->name;
@@ -36,7 +36,7 @@ static bool fill_notice(store_fsm *fsm, store_user *user, const Mesh__Sweep *swe
         marks->request = fsm->level >= STORE_GROUP_LEVEL_APPS ? position->request : 0;
     } /* a chat with a later entry gets its receipt when that entry is acked */
     if (sweep->read) {
-        const store_state_item *item = store_state_chat(fsm, user, marks->to);
+        const store_state_item *item = store_state_feed_chat(fsm, user, marks->to);
         marks->read_seq = item != NULL && item->row.chat->read_seq < position->last_seq ? position->last_seq : 0;
         clear_marked_unread(fsm, user, marks->to);
     }
@@ -50,10 +50,10 @@ static void queue_continuation(store_fsm *fsm, const store_user *user, const Mes
     rest.after = after;
     marks.to = user->id;
     marks.sweep = &rest;
-    store_marks_owe(fsm, &marks);
+    store_notice_enqueue(fsm, &marks);
 }
 
-void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
+void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep)
 {
     char chat[STORE_KEY_MAX + 1]; /* the last chat examined */
     size_t notified = 0, rows = 0;
@@ -70,14 +70,14 @@ void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *swee
         if (id.size == strlen(sweep->after) && memcmp(id.data, sweep->after, id.size) == 0) {
             continue;
         }
-        if (notified == STORE_SWEEP_CHATS || rows++ == STORE_SWEEP_ROWS || store_marks_full(fsm)) {
+        if (notified == STORE_SCAN_CHATS || rows++ == STORE_SCAN_ROWS || store_notice_budget_spent(fsm)) {
             queue_continuation(fsm, user, sweep, chat);
             break;
         }
         memcpy(chat, id.data, id.size);
         chat[id.size] = '\0';
         store_key_user_chat(&key, user->slot, user->id, chat);
-        if (store_fsm_user_chat(fsm, fsm->arena, &key, false, &position) != MESH_OK) {
+        if (store_entry_user_chat(fsm, fsm->arena, &key, false, &position) != MESH_OK) {
             fsm->error = MESH_CORRUPT;
             break;
         }
@@ -85,7 +85,7 @@ void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *swee
         marks.user = user->id;
         if (fill_notice(fsm, user, sweep, &position, &marks)) {
             notified++;
-            store_marks_give(fsm, &marks);
+            store_notice_send(fsm, &marks);
         }
     }
     fsm->error = store_kv_iter_status(it) == MESH_OK ? fsm->error : MESH_CORRUPT;

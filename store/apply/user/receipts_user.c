@@ -40,9 +40,10 @@ static void set_mentions(store_state_item *item, const Store__UserChatRow *posit
     item->row.chat->mentions = (uint32_t)position->n_mentions;
 }
 
-void store_marks_mentions(store_fsm *fsm, store_user *user, const char *chat, const Store__UserChatRow *position)
+void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *chat,
+                                  const Store__UserChatRow *position)
 {
-    store_state_item *item = store_state_chat(fsm, user, chat);
+    store_state_item *item = store_state_feed_chat(fsm, user, chat);
     if (item != NULL) {
         set_mentions(item, position);
     }
@@ -62,7 +63,7 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
         item->changed = true;
     }
     store_key_user_chat(&key, user->slot, user->id, marks->chat);
-    if (store_fsm_user_chat(fsm, fsm->arena, &key, true, &position) != MESH_OK) {
+    if (store_entry_user_chat(fsm, fsm->arena, &key, true, &position) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
         return;
     }
@@ -74,11 +75,11 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     set_mentions(item, &position);
 }
 
-void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
+void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
 {
     store_user *user;
     if (marks->person[0] != '\0') {
-        store_presence_take_block(fsm, marks);
+        store_presence_apply_block(fsm, marks);
         return;
     }
     if (store_users_get(fsm->users, marks->to, &user) != MESH_OK) {
@@ -86,14 +87,14 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
         return;
     }
     if (marks->sweep != NULL) {
-        store_marks_sweep(fsm, user, marks->sweep);
+        store_receipts_scan(fsm, user, marks->sweep);
         return;
     }
     if (marks->left_seq != 0) {
-        store_people_take_left(fsm, user, marks);
+        store_blocks_apply_leave(fsm, user, marks);
         return;
     }
-    store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, marks->chat);
+    store_state_item *item = user->asleep ? NULL : store_state_feed_chat(fsm, user, marks->chat);
     if (item == NULL) {
         return; /* a placeholder user has not written or read anything */
     }
@@ -104,7 +105,7 @@ void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks)
         store_push_read(fsm, user);
     }
     if (marks->seen) {
-        store_last_seen(fsm, user, marks->read_ms);
+        store_last_seen_update(fsm, user, marks->read_ms);
     }
 }
 
@@ -154,13 +155,13 @@ static uint64_t message_of(const Mesh__Entry *entry)
 /* If the user hides read receipts, reports that immediately to a chat that is new to the user. */
 static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char *chat)
 {
-    const store_state_item *item = user->asleep ? NULL : store_state_settings(fsm, user);
+    const store_state_item *item = user->asleep ? NULL : store_state_feed_settings(fsm, user);
     if (item != NULL && item->row.settings->hide_read) {
         Mesh__Marks marks = MESH__MARKS__INIT;
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.hide = item->row.settings->hide;
-        store_marks_owe(fsm, &marks); /* deferred: the entry may still be being appended to other inboxes */
+        store_notice_enqueue(fsm, &marks); /* deferred: the entry may still be being appended to other inboxes */
     }
 }
 
@@ -175,7 +176,8 @@ static bool is_caught_up(const Mesh__Entry *entry, const char *user)
     return is;
 }
 
-void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
+void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
+                                  Store__UserChatRow *position)
 {
     bool own = strcmp(entry->sender, user->id) == 0;
     bool mentioned = !own && is_mentioned(entry, user->id);
@@ -190,7 +192,7 @@ void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entr
         drop_mentions(position, entry->seq);
     }
     /* Mentions are tracked for placeholder users too, because their first chat list shows them. */
-    store_state_item *item = user->asleep ? NULL : store_state_chat(fsm, user, entry->chat);
+    store_state_item *item = user->asleep ? NULL : store_state_feed_chat(fsm, user, entry->chat);
     uint64_t read_seq = item != NULL ? item->row.chat->read_seq : 0;
     if (!own && message_of(entry) > read_seq && (mentioned || is_change(entry))) {
         set_mention(fsm, position, message_of(entry), mentioned);
@@ -285,21 +287,21 @@ static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *c
         return 0;
     }
     store_key_user_chat(&key, user->slot, user->id, chat);
-    mesh_err err = store_fsm_user_chat(fsm, fsm->arena, &key, false, &row);
+    mesh_err err = store_entry_user_chat(fsm, fsm->arena, &key, false, &row);
     fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
     return err == MESH_OK ? row.request : 0;
 }
 
-void store_marks_got(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto)
+void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto)
 {
     if (upto <= from) {
         return;
     }
-    if (upto - from > STORE_MARKS_INBOX) {
+    if (upto - from > STORE_RECEIPTS_INBOX) {
         Mesh__Sweep sweep = MESH__SWEEP__INIT;
         sweep.from = from;
         sweep.upto = upto;
-        store_marks_sweep(fsm, user, &sweep);
+        store_receipts_scan(fsm, user, &sweep);
         return;
     }
     received *chats = mesh_arena_alloc(fsm->arena, (upto - from) * sizeof *chats);
@@ -312,6 +314,6 @@ void store_marks_got(store_fsm *fsm, store_user *user, uint64_t from, uint64_t u
         marks.user = user->id;
         marks.delivered_seq = chats[i].seq;
         marks.request = request_of(fsm, user, marks.to);
-        store_marks_give(fsm, &marks);
+        store_notice_send(fsm, &marks);
     }
 }

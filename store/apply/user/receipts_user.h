@@ -6,19 +6,21 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Applies a notice that is addressed to a user on this shard. */
-void store_marks_take_user(store_fsm *fsm, const Mesh__Marks *marks);
+void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks);
 
 /* Sends delivery receipts for the inbox entries after `from` up to `upto`, which a device has received. */
-void store_marks_got(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto);
+void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto);
 
 /* Call when an entry is appended to the user's inbox. Unarchives the chat and records a mention, as needed. Updates
  * `position`, which the caller saves. */
-void store_marks_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position);
+void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
+                                  Store__UserChatRow *position);
 
 /* Writes the number of unread mentions to the state feed, which a placeholder user did not have. */
-void store_marks_mentions(store_fsm *fsm, store_user *user, const char *chat, const Store__UserChatRow *position);
+void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *chat,
+                                  const Store__UserChatRow *position);
 
-/* Sends a notice to each of the user's chats: up to STORE_SWEEP_CHATS in this log entry, and the rest in later ones. */
-void store_marks_sweep(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
+/* Sends a notice to each of the user's chats: up to STORE_SCAN_CHATS in this log entry, and the rest in later ones. */
+void store_receipts_scan(store_fsm *fsm, store_user *user, const Mesh__Sweep *sweep);
 
 #endif

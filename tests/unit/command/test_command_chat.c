@@ -118,18 +118,18 @@ TEST_WITH(unavailable_chats_are_requested_again, setup, teardown)
     fixture *f = &d->f;
     resync(d, "a?bc");
     assert_recorded(f, "chats:\n  1  a (3 new)\n  2  g:b  (temporarily unavailable)\n  3  c (3 new)\n");
-    expect_list_request_after(d, TALK_CHAT_AGAIN_MS, 0);
+    expect_list_request_after(d, TALK_CHAT_BACKOFF_MS, 0);
     answer(d, "a?b", true);
     expect_list_request_after(d, 0, 89); /* the next page is requested immediately */
     answer(d, "c", false);
     assert_recorded(f, "");
-    expect_list_request_after(d, 2 * TALK_CHAT_AGAIN_MS, 0);
+    expect_list_request_after(d, 2 * TALK_CHAT_BACKOFF_MS, 0);
     answer(d, "abc", false);
     assert_recorded(f, "(available again: b (3 new))\n");
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
     resync(d, "?ab"); /* the name is kept and the backoff restarts */
     assert_recorded(f, "chats:\n  1  a  (temporarily unavailable)\n  2  b (3 new)\n");
-    expect_list_request_after(d, TALK_CHAT_AGAIN_MS, 0);
+    expect_list_request_after(d, TALK_CHAT_BACKOFF_MS, 0);
 }
 
 /* Chats beyond the limit are listed without a number. */
@@ -160,14 +160,14 @@ TEST_WITH(numbered_chats_are_limited, setup, teardown)
 TEST_WITH(list_retry_backoff_is_capped, setup, teardown)
 {
     terminal *d = *state;
-    mesh_ms pause = TALK_CHAT_AGAIN_MS;
+    mesh_ms pause = TALK_CHAT_BACKOFF_MS;
     resync(d, "?a");
     for (int i = 0; i < 10; i++) {
-        expect_list_request_after(d, pause < TALK_CHAT_AGAIN_MAX_MS ? pause : TALK_CHAT_AGAIN_MAX_MS, 0);
+        expect_list_request_after(d, pause < TALK_CHAT_BACKOFF_MAX_MS ? pause : TALK_CHAT_BACKOFF_MAX_MS, 0);
         answer(d, "?a", false);
         pause *= 2;
     }
-    expect_list_request_after(d, TALK_CHAT_AGAIN_MAX_MS, 0);
+    expect_list_request_after(d, TALK_CHAT_BACKOFF_MAX_MS, 0);
     answer(d, "b", false); /* the user is no longer in chat a */
     assert_int_equal(talk_chat_turn(d->chat, d->f.now), MESH_NEVER);
 }
@@ -254,7 +254,7 @@ TEST_WITH(typing_indicator_is_sent_and_throttled, setup_tty, teardown)
     } keys[] = { { false, 0, false },
                  { true, 100, true },
                  { true, 200, false },
-                 { true, 100 + TALK_CHAT_TYPES_MS, true },
+                 { true, 100 + TALK_CHAT_TYPING_MS, true },
                  { false, 9000, true } };
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
         d->f.n_requests = 0;

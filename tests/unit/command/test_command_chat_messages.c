@@ -46,7 +46,7 @@ TEST_WITH(commands_apply_to_the_last_or_a_numbered_message, terminal_setup_tty, 
     assert_true(r->chat_mute->until_ms > 0);
     terminal_done(d, r->id);
     r = terminal_type(d, "/mute 2h");
-    assert_int_equal(r->chat_mute->until_ms, talk_chat_wall(d->chat) + 2 * 3600000);
+    assert_int_equal(r->chat_mute->until_ms, talk_chat_server_time(d->chat) + 2 * 3600000);
     terminal_done(d, r->id);
     r = terminal_type(d, "/rules write admin");
     assert_int_equal(r->chat_rules->post, CLIENT__ROLE__ROLE_ADMIN);

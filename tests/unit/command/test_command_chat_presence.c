@@ -74,7 +74,7 @@ TEST_WITH(idle_user_becomes_away, terminal_setup_tty, terminal_teardown)
     talk_chat_flush(d->chat);
     take(f);
     assert_int_equal(f->n_requests, 0); /* no read receipt while away */
-    talk_chat_touched(d->chat, f->now);
+    talk_chat_set_active(d->chat, f->now);
     talk_chat_flush(d->chat);
     take(f);
     assert_int_equal(f->n_requests, 2);
@@ -175,15 +175,15 @@ TEST_WITH(contact_list_waits_for_presence, terminal_setup_tty, terminal_teardown
     contacts.contacts = list;
     contacts.n_contacts = 2;
     event(d, terminal_type(d, "/contacts")->id, CLIENT__EVENT__BODY_CONTACTS, &contacts);
-    assert_int_equal(talk_people_turn(d->chat, 1000), 1000 + TALK_CHAT_PEOPLE_MS);
+    assert_int_equal(talk_presence_turn(d->chat, 1000), 1000 + TALK_CHAT_PRESENCE_WAIT_MS);
     assert_recorded(&d->f, "");
     person_is(d, "bob", CLIENT__PRESENCE_STATE__PRESENCE_STATE_AWAY, 0, "");
-    assert_int_equal(talk_people_turn(d->chat, 1001), 1000 + TALK_CHAT_PEOPLE_MS);
-    assert_int_equal(talk_people_turn(d->chat, 1000 + TALK_CHAT_PEOPLE_MS), MESH_NEVER);
+    assert_int_equal(talk_presence_turn(d->chat, 1001), 1000 + TALK_CHAT_PRESENCE_WAIT_MS);
+    assert_int_equal(talk_presence_turn(d->chat, 1000 + TALK_CHAT_PRESENCE_WAIT_MS), MESH_NEVER);
     assert_recorded(&d->f, "  @ann\n  @bob  Bobby  (away)\n");
     event(d, terminal_type(d, "/contacts")->id, CLIENT__EVENT__BODY_CONTACTS, &contacts);
     person_is(d, "ann", CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE, 0, "");
-    assert_int_equal(talk_people_turn(d->chat, 9000), MESH_NEVER); /* presence is known for all contacts */
+    assert_int_equal(talk_presence_turn(d->chat, 9000), MESH_NEVER); /* presence is known for all contacts */
     assert_recorded(&d->f, "  @ann  (online)\n  @bob  Bobby  (away)\n");
 }
 

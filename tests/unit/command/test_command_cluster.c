@@ -48,7 +48,7 @@ static void put_node(world *w, size_t i)
     static const char *const epochs[] = { [MESH_EDGE] = "edge", [MESH_ROUTER] = "router", [MESH_STORE] = "store" };
     const mesh_node_conf *node = mesh_conf_node(w->conf, (mesh_peer)i);
     line(w, i, "# HELP parley_build_info x\nparley_build_info{node=\"%s\",version=\"0.1.0\",config=\"%08x\"} 1\n",
-         node->name, mesh_conf_sum(w->conf));
+         node->name, mesh_conf_checksum(w->conf));
     line(w, i, "parley_uptime_seconds{node=\"%s\"} 4000\n", node->name);
     line(w, i, "parley_start_time_ms{node=\"%s\"} %zu\n", node->name, 100 + i);
     line(w, i, "parley_%s_ring_epoch{node=\"%s\"} 7\n", epochs[node->role], node->name);
@@ -263,7 +263,7 @@ TEST(new_node_is_not_a_serious_problem)
     snprintf(lone, sizeof lone,
              "parley_build_info{config=\"%08x\"} 1\nparley_store_open{x=\"\"} 1\nparley_store_leader{x=\"\"} 1\n"
              "parley_store_member_index{member=\"store4\",role=\"voter\"} 2\n",
-             mesh_conf_sum(w->conf));
+             mesh_conf_checksum(w->conf));
     seen[NODES] = lone;
     cmd_view_destroy(&w->view);
     w->view = cmd_view_new(w->conf, seen);

@@ -13,7 +13,7 @@ static void draws(const char *above, const char *text, size_t cursor, int width,
 {
     mesh_buf out = { 0 };
     talk_view view = { .above = above, .prompt = "> ", .text = text, .size = strlen(text), .cursor = cursor };
-    talk_draw_wipe(&drawn, &out);
+    talk_draw_erase(&drawn, &out);
     talk_draw_put(&drawn, &view, width, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal(out.data, want);
@@ -59,7 +59,7 @@ TEST(grapheme_cluster_boundaries_are_found)
     static const bool begin[] = { true,  false, false, true,  false, false, false, false,
                                   false, false, false, false, false, false, true,  true };
     for (size_t at = 0; at < sizeof begin; at++) {
-        assert_int_equal(talk_draw_begins(text, sizeof text - 1, at), begin[at]);
+        assert_int_equal(talk_draw_is_glyph_start(text, sizeof text - 1, at), begin[at]);
     }
 }
 

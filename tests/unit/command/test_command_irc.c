@@ -153,7 +153,7 @@ TEST(invalid_logs_are_rejected)
 static void cleaned(const char *text, const char *indent, const char *want)
 {
     mesh_buf out = { 0 };
-    talk_term_clean(text, indent, &out);
+    talk_term_sanitize(text, indent, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal((const char *)out.data, want);
     mesh_buf_fini(&out);

@@ -212,9 +212,9 @@ TEST(quarantine_keeps_the_data_and_marks_the_store_as_lost)
     assert_int_equal(store_kv_open(kept, &kv_steps_options, &kv, why, sizeof why), MESH_OK);
     kv_steps_expect(kv, "k199", "some value of a row");
     store_kv_close(&kv);
-    assert_int_equal(store_kv_regained(path), MESH_OK);
+    assert_int_equal(store_kv_clear_lost(path), MESH_OK);
     assert_false(store_kv_is_lost(path));
-    assert_int_equal(store_kv_regained(path), MESH_OK);
+    assert_int_equal(store_kv_clear_lost(path), MESH_OK);
 }
 
 int main(void)

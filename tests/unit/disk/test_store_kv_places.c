@@ -209,7 +209,7 @@ static void exchanges(const char *path)
     assert_int_equal(exchange(path, true), MESH_OK);
     assert_int_equal(which_database(path), '-');
     assert_true(store_kv_is_lost(path));
-    assert_int_equal(store_kv_regained(path), MESH_OK);
+    assert_int_equal(store_kv_clear_lost(path), MESH_OK);
     assert_false(store_kv_is_lost(path));
 }
 

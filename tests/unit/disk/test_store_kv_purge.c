@@ -22,7 +22,7 @@ static void put(store_kv *kv, char table, unsigned slot, const char *value, bool
         store_kv_batch_delete(batch, (mesh_slice){ key, sizeof key });
     }
     if (forgets) {
-        store_kv_batch_forgets(batch);
+        store_kv_batch_needs_purge(batch);
     }
     assert_int_equal(store_kv_wait(kv, store_kv_write(kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
@@ -46,7 +46,7 @@ TEST(purge_removes_deleted_text_from_table_files)
     put(kv, 'k', 7, CANARY " its draft", false);
     put(kv, 'i', SLOTS - 1, CANARY " in an inbox", false);
     put(kv, 'k', 7, "no draft", false); /* overwritten before the message is deleted */
-    assert_false(store_kv_remembers(kv));
+    assert_false(store_kv_purge_pending(kv));
     assert_true(store_kv_purge(kv, 1)); /* nothing to do */
     assert_true(files_with(path, CANARY) > 0);
 
@@ -54,7 +54,7 @@ TEST(purge_removes_deleted_text_from_table_files)
     put(kv, 'i', SLOTS - 1, NULL, true);
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path); /* the pending purge is persisted */
-    assert_true(store_kv_remembers(kv));
+    assert_true(store_kv_purge_pending(kv));
     store_kv_view *view = store_kv_view_new(kv);
     for (unsigned i = 0; i < 100; i++) { /* an open view may still need the data */
         assert_false(store_kv_purge(kv, 1));
@@ -70,10 +70,10 @@ TEST(purge_removes_deleted_text_from_table_files)
     store_kv_view_destroy(&view);
     run_purge(kv);
     assert_int_equal(files_with(path, CANARY), 0);
-    assert_false(store_kv_remembers(kv));
+    assert_false(store_kv_purge_pending(kv));
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
-    assert_false(store_kv_remembers(kv));
+    assert_false(store_kv_purge_pending(kv));
     store_kv_close(&kv);
 }
 
@@ -97,12 +97,12 @@ TEST(deletion_during_a_purge_is_left_for_the_next_one)
     put(kv, 'm', 2, CANARY, false);
     put(kv, 'm', 2, "", true);
     run_purge(kv);
-    assert_true(store_kv_remembers(kv));
+    assert_true(store_kv_purge_pending(kv));
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
-    assert_true(store_kv_remembers(kv));
+    assert_true(store_kv_purge_pending(kv));
     run_purge(kv);
-    assert_false(store_kv_remembers(kv));
+    assert_false(store_kv_purge_pending(kv));
     assert_int_equal(files_with(path, CANARY), 0);
     store_kv_close(&kv);
 }

@@ -51,8 +51,8 @@ TEST(entry_in_a_lost_table_is_reported_as_corruption)
     fsm.hash_key = mesh_conf_hash_key(conf);
     snprintf(command, sizeof command, "rm %s/*.ldb", path);
     assert_int_equal(system(command), 0);
-    assert_int_equal(store_fsm_entry(&fsm, arena, 5, "default/room", 1, &entry), MESH_CORRUPT);
-    assert_int_equal(store_fsm_long_entry(&fsm, arena, "default/room", 1, &entry), MESH_CORRUPT);
+    assert_int_equal(store_entry_read(&fsm, arena, 5, "default/room", 1, &entry), MESH_CORRUPT);
+    assert_int_equal(store_entry_read_referenced(&fsm, arena, "default/room", 1, &entry), MESH_CORRUPT);
     mesh_buf_fini(&fsm.scratch);
     store_rows_destroy(&fsm.rows);
     mesh_arena_destroy(&arena);

@@ -111,7 +111,7 @@ static void deliver_messages(pull *p, mesh_out *out, bool to_store)
             p->faults += msg->body_case == MESH__MSG__BODY_FAULT;
             if (to_store) {
                 store_transfer_message(p->transfer, p->who, msg, p->now, p->answers);
-            } else if (store_fetch_takes(p->fetch, msg)) {
+            } else if (store_fetch_handles(p->fetch, msg)) {
                 store_fetch_message(p->fetch, p->store, msg, p->now, p->asks);
             }
         }

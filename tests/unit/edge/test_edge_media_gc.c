@@ -151,7 +151,7 @@ EDGE_TEST(clock_jump_deletes_nothing_for_three_days)
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "media.keep_days", "30"), MESH_OK);
     place *p = begin_with_file(w);
-    mesh_time now = { .mono = w->now.mono + 1, .wall = edge_media_id_made(ID) };
+    mesh_time now = { .mono = w->now.mono + 1, .wall = edge_media_id_created_at(ID) };
     assert_int_equal(run_scan(w, p, now), 0);
     for (int i = 0; i < 3; i++) {
         now = (mesh_time){ now.mono + DAY, now.wall + (i == 0 ? 365 : 1) * DAY };
@@ -173,7 +173,7 @@ EDGE_TEST(file_is_kept_if_the_store_does_not_respond)
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
     for (int i = 0; i < 6; i++, now.wall += DAY, now.mono += DAY) {
         assert_int_equal(run_scan(w, p, now), 1);
-        (void)edge_media_gc_turn(p->keep, (mesh_time){ now.mono + EDGE_MEDIA_ASK_MS + DAY, now.wall });
+        (void)edge_media_gc_turn(p->keep, (mesh_time){ now.mono + EDGE_MEDIA_QUERY_MS + DAY, now.wall });
         uv_run(&p->uv, UV_RUN_ONCE);
     }
     assert_true(is_there(p));
@@ -251,5 +251,5 @@ EDGE_TEST(new_file_uses_the_shared_clock_if_the_local_one_is_behind)
     assert_non_null(output);
     snprintf(ref, sizeof ref, "%s", output);
     assert_true(edge_media_ref_id(ref, id));
-    assert_int_equal(edge_media_id_made(id) / 1000, (now + 5000) / 1000);
+    assert_int_equal(edge_media_id_created_at(id) / 1000, (now + 5000) / 1000);
 }

@@ -60,7 +60,7 @@ static backend *begin(world *w)
     backend *b = mesh_alloc(sizeof *b);
     struct sockaddr_in address = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     socklen_t size = sizeof address;
-    mesh_hook_conf hook = { .name = "judge", .before_default = MESH_BEFORE_REFUSE, .before_ms = 5000 };
+    mesh_hook_conf hook = { .name = "judge", .before_default = MESH_MODERATION_REFUSE, .before_ms = 5000 };
     b->w = w;
     b->client = -1;
     b->listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
@@ -75,7 +75,7 @@ static backend *begin(world *w)
     snprintf(hook.secret_file, sizeof hook.secret_file, "%s", b->secret_file);
     assert_int_equal(mesh_conf_add_hook(w->conf, &hook), MESH_OK);
     assert_int_equal(mesh_conf_set(w->conf, "push.allow", "127.0.0.0/8"), MESH_OK);
-    w->core->moderation->hook = mesh_conf_before(w->conf);
+    w->core->moderation->hook = mesh_conf_moderation_hook(w->conf);
     b->loop = mesh_loop_new(turn, b);
     b->call = edge_moderation_client_new(b->loop, w->conf, w->core, w->out);
     fixture_keep(b, end);

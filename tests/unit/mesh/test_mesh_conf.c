@@ -111,10 +111,10 @@ TEST(complete_config_is_parsed)
     assert_int_equal(mesh_conf_hook(conf, 0)->events, 1u << 1 | 1u << 6 | MESH_HOOK_UNDELIVERED);
     assert_int_equal(mesh_conf_hook(conf, 0)->undelivered_s, 300);
     assert_string_equal(mesh_conf_hook(conf, 0)->tenant, "acme-2");
-    assert_ptr_equal(mesh_conf_before(conf), mesh_conf_hook(conf, 1));
-    assert_int_equal(mesh_conf_before(conf)->before_default, MESH_BEFORE_REFUSE);
-    assert_int_equal(mesh_conf_before(conf)->before_ms, MESH_BEFORE_MS);
-    assert_int_equal(mesh_conf_before(conf)->before_chats, 1);
+    assert_ptr_equal(mesh_conf_moderation_hook(conf), mesh_conf_hook(conf, 1));
+    assert_int_equal(mesh_conf_moderation_hook(conf)->before_default, MESH_MODERATION_REFUSE);
+    assert_int_equal(mesh_conf_moderation_hook(conf)->before_ms, MESH_MODERATION_MS);
+    assert_int_equal(mesh_conf_moderation_hook(conf)->before_chats, 1);
     assert_null(mesh_conf_hook(conf, 2));
     mesh_conf_destroy(&conf);
     assert_null(conf);

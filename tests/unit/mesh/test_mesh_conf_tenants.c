@@ -31,8 +31,8 @@ static void expect_acme(const mesh_conf *conf)
 {
     assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_SOCKETS), 2000);
     assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_CHATS), 0);
-    assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_PEOPLE), 100000);
-    assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_SOCKETS), MESH_TENANT_UNSAID);
+    assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_INVITATIONS), 100000);
+    assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_SOCKETS), MESH_TENANT_UNSET);
     assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_CHATS), 5000);
     assert_string_equal(mesh_conf_tenant_name(conf, 0), "acme");
     assert_null(mesh_conf_tenant_name(conf, 1));

@@ -55,16 +55,16 @@ TEST(file_is_open_only_if_every_account_can_reach_it)
     assert_int_equal(mkdir(in_dir("room"), 0700), 0);
     assert_int_equal(mesh_file_write(in_dir("room/conf"), 0600, text("x")), MESH_OK);
     assert_int_equal(chmod(in_dir("room/conf"), 0644), 0);
-    assert_false(mesh_file_is_open(in_dir("room/conf"), &mode)); /* the directory is private */
+    assert_false(mesh_file_is_world_accessible(in_dir("room/conf"), &mode)); /* the directory is private */
     assert_int_equal(chmod(dir, 0755), 0);
     assert_int_equal(chmod(in_dir("room"), 0755), 0);
-    assert_true(mesh_file_is_open(in_dir("room/conf"), &mode));
+    assert_true(mesh_file_is_world_accessible(in_dir("room/conf"), &mode));
     assert_int_equal(mode, 0644);
     assert_int_equal(chmod(in_dir("room/conf"), 0640), 0);
-    assert_false(mesh_file_is_open(in_dir("room/conf"), &mode)); /* group access is a deliberate choice */
+    assert_false(mesh_file_is_world_accessible(in_dir("room/conf"), &mode)); /* group access is a deliberate choice */
     assert_int_equal(chmod(dir, 0700), 0);
-    assert_false(mesh_file_is_open(in_dir("room"), &mode));
-    assert_false(mesh_file_is_open(in_dir("nothing"), &mode));
+    assert_false(mesh_file_is_world_accessible(in_dir("room"), &mode));
+    assert_false(mesh_file_is_world_accessible(in_dir("nothing"), &mode));
 }
 
 TEST(a_file_is_read_up_to_a_limit)

@@ -19,7 +19,7 @@ static struct sockaddr_storage parse(const char *text)
 static bool good(const mesh_allow *allow, const char *text)
 {
     struct sockaddr_storage address = parse(text);
-    return mesh_ip_filter_good(allow, (struct sockaddr *)&address);
+    return mesh_ip_filter_permits(allow, (struct sockaddr *)&address);
 }
 
 TEST(only_public_addresses_are_allowed)
@@ -85,7 +85,7 @@ TEST(allow_list_accepts_cidr_ranges)
     static const char *const wrong[] = { "host",   "10.0.0.0/33", "10.0.0.0/",   "10.0.0.0/x",
                                          "10.0.0", "::1/129",     "10.0.0.1,::1" };
     mesh_allow allow;
-    assert_int_equal(mesh_ip_filter_allow(" 10.1.0.0/15  127.0.0.1 fd00::/9 ", &allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse(" 10.1.0.0/15  127.0.0.1 fd00::/9 ", &allow), MESH_OK);
     assert_int_equal(allow.n, 3);
     assert_true(good(&allow, "10.0.255.1"));
     assert_true(good(&allow, "10.1.2.3"));
@@ -95,15 +95,15 @@ TEST(allow_list_accepts_cidr_ranges)
     assert_true(good(&allow, "fd7f::1"));
     assert_false(good(&allow, "fd80::1"));
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        assert_int_equal(mesh_ip_filter_allow(wrong[i], &allow), MESH_MALFORMED);
+        assert_int_equal(mesh_ip_filter_parse(wrong[i], &allow), MESH_MALFORMED);
     }
     char many[8 * (MESH_ALLOW_MAX + 1) + 1] = "";
     for (size_t i = 0; i <= MESH_ALLOW_MAX; i++) {
         strcat(many, "1.2.3.4 ");
     }
-    assert_int_equal(mesh_ip_filter_allow(many, &allow), MESH_FULL);
+    assert_int_equal(mesh_ip_filter_parse(many, &allow), MESH_FULL);
     assert_int_equal(allow.n, 3);
-    assert_int_equal(mesh_ip_filter_allow("", &allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse("", &allow), MESH_OK);
     assert_int_equal(allow.n, 0);
 }
 
@@ -113,12 +113,12 @@ TEST(one_blocked_address_blocks_the_host_name)
     struct addrinfo b = { .ai_addr = (struct sockaddr *)&second };
     struct addrinfo a = { .ai_addr = (struct sockaddr *)&first, .ai_next = &b };
     const mesh_allow none = { .n = 0 };
-    assert_false(mesh_ip_filter_all_good(&none, &a));
+    assert_false(mesh_ip_filter_permits_all(&none, &a));
     a.ai_next = NULL;
-    assert_true(mesh_ip_filter_all_good(&none, &a));
+    assert_true(mesh_ip_filter_permits_all(&none, &a));
     b.ai_next = &a;
-    assert_false(mesh_ip_filter_all_good(&none, &b));
-    assert_false(mesh_ip_filter_all_good(&none, NULL));
+    assert_false(mesh_ip_filter_permits_all(&none, &b));
+    assert_false(mesh_ip_filter_permits_all(&none, NULL));
 }
 
 TEST(push_endpoints_are_validated_and_grouped_by_origin)

@@ -144,7 +144,7 @@ static void run_model(uint64_t seed, bool numbers)
         }
     }
     assert_true(most > KEYS / 4);
-    assert_true(mesh_table_room(table) < MESH_TABLE_GROWTH * most);
+    assert_true(mesh_table_capacity(table) < MESH_TABLE_GROWTH * most);
     mesh_table_destroy(&table);
     assert_null(table);
     free(items);
@@ -163,8 +163,8 @@ TEST(table_behaves_like_the_sorted_array_model)
 static void room_holds(const mesh_table *table, size_t most)
 {
     size_t bound = MESH_TABLE_GROWTH * most;
-    assert_true(mesh_table_room(table) >= most);
-    assert_true(mesh_table_room(table) < (bound > MESH_TABLE_FIRST ? bound : MESH_TABLE_FIRST + 1));
+    assert_true(mesh_table_capacity(table) >= most);
+    assert_true(mesh_table_capacity(table) < (bound > MESH_TABLE_FIRST ? bound : MESH_TABLE_FIRST + 1));
 }
 
 /* Keys that differ in only a few bits, at any position, must not make the table larger. */
@@ -180,7 +180,7 @@ TEST(capacity_depends_only_on_the_number_of_items)
                 mesh_table_put(table, mesh_table_u64(&ids[i]), &ids[i]);
                 room_holds(table, i + 1);
             }
-            assert_int_equal(mesh_table_room(table), 65536);
+            assert_int_equal(mesh_table_capacity(table), 65536);
             mesh_table_destroy(&table);
         }
     }
@@ -218,7 +218,7 @@ TEST(million_items_are_handled_quickly)
         found += mesh_table_get(table, mesh_table_u64(&ids[i])) == &ids[i];
     }
     assert_int_equal(found, MANY);
-    assert_true(mesh_table_room(table) * MESH_TABLE_BYTES <= (size_t)MANY * MESH_TABLE_GROWTH * MESH_TABLE_BYTES);
+    assert_true(mesh_table_capacity(table) * MESH_TABLE_BYTES <= (size_t)MANY * MESH_TABLE_GROWTH * MESH_TABLE_BYTES);
     for (size_t i = 0; i < MANY; i++) {
         assert_non_null(mesh_table_remove(table, mesh_table_u64(&ids[i])));
     }
@@ -318,6 +318,6 @@ TEST(empty_table_returns_no_items)
     assert_null(mesh_table_touch(table, mesh_table_str("a")));
     assert_null(mesh_table_remove(table, mesh_table_str("a")));
     assert_int_equal(mesh_table_size(table), 0);
-    assert_int_equal(mesh_table_room(table), MESH_TABLE_FIRST);
+    assert_int_equal(mesh_table_capacity(table), MESH_TABLE_FIRST);
     mesh_table_destroy(&table);
 }

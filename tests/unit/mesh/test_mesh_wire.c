@@ -401,7 +401,7 @@ TEST_WITH(arena_returns_aligned_zeroed_memory_after_each_reset, arena_setup, are
             }
             memset(p, 0xaa, size);
         }
-        char *big = mesh_arena_grab(arena, 8 * 1024 * 1024); /* more than a reset keeps */
+        char *big = mesh_arena_alloc_uninit(arena, 8 * 1024 * 1024); /* more than a reset keeps */
         big[0] = 'x';
         assert_string_equal(mesh_arena_strdup(arena, "text"), "text");
         mesh_arena_reset(arena);

@@ -18,8 +18,8 @@ TEST(grant_is_cached_until_the_version_changes)
     assert_int_equal(known(permits, 1, "default/ann", 0), UINT32_MAX);
     presence_permit_put(permits, 1, "default/ann", PRESENCE_MAY_ONLINE, 0);
     presence_permit_put(permits, 1, "default/bob", PRESENCE_MAY_ALL, 0);
-    assert_int_equal(known(permits, 1, "default/ann", 1000 * PRESENCE_NO_MS), PRESENCE_MAY_ONLINE);
-    assert_int_equal(known(permits, 1, "default/bob", 1000 * PRESENCE_NO_MS), PRESENCE_MAY_ALL);
+    assert_int_equal(known(permits, 1, "default/ann", 1000 * PRESENCE_DENIAL_TTL_MS), PRESENCE_MAY_ONLINE);
+    assert_int_equal(known(permits, 1, "default/bob", 1000 * PRESENCE_DENIAL_TTL_MS), PRESENCE_MAY_ALL);
     assert_int_equal(known(permits, 2, "default/ann", 0), UINT32_MAX); /* the version has changed */
     presence_permit_destroy(&permits);
 }
@@ -27,10 +27,10 @@ TEST(grant_is_cached_until_the_version_changes)
 TEST(denial_expires_after_a_minute)
 {
     presence_permits *permits = presence_permit_new(&hash_key);
-    for (mesh_ms at = 0; at < 2 * PRESENCE_NO_MS; at += PRESENCE_NO_MS / 4) {
+    for (mesh_ms at = 0; at < 2 * PRESENCE_DENIAL_TTL_MS; at += PRESENCE_DENIAL_TTL_MS / 4) {
         presence_permit_put(permits, 1, "default/ann", 0, at);
         assert_int_equal(known(permits, 1, "default/ann", at), 0);
-        assert_int_equal(known(permits, 1, "default/ann", at + PRESENCE_NO_MS), UINT32_MAX);
+        assert_int_equal(known(permits, 1, "default/ann", at + PRESENCE_DENIAL_TTL_MS), UINT32_MAX);
     }
     presence_permit_destroy(&permits);
 }

@@ -43,11 +43,11 @@ TEST(job_is_answered_when_every_device_has_a_result)
     assert_int_equal(fates->fates[0]->verdict, SENT);
     assert_int_equal(fates->fates[0]->number, 7);
     assert_int_equal(fates->fates[1]->verdict, HELD);
-    assert_int_equal(fates->fates[1]->until_ms, PUSH_FIXTURE_START - 1 + PUSH_RING_MS);
+    assert_int_equal(fates->fates[1]->until_ms, PUSH_FIXTURE_START - 1 + PUSH_INTERVAL_MS);
     assert_int_equal(fates->fates[2]->verdict, REMOVED);
     assert_string_equal(fates->user, "default/ann");
     assert_int_equal(corr, 1);
-    assert_true(push_core_quiet(f->core));
+    assert_true(push_core_is_idle(f->core));
 }
 
 TEST(a_job_without_devices_is_answered)
@@ -237,7 +237,7 @@ TEST(jobs_of_a_disconnected_store_are_dropped)
     assert_true(push_fixture_idle(f));
     push_fixture_answer(f, order.ticket, 200, "");
     assert_null(push_fixture_fates(f));
-    assert_true(push_core_quiet(f->core));
+    assert_true(push_core_is_idle(f->core));
 }
 
 TEST(stopping_node_returns_its_queued_jobs)
@@ -251,10 +251,10 @@ TEST(stopping_node_returns_its_queued_jobs)
     assert_int_equal(push_fixture_fate(f)->verdict, HELD);
     push_fixture_job(f);
     assert_int_equal(push_fixture_fate(f)->verdict, HELD);
-    assert_false(push_core_quiet(f->core));
+    assert_false(push_core_is_idle(f->core));
     push_fixture_answer(f, order.ticket, 200, "");
     assert_int_equal(push_fixture_fate(f)->verdict, SENT);
-    assert_true(push_core_quiet(f->core));
+    assert_true(push_core_is_idle(f->core));
 }
 
 TEST(jobs_over_the_limit_are_returned_as_busy)

@@ -102,7 +102,7 @@ TEST(address_filter_rejects_loopback_unless_it_is_allowed)
     assert_int_equal(e.connections, 0);
     assert_true(request.bad_address);
 
-    assert_int_equal(mesh_ip_filter_allow("127.0.0.1", &allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse("127.0.0.1", &allow), MESH_OK);
     request.bad_address = false;
     assert_int_equal(get(&request, HELLO).code, CURLE_OK);
     assert_false(request.bad_address);

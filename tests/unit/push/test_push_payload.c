@@ -11,7 +11,7 @@ static push_payload make(push_fixture *f, bool previews)
 {
     push_payload note;
     push_count count = push_policy_count(&f->job, f->now.wall);
-    push_payload_make(&f->job, &count, &f->devices[0], previews, TTL, f->now.wall, &note);
+    push_payload_build(&f->job, &count, &f->devices[0], previews, TTL, f->now.wall, &note);
     return note;
 }
 

@@ -53,13 +53,13 @@ TEST(expired_messages_are_dropped)
 TEST(notifications_are_rate_limited_per_device)
 {
     push_fixture *f = push_fixture_new();
-    f->devices[0].rang_ms = (uint64_t)(PUSH_FIXTURE_START - PUSH_RING_MS + 1);
+    f->devices[0].rang_ms = (uint64_t)(PUSH_FIXTURE_START - PUSH_INTERVAL_MS + 1);
     assert_int_equal(decide(f, NULL).verdict, HELD);
     assert_int_equal(decide(f, NULL).until, PUSH_FIXTURE_START + 1);
     f->devices[0].rang_ms--;
     assert_int_equal(decide(f, NULL).verdict, SENT);
     f->devices[0].unseen = PUSH_IGNORED;
-    assert_int_equal(decide(f, NULL).until, PUSH_FIXTURE_START - PUSH_RING_MS + PUSH_IGNORED_MS);
+    assert_int_equal(decide(f, NULL).until, PUSH_FIXTURE_START - PUSH_INTERVAL_MS + PUSH_IGNORED_MS);
     f->devices[0].rang_ms = PUSH_FIXTURE_START + 5000; /* written by a clock that was ahead */
     assert_int_equal(decide(f, NULL).verdict, SENT);
 }

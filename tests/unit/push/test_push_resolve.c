@@ -8,11 +8,11 @@ typedef struct asking {
     mesh_loop *loop;
     push_resolver *resolver;
     int answers;
-    push_trouble trouble;
+    push_transport_error trouble;
     char pins[PUSH_RESOLVE_PINS_MAX];
 } asking;
 
-static void on_done(void *arg, push_trouble trouble, const char *pins)
+static void on_done(void *arg, push_transport_error trouble, const char *pins)
 {
     asking *a = arg;
     a->answers++;
@@ -40,7 +40,7 @@ static void end(void *object)
 static asking *begin(mesh_allow *allow, const char *exceptions)
 {
     asking *a = mesh_alloc(sizeof *a);
-    assert_int_equal(mesh_ip_filter_allow(exceptions, allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse(exceptions, allow), MESH_OK);
     a->loop = mesh_loop_new(turn, a);
     a->resolver = push_resolver_new(a->loop, allow);
     fixture_keep(a, end);

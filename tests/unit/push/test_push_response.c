@@ -24,8 +24,8 @@ static const char *word(const json_t *object, const char *name)
     return value ? value : "";
 }
 
-/* Returns the push_trouble that push/http/http.c reports for a row without a response, or -1 if it handles the case
- * internally and the row is skipped. */
+/* Returns the push_transport_error that push/http/http.c reports for a row without a response, or -1 if it handles the
+ * case internally and the row is skipped. */
 static int trouble_of(const char *id)
 {
     static const struct {
@@ -53,10 +53,10 @@ static int trouble_of(const char *id)
     return PUSH_ANSWERED;
 }
 
-static push_facts facts_of(const json_t *row, Mesh__PushPlatform platform)
+static push_response_context facts_of(const json_t *row, Mesh__PushPlatform platform)
 {
     const json_t *given = json_object_get(row, "given");
-    push_facts facts = { .platform = platform, .wall = WALL };
+    push_response_context facts = { .platform = platform, .wall = WALL };
     facts.credentials = strcmp(word(row, "provider"), "google_oauth") == 0;
     facts.accepted_lately = !json_is_false(json_object_get(given, "accepted_lately"));
     facts.token_age = 1000 * number(given, "provider_token_age_s", number(given, "access_token_age_s", 1500));
@@ -80,7 +80,7 @@ static bool has(const json_t *list, const char *name)
     return false;
 }
 
-static void check_also(const char *id, const json_t *row, const json_t *also, const push_meaning *meaning)
+static void check_also(const char *id, const json_t *row, const json_t *also, const push_response *meaning)
 {
     bool any = strcmp(word(row, "provider"), "any") == 0; /* an unknown 400 is treated as our own error */
     bool token = has(also, "new_provider_token") || (has(also, "new_access_token") && meaning->outcome == PUSH_RETRY);
@@ -98,7 +98,7 @@ static void check_also(const char *id, const json_t *row, const json_t *also, co
     }
 }
 
-static void check(const json_t *row, const push_facts *facts, const push_meaning *meaning)
+static void check(const json_t *row, const push_response_context *facts, const push_response *meaning)
 {
     static const char *const outcomes[] = { "accepted", "retry", "held", "over" };
     static const char *const courses[] = { "go_on", "slow", "paused" };
@@ -134,7 +134,7 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
 {
     const json_t *headers = json_object_get(row, "headers");
     const json_t *body = json_object_get(row, "body");
-    push_facts facts = facts_of(row, platform);
+    push_response_context facts = facts_of(row, platform);
     char *packed =
         json_is_object(body) ? json_dumps(body, 0) : strdup(json_is_string(body) ? json_string_value(body) : "");
     const char *retry_after = word(headers, "retry-after");
@@ -146,11 +146,11 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
         retry_after = date;
     }
     int trouble = trouble_of(word(row, "id"));
-    const push_reply reply = { .trouble = (push_trouble)trouble,
+    const push_reply reply = { .trouble = (push_transport_error)trouble,
                                .status = (int)number(row, "status", 0),
                                .retry_after = retry_after[0] ? retry_after : NULL,
                                .body = text(packed) };
-    push_meaning meaning;
+    push_response meaning;
     if (trouble >= 0) {
         push_response_read(&reply, &facts, &meaning);
         check(row, &facts, &meaning);
@@ -188,9 +188,9 @@ TEST(every_known_response_has_the_expected_outcome)
 
 TEST(clock_skew_is_reported)
 {
-    const push_facts facts = { .platform = WEB, .wall = WALL };
+    const push_response_context facts = { .platform = WEB, .wall = WALL };
     push_reply reply = { .status = 403, .date = "Thu, 09 Oct 2025 10:10:00 GMT" };
-    push_meaning meaning;
+    push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "this machine's clock is 60 min behind");
     reply.date = "Thu, 09 Oct 2025 08:10:00 GMT";
@@ -203,9 +203,9 @@ TEST(clock_skew_is_reported)
 
 TEST(shortened_ttl_is_reported)
 {
-    const push_facts facts = { .platform = WEB, .wall = WALL, .ttl = DAY };
+    const push_response_context facts = { .platform = WEB, .wall = WALL, .ttl = DAY };
     push_reply reply = { .status = 201, .ttl = "60" };
-    push_meaning meaning;
+    push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201, kept for 60 s");
     reply.ttl = "86399"; /* a second has passed */
@@ -215,13 +215,13 @@ TEST(shortened_ttl_is_reported)
 
 TEST(service_error_text_is_truncated_and_sanitized)
 {
-    const push_facts facts = { .platform = WEB, .wall = WALL, .accepted_lately = true };
+    const push_response_context facts = { .platform = WEB, .wall = WALL, .accepted_lately = true };
     char body[300] = "{\"reason\":\"New\\n\\u001b[31m";
     size_t n = strlen(body);
     memset(body + n, 'x', 200);
     memcpy(body + n + 200, "\"}", 3);
     const push_reply reply = { .status = 400, .body = text(body) };
-    push_meaning meaning;
+    push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_memory_equal(meaning.reason, "400 New[31mxxx", 14);
     assert_true(strlen(meaning.reason) <= PUSH_REASON_MAX);
@@ -230,14 +230,14 @@ TEST(service_error_text_is_truncated_and_sanitized)
 /* libcurl passes on statuses of more than three digits, and a client chooses its own Web Push server. */
 TEST(status_above_999_ends_the_notification)
 {
-    const push_facts cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };
+    const push_response_context cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };
     const push_reply reply = { .status = 1000 };
-    push_meaning meaning;
+    push_response meaning;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         push_response_read(&reply, &cases[i], &meaning);
         assert_int_equal(meaning.outcome, PUSH_OVER);
         assert_false(meaning.gone);
     }
-    push_response_read(&reply, &(push_facts){ .platform = FCM, .credentials = true }, &meaning);
+    push_response_read(&reply, &(push_response_context){ .platform = FCM, .credentials = true }, &meaning);
     assert_int_equal(meaning.outcome, PUSH_KEEP);
 }

@@ -47,9 +47,9 @@ TEST(invalid_secrets_are_rejected)
 TEST(the_same_body_has_the_same_id)
 {
     char a[PUSH_HOOK_ID], b[PUSH_HOOK_ID], c[PUSH_HOOK_ID];
-    push_hook_id(text("one"), a);
-    push_hook_id(text("one"), b);
-    push_hook_id(text("two"), c);
+    push_webhook_id(text("one"), a);
+    push_webhook_id(text("one"), b);
+    push_webhook_id(text("two"), c);
     assert_string_equal(a, b);
     assert_string_not_equal(a, c);
     assert_int_equal(strlen(a), PUSH_HOOK_ID - 1);
@@ -225,7 +225,7 @@ TEST(body_includes_members_and_quoted_messages)
 static void assert_verdict(const char *response, const char *expected)
 {
     char got[200];
-    push_hook_verdict verdict;
+    push_webhook_verdict verdict;
     mesh_err err = push_webhook_json_read((mesh_slice){ (const uint8_t *)response, strlen(response) }, &verdict);
     if (err != MESH_OK) {
         snprintf(got, sizeof got, "invalid: %s", verdict.invalid);

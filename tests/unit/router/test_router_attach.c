@@ -60,7 +60,7 @@ static void change_store(fixture *f)
 {
     down(f, STORE1);
     assert_int_equal(f->n_sent, 0);
-    router_advance(f, ROUTER_PAUSE_MIN_MS);
+    router_advance(f, ROUTER_BACKOFF_MIN_MS);
 }
 
 TEST_WITH(reconnected_edge_has_one_pending_attach, setup, router_teardown)

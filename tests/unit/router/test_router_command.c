@@ -75,7 +75,7 @@ static bool order(fixture *r, Mesh__OperateOp op, const char *node, uint64_t cor
     operate.node = (char *)(uintptr_t)node;
     MESH_MSG(msg, OPERATE, operate, &operate);
     msg.corr = corr;
-    bool drain = router_command_take(r->commands, OPERATOR, &msg, r->out);
+    bool drain = router_command_handle(r->commands, OPERATOR, &msg, r->out);
     assert_true(sent(r));
     return drain;
 }
@@ -87,7 +87,7 @@ static bool answer(fixture *r, mesh_peer from, uint64_t corr)
     text.text = said;
     MESH_MSG(msg, STATS_TEXT, stats_text, &text);
     msg.corr = corr;
-    return router_command_answer(r->commands, from, &msg, r->out);
+    return router_command_relay_response(r->commands, from, &msg, r->out);
 }
 
 TEST_WITH(stats_request_is_relayed_to_the_edge_and_back, setup, teardown)

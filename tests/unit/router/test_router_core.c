@@ -466,10 +466,10 @@ TEST_WITH(leaving_router_releases_its_lease_and_stops, steps_setup, router_teard
     router_core_leave(f->core, f->now, f->out);
     router_collect(f);
     assert_true(router_only(f, STORE1, MESH__MSG__BODY_LEASE)->lease->leaving);
-    assert_false(router_core_quiet(f->core, f->now));
+    assert_false(router_core_is_drained(f->core, f->now));
     Mesh__Ring ring = MESH__RING__INIT;
     ring.epoch = ++f->epoch;
     MESH_MSG(msg, RING, ring, &ring);
     router_feed(f, STORE1, &msg);
-    assert_true(router_core_quiet(f->core, f->now));
+    assert_true(router_core_is_drained(f->core, f->now));
 }

@@ -115,7 +115,7 @@ TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
         assert_int_equal(hints(f, ROUTER_HINTS_MS), 1);
         assert_int_equal(only_typing(f, EDGE1)->n_users, 0);
     }
-    assert_int_equal(membership_checks(f, ROUTER_FOCUS_GOOD_MS), 1);
+    assert_int_equal(membership_checks(f, ROUTER_FOCUS_VALID_MS), 1);
     send_typing(f, EDGE1, 1, "default/ann", false);
     assert_int_equal(hints(f, 0), 1); /* she remains a member while the check is pending */
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
@@ -326,10 +326,10 @@ TEST_WITH(removing_a_member_stops_their_hints_immediately, steps_setup, router_t
 TEST_WITH(membership_checks_in_flight_are_limited, steps_setup, router_teardown)
 {
     fixture *f = *state;
-    for (uint64_t i = 1; i <= 2 * ROUTER_FOCUS_ASKS_MAX; i++) {
+    for (uint64_t i = 1; i <= 2 * ROUTER_FOCUS_CHECKS_MAX; i++) {
         send_focus(f, EDGE1, i, "default/ann", false);
     }
-    assert_int_equal(membership_checks(f, 0), ROUTER_FOCUS_ASKS_MAX);
+    assert_int_equal(membership_checks(f, 0), ROUTER_FOCUS_CHECKS_MAX);
     uint64_t corr = f->sent[0].msg->corr;
     assert_int_equal(membership_checks(f, 0), 0);
     send_members(f, corr, 2); /* frees capacity for one more */
@@ -370,7 +370,7 @@ TEST_WITH(hints_that_do_not_fit_go_in_the_next_frame, steps_setup, router_teardo
         send_focus(f, EDGE1, i, "default/ann", false);
     }
     for (size_t n; (n = membership_checks(f, 0)) > 0;) {
-        uint64_t corrs[ROUTER_FOCUS_ASKS_MAX];
+        uint64_t corrs[ROUTER_FOCUS_CHECKS_MAX];
         for (size_t i = 0; i < n; i++) {
             corrs[i] = f->sent[i].msg->corr;
         }

@@ -81,9 +81,9 @@ TEST_WITH(backoff_doubles_and_resets_on_success, retry_fixture_table_setup, retr
         assert_int_equal(router_leaders_ready_at(f->leaders, 0), 1000 + pauses[i]);
     }
     mesh_peer target = router_leaders_target(f->leaders, 0);
-    router_leaders_answered(f->leaders, target == S1 ? S2 : S1); /* a late response from an earlier target */
+    router_leaders_responded(f->leaders, target == S1 ? S2 : S1); /* a late response from an earlier target */
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 1500);
-    router_leaders_answered(f->leaders, target);
+    router_leaders_responded(f->leaders, target);
     assert_int_equal(router_leaders_ready_at(f->leaders, 0), 0);
     assert_true(router_leaders_known(f->leaders, 0));
     router_leaders_refused(f->leaders, target, MESH_NO_PEER, at(2000));
@@ -95,7 +95,7 @@ TEST_WITH(target_changes_when_the_store_is_down_or_unresponsive, retry_fixture_t
 {
     fixture *f = *state;
     all_up(f);
-    router_leaders_answered(f->leaders, S1);
+    router_leaders_responded(f->leaders, S1);
     router_leaders_down(f->leaders, S3, at(0)); /* not the leader */
     assert_true(router_leaders_known(f->leaders, 0));
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
@@ -103,7 +103,7 @@ TEST_WITH(target_changes_when_the_store_is_down_or_unresponsive, retry_fixture_t
     assert_false(router_leaders_known(f->leaders, 0));
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     router_leaders_up(f->leaders, S1);
-    router_leaders_silent(f->leaders, S2, at(0));
+    router_leaders_unresponsive(f->leaders, S2, at(0));
     assert_int_equal(router_leaders_target(f->leaders, 0), S1); /* s3 is down */
     router_leaders_down(f->leaders, S1, at(0));
     router_leaders_down(f->leaders, S2, at(0));
@@ -117,8 +117,8 @@ TEST_WITH(only_store_of_a_shard_stays_the_target, retry_fixture_table_setup, ret
 {
     fixture *f = *state;
     router_leaders_up(f->leaders, LONE);
-    router_leaders_answered(f->leaders, LONE);
-    router_leaders_silent(f->leaders, LONE, at(0));
+    router_leaders_responded(f->leaders, LONE);
+    router_leaders_unresponsive(f->leaders, LONE, at(0));
     assert_true(router_leaders_known(f->leaders, 7));
     router_leaders_refused(f->leaders, LONE, MESH_NO_PEER, at(0));
     assert_int_equal(router_leaders_target(f->leaders, 7), LONE);
@@ -175,11 +175,11 @@ TEST_WITH(ring_from_a_faulty_store_is_rejected, retry_fixture_setup, router_tear
     up(f, LONE);
     retry_fixture_set_ring(f, LONE, 2, 1);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 1);
-    retry_fixture_set_ring(f, S1, 2 + MESH_RING_LEAP, 1);
+    retry_fixture_set_ring(f, S1, 2 + MESH_RING_EPOCH_JUMP_MAX, 1);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 2);
     assert_int_equal(metric_of(f, "parley_router_ring_epoch"), 1);
-    retry_fixture_set_ring(f, S1, 1 + MESH_RING_LEAP, 1);
-    assert_int_equal(metric_of(f, "parley_router_ring_epoch"), 1 + MESH_RING_LEAP);
+    retry_fixture_set_ring(f, S1, 1 + MESH_RING_EPOCH_JUMP_MAX, 1);
+    assert_int_equal(metric_of(f, "parley_router_ring_epoch"), 1 + MESH_RING_EPOCH_JUMP_MAX);
 }
 
 /* The router sends only lease requests, and the store does not respond. */

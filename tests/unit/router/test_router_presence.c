@@ -391,7 +391,7 @@ TEST_WITH(mass_disconnect_is_spread_over_several_ticks, steps_setup, router_tear
     for (unsigned i = 0; i < PEOPLE; i++) {
         snprintf(id, sizeof id, "default/u%u", i);
         presence_core_set(people, id, PRESENCE_ACTIVE, 0, f->now.mono);
-        router_presence_look(f->core, presence_core_find(people, id), EDGE2, 3, true);
+        router_presence_subscribe(f->core, presence_core_find(people, id), EDGE2, 3, true);
     }
     assert_int_equal(updates_within(f, EDGE2, 5000).people, PEOPLE);
     for (unsigned i = 0; i < PEOPLE; i++) {

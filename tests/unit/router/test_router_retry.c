@@ -52,7 +52,7 @@ TEST_WITH(stores_are_tried_round_robin_without_a_hint, retry_fixture_setup, rout
 {
     static const mesh_peer turns[] = { S1, S2, S3, S1 };
     fixture *f = *state;
-    mesh_ms pause = ROUTER_PAUSE_MIN_MS;
+    mesh_ms pause = ROUTER_BACKOFF_MIN_MS;
     retry_fixture_send_text(f, 42, 0, 10);
     uint64_t corr = 0;
     for (size_t i = 0; i < sizeof turns / sizeof *turns; i++, pause *= 2) {
@@ -88,7 +88,7 @@ TEST_WITH(request_survives_a_leader_crash, retry_fixture_setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
     router_core_up(f->core, S3, 6, f->now, f->out); /* S3 restarted without a down event */
-    router_advance(f, ROUTER_PAUSE_MAX_MS);
+    router_advance(f, ROUTER_BACKOFF_MAX_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     size_t first = 0; /* leases go first */
     while (f->sent[first].msg->body_case != MESH__MSG__BODY_SEND) {
@@ -409,12 +409,12 @@ TEST_WITH(shutdown_waits_for_pending_retries, retry_fixture_setup, router_teardo
     router_feed(f, S1, &msg);
     assert_true(retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE)->lease->leaving);
     down(f, S1);
-    assert_false(router_core_quiet(f->core, f->now));
+    assert_false(router_core_is_drained(f->core, f->now));
     router_advance(f, FIRST_PAUSE);
     assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* also sent to the next store */
     corr = router_only(f, S2, MESH__MSG__BODY_SEND)->corr;
     retry_fixture_sent(f, S2, corr, 7);
-    assert_true(router_core_quiet(f->core, f->now));
+    assert_true(router_core_is_drained(f->core, f->now));
 }
 
 TEST_WITH(pending_requests_follow_their_slot_to_the_new_shard, retry_fixture_setup, router_teardown)

@@ -1,14 +1,14 @@
 /* IDs from other nodes that a store cannot use: too long for a key, or of another tenant. */
 #include "tests/fixtures/store/blocks.h"
 
-static char *overlong_id(rig *r)
+static char *overlong_id(harness *r)
 {
     char *id = mesh_arena_alloc(r->arena, STORE_KEY_MAX + 1);
     memset(id, 'x', STORE_KEY_MAX);
     return id;
 }
 
-static Mesh__Msg *append_mark(rig *r, Mesh__Marks *marks)
+static Mesh__Msg *append_mark(harness *r, Mesh__Marks *marks)
 {
     Mesh__Recipient to = MESH__RECIPIENT__INIT;
     to.user = marks->to;
@@ -27,7 +27,7 @@ static Mesh__Msg *append_mark(rig *r, Mesh__Marks *marks)
 
 TEST(notice_with_an_overlong_chat_is_rejected)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = fixture_qualify(r, "ann");
     marks.person = fixture_qualify(r, "bob");
@@ -40,7 +40,7 @@ TEST(notice_with_an_overlong_chat_is_rejected)
 
 TEST(notice_with_an_overlong_user_is_rejected)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.to = fixture_qualify(r, "ann");
@@ -53,7 +53,7 @@ TEST(notice_with_an_overlong_user_is_rejected)
 
 TEST(operator_request_with_an_overlong_chat_is_rejected)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     Mesh__PushAsk ask = MESH__PUSH_ASK__INIT;
     ask.user = fixture_qualify(r, "ann");
     ask.chat = overlong_id(r);
@@ -65,7 +65,7 @@ TEST(operator_request_with_an_overlong_chat_is_rejected)
 
 TEST(sender_of_another_tenant_creates_a_message_request)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     settings.requests = true;
     Mesh__StateSet set = MESH__STATE_SET__INIT;

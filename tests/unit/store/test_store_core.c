@@ -14,7 +14,7 @@ static Mesh__History before(uint64_t seq, uint32_t limit)
 
 TEST(new_database_gets_an_era_before_serving)
 {
-    rig *r = fixture_new();
+    harness *r = fixture_new();
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "a", "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
@@ -34,7 +34,7 @@ TEST(new_database_gets_an_era_before_serving)
 
 TEST(data_of_another_cluster_is_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_close(r);
     char why[256] = "";
     assert_int_equal(mesh_conf_set(r->conf, "cluster.name", "other"), MESH_OK);
@@ -50,7 +50,7 @@ TEST(data_of_another_cluster_is_rejected)
 
 TEST(first_message_creates_the_direct_chat)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Msg *answer = fixture_send(r, "ann", chat, "bob", "a", "hi");
     ASSERT_KIND(answer, SENT);
@@ -70,7 +70,7 @@ TEST(first_message_creates_the_direct_chat)
 
 TEST(message_ids_increase_when_the_clock_goes_back)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t first = fixture_send_direct(r, "ann", "bob", "1")->id;
     r->now.wall -= 3600 * 1000;
     uint64_t second = fixture_send_direct(r, "ann", "bob", "2")->id;
@@ -84,7 +84,7 @@ TEST(message_ids_increase_when_the_clock_goes_back)
 
 TEST(retried_send_gets_the_original_ack)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Sent *first = fixture_send(r, "ann", chat, "bob", "a", "hi")->sent;
     fixture_send_direct(r, "bob", "ann", "in between");
@@ -105,7 +105,7 @@ TEST(retried_send_gets_the_original_ack)
 
 TEST(same_send_twice_in_one_entry_is_stored_once)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "a", "hi");
     MESH_MSG(msg, SEND, send, &send);
@@ -123,7 +123,7 @@ TEST(same_send_twice_in_one_entry_is_stored_once)
 
 TEST(nothing_is_acked_before_it_is_synced)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "a", "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
@@ -140,7 +140,7 @@ TEST(nothing_is_acked_before_it_is_synced)
 
 TEST(sends_are_batched_while_a_write_is_in_flight)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t entries = mesh_stats_get(store_core_stats(r->core), STORE_M_ENTRIES);
     for (int i = 0; i < 100; i++) {
         Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), "hi");
@@ -160,7 +160,7 @@ TEST(sends_are_batched_while_a_write_is_in_flight)
 
 TEST(send_to_an_inaccessible_chat_is_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(fixture_send(r, "ann", chat, NULL, "a", "no such chat"), FAULT_NOT_FOUND);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "eve", "a", "not of these two"), FAULT_INVALID);
@@ -176,7 +176,7 @@ TEST(send_to_an_inaccessible_chat_is_rejected)
 
 TEST(malformed_messages_are_counted_and_dropped)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t bad = mesh_stats_get(store_core_stats(r->core), STORE_M_BAD_MESSAGES);
     Mesh__Send good = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "a", "hi");
     Mesh__Send sends[6];
@@ -219,7 +219,7 @@ TEST(malformed_messages_are_counted_and_dropped)
 
 TEST(full_disk_rejects_writes_but_serves_reads)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "hi");
     store_core_set_space(r->core, false);
     char *chat = fixture_direct(r, "ann", "bob");
@@ -231,7 +231,7 @@ TEST(full_disk_rejects_writes_but_serves_reads)
     fixture_destroy(r);
 }
 
-static uint64_t post_for(rig *r, const char *id, uint32_t ttl_ms)
+static uint64_t post_for(harness *r, const char *id, uint32_t ttl_ms)
 {
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", id, "hi");
     MESH_MSG(msg, SEND, send, &send);
@@ -242,7 +242,7 @@ static uint64_t post_for(rig *r, const char *id, uint32_t ttl_ms)
 
 TEST(write_that_times_out_before_logging_is_not_stored)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (unsigned i = 0; i < STORE_PIPELINE; i++) { /* fill the pipeline, so that later writes must wait */
         (void)post_for(r, fixture_id(r), 0);
         fixture_turn(r);
@@ -274,7 +274,7 @@ TEST(write_that_times_out_before_logging_is_not_stored)
 
 TEST(too_many_queued_bytes_are_rejected_as_busy)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *text = fixture_body(r, 400000);
     uint64_t corr = 0;
     unsigned n = 0;
@@ -294,7 +294,7 @@ TEST(too_many_queued_bytes_are_rejected_as_busy)
 
 TEST(disk_failure_stops_the_core)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     sim_disk_fail(r->disk, MESH_NO_SPACE);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "a", "hi");
     MESH_MSG(msg, SEND, send, &send);
@@ -314,7 +314,7 @@ TEST(disk_failure_stops_the_core)
 
 TEST(response_is_not_sent_to_a_restarted_router)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "a", "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;

@@ -4,7 +4,7 @@
 
 TEST(ring_is_pushed_when_it_changes)
 {
-    rig *r = fixture_new();
+    harness *r = fixture_new();
     fixture_run(r);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
@@ -36,7 +36,7 @@ TEST(ring_is_pushed_when_it_changes)
 
 TEST(lease_is_answered_with_the_ring)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Lease lease = MESH__LEASE__INIT;
     lease.router = mesh_arena_strdup(r->arena, "router1");
     lease.boot = 11;
@@ -50,7 +50,7 @@ TEST(lease_is_answered_with_the_ring)
 
 TEST(router_leaves_the_ring_when_its_lease_expires)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
     fixture_lease(r, FIXTURE_R2, 22, false);
     fixture_run(r);
@@ -68,7 +68,7 @@ TEST(router_leaves_the_ring_when_its_lease_expires)
 
 TEST(store_restart_grants_every_router_a_full_lease)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     r->now.mono += 60000;
     fixture_close(r);
     fixture_open(r);
@@ -88,7 +88,7 @@ TEST(store_restart_grants_every_router_a_full_lease)
 
 TEST(suspended_store_does_not_expire_leases)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_clear_seen(r);
     r->now.mono += 30000; /* the process was suspended */
     fixture_turn(r);

@@ -56,7 +56,7 @@ static edge_password_job *job_for(world *w, const char *hash)
 static void finish_job(world *w, edge_password_job *job, bool good)
 {
     job->good = good;
-    edge_login_worked(w->core, &job, w->now, w->out);
+    edge_login_job_done(w->core, &job, w->now, w->out);
     edge_collect(w);
 }
 
@@ -65,7 +65,7 @@ static void finish_job_ok(world *w, edge_password_job *job)
 {
     job->good = true;
     strcpy(job->made, "new hash");
-    edge_login_worked(w->core, &job, w->now, w->out);
+    edge_login_job_done(w->core, &job, w->now, w->out);
 }
 
 static void enable_accounts(world *w)
@@ -82,7 +82,7 @@ EDGE_TEST(unknown_user_gets_the_same_error_as_a_wrong_password)
     char *wrong = reply_of(w, 1, 401);
     log_in(w, 2, "nobody");
     edge_password_job *job = job_for(w, "");
-    assert_string_equal(job->hash, EDGE_PASSWORD_NOBODY);
+    assert_string_equal(job->hash, EDGE_PASSWORD_DUMMY_HASH);
     assert_string_equal(job->password, "long enough");
     finish_job(w, job, true); /* rejected even if the dummy hash matches */
     char *nobody = reply_of(w, 2, 401);
@@ -249,7 +249,7 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
     *key = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
     assert_true(edge_permissions_parse("users,as", &key->rights));
     char secret[EDGE_API_KEY_MAX + 1];
-    edge_api_key_make(key, secret);
+    edge_api_key_generate(key, secret);
     edge_core_set_api_keys(w->core, &keys);
     edge_api_request c = { .caller = caller, .name = text(type), .body = text(body), .token = text(secret) };
     assert_int_equal(edge_api_request_take(w->core, &c, w->now, w->out), MESH_OK);

@@ -37,8 +37,8 @@ TEST(only_the_whole_key_is_found)
     char one[EDGE_API_KEY_MAX + 1], two[EDGE_API_KEY_MAX + 1], longest[EDGE_API_KEY_MAX + 1];
     keys.all[0] = named("one", EDGE_RIGHT_READ);
     keys.all[1] = named("two", EDGE_RIGHT_SEND);
-    edge_api_key_make(&keys.all[0], one);
-    edge_api_key_make(&keys.all[1], two);
+    edge_api_key_generate(&keys.all[0], one);
+    edge_api_key_generate(&keys.all[1], two);
     assert_ptr_equal(edge_api_keys_find(&keys, slice(one)), &keys.all[0]);
     assert_ptr_equal(edge_api_keys_find(&keys, slice(two)), &keys.all[1]);
     for (size_t n = 0; n < strlen(one); n++) {
@@ -47,7 +47,7 @@ TEST(only_the_whole_key_is_found)
     memcpy(one + 7, "two", 3); /* the other key's name */
     assert_null(edge_api_keys_find(&keys, slice(one)));
     edge_api_key key = named("a-name-of-thirty-two-bytes------", EDGE_RIGHT_READ);
-    edge_api_key_make(&key, longest);
+    edge_api_key_generate(&key, longest);
     assert_int_equal(strlen(longest), EDGE_API_KEY_MAX);
 }
 
@@ -59,8 +59,8 @@ TEST(key_file_round_trips)
     assert_true(edge_permissions_parse(EDGE_PERMISSIONS_ALL, &rights));
     keys.all[0] = named("all", rights);
     keys.all[1] = named("reader", EDGE_RIGHT_READ);
-    edge_api_key_make(&keys.all[0], text);
-    edge_api_key_make(&keys.all[1], text);
+    edge_api_key_generate(&keys.all[0], text);
+    edge_api_key_generate(&keys.all[1], text);
     mesh_buf out = { 0 };
     edge_api_keys_print(&keys, &out);
     mesh_buf_put(&out, "", 1);

@@ -12,8 +12,8 @@ static void expect_frame(const char *type, const char *query, const char *body, 
     char detail[96] = "";
     edge_json_error error = { FAULT_NONE, detail, sizeof detail };
     Client__Request *request = NULL;
-    mesh_err err = edge_json_call(text(type), query != NULL, text(query != NULL ? query : ""),
-                                  text(body != NULL ? body : ""), arena, &request, NULL, &error);
+    mesh_err err = edge_json_http_parse(text(type), query != NULL, text(query != NULL ? query : ""),
+                                        text(body != NULL ? body : ""), arena, &request, NULL, &error);
     mesh_buf out = { 0 };
     if (err == MESH_OK) {
         edge_json_print(&request->base, &out);
@@ -181,7 +181,7 @@ static void make_key(world *w, char key[EDGE_API_KEY_MAX + 1])
     edge_api_keys keys = { .n = 1 };
     keys.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
     assert_true(edge_permissions_parse("read,send,as", &keys.all[0].rights));
-    edge_api_key_make(&keys.all[0], key);
+    edge_api_key_generate(&keys.all[0], key);
     edge_core_set_api_keys(w->core, &keys);
 }
 

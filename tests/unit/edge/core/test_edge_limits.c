@@ -204,7 +204,7 @@ EDGE_TEST(session_is_closed_when_small_responses_pile_up)
     for (; closed_with(w, id, &queued) == 0; n++) { /* the client sends but never reads */
         advance_clock(w, 10);
         send_json(w, id, "{\"type\":\"no\",\"id\":1}");
-        assert_true(n < EDGE_ANSWERS_MAX / 50);
+        assert_true(n < EDGE_SENDQ_HARD_MAX / 50);
     }
     assert_int_equal(closed_with(w, id, &queued), 4102);
     assert_int_equal(queued, 0);

@@ -80,7 +80,7 @@ EDGE_TEST(only_members_get_an_upload_url)
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
-    assert_true(edge_media_ref_is_one(ref));
+    assert_true(edge_media_ref_has_prefix(ref));
     send_json(w, id, "{\"id\":5,\"type\":\"upload\",\"chat\":\"c1\",\"content_type\":\"image/png\",\"size\":9}");
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS)->corr, FAULT_NOT_FOUND);
     assert_error(w, id, 5, FAULT_NOT_FOUND);
@@ -266,7 +266,7 @@ EDGE_TEST(pending_marks_are_limited)
     begin(w);
     edge_session_id id = login(w);
     upload(w, id, ref);
-    for (size_t i = 0; i < EDGE_MEDIA_ASK_NAMED; i++) {
+    for (size_t i = 0; i < EDGE_ATTACHMENTS_QUEUE_MAX; i++) {
         mesh_buf_put(&w->core->named, &named, sizeof named);
     }
     send_file(w, id, "c1", ref, 9);
@@ -275,7 +275,7 @@ EDGE_TEST(pending_marks_are_limited)
         edge_response_marked(w->core, &named, w->now, w->out);
         n++;
     }
-    assert_int_equal(n, EDGE_MEDIA_ASK_NAMED);
+    assert_int_equal(n, EDGE_ATTACHMENTS_QUEUE_MAX);
     assert_mesh_idle(w);
 }
 
@@ -368,7 +368,7 @@ EDGE_TEST(forward_is_sent_even_if_the_original_is_not_found)
 EDGE_TEST(file_usage_is_checked_at_the_store)
 {
     world *w = *state;
-    edge_media_told told;
+    edge_media_use_result told;
     begin(w);
     edge_media_use use = { .id = "6b2c36af9098423e2de53e654019f91f", .chat = { "default/c1" }, .seq = 3 };
     for (int i = 0; i < 2; i++) {
@@ -384,9 +384,9 @@ EDGE_TEST(file_usage_is_checked_at_the_store)
         word.named = i == 0;
         MESH_MSG(back, FILE_NAMED, file_named, &word);
         answer(w, ROUTER1, asked->corr, &back);
-        assert_true(edge_handle_media_heard(w->core, &told));
+        assert_true(edge_handle_media_next_use_result(w->core, &told));
         assert_true(told.corr == corr && told.is_used == (i == 0));
-        assert_false(edge_handle_media_heard(w->core, &told));
+        assert_false(edge_handle_media_next_use_result(w->core, &told));
         use = (edge_media_use){ .chat = { "default/c1" }, .sender = { "default/alice" }, .client_msg_id = "m" };
         strcpy(use.id, "6b2c36af9098423e2de53e654019f91f");
     }

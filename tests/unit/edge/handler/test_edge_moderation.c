@@ -9,12 +9,12 @@
 static int setup(void **state)
 {
     mesh_hook_conf hook = {
-        .name = "judge", .url = "http://backend.test/", .secret_file = "none", .before_default = MESH_BEFORE_ALLOW
+        .name = "judge", .url = "http://backend.test/", .secret_file = "none", .before_default = MESH_MODERATION_ALLOW
     };
     int failed = world_setup(state);
     world *w = *state;
     assert_int_equal(mesh_conf_add_hook(w->conf, &hook), MESH_OK);
-    w->core->moderation->hook = mesh_conf_before(w->conf);
+    w->core->moderation->hook = mesh_conf_moderation_hook(w->conf);
     return failed;
 }
 
@@ -22,7 +22,7 @@ static int setup(void **state)
 static void refuse_by_default(world *w)
 {
     mesh_hook_conf *hook = (mesh_hook_conf *)(uintptr_t)w->core->moderation->hook;
-    hook->before_default = MESH_BEFORE_REFUSE;
+    hook->before_default = MESH_MODERATION_REFUSE;
 }
 
 static void send(world *w, edge_session_id id, unsigned n, const char *body)
@@ -53,7 +53,7 @@ static bool has_call(world *w)
 static void respond(world *w, uint64_t ticket, edge_verdict_kind kind, const char *text)
 {
     const edge_verdict verdict = { kind, text };
-    edge_moderation_answered(w->core, ticket, &verdict, w->now, w->out);
+    edge_moderation_on_verdict(w->core, ticket, &verdict, w->now, w->out);
 }
 
 TEST_WITH(message_waits_for_the_verdict, setup, world_teardown)
@@ -151,8 +151,8 @@ TEST_WITH(default_applies_without_a_usable_response, setup, world_teardown)
     edge_session_id id = login(w);
     send(w, id, 1, "hi");
     uint64_t ticket = next_call(w, "hi");
-    assert_true(edge_turn(w) <= w->now.mono + MESH_BEFORE_MS);
-    advance_clock(w, MESH_BEFORE_MS - 1);
+    assert_true(edge_turn(w) <= w->now.mono + MESH_MODERATION_MS);
+    advance_clock(w, MESH_MODERATION_MS - 1);
     assert_mesh_idle(w);
     advance_clock(w, 1);
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
@@ -160,7 +160,7 @@ TEST_WITH(default_applies_without_a_usable_response, setup, world_teardown)
     assert_mesh_idle(w);
     refuse_by_default(w);
     send(w, id, 2, "hi");
-    advance_clock(w, MESH_BEFORE_MS);
+    advance_clock(w, MESH_MODERATION_MS);
     assert_mesh_idle(w);
     assert_error(w, id, 2, FAULT_UNAVAILABLE); /* the client can retry */
     /* An empty replacement text is invalid. */
@@ -194,7 +194,7 @@ TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
         (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
     }
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 1);
-    for (mesh_ms pause = EDGE_MODERATION_PAUSE_MS; pause < 4 * EDGE_MODERATION_PAUSE_MS; pause *= 2) {
+    for (mesh_ms pause = EDGE_MODERATION_BACKOFF_MS; pause < 4 * EDGE_MODERATION_BACKOFF_MS; pause *= 2) {
         advance_clock(w, pause - 1);
         edge_collect(w);
         send(w, id, 10, "hi");
@@ -210,7 +210,7 @@ TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
         respond(w, ticket, EDGE_VERDICT_NONE, "cannot connect");
         assert_int_equal(edge_collect(w), 2);
     }
-    advance_clock(w, EDGE_MODERATION_PAUSE_MAX_MS);
+    advance_clock(w, EDGE_MODERATION_BACKOFF_MAX_MS);
     edge_collect(w);
     send(w, id, 13, "probe");
     respond(w, next_call(w, "probe"), EDGE_VERDICT_ALLOW, "");

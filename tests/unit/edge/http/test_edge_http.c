@@ -22,7 +22,7 @@ static unsigned status_of(const char *request, const char *origins)
     size_t size;
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
     assert_int_equal(size, strlen(request));
-    return edge_http_head_judge(&head, origins);
+    return edge_http_head_route(&head, origins);
 }
 
 static void malformed(const char *request, size_t n)
@@ -273,11 +273,11 @@ static void assert_rejected(const char *request, unsigned status, const char *wh
     edge_http_head head;
     size_t size;
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
-    assert_int_equal(edge_http_head_judge(&head, ""), status);
+    assert_int_equal(edge_http_head_route(&head, ""), status);
     edge_http_static *http;
     edge_http_static_reply reply;
     assert_int_equal(edge_http_static_new("", &http), MESH_OK);
-    edge_http_static_answer(http, &head, status, &(edge_http_static_asker){ 0 }, &reply);
+    edge_http_static_respond(http, &head, status, &(edge_http_static_client){ 0 }, &reply);
     assert_non_null(memmem(reply.head.data, reply.head.size, why, strlen(why)));
     mesh_buf_fini(&reply.head);
     edge_http_static_destroy(&http);
@@ -306,7 +306,7 @@ TEST(token_is_removed_from_the_forwarded_upgrade)
     edge_http_head_put_upgrade(&head, &out);
     assert_null(memmem(out.data, out.size, "secret", 6));
     assert_int_equal(edge_http_head_parse(mesh_buf_slice(&out), &head, &size), MESH_OK);
-    assert_int_equal(edge_http_head_judge(&head, ""), 101);
+    assert_int_equal(edge_http_head_route(&head, ""), 101);
     assert_true(same(head.ws_key, "dGhlIHNhbXBsZSBub25jZQ=="));
     mesh_buf_fini(&out);
 }

@@ -20,11 +20,11 @@ static size_t expect_body(const char *head, const char *wire, size_t n, const ch
     edge_http_body body;
     size_t used = 0;
     open_body(&body, head, 64);
-    mesh_err err = edge_http_body_take(&body, (mesh_slice){ (const uint8_t *)wire, n }, &used);
+    mesh_err err = edge_http_body_consume(&body, (mesh_slice){ (const uint8_t *)wire, n }, &used);
     size_t before = 0;
     if (err == MESH_AGAIN) {
         before = n;
-        err = edge_http_body_take(&body, text(wire + n), &used);
+        err = edge_http_body_consume(&body, text(wire + n), &used);
     }
     assert_int_equal(err, MESH_OK);
     assert_int_equal(body.bytes.size, strlen(want));
@@ -50,7 +50,7 @@ static mesh_err take(const char *head, const char *wire, size_t max)
     edge_http_body body;
     size_t used;
     open_body(&body, head, max);
-    mesh_err err = edge_http_body_take(&body, text(wire), &used);
+    mesh_err err = edge_http_body_consume(&body, text(wire), &used);
     edge_http_body_close(&body);
     return err;
 }
@@ -93,9 +93,9 @@ TEST(bare_line_endings_in_framing_are_rejected_at_any_split)
             edge_http_body body;
             size_t used;
             open_body(&body, CHUNKED, 64);
-            mesh_err err = edge_http_body_take(&body, (mesh_slice){ (const uint8_t *)bad[i], n }, &used);
+            mesh_err err = edge_http_body_consume(&body, (mesh_slice){ (const uint8_t *)bad[i], n }, &used);
             if (err == MESH_AGAIN) {
-                err = edge_http_body_take(&body, text(bad[i] + n), &used);
+                err = edge_http_body_consume(&body, text(bad[i] + n), &used);
             }
             edge_http_body_close(&body);
             assert_int_equal(err, MESH_MALFORMED);

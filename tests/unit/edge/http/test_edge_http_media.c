@@ -206,9 +206,9 @@ TEST(concurrent_uploads_per_url_are_limited)
     fixture *f = begin();
     mesh_buf up = { 0 };
     mesh_buf answer = { 0 };
-    int fds[EDGE_MEDIA_SAME];
+    int fds[EDGE_MEDIA_UPLOADS_PER_URL];
     edge_media_put_upload(f->media, ID, "image/png", 4, mesh_clock_now().wall, &up);
-    for (size_t i = 0; i < EDGE_MEDIA_SAME; i++) {
+    for (size_t i = 0; i < EDGE_MEDIA_UPLOADS_PER_URL; i++) {
         fds[i] = request(f, "PUT", &up, "Content-Length: 4\r\n", "");
     }
     int fd = request(f, "PUT", &up, "Content-Length: 4\r\n", "full");
@@ -218,7 +218,7 @@ TEST(concurrent_uploads_per_url_are_limited)
     }
     assert_string_equal(start, "HTTP/1.1 503");
     close(fd);
-    for (size_t i = 1; i < EDGE_MEDIA_SAME; i++) {
+    for (size_t i = 1; i < EDGE_MEDIA_UPLOADS_PER_URL; i++) {
         close(fds[i]); /* frees capacity */
     }
     while (f->open > 1) {

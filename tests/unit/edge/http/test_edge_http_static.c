@@ -87,11 +87,11 @@ static char *ask_as(const web *w, const char *lines, bool loopback, bool ready)
     edge_http_head head;
     size_t size;
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
-    edge_http_static_asker asker = {
+    edge_http_static_client asker = {
         .loopback = loopback, .ready = ready, .fd = own_connection(), .metrics = print_metrics
     };
     edge_http_static_reply reply;
-    edge_http_static_answer(w->http, &head, edge_http_head_judge(&head, ""), &asker, &reply);
+    edge_http_static_respond(w->http, &head, edge_http_head_route(&head, ""), &asker, &reply);
     mesh_buf_put(&reply.head, reply.body.data ? reply.body.data : (const uint8_t *)"", reply.body.size);
     mesh_buf_put(&reply.head, "", 1);
     return (char *)reply.head.data;

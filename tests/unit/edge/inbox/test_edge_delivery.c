@@ -145,15 +145,15 @@ EDGE_TEST(session_missing_from_router_heads_reattaches)
     world *w = *state;
     edge_session_id id = login(w);
     for (uint64_t seq = 11; seq <= 13; seq++) { /* a head or an entry shows that the router has the session */
-        advance_clock(w, EDGE_UNHEARD_MS - 200);
+        advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);
         heads(w, ROUTER1, id, seq - 1);
-        advance_clock(w, EDGE_UNHEARD_MS - 200);
+        advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);
         live(w, ROUTER1, &id, 1, seq, "x");
         edge_core_pong(w->core, id, w->now);
         read_output(w, id);
     }
     heads(w, ROUTER1, id + 1, 13);
-    advance_clock(w, EDGE_UNHEARD_MS - 200);
+    advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);
     heads(w, ROUTER2, id, 13); /* not its router */
     assert_mesh_idle(w);
     advance_clock(w, 400);
@@ -162,7 +162,7 @@ EDGE_TEST(session_missing_from_router_heads_reattaches)
     assert_int_equal(edge_metric(w, "parley_edge_unheard_total"), 1);
     advance_clock(w, 2000); /* an unanswered attach is retried as usual */
     attached(w, ROUTER1, (attached_as){ .head = 13, .after = 13 });
-    advance_clock(w, EDGE_UNHEARD_MS - 200);
+    advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);
     edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK); /* only the ack, which is resent after each attach */
     assert_int_equal(edge_metric(w, "parley_edge_unheard_total"), 1);
 }

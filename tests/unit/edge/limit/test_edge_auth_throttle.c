@@ -37,7 +37,7 @@ EDGE_TEST(address_is_rate_limited_after_too_many_invalid_tokens)
     const char *output = hello(w, OFFICE, "bad");
     assert_non_null(strstr(output, "\"rate_limited\""));
     assert_non_null(strstr(output, "\"retry\":\"same\""));
-    assert_in_range(strtoul(strstr(output, "\"after_ms\":") + 11, NULL, 10), 1000, 2000 + EDGE_AUTH_THROTTLE_AGAIN_MS);
+    assert_in_range(strtoul(strstr(output, "\"after_ms\":") + 11, NULL, 10), 1000, 2000 + EDGE_AUTH_THROTTLE_JITTER_MS);
     assert_int_equal(w->close_code, 4103);
     assert_int_equal(edge_metric(w, "parley_edge_address_limited_total{node=\"edge1\",reason=\"refused_tokens\"}"), 1);
     assert_non_null(strstr(hello(w, HOME, "bad"), "\"unauthorized\""));
@@ -106,8 +106,8 @@ EDGE_TEST(unauthenticated_http_requests_are_rate_limited)
     assert_int_equal(status_of(w, &none, &after_ms), 429);
     assert_true(after_ms >= 1000);
     assert_int_equal(status_of(w, &key, &after_ms), 429);
-    assert_false(edge_api_request_knows(w->core, text(w->token), OFFICE, w->now));
-    assert_true(edge_api_request_knows(w->core, text(w->token), HOME, w->now));
+    assert_false(edge_api_request_has_valid_token(w->core, text(w->token), OFFICE, w->now));
+    assert_true(edge_api_request_has_valid_token(w->core, text(w->token), HOME, w->now));
 }
 
 EDGE_TEST(password_requests_are_rate_limited_per_address)

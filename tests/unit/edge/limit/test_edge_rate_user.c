@@ -254,7 +254,7 @@ EDGE_TEST(logins_are_rate_limited_separately)
 {
     world *w = *state;
     edge_session_id id = login_at(w, EDGE_JSON, "laptop", 10);
-    assert_int_equal(connect_all(w, 0), BURST / EDGE_PRICE_LOGIN - 1);
+    assert_int_equal(connect_all(w, 0), BURST / EDGE_COST_LOGIN - 1);
     assert_true(send_burst(w, id, 0) > BURST / 2); /* logins do not use up the message limit */
 }
 

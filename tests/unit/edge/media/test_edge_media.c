@@ -23,7 +23,7 @@ static const char *to_string(mesh_buf *buf)
 
 static void expect_wrong(const edge_media_file *file, const char *ref, mesh_ms wall, const char *part)
 {
-    const char *why = edge_media_ref_wrong(key(), file, ref, wall);
+    const char *why = edge_media_ref_verify(key(), file, ref, wall);
     assert_non_null(why);
     assert_non_null(strstr(why, part));
 }
@@ -32,11 +32,11 @@ TEST(reference_is_bound_to_its_upload_and_expires)
 {
     char ref[EDGE_MEDIA_REF_SIZE];
     char id[EDGE_MEDIA_ID + 1];
-    edge_media_ref_make(key(), &cat, random_bits, false, NOW, ref);
-    assert_null(edge_media_ref_wrong(key(), &cat, ref, NOW));
+    edge_media_ref_create(key(), &cat, random_bits, false, NOW, ref);
+    assert_null(edge_media_ref_verify(key(), &cat, ref, NOW));
     assert_true(edge_media_ref_id(ref, id));
     assert_true(edge_media_id_valid(id));
-    assert_int_equal(edge_media_id_made(id), NOW / 1000 * 1000);
+    assert_int_equal(edge_media_id_created_at(id), NOW / 1000 * 1000);
     edge_media_file others[] = { cat, cat, cat, cat };
     others[0].user = "default/bob";
     others[1].chat = "default/d:y";
@@ -45,8 +45,8 @@ TEST(reference_is_bound_to_its_upload_and_expires)
     for (size_t i = 0; i < 4; i++) {
         expect_wrong(&others[i], ref, NOW, "another user");
     }
-    assert_null(edge_media_ref_wrong(key(), &cat, ref, NOW / 1000 * 1000 + EDGE_MEDIA_NAME_MS));
-    expect_wrong(&cat, ref, NOW + EDGE_MEDIA_NAME_MS, "expired after 24 hours");
+    assert_null(edge_media_ref_verify(key(), &cat, ref, NOW / 1000 * 1000 + EDGE_MEDIA_ATTACH_MS));
+    expect_wrong(&cat, ref, NOW + EDGE_MEDIA_ATTACH_MS, "expired after 24 hours");
     ref[10] = ref[10] == '0' ? '1' : '0';
     expect_wrong(&cat, ref, NOW, "another user");
 }
@@ -55,20 +55,20 @@ TEST(file_id_records_whether_usage_is_tracked)
 {
     for (int cleaned = 0; cleaned < 2; cleaned++) {
         char ref[EDGE_MEDIA_REF_SIZE], id[EDGE_MEDIA_ID + 1];
-        edge_media_ref_make(key(), &cat, random_bits, cleaned == 1, NOW, ref);
-        assert_null(edge_media_ref_wrong(key(), &cat, ref, NOW));
+        edge_media_ref_create(key(), &cat, random_bits, cleaned == 1, NOW, ref);
+        assert_null(edge_media_ref_verify(key(), &cat, ref, NOW));
         assert_true(edge_media_ref_id(ref, id));
         assert_true(edge_media_id_valid(id));
         assert_int_equal(edge_media_id_is_cleaned(id), cleaned);
-        assert_int_equal(edge_media_id_made(id), NOW / 1000 * 1000);
+        assert_int_equal(edge_media_id_created_at(id), NOW / 1000 * 1000);
     }
 }
 
 TEST(external_and_malformed_references_are_distinguished)
 {
     char id[EDGE_MEDIA_ID + 1];
-    assert_false(edge_media_ref_is_one("https://files.example/1"));
-    assert_false(edge_media_ref_is_one(""));
+    assert_false(edge_media_ref_has_prefix("https://files.example/1"));
+    assert_false(edge_media_ref_has_prefix(""));
     static const char *const broken[] = {
         "parley:",
         "parley:../../../etc/passwd",
@@ -78,7 +78,7 @@ TEST(external_and_malformed_references_are_distinguished)
         "parley:6b2c36af9098423e2de53e654019f91f.46893943c1857c268e64dbdc95e5d0ee0",
     };
     for (size_t i = 0; i < sizeof broken / sizeof *broken; i++) {
-        assert_true(edge_media_ref_is_one(broken[i]));
+        assert_true(edge_media_ref_has_prefix(broken[i]));
         assert_false(edge_media_ref_id(broken[i], id));
         expect_wrong(&cat, broken[i], NOW, "not issued by an upload request");
     }
@@ -192,10 +192,10 @@ TEST(only_images_audio_and_video_are_shown_inline)
     static const char *const saved[] = { "image/svg+xml", "image/svg", "text/html", "application/pdf",
                                          "image",         "",          "image/a;b", "application/xhtml+xml" };
     for (size_t i = 0; i < sizeof shown / sizeof *shown; i++) {
-        assert_true(edge_media_is_shown(shown[i]));
+        assert_true(edge_media_is_inline(shown[i]));
     }
     for (size_t i = 0; i < sizeof saved / sizeof *saved; i++) {
-        assert_false(edge_media_is_shown(saved[i]));
+        assert_false(edge_media_is_inline(saved[i]));
     }
 }
 

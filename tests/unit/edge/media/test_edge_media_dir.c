@@ -129,7 +129,7 @@ TEST(unreferenced_file_is_deleted_after_a_day)
 /* In that format, "?" means that a message was sent and "-" that it was rejected. Other lines have a chat and a seq. */
 TEST(usage_records_of_earlier_releases_are_honored)
 {
-    edge_media_facts file;
+    edge_media_metadata file;
     place *p = begin();
     put(p, "cat");
     append_usage_line(p, "?\n");
@@ -175,7 +175,7 @@ TEST(unreadable_usage_lines_keep_the_file)
 TEST(usage_records_are_read_in_batches)
 {
     enum { ALL = 3 * EDGE_MEDIA_USES + 5 };
-    edge_media_facts file;
+    edge_media_metadata file;
     place *p = begin();
     char id[MESH_ID_MAX + 1];
     for (int i = 0; i < ALL; i++) {
@@ -237,10 +237,10 @@ TEST(file_is_deleted_days_after_its_last_message)
     assert_string_equal(uses[1].client_msg_id, "m2");
 
     assert_false(edge_media_usage_settle(&p->dir, ID, false, now));
-    assert_int_equal(due(p, now + EDGE_MEDIA_LOOK_MS - 1000, uses, 4), 0);
-    assert_int_equal(due(p, now + EDGE_MEDIA_LOOK_MS, uses, 4), 2);
+    assert_int_equal(due(p, now + EDGE_MEDIA_CHECK_MS - 1000, uses, 4), 0);
+    assert_int_equal(due(p, now + EDGE_MEDIA_CHECK_MS, uses, 4), 2);
     /* the message was restored from a backup */
-    assert_false(edge_media_usage_settle(&p->dir, ID, true, now + EDGE_MEDIA_LOOK_MS));
+    assert_false(edge_media_usage_settle(&p->dir, ID, true, now + EDGE_MEDIA_CHECK_MS));
     mesh_ms gone = now + EDGE_MEDIA_GONE_MS;
     assert_false(edge_media_usage_settle(&p->dir, ID, false, gone));
     expect_file(p, "cat");
@@ -266,7 +266,7 @@ TEST(every_due_file_is_eventually_checked)
         assert_int_equal(edge_media_usage_add(&p->dir, &use), MESH_OK);
     }
     for (unsigned i = 0; i < FILES; i += AT_ONCE) { /* all are due again each time */
-        now += EDGE_MEDIA_LOOK_MS;
+        now += EDGE_MEDIA_CHECK_MS;
         size_t n = due(p, now, uses, AT_ONCE);
         assert_int_equal(n, AT_ONCE);
         while (n-- > 0) {

@@ -11,13 +11,13 @@ TEST(object_names_are_extracted_from_a_listing)
     mesh_slice xml =
         text("<?xml version=\"1.0\"?><ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>a.b</Key>"
              "<Size>1</Size></Contents><Contents><Key></Key></Contents><Contents><Key>half");
-    assert_true(edge_media_s3_list_goes_on(xml));
+    assert_true(edge_media_s3_list_is_truncated(xml));
     assert_true(edge_media_s3_list_next(&xml, name));
     assert_string_equal(name, "a.b");
     assert_true(edge_media_s3_list_next(&xml, name));
     assert_string_equal(name, "");
     assert_false(edge_media_s3_list_next(&xml, name));
-    assert_false(edge_media_s3_list_goes_on(text("")));
+    assert_false(edge_media_s3_list_is_truncated(text("")));
     mesh_buf far = { 0 };
     mesh_buf_puts(&far, "<Key>");
     memset(mesh_buf_grow(&far, EDGE_MEDIA_OBJECT_SIZE), 'x', EDGE_MEDIA_OBJECT_SIZE);
@@ -51,7 +51,7 @@ TEST(xml_entities_in_names_are_decoded)
 TEST(usage_record_round_trips_through_its_name)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE];
-    edge_media_facts file = { 0 };
+    edge_media_metadata file = { 0 };
     const edge_media_use uses[] = {
         { .id = ID, .chat = { "default/d:x.y_z" }, .sender = { "default/ann" }, .client_msg_id = "m.1" },
         { .id = ID, .chat = { "default/d:x.y_z" }, .seq = 18 }, /* the format of an earlier release */
@@ -71,9 +71,9 @@ TEST(usage_record_round_trips_through_its_name)
     assert_int_equal(file.gone, 1798059697000);
 }
 
-static edge_media_facts read(const char *const *ends, size_t n)
+static edge_media_metadata read(const char *const *ends, size_t n)
 {
-    edge_media_facts file = { 0 };
+    edge_media_metadata file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE];
     for (size_t i = 0; i < n; i++) {
         snprintf(name, sizeof name, "%s%s", ID, ends[i]);
@@ -87,8 +87,8 @@ TEST(file_is_referenced_unless_all_messages_were_rejected)
     static const char *const ends[] = { "", ".sent.1", ".refused.2", ".sent.3" };
     static const bool named[] = { false, true, false, true };
     for (size_t i = 0; i < 4; i++) {
-        edge_media_facts file = read(ends, i + 1);
-        assert_int_equal(edge_media_is_named(&file), named[i]);
+        edge_media_metadata file = read(ends, i + 1);
+        assert_int_equal(edge_media_retention_is_referenced(&file), named[i]);
         assert_true(file.is_there);
     }
 }
@@ -107,8 +107,8 @@ TEST(unreadable_usage_records_keep_the_file)
                                           ".named.0.default~c~default~ann~m~n",
                                           ".named.0.default~c~default~ann~m/n" };
     for (size_t i = 0; i < sizeof broken / sizeof *broken; i++) {
-        edge_media_facts file = read(&broken[i], 1);
-        assert_true(edge_media_is_named(&file));
+        edge_media_metadata file = read(&broken[i], 1);
+        assert_true(edge_media_retention_is_referenced(&file));
         assert_true(file.is_unclear);
     }
 }
@@ -119,11 +119,11 @@ TEST(unrelated_objects_are_ignored)
         "",      "parley.sweep", "photos/1.png", OTHER,      ID "x",
         ID "/x", "6b2c36af",     ID ".png",      ID ".sent", "d41d8cd98f00b204e9800998ecf8427e.png"
     };
-    edge_media_facts file = { 0 };
+    edge_media_metadata file = { 0 };
     assert_true(edge_media_s3_list_add(&file, ID));
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         assert_false(edge_media_s3_list_add(&file, others[i]));
-        edge_media_facts none = { 0 };
+        edge_media_metadata none = { 0 };
         assert_int_equal(edge_media_s3_list_add(&none, others[i]), strcmp(others[i], OTHER) == 0);
     }
 }

@@ -41,12 +41,12 @@ TEST(connections_are_limited_per_address)
     assert_int_equal(hold(table, "2001:db8:0:1::1", &a[4]), MESH_OK);
     assert_int_equal(edge_conn_limit_count(table), 3);
     struct sockaddr_storage peer = address_of("10.0.0.1");
-    edge_conn_limit *told[EDGE_CONN_LIMIT_TOLD + 1];
-    for (size_t i = 0; i <= EDGE_CONN_LIMIT_TOLD; i++) { /* a few extra connections are kept to send an error */
-        assert_int_equal(edge_conn_limit_hold_told(table, (struct sockaddr *)&peer, &told[i]),
-                         i < EDGE_CONN_LIMIT_TOLD ? MESH_OK : MESH_FULL);
+    edge_conn_limit *told[EDGE_CONN_LIMIT_EXCESS + 1];
+    for (size_t i = 0; i <= EDGE_CONN_LIMIT_EXCESS; i++) { /* a few extra connections are kept to send an error */
+        assert_int_equal(edge_conn_limit_hold_excess(table, (struct sockaddr *)&peer, &told[i]),
+                         i < EDGE_CONN_LIMIT_EXCESS ? MESH_OK : MESH_FULL);
     }
-    for (size_t i = 0; i < EDGE_CONN_LIMIT_TOLD; i++) {
+    for (size_t i = 0; i < EDGE_CONN_LIMIT_EXCESS; i++) {
         edge_conn_limit_drop(table, told[i]);
     }
     for (size_t i = 0; i < 5; i++) {
@@ -100,7 +100,7 @@ static mesh_err forward(edge_conn_limit **address, const char *client)
 TEST(trusted_proxy_is_limited_per_forwarded_client)
 {
     mesh_allow proxies;
-    assert_int_equal(mesh_ip_filter_allow("10.0.0.1 2001:db8::", &proxies), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse("10.0.0.1 2001:db8::", &proxies), MESH_OK);
     edge_conn_limit_table *table = edge_conn_limit_new(1, &proxies);
     edge_conn_limit *a[7];
     for (int i = 0; i < 3; i++) {

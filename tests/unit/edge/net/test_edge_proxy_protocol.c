@@ -136,7 +136,7 @@ TEST(client_is_the_last_untrusted_forwarded_address)
         { { "1.1.1.1, 2222222222222222222222222222222222222222222222222222222222222222222222222222222" }, "not_found" },
     };
     mesh_allow trusted;
-    assert_int_equal(mesh_ip_filter_allow("10.0.0.0/8 fd00::/8", &trusted), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse("10.0.0.0/8 fd00::/8", &trusted), MESH_OK);
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         mesh_slice lines[3];
         size_t n = 0;

@@ -124,7 +124,7 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     edge_session_id id = login_and_focus(w);
     frame_of frame = { BOOT, 5, 5, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
-    advance_clock(w, EDGE_HINTS_AGAIN_MS);
+    advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS);
     assert_mesh_idle(w); /* the first frame of the link, so nothing is missing */
     frame.number = 7;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
@@ -133,7 +133,7 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     assert_int_equal(edge_metric(w, "parley_edge_hints_missed_total"), 1);
     frame.number = 9;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* a second refocus is delayed */
-    advance_clock(w, EDGE_HINTS_AGAIN_MS - 1);
+    advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS - 1);
     assert_mesh_idle(w);
     advance_clock(w, 1);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
@@ -149,7 +149,7 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     frame.boot--;
     frame.epoch++;
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* in a new epoch, the router may have lost the focus */
-    advance_clock(w, EDGE_HINTS_AGAIN_MS);
+    advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS);
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
 }
 

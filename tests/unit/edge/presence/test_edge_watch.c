@@ -63,7 +63,7 @@ static void hint(world *w, frame f)
 /* Sets the client's watch list and returns the subscription sent to router1. */
 static const Mesh__Watch *set_watch_list(world *w, edge_session_id id, const char *users)
 {
-    advance_clock(w, EDGE_WATCH_LESS_MS);
+    advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
     edge_collect(w);
     send_json(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[%s]}", users);
     edge_turn(w);
@@ -105,7 +105,7 @@ EDGE_TEST(watch_subscribes_and_delivers_permitted_updates)
                                             "\"last_seen_ms\":60000}]}\n");
     hint(w, (frame){ .number = 4, .user = "default/cyd", .state = ONLINE }); /* alice has no permission for cyd */
     assert_string_equal(read_output(w, id), "");
-    advance_clock(w, EDGE_WATCH_LESS_MS);
+    advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
     assert_left(w, "default/cyd", 0); /* no watcher on this edge has any */
 }
 
@@ -130,7 +130,7 @@ EDGE_TEST(new_watch_list_replaces_the_old_one)
     assert_string_equal(read_output(w, id),
                         "{\"type\":\"presence\",\"users\":[{\"user\":\"dan\",\"state\":\"online\"}]}\n");
     edge_core_closed(w->core, id, w->now, w->out);
-    advance_clock(w, EDGE_WATCH_LESS_MS);
+    advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
     assert_int_equal(edge_collect(w), 2); /* a detach, and one unsubscribe for both users */
     assert_int_equal(w->sent[1].msg->watch->n_users, 1);
     assert_int_equal(edge_metric(w, "parley_edge_watched"), 0);
@@ -194,7 +194,7 @@ EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
     assert_string_equal(read_output(w, ids[1]), ""); /* even an update without new fields would leak a change */
     assert_string_equal(read_output(w, ids[2]), "");
     edge_core_closed(w->core, ids[0], w->now, w->out);
-    advance_clock(w, EDGE_WATCH_LESS_MS);
+    advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
     assert_int_equal(edge_collect(w), 2);
     const Mesh__Watch *watch = w->sent[1].msg->watch; /* the others may not see that he is online */
     assert_int_equal(watch->left.len, 1);

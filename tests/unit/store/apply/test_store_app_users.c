@@ -10,7 +10,7 @@
 enum { MANY = STORE_RECENT_LIST_MAX + 3000 };
 
 /* Sends a message that the edge has flagged as being from or to an app user. */
-static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
+static Mesh__Msg *send_with_app(harness *r, const char *from, const char *to)
 {
     char *app = fixture_qualify(r, "app");
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -24,7 +24,7 @@ static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
 }
 
 /* Adds the chats c0 to cN to the app's inbox. The app itself created the first STORE_USER_CHATS_MAX. */
-static void fill(rig *r, unsigned chats)
+static void fill(harness *r, unsigned chats)
 {
     for (unsigned i = 0; i < chats; i++) {
         char chat[16];
@@ -36,12 +36,12 @@ static void fill(rig *r, unsigned chats)
     }
 }
 
-static uint64_t rows_read(rig *r)
+static uint64_t rows_read(harness *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_LIST_ROWS);
 }
 
-static Mesh__UserChatPage *page_of(rig *r, uint64_t before)
+static Mesh__UserChatPage *page_of(harness *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, "app");
@@ -51,7 +51,7 @@ static Mesh__UserChatPage *page_of(rig *r, uint64_t before)
     return fixture_call(r, &msg)->user_chat_page;
 }
 
-static store_user *app_of(rig *r)
+static store_user *app_of(harness *r)
 {
     store_user *user;
     assert_int_equal(store_users_get(r->core->fsm->users, "default/app", &user), MESH_OK);
@@ -59,7 +59,7 @@ static store_user *app_of(rig *r)
 }
 
 /* Asserts that the first 1,000 chats are listed newest first, without a gap. */
-static void assert_newest_first(rig *r, uint64_t head)
+static void assert_newest_first(harness *r, uint64_t head)
 {
     uint64_t before = 0;
     for (unsigned n = 0; n < 1000; n += 50) {
@@ -76,7 +76,7 @@ static void assert_newest_first(rig *r, uint64_t head)
 
 TEST(app_user_has_no_chat_limit)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);

@@ -11,7 +11,7 @@
 #define SAVED "as saved"
 
 typedef struct cache {
-    rig *r;
+    harness *r;
     store_rows *rows;
     store_chats *chats;
     store_users *users;
@@ -19,7 +19,7 @@ typedef struct cache {
 
 static cache cache_new(void)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     const mesh_hash_key *key = mesh_conf_hash_key(r->conf);
     return (cache){ r, store_rows_new(r->kv, key, 0), store_chats_new(r->kv, key), store_users_new(r->kv, key) };
 }
@@ -252,7 +252,7 @@ static void put_hot(store_rows *rows, unsigned n)
 }
 
 /* Changes the row on disk only. Reading this value proves that the row is not cached. */
-static void change_disk(rig *r, unsigned n)
+static void change_disk(harness *r, unsigned n)
 {
     store_key key;
     hot_key(&key, n);
@@ -275,7 +275,7 @@ static bool is_hot(store_rows *rows, unsigned n, bool keep)
 /* Uses the state machine's own row cache, because the state machine sets the limit. */
 TEST(row_cache_evicts_beyond_its_limit)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char why[256] = "";
     store_fsm *fsm;
     mesh_stats *stats = store_metrics_new();

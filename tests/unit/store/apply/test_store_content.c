@@ -11,7 +11,7 @@
 #define SMILE "\xf0\x9f\x98\x80"
 #define GONE "\xef\xbf\xbd" /* U+FFFD */
 
-static char *repeated(rig *r, const char *part, size_t n)
+static char *repeated(harness *r, const char *part, size_t n)
 {
     size_t size = strlen(part);
     char *text = mesh_arena_alloc(r->arena, n * size + 1);
@@ -24,7 +24,7 @@ static char *repeated(rig *r, const char *part, size_t n)
 
 /* ---- rejected content ---- */
 
-static Mesh__Msg *send_this(rig *r, Mesh__Send *send)
+static Mesh__Msg *send_this(harness *r, Mesh__Send *send)
 {
     MESH_MSG(msg, SEND, send, send);
     msg.key = send->chat;
@@ -34,7 +34,7 @@ static Mesh__Msg *send_this(rig *r, Mesh__Send *send)
 
 TEST(text_is_validated_before_commit)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "m", repeated(r, SMILE, MESH_TEXT_MAX));
     ASSERT_KIND(send_this(r, &send), SENT);
@@ -54,7 +54,7 @@ TEST(text_is_validated_before_commit)
 
 TEST(group_name_is_validated_before_commit)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_edit(r, "ann", "g", "0", MESH__EDIT_OP__EDIT_RENAME, repeated(r, SMILE, MESH_CHAT_NAME_MAX)),
                 SENT);
@@ -67,12 +67,12 @@ TEST(group_name_is_validated_before_commit)
 /* An impossibly high epoch would lock the user out, because only a router with that epoch could serve them. */
 TEST(implausible_epoch_is_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     r->epoch = UINT64_MAX;
     ASSERT_FAULT(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), FAULT_MALFORMED);
     r->epoch = 1;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
-    r->epoch = 1 + MESH_RING_LEAP; /* possible after salvages of shard 0 */
+    r->epoch = 1 + MESH_RING_EPOCH_JUMP_MAX; /* possible after salvages of shard 0 */
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_destroy(r);
 }
@@ -80,7 +80,7 @@ TEST(implausible_epoch_is_rejected)
 /* ---- invalid content that is already in the log ---- */
 
 /* Commits a log entry with this message, like a leader that validates nothing. */
-static void commit_unchecked(rig *r, const Mesh__Msg *msg)
+static void commit_unchecked(harness *r, const Mesh__Msg *msg)
 {
     uint64_t index;
     uint8_t stamp[STORE_STAMP_SIZE];
@@ -98,7 +98,7 @@ static void commit_unchecked(rig *r, const Mesh__Msg *msg)
     assert_int_equal(store_core_error(r->core), MESH_OK);
 }
 
-static void commit_text(rig *r, const char *user, const char *chat, const char *text)
+static void commit_text(harness *r, const char *user, const char *chat, const char *text)
 {
     Mesh__Send send = fixture_send_body(r, user, fixture_qualify(r, chat), NULL, fixture_id(r), text);
     MESH_MSG(msg, SEND, send, &send);
@@ -106,7 +106,7 @@ static void commit_text(rig *r, const char *user, const char *chat, const char *
     commit_unchecked(r, &msg);
 }
 
-static void restart(rig *r)
+static void restart(harness *r)
 {
     fixture_close(r);
     fixture_open(r);
@@ -119,7 +119,7 @@ static void restart(rig *r)
     assert_int_equal(store_core_error(r->core), MESH_OK);
 }
 
-static const Mesh__Entry *delivered(const rig *r, uint64_t seq)
+static const Mesh__Entry *delivered(const harness *r, uint64_t seq)
 {
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;
@@ -138,7 +138,7 @@ static void assert_body(const Mesh__Entry *entry, const char *text)
 }
 
 /* Returns a full group of the longest possible IDs, which makes a delivery as large as it can be. */
-static char *longest_names(rig *r)
+static char *longest_names(harness *r)
 {
     char *names = mesh_arena_alloc(r->arena, (size_t)MESH_GROUP_MAX * (MESH_ID_MAX + 1) + 1);
     char *to = names;
@@ -150,7 +150,7 @@ static char *longest_names(rig *r)
 
 TEST(oversized_text_is_delivered_truncated)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *cut = repeated(r, "x", MESH_TEXT_MAX);
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", longest_names(r), MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", repeated(r, "x", 990 * 1024));
@@ -169,7 +169,7 @@ TEST(oversized_text_is_delivered_truncated)
 /* A single oversized row would prevent every snapshot transfer and every move of its slot. */
 TEST(oversized_text_fits_in_snapshots_and_slot_moves)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", repeated(r, "x", 990 * 1024));
     commit_text(r, "ann", "g", "after it");
@@ -213,7 +213,7 @@ TEST(row_with_an_oversized_key_is_rejected)
 
 TEST(invalid_utf8_is_replaced)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     commit_text(r, "ann", "g", "caf\xe9 \xed\xa0\x80!");
     restart(r);
@@ -228,7 +228,7 @@ TEST(invalid_utf8_is_replaced)
 /* Only a faulty leader writes such messages, but then all replicas have them. */
 TEST(invalid_log_messages_are_skipped)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     Mesh__Send send =
         /* the ID is longer than a key */
@@ -287,7 +287,7 @@ TEST(attachments_beyond_the_limits_are_dropped)
         Mesh__Entry entry = MESH__ENTRY__INIT;
         entry.attachments = list;
         entry.n_attachments = N;
-        mesh_content_mend(&entry, arena);
+        mesh_content_repair(&entry, arena);
         assert_int_equal(entry.n_attachments, MESH_ATTACHMENTS_MAX);
         assert_int_equal(entry.attachments[1]->size, 2);
         assert_int_equal(entry.attachments[9]->size, 10);
@@ -298,14 +298,14 @@ TEST(attachments_beyond_the_limits_are_dropped)
 TEST(sanitized_text_is_valid_utf8)
 {
     uint8_t bytes[300];
-    uint8_t out[MESH_UTF8_MENDED(sizeof bytes)];
+    uint8_t out[MESH_UTF8_REPAIRED_MAX(sizeof bytes)];
     mesh_rand rand = { 5 };
     for (unsigned round = 0; round < 3000; round++) {
         for (size_t i = 0; i < sizeof bytes; i++) {
             bytes[i] = (uint8_t)mesh_rand_next(&rand);
         }
         size_t count;
-        size_t n = mesh_utf8_mend(bytes, sizeof bytes, 100, out);
+        size_t n = mesh_utf8_repair(bytes, sizeof bytes, 100, out);
         assert_true(mesh_utf8_valid(out, n, &count) && memchr(out, 0, n) == NULL);
         assert_int_equal(count, 100);
     }

@@ -3,7 +3,7 @@
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/edits.h"
 
-static char *many(rig *r, const char *prefix, unsigned n)
+static char *many(harness *r, const char *prefix, unsigned n)
 {
     char *names = mesh_arena_alloc(r->arena, n * 16 + 1);
     char *to = names;
@@ -13,7 +13,7 @@ static char *many(rig *r, const char *prefix, unsigned n)
     return names;
 }
 
-static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
+static Mesh__ChatList *heads(harness *r, const char *user, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
     ask.user = fixture_qualify(r, user);
@@ -31,7 +31,7 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
     return answer->chat_list;
 }
 
-static Mesh__Summary *head(rig *r, const char *user, char *chat)
+static Mesh__Summary *head(harness *r, const char *user, char *chat)
 {
     return heads(r, user, &chat, 1)->chats[0];
 }
@@ -48,7 +48,7 @@ static Mesh__History after(uint64_t seq)
 /* ---- responses that a receiver can decode (the fixture applies the same limits) ---- */
 
 /* Creates a group with 21 entries that list 900 users each. */
-static void create_large_group(rig *r)
+static void create_large_group(harness *r)
 {
     char *names = many(r, "u", 900);
     ASSERT_KIND(fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -60,7 +60,7 @@ static void create_large_group(rig *r)
 
 TEST(pages_are_limited_by_the_number_of_listed_users)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     create_large_group(r);
     uint64_t at = 0;
     while (at < 21) {
@@ -89,7 +89,7 @@ TEST(pages_are_limited_by_the_number_of_listed_users)
 
 TEST(chat_list_omits_large_user_lists)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *names = many(r, "u", 999);
     char *chats[60];
     for (int i = 0; i < 60; i++) {
@@ -114,7 +114,7 @@ TEST(chat_list_omits_large_user_lists)
 TEST(list_with_many_pins_and_mentions_fits_into_a_message)
 {
     enum { CHATS = 100 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *names = many(r, "u", MESH_MENTIONS_MAX);
     char *chats[CHATS];
     for (int i = 0; i < CHATS; i++) {
@@ -144,7 +144,7 @@ TEST(list_with_many_pins_and_mentions_fits_into_a_message)
 
 TEST(positions_beyond_the_head_do_not_overflow)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 5; i++) {
         fixture_send_direct(r, "ann", "bob", "text");
@@ -175,7 +175,7 @@ TEST(positions_beyond_the_head_do_not_overflow)
 
 TEST(member_pagination_accepts_any_cursor)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob cat dan eve", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
     static const struct {
@@ -202,7 +202,7 @@ TEST(member_pagination_accepts_any_cursor)
 
 TEST(former_member_sees_the_chat_as_it_was)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_qualify(r, "g1");
     fixture_create(r, "ann", "g1", "c", "bob cat dan", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
@@ -223,7 +223,7 @@ TEST(former_member_sees_the_chat_as_it_was)
 
 TEST(own_message_clears_the_unread_count)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_send_direct(r, "ann", "bob", "two");
@@ -239,7 +239,7 @@ TEST(own_message_clears_the_unread_count)
 
 TEST(direct_send_is_deduplicated_with_or_without_a_peer)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     assert_int_equal(fixture_send(r, "ann", chat, "bob", "a", "hi")->sent->seq, 1);
     Mesh__Msg *again = fixture_send(r, "ann", chat, NULL, "a", "hi");
@@ -252,7 +252,7 @@ TEST(direct_send_is_deduplicated_with_or_without_a_peer)
 
 TEST(retry_of_a_no_op_edit_has_no_effect)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     Mesh__Sent *first = fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob")->sent;
     assert_true(first->dup);
@@ -270,7 +270,7 @@ TEST(retry_of_a_no_op_edit_has_no_effect)
 
 TEST(member_lists_must_be_sorted_and_unique)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     static const char *const wrong[] = { "cat bob", "bob bob", "bob dan cat" };
     for (size_t i = 0; i < 3; i++) {
         Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
@@ -297,7 +297,7 @@ TEST(member_lists_must_be_sorted_and_unique)
 
 /* ---- inboxes ---- */
 
-static void append(rig *r, const char *chat, uint64_t seq, const char *user)
+static void append(harness *r, const char *chat, uint64_t seq, const char *user)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), seq, "zoe", "text");
     Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, user);
@@ -308,7 +308,7 @@ static void append(rig *r, const char *chat, uint64_t seq, const char *user)
 
 TEST(old_inbox_entries_are_trimmed_without_acks)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t seq = 0;
     while (seq < 600) {
         append(r, "g1", ++seq, "bob");
@@ -332,7 +332,7 @@ TEST(old_inbox_entries_are_trimmed_without_acks)
 
 TEST(chats_per_user_are_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* "bobs" and g1 make up the rest */
@@ -370,7 +370,7 @@ TEST(chats_per_user_are_limited)
 
 TEST(new_era_invalidates_every_cursor)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (uint64_t seq = 1; seq <= 5; seq++) {
         append(r, "g1", seq, "bob");
     }

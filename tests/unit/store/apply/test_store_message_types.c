@@ -26,7 +26,7 @@ TEST(every_accepted_type_has_a_validator_and_the_handler_for_its_kind)
         CHECK(n, type->validate != NULL || (type->kind == STORE_KIND_UNKNOWN && type->apply == NULL));
         CHECK(n, type->kind != STORE_KIND_WRITE || type->apply != NULL);
         CHECK(n, (type->kind == STORE_KIND_READ) == (type->read != NULL));
-        CHECK(n, type->apply == NULL || (type->kind != STORE_KIND_READ && type->kind != STORE_KIND_ANSWER));
+        CHECK(n, type->apply == NULL || (type->kind != STORE_KIND_READ && type->kind != STORE_KIND_RESPONSE));
     }
 }
 
@@ -60,6 +60,6 @@ TEST(unknown_types_fail_validation)
         msg.body_case = (Mesh__Msg__BodyCase)unknown[i];
         assert_int_equal(store_message_type_of(&msg)->kind, STORE_KIND_UNKNOWN);
         assert_null(store_message_type_of(&msg)->apply);
-        assert_false(store_validate_fields(&msg));
+        assert_false(store_message_type_check_fields(&msg));
     }
 }

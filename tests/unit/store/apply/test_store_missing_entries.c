@@ -7,13 +7,13 @@
 
 static char long_text[3 * STORE_INBOX_INLINE];
 
-static mesh_slot slot_of(rig *r, const char *qid)
+static mesh_slot slot_of(harness *r, const char *qid)
 {
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
 /* Changes or deletes a row directly in the database and restarts the core. */
-static void change_row(rig *r, const store_key *key, const char *value)
+static void change_row(harness *r, const store_key *key, const char *value)
 {
     store_kv_batch *batch = store_kv_batch_new();
     if (value != NULL) {
@@ -32,7 +32,7 @@ static void change_row(rig *r, const store_key *key, const char *value)
 }
 
 /* Deletes all outbox rows, as if everything had been delivered. */
-static void empty_outbox(rig *r)
+static void empty_outbox(harness *r)
 {
     store_kv_batch *batch = store_kv_batch_new();
     store_kv_iter *it = store_kv_iter_new(r->kv, (mesh_slice){ (const uint8_t *)"o", 1 });
@@ -44,22 +44,22 @@ static void empty_outbox(rig *r)
     store_kv_batch_destroy(&batch);
 }
 
-static void change_entry(rig *r, const char *chat, uint64_t seq, const char *value)
+static void change_entry(harness *r, const char *chat, uint64_t seq, const char *value)
 {
     store_key key;
     store_key_entry(&key, slot_of(r, chat), chat, seq);
     change_row(r, &key, value);
 }
 
-static uint64_t missing_count(rig *r)
+static uint64_t missing_count(harness *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_ABSENT);
 }
 
 /* Creates a store with three messages from ann to bob. The second is long. */
-static rig *with_messages(const char **chat_p)
+static harness *with_messages(const char **chat_p)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     memset(long_text, 'x', sizeof long_text - 1);
     (void)fixture_send_direct(r, "ann", "bob", "one");
     Mesh__Msg *sent = fixture_send(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "second", long_text);
@@ -72,7 +72,7 @@ static rig *with_messages(const char **chat_p)
 TEST(inbox_row_of_a_missing_entry_has_no_body)
 {
     const char *chat;
-    rig *r = with_messages(&chat);
+    harness *r = with_messages(&chat);
     assert_int_equal(fixture_inbox(r, "bob", 0, 10)->entries[1]->entry->body.len, strlen(long_text));
     change_entry(r, chat, 2, NULL);
     uint64_t before = missing_count(r); /* the outbox has already looked it up */
@@ -88,7 +88,7 @@ TEST(inbox_row_of_a_missing_entry_has_no_body)
 TEST(history_skips_missing_entries)
 {
     const char *chat;
-    rig *r = with_messages(&chat);
+    harness *r = with_messages(&chat);
     (void)fixture_send_direct(r, "ann", "bob", "four");
     change_entry(r, chat, 2, NULL);
     change_entry(r, chat, 3, NULL);
@@ -111,7 +111,7 @@ TEST(history_skips_missing_entries)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *mark_read(rig *r, const char *chat, uint64_t seq)
+static Mesh__Msg *mark_read(harness *r, const char *chat, uint64_t seq)
 {
     Mesh__Read read = MESH__READ__INIT;
     read.user = fixture_qualify(r, "bob");
@@ -125,7 +125,7 @@ static Mesh__Msg *mark_read(rig *r, const char *chat, uint64_t seq)
 TEST(requests_for_a_missing_entry_affect_nothing_else)
 {
     const char *chat;
-    rig *r = with_messages(&chat);
+    harness *r = with_messages(&chat);
     change_entry(r, chat, 2, NULL);
     uint64_t before = missing_count(r);
     /* the ack cannot be rebuilt */
@@ -139,7 +139,7 @@ TEST(requests_for_a_missing_entry_affect_nothing_else)
     fixture_destroy(r);
 }
 
-static const fixture_seen *last_deliver(const rig *r)
+static const fixture_seen *last_deliver(const harness *r)
 {
     const fixture_seen *last = NULL;
     for (size_t i = 0; i < r->n_seen; i++) {
@@ -150,7 +150,7 @@ static const fixture_seen *last_deliver(const rig *r)
 }
 
 /* An inbox has entry 1 and receives 3 with prev=2. Because 2 is missing, 3 is resent with prev=1. */
-static void three_follows_one(rig *r)
+static void three_follows_one(harness *r)
 {
     const fixture_seen *first = last_deliver(r);
     const Mesh__Deliver *three = first->msg->deliver;
@@ -179,7 +179,7 @@ static void three_follows_one(rig *r)
 TEST(pending_deliveries_skip_a_missing_entry)
 {
     const char *chat;
-    rig *r = with_messages(&chat);
+    harness *r = with_messages(&chat);
     Store__OutboxItem items[2];
     Store__OutboxItem *list[2] = { &items[0], &items[1] };
     Store__OutboxRow owed = STORE__OUTBOX_ROW__INIT;
@@ -198,7 +198,7 @@ TEST(pending_deliveries_skip_a_missing_entry)
     empty_outbox(r);
     change_entry(r, chat, 2, NULL);
     fixture_clear_seen(r);
-    store_key_owed(&key, slot_of(r, chat), 1);
+    store_key_moved_delivery(&key, slot_of(r, chat), 1);
     change_row(r, &key, (const char *)value.data);
     assert_int_equal(store_core_error(r->core), MESH_OK);
     assert_int_equal(fixture_rows(r, "w"), 0);
@@ -221,7 +221,7 @@ TEST(pending_deliveries_skip_a_missing_entry)
 TEST(outbox_row_of_a_missing_entry_is_completed)
 {
     const char *chat;
-    rig *r = with_messages(&chat);
+    harness *r = with_messages(&chat);
     Store__OutboxItem item = STORE__OUTBOX_ITEM__INIT;
     Store__OutboxItem *list[1] = { &item };
     Store__OutboxRow owed = STORE__OUTBOX_ROW__INIT;
@@ -247,7 +247,7 @@ TEST(outbox_row_of_a_missing_entry_is_completed)
 TEST(slot_moves_without_a_missing_body)
 {
     const char *chat;
-    rig *r = with_messages(&chat);
+    harness *r = with_messages(&chat);
     change_entry(r, chat, 2, NULL);
     mesh_buf rows = { 0 };
     bool last;
@@ -265,7 +265,7 @@ TEST(unreadable_entry_stops_the_store)
 {
     for (int i = 0; i < 4; i++) {
         const char *chat;
-        rig *r = with_messages(&chat);
+        harness *r = with_messages(&chat);
         empty_outbox(r);
         change_entry(r, chat, 2, "\xff\xff\xff");
         assert_int_equal(store_core_error(r->core), MESH_OK);
@@ -299,7 +299,7 @@ TEST(unreadable_entry_stops_the_store)
 TEST(append_writes_nothing_if_the_entry_lookup_fails)
 {
     const char *chat;
-    rig *r = with_messages(&chat);
+    harness *r = with_messages(&chat);
     fixture_close(r); /* clear the caches */
     fixture_open(r);
     fixture_with_router(r);

@@ -5,7 +5,7 @@
 
 #define GROUP "g1"
 
-static char *filled(rig *r, size_t n)
+static char *filled(harness *r, size_t n)
 {
     char *text = mesh_arena_alloc(r->arena, n + 1);
     memset(text, 'x', n);
@@ -23,7 +23,7 @@ static Mesh__History history_request(uint64_t after, uint64_t before, uint64_t a
     return h;
 }
 
-static Mesh__Page *page_of(rig *r, Mesh__History ask)
+static Mesh__Page *page_of(harness *r, Mesh__History ask)
 {
     Mesh__Msg *answer = fixture_history(r, "ann", GROUP, ask);
     ASSERT_KIND(answer, PAGE);
@@ -54,7 +54,7 @@ static void assert_fits(const Mesh__Page *page, const size_t *sizes, uint64_t ne
 enum { ENTRIES = 40 };
 
 /* Creates a group with entries of many sizes. sizes[seq] receives the size of each body. */
-static void write_history(rig *r, size_t sizes[ENTRIES + 2])
+static void write_history(harness *r, size_t sizes[ENTRIES + 2])
 {
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     sizes[1] = 0;
@@ -67,7 +67,7 @@ static void write_history(rig *r, size_t sizes[ENTRIES + 2])
 TEST(history_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     write_history(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) { /* forwards */
         Mesh__Page *page = page_of(r, history_request(at, 0, 0));
@@ -92,7 +92,7 @@ TEST(history_pages_are_limited_by_bytes)
 TEST(pages_around_a_message_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     write_history(r, sizes);
     for (uint64_t seq = 1; seq <= ENTRIES; seq++) {
         Mesh__Page *page = page_of(r, history_request(0, 0, seq));
@@ -110,7 +110,7 @@ TEST(pages_around_a_message_are_limited_by_bytes)
 TEST(inbox_pages_are_limited_by_bytes)
 {
     size_t sizes[ENTRIES + 2];
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     write_history(r, sizes);
     for (uint64_t at = 0; at < ENTRIES;) {
         Mesh__Page *page = page_of(r, history_request(at, 0, 0));
@@ -142,7 +142,7 @@ TEST(inbox_pages_are_limited_by_bytes)
 TEST(history_and_inbox_pages_are_limited_by_rows)
 {
     enum { N = 2 * STORE_PAGE_ROWS + 1 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     for (unsigned i = 1; i < N; i++) {
         ASSERT_KIND(fixture_post_text(r, "ann", GROUP, "x"), SENT);
@@ -170,7 +170,7 @@ TEST(history_and_inbox_pages_are_limited_by_rows)
 
 TEST(member_pages_are_limited_by_rows)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char names[(2 * STORE_PAGE_ROWS + 1) * 8] = "";
     size_t at = 0;
     for (unsigned i = 0; i < 2 * STORE_PAGE_ROWS; i++) {
@@ -201,7 +201,7 @@ TEST(member_pages_are_limited_by_rows)
 
 enum { CHATS_LIMIT = 100, PREVIEW_BYTES = 256 }; /* as in store/apply/read/read.c */
 
-static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
+static Mesh__UserChatPage *user_chats(harness *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, "zoe");
@@ -216,7 +216,7 @@ static Mesh__UserChatPage *user_chats(rig *r, uint64_t before)
 
 TEST(chat_list_pages_are_limited_by_rows)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (unsigned i = 1; i <= 2 * CHATS_LIMIT + 1; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "c%u", i);
@@ -238,7 +238,7 @@ TEST(chat_list_pages_are_limited_by_rows)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *heads(rig *r, char **chats, size_t n)
+static Mesh__Msg *heads(harness *r, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
     ask.user = fixture_qualify(r, "ann");
@@ -258,7 +258,7 @@ static Mesh__Msg *heads(rig *r, char **chats, size_t n)
 TEST(chat_list_uses_previews_beyond_the_byte_limit)
 {
     enum { SIZE = 120000, N = 6, WHOLE = STORE_PAGE_BYTES / SIZE };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chats[N];
     for (int i = 0; i < N; i++) {
         char chat[16];
@@ -280,7 +280,7 @@ TEST(chat_list_uses_previews_beyond_the_byte_limit)
 
 TEST(summaries_per_request_are_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", GROUP, "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     char *chats[STORE_PAGE_ROWS + 1];
     for (size_t i = 0; i < STORE_PAGE_ROWS + 1; i++) {
@@ -297,7 +297,7 @@ typedef struct fields {
     size_t name, type, n_attachments, ref, file_name, file_type;
 } fields;
 
-static Mesh__Msg *send_with(rig *r, fields f)
+static Mesh__Msg *send_with(harness *r, fields f)
 {
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), "text");
     Mesh__Attachment a = MESH__ATTACHMENT__INIT;
@@ -319,7 +319,7 @@ static Mesh__Msg *send_with(rig *r, fields f)
 /* Tests each limit of mesh/msg/content_check.h at its value and one above. */
 TEST(send_fields_are_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(send_with(r, (fields){ 64, 64, 1, 1024, 255, 64 }), SENT);
     ASSERT_KIND(send_with(r, (fields){ 5, 5, 10, 5, 5, 5 }), SENT);
     static const fields beyond[] = { { 65, 5, 1, 5, 5, 5 },   { 5, 65, 1, 5, 5, 5 },  { 5, 5, 11, 5, 5, 5 },
@@ -334,7 +334,7 @@ TEST(send_fields_are_limited)
 /* Applies to the members of a request and the recipients of an append. */
 TEST(user_lists_are_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *names = mesh_arena_alloc(r->arena, (MESH_GROUP_MAX + 2) * 8);
     size_t at = 0;
     for (unsigned i = 0; i < MESH_GROUP_MAX + 1; i++) {

@@ -6,20 +6,20 @@
 #include "store/recovery/salvage_check.h"
 #include "tests/fixtures/store/store.h"
 
-static char *filled(rig *r, size_t n)
+static char *filled(harness *r, size_t n)
 {
     char *text = mesh_arena_alloc(r->arena, n + 1);
     memset(text, 'x', n);
     return text;
 }
 
-static uint64_t outbox_items(rig *r)
+static uint64_t outbox_items(harness *r)
 {
     fixture_turn(r);
     return mesh_stats_get(store_core_stats(r->core), STORE_M_OUTBOX_ITEMS);
 }
 
-static uint64_t applied(rig *r)
+static uint64_t applied(harness *r)
 {
     store_key key;
     mesh_buf value = { 0 };
@@ -32,7 +32,7 @@ static uint64_t applied(rig *r)
     return ((const Store__AppliedRow *)message)->index;
 }
 
-static void write_row(rig *r, const store_key *key, const void *message)
+static void write_row(harness *r, const store_key *key, const void *message)
 {
     mesh_buf packed = { 0 };
     store_kv_batch *batch = store_kv_batch_new();
@@ -43,7 +43,7 @@ static void write_row(rig *r, const store_key *key, const void *message)
     mesh_buf_fini(&packed);
 }
 
-static uint64_t post_send(rig *r, const char *user, const char *peer, const char *text)
+static uint64_t post_send(harness *r, const char *user, const char *peer, const char *text)
 {
     Mesh__Send send = fixture_send_body(r, user, fixture_direct(r, user, peer), peer, fixture_id(r), text);
     MESH_MSG(msg, SEND, send, &send);
@@ -54,7 +54,7 @@ static uint64_t post_send(rig *r, const char *user, const char *peer, const char
 /* ---- outbox backlog ---- */
 
 /* Writes n outbox items for the chat's first entry, under log indexes far in the future. */
-static void seed_outbox(rig *r, char *chat, size_t n)
+static void seed_outbox(harness *r, char *chat, size_t n)
 {
     static Store__OutboxItem items[STORE_ENTRY_OPS];
     static Store__OutboxItem *list[STORE_ENTRY_OPS];
@@ -76,7 +76,7 @@ static void seed_outbox(rig *r, char *chat, size_t n)
 }
 
 /* Confirms the first unconfirmed delivery, as the router. */
-static void confirm_one(rig *r)
+static void confirm_one(harness *r)
 {
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *seen = r->seen[i].msg;
@@ -96,7 +96,7 @@ static void confirm_one(rig *r)
 
 TEST(sends_are_rejected_while_the_outbox_is_full)
 {
-    rig *r = fixture_ready_remote();            /* local inboxes would need no confirmation */
+    harness *r = fixture_ready_remote();        /* local inboxes would need no confirmation */
     fixture_send_direct(r, "ann", "bob", "hi"); /* the first pending item */
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     assert_int_equal(outbox_items(r), 2);
@@ -130,7 +130,7 @@ TEST(sends_are_rejected_while_the_outbox_is_full)
 TEST(gap_is_filled_one_page_at_a_time)
 {
     enum { SIZE = 60000, N = 12 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (unsigned i = 0; i < N; i++) {
         fixture_send_direct(r, "ann", "bob", fixture_body(r, SIZE));
     }
@@ -176,7 +176,7 @@ TEST(gap_is_filled_one_page_at_a_time)
 /* ---- member rows ---- */
 
 /* Writes rows for n former members of a group, each a member for the first entry only. */
-static void seed_former_members(rig *r, const char *chat, size_t n)
+static void seed_former_members(harness *r, const char *chat, size_t n)
 {
     Store__Span span = STORE__SPAN__INIT;
     Store__Span *spans[] = { &span };
@@ -196,7 +196,7 @@ static void seed_former_members(rig *r, const char *chat, size_t n)
 
 TEST(member_rows_per_chat_are_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_close(r);
     fixture_open(r);
@@ -277,7 +277,7 @@ TEST(log_entry_is_closed_at_its_size_limit)
 TEST(only_one_large_entry_is_applied_per_turn)
 {
     enum { SIZE = 200000, N = 4 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     const char *text = fixture_body(r, SIZE);
     for (unsigned i = 0; i < N; i++) {
         Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", fixture_id(r), text);
@@ -298,7 +298,7 @@ TEST(only_one_large_entry_is_applied_per_turn)
 TEST(large_burst_is_split_into_several_log_entries)
 {
     enum { SIZE = 100000, N = 20 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t corr[N];
     uint64_t before = applied(r);
     for (unsigned i = 0; i < N; i++) {
@@ -324,7 +324,7 @@ TEST(large_burst_is_split_into_several_log_entries)
 
 TEST(writes_are_rejected_while_the_write_queue_is_full)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *direct = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "hi");
     mesh_slice value = { (const uint8_t *)filled(r, 1 << 20), 1 << 20 };
@@ -357,7 +357,7 @@ TEST(writes_are_rejected_while_the_write_queue_is_full)
 /* ---- salvage report ---- */
 
 /* Writes a device whose cursor is at n in an empty inbox. Returns the number of lines in the salvage report. */
-static unsigned report_of(rig *r, uint64_t n, uint64_t *missing)
+static unsigned report_of(harness *r, uint64_t n, uint64_t *missing)
 {
     Store__DeviceRow device = STORE__DEVICE_ROW__INIT;
     store_key key;
@@ -383,7 +383,7 @@ TEST(salvage_report_limits_the_lines_per_gap)
 {
     enum { LINES = 10000 }; /* MISSING_PER_GAP_MAX of store/recovery/salvage_check.c */
     uint64_t missing;
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     assert_int_equal(report_of(r, LINES, &missing), LINES);
     assert_int_equal(missing, LINES);
     assert_int_equal(report_of(r, LINES + 1, &missing), LINES + 1); /* the last line gives the end of the gap */

@@ -5,7 +5,7 @@
 #include "tests/fixtures/store/store.h"
 
 typedef struct backlog {
-    rig *r;
+    harness *r;
     char *chat;
     mesh_slot slot; /* the chat's slot */
 } backlog;
@@ -13,7 +13,7 @@ typedef struct backlog {
 /* Writes n outbox items for the chat's first entry, under log indexes far in the future. */
 static void seed(backlog *o, size_t n, size_t row_items)
 {
-    rig *r = o->r;
+    harness *r = o->r;
     Store__OutboxItem item = STORE__OUTBOX_ITEM__INIT;
     Store__OutboxItem **list = mesh_arena_alloc(r->arena, row_items * sizeof *list);
     mesh_buf value = { 0 };
@@ -44,7 +44,7 @@ static void seed(backlog *o, size_t n, size_t row_items)
 static backlog *backlog_new(size_t n, size_t row_items)
 {
     backlog *o = mesh_alloc(sizeof *o);
-    rig *r = fixture_new();
+    harness *r = fixture_new();
     mesh_node_conf other = { .role = MESH_STORE, .shard = 1 };
     snprintf(other.name, sizeof other.name, "store2");
     snprintf(other.endpoint, sizeof other.endpoint, "inproc://store2");
@@ -97,7 +97,7 @@ static double seconds(void)
 
 TEST(slot_move_is_rejected_while_the_backlog_is_large)
 {
-    backlog *o = backlog_new(STORE_SLOT_MOVE_OWED_MAX, 100);
+    backlog *o = backlog_new(STORE_SLOT_MOVE_BACKLOG_MAX, 100);
     ASSERT_FAULT(ask_move(o), FAULT_BUSY);
     assert_int_equal(fixture_rows(o->r, "w"), 0);
     backlog_destroy(o);
@@ -107,12 +107,12 @@ TEST(pending_deliveries_move_with_their_slot)
 {
     static const size_t row_items[] = { 1, 100 }; /* as in an idle store and a busy one */
     for (size_t i = 0; i < sizeof row_items / sizeof *row_items; i++) {
-        backlog *o = backlog_new(STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i]);
+        backlog *o = backlog_new(STORE_SLOT_MOVE_BACKLOG_MAX - 1, row_items[i]);
         double begun = seconds();
         ASSERT_KIND(ask_move(o), DONE);
-        print_message("%d items in rows of %zu: %.1f ms\n", STORE_SLOT_MOVE_OWED_MAX - 1, row_items[i],
+        print_message("%d items in rows of %zu: %.1f ms\n", STORE_SLOT_MOVE_BACKLOG_MAX - 1, row_items[i],
                       1000 * (seconds() - begun));
-        assert_int_equal(fixture_rows(o->r, "w"), (STORE_SLOT_MOVE_OWED_MAX - 2) / STORE_SLOT_OWED + 1);
+        assert_int_equal(fixture_rows(o->r, "w"), (STORE_SLOT_MOVE_BACKLOG_MAX - 2) / STORE_SLOT_OUTBOX_ITEMS + 1);
         backlog_destroy(o);
     }
 }

@@ -7,7 +7,7 @@
 #include "store/slot_move.h"
 #include "tests/fixtures/store/store.h"
 
-static void store_node(rig *r, const char *name, uint32_t shard)
+static void store_node(harness *r, const char *name, uint32_t shard)
 {
     mesh_node_conf other = { .role = MESH_STORE, .shard = shard };
     snprintf(other.name, sizeof other.name, "%s", name);
@@ -15,7 +15,7 @@ static void store_node(rig *r, const char *name, uint32_t shard)
     assert_int_equal(mesh_conf_add_node(r->conf, &other), MESH_OK);
 }
 
-static void give_ring(rig *r, uint64_t epoch, uint32_t shard)
+static void give_ring(harness *r, uint64_t epoch, uint32_t shard)
 {
     Mesh__RingNode router = MESH__RING_NODE__INIT;
     Mesh__RingNode *routers[1] = { &router };
@@ -37,15 +37,15 @@ static void give_ring(rig *r, uint64_t epoch, uint32_t shard)
     fixture_inject(r, FIXTURE_R1, &msg);
 }
 
-static void apply_ring(rig *r, uint64_t epoch, uint32_t shard)
+static void apply_ring(harness *r, uint64_t epoch, uint32_t shard)
 {
     give_ring(r, epoch, shard);
     fixture_run(r);
 }
 
-static rig *fixture_of_shard_1(void)
+static harness *fixture_of_shard_1(void)
 {
-    rig *r = mesh_alloc(sizeof *r);
+    harness *r = mesh_alloc(sizeof *r);
     r->conf = mesh_conf_new();
     store_node(r, "store1", 1);
     fixture_node(r, "router1", MESH_ROUTER);
@@ -69,7 +69,7 @@ static rig *fixture_of_shard_1(void)
 /* Every router sends the same ring. */
 TEST(repeated_ring_is_logged_once)
 {
-    rig *r = fixture_of_shard_1();
+    harness *r = fixture_of_shard_1();
     uint64_t before = store_consensus_last_index(r->core->cons);
     for (int i = 0; i < 3; i++) { /* none is applied yet */
         give_ring(r, 7, 1);
@@ -82,7 +82,7 @@ TEST(repeated_ring_is_logged_once)
 
 TEST(stale_map_does_not_delete_untransferred_rows)
 {
-    rig *r = fixture_of_shard_1();
+    harness *r = fixture_of_shard_1();
     apply_ring(r, 7, 1);
     Mesh__Msg *m = fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     ASSERT_KIND(m, ATTACHED);

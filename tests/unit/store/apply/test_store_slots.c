@@ -8,9 +8,9 @@
 #define ERA UINT64_C(0x1234)
 
 /* Creates shard 0. The upper half of the slots belongs to shard 1. */
-static rig *sharded(void)
+static harness *sharded(void)
 {
-    rig *r = mesh_alloc(sizeof *r);
+    harness *r = mesh_alloc(sizeof *r);
     r->conf = mesh_conf_new();
     fixture_node(r, "store1", MESH_STORE);
     fixture_node(r, "router1", MESH_ROUTER);
@@ -30,13 +30,13 @@ static rig *sharded(void)
     return fixture_with_router(r);
 }
 
-static mesh_slot slot_of(rig *r, const char *qid)
+static mesh_slot slot_of(harness *r, const char *qid)
 {
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
 
 /* Returns a user whose slot is in the lower or upper half. */
-static const char *user_in_half(rig *r, bool upper)
+static const char *user_in_half(harness *r, bool upper)
 {
     for (unsigned i = 0;; i++) {
         char name[16];
@@ -48,7 +48,7 @@ static const char *user_in_half(rig *r, bool upper)
 }
 
 /* Returns a user whose chat with themselves is on this shard. */
-static const char *user_with_local_chat(rig *r)
+static const char *user_with_local_chat(harness *r)
 {
     for (unsigned i = 0;; i++) {
         char name[16];
@@ -59,7 +59,7 @@ static const char *user_with_local_chat(rig *r)
     }
 }
 
-static Mesh__Msg *ask_move(rig *r, uint32_t slot, uint32_t shard)
+static Mesh__Msg *ask_move(harness *r, uint32_t slot, uint32_t shard)
 {
     Mesh__SlotMove move = MESH__SLOT_MOVE__INIT;
     move.slot = slot;
@@ -68,7 +68,7 @@ static Mesh__Msg *ask_move(rig *r, uint32_t slot, uint32_t shard)
     return fixture_call(r, &msg);
 }
 
-static Mesh__Msg *ask_map(rig *r, uint32_t slot, uint32_t shard, uint64_t move)
+static Mesh__Msg *ask_map(harness *r, uint32_t slot, uint32_t shard, uint64_t move)
 {
     Mesh__MapSet set = MESH__MAP_SET__INIT;
     set.slot = slot;
@@ -79,7 +79,7 @@ static Mesh__Msg *ask_map(rig *r, uint32_t slot, uint32_t shard, uint64_t move)
 }
 
 /* Returns the last message of this type since fixture_clear_seen, or NULL. */
-static Mesh__Msg *last_sent(rig *r, Mesh__Msg__BodyCase kind)
+static Mesh__Msg *last_sent(harness *r, Mesh__Msg__BodyCase kind)
 {
     for (size_t i = r->n_seen; i-- > 0;) {
         if (r->seen[i].msg->body_case == kind) {
@@ -89,7 +89,7 @@ static Mesh__Msg *last_sent(rig *r, Mesh__Msg__BodyCase kind)
     return NULL;
 }
 
-static void answer_taken(rig *r, const Mesh__Msg *request, bool whole, mesh_slice after)
+static void answer_taken(harness *r, const Mesh__Msg *request, bool whole, mesh_slice after)
 {
     Mesh__SlotTaken t = MESH__SLOT_TAKEN__INIT;
     t.slot = request->slot_rows->slot;
@@ -104,7 +104,7 @@ static void answer_taken(rig *r, const Mesh__Msg *request, bool whole, mesh_slic
 
 TEST(leaving_slot_rejects_requests)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     const char *ann = user_in_half(r, false);
     mesh_slot slot = slot_of(r, fixture_qualify(r, ann));
     ASSERT_KIND(fixture_hello(r, ann, "phone", 0, UINT64_MAX), ATTACHED);
@@ -116,7 +116,7 @@ TEST(leaving_slot_rejects_requests)
     ASSERT_FAULT(ask_move(r, slot + 1u, 1), FAULT_BUSY);
     Mesh__Msg *refused = fixture_hello(r, ann, "phone", 0, UINT64_MAX);
     ASSERT_FAULT(refused, FAULT_UNAVAILABLE);
-    assert_int_equal(refused->fault->after_ms, STORE_SLOT_AGAIN_MS);
+    assert_int_equal(refused->fault->after_ms, STORE_SLOT_RETRY_MS);
     ASSERT_FAULT(fixture_ack(r, ann, "phone", 0), FAULT_UNAVAILABLE);
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "far"), 1, "zoe", "hi");
     Mesh__Msg *appended = fixture_append(r, &entry, 0, ann);
@@ -127,7 +127,7 @@ TEST(leaving_slot_rejects_requests)
 /* The destination shard may have voters that do not support store/apply/model/placeholder_user.h. */
 TEST(placeholder_user_gets_full_rows_before_a_move)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     const char *ann = user_in_half(r, false);
     const char *bob = "b0";
     for (unsigned i = 1; slot_of(r, fixture_qualify(r, bob)) >= MESH_SLOTS / 2; i++) {
@@ -149,7 +149,7 @@ TEST(placeholder_user_gets_full_rows_before_a_move)
  * the way. */
 TEST(outgoing_move_resumes_after_a_restart)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     const char *ann = user_in_half(r, false);
     mesh_slot slot = slot_of(r, fixture_qualify(r, ann));
     uint64_t era = fixture_hello(r, ann, "phone", 0, UINT64_MAX)->attached->era;
@@ -190,7 +190,7 @@ TEST(outgoing_move_resumes_after_a_restart)
 
 TEST(map_ignores_outdated_moves)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     fixture_clear_seen(r);
     ASSERT_KIND(ask_map(r, 5, 1, 1), DONE);
     uint64_t epoch = last_sent(r, MESH__MSG__BODY_RING)->ring->epoch;
@@ -210,7 +210,7 @@ TEST(map_ignores_outdated_moves)
 
 /* ---- incoming slots ---- */
 
-static void put_inbox(mesh_buf *rows, rig *r, const char *user, uint64_t seq)
+static void put_inbox(mesh_buf *rows, harness *r, const char *user, uint64_t seq)
 {
     store_key key;
     mesh_buf value = { 0 };
@@ -221,7 +221,7 @@ static void put_inbox(mesh_buf *rows, rig *r, const char *user, uint64_t seq)
     mesh_buf_fini(&value);
 }
 
-static Mesh__Msg *give_part(rig *r, const char *user, uint64_t move, mesh_slice after, mesh_slice rows, bool last)
+static Mesh__Msg *give_part(harness *r, const char *user, uint64_t move, mesh_slice after, mesh_slice rows, bool last)
 {
     Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;
     part.slot = slot_of(r, fixture_qualify(r, user));
@@ -239,7 +239,7 @@ static Mesh__Msg *give_part(rig *r, const char *user, uint64_t move, mesh_slice 
 
 TEST(incoming_slot_keeps_its_order_and_era)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     const char *bob = user_in_half(r, true);
     const char *qid = fixture_qualify(r, bob);
     const mesh_slice none = { NULL, 0 };
@@ -294,7 +294,7 @@ TEST(incoming_slot_keeps_its_order_and_era)
  * rejected. */
 TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     const char *bob = user_in_half(r, true);
     mesh_buf rows = { 0 };
     put_inbox(&rows, r, bob, 1);
@@ -318,7 +318,7 @@ TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 /* The source shard updated the map, but shard 0 lost that update. */
 TEST(arrived_slot_is_announced_until_the_map_has_it)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     const char *bob = user_in_half(r, true);
     mesh_slot slot = slot_of(r, fixture_qualify(r, bob));
     mesh_buf rows = { 0 };
@@ -353,7 +353,7 @@ TEST(arrived_slot_is_announced_until_the_map_has_it)
 /* Uses more slots than are announced in one round. */
 TEST(many_arrived_slots_are_announced_in_rounds)
 {
-    rig *r = sharded();
+    harness *r = sharded();
     bool named[MESH_SLOTS] = { false };
     for (unsigned i = 0; i < STORE_SLOT_MOVE_MAPS + 10; i++) {
         Mesh__SlotRows part = MESH__SLOT_ROWS__INIT;

@@ -6,7 +6,7 @@
 
 TEST(entry_reaches_every_members_inbox)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { 0 };
     fixture_send_direct(r, "ann", "bob", "hi");
     assert_int_equal(delivery_count(r), 1);
@@ -35,7 +35,7 @@ TEST(entry_reaches_every_members_inbox)
 /* The row of a completed delivery is deleted with the next log entry, or by its own entry after 200 ms. */
 TEST(completed_row_is_deleted_with_the_next_entry)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { 0 };
     fixture_send_direct(r, "ann", "bob", "one");
     delivery_relay_all(r, &y);
@@ -53,7 +53,7 @@ TEST(completed_row_is_deleted_with_the_next_entry)
 
 TEST(prev_skips_entries_outside_the_membership)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { 0 };
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"); /* 2 */
@@ -87,7 +87,7 @@ TEST(prev_skips_entries_outside_the_membership)
 
 TEST(lost_delivery_is_retried_with_backoff)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX); /* only registered users get inbox rows */
     fixture_send_direct(r, "ann", "bob", "hi");
@@ -112,7 +112,7 @@ TEST(lost_delivery_is_retried_with_backoff)
 
 TEST(lost_confirmation_causes_no_duplicates)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .mute = true };
     for (int i = 0; i < 10; i++) {
         fixture_send_direct(r, "ann", "bob", "hi");
@@ -127,13 +127,13 @@ TEST(lost_confirmation_causes_no_duplicates)
     fixture_destroy(r);
 }
 
-static uint64_t gap_entries(rig *r)
+static uint64_t gap_entries(harness *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_GAP_SENT);
 }
 
 /* Confirms deliveries without appending them, so that the next delivery finds a gap. */
-static void confirm_without_appending(rig *r, relay *y)
+static void confirm_without_appending(harness *r, relay *y)
 {
     for (; y->at < r->n_seen; y->at++) {
         const fixture_seen *seen = &r->seen[y->at];
@@ -149,7 +149,7 @@ static void confirm_without_appending(rig *r, relay *y)
 
 TEST(gap_is_filled_before_the_delivery_is_retried)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { 0 };
     for (int i = 0; i < 300; i++) { /* more than one round of gap filling sends */
         fixture_send_direct(r, "ann", "bob", "hi");
@@ -171,7 +171,7 @@ TEST(gap_is_filled_before_the_delivery_is_retried)
 
 TEST(gap_filling_sends_each_user_only_the_missing_entries)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { 0 };
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "2");
@@ -193,7 +193,7 @@ TEST(gap_filling_sends_each_user_only_the_missing_entries)
 
 TEST(pending_entries_are_not_resent_as_gap_fills)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 300; i++) {
         fixture_send_direct(r, "ann", "bob", "hi");
@@ -219,7 +219,7 @@ TEST(pending_entries_are_not_resent_as_gap_fills)
 
 TEST(router_can_request_a_retry)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     fixture_send_direct(r, "ann", "bob", "hi");
     const Mesh__Deliver *deliver = delivery_at(r, 0);
@@ -248,7 +248,7 @@ TEST(router_can_request_a_retry)
 
 TEST(requested_retries_back_off_exponentially)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     size_t at = 0;
     fixture_send_direct(r, "ann", "bob", "hi");
     for (int i = 0; i < 60 * 20; i++) { /* a minute */
@@ -271,7 +271,7 @@ TEST(requested_retries_back_off_exponentially)
 
 TEST(deliveries_wait_until_a_router_connects)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { 0 };
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     for (int i = 0; i < 5; i++) {
@@ -291,7 +291,7 @@ TEST(deliveries_wait_until_a_router_connects)
 
 TEST(ring_change_reassigns_pending_deliveries)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .two = true, .deaf = { [FIXTURE_R2] = true } };
     store_core_up(r->core, FIXTURE_R2, 22, r->now, r->out);
     fixture_lease(r, FIXTURE_R2, 22, false);
@@ -317,7 +317,7 @@ TEST(ring_change_reassigns_pending_deliveries)
 
 TEST(ring_change_does_not_resend_unmoved_deliveries)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .two = true, .deaf = { [FIXTURE_R1] = true } };
     char names[200 * 6] = "";
     for (int i = 0; i < 200; i++) {

@@ -10,7 +10,7 @@ static size_t packed_size(const fixture_seen *seen)
 
 TEST(unconfirmed_bytes_per_router_are_limited)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     enum { MANY = 4096 };
     relay y = { 0 };
     char *text = mesh_alloc(8001);
@@ -60,7 +60,7 @@ TEST(unconfirmed_bytes_per_router_are_limited)
 /* Confirmations are lost with the link, so its in-flight bytes must not count against the next link. */
 TEST(lost_link_resets_the_in_flight_limit)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     char *text = mesh_alloc(100001);
     memset(text, 'x', 100000);
@@ -90,7 +90,7 @@ TEST(lost_link_resets_the_in_flight_limit)
 
 TEST(pending_deliveries_are_sent_after_a_restart)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { .deaf = { [FIXTURE_R1] = true } };
     for (int i = 0; i < 20; i++) {
         fixture_send_direct(r, "ann", "bob", "hi");
@@ -112,7 +112,7 @@ TEST(pending_deliveries_are_sent_after_a_restart)
 
 TEST(deferred_deliveries_are_reloaded_from_rows)
 {
-    rig *r = fixture_ready_remote();
+    harness *r = fixture_ready_remote();
     relay y = { 0 };
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     const unsigned n = STORE_OUTBOX_START + 4000;
@@ -146,7 +146,7 @@ TEST(deferred_deliveries_are_reloaded_from_rows)
 }
 
 /* Hashes all rows except Raft's own rows and the applied index. */
-static uint64_t state_hash(rig *r)
+static uint64_t state_hash(harness *r)
 {
     store_kv_iter *it = store_kv_iter_new(r->kv, (mesh_slice){ NULL, 0 });
     uint64_t hash = 14695981039346656037u;
@@ -166,7 +166,7 @@ static uint64_t state_hash(rig *r)
 static const char *const people[] = { "ann", "bob", "cat", "dan", "eve" };
 
 /* Sends one random request. Many of them are rejected. */
-static void random_request(rig *r, mesh_rand *rand)
+static void random_request(harness *r, mesh_rand *rand)
 {
     const char *user = people[mesh_rand_below(rand, 5)];
     const char *other = people[mesh_rand_below(rand, 5)];
@@ -203,7 +203,7 @@ static void random_request(rig *r, mesh_rand *rand)
 
 TEST(replaying_the_log_gives_the_same_rows)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     relay y = { 0 };
     mesh_rand rand = { 42 };
     for (int i = 0; i < 2000; i++) {
@@ -248,7 +248,7 @@ TEST(replaying_the_log_gives_the_same_rows)
 TEST(crash_loses_no_acknowledged_message)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {
-        rig *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_remote();
+        harness *r = seed % 2 == 0 ? fixture_ready() : fixture_ready_remote();
         mesh_rand rand = { seed };
         relay y = { 0 };
         uint64_t acked[400] = { 0 };

@@ -68,8 +68,8 @@ TEST(full_router_shortens_the_health_timeout)
     post_work(p);
     assert_int_equal(p->confirmed[0], 0);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 1);
-    assert_in_range(p->r->next, p->r->now.mono, p->r->now.mono + STORE_OUTBOX_SICK_FULL_MS);
-    post_pass(p, STORE_OUTBOX_SICK_FULL_MS);
+    assert_in_range(p->r->next, p->r->now.mono, p->r->now.mono + STORE_OUTBOX_STALL_FULL_MS);
+    post_pass(p, STORE_OUTBOX_STALL_FULL_MS);
     assert_int_equal(p->confirmed[0], 1);
     p->by_shard[1] = WORKS;
     post_pass(p, 10000);
@@ -104,7 +104,7 @@ TEST(recovered_route_returns_to_full_speed)
     post *p = post_new(false);
     p->by_shard[1] = SILENT;
     post_remote_messages(p, n);
-    post_pass(p, 2 * STORE_OUTBOX_SICK_MS);
+    post_pass(p, 2 * STORE_OUTBOX_STALL_MS);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_WINDOW), STORE_OUTBOX_PROBES);
     p->by_shard[1] = WORKS;
     unsigned trips = 0;
@@ -133,7 +133,7 @@ TEST(recovered_route_returns_to_full_speed)
 TEST(group_is_delivered_to_its_healthy_shard_first)
 {
     post *p = post_new(false);
-    rig *r = p->r;
+    harness *r = p->r;
     char members[200] = "";
     for (unsigned i = 0; i < USERS; i++) {
         snprintf(members + strlen(members), sizeof members - strlen(members), "%s %s ", p->here[i], p->there[i]);
@@ -190,7 +190,7 @@ TEST(flapping_shard_eventually_gets_everything)
 TEST(reconnected_router_gets_its_backlog_immediately)
 {
     post *p = post_new(false);
-    rig *r = p->r;
+    harness *r = p->r;
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     for (unsigned i = 0; i < 3000; i++) {
         post_message(p, i % 2 != 0, i / 2 % USERS);
@@ -212,10 +212,10 @@ TEST(reconnected_router_gets_its_backlog_immediately)
 TEST(route_starts_slowly_after_a_reconnect)
 {
     post *p = post_new(false);
-    rig *r = p->r;
+    harness *r = p->r;
     p->by_shard[1] = SILENT;
     post_remote_messages(p, 2000);
-    post_pass(p, 2 * STORE_OUTBOX_SICK_MS);
+    post_pass(p, 2 * STORE_OUTBOX_STALL_MS);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 1900);
     store_core_down(r->core, FIXTURE_R1, r->now, r->out);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
@@ -230,7 +230,7 @@ TEST(route_starts_slowly_after_a_reconnect)
 TEST(deferred_deliveries_survive_a_restart)
 {
     post *p = post_new(false);
-    rig *r = p->r;
+    harness *r = p->r;
     p->by_shard[1] = SILENT;
     const unsigned n = 5000;
     for (unsigned i = 0; i < n; i++) {
@@ -263,23 +263,23 @@ TEST(deferred_deliveries_survive_a_restart)
 /* A row with the maximum number of items for one log entry is more than one turn loads. */
 TEST(large_outbox_row_is_loaded_in_batches)
 {
-    static Store__OutboxItem items[STORE_ENTRY_OWED];
-    static Store__OutboxItem *list[STORE_ENTRY_OWED];
+    static Store__OutboxItem items[STORE_ENTRY_OUTBOX_ITEMS];
+    static Store__OutboxItem *list[STORE_ENTRY_OUTBOX_ITEMS];
     post *p = post_new(false);
-    rig *r = p->r;
+    harness *r = p->r;
     post_message(p, true, 0);
     post_work(p);
     post_pass(p, 500);
     fixture_close(r);
     fixture_open(r);
-    for (size_t i = 0; i < STORE_ENTRY_OWED; i++) {
+    for (size_t i = 0; i < STORE_ENTRY_OUTBOX_ITEMS; i++) {
         store__outbox_item__init(&items[i]);
         items[i].chat = fixture_direct(r, p->there[0], p->there[0]);
         items[i].seq = 1;
         list[i] = &items[i];
     }
     Store__OutboxRow owes = STORE__OUTBOX_ROW__INIT;
-    owes.n_items = STORE_ENTRY_OWED;
+    owes.n_items = STORE_ENTRY_OUTBOX_ITEMS;
     owes.items = list;
     mesh_buf value = { 0 };
     store_key key;
@@ -297,7 +297,7 @@ TEST(large_outbox_row_is_loaded_in_batches)
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_work(p);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_WINDOW), STORE_OUTBOX_START);
-    assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), STORE_ENTRY_OWED);
+    assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), STORE_ENTRY_OUTBOX_ITEMS);
     p->by_shard[1] = WORKS;
     post_pass(p, 12000);
     post_assert_all_there(p);
@@ -309,7 +309,7 @@ TEST(outbox_items_loaded_per_turn_are_limited)
 {
     enum { LOAD_ITEMS = 1024, N = 3000 };
     post *p = post_new(false);
-    rig *r = p->r;
+    harness *r = p->r;
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < N; i++) {
         post_message(p, true, i % USERS);
@@ -334,7 +334,7 @@ TEST(outbox_items_loaded_per_turn_are_limited)
 TEST(no_rows_are_loaded_while_the_backlog_is_full)
 {
     post *p = post_new(false);
-    rig *r = p->r;
+    harness *r = p->r;
     p->by_shard[1] = SILENT;
     for (unsigned i = 0; i < 100; i++) {
         post_message(p, true, i % USERS);

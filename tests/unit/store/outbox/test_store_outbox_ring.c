@@ -19,7 +19,7 @@ static size_t backlog_to(const post *p, size_t shard)
 TEST(unresponsive_router_delays_only_its_own_users)
 {
     post *p = post_new(true);
-    rig *r = p->r;
+    harness *r = p->r;
     p->by_router[FIXTURE_R2] = SILENT;
     for (unsigned i = 0; i < 6000; i++) {
         post_message(p, i % 2 != 0, i / 2 % USERS);
@@ -50,7 +50,7 @@ TEST(unresponsive_router_delays_only_its_own_users)
 TEST(backlog_survives_ring_changes_while_a_shard_is_down)
 {
     post *p = post_new(true);
-    rig *r = p->r;
+    harness *r = p->r;
     p->by_shard[1] = REFUSES;
     for (unsigned i = 0; i < 4000; i++) {
         post_message(p, true, i % USERS);
@@ -181,7 +181,7 @@ TEST(entry_deferred_for_two_routers_is_delivered_once)
 {
     const unsigned n = 300;
     post *p = post_new(true);
-    rig *r = p->r;
+    harness *r = p->r;
     char members[200] = "";
     for (unsigned i = 0; i < USERS; i++) {
         snprintf(members + strlen(members), sizeof members - strlen(members), "%s ", p->there[i]);

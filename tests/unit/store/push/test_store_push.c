@@ -8,7 +8,7 @@
 #define REMOVED MESH__PUSH_VERDICT__PUSH_REMOVED
 #define SOON (STORE_PUSH_ACTIVE_MS + 1000)
 
-static void assert_no_job(rig *r, mesh_ms ms)
+static void assert_no_job(harness *r, mesh_ms ms)
 {
     fixture_clear_seen(r);
     fixture_sleep(r, ms);
@@ -17,7 +17,7 @@ static void assert_no_job(rig *r, mesh_ms ms)
 
 TEST(job_lists_the_unseen_messages)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_post_text(r, "ann", "room", "two");
@@ -40,10 +40,10 @@ TEST(job_lists_the_unseen_messages)
 
 TEST(message_is_pushed_only_once)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
-    assert_no_job(r, 2 * STORE_PUSH_ANSWER_MS);
+    assert_no_job(r, 2 * STORE_PUSH_TIMEOUT_MS);
     fixture_send_direct(r, "ann", "bob", "two");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     /* a phone that was off shows only the latest notification */
@@ -59,7 +59,7 @@ TEST(message_is_pushed_only_once)
  * twice an hour. */
 TEST(notification_is_cleared_when_read_on_another_device)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
@@ -91,7 +91,7 @@ TEST(notification_is_cleared_when_read_on_another_device)
 
 TEST(seen_read_or_answered_message_is_not_pushed)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "laptop", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "one");
@@ -121,7 +121,7 @@ TEST(seen_read_or_answered_message_is_not_pushed)
 /* Messages that arrived during a mute are not pushed when it expires. */
 TEST(muted_chat_is_not_pushed)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);
@@ -144,7 +144,7 @@ TEST(muted_chat_is_not_pushed)
 
 TEST(deferred_notification_is_sent_when_due)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_send_direct(r, "ann", "bob", "one");
     uint64_t morning = (uint64_t)r->now.wall + 3600000;
     fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, morning);
@@ -160,7 +160,7 @@ TEST(deferred_notification_is_sent_when_due)
 /* Changing the quiet hours ends the current deferral, and push nodes receive the new preferences. */
 TEST(changed_preferences_end_a_deferral)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), HELD, (uint64_t)r->now.wall + 3600000);
     assert_no_job(r, SOON);
@@ -182,7 +182,7 @@ TEST(changed_preferences_end_a_deferral)
 /* This also works on a leader that has not loaded the group, because it reads only the name. */
 TEST(job_includes_the_group_name)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "hi"), SENT);
     assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->chats[0]->name, "the group");
@@ -194,7 +194,7 @@ TEST(job_includes_the_group_name)
     fixture_destroy(r);
 }
 
-static void wants_previews(rig *r, const char *user)
+static void wants_previews(harness *r, const char *user)
 {
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     Mesh__Settings settings = MESH__SETTINGS__INIT;
@@ -213,7 +213,7 @@ static void wants_previews(rig *r, const char *user)
 /* Covers inbox rows that contain the text, and rows that only reference a long or widely shared message. */
 TEST(message_deleted_before_the_push_is_not_pushed)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
     const char *texts[] = { "short", fixture_body(r, 2 * STORE_INBOX_INLINE) };
     for (uint64_t i = 0; i < 2; i++) {
@@ -234,7 +234,7 @@ static void assert_preview(const Mesh__PushJob *job, const char *text, size_t si
 
 TEST(previews_work_for_messages_stored_by_reference)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     wants_previews(r, "bob");
     const char *long_text = fixture_body(r, 2 * STORE_INBOX_INLINE);
     fixture_send_direct(r, "ann", "bob", long_text);
@@ -256,7 +256,7 @@ TEST(previews_work_for_messages_stored_by_reference)
 /* Users open their devices many times a day. That is logged only if it changes which notifications are sent. */
 TEST(active_ack_is_logged_only_if_it_affects_push)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     static const char *const users[] = { "bob", "cat" }; /* cat has no registration */
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     for (size_t i = 0; i < 2; i++) {
@@ -274,7 +274,7 @@ TEST(active_ack_is_logged_only_if_it_affects_push)
 
 TEST(registration_is_removed_at_the_providers_request)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), REMOVED, 0);
     assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_devices, 0);
@@ -285,7 +285,7 @@ TEST(registration_is_removed_at_the_providers_request)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *revoke(rig *r, const char *user, const char *device, const char *jti)
+static Mesh__Msg *revoke(harness *r, const char *user, const char *device, const char *jti)
 {
     Mesh__Revoke body = MESH__REVOKE__INIT;
     body.user = fixture_qualify(r, user);
@@ -299,7 +299,7 @@ static Mesh__Msg *revoke(rig *r, const char *user, const char *device, const cha
 /* A lost phone that was logged out must not receive notifications either. */
 TEST(revocation_removes_push_registrations)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_hello(r, "bob", "tablet", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "bob", "tablet", "bob-2"), DONE);
     fixture_send_direct(r, "ann", "bob", "one");
@@ -325,7 +325,7 @@ TEST(revocation_removes_push_registrations)
 /* The result applies to the old push token. The new one has not been notified yet and is kept. */
 TEST(result_for_an_old_token_does_not_affect_a_new_one)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     static const Mesh__PushVerdict verdicts[] = { SENT, REMOVED };
     for (size_t i = 0; i < 2; i++) {
         fixture_send_direct(r, "ann", "bob", "one");
@@ -345,7 +345,7 @@ TEST(result_for_an_old_token_does_not_affect_a_new_one)
 TEST(registering_the_same_token_during_a_job_causes_no_duplicate)
 {
     static const Mesh__PushVerdict verdicts[] = { SENT, DROPPED, REMOVED };
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     for (size_t i = 0; i < 3; i++) {
         fixture_send_direct(r, "ann", "bob", "one");
         const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
@@ -362,7 +362,7 @@ TEST(registering_the_same_token_during_a_job_causes_no_duplicate)
 
 TEST(token_registered_by_another_user_moves_to_that_user)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "cat", "phone", "bob-1"), DONE);
     fixture_run(r);
@@ -379,16 +379,16 @@ TEST(token_registered_by_another_user_moves_to_that_user)
 
 TEST(notification_log_is_limited_by_size_and_age)
 {
-    rig *r = fixture_with_phone();
-    for (int i = 0; i < STORE_FATES_MAX + 5; i++) {
+    harness *r = fixture_with_phone();
+    for (int i = 0; i < STORE_PUSH_LOG_MAX + 5; i++) {
         fixture_send_direct(r, "ann", "bob", "one more");
         fixture_report_inactive(r, "bob");
         fixture_push_result(r, FIXTURE_P1, fixture_wait_job(r, SOON, NULL), SENT, 0);
     }
-    assert_int_equal(fixture_rows(r, "j"), STORE_FATES_MAX);
-    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_lines, STORE_FATES_MAX);
+    assert_int_equal(fixture_rows(r, "j"), STORE_PUSH_LOG_MAX);
+    assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_lines, STORE_PUSH_LOG_MAX);
     fixture_sleep(r, 1000);
-    r->now.wall += STORE_FATES_MS;
+    r->now.wall += STORE_PUSH_LOG_MS;
     assert_int_equal(fixture_push_status(r, "bob", NULL, 0)->n_lines, 0);
     fixture_destroy(r);
 }
@@ -396,7 +396,7 @@ TEST(notification_log_is_limited_by_size_and_age)
 /* Acks normally let the inbox be trimmed. Rows that may still cause a notification are kept, up to a limit. */
 TEST(inbox_keeps_rows_that_may_still_be_pushed)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     uint64_t head = 0;
     for (; head < 2 * STORE_PUSH_ENTRIES; head++) {
         fixture_send_direct(r, "ann", "bob", "again");

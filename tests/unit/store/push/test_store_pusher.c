@@ -7,7 +7,7 @@
 
 TEST(user_without_a_registration_causes_no_requests)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_clear_seen(r);
     fixture_send_direct(r, "bob", "ann", "ann has no registration");
     fixture_sleep(r, SOON);
@@ -18,7 +18,7 @@ TEST(user_without_a_registration_causes_no_requests)
 
 TEST(activity_check_is_batched_per_router)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "cat", "phone", "cat-1"), DONE);
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -37,7 +37,7 @@ TEST(activity_check_is_batched_per_router)
 
 TEST(inactive_user_is_pushed_sooner_than_an_active_one)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     mesh_ms at = r->now.mono;
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_report_inactive(r, "bob");
@@ -52,12 +52,12 @@ TEST(inactive_user_is_pushed_sooner_than_an_active_one)
 
 TEST(job_without_a_response_is_retried)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_send_direct(r, "ann", "bob", "one");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     mesh_ms at = r->now.mono;
-    const Mesh__Msg *again = fixture_wait_job(r, STORE_PUSH_ANSWER_MS + 1000, NULL);
-    assert_in_range(r->now.mono - at, STORE_PUSH_ANSWER_MS, STORE_PUSH_ANSWER_MS + 200);
+    const Mesh__Msg *again = fixture_wait_job(r, STORE_PUSH_TIMEOUT_MS + 1000, NULL);
+    assert_in_range(r->now.mono - at, STORE_PUSH_TIMEOUT_MS, STORE_PUSH_TIMEOUT_MS + 200);
     assert_true(again->corr != job->corr);
     fixture_push_result(r, FIXTURE_P1, job, SENT, 0); /* a late success still advances the push position */
     fixture_push_result(r, FIXTURE_P1, again, NONE, 0);
@@ -69,7 +69,7 @@ TEST(job_without_a_response_is_retried)
 
 TEST(briefly_deferred_job_is_rebuilt)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_send_direct(r, "ann", "bob", "one");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
     fixture_send_direct(r, "ann", "bob", "two");
@@ -82,7 +82,7 @@ TEST(briefly_deferred_job_is_rebuilt)
 /* Three push nodes crash while they have the job, so it is suspected, run in isolation and then suspended. */
 TEST(job_that_crashes_push_nodes_is_suspended)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     mesh_peer to;
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_register(r, "cat", "phone", "cat-1"), DONE);
@@ -116,10 +116,10 @@ TEST(job_that_crashes_push_nodes_is_suspended)
     assert_string_equal(fixture_push_log(r, "bob"), "held:push_nodes_died");
     fixture_clear_seen(r);
     fixture_send_direct(r, "ann", "bob", "hello?");
-    fixture_sleep(r, STORE_PUSH_ANSWER_MS);
+    fixture_sleep(r, STORE_PUSH_TIMEOUT_MS);
     assert_null(fixture_job(r, NULL));
-    r->now.wall += STORE_PUSH_ASIDE_MS; /* the suspension ends after a day */
-    r->now.mono += STORE_PUSH_ASIDE_MS;
+    r->now.wall += STORE_PUSH_SUSPEND_MS; /* the suspension ends after a day */
+    r->now.mono += STORE_PUSH_SUSPEND_MS;
     fixture_lease(r, FIXTURE_R1, 11, false);
     assert_string_equal(fixture_wait_job(r, SOON, NULL)->push_job->user, fixture_qualify(r, "bob"));
     fixture_destroy(r);
@@ -128,7 +128,7 @@ TEST(job_that_crashes_push_nodes_is_suspended)
 /* The link drops repeatedly, but the push node does not restart, so the job is not blamed. */
 TEST(flapping_link_does_not_suspend_a_job)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_wait_job(r, SOON, NULL);
     for (int i = 0; i < 5; i++) {
@@ -143,7 +143,7 @@ TEST(flapping_link_does_not_suspend_a_job)
 
 TEST(new_leader_finds_all_pending_notifications)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     static const char *const names[] = { "dan", "eve", "fay" };
     fixture_push_down(r, FIXTURE_P1);
     for (size_t i = 0; i < 3; i++) {
@@ -166,7 +166,7 @@ TEST(new_leader_finds_all_pending_notifications)
 /* A user who reads everything gets no notifications, so the push position is advanced periodically instead. */
 TEST(push_position_advances_for_a_user_who_reads_everything)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     char *chat = fixture_direct(r, "ann", "bob");
     for (uint64_t i = 1; i <= STORE_PUSH_BEHIND + 1; i++) {
         fixture_send_direct(r, "ann", "bob", "again");
@@ -189,7 +189,7 @@ TEST(push_position_advances_for_a_user_who_reads_everything)
 
 TEST(operator_can_send_a_test_notification)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     Mesh__PushAsk ask = MESH__PUSH_ASK__INIT;
     ask.user = fixture_qualify(r, "bob");
     ask.test = true;

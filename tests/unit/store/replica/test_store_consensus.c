@@ -269,7 +269,7 @@ TEST(trim_deletes_in_batches)
     memset(payload, 'p', 100);
     payload[100] = 0;
     owner_open(&o);
-    assert_int_equal(store_consensus_goes_on_from(o.cons), 0);
+    assert_int_equal(store_consensus_min_catch_up_index(o.cons), 0);
     for (int i = 0; i < ENTRIES; i++) {
         submit(&o, payload);
         sim_disk_flush(disk);
@@ -285,7 +285,7 @@ TEST(trim_deletes_in_batches)
         submit(&o, payload);
         sim_disk_flush(disk);
         step(&o);
-        uint64_t now = store_consensus_goes_on_from(o.cons);
+        uint64_t now = store_consensus_min_catch_up_index(o.cons);
         assert_true(now > from && now - from <= AT_ONCE + 1);
         from = now;
     }

@@ -231,18 +231,18 @@ TEST(failed_snapshot_is_requested_again)
     }
     replica_open(late);
     for (int tries = 0; tries < 3; tries++) {
-        while (store_consensus_role(late->cons) != STORE_WANTS_STATE) {
+        while (store_consensus_role(late->cons) != STORE_NEEDS_SNAPSHOT) {
             tick(g);
         }
         store_manifest m;
         const char *from;
-        assert_true(store_consensus_wants_state(late->cons, &m, &from));
+        assert_true(store_consensus_needs_snapshot(late->cons, &m, &from));
         assert_true(m.index > late->applied && m.conf.size > 0 && m.conf_index > 0);
         assert_string_equal(from, leader(g)->name);
         assert_int_equal(store_consensus_deadline(late->cons), MESH_NEVER);
         replica_close(late);
         replica_open(late);
-        assert_false(store_consensus_wants_state(late->cons, &m, &from));
+        assert_false(store_consensus_needs_snapshot(late->cons, &m, &from));
     }
     heal(g);
     group_destroy(g);

@@ -290,7 +290,7 @@ TEST(messages_that_contradict_known_state_are_rejected)
     LATE(s.follower, m);
     s.follower->cons->snapshot_ticket = 0;
     assert_int_equal(store_consensus_receive(s.follower->cons, &m, s.g->now), MESH_OK);
-    assert_int_equal(store_consensus_role(s.follower->cons), STORE_WANTS_STATE);
+    assert_int_equal(store_consensus_role(s.follower->cons), STORE_NEEDS_SNAPSHOT);
     LATE(s.follower, m); /* from now on it ignores all messages */
     group_destroy(s.g);
 }

@@ -111,7 +111,7 @@ TEST(transfer_fails_over_to_another_sender)
     w->nodes[0].down = true;
     mesh_ms before = w->now.mono;
     assert_int_equal(snapshot_run_fetch(w, 2, 60000), MESH_OK);
-    assert_true(w->now.mono - before < STORE_FETCH_ASK_MS * STORE_FETCH_TRIES + 1000);
+    assert_true(w->now.mono - before < STORE_FETCH_TIMEOUT_MS * STORE_FETCH_TRIES + 1000);
     assert_int_equal(store_transfer_counted(w->nodes[1].transfer).sessions, 1);
     snapshot_finish_and_check(w, 2);
     snapshot_net_destroy(w);

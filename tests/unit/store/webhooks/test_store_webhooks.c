@@ -7,7 +7,7 @@
 #include "tests/fixtures/store/webhooks.h"
 
 /* Formats the seqs of the job's entries: "1 2 3". */
-static const char *seqs(rig *r, const Mesh__Msg *job)
+static const char *seqs(harness *r, const Mesh__Msg *job)
 {
     char *out = mesh_arena_alloc(r->arena, 4096);
     for (size_t i = 0, n = 0; i < job->hook_job->n_entries; i++) {
@@ -16,7 +16,7 @@ static const char *seqs(rig *r, const Mesh__Msg *job)
     return out;
 }
 
-static const Mesh__HookState *ask_state(rig *r)
+static const Mesh__HookState *ask_state(harness *r)
 {
     Mesh__HooksRead read = MESH__HOOKS_READ__INIT;
     MESH_MSG(msg, HOOKS_READ, hooks_read, &read);
@@ -28,7 +28,7 @@ static const Mesh__HookState *ask_state(rig *r)
 
 TEST(nothing_is_queued_without_webhooks)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_push_up(r, FIXTURE_P1, 21);
     fixture_send_direct(r, "ann", "bob", "hi");
     fixture_sleep(r, 5000);
@@ -39,7 +39,7 @@ TEST(nothing_is_queued_without_webhooks)
 
 TEST(webhook_gets_only_its_subscribed_events)
 {
-    rig *r = fixture_with_webhook("message left");
+    harness *r = fixture_with_webhook("message left");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
     fixture_run(r);
     assert_int_equal(fixture_rows(r, "H"), 0);
@@ -69,7 +69,7 @@ TEST(webhook_gets_only_its_subscribed_events)
 /* This saves the backend a follow-up request. */
 TEST(job_includes_the_members_and_the_reacted_message)
 {
-    rig *r = fixture_with_webhook("changed reported");
+    harness *r = fixture_with_webhook("changed reported");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "at 8?");
     ASSERT_KIND(change_react(r, "bob", "default/g1", 2, "+1", false), SENT);
@@ -90,7 +90,7 @@ TEST(job_includes_the_members_and_the_reacted_message)
 /* Otherwise every request could contain a list of 1,000 members. */
 TEST(job_for_a_large_group_has_only_the_member_count)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_MEMBERS - 1; i++) {
         char id[16], user[16];
@@ -107,7 +107,7 @@ TEST(job_for_a_large_group_has_only_the_member_count)
 
 TEST(large_backlog_is_sent_in_batches)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_push_down(r, FIXTURE_P1);
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_EVENTS + 5; i++) {
@@ -129,7 +129,7 @@ TEST(large_backlog_is_sent_in_batches)
 
 TEST(read_events_are_coalesced_per_user)
 {
-    rig *r = fixture_with_webhook("read");
+    harness *r = fixture_with_webhook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "one");
     fixture_post_text(r, "ann", "g1", "two");
@@ -150,7 +150,7 @@ TEST(read_events_are_coalesced_per_user)
 /* The row advances while the job with the older position is in flight. */
 TEST(read_during_a_job_causes_another_event)
 {
-    rig *r = fixture_with_webhook("read");
+    harness *r = fixture_with_webhook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", "one");
     fixture_post_text(r, "ann", "g1", "two");
@@ -167,7 +167,7 @@ TEST(read_during_a_job_causes_another_event)
 
 TEST(hidden_read_receipts_cause_no_event)
 {
-    rig *r = fixture_with_webhook("read");
+    harness *r = fixture_with_webhook("read");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     ASSERT_KIND(fixture_settings(r, "bob", true), DONE);
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -182,7 +182,7 @@ TEST(hidden_read_receipts_cause_no_event)
 
 TEST(long_messages_are_sent_in_separate_jobs)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_push_down(r, FIXTURE_P1);
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_post_text(r, "ann", "g1", fixture_body(r, STORE_WEBHOOK_QUEUE_BYTES / 2 + 1));
@@ -198,17 +198,17 @@ TEST(long_messages_are_sent_in_separate_jobs)
 /* The push node is connected but does not respond. */
 TEST(job_without_a_response_is_retried)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_send_direct(r, "ann", "bob", "hi");
     (void)fixture_wait_webhook_job(r, 1000);
-    fixture_sleep(r, STORE_WEBHOOKS_ANSWER_MS - 1000);
+    fixture_sleep(r, STORE_WEBHOOKS_TIMEOUT_MS - 1000);
     assert_null(fixture_find_webhook_job(r));
     fixture_respond_webhook(r, fixture_wait_webhook_job(r, 5000), true, "");
     fixture_destroy(r);
 }
 
 /* Waits for the next job without a time limit. */
-static const Mesh__Msg *wait_long(rig *r)
+static const Mesh__Msg *wait_long(harness *r)
 {
     while (fixture_find_webhook_job(r) == NULL) {
         r->now.mono += 1000;
@@ -221,7 +221,7 @@ static const Mesh__Msg *wait_long(rig *r)
 /* By now each chat's backoff is as long as the webhook's. The first success ends all of them. */
 TEST(success_ends_the_backoff_of_all_chats)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     const char *people[] = { "bob", "cat", "dan", "eve" };
     for (unsigned i = 0; i < 4; i++) {
         fixture_send_direct(r, "ann", people[i], "hi");
@@ -236,18 +236,18 @@ TEST(success_ends_the_backoff_of_all_chats)
 
 TEST(failing_chat_backs_off_without_blocking_others)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_send_direct(r, "ann", "bob", "hi");
     mesh_ms before = 0;
     for (unsigned i = 0; i < 5; i++) {
-        const Mesh__Msg *job = fixture_wait_webhook_job(r, STORE_WEBHOOKS_PAUSE_MAX_MS);
+        const Mesh__Msg *job = fixture_wait_webhook_job(r, STORE_WEBHOOKS_BACKOFF_MAX_MS);
         mesh_ms at = r->now.mono;
         fixture_respond_webhook(r, job, false, "answered 500");
         assert_null(fixture_find_webhook_job(r));
         assert_string_equal(ask_state(r)->error, "answered 500");
         fixture_send_direct(r, "cat", "dan", "hi"); /* one failing chat does not delay the others */
         fixture_respond_webhook(r, fixture_wait_webhook_job(r, 500), true, "");
-        assert_true(i == 0 || at - before >= (mesh_ms)STORE_WEBHOOKS_PAUSE_MS << (i - 1));
+        assert_true(i == 0 || at - before >= (mesh_ms)STORE_WEBHOOKS_BACKOFF_MS << (i - 1));
         before = at;
     }
     fixture_destroy(r);
@@ -256,7 +256,7 @@ TEST(failing_chat_backs_off_without_blocking_others)
 /* The webhook accepts other chats and counts as healthy, but the operator must be able to find the failing one. */
 TEST(status_reports_the_failing_chat_and_since_when)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_send_direct(r, "ann", "bob", "hi");
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 1000);
     uint64_t since = (uint64_t)r->now.wall;
@@ -277,7 +277,7 @@ TEST(status_reports_the_failing_chat_and_since_when)
 /* `parley wait` sends such probe messages to itself. */
 TEST(probe_messages_cause_no_event)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_send_direct(r, MESH_PROBE_USER, MESH_PROBE_USER, "hi");
     fixture_sleep(r, 1000);
     assert_null(fixture_find_webhook_job(r));
@@ -289,7 +289,7 @@ TEST(probe_messages_cause_no_event)
 
 TEST(new_leader_finds_pending_events)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_send_direct(r, "ann", "bob", "hi");
     fixture_wait_webhook_job(r, 1000);
     fixture_close(r);
@@ -310,7 +310,7 @@ TEST(new_leader_finds_pending_events)
 /* The webhook is removed from the config. */
 TEST(removed_webhook_has_its_queue_purged)
 {
-    rig *r = fixture_with_webhook("message read");
+    harness *r = fixture_with_webhook("message read");
     fixture_push_down(r, FIXTURE_P1);
     fixture_send_direct(r, "ann", "bob", "hi");
     fixture_send_direct(r, "ann", "cat", "hi");
@@ -329,7 +329,7 @@ TEST(removed_webhook_has_its_queue_purged)
 /* Several jobs fail together while the backend restarts. They count as one outage. */
 TEST(short_outage_causes_a_short_backoff)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     const Mesh__Msg *jobs[STORE_WEBHOOKS_OUT];
     size_t n = 0;
     for (size_t i = 0; i < STORE_WEBHOOKS_OUT + 3; i++) { /* more chats than the in-flight limit */
@@ -357,7 +357,7 @@ TEST(short_outage_causes_a_short_backoff)
 /* After days of failures, only one request per hour probes the webhook, however many chats are waiting. */
 TEST(long_failing_webhook_is_suspended)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     const char *people[] = { "bob", "cat", "dan", "eve", "fay" };
     for (size_t i = 0; i < 5; i++) {
         fixture_send_direct(r, "ann", people[i], "hi");
@@ -366,7 +366,7 @@ TEST(long_failing_webhook_is_suspended)
     r->now.mono += STORE_WEBHOOKS_DEAD_MS;
     r->now.wall += STORE_WEBHOOKS_DEAD_MS;
     unsigned calls = 0;
-    for (mesh_ms end = r->now.mono + 6 * STORE_WEBHOOKS_DEAD_PAUSE_MS; r->now.mono < end;) {
+    for (mesh_ms end = r->now.mono + 6 * STORE_WEBHOOKS_DEAD_BACKOFF_MS; r->now.mono < end;) {
         r->now.mono += 10000;
         r->now.wall += 10000;
         fixture_run(r);
@@ -381,7 +381,7 @@ TEST(long_failing_webhook_is_suspended)
     fixture_destroy(r);
 }
 
-static mesh_slot slot_of(rig *r, const char *qid)
+static mesh_slot slot_of(harness *r, const char *qid)
 {
     return mesh_id_slot(mesh_conf_hash_key(r->conf), qid);
 }
@@ -389,7 +389,7 @@ static mesh_slot slot_of(rig *r, const char *qid)
 /* A salvaged chat may have lost entries that were already sent to the webhook. New entries then reuse their seqs. */
 TEST(position_beyond_the_chats_head_does_not_block_events)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_send_direct(r, "ann", "bob", "hi");
     fixture_respond_webhook(r, fixture_wait_webhook_job(r, 1000), true, "");
     char *chat = fixture_direct(r, "ann", "bob");
@@ -398,7 +398,7 @@ TEST(position_beyond_the_chats_head_does_not_block_events)
     store_key key;
     row.seq = 50;
     mesh_wire_pack(&row, &value);
-    store_key_hook(&key, slot_of(r, chat), chat, "app");
+    store_key_webhook(&key, slot_of(r, chat), chat, "app");
     store_kv_batch *batch = store_kv_batch_new();
     store_kv_batch_put(batch, store_key_slice(&key), mesh_buf_slice(&value));
     assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, batch, true)), MESH_OK);
@@ -415,15 +415,16 @@ TEST(position_beyond_the_chats_head_does_not_block_events)
 /* Uses more rows than one log entry deletes. */
 TEST(large_queue_of_a_removed_webhook_is_purged_completely)
 {
-    rig *r = fixture_with_webhook("read");
+    harness *r = fixture_with_webhook("read");
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     store_kv_batch *batch = store_kv_batch_new();
     fixture_push_down(r, FIXTURE_P1);
-    for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_GONE + 500; i++) {
+    for (unsigned i = 0; i < STORE_WEBHOOK_QUEUE_DELETE_ROWS + 500; i++) {
         char user[32];
         store_key key;
         (void)snprintf(user, sizeof user, "default/u%u", i);
-        store_key_hook_news(&key, slot_of(r, "default/g1"), "default/g1", "app", MESH__HOOK_KIND__HOOK_READ, user, 0);
+        store_key_webhook_update(&key, slot_of(r, "default/g1"), "default/g1", "app", MESH__HOOK_KIND__HOOK_READ, user,
+                                 0);
         store_kv_batch_put(batch, store_key_slice(&key), (mesh_slice){ NULL, 0 });
     }
     assert_int_equal(store_kv_wait(r->kv, store_kv_write(r->kv, batch, true)), MESH_OK);

@@ -6,14 +6,14 @@
 #include "store/webhooks/webhooks.h"
 #include "tests/fixtures/store/webhooks.h"
 
-static char *of_tenant(rig *r, const char *tenant, const char *name)
+static char *of_tenant(harness *r, const char *tenant, const char *name)
 {
     mesh_qid qid;
     assert_int_equal(mesh_qid_make(tenant, name, &qid), MESH_OK);
     return mesh_arena_strdup(r->arena, qid.s);
 }
 
-static void send_in_tenant(rig *r, const char *tenant)
+static void send_in_tenant(harness *r, const char *tenant)
 {
     mesh_qid chat;
     Mesh__Send send = fixture_send_body(r, "ann", "none", "bob", fixture_id(r), "hi");
@@ -28,11 +28,11 @@ static void send_in_tenant(rig *r, const char *tenant)
 
 TEST(tenant_webhook_gets_no_events_of_other_tenants)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     mesh_hook_conf hook = {
         .name = "app", .url = "http://backend.test/", .secret_file = "none", .undelivered_s = 10, .tenant = "acme"
     };
-    assert_int_equal(mesh_hook_parse("message read", &hook.events), MESH_OK);
+    assert_int_equal(mesh_conf_webhooks_parse_events("message read", &hook.events), MESH_OK);
     assert_int_equal(mesh_conf_add_hook(r->conf, &hook), MESH_OK);
     fixture_push_up(r, FIXTURE_P1, 21);
     fixture_run(r);
@@ -54,7 +54,7 @@ TEST(tenant_webhook_gets_no_events_of_other_tenants)
 /* The pending events were queued before the tenant was set. */
 TEST(setting_a_tenant_drops_pending_events_of_other_tenants)
 {
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     fixture_push_down(r, FIXTURE_P1);
     send_in_tenant(r, "default");
     send_in_tenant(r, "acme");
@@ -73,7 +73,7 @@ TEST(setting_a_tenant_drops_pending_events_of_other_tenants)
     fixture_destroy(r);
 }
 
-static void retry(rig *r, const char *name)
+static void retry(harness *r, const char *name)
 {
     Mesh__HooksRead read = MESH__HOOKS_READ__INIT;
     read.retry = (char *)(uintptr_t)name;
@@ -85,7 +85,7 @@ static void retry(rig *r, const char *name)
 TEST(operator_retry_ends_the_backoff)
 {
     enum { CHATS = 5 };
-    rig *r = fixture_with_webhook("message");
+    harness *r = fixture_with_webhook("message");
     const char *people[CHATS] = { "bob", "cat", "dan", "eve", "fay" };
     for (size_t i = 0; i < CHATS; i++) {
         fixture_send_direct(r, "ann", people[i], "hi");

@@ -6,7 +6,7 @@
 
 #define MISSED_S 60
 
-static rig *add_undelivered(rig *r)
+static harness *add_undelivered(harness *r)
 {
     const mesh_hook_conf hook = {
         .name = "app", .url = "http://backend.test/", .secret_file = "none", .undelivered_s = MISSED_S
@@ -16,7 +16,7 @@ static rig *add_undelivered(rig *r)
     return r;
 }
 
-static rig *with_undelivered(void)
+static harness *with_undelivered(void)
 {
     return add_undelivered(fixture_ready());
 }
@@ -24,7 +24,7 @@ static rig *with_undelivered(void)
 /* Non-contacts must not be able to trigger emails to bob. */
 TEST(message_request_causes_no_undelivered_event)
 {
-    rig *r = add_undelivered(fixture_with_users("bob", "bob"));
+    harness *r = add_undelivered(fixture_with_users("bob", "bob"));
     fixture_send_direct(r, "ann", "bob", "hi");
     fixture_send_direct(r, "ann", "cat", "hi");
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
@@ -37,7 +37,7 @@ TEST(message_request_causes_no_undelivered_event)
 
 TEST(undelivered_message_is_reported_once)
 {
-    rig *r = with_undelivered();
+    harness *r = with_undelivered();
     fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL); /* 1 */
     fixture_post_text(r, "ann", "g1", "one");
     fixture_post_text(r, "bob", "g1", "two");
@@ -45,7 +45,7 @@ TEST(undelivered_message_is_reported_once)
     ASSERT_KIND(fixture_read(r, "ann", "default/g1", 2), DONE);
     fixture_sleep(r, (MISSED_S - 1) * 1000);
     assert_null(fixture_find_webhook_job(r));
-    const Mesh__Msg *job = fixture_wait_webhook_job(r, MISSED_S * 1000 / STORE_HOOKS_MISSED_PART + 1000);
+    const Mesh__Msg *job = fixture_wait_webhook_job(r, MISSED_S * 1000 / STORE_WEBHOOKS_UNDELIVERED_SCANS + 1000);
     assert_int_equal(job->hook_job->n_news, 2); /* ann lacks bob's message, and cat lacks both */
     assert_string_equal(job->hook_job->news[0]->user, "default/ann");
     assert_int_equal(job->hook_job->news[0]->seq, 3);
@@ -63,7 +63,7 @@ TEST(undelivered_message_is_reported_once)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
+static Mesh__Msg *send_with_app(harness *r, const char *from, const char *to)
 {
     char *app = fixture_qualify(r, "shop");
     Mesh__Begin begin = MESH__BEGIN__INIT;
@@ -79,7 +79,7 @@ static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
 /* An app user has no device, and the webhook's backend is the app itself. */
 TEST(app_user_causes_no_undelivered_event)
 {
-    rig *r = with_undelivered();
+    harness *r = with_undelivered();
     ASSERT_KIND(send_with_app(r, "ann", "shop"), SENT); /* a new chat */
     fixture_send_direct(r, "ann", "shop", "hello?");
     fixture_send_direct(r, "bob", "shop", "hi"); /* not flagged as an app's chat until the app's next message */
@@ -96,7 +96,7 @@ TEST(app_user_causes_no_undelivered_event)
 /* Each message has its own deadline. The check for the first message schedules one for the second. */
 TEST(later_message_is_checked_at_its_own_deadline)
 {
-    rig *r = with_undelivered();
+    harness *r = with_undelivered();
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_sleep(r, MISSED_S * 1000 / 2);
     fixture_send_direct(r, "ann", "bob", "two");
@@ -114,7 +114,7 @@ TEST(later_message_is_checked_at_its_own_deadline)
 /* The event cannot be sent while the push node is down, and bob reads the message in the meantime. */
 TEST(event_is_dropped_if_the_message_arrives_before_it_is_sent)
 {
-    rig *r = with_undelivered();
+    harness *r = with_undelivered();
     fixture_send_direct(r, "ann", "bob", "hi");
     fixture_push_down(r, FIXTURE_P1);
     fixture_sleep(r, 2 * MISSED_S * 1000);
@@ -127,7 +127,7 @@ TEST(event_is_dropped_if_the_message_arrives_before_it_is_sent)
 
 TEST(imported_message_causes_no_undelivered_event)
 {
-    rig *r = with_undelivered();
+    harness *r = with_undelivered();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "old", "long ago");
     send.past_ms = 1000;
@@ -144,7 +144,7 @@ TEST(imported_message_causes_no_undelivered_event)
 TEST(undelivered_check_skips_expired_messages)
 {
     enum { MESSAGES = 1500 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     const mesh_hook_conf hook = {
         .name = "app", .url = "http://backend.test/", .secret_file = "none", .undelivered_s = 3 * DAY_MS / 1000
     };

@@ -5,7 +5,7 @@
 
 TEST(group_creation_is_idempotent)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Msg *answer = fixture_create(r, "ann", "g1", "c", "bob cat bob ann", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_KIND(answer, SENT);
     assert_int_equal(answer->sent->seq, 1);
@@ -46,7 +46,7 @@ TEST(group_creation_is_idempotent)
 
 TEST(group_name_is_read_without_loading_members)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     store_chats *fresh = store_chats_new(r->kv, mesh_conf_hash_key(r->conf)); /* an empty cache */
     assert_string_equal(store_chats_name(fresh, "default/g1", r->arena), "the group");
@@ -55,7 +55,7 @@ TEST(group_name_is_read_without_loading_members)
     fixture_destroy(r);
 }
 
-static char *many(rig *r, const char *prefix, unsigned n)
+static char *many(harness *r, const char *prefix, unsigned n)
 {
     char *names = mesh_arena_alloc(r->arena, n * 16);
     for (unsigned i = 0; i < n; i++) {
@@ -66,7 +66,7 @@ static char *many(rig *r, const char *prefix, unsigned n)
 
 TEST(group_is_limited_to_1000_members)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_FAULT(fixture_create(r, "ann", "g1", "c", many(r, "u", MESH_GROUP_MAX), MESH__HISTORY_RULE__HISTORY_ALL),
                  FAULT_TOO_MANY_MEMBERS);
     ASSERT_KIND(fixture_create(r, "ann", "g1", "d", many(r, "u", MESH_GROUP_MAX - 1), MESH__HISTORY_RULE__HISTORY_ALL),
@@ -84,7 +84,7 @@ TEST(group_is_limited_to_1000_members)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *create_direct(rig *r, const char *user, const char *other, const char *chat, const char *id)
+static Mesh__Msg *create_direct(harness *r, const char *user, const char *other, const char *chat, const char *id)
 {
     Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
     create.user = fixture_qualify(r, user);
@@ -99,7 +99,7 @@ static Mesh__Msg *create_direct(rig *r, const char *user, const char *other, con
 
 TEST(direct_chat_is_the_same_for_both_users)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(create_direct(r, "ann", "cat", chat, "c"), FAULT_INVALID);
     ASSERT_FAULT(create_direct(r, "ann", "bob cat", chat, "c"), FAULT_INVALID);
@@ -119,7 +119,7 @@ TEST(direct_chat_is_the_same_for_both_users)
 
 TEST(ordinary_members_cannot_edit_a_group)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_FAULT(fixture_edit(r, "bob", "g1", "e1", MESH__EDIT_OP__EDIT_RENAME, "x"), FAULT_DENIED);
     ASSERT_FAULT(fixture_edit(r, "bob", "g1", "e2", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_DENIED);
@@ -147,7 +147,7 @@ TEST(ordinary_members_cannot_edit_a_group)
     fixture_destroy(r);
 }
 
-static Mesh__Role role_of(rig *r, const char *asker, const char *user)
+static Mesh__Role role_of(harness *r, const char *asker, const char *user)
 {
     Mesh__Members ask = MESH__MEMBERS__INIT;
     ask.user = fixture_qualify(r, asker);
@@ -165,7 +165,7 @@ static Mesh__Role role_of(rig *r, const char *asker, const char *user)
 
 TEST(ownership_passes_to_the_oldest_member_when_the_owner_leaves)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "zoe", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob"); /* joins after zoe */
     Mesh__Sent *left = fixture_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent;
@@ -185,7 +185,7 @@ TEST(ownership_passes_to_the_oldest_member_when_the_owner_leaves)
 
 TEST(rejoining_a_group_is_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_SPANS_MAX; i++) {
         ASSERT_KIND(fixture_edit(r, "ann", "g1", fixture_id(r), MESH__EDIT_OP__EDIT_ADD, "bob"), SENT);
@@ -227,7 +227,7 @@ static Mesh__History around(uint64_t seq, uint32_t limit)
 
 TEST(history_paginates_in_both_directions)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 20; i++) {
         fixture_send_direct(r, "ann", "bob", "text");
@@ -267,7 +267,7 @@ TEST(history_paginates_in_both_directions)
 
 TEST(history_page_is_limited_by_bytes)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *text = mesh_alloc(100001);
     memset(text, 'x', 100000);
     for (int i = 0; i < 5; i++) {
@@ -286,7 +286,7 @@ TEST(history_page_is_limited_by_bytes)
 
 /* Entries: 1 created, 2 and 3 texts, 4 cat added, 5 text, 6 cat removed, 7 text. Tests then append 8 (cat added) and 9
  * (text). */
-static void write_history(rig *r, Mesh__HistoryRule rule)
+static void write_history(harness *r, Mesh__HistoryRule rule)
 {
     fixture_create(r, "ann", "g1", "c", "bob", rule);
     fixture_post_text(r, "ann", "g1", "2");
@@ -299,7 +299,7 @@ static void write_history(rig *r, Mesh__HistoryRule rule)
 
 TEST(removed_member_sees_history_up_to_the_removal)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     write_history(r, MESH__HISTORY_RULE__HISTORY_ALL);
     Mesh__Page *page = fixture_history(r, "cat", "g1", before(0, 50))->page;
     assert_string_equal(fixture_seqs(r, page), "1 2 3 4 5 6");
@@ -313,7 +313,7 @@ TEST(removed_member_sees_history_up_to_the_removal)
 
 TEST(from_join_history_hides_entries_outside_the_membership)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     write_history(r, MESH__HISTORY_RULE__HISTORY_FROM_JOIN);
     Mesh__Page *page = fixture_history(r, "cat", "g1", before(0, 50))->page;
     assert_string_equal(fixture_seqs(r, page), "4 5 6");
@@ -332,7 +332,7 @@ TEST(from_join_history_hides_entries_outside_the_membership)
 
 /* ---- read positions and chat summaries ---- */
 
-static Mesh__Msg *mark_read(rig *r, const char *user, const char *chat, uint64_t seq)
+static Mesh__Msg *mark_read(harness *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Read read = MESH__READ__INIT;
     read.user = fixture_qualify(r, user);
@@ -343,7 +343,7 @@ static Mesh__Msg *mark_read(rig *r, const char *user, const char *chat, uint64_t
     return fixture_call(r, &msg);
 }
 
-static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n, uint64_t own_count)
+static Mesh__ChatList *heads(harness *r, const char *user, char **chats, size_t n, uint64_t own_count)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
     ask.user = fixture_qualify(r, user);
@@ -365,7 +365,7 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n, u
 
 TEST(unread_counts_messages_after_the_read_position)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 5; i++) {
         fixture_send_direct(r, "ann", "bob", "text");
@@ -397,7 +397,7 @@ TEST(unread_counts_messages_after_the_read_position)
 
 TEST(summaries_include_only_the_users_own_chats)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     write_history(r, MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_send_direct(r, "ann", "bob", "secret");
     char *chats[3] = { fixture_direct(r, "ann", "bob"), fixture_qualify(r, "g9"), fixture_qualify(r, "g1") };
@@ -415,7 +415,7 @@ TEST(summaries_include_only_the_users_own_chats)
     fixture_destroy(r);
 }
 
-static Mesh__UserChatPage *user_chats(rig *r, const char *user, uint64_t before_seq, uint32_t limit)
+static Mesh__UserChatPage *user_chats(harness *r, const char *user, uint64_t before_seq, uint32_t limit)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, user);
@@ -430,7 +430,7 @@ static Mesh__UserChatPage *user_chats(rig *r, const char *user, uint64_t before_
 
 TEST(chats_are_listed_newest_first)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (int i = 0; i < 7; i++) {
         char chat[8];
         snprintf(chat, sizeof chat, "g%d", (i * 3) % 7);

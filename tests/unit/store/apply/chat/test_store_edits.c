@@ -8,7 +8,7 @@
 
 TEST(edit_adds_an_entry_and_updates_the_history)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "helo");
     Mesh__Change edit = change_of(r, "ann", chat, MESH__CHANGE_OP__CHANGE_EDIT, 1);
@@ -35,7 +35,7 @@ TEST(edit_adds_an_entry_and_updates_the_history)
 
 TEST(changes_require_the_author_and_respect_the_time_limit)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     fixture_post_text(r, "bob", "g", "mine");
     ASSERT_FAULT(change_edit(r, "ann", "g", 2, "yours"), FAULT_DENIED);
@@ -63,7 +63,7 @@ TEST(changes_require_the_author_and_respect_the_time_limit)
 /* Inbox entries that were not fetched yet show the current text. */
 TEST(offline_device_gets_the_edited_text)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "first");
@@ -83,7 +83,7 @@ TEST(deleted_text_is_in_no_row)
 {
     static const char *const members[] = { "bob", "bob cat dan eve fay gus hal ida" };
     for (unsigned i = 0; i < 2; i++) {
-        rig *r = fixture_ready();
+        harness *r = fixture_ready();
         fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
         fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
         ASSERT_KIND(fixture_create(r, "ann", "g", "c", members[i], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -109,7 +109,7 @@ TEST(deleted_text_is_in_no_row)
 /* The send and the deletion share a log entry, so the message is in no inbox yet when it is deleted. */
 TEST(message_deleted_in_the_same_log_entry_leaves_no_text)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "before");
@@ -131,7 +131,7 @@ TEST(message_deleted_in_the_same_log_entry_leaves_no_text)
 /* The chat is on another shard, so the deletion arrives as an ordinary inbox append. */
 TEST(deletion_removes_copies_on_other_shards)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     char *chat = fixture_qualify(r, "far");
     fixture_assign_remote_slots(r, 0);
@@ -166,7 +166,7 @@ TEST(former_member_does_not_see_later_edits)
 {
     static const char *const members[] = { "bob cat", "bob cat dan eve fay gus hal ida" };
     for (unsigned i = 0; i < 2; i++) {
-        rig *r = fixture_ready();
+        harness *r = fixture_ready();
         fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
         ASSERT_KIND(fixture_create(r, "ann", "g", "c", members[i], MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         ASSERT_KIND(fixture_post_text(r, "ann", "g", "we like bob"), SENT);
@@ -191,7 +191,7 @@ TEST(former_member_does_not_see_later_edits)
 
 TEST(hidden_message_is_hidden_only_for_that_user)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "not for bob");
     ASSERT_KIND(change_do(r, "bob", chat, HIDE, 1), SENT);
@@ -208,7 +208,7 @@ TEST(hidden_message_is_hidden_only_for_that_user)
 
 TEST(former_member_can_hide_a_message)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "not for bob"), SENT);
     ASSERT_KIND(fixture_edit(r, "bob", "g", "l", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
@@ -223,7 +223,7 @@ TEST(former_member_can_hide_a_message)
 
 TEST(editing_requires_permission_to_post)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Rules rules = MESH__RULES__INIT;
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "bob", "g", "hello"), SENT);
@@ -237,7 +237,7 @@ TEST(editing_requires_permission_to_post)
 /* A member who joined later cannot see the message, and therefore cannot see its edited text or a quote of it. */
 TEST(edit_does_not_reveal_messages_from_before_joining)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_FROM_JOIN), SENT);
     fixture_post_text(r, "ann", "g", "among us");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "yes"), SENT);
@@ -255,7 +255,7 @@ TEST(edit_does_not_reveal_messages_from_before_joining)
 /* The chat list shows the last message, not a later reaction or edit entry. */
 TEST(chat_summary_shows_the_last_message)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_send_direct(r, "ann", "bob", "two");

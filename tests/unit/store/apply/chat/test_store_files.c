@@ -4,7 +4,7 @@
 
 #define FILE_1 "6b2c36af9098423e2de53e654019f91f"
 
-static Mesh__Msg *post_file(rig *r, const char *id, const char *ref)
+static Mesh__Msg *post_file(harness *r, const char *id, const char *ref)
 {
     Mesh__Attachment file = MESH__ATTACHMENT__INIT;
     Mesh__Attachment *files[] = { &file, &file };
@@ -18,7 +18,7 @@ static Mesh__Msg *post_file(rig *r, const char *id, const char *ref)
     return fixture_call(r, &msg);
 }
 
-static bool is_referenced(rig *r, const char *chat, uint64_t seq, const char *id)
+static bool is_referenced(harness *r, const char *chat, uint64_t seq, const char *id)
 {
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
     ask.chat = fixture_qualify(r, chat);
@@ -34,7 +34,7 @@ static bool is_referenced(rig *r, const char *chat, uint64_t seq, const char *id
 }
 
 /* Like is_referenced(), but identifies the message by its sender and client_msg_id. */
-static bool is_referenced_by_client_id(rig *r, const char *chat, const char *sender, const char *client_msg_id,
+static bool is_referenced_by_client_id(harness *r, const char *chat, const char *sender, const char *client_msg_id,
                                        const char *id)
 {
     Mesh__FileAsk ask = MESH__FILE_ASK__INIT;
@@ -51,7 +51,7 @@ static bool is_referenced_by_client_id(rig *r, const char *chat, const char *sen
 
 TEST(file_is_referenced_until_its_message_is_deleted)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     for (int i = 0; i < 2; i++) { /* a retry also returns the files */
         Mesh__Msg *answer = post_file(r, "m1", "parley:" FILE_1 ".46893943c1857c268e64dbdc95e5d0ee");
@@ -77,7 +77,7 @@ TEST(file_is_referenced_until_its_message_is_deleted)
 /* The avatar's entry is past the retention period, and its client_msg_id has been purged. */
 TEST(avatar_is_referenced_while_the_group_uses_it)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "2");
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(change_avatar(r, "ann", "g", "parley:one"), SENT);

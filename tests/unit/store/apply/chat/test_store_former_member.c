@@ -23,7 +23,7 @@ static void assert_ack(const Mesh__Msg *answer, position expected)
 }
 
 /* Entry 2 is a message, 3 removes bob, and 4 is a later message. Returns the position of the removal. */
-static position remove_bob(rig *r, const char *members)
+static position remove_bob(harness *r, const char *members)
 {
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", members, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "before"), SENT);
@@ -35,7 +35,7 @@ static position remove_bob(rig *r, const char *members)
 
 TEST(delete_for_me_and_its_retry_name_the_removal)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     position removal = remove_bob(r, "bob cat");
     Mesh__Change hide = change_of(r, "bob", "g", HIDE, 2);
     hide.client_msg_id = fixture_id(r);
@@ -48,7 +48,7 @@ TEST(delete_for_me_and_its_retry_name_the_removal)
 
 TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     remove_bob(r, "bob cat");
     for (uint64_t seq = 4; seq <= 5; seq++) { /* 4 exists, 5 does not */
         Mesh__Change hide = change_of(r, "bob", "g", HIDE, seq);
@@ -61,7 +61,7 @@ TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
 
 TEST(declining_a_group_names_the_removal)
 {
-    rig *r = fixture_with_users("ann bob cat", NULL);
+    harness *r = fixture_with_users("ann bob cat", NULL);
     position removal = remove_bob(r, "bob cat");
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
     edit.user = fixture_qualify(r, "bob");
@@ -75,7 +75,7 @@ TEST(declining_a_group_names_the_removal)
 
 TEST(leaving_a_direct_chat_again_names_the_last_received_message)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
     edit.user = fixture_qualify(r, "bob");
     edit.chat = fixture_direct(r, "ann", "bob");
@@ -96,7 +96,7 @@ TEST(leaving_a_direct_chat_again_names_the_last_received_message)
 /* In a large group, inbox rows refer to the message instead of copying it. */
 TEST(time_of_a_later_edit_is_withheld)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     remove_bob(r, "bob cat dan eve fay gus hal ida");
     ASSERT_KIND(change_edit(r, "ann", "g", 2, "edited"), SENT);

@@ -6,14 +6,14 @@
 #define SOON (STORE_PUSH_ACTIVE_MS + 1000)
 #define LONG_AGO UINT64_C(1000000000000)
 
-static Mesh__Msg *ask(rig *r, Mesh__Send *send)
+static Mesh__Msg *ask(harness *r, Mesh__Send *send)
 {
     MESH_MSG(msg, SEND_PAST, send_past, send);
     msg.key = send->chat;
     return fixture_call(r, &msg);
 }
 
-static Mesh__Msg *import(rig *r, const char *user, const char *peer, const char *id, uint64_t ms)
+static Mesh__Msg *import(harness *r, const char *user, const char *peer, const char *id, uint64_t ms)
 {
     Mesh__Send send = fixture_send_body(r, user, fixture_direct(r, user, peer), peer, id, "long ago");
     send.past_ms = ms;
@@ -22,7 +22,7 @@ static Mesh__Msg *import(rig *r, const char *user, const char *peer, const char 
 
 TEST(imported_messages_are_not_unread_or_pushed)
 {
-    rig *r = fixture_with_phone(); /* bob has a push token */
+    harness *r = fixture_with_phone(); /* bob has a push token */
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_KIND(import(r, "ann", "bob", "m1", LONG_AGO), SENT);
     ASSERT_KIND(import(r, "cat", "bob", "m1", LONG_AGO), SENT);
@@ -49,7 +49,7 @@ TEST(imported_messages_are_not_unread_or_pushed)
 
 TEST(import_is_denied_after_the_first_live_message)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     Mesh__Send send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "m1", "long ago");
     send.past_ms = LONG_AGO;
@@ -62,7 +62,7 @@ TEST(import_is_denied_after_the_first_live_message)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *ask_many(rig *r, Mesh__Send *const *sends, size_t n)
+static Mesh__Msg *ask_many(harness *r, Mesh__Send *const *sends, size_t n)
 {
     Mesh__SendMany many = MESH__SEND_MANY__INIT;
     many.sends = (Mesh__Send **)(uintptr_t)sends;
@@ -74,7 +74,7 @@ static Mesh__Msg *ask_many(rig *r, Mesh__Send *const *sends, size_t n)
 
 TEST(batch_import_keeps_the_order)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Send sends[4], *list[4];
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     for (unsigned i = 0; i < 4; i++) {
@@ -130,7 +130,7 @@ TEST(import_batches_count_towards_the_log_entry_limit)
 
 TEST(invalid_import_changes_nothing)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *bob = fixture_qualify(r, "bob");
     ASSERT_FAULT(import(r, "ann", "bob", "m1", (uint64_t)r->now.wall + 3600000), FAULT_INVALID);
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);

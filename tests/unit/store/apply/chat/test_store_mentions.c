@@ -3,7 +3,7 @@
 #include "tests/fixtures/store/state.h"
 
 /* Appends a message from ann, in a group on another shard, to bob's inbox. */
-static void append_message(rig *r, uint64_t seq, const char *mentioned, bool all)
+static void append_message(harness *r, uint64_t seq, const char *mentioned, bool all)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), seq, "ann", "hello");
     entry.mentions = fixture_list(r, mentioned, &entry.n_mentions);
@@ -13,13 +13,13 @@ static void append_message(rig *r, uint64_t seq, const char *mentioned, bool all
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
 }
 
-static uint32_t mentions(rig *r)
+static uint32_t mentions(harness *r)
 {
     return fixture_chat_state(r, "bob", fixture_qualify(r, "room"))->mentions;
 }
 
 /* Returns the mention count in bob's chat list. */
-static uint32_t listed(rig *r)
+static uint32_t listed(harness *r)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, "bob");
@@ -32,7 +32,7 @@ static uint32_t listed(rig *r)
 }
 
 /* Delivers a notice from the chat's store that bob has read up to seq. */
-static void read_up_to(rig *r, uint64_t seq)
+static void read_up_to(harness *r, uint64_t seq)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     Mesh__Marks *list[1] = { &marks };
@@ -49,16 +49,16 @@ static void read_up_to(rig *r, uint64_t seq)
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DUP);
 }
 
-static rig *with_bob(void)
+static harness *with_bob(void)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     return r;
 }
 
 TEST(mentions_are_counted_until_they_are_read)
 {
-    rig *r = with_bob();
+    harness *r = with_bob();
     append_message(r, 1, "", false);
     append_message(r, 2, "cat", false);
     assert_int_equal(mentions(r), 0);
@@ -81,7 +81,7 @@ TEST(mentions_are_counted_until_they_are_read)
 }
 
 /* Ann edits or deletes message `of`. `seq` is the seq of the change's own entry. */
-static void change(rig *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, const char *mentioned)
+static void change(harness *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, const char *mentioned)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), seq, "ann", "hello");
     entry.kind = kind;
@@ -93,7 +93,7 @@ static void change(rig *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, cons
 TEST(edits_and_deletions_update_the_mention_count)
 {
     const Mesh__EntryKind edited = MESH__ENTRY_KIND__ENTRY_EDITED, deleted = MESH__ENTRY_KIND__ENTRY_DELETED;
-    rig *r = with_bob();
+    harness *r = with_bob();
     append_message(r, 1, "bob", false);
     append_message(r, 2, "", false);
     append_message(r, 3, "bob", false);
@@ -116,7 +116,7 @@ TEST(edits_and_deletions_update_the_mention_count)
 
 TEST(mention_read_before_it_arrives_is_not_counted)
 {
-    rig *r = with_bob();
+    harness *r = with_bob();
     append_message(r, 1, "", false);
     read_up_to(r, 3);
     append_message(r, 2, "bob", false);
@@ -129,7 +129,7 @@ TEST(mention_read_before_it_arrives_is_not_counted)
 
 TEST(own_message_clears_mentions)
 {
-    rig *r = with_bob();
+    harness *r = with_bob();
     append_message(r, 1, "bob", false);
     assert_int_equal(mentions(r), 1);
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), 2, "bob", "yes?");
@@ -141,7 +141,7 @@ TEST(own_message_clears_mentions)
 
 TEST(mention_count_is_capped)
 {
-    rig *r = with_bob();
+    harness *r = with_bob();
     for (uint64_t seq = 1; seq <= STORE_MENTIONS_MAX + 5; seq++) {
         append_message(r, seq, "bob", false);
     }
@@ -153,7 +153,7 @@ TEST(mention_count_is_capped)
 
 TEST(mentions_before_registration_appear_in_the_chat_list)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_hello(r, "cat", "phone", 0, UINT64_MAX); /* raises the log's feature level */
     append_message(r, 1, "bob", false);
     assert_int_equal(fixture_rows(r, "k"), 0);

@@ -9,19 +9,19 @@
 
 #define CANARY "the quick brown canary"
 
-static uint64_t stat(rig *r, unsigned metric)
+static uint64_t stat(harness *r, unsigned metric)
 {
     return mesh_stats_get(store_core_stats(r->core), metric);
 }
 
-static const Mesh__Page *page_of(rig *r, const char *user, const char *chat, Mesh__History ask)
+static const Mesh__Page *page_of(harness *r, const char *user, const char *chat, Mesh__History ask)
 {
     const Mesh__Msg *answer = fixture_history(r, user, chat, ask);
     ASSERT_KIND(answer, PAGE);
     return answer->page;
 }
 
-static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, uint64_t own_count)
+static const Mesh__Summary *summary(harness *r, const char *user, const char *chat, uint64_t own_count)
 {
     Mesh__Heads heads = MESH__HEADS__INIT;
     Mesh__HeadAsk ask = MESH__HEAD_ASK__INIT, *list[] = { &ask };
@@ -37,7 +37,7 @@ static const Mesh__Summary *summary(rig *r, const char *user, const char *chat, 
     return answer->chat_list->n_chats == 1 ? answer->chat_list->chats[0] : NULL;
 }
 
-static void report(rig *r, const char *user, const char *chat, uint64_t seq)
+static void report(harness *r, const char *user, const char *chat, uint64_t seq)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
     ask.user = fixture_qualify(r, user);
@@ -48,7 +48,7 @@ static void report(rig *r, const char *user, const char *chat, uint64_t seq)
     ASSERT_KIND(fixture_call(r, &msg), DONE);
 }
 
-static void resolve_report(rig *r, const char *chat, uint64_t seq)
+static void resolve_report(harness *r, const char *chat, uint64_t seq)
 {
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
     done.chat = (char *)(uintptr_t)chat;
@@ -59,7 +59,7 @@ static void resolve_report(rig *r, const char *chat, uint64_t seq)
 }
 
 /* Creates messages with every kind of related row: a reply, a reaction, a pin, an edit and a report. */
-static void write_messages(rig *r, const char *chat)
+static void write_messages(harness *r, const char *chat)
 {
     (void)fixture_send_direct(r, "ann", "bob", CANARY);
     (void)fixture_send_direct(r, "bob", "ann", CANARY);
@@ -74,7 +74,7 @@ static void write_messages(rig *r, const char *chat)
 TEST(expired_messages_are_deleted_from_all_rows)
 {
     const Mesh__History newest = MESH__HISTORY__INIT;
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -102,7 +102,7 @@ TEST(expired_messages_are_deleted_from_all_rows)
 /* The chat list, the state feed and the push notification badge must agree. */
 TEST(expired_messages_are_not_unread)
 {
-    rig *r = fixture_with_phone();
+    harness *r = fixture_with_phone();
     fixture_keep_days(r, "2");
     fixture_push_up(r, FIXTURE_P1, 22);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "room"), NULL, "m", CANARY);
@@ -128,7 +128,7 @@ TEST(expired_messages_are_not_unread)
 
 TEST(requests_for_expired_messages_find_nothing)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
     write_messages(r, chat);
@@ -162,7 +162,7 @@ TEST(requests_for_expired_messages_find_nothing)
 /* The last entry's row is kept because it holds the chat's head. The same applies to the last row of an inbox. */
 TEST(last_expired_message_is_kept_without_its_text)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "2");
     const char *chat = fixture_direct(r, "ann", "bob");
     (void)fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -191,7 +191,7 @@ TEST(last_expired_message_is_kept_without_its_text)
 
 TEST(expiry_continues_across_batches_of_messages)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "1");
     for (unsigned i = 0; i < 2 * STORE_MESSAGE_RETENTION_ROWS + 10; i++) {
         (void)fixture_send_direct(r, "ann", "bob", CANARY);
@@ -203,7 +203,7 @@ TEST(expiry_continues_across_batches_of_messages)
 }
 
 /* Writes reaction rows as if n members had reacted to the message. */
-static void put_reactions(rig *r, const char *chat, uint64_t seq, unsigned n)
+static void put_reactions(harness *r, const char *chat, uint64_t seq, unsigned n)
 {
     store_kv_batch *batch = store_kv_batch_new();
     for (unsigned i = 0; i < n; i++) {
@@ -219,13 +219,13 @@ static void put_reactions(rig *r, const char *chat, uint64_t seq, unsigned n)
 
 TEST(expiry_continues_across_batches_of_reactions)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "1");
     const char *chat = fixture_direct(r, "ann", "bob");
     for (unsigned i = 0; i < 4; i++) {
         (void)fixture_send_direct(r, "ann", "bob", CANARY);
     }
-    put_reactions(r, chat, 1, STORE_MESSAGE_RETENTION_NOTES + 10);
+    put_reactions(r, chat, 1, STORE_MESSAGE_RETENTION_REACTIONS + 10);
     put_reactions(r, chat, 2, 10);
     put_reactions(r, chat, 3, 10);
     fixture_pass_days(r, 2);
@@ -237,7 +237,7 @@ TEST(expiry_continues_across_batches_of_reactions)
 TEST(group_can_have_its_own_retention_period)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
@@ -268,7 +268,7 @@ TEST(group_can_have_its_own_retention_period)
 TEST(group_retention_stops_affecting_an_inbox_after_its_messages_expire)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     ASSERT_KIND(fixture_create(r, "eve", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     rules.keep_days = 1;
@@ -287,7 +287,7 @@ TEST(group_retention_stops_affecting_an_inbox_after_its_messages_expire)
     fixture_destroy(r);
 }
 
-static void post_with_rule(rig *r, const char *group, uint32_t days, const char *text)
+static void post_with_rule(harness *r, const char *group, uint32_t days, const char *text)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
     ASSERT_KIND(fixture_create(r, "eve", group, group, "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -299,7 +299,7 @@ static void post_with_rule(rig *r, const char *group, uint32_t days, const char 
 TEST(inbox_handles_more_retention_rules_than_it_can_track)
 {
     const char *const groups[] = { "a", "b", "c", "d", "e", "f" };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     for (uint32_t i = 0; i < 6; i++) {
         post_with_rule(r, groups[i], 7 - i, CANARY);
@@ -320,7 +320,7 @@ TEST(inbox_handles_more_retention_rules_than_it_can_track)
 /* Rows written by earlier builds do not record when a retention rule takes effect. */
 TEST(retention_rules_in_old_rows_still_apply)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     const mesh_hash_key *hash = mesh_conf_hash_key(r->conf);
     store_rows *rows = store_rows_new(r->kv, hash, 0);
     store_users *users = store_users_new(r->kv, hash);
@@ -346,7 +346,7 @@ TEST(retention_rules_in_old_rows_still_apply)
 
 TEST(chat_creation_is_idempotent_after_its_entry_expires)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "1");
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);

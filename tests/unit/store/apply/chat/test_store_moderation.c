@@ -3,7 +3,7 @@
 #include "mesh/msg/dedupe_hash.h"
 #include "tests/fixtures/store/store.h"
 
-static uint64_t request_hash(rig *r, Mesh__Msg *msg)
+static uint64_t request_hash(harness *r, Mesh__Msg *msg)
 {
     mesh_buf scratch = { 0 };
     uint64_t hash = mesh_dedupe_hash(mesh_conf_hash_key(r->conf), msg, &scratch);
@@ -12,7 +12,7 @@ static uint64_t request_hash(rig *r, Mesh__Msg *msg)
 }
 
 /* Ann sends `text` to bob, and the webhook changes it to `body`, or rejects it if `body` is NULL. */
-static Mesh__Msg *moderated_send(rig *r, const char *id, const char *text, const char *body)
+static Mesh__Msg *moderated_send(harness *r, const char *id, const char *text, const char *body)
 {
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Send plain = fixture_send_body(r, "ann", chat, "bob", id, text);
@@ -35,7 +35,7 @@ static const Mesh__Sent *sent(const Mesh__Msg *answer, uint64_t seq, bool dup)
 
 TEST(retry_of_a_rewritten_message_gets_the_first_ack)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     sent(moderated_send(r, "m1", "damn", "d1"), 1, false);
     sent(moderated_send(r, "m1", "damn", "d2"), 1, true);
@@ -54,7 +54,7 @@ TEST(retry_of_a_rewritten_message_gets_the_first_ack)
 
 TEST(retry_of_an_accepted_message_is_not_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_FAULT(moderated_send(r, "m1", "spam", NULL), FAULT_REFUSED);
     assert_int_equal(fixture_rows(r, "m"), 0);
@@ -63,7 +63,7 @@ TEST(retry_of_an_accepted_message_is_not_rejected)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *moderated_edit(rig *r, const char *text, const char *body)
+static Mesh__Msg *moderated_edit(harness *r, const char *text, const char *body)
 {
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Change change = MESH__CHANGE__INIT;
@@ -85,7 +85,7 @@ static Mesh__Msg *moderated_edit(rig *r, const char *text, const char *body)
 
 TEST(retry_of_a_moderated_edit_gets_the_first_ack)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "hi");
     ASSERT_FAULT(moderated_edit(r, "damn", NULL), FAULT_REFUSED);
     sent(moderated_edit(r, "damn", "d1"), 2, false);
@@ -96,7 +96,7 @@ TEST(retry_of_a_moderated_edit_gets_the_first_ack)
 }
 
 /* The webhook rejects a group name. The edge checks for an earlier attempt with the request's deduplication hash. */
-static Mesh__Msg *rejected_name(rig *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
+static Mesh__Msg *rejected_name(harness *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
 {
     mesh_buf scratch = { 0 };
     Mesh__Send send = fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, id, "");
@@ -110,7 +110,7 @@ static Mesh__Msg *rejected_name(rig *r, Mesh__Msg__BodyCase kind, const void *re
 
 TEST(retry_of_an_accepted_group_name_is_not_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
     edit.user = fixture_qualify(r, "ann");
     edit.chat = fixture_qualify(r, "g");
@@ -130,7 +130,7 @@ TEST(retry_of_an_accepted_group_name_is_not_rejected)
 /* A replica of an earlier release would ignore these fields in a plain send. */
 TEST(plain_send_with_moderation_fields_is_invalid)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     Mesh__Send send = fixture_send_body(r, "ann", chat, "bob", "m1", "hi");
     send.said = 1;

@@ -4,9 +4,9 @@
 
 #define PIN MESH__CHANGE_OP__CHANGE_PIN
 
-static rig *group(const char *members)
+static harness *group(const char *members)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", members, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "hello"), SENT);
     return r;
@@ -14,7 +14,7 @@ static rig *group(const char *members)
 
 TEST(reactions_are_counted_and_bounded)
 {
-    rig *r = group("bob cat");
+    harness *r = group("bob cat");
     ASSERT_KIND(change_react(r, "ann", "g", 2, "+1", false), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "+1", false), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "\xf0\x9f\x98\x80", false), SENT);
@@ -45,7 +45,7 @@ TEST(reactions_are_counted_and_bounded)
 
 TEST(distinct_reactions_per_message_are_limited)
 {
-    rig *r = group("b0 b1 b2 b3 b4 b5 b6");
+    harness *r = group("b0 b1 b2 b3 b4 b5 b6");
     for (unsigned i = 0; i <= STORE_REACTIONS_MAX; i++) {
         char user[3] = { 'b', (char)('0' + i / 3), '\0' };
         char reaction[2] = { (char)('a' + i), '\0' };
@@ -59,7 +59,7 @@ TEST(distinct_reactions_per_message_are_limited)
     assert_int_equal(change_fetch(r, "ann", "g", 2)->n_reactions, STORE_REACTIONS_MAX);
 }
 
-static Mesh__Summary *summary(rig *r, const char *user)
+static Mesh__Summary *summary(harness *r, const char *user)
 {
     Mesh__HeadAsk *ask = mesh_arena_alloc(r->arena, sizeof *ask);
     Mesh__Heads heads = MESH__HEADS__INIT;
@@ -76,7 +76,7 @@ static Mesh__Summary *summary(rig *r, const char *user)
 
 TEST(pinned_messages_are_in_the_summary)
 {
-    rig *r = group("bob");
+    harness *r = group("bob");
     ASSERT_FAULT(change_do(r, "bob", "g", PIN, 2), FAULT_DENIED);
     for (uint64_t i = 0; i <= STORE_PINNED_MAX; i++) {
         ASSERT_KIND(fixture_post_text(r, "ann", "g", "more"), SENT);
@@ -99,7 +99,7 @@ TEST(pinned_messages_are_in_the_summary)
 
 TEST(group_shows_its_latest_avatar)
 {
-    rig *r = group("bob");
+    harness *r = group("bob");
     assert_null(summary(r, "bob")->picture);
     ASSERT_FAULT(change_avatar(r, "bob", "g", "parley:1"), FAULT_DENIED);
     ASSERT_FAULT(change_avatar(r, "ann", "g", ""), FAULT_INVALID);
@@ -121,7 +121,7 @@ TEST(group_shows_its_latest_avatar)
     assert_int_equal(summary(r, "bob")->last->seq, seq + 1);
 }
 
-static const char *picture_ref(rig *r, const char *user)
+static const char *picture_ref(harness *r, const char *user)
 {
     const Mesh__Picture *picture = summary(r, user)->picture;
     return picture != NULL ? picture->ref : "";
@@ -129,7 +129,7 @@ static const char *picture_ref(rig *r, const char *user)
 
 TEST(group_avatar_can_be_deleted)
 {
-    rig *r = group("bob");
+    harness *r = group("bob");
     uint64_t old = change_avatar(r, "ann", "g", "parley:old")->sent->seq;
     uint64_t now = change_avatar(r, "ann", "g", "parley:now")->sent->seq;
     ASSERT_FAULT(change_do(r, "bob", "g", MESH__CHANGE_OP__CHANGE_DELETE, old), FAULT_DENIED);
@@ -147,7 +147,7 @@ TEST(group_avatar_can_be_deleted)
     ASSERT_KIND(change_do(r, "ann", "g", MESH__CHANGE_OP__CHANGE_DELETE, now), SENT); /* already deleted */
 }
 
-static const char *thread_page(rig *r, const char *user, uint64_t thread, Mesh__History ask)
+static const char *thread_page(harness *r, const char *user, uint64_t thread, Mesh__History ask)
 {
     ask.thread = thread;
     Mesh__Msg *answer = fixture_history(r, user, "g", ask);
@@ -157,7 +157,7 @@ static const char *thread_page(rig *r, const char *user, uint64_t thread, Mesh__
 
 TEST(replies_form_a_thread)
 {
-    rig *r = group("bob");
+    harness *r = group("bob");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "one"), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "something else"), SENT);
     ASSERT_KIND(change_reply(r, "ann", "g", 3, "two"), SENT); /* a reply to a reply is in the same thread */
@@ -185,7 +185,7 @@ TEST(replies_form_a_thread)
 
 TEST(quote_reflects_edits_and_deletion)
 {
-    rig *r = group("bob");
+    harness *r = group("bob");
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "one"), SENT);
     const Mesh__Quote *quote = change_fetch(r, "bob", "g", 3)->quote;
     assert_string_equal(quote->sender, fixture_qualify(r, "ann"));
@@ -200,7 +200,7 @@ TEST(quote_reflects_edits_and_deletion)
 
 TEST(only_members_are_mentioned)
 {
-    rig *r = group("bob cat");
+    harness *r = group("bob cat");
     Mesh__Send send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "m1", "you two and eve");
     send.mentions = fixture_list(r, "ann cat eve", &send.n_mentions);
     ASSERT_KIND(change_send_more(r, &send), SENT);
@@ -217,7 +217,7 @@ TEST(only_members_are_mentioned)
 
 TEST(forwarded_message_keeps_its_author)
 {
-    rig *r = group("bob");
+    harness *r = group("bob");
     Mesh__Forwarded from = MESH__FORWARDED__INIT;
     Mesh__Send send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "f1", "not mine");
     from.chat = fixture_qualify(r, "secret");
@@ -242,7 +242,7 @@ TEST(forwarded_message_keeps_its_author)
 
 TEST(owner_assigns_roles)
 {
-    rig *r = group("bob cat");
+    harness *r = group("bob cat");
     ASSERT_FAULT(change_role(r, "bob", "g", "bob", MESH__ROLE__ROLE_ADMIN), FAULT_DENIED);
     ASSERT_FAULT(change_role(r, "ann", "g", "eve", MESH__ROLE__ROLE_ADMIN), FAULT_NOT_FOUND);
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
@@ -264,7 +264,7 @@ TEST(owner_assigns_roles)
 
 TEST(group_rules_set_the_permissions)
 {
-    rig *r = group("bob cat");
+    harness *r = group("bob cat");
     Mesh__Rules rules = MESH__RULES__INIT;
     ASSERT_FAULT(fixture_edit(r, "bob", "g", "e1", MESH__EDIT_OP__EDIT_ADD, "dan"), FAULT_DENIED);
     ASSERT_FAULT(change_rules(r, "bob", "g", rules), FAULT_DENIED);

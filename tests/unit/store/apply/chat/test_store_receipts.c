@@ -3,7 +3,7 @@
 
 TEST(receipts_go_from_sent_to_delivered_to_read)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -31,7 +31,7 @@ TEST(receipts_go_from_sent_to_delivered_to_read)
 
 TEST(no_receipt_rows_are_written_unless_requested)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "one");
@@ -50,7 +50,7 @@ TEST(no_receipt_rows_are_written_unless_requested)
 
 TEST(group_receipt_requires_all_other_members)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *room = fixture_qualify(r, "room");
     static const char *const users[] = { "ann", "bob", "cat" };
     for (size_t i = 0; i < 3; i++) {
@@ -77,7 +77,7 @@ TEST(group_receipt_requires_all_other_members)
 
 TEST(removed_member_does_not_block_receipts)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *room = fixture_qualify(r, "room");
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -96,7 +96,7 @@ TEST(removed_member_does_not_block_receipts)
 
 TEST(earlier_messages_count_as_read_for_a_new_member)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *room = fixture_qualify(r, "room");
     fixture_hello(r, "dan", "phone", 0, UINT64_MAX);
     fixture_create(r, "ann", "room", "c1", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
@@ -113,7 +113,7 @@ TEST(earlier_messages_count_as_read_for_a_new_member)
 
 TEST(hidden_read_receipts_reach_only_the_users_own_devices)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
@@ -138,7 +138,7 @@ TEST(hidden_read_receipts_reach_only_the_users_own_devices)
 
 TEST(reading_clears_marked_as_unread)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "one");
@@ -153,7 +153,7 @@ TEST(reading_clears_marked_as_unread)
 
 TEST(read_all_marks_every_chat_as_read)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     for (unsigned i = 0; i < 30; i++) {
         char name[16];
@@ -178,7 +178,7 @@ TEST(read_all_marks_every_chat_as_read)
 
 TEST(first_attach_marks_existing_messages_as_delivered)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_hello(r, "ann", "phone", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_send_direct(r, "ann", "bob", "two");

@@ -15,7 +15,7 @@ typedef struct person {
 } person;
 
 typedef struct model {
-    rig *r;
+    harness *r;
     char *room;
     mesh_rand rand;
     person people[PEOPLE];
@@ -118,7 +118,7 @@ static void step(model *m)
 }
 
 /* Hashes all state feed, member and position rows. */
-static uint64_t hash_receipt_rows(rig *r)
+static uint64_t hash_receipt_rows(harness *r)
 {
     uint64_t hash = 1469598103934665603u;
     for (const char *table = "klpu"; *table != '\0'; table++) {

@@ -7,7 +7,7 @@ typedef struct cast {
     pair *p;
     const char *ann, *bob;
     char *chat;
-    rig *anns, *bobs, *chats;
+    harness *anns, *bobs, *chats;
 } cast;
 
 static cast cast_new(void)
@@ -90,7 +90,7 @@ TEST(delayed_receipt_does_not_clear_marked_as_unread)
 TEST(read_all_resumes_after_a_restart)
 {
     cast c = cast_new();
-    const unsigned n = STORE_SWEEP_CHATS * 5 / 2;
+    const unsigned n = STORE_SCAN_CHATS * 5 / 2;
     for (unsigned i = 0; i < n; i++) {
         char name[16];
         snprintf(name, sizeof name, "u%u", i);

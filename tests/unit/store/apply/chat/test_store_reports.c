@@ -3,7 +3,7 @@
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 
-static Mesh__Msg *report(rig *r, const char *user, const char *chat, uint64_t seq, const char *reason)
+static Mesh__Msg *report(harness *r, const char *user, const char *chat, uint64_t seq, const char *reason)
 {
     Mesh__Report ask = MESH__REPORT__INIT;
     ask.user = fixture_qualify(r, user);
@@ -15,7 +15,7 @@ static Mesh__Msg *report(rig *r, const char *user, const char *chat, uint64_t se
     return fixture_call(r, &msg);
 }
 
-static const Mesh__ReportPage *list(rig *r, uint32_t limit, ProtobufCBinaryData after)
+static const Mesh__ReportPage *list(harness *r, uint32_t limit, ProtobufCBinaryData after)
 {
     Mesh__Msg *answer = mesh_arena_alloc(r->arena, sizeof *answer);
     Mesh__ReportsRead ask = MESH__REPORTS_READ__INIT;
@@ -27,12 +27,12 @@ static const Mesh__ReportPage *list(rig *r, uint32_t limit, ProtobufCBinaryData 
     return answer->report_page;
 }
 
-static const Mesh__ReportPage *all(rig *r)
+static const Mesh__ReportPage *all(harness *r)
 {
     return list(r, 0, (ProtobufCBinaryData){ 0 });
 }
 
-static Mesh__Msg *resolve_report(rig *r, const char *chat, uint64_t seq)
+static Mesh__Msg *resolve_report(harness *r, const char *chat, uint64_t seq)
 {
     Mesh__ReportDone done = MESH__REPORT_DONE__INIT;
     done.chat = fixture_qualify(r, chat);
@@ -44,7 +44,7 @@ static Mesh__Msg *resolve_report(rig *r, const char *chat, uint64_t seq)
 
 TEST(report_stores_the_message_and_the_reasons)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_KIND(fixture_post_text(r, "bob", "g1", "rude words"), SENT);
     ASSERT_KIND(report(r, "ann", "g1", 2, "insults"), DONE);
@@ -62,7 +62,7 @@ TEST(report_stores_the_message_and_the_reasons)
 
 TEST(reporting_requires_access_to_the_message)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     ASSERT_FAULT(report(r, "eve", "g1", 1, ""), FAULT_NOT_FOUND);
     ASSERT_FAULT(report(r, "ann", "g2", 1, ""), FAULT_NOT_FOUND);
@@ -74,7 +74,7 @@ TEST(reporting_requires_access_to_the_message)
 
 TEST(reports_are_paginated_limited_and_removable)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < STORE_REPORTS_CHAT + 2; i++) {
         ASSERT_KIND(fixture_post_text(r, "bob", "g1", "spam"), SENT);

@@ -9,12 +9,12 @@
 #define CANARY "the quick brown canary"
 #define MONTH_MS (31 * DAY_MS)
 
-static uint64_t ahead(rig *r)
+static uint64_t ahead(harness *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_CLOCK_AHEAD_MS);
 }
 
-static Mesh__Msg *keep(rig *r, const char *user, const char *chat, uint32_t days)
+static Mesh__Msg *keep(harness *r, const char *user, const char *chat, uint32_t days)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
     rules.keep_days = days;
@@ -23,9 +23,9 @@ static Mesh__Msg *keep(rig *r, const char *user, const char *chat, uint32_t days
 
 /* ---- the retention clock ---- */
 
-static rig *with_messages(const char *days)
+static harness *with_messages(const char *days)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, days);
     (void)fixture_send_direct(r, "ann", "bob", CANARY);
     (void)fixture_send_direct(r, "ann", "bob", "and so on");
@@ -35,7 +35,7 @@ static rig *with_messages(const char *days)
 
 TEST(forward_clock_jump_is_not_trusted)
 {
-    rig *r = with_messages("7");
+    harness *r = with_messages("7");
     r->now.wall += MONTH_MS;
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
@@ -55,7 +55,7 @@ TEST(forward_clock_jump_is_not_trusted)
 
 TEST(clock_jump_is_accepted_after_three_days)
 {
-    rig *r = with_messages("7");
+    harness *r = with_messages("7");
     r->now.wall += MONTH_MS; /* as if the host had been switched off */
     fixture_pass_hours(r, 71);
     assert_int_equal(fixture_rows(r, "m"), 2);
@@ -68,7 +68,7 @@ TEST(clock_jump_is_accepted_after_three_days)
 /* Messages still expire according to the time that has really elapsed. */
 TEST(expiry_continues_while_the_clock_is_not_trusted)
 {
-    rig *r = with_messages("2");
+    harness *r = with_messages("2");
     r->now.wall += MONTH_MS;
     fixture_pass_hours(r, 20);
     assert_int_equal(fixture_rows(r, "m"), 2);
@@ -81,7 +81,7 @@ TEST(expiry_continues_while_the_clock_is_not_trusted)
 /* The database predates the retention clock, which therefore starts from the time of the last message. */
 TEST(initial_clock_is_checked_against_the_last_message)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     (void)fixture_send_direct(r, "ann", "bob", CANARY);
     (void)fixture_send_direct(r, "ann", "bob", "and so on");
     r->now.wall += MONTH_MS;
@@ -96,7 +96,7 @@ TEST(initial_clock_is_checked_against_the_last_message)
 
 TEST(shorter_retention_can_be_reverted_before_it_applies)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob cyd", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
     fixture_pass_days(r, 20);
@@ -113,7 +113,7 @@ TEST(shorter_retention_can_be_reverted_before_it_applies)
 
 TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(keep(r, "ann", "g", 10), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
@@ -133,7 +133,7 @@ TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
 /* Trimming removes the oldest inbox rows of all chats, which forces an offline device to resync. */
 TEST(shorter_retention_trims_inboxes_only_after_the_same_delay)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     const char *chat = fixture_direct(r, "ann", "bob");
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     (void)fixture_send_direct(r, "ann", "bob", CANARY);
@@ -151,7 +151,7 @@ TEST(shorter_retention_trims_inboxes_only_after_the_same_delay)
 
 TEST(group_avatar_outlives_expired_messages)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_keep_days(r, "2");
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", CANARY), SENT);
@@ -181,7 +181,7 @@ TEST(group_avatar_outlives_expired_messages)
 TEST(both_users_can_set_the_retention_of_a_direct_chat)
 {
     Mesh__Rules more = MESH__RULES__INIT;
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     const char *chat = fixture_direct(r, "ann", "bob");
     (void)fixture_send_direct(r, "ann", "bob", CANARY);
     ASSERT_FAULT(keep(r, "cyd", chat, 4), FAULT_NOT_FOUND);
@@ -207,7 +207,7 @@ TEST(both_users_can_set_the_retention_of_a_direct_chat)
 /* Eve's messages may be bob's only evidence. */
 TEST(blocked_user_cannot_expire_messages)
 {
-    rig *r = fixture_with_users("eve bob", NULL);
+    harness *r = fixture_with_users("eve bob", NULL);
     const char *chat = fixture_direct(r, "eve", "bob");
     (void)fixture_send_direct(r, "eve", "bob", CANARY);
     (void)fixture_send_direct(r, "eve", "bob", "and more of it");

@@ -3,7 +3,7 @@
 #include "store/apply/user/account.h"
 #include "tests/fixtures/store/blocks.h"
 
-static Mesh__Msg *register_user(rig *r, const char *user, const char *hash)
+static Mesh__Msg *register_user(harness *r, const char *user, const char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
     add.user = fixture_qualify(r, user);
@@ -13,7 +13,7 @@ static Mesh__Msg *register_user(rig *r, const char *user, const char *hash)
     return fixture_call(r, &msg);
 }
 
-static const Mesh__Account *account(rig *r, const char *user, const char *device)
+static const Mesh__Account *account(harness *r, const char *user, const char *device)
 {
     Mesh__AccountAsk ask = MESH__ACCOUNT_ASK__INIT;
     ask.user = fixture_qualify(r, user);
@@ -25,7 +25,7 @@ static const Mesh__Account *account(rig *r, const char *user, const char *device
     return answer->account;
 }
 
-static Mesh__Msg *revoke(rig *r, const char *user, Mesh__Revoke with)
+static Mesh__Msg *revoke(harness *r, const char *user, Mesh__Revoke with)
 {
     with.user = fixture_qualify(r, user);
     MESH_MSG(msg, REVOKE, revoke, &with);
@@ -43,7 +43,7 @@ static Mesh__Revoke change(const char *was, const char *password)
     return with;
 }
 
-static void restart(rig *r)
+static void restart(harness *r)
 {
     fixture_close(r);
     fixture_open(r);
@@ -52,7 +52,7 @@ static void restart(rig *r)
 
 TEST(user_id_can_be_registered_once)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_FAULT(register_user(r, "ann", "hash"), FAULT_CONFLICT); /* she has logged in with a token */
     ASSERT_KIND(register_user(r, "bob", "hash"), DONE);
     ASSERT_KIND(register_user(r, "bob", "hash"), DONE); /* retry */
@@ -66,7 +66,7 @@ TEST(user_id_can_be_registered_once)
 
 TEST(password_change_revokes_all_tokens)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     ASSERT_FAULT(revoke(r, "ann", change("", "two")), FAULT_NOT_FOUND);
     ASSERT_FAULT(revoke(r, "bob", change("else", "two")), FAULT_CONFLICT);
@@ -90,7 +90,7 @@ TEST(password_change_revokes_all_tokens)
 TEST(revocation_reports_an_unknown_user)
 {
     const Mesh__Revoke all = MESH__REVOKE__INIT;
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     assert_true(revoke(r, "zeo", all)->done->never_came);
     assert_true(revoke(r, "zeo", all)->done->never_came); /* retry */
@@ -100,7 +100,7 @@ TEST(revocation_reports_an_unknown_user)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *put(rig *r, const char *user, const char *hash)
+static Mesh__Msg *put(harness *r, const char *user, const char *hash)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
     add.user = fixture_qualify(r, user);
@@ -113,7 +113,7 @@ static Mesh__Msg *put(rig *r, const char *user, const char *hash)
 /* This also works for token users and deleted accounts, because the backend is trusted to identify them. */
 TEST(backend_can_set_the_first_password)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_FAULT(register_user(r, "ann", "own"), FAULT_CONFLICT);
     ASSERT_KIND(put(r, "ann", "first"), DONE);
     ASSERT_KIND(put(r, "ann", "first"), DONE); /* retry */
@@ -128,7 +128,7 @@ TEST(backend_can_set_the_first_password)
 
 TEST(id_of_a_deleted_account_cannot_be_registered)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
     ASSERT_KIND(revoke(r, "bob", change("one", "")), DONE);
@@ -138,7 +138,7 @@ TEST(id_of_a_deleted_account_cannot_be_registered)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *write_to(rig *r, const char *user, const char *peer)
+static Mesh__Msg *write_to(harness *r, const char *user, const char *peer)
 {
     Mesh__Send send = fixture_send_body(r, user, fixture_direct(r, user, peer), peer, fixture_id(r), "hi");
     MESH_MSG(msg, SEND, send, &send);
@@ -149,7 +149,7 @@ static Mesh__Msg *write_to(rig *r, const char *user, const char *peer)
 /* Apps with an API key and users of the HTTP API act without a device. */
 TEST(id_used_without_a_device_cannot_be_registered)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(write_to(r, "app", "ann"), SENT);
     ASSERT_KIND(write_to(r, "ann", "bob"), SENT);
     Mesh__Revoke phone = MESH__REVOKE__INIT;
@@ -164,7 +164,7 @@ TEST(id_used_without_a_device_cannot_be_registered)
 }
 
 /* Redeems a code issued `issued` ms after the start of the test. `by` identifies the request. */
-static Mesh__Msg *use_code(rig *r, const char *jti, uint64_t issued, const char *by)
+static Mesh__Msg *use_code(harness *r, const char *jti, uint64_t issued, const char *by)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
     token.issued_ms = FIXTURE_WALL + issued;
@@ -181,7 +181,7 @@ static Mesh__Msg *use_code(rig *r, const char *jti, uint64_t issued, const char 
 
 TEST(code_can_be_used_once)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(use_code(r, "one", 0, "first"), DONE);
     ASSERT_KIND(use_code(r, "one", 0, "first"), DONE); /* retry */
     ASSERT_FAULT(use_code(r, "one", 0, "second"), FAULT_CONFLICT);
@@ -203,7 +203,7 @@ TEST(code_can_be_used_once)
 TEST(expired_codes_do_not_count_towards_the_limit)
 {
     char jti[16];
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_REVOKED_TOKENS_MAX; i++) {
         (void)snprintf(jti, sizeof jti, "code%u", i);
         ASSERT_KIND(use_code(r, jti, 0, "ann"), DONE);
@@ -218,7 +218,7 @@ TEST(expired_codes_do_not_count_towards_the_limit)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *card(rig *r, const char *user, bool known)
+static Mesh__Msg *card(harness *r, const char *user, bool known)
 {
     Mesh__CardAsk ask = MESH__CARD_ASK__INIT;
     ask.user = fixture_qualify(r, user);
@@ -230,7 +230,7 @@ static Mesh__Msg *card(rig *r, const char *user, bool known)
 
 TEST(profile_is_kept_until_the_account_is_deleted)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
     fields.avatar = mesh_arena_strdup(r->arena, "avatars/bob");
     Mesh__CardSet set = MESH__CARD_SET__INIT;
@@ -255,7 +255,7 @@ TEST(profile_is_kept_until_the_account_is_deleted)
     fixture_destroy(r);
 }
 
-static void set(rig *r, const char *user, const char *name, const char *avatar)
+static void set(harness *r, const char *user, const char *name, const char *avatar)
 {
     Mesh__Card fields = MESH__CARD__INIT;
     fields.avatar = (char *)(uintptr_t)avatar;
@@ -270,7 +270,7 @@ static void set(rig *r, const char *user, const char *name, const char *avatar)
 
 TEST(old_device_does_not_revive_a_deleted_account)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(register_user(r, "bob", "one"), DONE);
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_sleep(r, 1000);
@@ -281,7 +281,7 @@ TEST(old_device_does_not_revive_a_deleted_account)
 
 TEST(backend_can_remove_an_avatar)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     Mesh__Card fields = MESH__CARD__INIT;
     fields.locale = mesh_arena_strdup(r->arena, "de");
     Mesh__UserAdd to = MESH__USER_ADD__INIT;
@@ -301,7 +301,7 @@ TEST(backend_can_remove_an_avatar)
 
 TEST(backend_can_set_a_profile)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     set(r, "bob", "Bob", "a/1");
     set(r, "bob", "", "a/2");
     restart(r);
@@ -324,7 +324,7 @@ TEST(backend_can_set_a_profile)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *spend_once(rig *r, Mesh__SpendKind kind, uint64_t amount, uint64_t request)
+static Mesh__Msg *spend_once(harness *r, Mesh__SpendKind kind, uint64_t amount, uint64_t request)
 {
     Mesh__Spend spend = MESH__SPEND__INIT;
     spend.user = fixture_qualify(r, "ann");
@@ -337,21 +337,21 @@ static Mesh__Msg *spend_once(rig *r, Mesh__SpendKind kind, uint64_t amount, uint
     return fixture_call(r, &msg);
 }
 
-static Mesh__Msg *spend(rig *r, Mesh__SpendKind kind, uint64_t amount)
+static Mesh__Msg *spend(harness *r, Mesh__SpendKind kind, uint64_t amount)
 {
     return spend_once(r, kind, amount, 0);
 }
 
 TEST(retried_request_counts_once_towards_the_quota)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     restart(r);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 8), FAULT_RATE_LIMITED);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 40, 9), DONE);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* counted before the quota ran out */
-    fixture_sleep(r, STORE_SPEND_MS);
+    fixture_sleep(r, STORE_QUOTA_PERIOD_MS);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* counts again on the next day */
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 41, 9), FAULT_RATE_LIMITED);
     fixture_destroy(r);
@@ -359,11 +359,11 @@ TEST(retried_request_counts_once_towards_the_quota)
 
 TEST(quota_deduplicates_only_recent_requests)
 {
-    rig *r = fixture_with_users("ann", NULL);
-    for (uint64_t i = 1; i <= STORE_SPEND_REQUESTS + 1; i++) {
+    harness *r = fixture_with_users("ann", NULL);
+    for (uint64_t i = 1; i <= STORE_QUOTA_REQUESTS + 1; i++) {
         ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 0, i), DONE);
     }
-    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 101, STORE_SPEND_REQUESTS + 1), DONE);
+    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 101, STORE_QUOTA_REQUESTS + 1), DONE);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 101, 2), DONE);
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_CHATS, 101, 1), FAULT_RATE_LIMITED);
     fixture_destroy(r);
@@ -371,18 +371,18 @@ TEST(quota_deduplicates_only_recent_requests)
 
 TEST(daily_quotas_are_enforced_per_kind)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 60), DONE);
     fixture_sleep(r, 3600000);
     restart(r);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_UPLOADS, 100), DONE);
     const Mesh__Msg *late = spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 41);
     ASSERT_FAULT(late, FAULT_RATE_LIMITED);
-    assert_in_range(late->fault->after_ms, STORE_SPEND_MS - 3700000, STORE_SPEND_MS - 3600000);
+    assert_in_range(late->fault->after_ms, STORE_QUOTA_PERIOD_MS - 3700000, STORE_QUOTA_PERIOD_MS - 3600000);
     assert_int_equal(late->fault->day, MESH__SPEND_KIND__SPEND_LOOKUPS);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 40), DONE);
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, UINT64_MAX), FAULT_RATE_LIMITED);
-    fixture_sleep(r, STORE_SPEND_MS - 3600000);
+    fixture_sleep(r, STORE_QUOTA_PERIOD_MS - 3600000);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 100), DONE);
     /* this quota's window started later */
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_UPLOADS, 1), FAULT_RATE_LIMITED);
@@ -393,7 +393,7 @@ TEST(daily_quotas_are_enforced_per_kind)
 TEST(invalid_account_fields_are_rejected)
 {
     static char hash[200];
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     memset(hash, 'h', sizeof hash - 1);
     ASSERT_FAULT(register_user(r, "bob", hash), FAULT_MALFORMED);
     Mesh__Revoke one_device = change("a", "b");

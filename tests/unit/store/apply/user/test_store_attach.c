@@ -4,7 +4,7 @@
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 
-static Mesh__Msg *hello(rig *r, uint64_t session, uint64_t attempt)
+static Mesh__Msg *hello(harness *r, uint64_t session, uint64_t attempt)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
     attach.session = session;
@@ -13,7 +13,7 @@ static Mesh__Msg *hello(rig *r, uint64_t session, uint64_t attempt)
     return fixture_attach(r, &attach, "bob", "phone");
 }
 
-static Mesh__Msg *again(rig *r, uint64_t session, uint64_t generation)
+static Mesh__Msg *again(harness *r, uint64_t session, uint64_t generation)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
     attach.session = session;
@@ -30,7 +30,7 @@ static Mesh__Msg *again(rig *r, uint64_t session, uint64_t generation)
 
 TEST(retried_attach_keeps_its_generation)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
     ASSERT_GENERATION(hello(r, 11, 0), 1);
     (void)fixture_send_direct(r, "ann", "bob", "hi");
@@ -50,7 +50,7 @@ TEST(retried_attach_keeps_its_generation)
 
 TEST(duplicate_attaches_in_one_log_entry_share_a_generation)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t corr[2];
     for (int i = 0; i < 2; i++) {
         Mesh__Attach attach = MESH__ATTACH__INIT;
@@ -70,7 +70,7 @@ TEST(duplicate_attaches_in_one_log_entry_share_a_generation)
 
 TEST(attach_with_the_higher_attempt_wins)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 5), 1);
     ASSERT_GENERATION(hello(r, 12, 6), 2);
     ASSERT_FAULT(hello(r, 11, 5), FAULT_REPLACED);
@@ -93,7 +93,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
 
 /* Applies an attach in the format of older logs and returns its generation. A newer router set the name and activity,
  * which the old leader did not understand. */
-static uint64_t apply(rig *r, uint64_t session, bool once)
+static uint64_t apply(harness *r, uint64_t session, bool once)
 {
     static const uint8_t stamp[STORE_STAMP_SIZE] = { 0, 0, 0, 0, 1 };
     store_fsm *fsm = r->core->fsm;
@@ -120,7 +120,7 @@ static uint64_t apply(rig *r, uint64_t session, bool once)
     return generation;
 }
 
-static const Store__DeviceRow *device_row(rig *r)
+static const Store__DeviceRow *device_row(harness *r)
 {
     store_key key;
     mesh_buf value = { 0 };
@@ -134,14 +134,14 @@ static const Store__DeviceRow *device_row(rig *r)
     return (const Store__DeviceRow *)stored;
 }
 
-static uint64_t session_in_row(rig *r)
+static uint64_t session_in_row(harness *r)
 {
     return device_row(r)->session;
 }
 
 TEST(attach_from_an_older_log_keeps_its_old_meaning)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     assert_int_equal(apply(r, 11, false), 1);
     assert_int_equal(session_in_row(r), 0);
     assert_int_equal(apply(r, 11, false), 2);
@@ -156,7 +156,7 @@ TEST(attach_from_an_older_log_keeps_its_old_meaning)
 /* The old leader's version writes nothing for these fields, and all replicas must have the same rows. */
 TEST(fields_unknown_to_an_older_leader_change_no_row)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *bob = fixture_qualify(r, "bob");
     store_user *user;
     for (int once = 0; once < 2; once++) {
@@ -168,7 +168,7 @@ TEST(fields_unknown_to_an_older_leader_change_no_row)
     fixture_destroy(r);
 }
 
-static Store__AppliedRow applied_row(rig *r)
+static Store__AppliedRow applied_row(harness *r)
 {
     store_key key;
     mesh_buf value = { 0 };
@@ -181,7 +181,7 @@ static Store__AppliedRow applied_row(rig *r)
     return *(const Store__AppliedRow *)stored;
 }
 
-static mesh_err open_at_level(rig *r, uint32_t level, char *why, size_t why_size)
+static mesh_err open_at_level(harness *r, uint32_t level, char *why, size_t why_size)
 {
     Store__AppliedRow applied = applied_row(r);
     mesh_buf value = { 0 };
@@ -203,7 +203,7 @@ static mesh_err open_at_level(rig *r, uint32_t level, char *why, size_t why_size
 TEST(applied_row_records_the_required_feature_level)
 {
     char why[256] = "";
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     (void)apply(r, 11, false);
     assert_int_equal(applied_row(r).level, 0);
     (void)apply(r, 11, true);
@@ -220,7 +220,7 @@ TEST(applied_row_records_the_required_feature_level)
  * field. */
 TEST(session_is_not_stored_below_its_feature_level)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_GENERATION(hello(r, 11, 0), 1);
     (void)fixture_send_direct(r, "ann", "bob", "hi");
     (void)fixture_send_direct(r, "ann", "bob", "and");
@@ -234,7 +234,7 @@ TEST(session_is_not_stored_below_its_feature_level)
 
 TEST(attach_once_from_a_router_is_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Attach attach = MESH__ATTACH__INIT;
     MESH_MSG(msg, ATTACH_ONCE, attach_once, &attach);
     attach.user = fixture_qualify(r, "bob");

@@ -3,7 +3,7 @@
 
 TEST(blocked_users_messages_reach_only_themselves)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_send_direct(r, "bob", "ann", "two");
@@ -30,7 +30,7 @@ TEST(blocked_users_messages_reach_only_themselves)
 /* Nothing that bob can query changes when he is blocked. */
 TEST(blocked_user_cannot_detect_the_block)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "bob", "ann", "one");
     fixture_send_direct(r, "bob", "ann", "two");
@@ -66,7 +66,7 @@ TEST(blocked_user_cannot_detect_the_block)
 
 TEST(block_applies_to_a_chat_created_later)
 {
-    rig *r = fixture_with_users("ann eve", NULL);
+    harness *r = fixture_with_users("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
     ASSERT_KIND(fixture_block(r, "ann", "eve", true), DONE);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "eve", "m", "hi"), FAULT_DENIED);
@@ -90,7 +90,7 @@ TEST(block_applies_to_a_chat_created_later)
 
 TEST(blocking_and_unblocking_can_be_repeated_without_limit)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
     uint64_t got = 0;
     for (unsigned i = 0; i < 2 * STORE_SPANS_MAX; i++) {
@@ -114,7 +114,7 @@ TEST(blocking_and_unblocking_can_be_repeated_without_limit)
 
 TEST(block_list_is_paginated)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_block(r, "ann", "dan", true), DONE);
     ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
     ASSERT_KIND(fixture_block(r, "ann", "cat", true), DONE);
@@ -134,7 +134,7 @@ TEST(block_list_is_paginated)
 
 TEST(sending_rejoins_a_direct_chat_after_leaving)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_send_direct(r, "bob", "ann", "two");
@@ -154,7 +154,7 @@ TEST(sending_rejoins_a_direct_chat_after_leaving)
 
 TEST(display_name_is_current_in_all_chats)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
     char *room = fixture_qualify(r, "room");
     ASSERT_KIND(fixture_rename(r, "bob", "Bob"), DONE);
@@ -185,7 +185,7 @@ TEST(display_name_is_current_in_all_chats)
 }
 
 /* Bob logs in with a token that has this name. */
-static void hello_as(rig *r, const char *name)
+static void hello_as(harness *r, const char *name)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
     attach.user = fixture_qualify(r, "bob");
@@ -200,7 +200,7 @@ static void hello_as(rig *r, const char *name)
 
 TEST(token_sets_the_name_unless_the_user_has_set_one)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     char *chat = fixture_direct(r, "ann", "bob");
     hello_as(r, "Bob");
     fixture_send_direct(r, "ann", "bob", "one");

@@ -7,7 +7,7 @@ typedef struct cast {
     pair *p;
     const char *ann, *bob;
     char *chat;
-    rig *anns, *bobs;
+    harness *anns, *bobs;
 } cast;
 
 static cast cast_new(void)

@@ -7,7 +7,7 @@
 
 TEST(contacts_are_named_and_paginated)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "dan", true), DONE);
     ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE);
     ASSERT_KIND(fixture_contact(r, "ann", "nobody-has-this-id", true), DONE);
@@ -34,14 +34,14 @@ TEST(contacts_are_named_and_paginated)
 
 TEST(invalid_contacts_are_rejected)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_FAULT(fixture_contact(r, "ann", "ann", true), FAULT_INVALID);
     ASSERT_FAULT(fixture_contact_named(r, "ann", "bob", "a\nb"), FAULT_INVALID);
     assert_string_equal(fixture_contacts(r, "ann", "", 0), "");
     fixture_destroy(r);
 }
 
-static const char *person(rig *r, unsigned i)
+static const char *person(harness *r, unsigned i)
 {
     char name[16];
     snprintf(name, sizeof name, "p%05u", i);
@@ -50,7 +50,7 @@ static const char *person(rig *r, unsigned i)
 
 TEST(number_of_contacts_is_limited)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_MAX; i++) {
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
         fixture_clear_seen(r);
@@ -68,7 +68,7 @@ TEST(number_of_contacts_is_limited)
 /* Rows of removed contacts are kept, because devices must learn of the removal. */
 TEST(rows_of_former_contacts_are_bounded)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < STORE_USER_CONTACTS_EVER; i++) {
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), true), DONE);
         ASSERT_KIND(fixture_contact(r, "ann", person(r, i), false), DONE);
@@ -81,14 +81,14 @@ TEST(rows_of_former_contacts_are_bounded)
 
 /* ---- status ---- */
 
-static const Mesh__Status *status_for_eve(rig *r, const char *user)
+static const Mesh__Status *status_for_eve(harness *r, const char *user)
 {
     return fixture_permits(r, user, "eve")->status;
 }
 
 TEST(status_can_be_set_and_expires)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     assert_null(status_for_eve(r, "ann"));
     uint64_t since = (uint64_t)r->now.wall;
@@ -115,7 +115,7 @@ TEST(status_can_be_set_and_expires)
 TEST(invalid_statuses_are_rejected)
 {
     char longest[4 * MESH_STATUS_MAX + 5] = "";
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     for (unsigned i = 0; i < MESH_STATUS_MAX; i++) {
         strcat(longest, "\xf0\x9f\x98\x80");
     }
@@ -128,14 +128,14 @@ TEST(invalid_statuses_are_rejected)
 
 /* ---- last seen ---- */
 
-static uint64_t minute(const rig *r)
+static uint64_t minute(const harness *r)
 {
     return (uint64_t)r->now.wall - (uint64_t)r->now.wall % MINUTE;
 }
 
 TEST(last_seen_is_updated_by_active_requests)
 {
-    rig *r = fixture_with_users("ann eve", NULL);
+    harness *r = fixture_with_users("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions so far */
@@ -176,7 +176,7 @@ TEST(last_seen_is_updated_by_active_requests)
 
 TEST(last_seen_is_updated_when_a_router_reports_offline)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     fixture_active(r, "ann", "phone");
     uint64_t came = minute(r);
@@ -194,7 +194,7 @@ TEST(last_seen_is_updated_when_a_router_reports_offline)
  * offline. */
 TEST(last_seen_does_not_advance_while_invisible)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
     fixture_active(r, "ann", "phone");
     fixture_sleep(r, 5 * MINUTE);

@@ -11,7 +11,7 @@ static Mesh__History before(uint64_t seq, uint32_t limit)
 
 /* ---- inboxes ---- */
 
-static Mesh__AppendResult *append(rig *r, uint64_t seq, uint64_t prev, const char *user)
+static Mesh__AppendResult *append(harness *r, uint64_t seq, uint64_t prev, const char *user)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "g1"), seq, "ann", "text");
     Mesh__Msg *answer = fixture_append(r, &entry, prev, user);
@@ -22,7 +22,7 @@ static Mesh__AppendResult *append(rig *r, uint64_t seq, uint64_t prev, const cha
 
 TEST(inbox_accepts_each_entry_once_and_in_order)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__AppendResult *result = append(r, 3, 0, "bob"); /* joined at 3 */
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     assert_int_equal(result->inbox_seq, 1);
@@ -59,7 +59,7 @@ TEST(inbox_accepts_each_entry_once_and_in_order)
 
 TEST(append_results_follow_the_order_of_recipients)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     append(r, 1, 0, "bob");
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "g1"), 2, "ann", "text");
     Mesh__Appended *appended = fixture_append(r, &entry, 1, "ann bob ann")->appended;
@@ -72,7 +72,7 @@ TEST(append_results_follow_the_order_of_recipients)
 
 TEST(long_bodies_are_read_from_the_chat)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char text[2000];
     memset(text, 'x', sizeof text - 1);
     text[sizeof text - 1] = '\0';
@@ -95,7 +95,7 @@ TEST(long_bodies_are_read_from_the_chat)
 
 TEST(router_with_an_outdated_epoch_is_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     append(r, 1, 0, "bob");
     r->epoch = 5;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
@@ -116,7 +116,7 @@ TEST(router_with_an_outdated_epoch_is_rejected)
 
 TEST(unusable_cursor_causes_a_resync)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (uint64_t seq = 1; seq <= 5; seq++) {
         append(r, seq, seq - 1, "bob");
     }
@@ -137,7 +137,7 @@ TEST(unusable_cursor_causes_a_resync)
 
 TEST(new_session_replaces_the_old_one)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Attached *first = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached;
     assert_int_equal(first->generation, 1);
     Mesh__Attach again = MESH__ATTACH__INIT;
@@ -155,7 +155,7 @@ TEST(new_session_replaces_the_old_one)
 }
 
 /* Attaches bob's phone. Generation 0 means a new session. */
-static Mesh__Msg *attach_of(rig *r, uint64_t attempt, uint64_t generation)
+static Mesh__Msg *attach_of(harness *r, uint64_t attempt, uint64_t generation)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;
     attach.session = 100 + attempt;
@@ -165,7 +165,7 @@ static Mesh__Msg *attach_of(rig *r, uint64_t attempt, uint64_t generation)
     return fixture_attach(r, &attach, "bob", "phone");
 }
 
-static uint64_t generation_of(rig *r, uint64_t attempt, uint64_t generation)
+static uint64_t generation_of(harness *r, uint64_t attempt, uint64_t generation)
 {
     Mesh__Msg *answer = attach_of(r, attempt, generation);
     ASSERT_KIND(answer, ATTACHED);
@@ -174,7 +174,7 @@ static uint64_t generation_of(rig *r, uint64_t attempt, uint64_t generation)
 
 TEST(older_attempt_does_not_raise_the_generation)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     assert_int_equal(generation_of(r, 7, 0), 1);
     assert_int_equal(generation_of(r, 7, 0), 1); /* retry after a lost response */
     fixture_sleep(r, 50000);
@@ -194,7 +194,7 @@ TEST(older_attempt_does_not_raise_the_generation)
 
 TEST(attach_without_an_attempt_number_is_accepted)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     assert_int_equal(generation_of(r, 0, 0), 2);
     ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED); /* rejected by generation, as the row has no attempt number now */
@@ -206,7 +206,7 @@ TEST(attach_without_an_attempt_number_is_accepted)
  * device. */
 TEST(lower_attempt_is_accepted_after_a_minute)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 1000, 0), ATTACHED);
     fixture_sleep(r, 59000);
     ASSERT_FAULT(attach_of(r, 5, 0), FAULT_REPLACED); /* a rejected attach does not count as activity */
@@ -222,7 +222,7 @@ TEST(lower_attempt_is_accepted_after_a_minute)
  * device. */
 TEST(higher_attempt_reclaims_the_device)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     fixture_sleep(r, 61000);
     assert_int_equal(generation_of(r, 6, 0), 2);
@@ -234,7 +234,7 @@ TEST(higher_attempt_reclaims_the_device)
 
 TEST(least_recently_used_device_is_evicted)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (unsigned i = 0; i <= STORE_DEVICES_MAX; i++) {
         char device[16];
         snprintf(device, sizeof device, "dev%02u", (i + 5) % 40);
@@ -249,7 +249,7 @@ TEST(least_recently_used_device_is_evicted)
 
 TEST(cursors_only_move_forward)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     for (uint64_t seq = 1; seq <= 300; seq++) {
         append(r, seq, seq - 1, "bob");
@@ -277,7 +277,7 @@ TEST(cursors_only_move_forward)
 
 TEST(slowest_device_keeps_inbox_rows_for_a_month)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t era = fixture_hello(r, "bob", "phone", 0, UINT64_MAX)->attached->era;
     fixture_hello(r, "bob", "tablet", 0, UINT64_MAX);
     for (uint64_t seq = 1; seq <= 600; seq++) {
@@ -310,7 +310,7 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
 
 TEST(display_name_survives_a_restart)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     Mesh__Profile profile = MESH__PROFILE__INIT;
     profile.user = fixture_qualify(r, "bob");
     profile.name = mesh_arena_strdup(r->arena, "Bob");

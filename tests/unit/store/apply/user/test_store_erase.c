@@ -7,7 +7,7 @@
 #define CANARY "the quick brown canary"
 #define NAME "Annabella"
 
-static const Mesh__EraseTold *erase(rig *r, const char *user, bool look)
+static const Mesh__EraseTold *erase(harness *r, const char *user, bool look)
 {
     Mesh__Erase ask = MESH__ERASE__INIT;
     ask.user = fixture_qualify(r, user);
@@ -26,7 +26,7 @@ typedef struct cast {
     char *chat; /* their direct chat */
 } cast;
 
-static rig *home(const cast *c, const char *id)
+static harness *home(const cast *c, const char *id)
 {
     return pair_of(c->p, fixture_qualify(c->p->shards[0], id));
 }
@@ -100,7 +100,7 @@ TEST(erasure_removes_everything_the_user_wrote)
     assert_int_equal(erase(c.p->shards[0], c.ann, true)->chats, 3);
     assert_int_equal(find(&c, "parley:face"), 0);
     for (unsigned i = 0; i < 2; i++) {
-        rig *r = home(&c, c.group[i]);
+        harness *r = home(&c, c.group[i]);
         Mesh__Entry *gone = change_fetch(r, c.bob, c.group[i], 2);
         assert_true(gone->deleted);
         assert_string_equal(gone->sender_name, "");
@@ -118,7 +118,7 @@ TEST(erasure_runs_in_batches)
 {
     cast c = cast_new();
     write_messages(&c, 2 * STORE_ERASE_TEXTS + 3);
-    rig *r = home(&c, c.group[0]);
+    harness *r = home(&c, c.group[0]);
     for (unsigned i = 0; i < STORE_ERASE_ROWS + 10; i++) {
         ASSERT_KIND(fixture_post_text(r, c.bob, c.group[0], i % 100 == 0 ? "of bob's" : "x"), SENT);
     }
@@ -183,7 +183,7 @@ TEST(returning_user_can_be_erased_again)
 TEST(erasure_does_not_reveal_the_last_seen_time)
 {
     cast c = cast_new();
-    rig *r = c.p->shards[0];
+    harness *r = c.p->shards[0];
     write_messages(&c, 1);
     ASSERT_KIND(fixture_audience(r, c.ann, MESH__CIRCLE__CIRCLE_NOBODY, "", MESH__CIRCLE__CIRCLE_NOBODY, ""), DONE);
     assert_string_equal(fixture_visibility(r, c.ann, c.bob), "0");

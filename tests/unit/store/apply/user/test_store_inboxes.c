@@ -4,7 +4,7 @@
 #include "mesh/msg/ring.h"
 #include "store/apply/model/fsm_state.h"
 
-static const Mesh__Deliver *last_deliver(const rig *r)
+static const Mesh__Deliver *last_deliver(const harness *r)
 {
     for (size_t i = r->n_seen; i-- > 0;) {
         if (r->seen[i].msg->body_case == MESH__MSG__BODY_DELIVER) {
@@ -15,7 +15,7 @@ static const Mesh__Deliver *last_deliver(const rig *r)
 }
 
 /* Returns the last delivery to this user. Recipients on another shard get a separate delivery. */
-static const Mesh__Deliver *deliver_to(rig *r, const char *user)
+static const Mesh__Deliver *deliver_to(harness *r, const char *user)
 {
     const char *qid = fixture_qualify(r, user);
     for (size_t i = r->n_seen; i-- > 0;) {
@@ -29,7 +29,7 @@ static const Mesh__Deliver *deliver_to(rig *r, const char *user)
     return NULL;
 }
 
-static uint64_t inbox_seq_of(rig *r, const Mesh__Deliver *deliver, const char *user)
+static uint64_t inbox_seq_of(harness *r, const Mesh__Deliver *deliver, const char *user)
 {
     const char *qid = fixture_qualify(r, user);
     for (size_t i = 0; i < deliver->n_users; i++) {
@@ -41,12 +41,12 @@ static uint64_t inbox_seq_of(rig *r, const Mesh__Deliver *deliver, const char *u
     return 0;
 }
 
-static uint64_t stat_of(rig *r, unsigned stat)
+static uint64_t stat_of(harness *r, unsigned stat)
 {
     return mesh_stats_get(store_core_stats(r->core), stat);
 }
 
-static void confirm(rig *r, const Mesh__Deliver *deliver)
+static void confirm(harness *r, const Mesh__Deliver *deliver)
 {
     Mesh__Delivered delivered = MESH__DELIVERED__INIT;
     delivered.item = deliver->item;
@@ -58,7 +58,7 @@ static void confirm(rig *r, const Mesh__Deliver *deliver)
 
 TEST(message_reaches_local_inboxes_in_the_same_commit)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t entries = stat_of(r, STORE_M_ENTRIES);
     fixture_send_direct(r, "ann", "bob", "one");
     assert_int_equal(stat_of(r, STORE_M_ENTRIES), entries + 1);
@@ -78,7 +78,7 @@ TEST(message_reaches_local_inboxes_in_the_same_commit)
 }
 
 /* Returns a user name whose slot is in the upper half. */
-static const char *upper_name(rig *r)
+static const char *upper_name(harness *r)
 {
     for (unsigned i = 0;; i++) {
         char name[16];
@@ -89,7 +89,7 @@ static const char *upper_name(rig *r)
     }
 }
 
-static const char *lower_name(rig *r)
+static const char *lower_name(harness *r)
 {
     for (unsigned i = 0;; i++) {
         char name[16];
@@ -102,7 +102,7 @@ static const char *lower_name(rig *r)
 
 TEST(inboxes_on_another_shard_use_the_outbox)
 {
-    rig *r = fixture_new();
+    harness *r = fixture_new();
     store_core_destroy(&r->core);
     fixture_assign_remote_slots(r, MESH_SLOTS / 2);
     fixture_open_core(r);
@@ -122,7 +122,7 @@ TEST(inboxes_on_another_shard_use_the_outbox)
 
 TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     r->epoch = 9;
     ASSERT_KIND(fixture_hello(r, "bob", "phone", 0, UINT64_MAX), ATTACHED);
     fixture_send_direct(r, "ann", "bob", "one");
@@ -143,7 +143,7 @@ TEST(fence_from_a_newer_ring_forces_appends_for_all_recipients)
 
 TEST(delivery_after_a_restart_uses_the_existing_inbox_rows)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_close(r);
     fixture_open(r);
@@ -168,7 +168,7 @@ TEST(delivery_after_a_restart_uses_the_existing_inbox_rows)
 }
 
 /* Returns n member names: m000, m001 and so on. */
-static char *many_names(rig *r, unsigned n)
+static char *many_names(harness *r, unsigned n)
 {
     mesh_buf names = { 0 };
     for (unsigned i = 0; i < n; i++) {
@@ -184,7 +184,7 @@ static char *many_names(rig *r, unsigned n)
 
 TEST(inbox_writes_per_log_entry_are_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     enum { FIT = STORE_ENTRY_APPENDS_MAX / MESH_GROUP_MAX, SENDS = FIT + 2 };
     fixture_create(r, "m000", "crowd", "c1", many_names(r, MESH_GROUP_MAX), MESH__HISTORY_RULE__HISTORY_ALL);
     for (unsigned i = 0; i < SENDS; i++) { /* all in one turn: one log entry */

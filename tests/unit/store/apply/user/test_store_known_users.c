@@ -1,7 +1,7 @@
 /* Tests registered users: if a request has the `known` flag, unknown users cannot be added to a chat. */
 #include "tests/fixtures/store/blocks.h"
 
-static Mesh__Msg *add_user(rig *r, const char *user, const char *name)
+static Mesh__Msg *add_user(harness *r, const char *user, const char *name)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
     add.user = strchr(user, '/') != NULL ? (char *)(uintptr_t)user : fixture_qualify(r, user);
@@ -12,7 +12,7 @@ static Mesh__Msg *add_user(rig *r, const char *user, const char *name)
 }
 
 /* Sends ann's first message to `peer`, with the flag that allows only registered recipients. */
-static Mesh__Msg *write_to(rig *r, const char *peer)
+static Mesh__Msg *write_to(harness *r, const char *peer)
 {
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", peer), peer, fixture_id(r), "hi");
     MESH_MSG(msg, SEND, send, &send);
@@ -21,7 +21,7 @@ static Mesh__Msg *write_to(rig *r, const char *peer)
     return fixture_call(r, &msg);
 }
 
-static bool is_registered(rig *r, const char *user)
+static bool is_registered(harness *r, const char *user)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
     Mesh__Blocks ask = MESH__BLOCKS__INIT;
@@ -37,7 +37,7 @@ static bool is_registered(rig *r, const char *user)
 
 TEST(users_are_registered_by_attaching_or_by_user_add)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     ASSERT_KIND(write_to(r, "bob"), SENT);
     const Mesh__Msg *nobody = write_to(r, "zeo");
     ASSERT_FAULT(nobody, FAULT_NO_SUCH_USER);
@@ -61,7 +61,7 @@ TEST(users_are_registered_by_attaching_or_by_user_add)
 /* Without the `known` flag, a user can receive messages before registering. */
 TEST(user_add_sets_the_display_name)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     fixture_send_direct(r, "ann", "zoe", "early");
     ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE);
     assert_string_equal(fixture_member_name(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Zoe");
@@ -74,7 +74,7 @@ TEST(user_add_sets_the_display_name)
 TEST(invalid_user_add_is_rejected)
 {
     static char name[2000];
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     memset(name, 'n', sizeof name - 1);
     ASSERT_FAULT(add_user(r, "zoe", name), FAULT_MALFORMED);
     ASSERT_FAULT(add_user(r, "default/no id", ""), FAULT_MALFORMED);

@@ -1,7 +1,7 @@
 /* Tests message requests and invitations: their limits, and what the sender can see before the recipient accepts. */
 #include "tests/fixtures/store/blocks.h"
 
-static char *group(rig *r, unsigned i)
+static char *group(harness *r, unsigned i)
 {
     char name[16];
     snprintf(name, sizeof name, "g%u", i);
@@ -10,7 +10,7 @@ static char *group(rig *r, unsigned i)
 
 TEST(invitations_cannot_exhaust_a_users_chat_limit)
 {
-    rig *r = fixture_with_users("ann eve", NULL);
+    harness *r = fixture_with_users("ann eve", NULL);
     for (unsigned i = 0; i < STORE_USER_INVITED_MAX; i++) {
         ASSERT_KIND(fixture_create(r, "eve", group(r, i), "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     }
@@ -34,7 +34,7 @@ TEST(invitations_cannot_exhaust_a_users_chat_limit)
 
 TEST(created_chats_count_until_the_user_leaves)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     fixture_send_direct(r, "ann", "bob", "one");
     for (unsigned i = 1; i < STORE_USER_CHATS_MAX; i++) {
         ASSERT_KIND(fixture_create(r, "ann", group(r, i), "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -53,7 +53,7 @@ TEST(created_chats_count_until_the_user_leaves)
 
 TEST(sender_sees_no_receipts_before_the_request_is_accepted)
 {
-    rig *r = fixture_with_users("ann eve", "ann");
+    harness *r = fixture_with_users("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
     fixture_send_direct(r, "eve", "ann", "do you know me?");
     assert_true(fixture_summary(r, "ann", chat)->request);
@@ -85,7 +85,7 @@ TEST(sender_sees_no_receipts_before_the_request_is_accepted)
 
 TEST(replying_accepts_a_message_request)
 {
-    rig *r = fixture_with_users("ann eve", "ann");
+    harness *r = fixture_with_users("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
     fixture_send_direct(r, "eve", "ann", "do you know me?");
     ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE);
@@ -95,7 +95,7 @@ TEST(replying_accepts_a_message_request)
     fixture_destroy(r);
 }
 
-static Mesh__Msg *decline(rig *r, const char *user, char *chat)
+static Mesh__Msg *decline(harness *r, const char *user, char *chat)
 {
     Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
     edit.user = fixture_qualify(r, user);
@@ -109,7 +109,7 @@ static Mesh__Msg *decline(rig *r, const char *user, char *chat)
 
 TEST(declining_a_message_request_leaves_the_chat)
 {
-    rig *r = fixture_with_users("ann eve", "ann");
+    harness *r = fixture_with_users("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve"), *room = fixture_qualify(r, "room");
     fixture_send_direct(r, "eve", "ann", "do you know me?");
     ASSERT_KIND(fixture_create(r, "eve", "room", "c", "ann", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -134,7 +134,7 @@ TEST(declining_a_message_request_leaves_the_chat)
 
 TEST(message_requests_are_off_by_default)
 {
-    rig *r = fixture_with_users("ann eve", NULL);
+    harness *r = fixture_with_users("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
     fixture_send_direct(r, "eve", "ann", "do you know me?");
     assert_false(fixture_summary(r, "ann", chat)->request);

@@ -7,15 +7,15 @@
 #include "mesh/version.h"
 
 /* Creates a store at the highest feature level, which the first attach establishes. */
-static rig *ready(void)
+static harness *ready(void)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     return r;
 }
 
-static Mesh__UserChatPage *chats_of(rig *r, const char *user)
+static Mesh__UserChatPage *chats_of(harness *r, const char *user)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, user);
@@ -27,7 +27,7 @@ static Mesh__UserChatPage *chats_of(rig *r, const char *user)
 TEST(group_of_unregistered_users_writes_few_rows)
 {
     enum { STRANGERS = 999, TEXTS = 20 };
-    rig *r = ready();
+    harness *r = ready();
     mesh_buf names = { 0 };
     for (unsigned i = 0; i < STRANGERS; i++) {
         mesh_buf_printf(&names, "%su%03u", i == 0 ? "" : " ", i);
@@ -47,7 +47,7 @@ TEST(group_of_unregistered_users_writes_few_rows)
 TEST(user_who_registers_later_finds_all_chats)
 {
     for (int again = 0; again < 2; again++) {
-        rig *r = ready();
+        harness *r = ready();
         fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
         fixture_post_text(r, "ann", "g", "one");
         fixture_send_direct(r, "ann", "bob", "two");
@@ -82,7 +82,7 @@ TEST(user_who_registers_later_finds_all_chats)
 
 TEST(placeholders_are_not_used_below_their_feature_level)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     assert_int_equal(r->core->fsm->level, 0);
     fixture_send_direct(r, "ann", "bob", "one");
     assert_int_equal(fixture_rows(r, "i"), 2);
@@ -96,7 +96,7 @@ TEST(placeholders_are_not_used_below_their_feature_level)
 }
 
 /* Hashes all user rows, without timestamps. */
-static uint64_t hash_user_rows(rig *r)
+static uint64_t hash_user_rows(harness *r)
 {
     uint64_t hash = 1469598103934665603u;
     for (const char *table = "uhi"; *table != '\0'; table++) {
@@ -119,7 +119,7 @@ static uint64_t hash_user_rows(rig *r)
 static void run_scenario(bool forgetful, uint64_t *hashes, unsigned steps)
 {
     static const char *const users[] = { "ann", "bob", "cat", "dan", "eve", "fay" };
-    rig *r = ready();
+    harness *r = ready();
     mesh_rand rand = { .state = 11 };
     for (unsigned i = 0; i < steps; i++) {
         const char *user = users[mesh_rand_below(&rand, 6)];
@@ -140,7 +140,8 @@ static void run_scenario(bool forgetful, uint64_t *hashes, unsigned steps)
         }
         fixture_clear_seen(r);
         for (size_t u = 0; forgetful && u < sizeof users / sizeof *users; u++) {
-            store_users_forget(r->core->fsm->users, mesh_id_slot(r->core->fsm->hash_key, fixture_qualify(r, users[u])));
+            store_users_evict_slot(r->core->fsm->users,
+                                   mesh_id_slot(r->core->fsm->hash_key, fixture_qualify(r, users[u])));
         }
         hashes[i] = hash_user_rows(r);
     }
@@ -161,7 +162,7 @@ TEST(rows_do_not_depend_on_the_user_cache)
 TEST(long_entry_is_stored_once_for_all_inboxes)
 {
     enum { USERS = 100, SIZE = 100000 };
-    rig *r = ready();
+    harness *r = ready();
     mesh_buf names = { 0 };
     for (unsigned i = 0; i < USERS; i++) {
         char name[8];

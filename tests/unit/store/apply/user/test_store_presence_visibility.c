@@ -9,7 +9,7 @@
 #define NOBODY MESH__CIRCLE__CIRCLE_NOBODY
 
 /* Restarts the store from its disk and reconnects the router. */
-static void restart(rig *r)
+static void restart(harness *r)
 {
     fixture_close(r);
     fixture_open(r);
@@ -19,7 +19,7 @@ static void restart(rig *r)
 
 TEST(presence_is_visible_to_contacts_and_message_recipients)
 {
-    rig *r = fixture_with_users("ann bob cat dan", NULL);
+    harness *r = fixture_with_users("ann bob cat dan", NULL);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan ann"), "0 0 0 3");
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
     fixture_send_direct(r, "ann", "cat", "hi");
@@ -36,7 +36,7 @@ TEST(presence_is_visible_to_contacts_and_message_recipients)
 /* A user can read, react to and even hide a message from a non-contact without becoming visible. */
 TEST(only_sending_a_message_reveals_presence)
 {
-    rig *r = fixture_with_users("ann eve", "ann");
+    harness *r = fixture_with_users("ann eve", "ann");
     char *chat = fixture_direct(r, "ann", "eve");
     fixture_send_direct(r, "eve", "ann", "hello");
     ASSERT_KIND(fixture_read(r, "ann", chat, 1), DONE);
@@ -53,7 +53,7 @@ TEST(only_sending_a_message_reveals_presence)
 
 TEST(block_hides_presence_in_both_directions)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
     ASSERT_KIND(fixture_contact(r, "bob", "ann", true), DONE);
     uint64_t head = fixture_state(r, "bob", 0)->head;
@@ -70,7 +70,7 @@ TEST(block_hides_presence_in_both_directions)
 
 /* Counts the notifications to the router that the user's visibility may have changed. Each must precede the append's
  * response. */
-static unsigned count_notifications(rig *r, const char *user)
+static unsigned count_notifications(harness *r, const char *user)
 {
     unsigned n = 0;
     bool last = false;
@@ -93,7 +93,7 @@ static unsigned count_notifications(rig *r, const char *user)
 /* The blocked user's router does not see the block request, so it is notified until it confirms. */
 TEST(blocked_users_router_is_notified_until_it_confirms)
 {
-    rig *r = fixture_with_users("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     relay router = { .mute = true };
     fixture_clear_seen(r);
     ASSERT_KIND(fixture_block(r, "ann", "bob", true), DONE);
@@ -112,7 +112,7 @@ TEST(blocked_users_router_is_notified_until_it_confirms)
 TEST(block_hides_presence_across_shards)
 {
     pair *p = pair_new();
-    rig *anns = p->shards[0], *bobs = p->shards[1];
+    harness *anns = p->shards[0], *bobs = p->shards[1];
     const char *ann = pair_name_on_shard(p, "ann", 0), *bob = pair_name_on_shard(p, "bob", 1);
     fixture_hello(anns, ann, "phone", 0, UINT64_MAX);
     fixture_hello(bobs, bob, "phone", 0, UINT64_MAX);
@@ -131,7 +131,7 @@ TEST(block_hides_presence_across_shards)
 
 TEST(user_can_choose_the_audience)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", true), DONE);
     fixture_send_direct(r, "ann", "cat", "hi");
     ASSERT_KIND(fixture_audience(r, "ann", CONTACTS, "", NOBODY, ""), DONE);
@@ -151,7 +151,7 @@ TEST(user_can_choose_the_audience)
 /* The user's own edges need this flag, because such a user cannot see the last seen time of others. */
 TEST(attach_reports_that_last_seen_is_hidden)
 {
-    rig *r = fixture_with_users("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     assert_false(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "", NOBODY, ""), DONE);
     assert_true(fixture_hello(r, "ann", "phone", 0, UINT64_MAX)->attached->hides_last_seen);
@@ -161,7 +161,7 @@ TEST(attach_reports_that_last_seen_is_hidden)
     fixture_destroy(r);
 }
 
-static const char *bytes_for(rig *r, const char *user)
+static const char *bytes_for(harness *r, const char *user)
 {
     Mesh__Permits permits = *fixture_permits(r, user, "eve");
     mesh_buf packed = { 0 };
@@ -178,7 +178,7 @@ static const char *bytes_for(rig *r, const char *user)
 
 TEST(all_denied_responses_are_identical)
 {
-    rig *r = fixture_with_users("eve stranger blocked blocker hidden", NULL);
+    harness *r = fixture_with_users("eve stranger blocked blocker hidden", NULL);
     static const char *const users[] = { "stranger", "blocked", "blocker", "hidden" };
     const char *none = bytes_for(r, "nonexistent");
     for (size_t i = 0; i < 4; i++) {
@@ -201,7 +201,7 @@ TEST(all_denied_responses_are_identical)
 /* This keeps the response time from revealing why presence is hidden. */
 TEST(all_denied_lookups_need_the_same_disk_reads)
 {
-    rig *r = fixture_with_users("eve stranger blocker hidden", NULL);
+    harness *r = fixture_with_users("eve stranger blocker hidden", NULL);
     static const char *const users[] = { "nonexistent", "stranger", "blocker", "hidden" };
     fixture_active(r, "stranger", "phone");
     ASSERT_KIND(fixture_status(r, "stranger", MESH__STATUS_SHOW__STATUS_BUSY, "in a meeting", 0), DONE);
@@ -253,7 +253,7 @@ static unsigned expected(const model *m, int user, int watcher)
     return user == watcher ? 3 : may;
 }
 
-static void some_change(rig *r, model *m, unsigned dice)
+static void some_change(harness *r, model *m, unsigned dice)
 {
     unsigned by = dice % PEOPLE, to = dice / 8 % PEOPLE;
     bool on = dice / 64 % 2;
@@ -288,7 +288,7 @@ static void some_change(rig *r, model *m, unsigned dice)
 
 TEST(visibility_matches_the_model)
 {
-    rig *r = fixture_with_users("ann bob cat dan eve", NULL);
+    harness *r = fixture_with_users("ann bob cat dan eve", NULL);
     model m = { 0 };
     uint32_t dice = 12345;
     memset(m.except, -1, sizeof m.except);

@@ -5,7 +5,7 @@
 
 #include "mesh/rand.h"
 
-static Mesh__UserChatPage *page_of(rig *r, const char *user, uint64_t before, uint32_t limit)
+static Mesh__UserChatPage *page_of(harness *r, const char *user, uint64_t before, uint32_t limit)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, user);
@@ -18,13 +18,13 @@ static Mesh__UserChatPage *page_of(rig *r, const char *user, uint64_t before, ui
     return answer->user_chat_page;
 }
 
-static uint64_t rows_read(rig *r)
+static uint64_t rows_read(harness *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_LIST_ROWS);
 }
 
 /* Appends entry `seq` of chat n to zoe's inbox. */
-static void append(rig *r, unsigned n, uint64_t seq, const char *sender)
+static void append(harness *r, unsigned n, uint64_t seq, const char *sender)
 {
     char chat[16];
     snprintf(chat, sizeof chat, "c%u", n);
@@ -39,7 +39,7 @@ static void append(rig *r, unsigned n, uint64_t seq, const char *sender)
 TEST(pages_after_the_first_read_no_rows)
 {
     enum { CHATS = 3000 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (unsigned i = 0; i < CHATS; i++) {
         append(r, i, 1, "ann");
     }
@@ -59,7 +59,7 @@ TEST(pages_after_the_first_read_no_rows)
 enum { MANY = 150 };
 
 /* Pages through zoe's chat list and compares it with `last`, the inbox_seq of each chat's last entry. */
-static void assert_list(rig *r, const uint64_t last[MANY], const uint64_t own[MANY])
+static void assert_list(harness *r, const uint64_t last[MANY], const uint64_t own[MANY])
 {
     uint64_t before = 0;
     bool more = true;
@@ -81,7 +81,7 @@ static void assert_list(rig *r, const uint64_t last[MANY], const uint64_t own[MA
 
 TEST(list_stays_ordered_under_random_appends)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     mesh_rand rand = { .state = 7 };
     uint64_t last[MANY] = { 0 }, seq[MANY] = { 0 }, own[MANY] = { 0 };
     uint64_t head = 0;

@@ -3,7 +3,7 @@
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 
-static Mesh__Msg *hello(rig *r, const char *device, uint64_t issued_ms, const char *jti)
+static Mesh__Msg *hello(harness *r, const char *device, uint64_t issued_ms, const char *jti)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
     token.issued_ms = issued_ms;
@@ -15,7 +15,7 @@ static Mesh__Msg *hello(rig *r, const char *device, uint64_t issued_ms, const ch
     return fixture_attach(r, &attach, "bob", device);
 }
 
-static Mesh__Msg *revoke(rig *r, const char *device, const char *jti)
+static Mesh__Msg *revoke(harness *r, const char *device, const char *jti)
 {
     Mesh__Revoke body = MESH__REVOKE__INIT;
     body.user = fixture_qualify(r, "bob");
@@ -26,7 +26,7 @@ static Mesh__Msg *revoke(rig *r, const char *device, const char *jti)
     return fixture_call(r, &msg);
 }
 
-static Mesh__Msg *ask_http(rig *r, uint64_t issued_ms, const char *jti)
+static Mesh__Msg *ask_http(harness *r, uint64_t issued_ms, const char *jti)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
     token.issued_ms = issued_ms;
@@ -42,7 +42,7 @@ static Mesh__Msg *ask_http(rig *r, uint64_t issued_ms, const char *jti)
 
 TEST(all_tokens_of_a_user_can_be_revoked)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(hello(r, "phone", 0, ""), ATTACHED);
     ASSERT_KIND(revoke(r, "", ""), DONE);
     uint64_t now = r->core->fsm->stamp;
@@ -62,7 +62,7 @@ TEST(all_tokens_of_a_user_can_be_revoked)
 
 TEST(single_device_or_token_can_be_revoked)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(revoke(r, "phone", ""), DONE);
     uint64_t now = r->core->fsm->stamp;
     ASSERT_KIND(revoke(r, "", "t-1"), DONE);
@@ -87,7 +87,7 @@ TEST(single_device_or_token_can_be_revoked)
 TEST(revocations_beyond_the_row_limit_still_apply)
 {
     enum { MORE = STORE_REVOKED_TOKENS_MAX + 8 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char device[16];
     uint64_t out[MORE];
     for (int i = 0; i < MORE; i++) {
@@ -115,7 +115,7 @@ TEST(revocations_beyond_the_row_limit_still_apply)
 
 TEST(invalid_revocations_are_rejected)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char jti[MESH_JTI_MAX + 2];
     memset(jti, 'j', sizeof jti - 1);
     jti[sizeof jti - 1] = '\0';

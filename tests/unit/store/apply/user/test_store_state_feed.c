@@ -4,7 +4,7 @@
 
 TEST(offline_device_gets_only_the_latest_state_per_chat)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "one");
     char *chat = fixture_direct(r, "ann", "bob");
     for (uint64_t until = 1; until <= 10; until++) {
@@ -26,7 +26,7 @@ TEST(offline_device_gets_only_the_latest_state_per_chat)
 
 TEST(unchanged_state_causes_no_update)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "one");
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, chat, 1), DONE);
@@ -46,7 +46,7 @@ TEST(unchanged_state_causes_no_update)
 
 TEST(state_can_be_set_only_for_the_users_own_chats)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_FAULT(fixture_set(r, "eve", MESH__STATE_OP__STATE_PIN, fixture_direct(r, "ann", "bob"), 1), FAULT_NOT_FOUND);
     ASSERT_FAULT(fixture_set(r, "eve", MESH__STATE_OP__STATE_PIN, fixture_qualify(r, "nothing"), 1), FAULT_NOT_FOUND);
@@ -56,7 +56,7 @@ TEST(state_can_be_set_only_for_the_users_own_chats)
 
 TEST(drafts_are_kept_for_the_other_devices)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "one");
     char *chat = fixture_direct(r, "ann", "bob");
     ASSERT_KIND(fixture_draft(r, "bob", chat, "I was about to say", 1), DONE);
@@ -83,7 +83,7 @@ TEST(drafts_are_kept_for_the_other_devices)
 
 TEST(new_message_unarchives_a_chat_unless_it_is_muted)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "one");
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     char *chat = fixture_direct(r, "ann", "bob");
@@ -101,7 +101,7 @@ TEST(new_message_unarchives_a_chat_unless_it_is_muted)
 
 TEST(state_feed_is_paginated)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (unsigned i = 0; i < STORE_PAGE_ROWS + 5; i++) {
         char name[16];
         snprintf(name, sizeof name, "u%u", i);
@@ -119,7 +119,7 @@ TEST(state_feed_is_paginated)
 
 TEST(cursor_from_another_era_gets_the_whole_feed)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_send_direct(r, "ann", "bob", "one");
     ASSERT_KIND(fixture_set(r, "bob", MESH__STATE_OP__STATE_PIN, fixture_direct(r, "ann", "bob"), 1), DONE);
     assert_int_equal(fixture_state_of_era(r, "bob", 1, 77)->n_items, 1);
@@ -132,7 +132,7 @@ TEST(cursor_from_another_era_gets_the_whole_feed)
 TEST(devices_converge_however_often_they_read)
 {
     static const char *const peers[] = { "ann", "cat", "dan", "eve", "fay" };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     mesh_rand rand = { .state = 7 };
     for (size_t i = 0; i < 5; i++) {
         fixture_send_direct(r, peers[i], "bob", "hello");
