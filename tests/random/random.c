@@ -452,7 +452,7 @@ int main(int argc, char **argv)
             asked_replicas = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
             fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
-                            "       both forms accept [--shards N] [--replicas N]\n");
+                            "       both forms accept [--shards N] [--replicas N] [--keep]\n");
             return 2;
         }
     }
