@@ -90,6 +90,32 @@ export function run(command, args, options) {
   return child;
 }
 
+// Creates a temporary directory that is removed when the test process exits, at the latest.
+export function tempDir(name) {
+  const dir = mkdtempSync(join(tmpdir(), `parley-${name}-`));
+  directories.add(dir);
+  return dir;
+}
+
+// Returns the environment of this process plus `settings`, such as { EDGE_RATE: 10 }. Each name gets the prefix PARLEY_,
+// unless it already has it or is a sanitizer variable such as ASAN_OPTIONS.
+export function environment(settings) {
+  const env = { ...process.env };
+  for (const [name, value] of Object.entries(settings))
+    env[/^PARLEY_|OPTIONS/.test(name) ? name : `PARLEY_${name}`] = String(value);
+  return env;
+}
+
+// Signs an HS256 JWT with the key in the directory `data`. Does not use `parley token`, so that the server's validation is
+// tested against an independent implementation. Options other than `seconds` and `name` become additional claims.
+export function signToken(data, user, { seconds = 3600, name, ...extra } = {}) {
+  const part = (object) => Buffer.from(JSON.stringify(object)).toString('base64url');
+  const claims = { sub: user, exp: Math.floor(Date.now() / 1000) + seconds, ...(name && { name }), ...extra };
+  const head = `${part({ alg: 'HS256', typ: 'JWT' })}.${part(claims)}`;
+  const key = readFileSync(join(data, 'token.key'), 'utf8').trimEnd();
+  return `${head}.${createHmac('sha256', key).update(head).digest('base64url')}`;
+}
+
 export class Cluster {
   // env: per node name, or `all`: settings like { STORE_FREE_MIN_MIB: 0 }. binary: of nodes and commands; c.binaries[name] is
   // another one for a node, from its next start.
@@ -97,8 +123,7 @@ export class Cluster {
     const c = new this();
     c.binary = binary;
     c.binaries = {};
-    c.data = mkdtempSync(join(tmpdir(), 'parley-live-'));
-    directories.add(c.data);
+    c.data = tempDir('live');
     c.port = await freePort(routers + shards * replicas + push + 1);
     c.env = env;
     c.nodes = {}; // name -> { role, child }
@@ -156,10 +181,7 @@ export class Cluster {
   start(name, extra = {}) {
     const node = this.nodes[name];
     assert.ok(!node.child, `${name} runs already`);
-    const settings = { ...this.env.all, ...this.env[name], ...this.env[node.role], ...extra.env };
-    const env = { ...process.env };
-    for (const [key, value] of Object.entries(settings))
-      env[key.includes('OPTIONS') ? key : `PARLEY_${key}`] = String(value);
+    const env = environment({ ...this.env.all, ...this.env[name], ...this.env[node.role], ...extra.env });
     const words = [
       ...(this.wrap[name] ?? []),
       this.binaries[name] ?? this.binary,
@@ -268,13 +290,8 @@ export class Cluster {
       .join('');
   }
 
-  // Made here, not by the binary: a second hand at the same signature.
-  token(user, { name, seconds = 3600 } = {}) {
-    const part = (object) => Buffer.from(JSON.stringify(object)).toString('base64url');
-    const claims = { sub: user, exp: Math.floor(Date.now() / 1000) + seconds, ...(name && { name }) };
-    const head = `${part({ alg: 'HS256', typ: 'JWT' })}.${part(claims)}`;
-    const key = readFileSync(join(this.data, 'token.key'), 'utf8').trimEnd();
-    return `${head}.${createHmac('sha256', key).update(head).digest('base64url')}`;
+  token(user, options) {
+    return signToken(this.data, user, options);
   }
 
   // Metrics of every node that answers, as text.

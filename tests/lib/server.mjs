@@ -1,0 +1,130 @@
+// Starts a single-process server (`parley serve`) for a test. For a cluster of several processes, see cluster.mjs.
+//
+//   const server = await startServer({ settings: { EDGE_RATE: 10 } });
+//   after(() => server.stop());
+//   await fetch(`${server.url}/v1/chats`, { headers: { Authorization: `Bearer ${server.token('ann')}` } });
+import { execFileSync } from 'node:child_process';
+import { rmSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { environment, freePort, parley, run, signToken, tempDir, until } from './cluster.mjs';
+
+/**
+ * @typedef {object} ServerOptions
+ * @property {object | ((data: string) => object)} [settings] Settings such as { EDGE_RATE: 10 }; the prefix PARLEY_ is
+ *   optional. A function receives the data directory.
+ * @property {string} [data] Data directory, owned by the caller. Default: a temporary one, which stop() removes.
+ * @property {number} [port] Default: a free port.
+ * @property {Array<string | number>} [args] Additional arguments of `parley serve`.
+ * @property {string[]} [wrap] Command that runs the binary, such as ['strace', '-f'].
+ * @property {string} [cwd] Working directory of the server. `data` may be relative to it.
+ * @property {(server: Server) => unknown} [ready] Readiness check, polled until it is truthy. Default: GET /healthz
+ *   succeeds over plain HTTP.
+ */
+
+/**
+ * Starts `parley serve` and resolves when it is ready. Rejects with the server's log if it exits first.
+ *
+ * @param {ServerOptions} [options]
+ */
+export async function startServer(options = {}) {
+  const server = new Server({ ...options, port: options.port ?? (await freePort(0)) });
+  await server.start();
+  return server;
+}
+
+const isHealthy = (server) =>
+  fetch(`${server.url}/healthz`).then(
+    (response) => response.ok,
+    () => false,
+  );
+
+export class Server {
+  log = ''; // standard error since the last start
+  output = ''; // standard output since the last start
+  child = null; // `child.ended` resolves with { code, signal }
+  #options;
+
+  /** @param {ServerOptions & { port: number }} options */
+  constructor(options) {
+    this.#options = options;
+    this.data = options.data ? resolve(options.cwd ?? '.', options.data) : tempDir('serve');
+    this.port = options.port;
+    this.url = `http://127.0.0.1:${this.port}`;
+    this.wsUrl = `ws://127.0.0.1:${this.port}/v1/ws`;
+    this.args = options.args ?? [];
+    this.settings = typeof options.settings === 'function' ? options.settings(this.data) : { ...options.settings };
+  }
+
+  get running() {
+    return this.child !== null && this.child.exitCode === null && this.child.signalCode === null;
+  }
+
+  // Starts the process, with the same port and data as before. `settings` override this.settings for this run only.
+  async start(settings = {}) {
+    const { data = this.data, wrap = [], cwd, ready = isHealthy } = this.#options;
+    const [command, ...args] = [...wrap, parley, 'serve', '--data', data, '--port', this.port, ...this.args];
+    this.env = environment({ ...this.settings, ...settings });
+    this.log = '';
+    this.output = '';
+    this.child = run(command, args, { cwd, env: this.env, stdio: ['ignore', 'pipe', 'pipe'] });
+    this.child.stdout.setEncoding('utf8').on('data', (text) => (this.output += text));
+    this.child.stderr.setEncoding('utf8').on('data', (text) => (this.log += text));
+    await this.until('parley serve is ready', () => {
+      if (!this.running) throw new Error(`parley serve exited during startup\n${this.log}`);
+      return ready(this);
+    });
+  }
+
+  // Sends a signal if the process is running and resolves with { code, signal } when it has exited. Keeps the data.
+  async kill(signal = 'SIGKILL') {
+    if (this.running) this.child.kill(signal);
+    return await this.child?.ended;
+  }
+
+  // Shuts down gracefully and starts again.
+  async restart(settings) {
+    await this.kill('SIGTERM');
+    await this.start(settings);
+  }
+
+  // Shuts down gracefully, removes a temporary data directory and resolves with { code, signal }.
+  async stop() {
+    const status = await this.kill('SIGTERM');
+    if (!this.#options.data) rmSync(this.data, { recursive: true, force: true });
+    return status;
+  }
+
+  // Sends SIGHUP and waits until the server logs `expected` (a string or RegExp) in response.
+  async reload(expected) {
+    const from = this.log.length;
+    this.child.kill('SIGHUP');
+    await this.logged(expected, from);
+  }
+
+  // Waits until the log contains `expected` (a string or RegExp) at or after the offset `from`.
+  async logged(expected, from = 0) {
+    const matches = (text) => (typeof expected === 'string' ? text.includes(expected) : expected.test(text));
+    await this.until(`the log contains ${expected}`, () => matches(this.log.slice(from)));
+  }
+
+  // Like until() of cluster.mjs, but a timeout error includes the server's log.
+  until(what, check, ms) {
+    return until(what, check, ms, () => this.log);
+  }
+
+  // Runs `parley ARGS --data DATA` with the server's settings and returns its trimmed output. Throws if it fails.
+  command(...args) {
+    const options = { env: this.env, encoding: 'utf8', stdio: 'pipe' };
+    return execFileSync(parley, [...args, '--data', this.data], options).trim();
+  }
+
+  // Returns a JWT for `user` without starting a process. See signToken() for the options.
+  token(user, options) {
+    return signToken(this.data, user, options);
+  }
+
+  // With token(), this lets a Client of client.mjs use a Server in place of a Cluster.
+  address() {
+    return { host: '127.0.0.1', port: this.port };
+  }
+}
