@@ -1,5 +1,6 @@
-// client.mjs: one device as docs/protocol.md wants it: cursor, cumulative acks, full-jitter backoff, after_ms honoured, a
-// request sent again byte for byte until its answer is final. It keeps every inbox entry it got, and counts what must not be.
+// A WebSocket test client for one device, following docs/reference/protocol.md. It keeps a cursor, sends cumulative
+// acks, reconnects with full-jitter backoff, honours after_ms, and retries a request unchanged until the response is
+// final. It records every inbox entry and counts protocol violations such as gaps and duplicates.
 import { randomUUID } from 'node:crypto';
 import { Connection } from './connection.mjs';
 import { now } from './cluster.mjs';
@@ -12,19 +13,20 @@ const BACKOFF_MS = 200;
 const BACKOFF_CAP_MS = 10000;
 
 export class Client {
-  // recorder: told of every ack before anything else happens with it.
-  // patient: what is refused for now (`later`) is sent again as well.
+  // recorder: receives every ack before the client handles it.
+  // patient: also retry requests that fail with `retry: later`.
   constructor(cluster, user, { device = 'd1', name, recorder, cursor, patient = false } = {}) {
     Object.assign(this, { cluster, user, device, recorder, cursor, patient });
     this.token = cluster.token(user, { name });
     this.entries = [];
-    this.hints = []; // typing and read.by, as they came
-    this.people = {}; // how they are: the last that was said of each
-    this.pending = new Map(); // request id -> { text, done, fail, timer, begin, story }
-    this.slowest = { took: 0, story: [] }; // of the requests that were answered; story: what happened to it, with the ms since its begin
+    this.hints = []; // typing and read.by events, in order of arrival
+    this.people = {}; // user -> latest presence
+    this.pending = new Map(); // request ID -> { text, done, fail, timer, begin, trace }
+    // The slowest completed request. `trace` lists its events, each with the milliseconds since the request began.
+    this.slowest = { took: 0, story: [] };
     this.nextId = 1;
     this.tries = 0;
-    this.state = 'new'; // waiting, connecting, ready, stopped
+    this.state = 'new'; // later: waiting, connecting, ready or stopped
     this.seen = { connects: 0, resyncs: 0, holes: 0, repeats: 0, reconnects: 0, closes: [], errors: [] };
     this.behind = 0;
     this.waiters = [];
@@ -46,7 +48,7 @@ export class Client {
     this.connection?.close();
   }
 
-  // Resolves at the next welcome (at once if it is logged in); fails after ms, and when the client stops.
+  // Resolves once the client is logged in. Rejects after `ms`, or when the client is stopped.
   ready(ms = 60000) {
     if (this.state === 'ready') return Promise.resolve();
     return new Promise((resolve, reject) => {
@@ -61,7 +63,7 @@ export class Client {
 
   // ---- requests ----
 
-  // The final answer's frame; an error that does not say `same` fails.
+  // Resolves with the final response frame. Rejects on an error that is not retried.
   request(type, fields = {}) {
     const id = this.nextId++;
     const text = JSON.stringify({ type, id, ...fields });
@@ -71,7 +73,7 @@ export class Client {
     });
   }
 
-  // Send a text. target: { chat } or { to }.
+  // Sends a text message. `target` is { chat } or { to }.
   send(target, body, client_msg_id = randomUUID()) {
     return this.request('send', { ...target, client_msg_id, body });
   }
@@ -82,7 +84,7 @@ export class Client {
     clearTimeout(p.timer);
     this.connection.send(p.text);
     this.note(p, `to ${this.node}`);
-    p.timer = setTimeout(() => this.pending.has(id) && this.lost('no answer'), ANSWER_MS);
+    p.timer = setTimeout(() => this.pending.has(id) && this.lost('request timeout'), ANSWER_MS);
   }
 
   answer(event) {
@@ -111,7 +113,7 @@ export class Client {
     p.story.push(`${Math.round(now() - p.begin)} ${what}`);
   }
 
-  // ---- the connection ----
+  // ---- connection ----
 
   connect() {
     this.state = 'connecting';
@@ -158,7 +160,7 @@ export class Client {
   }
 
   tick() {
-    if (now() - this.ticked > 3 * PING_MS) this.heard = now(); // this process was held up, and may have much to read
+    if (now() - this.ticked > 3 * PING_MS) this.heard = now(); // this process stalled and may have unread input
     this.ticked = now();
     if (this.state === 'ready') this.connection.send('{"type":"ping"}');
     if ((this.state === 'ready' || this.state === 'connecting') && now() - this.heard > SILENT_MS) this.lost('silent');
@@ -172,10 +174,10 @@ export class Client {
     }, ACK_MS);
   }
 
-  // ---- what comes ----
+  // ---- incoming events ----
 
   event(event) {
-    if (this.state === 'stopped') return; // or a timer would be set that nobody clears
+    if (this.state === 'stopped') return; // a timer set now would never be cleared
     this.heard = now();
     if (event.type === 'welcome') return this.welcome(event);
     if (event.type === 'message') return this.message(event);
@@ -203,7 +205,7 @@ export class Client {
   }
 
   resync(event) {
-    if (this.cursor) this.seen.resyncs++; // the first one has nothing to forget
+    if (this.cursor) this.seen.resyncs++; // the initial resync discards nothing, so it is not counted
     this.cursor = { era: event.era, inbox_seq: event.inbox_seq ?? 0 };
   }
 
@@ -224,7 +226,8 @@ export class Client {
     this.ack();
   }
 
-  // The head is beyond what came, twice without progress: something was lost on the way, attach anew.
+  // Reconnects if the inbox head stays ahead of the cursor for 8 pongs without progress, which means that an entry was
+  // lost in transit.
   pong(event) {
     const stuck = (event.inbox_head ?? 0) > (this.cursor?.inbox_seq ?? 0) && this.cursor?.inbox_seq === this.lastSeen;
     this.behind = stuck ? this.behind + 1 : 0;
@@ -236,7 +239,7 @@ export class Client {
     }
   }
 
-  // Every message of a chat, oldest first, and its head.
+  // Returns all messages of a chat, oldest first, and the chat's last seq.
   async history(chat) {
     const all = [];
     let page;

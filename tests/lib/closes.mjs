@@ -1,4 +1,4 @@
-// closes.mjs: uses strace to find calls of close() on a descriptor that is not open.
+// Uses strace to find calls of close() on a descriptor that is not open.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 

@@ -1,4 +1,5 @@
-// cluster.mjs: a cluster of real processes in a temporary directory, gone when the test is over.
+// Runs a cluster of real processes in a temporary directory and cleans up when the test ends. Also has the basic
+// helpers of all Node tests: until(), run() and freePort(). For a single `parley serve` process, see server.mjs.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
@@ -11,7 +12,7 @@ import './ending.mjs';
 
 export const parley = resolve(process.env.PARLEY ?? 'build/asan/parley');
 export const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
-// What the promise gives, or undefined after ms.
+// Resolves with the result of the promise, or with undefined after `ms`.
 export function within(promise, ms) {
   let timer;
   const late = new Promise((done) => (timer = setTimeout(done, ms)));
@@ -19,10 +20,10 @@ export function within(promise, ms) {
 }
 export const now = () => performance.now();
 
-const LONG_MS = 60000; // whatever a machine with much to do may need
+const LONG_MS = 60000; // long enough for a heavily loaded machine
 
-// Wait until check() gives something true, and give it back. tell() is added to the complaint. A shorter ms is only for what is
-// promised to be as fast: a test that fails because the machine is busy says nothing.
+// Polls check() until it returns a truthy value, and returns that value. On timeout, the error includes details(). Pass
+// a shorter `ms` only to test a documented time limit; otherwise a busy machine causes false failures.
 export async function until(what, check, ms = LONG_MS, tell = () => '') {
   const end = now() + ms;
   for (;;) {
@@ -41,8 +42,8 @@ const listen = (port, host) =>
     server.listen({ port, host }, () => done(server));
   });
 
-// Is the port free, and not chosen by another test that will listen on it soon? Who has the socket beside it has the port, until the
-// process ends.
+// Reserves a port against other test processes and returns true if it is free. The reservation is a listening socket on
+// port + RESERVATION_OFFSET, held until this process exits.
 async function take(port) {
   const mine = await listen(port + BESIDE, '127.0.0.9');
   const probe = mine && (await listen(port, '127.0.0.1'));
@@ -51,8 +52,8 @@ async function take(port) {
   return Boolean(probe);
 }
 
-// A port for the edges with the nodes' ports (1000 above it) and those for hints (2000) free too; below the range the kernel
-// gives to clients.
+// Returns a free port for edges. Also reserves `nodes` ports for node links (from port + 1000) and for hints (from port
+// + 2000). All are below the kernel's ephemeral port range.
 export async function freePort(nodes) {
   for (let tries = 0; tries < 200; tries++) {
     const port = 20000 + Math.floor(Math.random() * 10000);
@@ -62,7 +63,7 @@ export async function freePort(nodes) {
   throw new Error('no free port');
 }
 
-const living = new Set(); // processes and directories to take away, whatever happens
+const living = new Set(); // processes to kill on exit
 const directories = new Set();
 process.on('exit', () => {
   for (const child of living) signal(child, 'SIGKILL');
@@ -70,7 +71,7 @@ process.on('exit', () => {
 });
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => process.exit(1));
 
-// To the process and what it has started (strace its tracee).
+// Signals the whole process group, which includes a process traced by strace.
 function signal(child, name) {
   try {
     process.kill(-child.pid, name);
@@ -79,7 +80,7 @@ function signal(child, name) {
   }
 }
 
-// A process that ends with the test, also when that is killed, in a group of its own.
+// Starts a process in its own process group. It is killed when the test process exits, even by SIGKILL.
 export function run(command, args, options) {
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', command, ...args], { ...options, detached: true });
   living.add(child);
@@ -117,8 +118,9 @@ export function signToken(data, user, { seconds = 3600, name, ...extra } = {}) {
 }
 
 export class Cluster {
-  // env: per node name, or `all`: settings like { STORE_FREE_MIN_MIB: 0 }. binary: of nodes and commands; c.binaries[name] is
-  // another one for a node, from its next start.
+  // Creates a cluster without starting it.
+  // env: settings such as { STORE_FREE_MIN_MIB: 0 }, keyed by node name, role or `all`.
+  // binary: used for nodes and commands. c.binaries[name] overrides it from the next start of that node.
   static async make({ edges = 2, routers = 2, shards = 1, replicas = 1, push = 0, env = {}, binary = parley } = {}) {
     const c = new this();
     c.binary = binary;
@@ -127,8 +129,8 @@ export class Cluster {
     c.port = await freePort(routers + shards * replicas + push + 1);
     c.env = env;
     c.nodes = {}; // name -> { role, child }
-    c.wrap = {}; // name -> command before the binary
-    c.exits = []; // of nodes that ended when nobody killed them
+    c.wrap = {}; // name -> wrapper command, such as strace
+    c.exits = []; // unexpected node exits
     execFileSync(binary, [
       'init',
       '--data',
@@ -156,7 +158,7 @@ export class Cluster {
     return c;
   }
 
-  // A running one: a message has gone through it. Call stop in the test's after.
+  // Creates and starts a cluster, and waits until it delivers a message. The caller must call stop().
   static async up(options) {
     const c = await this.make(options);
     try {
@@ -170,17 +172,17 @@ export class Cluster {
   }
 
   names(role) {
-    // in the order they start
+    // Sorted in startup order.
     const order = ['store', 'router', 'push', 'edge'];
     return Object.keys(this.nodes)
       .filter((name) => !role || this.nodes[name].role === role)
       .sort((a, b) => order.indexOf(this.nodes[a].role) - order.indexOf(this.nodes[b].role));
   }
 
-  // Start a node; extra: { args, env, keys } for one that is not like the others.
+  // Starts a node. `extra.env` adds settings and `extra.keys` replaces the key directory, for this start only.
   start(name, extra = {}) {
     const node = this.nodes[name];
-    assert.ok(!node.child, `${name} runs already`);
+    assert.ok(!node.child, `${name} is already running`);
     const env = environment({ ...this.env.all, ...this.env[name], ...this.env[node.role], ...extra.env });
     const words = [
       ...(this.wrap[name] ?? []),
@@ -207,12 +209,12 @@ export class Cluster {
     return child;
   }
 
-  // Where a client connects: to any edge, they share a port here.
+  // Returns the address for clients. All edges share one port.
   address() {
     return { host: '127.0.0.1', port: this.port };
   }
 
-  // One message from and to a user of its own.
+  // Waits until the cluster delivers a probe message (`parley wait`).
   async wait() {
     const { host, port } = this.address();
     const child = run(
@@ -221,15 +223,15 @@ export class Cluster {
       { stdio: ['ignore', 'ignore', 'inherit'] },
     );
     const { code } = await child.ended;
-    if (code !== 0) throw new Error(`no message went through the cluster\n${this.tails()}`);
+    if (code !== 0) throw new Error(`the cluster did not deliver the probe message\n${this.tails()}`);
   }
 
-  // A signal that ends nothing: SIGSTOP, SIGCONT.
+  // Sends a signal that does not terminate the node, such as SIGSTOP or SIGCONT.
   signal(name, what) {
     signal(this.nodes[name].child, what);
   }
 
-  // kill -9. Resolves when it is gone.
+  // Sends SIGKILL and resolves when the node has exited.
   async kill(name) {
     const { child, ended } = this.nodes[name];
     child.expected = true;
@@ -237,7 +239,7 @@ export class Cluster {
     await ended;
   }
 
-  // SIGTERM. Resolves with { code, signal, ms } when it is gone; kills after 40 s.
+  // Sends SIGTERM, and SIGKILL after 40 s. Resolves with { code, signal, ms } when the node has exited.
   async term(name) {
     const { child, ended } = this.nodes[name];
     const begin = now();
@@ -249,18 +251,18 @@ export class Cluster {
     return { ...how, ms: Math.round(now() - begin) };
   }
 
-  // Resolves when a node has ended by itself, or fails after ms.
+  // Resolves when the node exits on its own. Rejects after `ms`.
   async gone(name, ms = 20000) {
     const { child, ended } = this.nodes[name];
     child.expected = true;
     let timer;
     const late = new Promise((_, fail) => {
-      timer = setTimeout(() => fail(new Error(`${name} did not end in ${ms} ms\n${this.tail(name)}`)), ms);
+      timer = setTimeout(() => fail(new Error(`${name} did not exit within ${ms} ms\n${this.tail(name)}`)), ms);
     });
     return Promise.race([ended, late]).finally(() => clearTimeout(timer));
   }
 
-  // Does this store lead its shard, as far as the logs say? Of several that say so the highest term does.
+  // Returns true if the logs show this store as the leader of its shard. The highest term wins.
   leads(name) {
     const { shard } = this.nodes[name];
     if (shard === undefined) return false;
@@ -294,13 +296,15 @@ export class Cluster {
     return signToken(this.data, user, options);
   }
 
-  // Metrics of every node that answers, as text.
+  // Returns the metrics of all reachable nodes in Prometheus text format.
   metrics() {
     return execFileSync(this.binary, ['status', '--metrics', '--data', this.data], { encoding: 'utf8' });
   }
 
-  // Ends every node. Unless quiet: each must leave with 0, nothing must have ended by itself or been found by a sanitizer.
-  // keep: the data stays until the process ends or stop is called again.
+  // Stops all nodes and removes the data. Fails if a node exits with a nonzero status, exited unexpectedly or logged a
+  // sanitizer report.
+  // quiet: kill the nodes and skip these checks.
+  // keep: keep the data until this process exits or stop() is called again.
   async stop({ quiet = false, keep = false } = {}) {
     const bad = [];
     for (const role of ['edge', 'router', 'push', 'store']) {
@@ -309,12 +313,12 @@ export class Cluster {
           .filter((name) => this.nodes[name].child)
           .map(async (name) => {
             const how = await (quiet ? this.kill(name) : this.term(name));
-            if (!quiet && how.code !== 0) bad.push(`${name} ended with ${how.code ?? how.signal}`);
+            if (!quiet && how.code !== 0) bad.push(`${name} exited with ${how.code ?? how.signal}`);
           }),
       );
     }
     for (const { name, code, signal, error } of this.exits)
-      bad.push(`${name} ended by itself: ${error ?? code ?? signal}`);
+      bad.push(`${name} exited unexpectedly: ${error ?? code ?? signal}`);
     for (const name of this.names()) {
       const found = /^.*(AddressSanitizer|LeakSanitizer|runtime error|Assertion).*$/m.exec(this.log(name));
       if (found) bad.push(`${name}: ${found[0]}`);
@@ -333,7 +337,7 @@ export class Cluster {
   }
 }
 
-// The body of GET path, from whichever edge answers.
+// Sends GET `path` on a new connection, so any edge may serve it. Resolves with { status, head, body }.
 export function get(port, path) {
   return new Promise((done, fail) => {
     let text = '';

@@ -1,9 +1,10 @@
-// connection.mjs: a WebSocket (RFC 6455) as a client sees it, over node:net: whole text messages in and out.
+// A minimal WebSocket client (RFC 6455) over node:net that sends and receives complete text messages.
 import { connect } from 'node:net';
 import { OP, frame, handshake } from './ws.mjs';
 
 export class Connection {
-  // handler: { open(), text(string), close(code) }, each once at most but text; code null: the socket just ended.
+  // handler: { open(), text(string), close(code) }. open() and close() are called at most once. `code` is null if the
+  // socket closed without a close code.
   constructor({ host, port }, handler) {
     this.handler = handler;
     this.buffer = Buffer.alloc(0);
@@ -27,7 +28,7 @@ export class Connection {
   }
 
   drop() {
-    // without a word
+    // Closes the socket without a close frame.
     this.closed = true;
     this.socket.destroy();
   }
@@ -59,7 +60,7 @@ export class Connection {
     this.buffer = this.buffer.subarray(at);
   }
 
-  // One frame from the beginning of b: its bytes, 0 if it is not whole yet. A server masks nothing.
+  // Parses one frame at the start of `b`. Returns its size, or 0 if it is incomplete. Server frames are never masked.
   frame(b) {
     if (b.length < 2) return 0;
     let size = b[1] & 127;

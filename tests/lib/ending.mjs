@@ -1,5 +1,5 @@
-// ending.mjs: the process of a test file ends soon after its last test, whatever a test that failed has left behind.
-// A file that imports cluster.mjs has it; any other one that starts something imports this.
+// Makes a test process exit shortly after its last test, even if a failed test left handles open. cluster.mjs imports
+// this module. Other test files that start servers must import it themselves.
 import { after } from 'node:test';
 
 const GRACE_MS = 3000;
@@ -7,9 +7,9 @@ const GRACE_MS = 3000;
 function endSoon() {
   setTimeout(() => {
     console.error(`still open ${GRACE_MS} ms after the last test: ${process.getActiveResourcesInfo().join(' ')}`);
-    process.exit(1); // cluster.mjs then takes away what it knows
+    process.exit(1); // the exit handler of cluster.mjs cleans up
   }, GRACE_MS).unref();
 }
 
-// setImmediate: behind the hooks of the file itself, which are made while it is loaded.
+// setImmediate() registers this hook after those that the test file registers while it loads.
 if (process.argv[1]?.endsWith('.test.mjs')) setImmediate(() => after(endSoon));

@@ -1,11 +1,12 @@
-// faults.mjs: what happens to nodes and to the network between them in a chaos run. Every fault begins, lasts and is healed;
-// several are under way at a time, a node has one of its own at most. Which, whom and for how long comes from a seed.
+// Fault injection for chaos tests: crashes, pauses, network partitions and disk errors. Each fault is healed after a
+// while. Faults overlap, but a node has at most one process or disk fault at a time. The seed determines the kind,
+// target and duration.
 import { spawn, spawnSync } from 'node:child_process';
 import { now, sleep, within } from './cluster.mjs';
 
-const DISK_WAIT_MS = 20000; // until a store has met its failing sync
+const DISK_WAIT_MS = 20000; // time for a store to reach the failing sync
 
-// May this machine trace processes? strace faults need it.
+// Returns true if strace works on this host. Disk faults need it.
 export function canTrace() {
   return (
     spawnSync('strace', ['-q', '-o', '/dev/null', '-e', 'inject=fdatasync:error=EIO', 'true'], { stdio: 'ignore' })
@@ -14,18 +15,18 @@ export function canTrace() {
 }
 
 export class Faults {
-  // say: is told of each fault, a line. only: kinds, if not all. atOnce: how many are under way at most.
-  // clients: devices whose connection may break.
+  // say: called with one log line per fault. only: the fault kinds to use (default: all). atOnce: maximum number of
+  // concurrent faults. clients: clients whose connections may be dropped.
   constructor(cluster, { random, traces = true, only, atOnce = 4, clients = [], say = () => {} }) {
     Object.assign(this, { cluster, random, atOnce, clients });
     this.say = (line) => {
       if (this.beginning) this.beginning.text ??= line;
       say(line);
     };
-    this.busy = new Set(); // nodes with a fault of their own
+    this.busy = new Set(); // nodes with a process or disk fault
     this.running = new Set();
     this.done = []; // { kind, text, at, until }
-    this.bad = []; // what no fault explains
+    this.bad = []; // failures that no injected fault explains
     this.kinds = [
       ['kill', 8, () => this.kill()],
       ['kill-shard', 2, () => this.killShard()],
@@ -46,7 +47,7 @@ export class Faults {
     this.pairs = this.pairsOf();
   }
 
-  // ---- chance ----
+  // ---- random choices ----
 
   any(list) {
     return list[Math.floor(this.random() * list.length)];
@@ -61,7 +62,7 @@ export class Faults {
     return this.kinds.find(([, weight]) => (at -= weight) < 0) ?? this.kinds[0];
   }
 
-  // Nodes that talk to each other.
+  // Returns the pairs of nodes that have a link.
   pairsOf() {
     const { cluster } = this;
     const [stores, routers, edges] = ['store', 'router', 'edge'].map((role) => cluster.names(role));
@@ -78,7 +79,7 @@ export class Faults {
     return names.filter((name) => !this.busy.has(name) && this.cluster.nodes[name].child);
   }
 
-  // A free node; every other time one that leads, if there is one free: that is where faults hurt.
+  // Picks a node without a fault. Prefers a leader 40% of the time, because faults on leaders have the most effect.
   one(names) {
     const free = this.free(names);
     const leaders = free.filter((name) => this.cluster.leads(name));
@@ -86,9 +87,9 @@ export class Faults {
     return list.length > 0 ? this.any(list) : null;
   }
 
-  // ---- the run ----
+  // ---- scheduling ----
 
-  // Faults for ms; resolves when all are healed.
+  // Injects faults for `ms`. Resolves when all are healed.
   async run(ms) {
     for (const end = now() + ms; now() < end; ) {
       await sleep(this.ms(200, 2200));
@@ -100,12 +101,12 @@ export class Faults {
   begin() {
     const [kind, , run] = this.choose();
     const fault = { kind, at: now() };
-    this.beginning = fault; // what it says before it waits for anything is its text
+    this.beginning = fault; // the first line that run() logs synchronously becomes fault.text
     const begun = run();
     this.beginning = null;
     const promise = begun
       .then((what) => {
-        if (!what) return; // nobody was free for it
+        if (!what) return; // no node was available for this fault
         fault.until = now();
         this.done.push(fault);
       })
@@ -114,7 +115,8 @@ export class Faults {
     this.running.add(promise);
   }
 
-  // work(names) with the nodes held; nothing when one of them is not free.
+  // Runs work(names) with the nodes marked as busy, then restarts those that are down. Returns false if a node is
+  // already busy.
   async hold(names, work) {
     if (names.length === 0 || names.some((name) => !name || this.busy.has(name))) return false;
     for (const name of names) this.busy.add(name);
@@ -180,12 +182,12 @@ export class Faults {
     return this.hold([this.one()], async ([name]) => {
       this.say(`restart ${name}`);
       const { code, signal, ms } = await this.cluster.term(name);
-      if (code !== 0) this.bad.push(`${name} ended with ${code ?? signal} after SIGTERM and ${ms} ms`);
+      if (code !== 0) this.bad.push(`${name} exited with ${code ?? signal} ${ms} ms after SIGTERM`);
       await sleep(this.random() < 0.5 ? 0 : this.ms(0, 3000));
     });
   }
 
-  // ---- the network ----
+  // ---- network ----
 
   async cutFor(ways, ms) {
     this.say(`cut ${ways.map((way) => way.join('>')).join(' ')} for ${Math.round(ms)} ms`);
@@ -208,7 +210,7 @@ export class Faults {
     );
   }
 
-  // Devices lose their connection, as in a tunnel.
+  // Drops the connections of some clients, as a mobile network does.
   async drop() {
     const some = this.clients.filter(() => this.random() < 0.3);
     this.say(`drop ${some.map((client) => `${client.user}/${client.device}`).join(' ') || 'nobody'}`);
@@ -216,7 +218,7 @@ export class Faults {
     return some.length > 0;
   }
 
-  // A leader alone: its peers do not hear it, or it them, while routers do.
+  // Partitions a leader from the other replicas, in one or both directions. Routers can still reach it.
   async cutLeader() {
     const leaders = this.cluster.names('store').filter((name) => this.cluster.leads(name));
     if (leaders.length === 0) return false;
@@ -225,7 +227,7 @@ export class Faults {
       .filter((pair) => pair.includes(leader))
       .map((pair) => pair.find((name) => name !== leader))
       .filter((name) => this.cluster.nodes[name].role === 'store');
-    const way = Math.floor(this.random() * 3); // out, in, both
+    const way = Math.floor(this.random() * 3); // 0: outgoing, 1: incoming, 2: both
     return this.cutFor(
       peers.flatMap((peer) => [...(way !== 1 ? [[leader, peer]] : []), ...(way !== 0 ? [[peer, leader]] : [])]),
       this.ms(1000, 10000),
@@ -234,7 +236,7 @@ export class Faults {
 
   // ---- disks ----
 
-  // The n-th sync of a running store and all after it fail, until strace is told to go.
+  // Attaches strace to a running store and applies `inject` to its fdatasync calls until end() is called.
   trace(name, inject) {
     const child = spawn(
       'strace',
@@ -256,7 +258,7 @@ export class Faults {
     return { gone, end: () => (child.kill('SIGTERM'), gone) };
   }
 
-  // A sync fails: the store must end by itself, not with 0.
+  // Makes a sync fail with EIO. The store must exit on its own with a nonzero status.
   diskFails() {
     return this.hold([this.one(this.cluster.names('store'))], async ([name]) => {
       this.say(`disk-eio ${name}`);
@@ -266,16 +268,16 @@ export class Faults {
       const how = await within(ended, DISK_WAIT_MS);
       await trace.end();
       if (!how) {
-        child.expected = false; // it had nothing to sync in all that time
-        this.say(`disk-eio ${name}: no sync met it`);
+        child.expected = false; // the store did not reach the failing sync in time
+        this.say(`disk-eio ${name}: no sync failed`);
       } else if (!(how.code > 0)) {
-        this.bad.push(`${name} ended with ${how.code ?? how.signal} after a failed sync`);
+        this.bad.push(`${name} exited with ${how.code ?? how.signal} after a failed sync`);
       }
       await sleep(this.ms(0, 5000));
     });
   }
 
-  // Syncs say ENOSPC for a while: the store refuses, looks again and goes on by itself.
+  // Makes syncs fail with ENOSPC for a while. The store must reject writes, retry and recover on its own.
   diskFull() {
     return this.hold([this.one(this.cluster.names('store'))], async ([name]) => {
       const ms = this.ms(1000, 4000);

@@ -1,16 +1,16 @@
-// gateway.mjs: a proxy of a network that lets HTTP through, and WebSockets only if it likes.
+// A proxy that forwards HTTP but can block WebSockets, as some corporate networks do.
 import http from 'node:http';
 import net from 'node:net';
 
-// What becomes of an upgrade: 'pass', 'drop', 'silence', or the status of the answer.
+// `rule` decides how an upgrade request is handled: 'pass', 'drop', 'silence', or an HTTP status to respond with.
 export class Gateway {
   rule = 'pass';
-  upgrades = 0; // that were asked for
-  polls = 0; // that were answered with 200
-  sockets = new Set(); // of WebSockets that passed
-  #all = new Set(); // connections of clients
+  upgrades = 0; // upgrade requests received
+  polls = 0; // polls that returned 200
+  sockets = new Set(); // open WebSockets
+  #all = new Set(); // all client connections
 
-  // edgePorts: one, or several that get a request each in turn.
+  // edgePorts: one port, or several that are used round-robin.
   static async up(edgePorts, rule = 'pass') {
     const gateway = new Gateway();
     gateway.rule = rule;
@@ -39,11 +39,11 @@ export class Gateway {
       (back) => {
         this.polls += back.statusCode === 200 && url === '/v1/poll';
         answer.writeHead(back.statusCode, back.headers);
-        back.on('error', () => answer.destroy()); // the edge died before its end
+        back.on('error', () => answer.destroy()); // the edge crashed in the middle of the response
         back.pipe(answer);
       },
     );
-    further.on('error', () => (answer.headersSent ? answer.destroy() : answer.writeHead(502).end('the edge is away')));
+    further.on('error', () => (answer.headersSent ? answer.destroy() : answer.writeHead(502).end('the edge is down')));
     request.on('error', () => {});
     answer.on('close', () => answer.writableFinished || further.destroy());
     request.pipe(further);
@@ -71,13 +71,13 @@ export class Gateway {
     socket.pipe(edge).pipe(socket);
   }
 
-  // From now on this becomes of upgrades; a WebSocket that is open ends, unless they pass.
+  // Changes the rule. Any rule other than 'pass' also closes the open WebSockets.
   set(rule) {
     this.rule = rule;
     if (rule !== 'pass') for (const socket of this.sockets) socket.destroy();
   }
 
-  // Whatever clients still want: node's server would wait for each connection that asked for an upgrade.
+  // Destroys all client connections, because server.close() would wait for those that requested an upgrade.
   async stop() {
     const closed = new Promise((done) => this.server.close(done));
     this.agent.destroy();

@@ -1,14 +1,16 @@
-// hosts.mjs: a cluster whose nodes are each on a host of their own: a network namespace with one address, all on one bridge.
-// This side of the bridge (clients, the operator) is the namespace the test runs in. Needs root, iproute2 and a kernel that lets
-// this user make namespaces. What is made bears the number of the process that made it: p.PID.NODE, pbPID, pvPIDxN. It goes when the process ends, and
-// what a killed one left behind goes at the next start.
+// A cluster in which each node runs in its own network namespace, so that tests can partition the network. All
+// namespaces share one bridge. Clients and operator commands run in the namespace of the test. Requires root, iproute2
+// and permission to create namespaces.
+//
+// Resource names contain the PID of the test: p.PID.NODE, pbPID and pvPIDxN. They are removed when the process exits.
+// Leftovers of a killed test are removed at the next start.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from './cluster.mjs';
 
-const PORT = 7700; // of every store and router: each has an address of its own
-const HERE = 254; // last number of this side's address
+const PORT = 7700; // used by every store and router, since each has its own address
+const HERE = 254; // last octet of the test's own address
 
 const pid = process.pid;
 const namespace = (node) => `p.${pid}.${node}`;
@@ -19,7 +21,7 @@ function ip(...words) {
 }
 
 function quietly(...words) {
-  // to take away what may be gone
+  // Ignores errors, for removing resources that may no longer exist.
   try {
     return ip(...words);
   } catch {
@@ -46,14 +48,15 @@ function bridges() {
   return [...quietly('-o', 'link', 'show', 'type', 'bridge').matchAll(/^\d+: (pb\d+):/gm)].map((match) => match[1]);
 }
 
-// Takes away all that is of a process for which it says yes. A namespace's end takes its veth with it.
+// Removes the namespaces and bridges of each PID for which matchesPid() is true. Deleting a namespace also deletes its
+// veth pair.
 function sweep(ofWhom) {
   for (const name of namespaces().filter((each) => ofWhom(Number(each.split('.')[1])))) {
     for (const left of quietly('netns', 'pids', name).split('\n').filter(Boolean)) {
       try {
         process.kill(Number(left), 'SIGKILL');
       } catch {
-        // it ended meanwhile
+        // The process has already exited.
       }
     }
     quietly('netns', 'del', name);
@@ -61,7 +64,7 @@ function sweep(ofWhom) {
   for (const name of bridges().filter((each) => ofWhom(Number(each.slice(2))))) quietly('link', 'del', name);
 }
 
-// Why this machine does not allow what is needed here; null: it does.
+// Returns the reason why network namespaces cannot be used on this host, or null if they can.
 export function whyNoHosts() {
   const name = namespace('try');
   try {
@@ -87,7 +90,7 @@ export class Hosts extends Cluster {
   static async make(options) {
     sweep((number) => !alive(number));
     const c = await super.make(options);
-    c.cuts = new Map(); // 'from>to' -> how many faults want it
+    c.cuts = new Map(); // 'from>to' -> number of active cuts
     c.turn = 0;
     process.on('exit', () => c.takeAway());
     c.lay();
@@ -95,7 +98,7 @@ export class Hosts extends Cluster {
     return c;
   }
 
-  // The bridge, and a namespace for each node with its end of a cable in it.
+  // Creates the bridge and, for each node, a namespace connected to it by a veth pair.
   lay() {
     const taken = ip('-4', '-o', 'addr');
     let net;
@@ -125,13 +128,13 @@ export class Hosts extends Cluster {
     writeFileSync(file, conf);
   }
 
-  // An edge, each time the next one, as a balancer that knows nothing of them would choose.
+  // Returns the edges round-robin, like a load balancer without health checks.
   address() {
     const edges = this.names('edge');
     return { host: this.nodes[edges[this.turn++ % edges.length]].address, port: this.port };
   }
 
-  // Nothing leaves `from` for `to` any more; the other way is open. Each cut wants its mend.
+  // Drops all packets from `from` to `to`; the other direction stays open. Each cut() needs a matching mend().
   cut(from, to) {
     this.route(from, to, 1, 'add');
   }

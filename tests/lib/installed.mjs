@@ -1,9 +1,9 @@
-// installed.mjs: libparley as a C programmer gets it: `make install` into a folder of its own, pkg-config, gcc.
+// Installs libparley into a temporary prefix and compiles programs against it with pkg-config and gcc, as a user would.
 import { execFileSync } from 'node:child_process';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parley } from './cluster.mjs';
 
-const mode = basename(dirname(parley)); // the library is built like the server that is tested
+const mode = basename(dirname(parley)); // build the library in the same mode as the server
 const sanitize = { asan: ['-fsanitize=address,undefined'], tsan: ['-fsanitize=thread'] }[mode] ?? [];
 
 export function install(dir) {
@@ -21,7 +21,7 @@ export function install(dir) {
     execFileSync('pkg-config', [...words, 'libparley'], { env, encoding: 'utf8' })
       .trim()
       .split(/\s+/);
-  // Make the program DIR/NAME of a source; words: with what to link it, if not with the shared library.
+  // Compiles `source` to DIR/NAME. `words` replace the default linker arguments, which use the shared library.
   const compile = (source, name, ...words) => {
     const flags = [
       '-std=gnu11',

@@ -1,6 +1,7 @@
-/* Programs of people who use libparley, for library.test.mjs: it compiles them against the installed files. Each is a
- * function below; a line on standard output says what came of it.
- * usage: library WHAT URL TOKEN [more words] */
+/* Test programs for libparley. tests/live/library.test.mjs compiles this file against the installed library. Each
+ * function below is one program and prints its result to standard output.
+ *
+ * usage: library PROGRAM URL TOKEN [ARGUMENT...] */
 #include <assert.h>
 #include <dirent.h>
 #include <parley.h>
@@ -17,7 +18,7 @@ static parley *open_as(char **words, const char *device)
     return parley_open(&(parley_options){ .url = words[0], .token = words[1], .device = device });
 }
 
-/* The answer to request id; what else comes is passed over. */
+/* Waits for the response to request `id` and skips all other events. */
 static parley_event answer(parley *p, uint64_t id)
 {
     const parley_event *e;
@@ -28,7 +29,7 @@ static parley_event answer(parley *p, uint64_t id)
     return *e;
 }
 
-/* Everything that can be asked for, in one conversation. */
+/* Uses every request function in one conversation. */
 static int talk(char **words)
 {
     parley *p = open_as(words, "talk");
@@ -57,7 +58,7 @@ static int talk(char **words)
     assert(e.type == PARLEY_CHAT && strcmp(e.chat, chat) == 0 && strcmp(e.user, "bob") == 0 && e.place > 0);
     assert(answer(p, id).type == PARLEY_DONE && parley_waiting(p) == 0);
 
-    /* by the schema: Request { members = 8 { chat = 1 } } */
+    /* Encodes Request { members = 8 { chat = 1 } } by hand. */
     char frame[80];
     int n = snprintf(frame, sizeof frame, "\x42%c\x0a%c%s", (int)strlen(chat) + 2, (int)strlen(chat), chat);
     e = answer(p, parley_request(p, frame, (size_t)n));
@@ -67,7 +68,7 @@ static int talk(char **words)
     return 0;
 }
 
-/* What is wrong is refused here, and hurts nothing. */
+/* Checks that the library rejects invalid requests locally and that later requests still work. */
 static int refuse(char **words)
 {
     parley *p = open_as(words, "refuse");
@@ -102,7 +103,7 @@ static void on_alarm(int number)
     parley_wake(waiting);
 }
 
-/* Time is over, a signal handler wakes it, and a loop of one's own. */
+/* Checks the three ways to stop waiting: a timeout, parley_wake() from a signal handler, and a custom poll() loop. */
 static int wait_for(char **words)
 {
     const parley_event *e;
@@ -126,7 +127,7 @@ static int wait_for(char **words)
     return 0;
 }
 
-/* Says why it ended; with a third word as token it goes on. */
+/* Prints why the connection ended. If words[2] is given, resumes with it as the new token. */
 static int end(char **words)
 {
     const parley_event *e;
@@ -159,7 +160,7 @@ static int bad_state(char **words)
     return 0;
 }
 
-/* Print what comes after the place, until `last`, and the place behind each. */
+/* Prints each message after the cursor words[2], with the new cursor, until the message words[3] arrives. */
 static int follow(char **words)
 {
     const parley_event *e;
@@ -177,7 +178,7 @@ static int follow(char **words)
     return 0;
 }
 
-/* Send one message and see it stored. */
+/* Sends one message and waits for its ack. */
 static int say(char **words)
 {
     parley *p = open_as(words, "say");
@@ -187,7 +188,7 @@ static int say(char **words)
     return 0;
 }
 
-/* Write to a user so many times. */
+/* Sends words[3] messages to the user words[2]. */
 static int flood(char **words)
 {
     parley *p = open_as(words, "flood");
@@ -202,7 +203,7 @@ static int flood(char **words)
     return 0;
 }
 
-/* Write to the bot, and print what it says. */
+/* Sends a message to the bot and prints its reply. */
 static int ask(char **words)
 {
     const parley_event *e;
@@ -217,7 +218,7 @@ static int ask(char **words)
     return 0;
 }
 
-/* How many messages does the newest chat have? */
+/* Prints the number of messages in the most recent chat. */
 static int count(char **words)
 {
     parley *p = open_as(words, "count");
@@ -227,8 +228,8 @@ static int count(char **words)
     return 0;
 }
 
-/* Each line of standard input goes to a user, and what comes from others after "(from here)" is printed, until the
- * input ends and all is stored. */
+/* Sends each line of standard input to the user words[2]. Prints "(from here)" at the resync, and then each message
+ * from other users. Exits when the input has ended and all messages are acknowledged. */
 static int relay(char **words)
 {
     parley *p = open_as(words, "relay");
@@ -264,7 +265,7 @@ static int relay(char **words)
     return 0;
 }
 
-/* A bot that tells a user what begins with "tell", and answers everybody. */
+/* A bot that replies to every message, and relays those that start with "tell" to the user words[3]. */
 static int tell(char **words)
 {
     const parley_event *e;
@@ -291,7 +292,7 @@ static void *in_thread(void *arg)
     return NULL;
 }
 
-/* Handles in several threads of a process that has many files open. */
+/* Uses handles in several threads of a process that has many open files. */
 static int threads(char **words)
 {
     pthread_t all[4];

@@ -1,11 +1,12 @@
-// load.mjs: people who talk all the time, in direct chats and a group, and what became of every message.
+// Background load: users who continuously send messages to direct chats and one group. Records every ack and delivery,
+// so that check() can detect lost, duplicated and reordered messages.
 import { Client } from './client.mjs';
 import { now, sleep, until } from './cluster.mjs';
 import { Recorder, checkHistory, compareDevice } from './recorder.mjs';
 import assert from 'node:assert/strict';
 
 export class Load {
-  // users: how many people; devices: devices of each, the n-th of people[i] for i < devices.length is devices[i] (default 1).
+  // users: the number of users. devices[i]: the number of devices of user i (default 1).
   static async start(
     cluster,
     { users = 4, devices = [], seed = 1, pause = 40, patient = false, recorder = new Recorder(cluster.data) } = {},
@@ -16,9 +17,9 @@ export class Load {
     load.random = random(seed);
     load.pause = pause;
     load.people = Array.from({ length: users }, (_, i) => `u${i}`);
-    load.members = {}; // chat -> its users
+    load.members = {}; // chat -> members
     load.sent = 0;
-    load.slow = []; // { what, from, took }: sends and deliveries with their times
+    load.slow = []; // { what, from, took }: latency of each ack and delivery
     const also = recorder.delivered?.bind(recorder);
     recorder.delivered = (event, client) => (also?.(event, client), load.delivered(event));
     load.clients = load.people.flatMap((user, i) =>
@@ -41,7 +42,7 @@ export class Load {
     return this.clients.find((client) => client.user === user && client.device === device);
   }
 
-  // Everybody starts to talk; resolves when talking is over.
+  // Starts sending from all clients, until settle() or stop() is called.
   talk() {
     this.talking = true;
     this.running = Promise.all(this.clients.map((client) => this.chatter(client))).catch(
@@ -67,17 +68,17 @@ export class Load {
           this.members[ack.chat] ??= [client.user, other];
         });
       if (i % 4 === 3)
-        await sending; // up to four on their way
+        await sending; // wait for every fourth ack
       else sending.catch((error) => (this.failed ??= error));
       await sleep(this.random() * 2 * this.pause);
     }
   }
 
-  // Resolves when n more sends were acked.
+  // Resolves when `n` more messages are acknowledged.
   async acked(n, ms = 120000) {
     const { acks } = this.recorder;
     await until(
-      `${n} more acks`,
+      `${n} more messages are acknowledged`,
       () => this.failed || this.recorder.acks >= acks + n,
       ms,
       () => this.describe(),
@@ -90,7 +91,7 @@ export class Load {
     if (begin > 0) this.slow.push({ what: 'delivered', from: begin, took: now() - begin });
   }
 
-  // The longest time a message took that was on its way at some time within [from, to].
+  // Returns the highest latency among the messages that were in flight during [from, to].
   longest(what, from, to) {
     return Math.round(
       Math.max(
@@ -100,13 +101,14 @@ export class Load {
     );
   }
 
-  // No new messages; every one on its way gets its ack, every device everything. Gives the ms both took.
+  // Stops sending, then waits until all messages are acknowledged and delivered to all devices. Returns both durations
+  // in milliseconds.
   async settle(ms = 60000) {
     this.talking = false;
     const begin = now();
     const tell = () => this.describe();
     await until(
-      'every send is answered',
+      'every send has a response',
       () => this.failed || this.clients.every((c) => c.pending.size === 0),
       ms,
       tell,
@@ -125,17 +127,17 @@ export class Load {
           .map(([chat, head]) => `${client.user}/${client.device} ${chat}: ${got.get(chat) ?? 0} of ${head}`);
       });
     await until(
-      'every device has everything',
+      'every device has all messages',
       () => missing().length === 0,
       ms,
       () => `${missing().join('\n')}\n${tell()}`,
     );
     const complete = Math.round(now() - begin);
-    await sleep(300); // what comes twice would come now
+    await sleep(300); // give duplicates time to arrive
     return { answered, complete };
   }
 
-  // History against the acks, devices against history.
+  // Compares the history with the acks, and each device's inbox with the history. Returns the number of messages.
   async check() {
     const chats = await checkHistory(
       this.cluster,
@@ -172,7 +174,7 @@ function summary(seen) {
   return { ...seen, closes: count(seen.closes), errors: count(seen.errors) };
 }
 
-// mulberry32: numbers from 0 to 1, the same ones from the same seed.
+// Returns a seeded generator (mulberry32) of numbers in [0, 1).
 export function random(seed) {
   let a = seed >>> 0;
   return () => {

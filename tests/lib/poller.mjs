@@ -1,9 +1,9 @@
-// poller.mjs: one device without a WebSocket: POST /v1/poll again and again, as docs/http-api.md wants it. Each poll is a connection
-// of its own, so any edge may get it.
+// A long-polling test client for one device (POST /v1/poll, see docs/reference/long-polling.md). By default each poll
+// uses a new connection, so any edge may serve it.
 import http from 'node:http';
 import { now, sleep } from './cluster.mjs';
 
-// One request. Resolves with { status, headers, text }; fails when the connection does.
+// Sends one HTTP request. Resolves with { status, headers, text }, or rejects on a connection error.
 export function request(port, path, { method = 'GET', headers = {}, body, agent = false, ms = 60000 } = {}) {
   return new Promise((done, fail) => {
     const asked = http.request({ host: '127.0.0.1', port, path, method, headers, agent, timeout: ms }, (answer) => {
@@ -11,7 +11,7 @@ export function request(port, path, { method = 'GET', headers = {}, body, agent 
       answer.setEncoding('utf8').on('data', (piece) => (text += piece));
       answer.on('error', fail).on('end', () => done({ status: answer.statusCode, headers: answer.headers, text }));
     });
-    asked.on('timeout', () => asked.destroy(new Error('no answer')));
+    asked.on('timeout', () => asked.destroy(new Error('request timeout')));
     asked.on('error', fail);
     asked.end(body);
   });
@@ -21,11 +21,11 @@ export class Poller {
   constructor(cluster, user, { device = 'tab', agent } = {}) {
     Object.assign(this, { cluster, user, device, agent });
     this.token = cluster.token(user);
-    this.entries = []; // messages in the order of the inbox
-    this.frames = []; // all others
+    this.entries = []; // messages, in inbox order
+    this.frames = []; // all other frames
     this.attempt = 0;
     this.seen = { polls: 0, welcomes: 0, resyncs: 0, holes: 0, repeats: 0, failures: 0, statuses: {} };
-    this.queue = []; // frames for the next poll
+    this.queue = []; // frames to send with the next poll
   }
 
   hello() {
@@ -33,7 +33,7 @@ export class Poller {
     return { type: 'hello', device, attempt: ++this.attempt, features: ['edits'], cursor, last };
   }
 
-  // Takes the frames of one answer. Resolves with them.
+  // Polls once, sending `frames`. Handles the frames of the response and resolves with them.
   async poll(...frames) {
     this.seen.polls++;
     const body = [this.hello(), ...frames].map((frame) => JSON.stringify(frame)).join('\n');
@@ -71,7 +71,7 @@ export class Poller {
     }
   }
 
-  // Polls until stop(), also when edges die.
+  // Polls until stop() is called, retrying after failures.
   async run() {
     while (!this.stopped) {
       const begin = now();

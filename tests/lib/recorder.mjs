@@ -1,4 +1,4 @@
-// recorder.mjs: keeps acks outside of the system, on a file, and compares what is there with them afterwards.
+// Records acks in a file outside the cluster, and compares them with the chat history and device inboxes afterwards.
 import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ export class Recorder {
     this.lastAck = 0;
   }
 
-  // An ack is on the file before anybody counts it.
+  // Writes the ack to the file before counting it.
   acked(event, user) {
     if (this.fd === null) return;
     writeSync(this.fd, `${[event.chat, event.seq, event.message_id, event.client_msg_id, user].join(' ')}\n`);
@@ -32,7 +32,7 @@ export class Recorder {
       });
   }
 
-  // The same as `parley store salvage --acks` reads it.
+  // Writes the acks in the format of `parley store salvage --acks`.
   plain(file) {
     writeFileSync(
       file,
@@ -49,7 +49,7 @@ export class Recorder {
   }
 }
 
-// What is wrong with one chat's messages against the acks: a list of complaints, empty when all is well.
+// Compares the messages of a chat with the recorded acks. Returns a list of problems, which is empty if they match.
 export function compareChat(chat, messages, last, rows) {
   const bad = [];
   messages.forEach((m, i) => {
@@ -60,7 +60,7 @@ export function compareChat(chat, messages, last, rows) {
   for (const m of messages) {
     if (!m.client_msg_id) continue;
     const key = `${m.sender} ${m.client_msg_id}`;
-    if (bySender.has(key)) bad.push(`${chat}: ${key} is there twice, as ${bySender.get(key).seq} and ${m.seq}`);
+    if (bySender.has(key)) bad.push(`${chat}: ${key} is duplicated, as ${bySender.get(key).seq} and ${m.seq}`);
     bySender.set(key, m);
   }
   for (const row of rows) {
@@ -68,14 +68,15 @@ export function compareChat(chat, messages, last, rows) {
     if (!m) bad.push(`${chat}: acked seq ${row.seq} (${row.user} ${row.client_msg_id}) is missing`);
     else if (m.seq !== row.seq || m.message_id !== row.message_id) {
       bad.push(
-        `${chat}: ${row.client_msg_id} was acked as ${row.seq}/${row.message_id}, history says ${m.seq}/${m.message_id}`,
+        `${chat}: ${row.client_msg_id} was acked as ${row.seq}/${row.message_id}, but history has ${m.seq}/${m.message_id}`,
       );
     }
   }
   return bad.slice(0, 10);
 }
 
-// What is wrong with a device's entries: chats maps each of the user's chats to its messages. The device was there from the start.
+// Compares a device's inbox entries with the history and returns a list of problems. `chats` maps each chat of the user
+// to its messages. The device must have been connected since before the first message.
 export function compareDevice(client, chats) {
   const who = `${client.user}/${client.device}`;
   const bad = [];
@@ -83,7 +84,7 @@ export function compareDevice(client, chats) {
   const per = new Map(Object.keys(chats).map((chat) => [chat, []]));
   client.entries.forEach((e, i) => {
     if (e.inbox_seq !== first + i) bad.push(`${who}: entry ${i} has inbox_seq ${e.inbox_seq}, expected ${first + i}`);
-    if (!per.has(e.chat)) bad.push(`${who}: entry of ${e.chat}, which is not theirs`);
+    if (!per.has(e.chat)) bad.push(`${who}: entry of ${e.chat}, where the user is not a member`);
     per.get(e.chat)?.push(e);
   });
   for (const [chat, got] of per) {
@@ -108,14 +109,14 @@ export function compareDevice(client, chats) {
   return bad.slice(0, 10);
 }
 
-// Everything acked is in the history once, as a client that was never there before reads it. members: chat -> a user of it.
-// Gives chat -> messages.
+// Reads the history with new devices and asserts that it contains every acknowledged message exactly once. `members`
+// maps each chat to one of its members. Returns a map from chat to messages.
 export async function checkHistory(cluster, rows, members) {
   const bad = [];
   const chats = {};
   const readers = new Map();
   const acked = new Set(rows.map((row) => row.chat));
-  for (const chat of acked) assert.ok(members[chat], `an ack of ${chat}, which nobody made`);
+  for (const chat of acked) assert.ok(members[chat], `ack for unknown chat ${chat}`);
   for (const [chat, user] of Object.entries(members)) {
     if (!readers.has(user)) {
       const reader = new Client(cluster, user, { device: 'fresh' });

@@ -1,4 +1,5 @@
-// storage.mjs: S3-compatible storage on this host: SeaweedFS, which others keep, and a small one of ours, which runs everywhere.
+// Local S3-compatible storage for tests: SeaweedFS as an independent implementation, and a small in-process fake that
+// needs no installation.
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import http from 'node:http';
 import { createRequire } from 'node:module';
@@ -13,7 +14,7 @@ const region = 'eu-north-7';
 const escape = (name) => name.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 const unescape = (text) => text.replaceAll('&lt;', '<').replaceAll('&amp;', '&');
 
-// A bucket `files` with requests of the test's own; url, key and region are settings for parley.
+// A client for the bucket `files`. `url`, `key` and `region` are the values for parley's settings.
 class Bucket {
   constructor(port, stop) {
     Object.assign(this, { port, stop, key, region, url: `http://127.0.0.1:${port}/files` });
@@ -32,7 +33,7 @@ class Bucket {
     if (!answer.ok) throw new Error(`${name}: ${answer.status} ${await answer.text()}`);
   }
 
-  // All names that begin so.
+  // Lists all object names with this prefix.
   async names(prefix = '') {
     const names = [];
     for (let goesOn = true; goesOn; ) {
@@ -49,7 +50,7 @@ class Bucket {
   }
 }
 
-// Does the signature of the request fit? In a header, as the tests make it, or in the URL, as parley does.
+// Verifies the SigV4 signature of a request. Tests send it in a header; parley sends it in the URL.
 function isSigned(asked, url) {
   const header = /SignedHeaders=([^,]+), Signature=(\w+)/.exec(asked.headers.authorization);
   const [names, signature] = header
@@ -67,7 +68,7 @@ function isSigned(asked, url) {
   return good === signature;
 }
 
-const PAGE = 7; // names in one list: the tests have several lists
+const PAGE = 7; // names per list response; small, so that tests cover pagination
 
 function list(objects, query) {
   const after = query.get('start-after') ?? '';
@@ -78,13 +79,13 @@ function list(objects, query) {
   return `<ListBucketResult><IsTruncated>${names.length > PAGE}</IsTruncated>${contents.join('')}</ListBucketResult>`;
 }
 
-// While bucket.down is true, it refuses everything.
+// Starts the fake S3 server. While bucket.down is true, it responds to every request with 503.
 export async function standIn() {
   const objects = new Map();
   let bucket;
   const server = http
     .createServer({ keepAliveTimeout: 0 }, async (asked, answer) => {
-      // else it may close a connection just when it is used again
+      // keepAliveTimeout is 0 so that the server never closes an idle connection just as a client reuses it.
       const pieces = [];
       for await (const piece of asked) pieces.push(piece);
       const url = new URL(asked.url, 'http://x');
@@ -111,14 +112,14 @@ export async function standIn() {
   return bucket;
 }
 
-// scripts/deps.sh puts it there.
+// Directories to search for `weed`. scripts/deps.sh installs it in the last one.
 const places = [
   ...(process.env.PATH ?? '').split(':'),
   join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'parley/seaweedfs/bin'),
 ];
-const sockets = '/tmp'; // it has some there, named seaweedfs-…-PORT.sock
+const sockets = '/tmp'; // where SeaweedFS creates seaweedfs-…-PORT.sock
 const weed = places.map((dir) => join(dir, 'weed')).find(existsSync);
-export const noSeaweed = weed ? false : 'SeaweedFS is not installed: scripts/deps.sh gets it where there is micromamba';
+export const noSeaweed = weed ? false : 'SeaweedFS is not installed; scripts/deps.sh installs it if micromamba is available';
 
 export async function seaweed() {
   const dir = mkdtempSync(join(tmpdir(), 'parley-weed-'));
@@ -159,14 +160,14 @@ export async function seaweed() {
   ];
   const server = run(weed, words, { stdio: 'ignore', cwd: dir, env: { ...process.env, HOME: dir } });
   const bucket = new Bucket(port, async () => {
-    server.kill('SIGKILL'); // asked politely it takes half a minute
+    server.kill('SIGKILL'); // a graceful shutdown takes 30 s
     await server.ended;
     rmSync(dir, { recursive: true, force: true });
     for (const name of readdirSync(sockets))
       if (Object.values(ports).some((own) => own > 0 && name.endsWith(`-${own}.sock`))) rmSync(join(sockets, name));
   });
   await until(
-    'SeaweedFS has a bucket',
+    'SeaweedFS has created the bucket',
     () =>
       bucket.ask('PUT', '').then(
         (answer) => answer.ok,
@@ -174,7 +175,8 @@ export async function seaweed() {
       ),
     60000,
   );
-  for (const size of [1, 2]) await bucket.put('first', 'x'.repeat(size)); // it takes 20 s until it has room for more than one
+  // Warm up: SeaweedFS needs about 20 s before it accepts a second write.
+  for (const size of [1, 2]) await bucket.put('first', 'x'.repeat(size));
   await bucket.ask('DELETE', '/first');
   return bucket;
 }

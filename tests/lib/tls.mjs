@@ -1,4 +1,4 @@
-// tls.mjs: a proxy that speaks TLS, before an edge of this machine.
+// A TLS-terminating proxy in front of a local edge.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
@@ -8,7 +8,7 @@ import tls from 'node:tls';
 const openssl = (dir, ...words) => execFileSync('openssl', words, { cwd: dir, stdio: 'ignore' });
 const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 
-// Key and certificate for a host, by the authority of tlsServer.
+// Creates a key and a certificate for `host`, signed by the CA that tlsServer() created in `dir`.
 export function certificate(dir, host) {
   openssl(dir, 'req', ...newKey, '-subj', `/CN=${host}`, '-keyout', 'key.pem', '-out', 'request.pem');
   writeFileSync(join(dir, 'names'), `subjectAltName=DNS:${host}`);
@@ -33,7 +33,7 @@ export function certificate(dir, host) {
   return { key: readFileSync(join(dir, 'key.pem')), cert: readFileSync(join(dir, 'cert.pem')) };
 }
 
-// An edge behind TLS, with a certificate for localhost by an authority of the test's own, whose certificate is DIR/ca.pem.
+// Starts the proxy with a certificate for localhost, signed by a new test CA. The CA certificate is DIR/ca.pem.
 export async function tlsServer(dir, edgePort) {
   openssl(
     dir,

@@ -1,5 +1,5 @@
-// versions.mjs: binaries of other versions than the one under test, as scripts/versions.sh builds them, and what the source of
-// the previous one says.
+// Helpers for compatibility tests: builds other versions with scripts/versions.sh, and reads version numbers and
+// schemas from the source of the previous version.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -7,16 +7,16 @@ import { parley } from './cluster.mjs';
 
 const NOT_HERE = 3;
 
-// { binary }, or { skip: why this clone cannot have it }.
+// Returns { binary }, or { skip: reason } if this clone cannot build the version.
 export function version(name) {
   const mode = /^(asan|tsan|release)$/.test(basename(dirname(parley))) ? basename(dirname(parley)) : 'release';
   const { status, stdout, stderr } = spawnSync('scripts/versions.sh', [name, `build/${mode}`], { encoding: 'utf8' });
   if (status === NOT_HERE) return { skip: stderr.trim() };
-  if (status !== 0) throw new Error(`${name} is not built: ${stderr}`);
+  if (status !== 0) throw new Error(`cannot build ${name}: ${stderr}`);
   return { binary: stdout.trim() };
 }
 
-// The commit of the previous version; null when this clone does not have it.
+// Returns the commit of the previous version, or null if this clone does not have it.
 export function previousCommit() {
   const name =
     process.env.PREVIOUS ||
@@ -30,7 +30,7 @@ export function previousCommit() {
   return status === 0 ? stdout.trim() : null;
 }
 
-// A source file as it was then, or is now.
+// Reads a source file at `commit`, or from the working tree.
 const source = (path, commit) =>
   commit ? execFileSync('git', ['show', `${commit}:${path}`], { encoding: 'utf8' }) : readFileSync(path, 'utf8');
 
@@ -45,14 +45,15 @@ function logEntryTypes(commit) {
   return [...matches].map(([, type]) => type);
 }
 
-// The file of the source, then or now, that has a line with this.
+// Finds the C file that matches `pattern` at `commit`, or in the working tree.
 const fileWith = (pattern, commit) =>
   execFileSync('git', ['grep', '-lE', pattern, ...(commit ? [commit] : []), '--', '*.c', '*.h'], { encoding: 'utf8' })
     .trim()
     .split(':')
     .at(-1);
 
-// What a version says of itself: { link_min, link, level, format, format_min: only now, kinds: of log entries }.
+// Returns the version numbers { link_min, link, level, format, format_min } and the log entry types (`kinds`).
+// format_min is read only from the working tree.
 export function numbers(commit) {
   const define = (name) =>
     Number(new RegExp(`^#define ${name} (\\d+)`, 'm').exec(source(fileWith(`^#define ${name} `, commit), commit))[1]);
@@ -66,7 +67,8 @@ export function numbers(commit) {
   };
 }
 
-// Of a schema: 'Message 3' or 'ENUM 3' -> { what: 'repeated string', name }; reserved numbers have what: 'reserved'.
+// Parses a .proto file into a map from 'Message 3' or 'ENUM 3' to { what: 'repeated string', name }. For a reserved
+// number, `what` is 'reserved'.
 export function schema(file, commit) {
   const found = new Map();
   const text = source(`proto/${file}.proto`, commit).replace(/\/\/.*$/gm, '');

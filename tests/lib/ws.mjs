@@ -1,10 +1,11 @@
-// ws.mjs: frames of RFC 6455 made by hand, so that tests can send what no library would, and a TCP connection to send them on.
+// Builds raw WebSocket frames (RFC 6455), including invalid ones that no library would send, and sends them over a
+// plain TCP connection.
 import net from 'node:net';
 import { createHash, randomBytes } from 'node:crypto';
 
 export const OP = { cont: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 };
 
-// One client frame. options: fin, rsv (0..7), masked, declared (a length that is not the payload's).
+// Builds one client frame. options: fin, rsv (0..7), masked, and declared, which overrides the length in the header.
 export function frame(opcode, payload = Buffer.alloc(0), options = {}) {
   const { fin = true, rsv = 0, masked = true, declared } = options;
   const body = Buffer.from(payload);
@@ -26,7 +27,7 @@ export function frame(opcode, payload = Buffer.alloc(0), options = {}) {
   return Buffer.concat([Buffer.from(head), mask, body]);
 }
 
-// A TCP connection whose bytes are kept until somebody asks.
+// A TCP connection that buffers its input until the test reads it.
 export class Raw {
   constructor(host, port) {
     this.input = Buffer.alloc(0);
@@ -43,7 +44,7 @@ export class Raw {
     };
     this.socket.on('end', end);
     this.socket.on('close', end);
-    this.socket.on('error', end); // a reset is an end as well
+    this.socket.on('error', end); // a reset also ends the connection
   }
 
   wake() {
@@ -58,7 +59,7 @@ export class Raw {
     this.socket.destroy();
   }
 
-  // Wait until take() gives something else than undefined; null when the connection ended before that.
+  // Waits until take() returns a value other than undefined. Returns null if the connection ends first.
   async until(take, ms = 60000) {
     const stop = Date.now() + ms;
     for (;;) {
@@ -66,7 +67,7 @@ export class Raw {
       if (got !== undefined) return got;
       if (this.ended) return null;
       const left = stop - Date.now();
-      if (left <= 0) throw new Error(`nothing came for ${ms} ms`);
+      if (left <= 0) throw new Error(`timed out after ${ms} ms waiting for input`);
       await new Promise((resolve) => {
         const timer = setTimeout(resolve, left);
         this.waiters.push(() => {
@@ -77,7 +78,7 @@ export class Raw {
     }
   }
 
-  // The head of an HTTP answer: {status, headers, text}; the rest stays in the input.
+  // Reads the head of an HTTP response as { status, headers, text }. The body stays in `input`.
   head(ms) {
     return this.until(() => {
       const end = this.input.indexOf('\r\n\r\n');
@@ -98,7 +99,8 @@ export class Raw {
     return this.until(() => (this.ended ? true : undefined), ms);
   }
 
-  // The next frame from the server: {opcode, fin, payload, code} (code and reason of a close); null at the end.
+  // Reads the next frame as { opcode, fin, payload }, plus `code` and `reason` for a close frame. Returns null when the
+  // connection ends.
   message(ms) {
     return this.until(() => {
       const b = this.input;
@@ -126,7 +128,7 @@ export class Raw {
     }, ms);
   }
 
-  // The next whole message: fragments are joined; control frames come as they are.
+  // Reads the next complete message, joining fragments. Control frames are returned as they arrive.
   async whole(ms) {
     for (;;) {
       const m = await this.message(ms);
@@ -145,7 +147,8 @@ export class Raw {
     }
   }
 
-  // Read on until the server closes; gives {code, reason, events}: the close frame's, and the JSON events before it.
+  // Reads until the server closes the connection. Returns the close frame's `code` and `reason`, and the JSON `events`
+  // before it.
   async closing(ms) {
     const events = [];
     for (;;) {
@@ -158,7 +161,7 @@ export class Raw {
     }
   }
 
-  // The next JSON event of that type (or the first of any).
+  // Reads the next JSON event of `type`, or of any type if none is given.
   async event(type, ms) {
     this.events ??= [];
     for (;;) {
@@ -181,7 +184,7 @@ export function acceptOf(key) {
     .digest('base64');
 }
 
-// The handshake's request. headers: added or, with null, left out.
+// Builds the handshake request. `headers` override the defaults; a null value removes a header.
 export function handshake(host, headers = {}, path = '/v1/ws', method = 'GET') {
   const all = {
     Host: host,

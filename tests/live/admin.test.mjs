@@ -1,4 +1,5 @@
-// The operators' door, asked with curl: metrics and health of each node, while it starts, works, lacks others and drains.
+// Tests the admin port with curl: metrics and health checks of each node while it starts, runs, loses its peers and
+// drains.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,7 +19,7 @@ function curl(url, ...options) {
   return { exit: status, code: Number(stdout.slice(cut + 1)), body: stdout.slice(0, cut) };
 }
 
-// Each metric is described once, and its rows stand together.
+// Checks that each metric has one TYPE line and that its samples are contiguous.
 function checkPage(text, nodes) {
   const names = [...text.matchAll(/^# TYPE (\S+)/gm)].map((m) => m[1]);
   assert.equal(new Set(names).size, names.length);
@@ -59,11 +60,11 @@ before(async () => {
 
 after(async () => cluster?.stop({ quiet: true }));
 
-test('each node has a door of its own, though edges share their port', async () => {
+test('each node has its own admin port, although edges share the public port', async () => {
   assert.deepEqual(Object.keys(doors).sort(), ['edge1', 'edge2', 'router1', 'store1']);
   cluster.start('edge1');
   await until(
-    'the door is open',
+    'the admin port is open',
     () => curl(`${doors.edge1}/health/live`).code === 200,
     60000,
     () => cluster.tails(),
@@ -75,7 +76,7 @@ test('each node has a door of its own, though edges share their port', async () 
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 503);
 
   cluster.start('router1');
-  await until('the router joins', () => curl(`${doors.router1}/health/ready`).body === 'router1: not in the ring\n');
+  await until('the router reports that it has not joined the ring', () => curl(`${doors.router1}/health/ready`).body === 'router1: not in the ring\n');
   for (const node of ['store1', 'edge2']) cluster.start(node);
   for (const node of Object.keys(doors)) {
     await ready(node);
@@ -91,12 +92,12 @@ test('each node has a door of its own, though edges share their port', async () 
   assert.equal(curl(`${doors.store1}/metrics`, '-d', 'x').code, 405);
 });
 
-test('status names the doors', () => {
+test('cluster status lists the admin ports', () => {
   const { stdout } = spawnSync(parley, ['cluster', 'status', '--data', cluster.data], { encoding: 'utf8' });
   for (const door of Object.values(doors)) assert.ok(stdout.includes(door.slice(7)), stdout);
 });
 
-test('/metrics of the public port is for the same user only; others are sent to the door', {
+test('/metrics on the public port redirects other OS users to the admin port', {
   skip: process.getuid() !== 0,
 }, () => {
   const url = `http://127.0.0.1:${cluster.port}/metrics`;
@@ -110,9 +111,9 @@ test('/metrics of the public port is for the same user only; others are sent to 
   assert.match(other('-H', 'X-Forwarded-For: 10.1.2.3'), /\n404 $/);
 });
 
-test('a node that is stuck is not live, one that drains is not ready', async () => {
+test('a stalled node fails the liveness check, and an edge without a router fails the readiness check', async () => {
   cluster.signal('store1', 'SIGSTOP');
-  await until('the router notices', () => curl(`${doors.store1}/health/live`, '-m', '1').exit !== 0);
+  await until('the liveness check times out', () => curl(`${doors.store1}/health/live`, '-m', '1').exit !== 0);
   cluster.signal('store1', 'SIGCONT');
   await ready('store1');
 
@@ -121,17 +122,17 @@ test('a node that is stuck is not live, one that drains is not ready', async () 
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 503);
 });
 
-test('parley serve has one door for all its nodes', async () => {
+test('parley serve has one admin port for all its nodes', async () => {
   const data = mkdtempSync(join(tmpdir(), 'parley-admin-'));
   const port = await freePort(1);
   const one = run(parley, ['serve', '--data', data, '--port', port, '--admin', port + 1000], { stdio: 'ignore' });
   try {
     const door = `http://127.0.0.1:${port + 1000}`;
-    await until('it is ready', () => curl(`${door}/health/ready`).code === 200);
+    await until('the server is ready', () => curl(`${door}/health/ready`).code === 200);
     assert.equal(curl(`${door}/health/ready`).body.split('\n').length, 5);
     checkPage(curl(`${door}/metrics`).body, ['edge1', 'router1', 'push1', 'store1']);
     process.kill(one.pid, 'SIGTERM');
-    await until('it has ended', () => curl(`${door}/health/live`).exit === 7);
+    await until('the admin port is closed', () => curl(`${door}/health/live`).exit === 7);
   } finally {
     one.kill('SIGKILL');
     await one.ended;

@@ -1,5 +1,5 @@
-// A backup is made while the cluster serves, the cluster is lost, a new one is made of the backup: what was acked before is
-// there, what came later is gone for everybody alike, and nothing of it is taken for what comes now.
+// Backup and restore: takes an online backup, loses the cluster and restores a new one. Messages acknowledged before
+// the backup survive. Later ones are lost for all members alike, and are not confused with new messages.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
@@ -32,19 +32,19 @@ function restore(cluster) {
   return spawnSync(parley, ['restore', dir, '--data', cluster.data], { encoding: 'utf8' });
 }
 
-test('a backup that was killed is none, and the same command makes it one', async () => {
+test('an interrupted backup fails the check and can be rerun', async () => {
   const child = run(parley, ['backup', '--data', old.data, '--to', dir], { stdio: 'ignore' });
-  await until('it writes', () => existsSync(join(dir, 'shard-0.incoming')) || existsSync(join(dir, 'shard-0')));
+  await until('the backup has started writing', () => existsSync(join(dir, 'shard-0.incoming')) || existsSync(join(dir, 'shard-0')));
   child.kill('SIGKILL');
   await child.ended;
-  rmSync(join(dir, 'manifest'), { force: true }); // it came too late
+  rmSync(join(dir, 'manifest'), { force: true }); // in case the backup finished before the kill
   const checked = spawnSync(parley, ['backup', '--check', dir], { encoding: 'utf8' });
   assert.equal(checked.status, 1);
   assert.match(checked.stderr, /no backup/);
   await load.acked(50);
 });
 
-test('a backup while it serves, read back; a second one does not go over it', async () => {
+test('an online backup passes the check and is never overwritten', async () => {
   acked = load.recorder.rows();
   const child = run(parley, ['backup', '--data', old.data, '--to', dir], { stdio: ['ignore', 'pipe', 'pipe'] });
   let text = '';
@@ -63,13 +63,13 @@ test('a backup while it serves, read back; a second one does not go over it', as
   await load.check();
   assert.ok(
     acked.length > 50 && load.recorder.rows().length > acked.length + 50,
-    `${acked.length} acks before, ${load.recorder.rows().length} in all`,
+    `${acked.length} acks before the backup, ${load.recorder.rows().length} in total`,
   );
   cursors = new Map(load.clients.map((client) => [client, { ...client.cursor }]));
   load.stop();
 });
 
-test('a restore refuses a cluster that has data; it makes a new one, which gets the hash key of the backup', async () => {
+test('restore rejects a cluster that has data, and gives a new cluster the hash key of the backup', async () => {
   await Promise.all(old.names().map((name) => old.kill(name)));
   const full = restore(old);
   assert.equal(full.status, 1);
@@ -86,9 +86,9 @@ test('a restore refuses a cluster that has data; it makes a new one, which gets 
   await fresh.wait();
 });
 
-let restored; // chat -> its messages
+let restored; // chat -> messages
 
-test('all that was acked before the backup is there, in its place', async () => {
+test('every message acknowledged before the backup is restored with its seq', async () => {
   const { checkHistory } = await import('../lib/recorder.mjs');
   const made = Object.fromEntries(
     Object.entries(load.members).filter(([chat]) => acked.some((row) => row.chat === chat) || chat === load.group),
@@ -100,11 +100,11 @@ test('all that was acked before the backup is there, in its place', async () => 
   );
   const kept = Object.values(restored).flat().length;
   console.log(
-    `# ${acked.length} acked before the backup, ${load.recorder.rows().length} before the end, ${kept} entries restored`,
+    `# ${acked.length} acks before the backup, ${load.recorder.rows().length} in total, ${kept} entries restored`,
   );
 });
 
-test('devices with later cursors are told to resync, and their lists are those of the chats', async () => {
+test('devices with newer cursors get a resync, and their chat lists match the restored chats', async () => {
   for (const [was, cursor] of cursors) {
     const client = new Client(fresh, was.user, { device: was.device, cursor });
     clients.push(client);
@@ -118,7 +118,7 @@ test('devices with later cursors are told to resync, and their lists are those o
     assert.notEqual(client.cursor.era, cursor.era);
   }
   for (const client of clients) {
-    await until(`the list of ${client.user}`, async () => {
+    await until(`the chat list of ${client.user} is complete`, async () => {
       const { chats = [] } = await client.request('chats', { limit: 100 });
       return Object.entries(restored).every(
         ([chat, messages]) =>
@@ -129,7 +129,7 @@ test('devices with later cursors are told to resync, and their lists are those o
   }
 });
 
-test('seqs go on; a request from before is known, one that was lost is new', async () => {
+test('seqs continue after a restore, and the retry of a lost message is stored as a new one', async () => {
   const lost = load.recorder
     .rows()
     .find(
@@ -146,7 +146,7 @@ test('seqs go on; a request from before is known, one that was lost is new', asy
       assert.ok(!ack.dup);
     }
   }
-  assert.ok(lost, 'nothing was lost');
+  assert.ok(lost, 'expected a message that was sent after the backup');
   const ack = await of(lost.user).send({ chat: lost.chat }, 'said again', lost.client_msg_id);
   assert.ok(!ack.dup);
   assert.equal(ack.seq, ++heads[lost.chat]);
@@ -156,7 +156,7 @@ test('seqs go on; a request from before is known, one that was lost is new', asy
     for (const chat of Object.keys(restored).filter((one) => load.members[one].includes(client.user))) {
       const want = load.members[chat].length + (chat === lost.chat ? 1 : 0);
       await until(
-        `${client.user}/${client.device} gets what is new in ${chat}`,
+        `${client.user}/${client.device} has the new messages of ${chat}`,
         () => bodies(client, chat).length >= want,
         60000,
         () => fresh.tails(),
@@ -170,9 +170,9 @@ test('seqs go on; a request from before is known, one that was lost is new', asy
   }
 });
 
-test('the other replicas joined by themselves, and a backup of the new cluster is good', async () => {
+test('the other replicas join automatically, and the restored cluster can be backed up', async () => {
   await until(
-    'six stores vote',
+    'all six stores are voters',
     () => (fresh.metrics().match(/^parley_store_votes\{[^}]*\} 1$/gm) ?? []).length === 6,
     60000,
     () => fresh.tails(),

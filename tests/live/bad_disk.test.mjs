@@ -1,5 +1,5 @@
-// One replica of three gets a bad disk, in every way a disk goes bad: it puts its data aside, gets it back from the others by
-// itself, and from outside nothing is missing and nothing is there twice.
+// Corrupts the data of one of three replicas in many ways. The store must quarantine its data and rebuild it from the
+// other replicas automatically, without losing or duplicating a message.
 import assert from 'node:assert/strict';
 import {
   closeSync,
@@ -18,8 +18,9 @@ import { Cluster, sleep, until } from '../lib/cluster.mjs';
 import { Load } from '../lib/load.mjs';
 
 const REBUILT_MS = 60000;
-const RECORDS = 5; // in a log file, before one in the middle of it is spoiled
-// What was confirmed is told every STORE_GROUP_SEND_MS (250) and on all disks STORE_CONFIRMED_SAVE_MS (1,000) later. No metric says so.
+const RECORDS = 5; // minimum in a log file before one in the middle is corrupted
+// The leader sends the confirmed indexes every STORE_GROUP_SEND_MS (250), and the replicas save them within
+// STORE_CONFIRMED_SAVE_MS (1,000). No metric reports this, so the test waits twice as long.
 const CONFIRMED_MS = 2 * (250 + 1000);
 let cluster, load;
 
@@ -48,35 +49,38 @@ const applied = (name) =>
     new RegExp(`^parley_store_applied_index\\{node="${name}"[^}]*\\} (\\d+)`, 'm').exec(cluster.metrics())?.[1] ?? 0,
   );
 
-// n sends are acked, and this store has them all.
+// Sends `n` more messages and waits until the store `name` has applied them.
 async function talk(n, name = leader()) {
   load.talk();
   await load.acked(n);
   await load.settle();
   const all = applied(leader());
   await until(
-    `${name} has all`,
+    `${name} has caught up`,
     () => applied(name) >= all,
     60000,
     () => cluster.tails(),
   );
 }
 
-// Where each record of a LevelDB log file begins and ends. Its pieces stand in blocks of 32 KiB, behind 7 bytes with length and kind.
+// Returns the start and end offsets of each record in a LevelDB log file. Records are split into fragments within 32
+// KiB blocks. Each fragment has a 7-byte header with its length and type.
 function records(file) {
   const bytes = readFileSync(file);
   const found = [];
   for (let at = 0, begin = 0; at + 7 < bytes.length; ) {
     const room = 32768 - (at % 32768);
     const kind = room < 7 ? 0 : bytes[at + 6];
-    if (kind === 1 || kind === 2) begin = at; // whole, or the first piece
+    if (kind === 1 || kind === 2) begin = at; // a full record or the first fragment
     at += kind === 0 ? room : 7 + bytes.readUInt16LE(at + 4);
-    if ((kind === 1 || kind === 4) && at <= bytes.length) found.push({ begin, end: at }); // whole, or the last piece
+    // a full record or the last fragment
+    if ((kind === 1 || kind === 4) && at <= bytes.length) found.push({ begin, end: at });
   }
   return found;
 }
 
-// The last byte of a record of its newest log file, this part of the way through. Other records follow, so it is no torn end.
+// Corrupts the last byte of one record in the newest log file. `part` (0 to 1) selects the record. Valid records follow
+// it, so it cannot be mistaken for a torn write.
 function flipRecord(name, part) {
   const file = files(name, '.log').at(-1);
   const all = records(file);
@@ -84,11 +88,11 @@ function flipRecord(name, part) {
   flip(file, () => [all[Math.floor((all.length - 2) * part)].end - 1]);
 }
 
-// People talk until there are enough records: each has the rows of a second.
+// Sends messages until the newest log file has enough records. The store writes about one record per second.
 async function fill(name) {
   load.talk();
   await until(
-    'enough records',
+    'the log file has enough records',
     () => records(files(name, '.log').at(-1)).length >= RECORDS,
     60000,
     () => cluster.tails(),
@@ -106,12 +110,12 @@ function flip(file, places) {
   closeSync(fd);
 }
 
-// Kill it, spoil it, and start it while people talk; it must come back with everything.
+// Kills a store under load, corrupts its data and restarts it. Checks that it recovers all data and logs `found`.
 async function spoiled(name, spoil, found) {
   const logged = cluster.log(name).length;
   const said = () => cluster.log(name).slice(logged);
   const says = (what) => {
-    assert.ok(what.test(said()) || cluster.nodes[name].child, `${name} has ended\n${said()}`);
+    assert.ok(what.test(said()) || cluster.nodes[name].child, `${name} has exited\n${said()}`);
     return what.test(said());
   };
   load.talk();
@@ -120,13 +124,13 @@ async function spoiled(name, spoil, found) {
   await spoil(dirOf(name));
   cluster.start(name);
   await until(
-    'it puts its data aside',
+    'the store quarantines its data',
     () => says(/level=error .*event=data_quarantined /),
     REBUILT_MS,
     () => cluster.tails(),
   );
   await until(
-    'it has all again',
+    'the store has rebuilt its data',
     () => says(/ event=data_rebuilt /),
     REBUILT_MS,
     () => cluster.tails(),
@@ -141,20 +145,20 @@ async function spoiled(name, spoil, found) {
   assert.ok(line.includes(dir), line);
   assert.ok(
     readdirSync(join(dirOf(name), dir)).some((file) => file.startsWith('MANIFEST') || file.endsWith('.ldb')),
-    'what was there is kept',
+    'the quarantine directory keeps the old files',
   );
   assert.ok(!readdirSync(cluster.data).includes(`${name}.lost`) && !readdirSync(dirOf(name)).includes('LOST'));
   rmSync(join(dirOf(name), dir), { recursive: true });
   await load.check();
 }
 
-test('a flipped byte in its newest log file', async () => {
+test('a replica recovers from a flipped bit in its newest LevelDB log', async () => {
   const name = followers()[0];
   await fill(name);
   await spoiled(name, () => flipRecord(name, 1 / 2), /reason="[^"]*\.log: a record's checksum is wrong at offset \d+/);
 });
 
-test('a flipped byte in its Raft log', async () => {
+test('a replica recovers from a flipped bit in its Raft log', async () => {
   const name = followers()[0];
   await talk(100, name);
   await spoiled(
@@ -164,16 +168,16 @@ test('a flipped byte in its Raft log', async () => {
   );
 });
 
-test('a file of its Raft log that is gone', async () => {
+test('a replica recovers from a missing Raft log file', async () => {
   const name = followers()[1];
   await talk(100, name);
   await spoiled(name, () => rmSync(files(name, '.raft').at(-1)), /event=data_quarantined .*\.raft is missing/);
 });
 
-test('flipped bytes in its newest table file', async () => {
+test('a replica recovers from flipped bits in its newest table file', async () => {
   const name = followers()[0];
   await cluster.kill(name);
-  cluster.start(name); // what the log files hold goes into a table file
+  cluster.start(name); // a restart flushes the log files to a table file
   await talk(100, name);
   await spoiled(
     name,
@@ -185,7 +189,7 @@ test('flipped bytes in its newest table file', async () => {
   );
 });
 
-test('a table file that is cut short', async () => {
+test('a replica recovers from a truncated table file', async () => {
   const name = followers()[0];
   await cluster.kill(name);
   cluster.start(name);
@@ -200,7 +204,7 @@ test('a table file that is cut short', async () => {
   );
 });
 
-test('a file that is gone', async () => {
+test('a replica recovers from a missing table file', async () => {
   const name = followers()[1];
   await cluster.kill(name);
   cluster.start(name);
@@ -208,7 +212,7 @@ test('a file that is gone', async () => {
   await spoiled(name, () => rmSync(files(name, '.ldb').at(-1)), /event=data_quarantined .*missing/i);
 });
 
-test('a Raft log cut short, which looks like the torn end that a crash leaves', async () => {
+test('a replica recovers from a truncated Raft log that looks like a torn write', async () => {
   const name = followers()[0];
   await talk(100, name);
   await spoiled(
@@ -221,7 +225,7 @@ test('a Raft log cut short, which looks like the torn end that a crash leaves', 
   );
 });
 
-test('an old copy of its directory', async () => {
+test('a replica recovers from a stale copy of its directory', async () => {
   const name = followers()[1];
   const copy = join(cluster.data, 'copy');
   await cluster.kill(name);
@@ -238,7 +242,7 @@ test('an old copy of its directory', async () => {
   );
 });
 
-test('an old copy of its directory, when nobody who had its confirmations has run since', async () => {
+test('a stale copy is detected even after the leader has restarted', async () => {
   const name = followers()[0];
   const old = leader();
   const copy = join(cluster.data, 'older');
@@ -259,7 +263,7 @@ test('an old copy of its directory, when nobody who had its confirmations has ru
   );
 });
 
-test('the disk of the leader', async () => {
+test('the leader recovers from a corrupt LevelDB log', async () => {
   const name = leader();
   await fill(name);
   await spoiled(name, () => flipRecord(name, 1 / 3), /checksum is wrong/);
@@ -271,8 +275,8 @@ test('the disk of the leader', async () => {
   await cluster.stop();
 });
 
-test('three times is enough: it refuses and changes nothing', async () => {
-  await cluster.stop({ quiet: true }); // if the test before has failed
+test('a store with three quarantine directories refuses to start and changes nothing', async () => {
+  await cluster.stop({ quiet: true }); // in case the previous test failed
   cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 3 });
   const name = 'store3';
   await cluster.kill(name);

@@ -78,7 +78,7 @@ const command = (env, ...args) =>
   spawnSync(parley, args, { env: { ...process.env, ...env }, encoding: 'utf8', timeout: 60000 });
 const configCheck = (env) => command(env, 'config', 'check', join(cluster.data, 'cluster.conf'));
 
-// The common name of the certificate that a new client receives.
+// Resolves with the common name of the certificate that a new client receives.
 const served = () =>
   new Promise((done, fail) => {
     const socket = tls.connect({ host: '127.0.0.1', port: cluster.port, rejectUnauthorized: false }, () => {
@@ -190,7 +190,7 @@ test('a push node reports an unusable CA file at startup', async () => {
   try {
     other.start('push1');
     await until(
-      'it is logged',
+      'the error is logged',
       () => /event=ca_file_unusable file=\S*ca\.pem/.test(other.log('push1')),
       60000,
       () => other.tails(),

@@ -1,10 +1,14 @@
-// chaos.mjs: a replicated cluster on hosts of its own (lib/hosts.mjs), people who talk all the time, faults without end
-// (lib/faults.mjs), and outside of it all a recorder: every ack and every entry a device got, on files as they come.
-// Afterwards everything is healed, and what is in the cluster is held against the files.
-//   CHAOS_SECONDS=600 CHAOS_SEED=… node tests/live/chaos.mjs     (make chaos)
-// The last line is the result; the exit status is 0 only when nothing is wrong. CHAOS_SHARDS, CHAOS_REPLICAS, CHAOS_ROUTERS,
-// CHAOS_EDGES: how many; CHAOS_KINDS=kill,cut: only these kinds of faults; CHAOS_AT_ONCE=1: one
-// after the other; CHAOS_KEEP=1 keeps the data of a run that went wrong.
+// Chaos test. Runs a replicated cluster in network namespaces (tests/lib/hosts.mjs) under constant load, with random
+// faults (tests/lib/faults.mjs). A recorder outside the cluster writes every ack and delivery to files. After all
+// faults are healed, the cluster's data is compared with those files.
+//
+//   CHAOS_SECONDS=600 CHAOS_SEED=… node tests/live/chaos.mjs     (or: make chaos)
+//
+// The last line is the summary. The exit status is 0 only if all checks pass. Other variables:
+//   CHAOS_SHARDS, CHAOS_REPLICAS, CHAOS_ROUTERS, CHAOS_EDGES   cluster size
+//   CHAOS_KINDS=kill,cut   inject only these kinds of faults
+//   CHAOS_AT_ONCE=1        inject one fault at a time
+//   CHAOS_KEEP=1           keep the data of a failed run
 import { createHash } from 'node:crypto';
 import { closeSync, cpSync, mkdtempSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,15 +21,16 @@ import { Hosts, whyNoHosts } from '../lib/hosts.mjs';
 import { Load, random } from '../lib/load.mjs';
 import { Recorder, compareChat, compareDevice } from '../lib/recorder.mjs';
 
-const CALM_MS = 2500; // before a failover is measured
-const HEAL_MS = 90000; // everything is up: until every send is answered and every device has everything
+const CALM_MS = 2500; // fault-free time before a failover is measured
+const HEAL_MS = 90000; // time limit for all acks and deliveries after the last fault
 const AGREE_MS = 30000;
-const ROUNDS = 8; // elections until every replica has led
+const ROUNDS = 8; // maximum number of elections to make every replica the leader once
 
-const hash = (body) => (body === undefined ? '-' : createHash('sha256').update(body).digest('hex').slice(0, 16)); // entries of membership have none
+// Membership entries have no body.
+const hash = (body) => (body === undefined ? '-' : createHash('sha256').update(body).digest('hex').slice(0, 16));
 const lines = (file) => readFileSync(file, 'utf8').split('\n').filter(Boolean);
 
-// Two files: acks with the body's hash, and what each device got.
+// A recorder that writes two files: acks with the hash of the body, and the entries delivered to each device.
 class Witness extends Recorder {
   constructor(dir) {
     super(dir);
@@ -56,7 +61,7 @@ class Witness extends Recorder {
     );
   }
 
-  // user/device -> its entries, as the file has them.
+  // Reads the deliveries as a map from user/device to entries.
   devices() {
     const all = new Map();
     for (const line of lines(this.gotFile)) {
@@ -82,7 +87,7 @@ class Witness extends Recorder {
   }
 }
 
-// Every chat's history, read by devices that were never there before: chat -> { messages (bodies hashed), last }.
+// Reads every chat's history with new devices. Returns chat -> { messages, last }, with hashed bodies.
 async function histories(cluster, members) {
   const readers = new Map();
   const chats = {};
@@ -99,13 +104,14 @@ async function histories(cluster, members) {
   return chats;
 }
 
-// Holds the files against the histories. Gives { missing, doubled, reordered, bad: complaints in words }.
+// Compares the recorded acks and deliveries with the histories. Returns the counts { missing, doubled, reordered } and
+// `bad`, a list of problems.
 export function judge({ rows, devices, clients, members, chats }) {
   const found = { missing: 0, doubled: 0, reordered: 0, bad: [] };
   const perChat = new Map(Object.keys(chats).map((chat) => [chat, []]));
   for (const row of rows) {
     if (perChat.has(row.chat)) perChat.get(row.chat).push(row);
-    else found.bad.push(`an ack of ${row.chat}, which nobody made`);
+    else found.bad.push(`ack for unknown chat ${row.chat}`);
   }
   for (const [chat, { messages, last }] of Object.entries(chats)) {
     found.bad.push(...compareChat(chat, messages, last, perChat.get(chat)));
@@ -119,7 +125,7 @@ export function judge({ rows, devices, clients, members, chats }) {
       const m = at.get(`${row.user} ${row.client_msg_id}`);
       if (!m) found.missing++;
       else if (m.seq !== row.seq) found.reordered++;
-      else if (m.body !== row.body) found.bad.push(`${chat}: seq ${row.seq} has another body than was acked`);
+      else if (m.body !== row.body) found.bad.push(`${chat}: the body of seq ${row.seq} differs from the acknowledged one`);
     }
   }
   for (const client of clients) {
@@ -146,7 +152,7 @@ export function judge({ rows, devices, clients, members, chats }) {
   return found;
 }
 
-// Samples of a metric: node -> number.
+// Returns the samples of a metric as node -> number.
 function metric(text, name) {
   const all = {};
   for (const [, node, value] of text.matchAll(new RegExp(`^${name}\\{node="([^"]*)"[^}]*\\} (\\d+)`, 'gm')))
@@ -154,7 +160,8 @@ function metric(text, name) {
   return all;
 }
 
-// What the replicas say of themselves when all is quiet: a list of complaints.
+// Returns a problem for each shard that has not converged: applied indexes differ, there is not exactly one leader, or
+// the outbox is not empty.
 function disagreements(cluster) {
   const text = cluster.metrics();
   const [applied, leader, owed] = ['applied_index', 'leader', 'outbox_items'].map((name) =>
@@ -182,8 +189,8 @@ function disagreements(cluster) {
   return bad;
 }
 
-// The histories came from whoever led. Kills leaders until every replica has led, and reads them again from each: replicas
-// that agree on an index but not on their rows would be found. Gives complaints.
+// Histories are served by the leader, so this kills leaders until every replica has led, and reads the histories from
+// each. That detects replicas with the same index but different rows. Returns a list of problems.
 async function askEveryReplica(cluster, members, chats, tell) {
   const bad = [];
   const shards = new Set(cluster.names('store').map((name) => cluster.nodes[name].shard));
@@ -194,14 +201,14 @@ async function askEveryReplica(cluster, members, chats, tell) {
     for (let round = 0; round < ROUNDS && asked.size < replicas.length; round++) {
       const old = leader();
       await cluster.kill(old);
-      const name = await until(`another than ${old} leads`, leader, AGREE_MS);
+      const name = await until(`a store other than ${old} is the leader`, leader, AGREE_MS);
       const again = await histories(cluster, members);
       asked.add(name);
       if (JSON.stringify(again) !== JSON.stringify(chats))
-        bad.push(`${name} tells another history than the leader before it`);
+        bad.push(`${name} returns a different history than the previous leader`);
       cluster.start(old);
       await until(
-        'the replicas agree',
+        'the replicas have converged',
         () => disagreements(cluster).length === 0,
         AGREE_MS,
         () => disagreements(cluster).join('\n'),
@@ -212,7 +219,8 @@ async function askEveryReplica(cluster, members, chats, tell) {
   return bad;
 }
 
-// kill -9 with nothing else going on. Gives the ms until the last send that was under way then, or began within 200 ms, was acked.
+// Measures a failover after SIGKILL, with no other faults. Returns a function that computes the milliseconds until the
+// last affected send was acknowledged. A send is affected if it was in flight at the kill or began within 200 ms.
 async function failover(cluster, load, name) {
   await sleep(CALM_MS);
   const at = now();
@@ -230,7 +238,7 @@ async function failover(cluster, load, name) {
     );
 }
 
-// A line per kind of fault. Faults overlap: what is slow around one need not be its doing.
+// Returns one line per kind of fault. Faults overlap, so another fault may have caused the latency.
 function byKind(done, load) {
   return [...new Set(done.map(({ kind }) => kind))].sort().map((kind) => {
     const of = done.filter((fault) => fault.kind === kind);
@@ -239,12 +247,13 @@ function byKind(done, load) {
   });
 }
 
-// Everything is healed: waits until all is quiet, then holds the files against the histories. Gives what judge gives, and the figures of the last line.
+// After all faults are healed, waits for the cluster to converge and runs compareRun(). Adds the figures for the
+// summary to its result.
 async function prove(cluster, load, witness, tell) {
   const { answered, complete } = await load.settle(HEAL_MS);
-  tell(`after the last fault every send was answered in ${answered} ms, every device had everything in ${complete} ms`);
+  tell(`after the last fault, all sends had a response in ${answered} ms and all deliveries were complete in ${complete} ms`);
   await until(
-    'the replicas agree',
+    'the replicas have converged',
     () => disagreements(cluster).length === 0,
     AGREE_MS,
     () => disagreements(cluster).join('\n'),
@@ -271,7 +280,7 @@ function counted(list) {
   );
 }
 
-// How it went, as far as nothing has to be proved.
+// Prints latency and connection statistics. They do not affect the result.
 function report({ load, witness, faults, figures, each }, tell) {
   if (each)
     for (const { text, at, until: end } of faults.done)
@@ -280,20 +289,21 @@ function report({ load, witness, faults, figures, each }, tell) {
       );
   for (const line of byKind(faults.done, load)) tell(line);
   for (const { name, took } of figures)
-    tell(`kill -9 of ${name}, alone: the last send under way then was acked after ${took()} ms`);
+    tell(`SIGKILL of ${name} without other faults: the last send in flight was acked after ${took()} ms`);
   tell(
-    `the longest time without any ack was ${Math.round(witness.pause.ms)} ms, ${Math.round(witness.pause.at / 1000)} s after talking began`,
+    `the longest time without any ack was ${Math.round(witness.pause.ms)} ms, ${Math.round(witness.pause.at / 1000)} s after the load began`,
   );
   const slow = load.clients
     .map((c) => ({ who: `${c.user}/${c.device}`, ...c.slowest }))
     .sort((a, b) => b.took - a.took)[0];
   tell(`the slowest answer took ${Math.round(slow.took)} ms, at ${slow.who}: ${slow.story.join(', ')}`);
   tell(
-    `${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices; told: ${counted(load.clients.flatMap((c) => c.seen.errors))}; lost: ${counted(load.clients.flatMap((c) => c.seen.closes))}`,
+    `${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices; errors: ${counted(load.clients.flatMap((c) => c.seen.errors))}; disconnects: ${counted(load.clients.flatMap((c) => c.seen.closes))}`,
   );
 }
 
-// Kills, one after the other, the leader of each shard in turn and every third time a router. Gives { name, took }.
+// Measures `n` failovers, one at a time. Kills the shard leaders in turn, and a router every third time. Returns a list
+// of { name, took }.
 async function failovers(cluster, load, n) {
   const all = [];
   const shards = new Set(cluster.names('store').map((name) => cluster.nodes[name].shard)).size;
@@ -308,7 +318,7 @@ async function failovers(cluster, load, n) {
   return all;
 }
 
-// One run. Gives { bad: what is wrong, in words; summary }.
+// Runs one chaos test. Returns { bad, summary }, where `bad` is a list of problems.
 export async function chaos({
   seconds,
   seed,
@@ -328,9 +338,10 @@ export async function chaos({
   const begin = now();
   const tell = (line) => say(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${line}`);
   tell(
-    `seed ${seed}: ${shards} x ${replicas} stores, ${routers} routers, ${edges} edges, ${users} people, faults for ${seconds} s${traces ? '' : ', none of disks: this machine does not let processes be traced'}`,
+    `seed ${seed}: ${shards} x ${replicas} stores, ${routers} routers, ${edges} edges, ${users} people, faults for ${seconds} s${traces ? '' : ', no disk faults because strace is not permitted'}`,
   );
-  const options = `${process.env.ASAN_OPTIONS ? `${process.env.ASAN_OPTIONS}:` : ''}detect_leaks=0`; // leaks cannot be looked for under strace
+  // LeakSanitizer does not work under strace.
+  const options = `${process.env.ASAN_OPTIONS ? `${process.env.ASAN_OPTIONS}:` : ''}detect_leaks=0`;
   const cluster = await Hosts.up({ shards, replicas, routers, edges, env: { store: { ASAN_OPTIONS: options } } });
   const bad = [];
   let load;
@@ -364,7 +375,7 @@ export async function chaos({
     };
   } catch (error) {
     bad.push(error.stack);
-    return { bad, summary: `chaos: seed ${seed} did not come to its end` };
+    return { bad, summary: `chaos: the run with seed ${seed} did not finish` };
   } finally {
     load?.stop();
     if (bad.length > 0 && process.env.CHAOS_KEEP) {
@@ -380,7 +391,7 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const { env } = process;
   const why = whyNoHosts();
   if (why) {
-    console.log(`chaos: nothing was run: ${why}`);
+    console.log(`chaos: cannot run: ${why}`);
     process.exit(1);
   }
   const { bad, summary } = await chaos({

@@ -1,4 +1,4 @@
-// The short part of `make chaos`: three replicas on hosts of their own under faults of every kind.
+// A short version of `make chaos`: three replicas in network namespaces, with all kinds of faults.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { chaos, judge } from './chaos.mjs';
@@ -9,7 +9,7 @@ const seed = Number(process.env.CHAOS_SEED || Date.now() % 1000000);
 const skip = whyNoHosts() ?? false;
 if (skip) console.log(`# chaos is skipped: ${skip}`);
 
-test(`nothing is lost, doubled or reordered between hosts, whatever happens to them (CHAOS_SEED=${seed})`, {
+test(`no message is lost, duplicated or reordered under random faults (CHAOS_SEED=${seed})`, {
   skip,
 }, async () => {
   const { bad, summary } = await chaos({
@@ -26,7 +26,7 @@ test(`nothing is lost, doubled or reordered between hosts, whatever happens to t
   assert.ok(bad.length === 0, bad.slice(0, 20).join('\n'));
 });
 
-// What is counted is seen: one chat of three messages, one device that has them all, and one thing wrong with it.
+// Tests of the checker itself. Each case adds one defect to a chat of three messages and a device that received them.
 const message = (seq) => ({
   chat: 'c',
   seq,
@@ -59,9 +59,9 @@ const scene = (change) => {
 for (const [what, change, want] of [
   ['nothing', () => {}, { missing: 0, doubled: 0, reordered: 0 }],
   ['an ack without its message', (s) => s.rows.push(ack(4)), { missing: 1, doubled: 0, reordered: 0 }],
-  ['an entry that did not come', (s) => s.entries.pop(), { missing: 1, doubled: 0, reordered: 0 }],
+  ['an undelivered entry', (s) => s.entries.pop(), { missing: 1, doubled: 0, reordered: 0 }],
   [
-    'an entry that came twice',
+    'a duplicated entry',
     (s) => s.entries.push({ ...message(3), inbox_seq: 4 }),
     { missing: 0, doubled: 1, reordered: 0 },
   ],
@@ -75,9 +75,9 @@ for (const [what, change, want] of [
     (s) => s.messages.push({ ...message(4), client_msg_id: 'm1' }) && s.entries.push({ ...message(4), inbox_seq: 4 }),
     { missing: 0, doubled: 1, reordered: 1 },
   ],
-  ['another body', (s) => (s.rows[1].body = 'x'), { missing: 0, doubled: 0, reordered: 0 }],
+  ['a different body', (s) => (s.rows[1].body = 'x'), { missing: 0, doubled: 0, reordered: 0 }],
 ]) {
-  test(`chaos would see: ${what}`, () => {
+  test(`the chaos checker reports ${what}`, () => {
     const { bad, ...counts } = scene(change);
     assert.deepEqual(counts, want);
     assert.equal(bad.length > 0, what !== 'nothing', bad.join('\n'));

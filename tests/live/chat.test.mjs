@@ -1,4 +1,4 @@
-// Two people talk in the terminal while the edges die under them: every line is shown exactly once, at both.
+// Tests the terminal client, `parley chat`, against a real cluster, including edge crashes.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ after(async () => {
   await cluster?.stop({ quiet: true });
 });
 
-// `parley chat` with its input in our hand.
+// Starts `parley chat` with its input and output connected to the test.
 function sit(user, name) {
   const person = { name, out: '' };
   person.child = run(
@@ -50,11 +50,11 @@ function sit(user, name) {
 
 const tell = () => `${people.map((p) => `--- ${p.name}\n${p.out}`).join('\n')}\n${cluster.tails()}`;
 
-test('every line is shown once at each, though both edges are killed', async () => {
+test('both users see every line exactly once, although both edges are killed', async () => {
   const ann = sit('ann', 'Ann');
   const bob = sit('bob', 'Bob');
   const lines = [];
-  await until('both are here', () => ann.out.includes('is here') && bob.out.includes('is here'), 60000, tell);
+  await until('both users are connected', () => ann.out.includes('is here') && bob.out.includes('is here'), 60000, tell);
   ann.say('/open @bob');
   bob.say('/open @ann');
   const say = async (person, n) => {
@@ -70,24 +70,24 @@ test('every line is shown once at each, though both edges are killed', async () 
   for (const name of ['edge1', 'edge2']) {
     const said = lines.length;
     const talking = talk();
-    await until('they are talking', () => lines.length > said + 6);
+    await until('more lines are sent', () => lines.length > said + 6);
     await cluster.kill(name);
     await talking;
     cluster.start(name);
     await talk();
   }
-  await cluster.kill('edge1'); // and both at once
+  await cluster.kill('edge1'); // now both edges at once
   await cluster.kill('edge2');
   await talk();
   cluster.start('edge1');
   cluster.start('edge2');
   await until(
-    'both have every line',
+    'both users have every line',
     () => lines.every((line) => ann.shows(line) > 0 && bob.shows(line) > 0),
     60000,
     tell,
   );
-  await sleep(500); // what is shown twice would be shown now
+  await sleep(500); // give duplicates time to appear
   for (const person of people) {
     for (const line of lines)
       assert.equal(person.shows(line), 1, `${person.name} shows ${line} ${person.shows(line)} times\n${tell()}`);
@@ -107,23 +107,23 @@ test('every line is shown once at each, though both edges are killed', async () 
   for (const person of people) assert.equal((await person.child.ended).code, 0, tell());
 });
 
-test('a new start with the same state file shows what was missed, once', async () => {
+test('a restart with the same state file shows missed messages once', async () => {
   const file = (user) => join(cluster.data, `${user}.state`);
   const state = (user) => readFileSync(file(user), 'utf8').split(' ');
-  const ahead = Date.now() + 3600e3; // its clock was ahead once: the number of its hello still goes up
+  const ahead = Date.now() + 3600e3; // The attempt number of hello must still increase if the clock was once ahead.
   writeFileSync(file('bob'), [...state('bob').slice(0, 2), String(ahead).padStart(20, '0')].join(' ') + '\n');
-  writeFileSync(file('ann'), state('ann').slice(0, 2).join(' ') + '\n'); // from before hellos had numbers
+  writeFileSync(file('ann'), state('ann').slice(0, 2).join(' ') + '\n'); // the older format, without an attempt number
   const bob = sit('bob', 'Bob');
-  await until('bob is here', () => bob.out.includes('is here'), 60000, tell);
+  await until('bob is connected', () => bob.out.includes('is here'), 60000, tell);
   bob.say('/open @ann');
   bob.say('<missed>');
-  await until('it is sent', () => bob.shows('<missed>') === 1, 60000, tell);
+  await until('the message is sent', () => bob.shows('<missed>') === 1, 60000, tell);
   bob.child.stdin.end();
   assert.equal((await bob.child.ended).code, 0, tell());
   const ann = sit('ann', 'Ann');
-  await until('ann sees it', () => ann.shows(': <missed>') > 0, 60000, tell);
-  await sleep(300); // a second time would come now
-  const next = Number(state('bob')[2]); // by one, and by the milliseconds between start and hello
+  await until('ann sees the message', () => ann.shows(': <missed>') > 0, 60000, tell);
+  await sleep(300); // give a duplicate time to appear
+  const next = Number(state('bob')[2]); // grows by one, plus the milliseconds between start and hello
   assert.ok(next > ahead && next < ahead + 60000, `${next} after ${ahead}`);
   assert.ok(Math.abs(Number(state('ann')[2]) - Date.now()) < 60000, tell());
   const plain = ann.out.split('\n').filter((line) => /\] Bob: <missed>$/.test(line));
@@ -132,44 +132,44 @@ test('a new start with the same state file shows what was missed, once', async (
   assert.equal((await ann.child.ended).code, 0, tell());
 });
 
-test('messages are answered, edited and deleted, and one sees who has read them', async () => {
+test('replies, reactions, edits, deletions and read receipts work in the terminal', async () => {
   const cat = sit('cat', 'Cat');
   const dan = sit('dan', 'Dan');
-  await until('both are here', () => cat.out.includes('is here') && dan.out.includes('is here'), 60000, tell);
+  await until('both users are connected', () => cat.out.includes('is here') && dan.out.includes('is here'), 60000, tell);
   cat.say('/open @dan');
   cat.say('<at eight>');
-  await until('dan has it', () => dan.shows('<at eight>') === 1, 60000, tell);
+  await until('dan has the message', () => dan.shows('<at eight>') === 1, 60000, tell);
   dan.say('/open @cat');
   dan.say('/reply <fine>');
   dan.say('/react +1');
   await until(
-    'cat has the answer',
+    'cat has the reply and the reaction',
     () => cat.shows('Dan: <fine>') === 1 && cat.shows('Dan: +1 to #') === 1,
     60000,
     tell,
   );
   cat.say('/edit <at nine>');
   await until('dan has the new text', () => dan.shows('<at nine>') === 1, 60000, tell);
-  await until('it is read', () => cat.say('/seen') && cat.shows('@dan  read') > 0, 60000, tell);
+  await until('cat sees the read receipt', () => cat.say('/seen') && cat.shows('@dan  read') > 0, 60000, tell);
   cat.say('/delete');
-  await until('it is gone', () => dan.shows('Cat deleted #') === 1, 60000, tell);
+  await until('dan sees the deletion', () => dan.shows('Cat deleted #') === 1, 60000, tell);
   assert.equal(dan.shows('! '), 0, tell());
   for (const person of [cat, dan]) person.child.stdin.end();
   for (const person of [cat, dan]) assert.equal((await person.child.ended).code, 0, tell());
 });
 
-test('a stranger asks first, a group has roles, and messages are sent on', async () => {
+test('message requests, group roles and forwarding work in the terminal', async () => {
   const settings = new Client(cluster, 'eva', { device: 'phone' });
   await settings.start();
   await settings.request('settings', { requests: true });
   settings.stop();
   const [eva, fin, gil] = [sit('eva', 'Eva'), sit('fin', 'Fin'), sit('gil', 'Gil')];
-  await until('all are here', () => [eva, fin, gil].every((person) => person.out.includes('is here')), 60000, tell);
+  await until('all users are connected', () => [eva, fin, gil].every((person) => person.out.includes('is here')), 60000, tell);
   for (const person of [fin, gil]) {
     person.say('/open @eva');
     person.say(`<hello from ${person.name}>`);
   }
-  await until('both ask', () => eva.shows('is from a stranger') === 2, 60000, tell);
+  await until('eva has both message requests', () => eva.shows('is from a stranger') === 2, 60000, tell);
   eva.say('/open @gil');
   eva.say('/block');
   await until('gil is blocked', () => eva.shows('(blocked)') === 1 && eva.shows('(declined)') === 1, 60000, tell);
@@ -182,29 +182,30 @@ test('a stranger asks first, a group has roles, and messages are sent on', async
   eva.say('/role @fin admin');
   eva.say('@fin <your turn>');
   await until(
-    'fin knows',
+    'fin sees the new role and the mention',
     () => fin.shows('Eva made fin an admin') === 1 && fin.shows('<your turn>') === 1,
     60000,
     tell,
   );
   fin.say('/list');
   await until('fin is mentioned', () => fin.shows('plans (1 new, you are mentioned)') === 1, 60000, tell);
-  assert.equal(fin.shows('<hello from Fin>'), 3, tell()); // as it was sent, sent on, and in the list
+  // the original, the forwarded copy and the preview in the list
+  assert.equal(fin.shows('<hello from Fin>'), 3, tell());
   fin.say('/open plans');
   fin.say('/pin');
   fin.say('/mute');
   fin.say('/top');
-  await until('it is pinned', () => eva.shows('Fin pinned #') === 1 && fin.shows('(pinned)') === 1, 60000, tell);
+  await until('the message and the chat are pinned', () => eva.shows('Fin pinned #') === 1 && fin.shows('(pinned)') === 1, 60000, tell);
   fin.say('/list');
-  await until('so the list says', () => fin.shows('plans (pinned) (muted)') === 1, 60000, tell);
+  await until('the list shows the chat as pinned and muted', () => fin.shows('plans (pinned) (muted)') === 1, 60000, tell);
   assert.equal(eva.shows('<unheard>'), 0, tell());
   for (const person of people) assert.equal(person.shows('does not know'), 0, tell());
   for (const person of [eva, fin, gil]) person.child.stdin.end();
   for (const person of [eva, fin, gil]) assert.equal((await person.child.ended).code, 0, tell());
 });
 
-// `script` gives it a terminal, as people have one.
-test('a half-typed line survives what others write, and they see that one types', async () => {
+// `script` runs the client in a pseudo-terminal.
+test('a half-typed line survives incoming messages and shows a typing indicator', async () => {
   const [hal, ivy] = ['hal', 'ivy'].map((user) => {
     const command = [parley, 'chat', '--user', user, '--port', cluster.port, '--data', cluster.data].join(' ');
     const env = { ...process.env, TERM: 'xterm', LANG: 'C', LC_ALL: 'C' };
@@ -242,6 +243,6 @@ test('a half-typed line survives what others write, and they see that one types'
   for (const person of [hal, ivy]) assert.equal((await person.child.ended).code, 0, tell());
 });
 
-test('the cluster ends well', async () => {
+test('the cluster shuts down cleanly', async () => {
   await cluster.stop();
 });

@@ -1,4 +1,4 @@
-// scripts/cluster.sh, as in the README: up, status, kill, start, down.
+// Tests scripts/cluster.sh: up, status, kill, start and down.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, get, parley, until } from '../lib/cluster.mjs';
 
-let cluster; // its directory, port and tokens; the script runs the nodes
+let cluster; // provides the directory, port and tokens; the script starts the nodes
 
 function script(...words) {
   const { status, stdout, stderr } = spawnSync(
@@ -32,13 +32,13 @@ after(async () => {
     try {
       if (existsSync(file)) process.kill(Number(readFileSync(file, 'utf8')), 'SIGKILL');
     } catch {
-      // it is gone
+      // The process has already exited.
     }
   }
   await cluster?.stop({ quiet: true });
 });
 
-test('up says where it is, with links that let in once; a killed edge comes back; down leaves nothing', async () => {
+test('up prints the URL and one-time login links, start restarts a killed edge, and down stops all nodes', async () => {
   const up = script('up');
   assert.equal(up.status, 0, up.out + cluster.tails());
   assert.match(up.out, /2 edges on port \d+, 2 routers, 1 store/);
@@ -68,7 +68,7 @@ test('up says where it is, with links that let in once; a killed edge comes back
   assert.match(down1.out, new RegExp(`^${name} +edge +down`, 'm'));
   assert.equal(script('start', name).status, 0);
   await until(
-    'all are up',
+    'all nodes are up',
     () => script('status').status === 0,
     60000,
     () => cluster.tails(),
@@ -79,11 +79,11 @@ test('up says where it is, with links that let in once; a killed edge comes back
   assert.equal(down.status, 0, down.out);
   for (const node of cluster.names()) {
     const pid = readFileSync(join(cluster.data, 'run', `${node}.pid`), 'utf8').trim();
-    assert.ok(!existsSync(`/proc/${pid}`), `${node} still runs`);
+    assert.ok(!existsSync(`/proc/${pid}`), `${node} is still running`);
   }
 });
 
-test('a mistake in the config is told once, and is no success', () => {
+test('a config error is reported once and fails the command', () => {
   const conf = join(cluster.data, 'cluster.conf');
   const text = readFileSync(conf, 'utf8');
   writeFileSync(conf, text.replace(/port = /, 'prot = '));
@@ -92,7 +92,7 @@ test('a mistake in the config is told once, and is no success', () => {
   writeFileSync(conf, text);
 });
 
-test('it is found by a link from another folder, also with CDPATH, and takes --data=DIR', () => {
+test('the script works through a symlink, with CDPATH set, and accepts --data=DIR', () => {
   const link = join(cluster.data, 'cluster');
   const real = realpathSync('scripts/cluster.sh');
   symlinkSync(real, link);

@@ -1,4 +1,4 @@
-// `parley console`: the page and what it asks for; only with the key that the command has printed.
+// Tests `parley console`: the dashboard page and its API, which requires the key that the command prints.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -11,7 +11,7 @@ before(async () => {
   child = run(parley, ['console', '--data', cluster.data], { stdio: ['ignore', 'pipe', 'inherit'] });
   let said = '';
   child.stdout.on('data', (text) => (said += text));
-  await until('an address', () => said.includes('\n'));
+  await until('the console prints its URL', () => said.includes('\n'));
   [, origin, key] = said.match(/^open {2}(http:\/\/127\.0\.0\.1:\d+)\/#([0-9a-f]{32})\n$/);
 });
 after(async () => {
@@ -22,7 +22,7 @@ after(async () => {
 
 const get = (path, headers = { 'X-Console-Key': key }) => fetch(origin + path, { headers });
 
-test('nodes, shards and metrics of the whole cluster', async () => {
+test('the console shows the nodes, shards and metrics of the whole cluster', async () => {
   const { green, nodes, shards } = await (await get('/cluster')).json();
   assert.equal(green, true);
   assert.deepEqual(nodes.map((n) => n.name).sort(), ['edge1', 'edge2', 'router1', 'router2', 'store1']);
@@ -37,7 +37,7 @@ test('nodes, shards and metrics of the whole cluster', async () => {
   assert.match(await (await get('/')).text(), /<title>parley console<\/title>/);
 });
 
-test('a console that stays open sees a whole cluster each time, and cuts no links', async () => {
+test('an idle console keeps its links and always reports a healthy cluster', async () => {
   const downs = async () =>
     [...(await (await get('/metrics')).text()).matchAll(/^parley_link_downs_total\{.*\} (\d+)$/gm)].reduce(
       (all, [, n]) => all + Number(n),
@@ -46,13 +46,13 @@ test('a console that stays open sees a whole cluster each time, and cuts no link
   await get('/cluster');
   const before = await downs();
   for (let i = 0; i < 4; i++) {
-    await sleep(2500); // links are given up after 2 s of silence
+    await sleep(2500); // links time out after 2 s of silence
     assert.deepEqual((await (await get('/cluster')).json()).problems, []);
   }
   assert.equal(await downs(), before);
 });
 
-test('a user has a session while connected, and no device that could ring', async () => {
+test('the console shows the sessions and push devices of a user', async () => {
   const ann = new Client(cluster, 'ann');
   await ann.start();
   const [session] = (await (await get('/sessions?user=ann')).json()).flat();
@@ -60,10 +60,10 @@ test('a user has a session while connected, and no device that could ring', asyn
   assert.match(session.edge, /^edge[12]$/);
   assert.match(await (await get('/push?user=default/ann')).text(), /no device of this user is registered/);
   ann.stop();
-  await until('no session', async () => (await (await get('/sessions?user=ann')).json()).flat().length === 0);
+  await until('the session has ended', async () => (await (await get('/sessions?user=ann')).json()).flat().length === 0);
 });
 
-test('nothing without the key, and a bad id is named', async () => {
+test('the console rejects requests without the key, and invalid user IDs', async () => {
   for (const path of ['/cluster', '/metrics', '/sessions?user=ann', '/push?user=ann']) {
     assert.equal((await get(path, {})).status, 403);
     assert.equal((await get(path, { 'X-Console-Key': key.replace(/./, (c) => (c === '0' ? '1' : '0')) })).status, 403);

@@ -1,5 +1,6 @@
-// kill -9 of any node, under load, again and again: nothing acked is missing, nothing is there twice, nothing is out of order,
-// and the clients carry on by themselves. SEED repeats the choice of nodes (not the timing), SURVIVES_SECONDS is how long.
+// Repeatedly sends SIGKILL to random nodes under load. No acknowledged message may be lost, duplicated or reordered,
+// and clients must recover on their own. SEED repeats the choice of nodes, but not the timing. SURVIVES_SECONDS sets
+// the duration.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { Cluster, now, sleep } from '../lib/cluster.mjs';
@@ -7,7 +8,7 @@ import { Load, random } from '../lib/load.mjs';
 
 const seed = Number(process.env.SEED ?? Date.now() % 1000000);
 const seconds = Number(process.env.SURVIVES_SECONDS ?? 20);
-const PAUSE_MAX_MS = 30000; // nothing takes longer, on a busy machine with sanitizers
+const PAUSE_MAX_MS = 30000; // latency limit, allowing for sanitizers and a busy machine
 let cluster, load;
 
 after(async () => {
@@ -28,7 +29,7 @@ function report(kills) {
   return Math.max(...rows.map((r) => Math.max(r.acked, r.delivered)));
 }
 
-test(`nothing is lost, doubled or reordered by kill -9 of any node for ${seconds} s (SEED=${seed})`, async () => {
+test(`no message is lost, duplicated or reordered in ${seconds} s of random crashes (SEED=${seed})`, async () => {
   const choose = random(seed);
   cluster = await Cluster.up();
   load = await Load.start(cluster, { users: 6, devices: [2, 2], seed });

@@ -1,4 +1,4 @@
-// The store's disk: a watermark that refuses writes in time, a disk that is really full, and one that fails.
+// Tests a store with low disk space (the free-space watermark), a full disk, a slow disk and a failing disk.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {
@@ -26,7 +26,7 @@ process.on('exit', () => {
   for (const dir of mounts.splice(0)) unmount(dir);
 });
 
-// A small disk of its own; needs root.
+// Mounts a small tmpfs. Requires root.
 function mount() {
   const dir = mkdtempSync(join(tmpdir(), 'parley-disk-'));
   execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MIB}m`, 'parley-test', dir]);
@@ -44,7 +44,7 @@ const freeMib = (dir) => {
   return (bavail * bsize) / 2 ** 20;
 };
 
-// Write a file until that much is left, 0: until nothing fits.
+// Fills the disk until `left` MiB are free. With 0, writes until ENOSPC.
 function fill(dir, left) {
   const fd = openSync(join(dir, 'filler'), 'a');
   const piece = Buffer.alloc(left === 0 ? 4096 : 65536, 0x55);
@@ -58,7 +58,7 @@ function fill(dir, left) {
 
 const empty = (dir) => rmSync(join(dir, 'filler'), { force: true });
 
-// ann talks to bob; every ack is recorded, every refusal kept.
+// A conversation in which ann sends messages to bob. Every ack is recorded.
 class Talk {
   static async start(cluster) {
     const talk = new Talk();
@@ -71,7 +71,7 @@ class Talk {
     return talk;
   }
 
-  // Resolves with the chat, or fails with the error's frame in `event`.
+  // Sends one message and resolves with its ack. On rejection, `error.event` is the error frame.
   say(size = 100) {
     const n = this.n++;
     return this.ann
@@ -83,11 +83,11 @@ class Talk {
     for (let i = 0; i < n; i++) await this.say(size);
   }
 
-  // What a send is told when the disk has no room. It may take a while until the store knows.
+  // Sends until a message is rejected, and returns the error frame. The store may need a while to notice the full disk.
   async refusal() {
     let told;
     await until(
-      'a send is refused',
+      'a send is rejected',
       () =>
         this.say(2000).then(
           () => false,
@@ -101,7 +101,7 @@ class Talk {
 
   async goesOn() {
     await until(
-      'a send is taken',
+      'a send is accepted',
       () =>
         this.say().then(
           () => true,
@@ -118,7 +118,7 @@ class Talk {
     const rows = this.recorder.rows();
     await checkHistory(this.cluster, rows, { [this.chat]: 'bob' });
     await until(
-      'bob has every ack',
+      'bob has every acknowledged message',
       () => rows.every(({ seq }) => this.bob.entries.some((e) => e.seq === seq)),
       60000,
       () => this.cluster.tails(),
@@ -133,13 +133,13 @@ class Talk {
   }
 }
 
-// Who logs in now hears at once why there is no welcome, and not when a client would give up.
+// Checks that a new login fails with disk_full promptly, instead of timing out.
 async function toldFull(cluster) {
   const begin = now();
   const late = new Client(cluster, 'carl');
   late.start().catch(() => {});
   await until(
-    'hello is answered',
+    'hello fails with disk_full',
     () => late.seen.errors.includes('disk_full'),
     60000,
     () => JSON.stringify(late.seen),
@@ -171,7 +171,7 @@ function scene(env) {
 describe('with a free-space watermark', () => {
   const s = scene({ STORE_FREE_MIN_MIB: 24 });
 
-  test('below it writes are refused with disk_full while reads go on; above it writes go on', async () => {
+  test('writes fail with disk_full below the watermark and resume above it, while reads continue', async () => {
     const { disk, cluster, talk } = s;
     fill(disk, 20);
     const told = await talk.refusal();
@@ -180,10 +180,11 @@ describe('with a free-space watermark', () => {
     assert.equal(told.retry, 'later');
     assert.ok(told.after_ms >= 1000, JSON.stringify(told));
     assert.match(cluster.log('store1'), /event=space_low .*store.free_min_mib=24 writes=refused/);
-    await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full', 'and the next one as well');
+    await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full', 'the next send is also rejected');
     const { messages } = await talk.bob.history(talk.chat);
     assert.equal(messages.length, talk.recorder.acks);
-    const late = new Client(cluster, 'bob', { device: 'late' }); // attaching writes a row: refused or not, nothing breaks
+    // Attaching writes a row, so it may be rejected. The client must still log in once there is space.
+    const late = new Client(cluster, 'bob', { device: 'late' });
     late.start().catch(() => {});
     assert.ok(((await talk.ann.request('chats')).chats ?? []).length === 1);
     empty(disk);
@@ -197,17 +198,17 @@ describe('with a free-space watermark', () => {
   });
 });
 
-describe('without one', () => {
+describe('without a watermark', () => {
   const s = scene({ STORE_FREE_MIN_MIB: 0 });
 
-  test('when the disk is full acks stop at once and the log says so; with space back it goes on, nothing acked is lost', async () => {
+  test('a full disk stops acks and is logged, and writes resume without data loss when space is freed', async () => {
     const { disk, cluster, talk } = s;
     fill(disk, 0);
     const told = await talk.refusal();
     console.log(`# ${talk.recorder.acks} acks before the disk was full`);
     assert.ok(['disk_full', 'unavailable'].includes(told.name), JSON.stringify(told));
     await until(
-      'the log says so',
+      'disk_full is logged',
       () => /event=disk_full /.test(cluster.log('store1')),
       60000,
       () => cluster.tail('store1'),
@@ -215,12 +216,12 @@ describe('without one', () => {
     const acks = talk.recorder.acks;
     await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full');
     await toldFull(cluster);
-    await sleep(1500); // it looks again, and there is still nothing
+    await sleep(1500); // let the store retry while the disk is still full
     await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full');
-    assert.equal(talk.recorder.acks, acks, 'acked while the disk was full');
+    assert.equal(talk.recorder.acks, acks, 'a message was acknowledged while the disk was full');
     empty(disk);
     await talk.goesOn();
-    await cluster.kill('store1'); // what the files say, not what the process remembers
+    await cluster.kill('store1'); // verify the data on disk, not the cache
     cluster.start('store1');
     await talk.goesOn();
     talk.stop();
@@ -228,14 +229,14 @@ describe('without one', () => {
   });
 });
 
-describe('three replicas without one', () => {
+describe('three replicas without a watermark', () => {
   let cluster;
   after(async () => {
     await cluster?.stop({ quiet: true });
     for (const dir of mounts.splice(0)) unmount(dir);
   });
 
-  test('when all disks are full, who logs in is told; with space back they come in', async () => {
+  test('logins fail with disk_full while all disks are full, and writes resume when space is freed', async () => {
     const disks = [mount(), mount(), mount()];
     const env = Object.fromEntries(disks.map((disk, i) => [`store${i + 1}`, { STORE_PATH: disk }]));
     cluster = await Cluster.up({
@@ -249,7 +250,7 @@ describe('three replicas without one', () => {
     disks.forEach((disk) => fill(disk, 0));
     await talk.refusal();
     await until(
-      'a send hears it',
+      'a send fails with disk_full',
       () =>
         talk.say().then(
           () => false,
@@ -266,7 +267,8 @@ describe('three replicas without one', () => {
   });
 });
 
-// The store under strace, which does something to its fdatasync. The leak checker does not work under ptrace.
+// Starts a cluster whose store runs under strace, which applies `inject` to fdatasync. LeakSanitizer does not work
+// under ptrace.
 async function traced(inject) {
   const cluster = await Cluster.make({ edges: 1, routers: 1 });
   cluster.env.store = { ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:detect_leaks=0` };
@@ -293,14 +295,14 @@ describe('a slow disk', () => {
     await cluster?.stop({ quiet: true });
   });
 
-  test('no ack comes before the sync; many sends share one', async () => {
+  test('acks wait for the sync, and concurrent sends share one sync', async () => {
     cluster = await traced(`delay_enter=${SYNC_MS * 1000}`);
     await cluster.wait();
     talk = await Talk.start(cluster);
     for (let i = 0; i < 5; i++) {
       const begin = now();
       await talk.say();
-      assert.ok(now() - begin >= SYNC_MS, `acked after ${now() - begin} ms, a sync takes ${SYNC_MS}`);
+      assert.ok(now() - begin >= SYNC_MS, `acked after ${now() - begin} ms, but a sync takes ${SYNC_MS} ms`);
     }
     const syncs = () => Number(/^parley_store_kv_syncs_total\{node="store1"[^}]*\} (\d+)$/m.exec(cluster.metrics())[1]);
     const before = syncs();
@@ -314,14 +316,14 @@ describe('a slow disk', () => {
   });
 });
 
-describe('a disk that fails', () => {
+describe('a failing disk', () => {
   let cluster, talk;
   after(async () => {
     talk?.stop();
     await cluster?.stop({ quiet: true });
   });
 
-  test('after a failed sync nothing is acked, the store ends and says why; a new start has everything acked', async () => {
+  test('a failed sync stops acks and the store, and all acknowledged messages survive the restart', async () => {
     cluster = await traced('error=EIO:when=60+');
     await cluster.wait();
     talk = await Talk.start(cluster);
@@ -338,14 +340,14 @@ describe('a disk that fails', () => {
     talking.catch(() => {});
     const { code, signal } = await gone;
     console.log(`# ${acks} acks before the failed sync`);
-    assert.ok(code > 0, `ended with ${code ?? signal}`);
+    assert.ok(code > 0, `exited with ${code ?? signal}`);
     assert.match(cluster.log('store1'), /level=error .*event=disk_failed .*error=/);
     const acked = talk.recorder.acks;
     await sleep(300);
-    assert.equal(talk.recorder.acks, acked, 'acked by a store that is gone');
+    assert.equal(talk.recorder.acks, acked, 'a message was acknowledged after the store exited');
     cluster.wrap = {};
     cluster.start('store1');
-    await talking; // the send that was under way is answered now
+    await talking; // the send that was in flight completes now
     await talk.says(10);
     await talk.allThere();
     talk.stop();
@@ -353,13 +355,13 @@ describe('a disk that fails', () => {
   });
 });
 
-test('the only store refuses a table that is cut short, and names it', async () => {
+test('a store without replicas refuses to start on a truncated table file and logs its name', async () => {
   const cluster = await Cluster.up({ edges: 1, routers: 1 });
   const dir = join(cluster.data, 'store1');
   await cluster.kill('store1');
-  cluster.start('store1'); // what the log holds goes into a table
+  cluster.start('store1'); // a restart flushes the log to a table file
   await until(
-    'it is open again',
+    'the store has restarted',
     () => cluster.log('store1').split(' event=store_started ').length === 3,
     60000,
     () => cluster.tails(),
@@ -378,7 +380,7 @@ test('the only store refuses a table that is cut short, and names it', async () 
   await cluster.stop({ quiet: true });
 });
 
-test('systemd never gives a node up, and starts no store before its disk is there', () => {
+test('systemd restarts nodes without limit and starts a store only after its disk is mounted', () => {
   const units = new URL('../../scripts/systemd/', import.meta.url);
   const names = readdirSync(units).filter((name) => name.endsWith('.service'));
   assert.ok(names.includes('parley.service'));

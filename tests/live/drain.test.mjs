@@ -1,11 +1,12 @@
-// SIGTERM: a node finishes what it has begun and leaves with 0, under load, and nothing acked is lost.
+// Graceful shutdown under load: on SIGTERM, a node finishes its requests in flight and exits with status 0. No
+// acknowledged message is lost.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Load } from '../lib/load.mjs';
 
-const DRAIN_MS = 4000; // edge.drain_ms here; 20,000 by default
+const DRAIN_MS = 4000; // edge.drain_ms; the default is 20,000
 let cluster, load;
 
 before(async () => {
@@ -20,16 +21,16 @@ after(async () => {
 
 const tell = () => load.describe();
 
-test('an edge tells its clients to go, and goes', async () => {
+test('a draining edge asks its clients to reconnect and then exits', async () => {
   load.talk();
   await load.acked(50);
   const there = load.clients.filter((client) => client.node === 'edge1');
-  assert.ok(there.length > 0, 'nobody is on edge1');
+  assert.ok(there.length > 0, 'no client is connected to edge1');
   const told = new Map(there.map((client) => [client, client.seen.reconnects]));
   const going = cluster.term('edge1');
-  await until('it says so', () => /edge_draining/.test(cluster.log('edge1')), 60000, tell);
+  await until('the edge logs that it is draining', () => /edge_draining/.test(cluster.log('edge1')), 60000, tell);
   for (let i = 0; i < 8; i++) {
-    // no new sockets
+    // The draining edge accepts no new connections.
     const guest = new Client(cluster, 'guest', { device: `g${i}` });
     await guest.start();
     assert.equal(guest.node, 'edge2');
@@ -40,20 +41,20 @@ test('an edge tells its clients to go, and goes', async () => {
   assert.ok(ms < DRAIN_MS + 10000, `${ms} ms`);
   console.log(`# ${there.length} clients drained from an edge in ${ms} ms`);
   for (const client of there)
-    assert.ok(client.seen.reconnects > told.get(client), `${client.user}/${client.device} was not told\n${tell()}`);
-  await Promise.all(there.map((client) => client.ready())); // at the other one, before this one is there again
+    assert.ok(client.seen.reconnects > told.get(client), `${client.user}/${client.device} got no reconnect event\n${tell()}`);
+  await Promise.all(there.map((client) => client.ready())); // They must reach edge2 before edge1 restarts.
   cluster.start('edge1');
   await load.settle();
   for (const client of there) assert.equal(client.node, 'edge2', tell());
   await load.check();
 });
 
-test('a client that does not go by itself is closed with 4200', async () => {
+test('a client that ignores the reconnect event is closed with 4200', async () => {
   const lazy = [];
   for (let i = 0; !lazy.some((client) => client.node === 'edge1'); i++) {
-    assert.ok(i < 100, 'all of them came to edge2');
+    assert.ok(i < 100, 'all connections went to edge2');
     const client = new Client(cluster, 'lazy', { device: `l${i}` });
-    client.connectIn = () => {}; // neither by itself nor when it is closed
+    client.connectIn = () => {}; // never reconnect
     await client.start();
     lazy.push(client);
   }
@@ -67,34 +68,34 @@ test('a client that does not go by itself is closed with 4200', async () => {
   cluster.start('edge1');
 });
 
-test('a router hands its users over', async () => {
+test('a draining router hands over its users', async () => {
   load.talk();
   await load.acked(50);
   const { code, ms } = await cluster.term('router1');
   assert.equal(code, 0, tell());
   assert.ok(ms < 30000, `${ms} ms`);
   console.log(`# a router drained in ${ms} ms`);
-  await load.acked(50); // without it
+  await load.acked(50); // while router1 is down
   cluster.start('router1');
   await load.settle();
   await load.check();
 });
 
-test('the store writes what it has begun', async () => {
+test('a draining store finishes its pending writes', async () => {
   load.talk();
   await load.acked(50);
   const { code, ms } = await cluster.term('store1');
   assert.equal(code, 0, tell());
   assert.ok(ms < 30000, `${ms} ms`);
   console.log(`# the store drained in ${ms} ms`);
-  await until('somebody waits for it', () => load.clients.some((client) => client.pending.size > 0), 60000, tell);
+  await until('a request is waiting for the store', () => load.clients.some((client) => client.pending.size > 0), 60000, tell);
   cluster.start('store1');
   await load.acked(50);
   await load.settle();
   await load.check();
 });
 
-test('the cluster ends well', async () => {
+test('the cluster shuts down cleanly', async () => {
   load.stop();
   await cluster.stop();
 });

@@ -1,5 +1,5 @@
-// Changes of messages with a real server. The browser client makes the same chat of them as history has. And a backup that is
-// made before a message is deleted has its text; one that is made later has not.
+// Tests message edits and deletions against a real server: deleted text disappears from later backups, and the browser
+// client's view of a chat matches the history.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { WebSocket } from '../../examples/websocket.mjs';
 import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
-const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no letter twice: nothing for a compressor
+const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no repeated letters, so compression leaves it searchable
 const data = mkdtempSync(join(tmpdir(), 'parley-forget-'));
 let server, port;
 
@@ -47,7 +47,7 @@ async function connect(user) {
     const mine = ++id;
     socket.send(JSON.stringify({ ...frame, id: mine }));
     await until(
-      `an answer to ${frame.type}`,
+      `${frame.type} has a response`,
       () => frames.some((f) => f.id === mine),
       60000,
       () => JSON.stringify(frames),
@@ -66,8 +66,8 @@ function backup(name) {
   ).length;
 }
 
-test('a backup made after the deletion does not have the text', async () => {
-  (await connect('bob')).close(); // has an inbox from now on
+test('a backup taken after a deletion does not contain the text', async () => {
+  (await connect('bob')).close(); // creates bob's inbox
   const ann = await connect('ann');
   const sent = await ann.ask({ type: 'send', to: 'bob', client_msg_id: 'm1', body: `${CANARY} one` });
   assert.equal(sent.state, 'sent');
@@ -83,7 +83,7 @@ test('a backup made after the deletion does not have the text', async () => {
   ann.close();
 });
 
-test('the browser client keeps a chat as history has it', async () => {
+test('the browser client applies changes so that its chat matches the history', async () => {
   globalThis.WebSocket ??= WebSocket;
   globalThis.addEventListener ??= () => {};
   const { Parley, change } = await import('../../web/parley.js');
@@ -131,7 +131,7 @@ test('the browser client keeps a chat as history has it', async () => {
       (m.reactions || []).map((r) => [r.reaction, r.count, Boolean(r.mine)]),
     ];
     const same = () => JSON.stringify([...messages.values()].map(what)) === JSON.stringify(shown.map(what));
-    await until('the same chat', same, 60000, () => JSON.stringify([...messages.values(), '---', ...shown], null, 1));
+    await until('the chat matches the history', same, 60000, () => JSON.stringify([...messages.values(), '---', ...shown], null, 1));
     assert.deepEqual(
       shown.map((m) => m.body || ''),
       ['hello', 'yes?', ''],

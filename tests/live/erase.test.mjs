@@ -1,4 +1,4 @@
-// `parley user export` and `parley user erase` in a cluster of two shards, one store of which is killed meanwhile.
+// Tests `parley user export` and `parley user erase` (GDPR) on two shards. One store is killed during the erasure.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -7,8 +7,8 @@ import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, parley, sleep } from '../lib/cluster.mjs';
 
-const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no letter twice: nothing for a compressor
-const SECRET = 'between ourselves:'; // before what others write
+const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no repeated letters, so compression leaves it searchable
+const SECRET = 'between ourselves:'; // prefix of the messages of other users
 const NAME = 'Wyhkzqxvpj';
 const TEXTS = 150;
 let cluster;
@@ -32,7 +32,7 @@ async function inBackup(name, text) {
   ).length;
 }
 
-test('what a person wrote is exported, and then gone for everyone', async () => {
+test('the messages of a user are exported, and then erased for all members', async () => {
   const ann = new Client(cluster, 'ann', { name: NAME });
   const friends = ['bob', 'cat', 'dan'].map((user) => new Client(cluster, user));
   await Promise.all([ann, ...friends].map((client) => client.start()));
@@ -50,7 +50,7 @@ test('what a person wrote is exported, and then gone for everyone', async () => 
     client_msg_id: 'club',
   });
   const naming = {
-    // what others do that names ann, by the kind and ref_seq that the export tells
+    // Entries in the group. The export includes those of other users only if they refer to ann.
     mentioned: await friends[0].send({ chat: group, mentions: ['ann', 'cat'] }, `${SECRET} ask ann and cat`),
     own: await ann.send({ chat: group }, 'ask me'),
     other: await friends[1].send({ chat: group }, `${SECRET} not about her`),
@@ -88,11 +88,11 @@ test('what a person wrote is exported, and then gone for everyone', async () => 
     .map((line) => JSON.parse(line));
   assert.equal(lines.filter((line) => line.type === 'message' && line.body?.startsWith(CANARY)).length, TEXTS);
   const others = lines.filter((line) => line.type === 'message' && line.sender !== 'ann');
-  assert.ok(!JSON.stringify(others).includes(SECRET)); // what they wrote is theirs
+  assert.ok(!JSON.stringify(others).includes(SECRET)); // the text of other users is not exported
   assert.deepEqual(
     others.filter(({ body }) => body).map(({ seq, body }) => [seq, body]),
     [[naming.forward.seq, 'ask me']],
-  ); // her own text
+  ); // a forward of ann's own text
   const inGroup = new Map(others.filter(({ chat }) => chat === group).map((line) => [line.seq, line]));
   assert.deepEqual(
     [...inGroup.keys()],
@@ -107,12 +107,12 @@ test('what a person wrote is exported, and then gone for everyone', async () => 
   );
   assert.deepEqual([inGroup.get(naming.role.seq).role, inGroup.get(naming.role.seq).users], ['admin', ['ann']]);
   assert.ok(lines.some((line) => line.type === 'state'));
-  assert.equal((await command('user', 'export', '--user', 'ann', '--to', file)).code, 1); // it writes over no file
+  assert.equal((await command('user', 'export', '--user', 'ann', '--to', file)).code, 1); // never overwrites a file
   assert.ok((await inBackup('before', CANARY)) > 0);
   assert.ok((await inBackup('before-name', NAME)) > 0);
 
   const erased = command('user', 'erase', '--user', 'ann');
-  await sleep(2200); // it has just begun
+  await sleep(2200); // the erasure has just begun
   await cluster.kill('store1');
   cluster.start('store1');
   const { code, out, err } = await erased;
@@ -133,7 +133,7 @@ test('what a person wrote is exported, and then gone for everyone', async () => 
   for (const client of [ann, ...friends]) client.stop();
 });
 
-test('bad input is refused', async () => {
+test('invalid arguments are rejected', async () => {
   for (const words of [
     ['erase'],
     ['export', '--user', 'ann'],

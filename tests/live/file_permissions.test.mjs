@@ -1,4 +1,5 @@
-// Who on a host gets at what: files that parley makes, files that were there before, and the systemd units.
+// Tests local access control: the modes of files that parley creates, warnings about existing files, and the sandboxing
+// of the systemd units.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
@@ -27,7 +28,7 @@ const below = (path) =>
     return entry.isDirectory() ? [one, ...below(one)] : [one];
   });
 
-test('data, config and keys are for the owner alone, whatever the umask is', async () => {
+test('data, config and keys are private to the owner, regardless of the umask', async () => {
   const before = process.umask(0o022);
   const cluster = await Cluster.up({ edges: 1, routers: 1 });
   try {
@@ -51,7 +52,7 @@ test('data, config and keys are for the owner alone, whatever the umask is', asy
   }
 });
 
-test('what is open to everybody is named, and left as it is', async () => {
+test('world-readable paths cause a warning and are not changed', async () => {
   const data = join(dir, 'data');
   execFileSync(parley, [
     'init',
@@ -75,7 +76,7 @@ test('what is open to everybody is named, and left as it is', async () => {
   let text = '';
   store.stderr.setEncoding('utf8').on('data', (part) => (text += part));
   await until(
-    'it runs',
+    'the store has started',
     () => text.includes('event=store_started'),
     60000,
     () => text,
@@ -86,7 +87,7 @@ test('what is open to everybody is named, and left as it is', async () => {
   assert.match(text, new RegExp(`warning: ${data} is open to every account of this host \\(mode 0755\\)`));
   assert.equal(mode(conf), 0o644);
   assert.equal(mode(data), 0o755);
-  // a command that writes the config anew keeps who may read it
+  // A command that rewrites the config preserves its mode.
   chmodSync(conf, 0o640);
   execFileSync(parley, ['cluster', 'add-edge', 'edge2', '--data', data]);
   assert.match(readFileSync(conf, 'utf8'), /edge2/);
@@ -95,7 +96,7 @@ test('what is open to everybody is named, and left as it is', async () => {
 
 const unit = (role) => readFileSync(`scripts/systemd/parley-${role}@.service`, 'utf8');
 
-test('each role has a user of its own, and a sandbox', () => {
+test('each role has its own system user and a sandbox', () => {
   const users = ROLES.map((role) => /^User=(.+)$/m.exec(unit(role))[1]);
   assert.equal(new Set(users).size, ROLES.length);
   const known = readFileSync('scripts/systemd/parley.sysusers', 'utf8');
@@ -110,12 +111,13 @@ test('each role has a user of its own, and a sandbox', () => {
     ]) {
       assert.ok(unit(role).split('\n').includes(line), `${role}: ${line}`);
     }
-    assert.doesNotMatch(unit(role), /^SystemCallFilter=~.*@resources/m); // ZeroMQ would abort
+    assert.doesNotMatch(unit(role), /^SystemCallFilter=~.*@resources/m); // ZeroMQ aborts if these calls are blocked
   }
-  assert.match(unit('store'), /^StateDirectory=parley$/m); // another directory would be an empty store after an upgrade
+  // With another directory, the store would start empty after an upgrade.
+  assert.match(unit('store'), /^StateDirectory=parley$/m);
 });
 
-test('systemd takes the units, and finds little exposed', {
+test('systemd-analyze accepts the units and rates their exposure as low', {
   skip: spawnSync('systemd-analyze', ['--version']).status !== 0,
 }, () => {
   copyFileSync('/bin/true', join(dir, 'parley'));

@@ -1,4 +1,5 @@
-// Who stays connected and who does not, with a heartbeat of two seconds: any sign of life counts.
+// Tests the idle timeout of WebSocket sessions with a heartbeat of two seconds. Any incoming frame keeps a session
+// alive.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -31,7 +32,8 @@ after(async () => {
   rmSync(data, { recursive: true, force: true });
 });
 
-// A client that sends `own` every so many ms and answers the edge's pings, or does not. Gives { code, ms } of its end.
+// Runs a client that sends the frame own() at intervals of `every` ms, and responds to pings if `answers` is true.
+// Returns the close code, if any, and the session's duration as { code, ms }.
 async function live(device, own, every, answers) {
   const raw = new Raw('127.0.0.1', port);
   const token = execFileSync(parley, ['token', device, '--data', data], { encoding: 'utf8' }).trim();
@@ -52,7 +54,7 @@ async function live(device, own, every, answers) {
   return { code, ms: now() - since };
 }
 
-test('any sign of life keeps a session, and a dead one ends in time', async () => {
+test('any incoming frame keeps a session alive, and a silent session times out', async () => {
   const [pings, speaks, rarely, pongs, dead] = await Promise.all([
     live('pings', () => frame(OP.ping, 'hi'), 0.9 * BEAT, false),
     live('speaks', () => frame(OP.text, '{"type":"ping"}'), BEAT, false),
@@ -60,10 +62,10 @@ test('any sign of life keeps a session, and a dead one ends in time', async () =
     live('pongs', null, 0, true),
     live('dead', null, 0, false),
   ]);
-  assert.equal(pings.code, undefined, 'who sends WebSocket pings');
-  assert.equal(speaks.code, undefined, 'who speaks every heartbeat');
-  assert.equal(rarely.code, undefined, 'who speaks every second heartbeat, as a hidden tab does');
-  assert.equal(pongs.code, undefined, 'who answers pings');
+  assert.equal(pings.code, undefined, 'a client that sends WebSocket pings');
+  assert.equal(speaks.code, undefined, 'a client that sends a request every heartbeat');
+  assert.equal(rarely.code, undefined, 'a client that sends a request every second heartbeat, as a background tab does');
+  assert.equal(pongs.code, undefined, 'a client that only responds to pings');
   assert.equal(dead.code, 4101);
   assert.ok(dead.ms > 2.3 * BEAT, `after ${dead.ms} ms`);
 });

@@ -1,4 +1,4 @@
-// What a terminal tells of the commands: `parley help`, and completion in bash, which asks the program itself.
+// Tests `parley help` and bash completion, which gets its candidates from the binary.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -13,14 +13,14 @@ const commands = () =>
     .stdout.match(/^ {2}\w+/gm)
     .map((line) => line.trim());
 
-// What Tab offers after these words; the last one is half typed.
+// Returns the Tab completions for these words. The last word is the prefix to complete.
 function offered(...words) {
   const script = `source packaging/parley.bash; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _parley; printf '%s\\n' "\${COMPREPLY[@]}"`;
   const out = execFileSync('bash', ['-c', script, 'bash', parley, ...words], { encoding: 'utf8' });
   return out.split('\n').filter(Boolean);
 }
 
-test('help COMMAND is COMMAND --help, for every command', () => {
+test('help COMMAND prints the same as COMMAND --help, for every command', () => {
   assert.ok(commands().length > 15);
   for (const name of commands().filter((one) => !['help', 'version'].includes(one))) {
     const { stdout, status } = said('help', name);
@@ -35,7 +35,7 @@ test('help COMMAND is COMMAND --help, for every command', () => {
   );
 });
 
-test('Tab completes commands, their words, options and nodes', () => {
+test('Tab completes commands, subcommands, options and node names', () => {
   const dir = mkdtempSync(join(tmpdir(), 'parley-help-'));
   execFileSync(parley, ['init', '--data', join(dir, 'data'), '--edges', '1', '--routers', '2']);
   assert.deepEqual(offered(''), commands());
@@ -49,6 +49,6 @@ test('Tab completes commands, their words, options and nodes', () => {
   assert.deepEqual(offered('push', 'why', '--c'), ['--chat']);
   assert.deepEqual(offered('cluster', 'drain', '--data', join(dir, 'data'), 'router'), ['router1', 'router2']);
   assert.deepEqual(offered('store', '--data', join(dir, 'data'), '--node', 'st'), ['store1']);
-  assert.deepEqual(offered('chat', '--user', 'a'), []); // nobody but the user knows
+  assert.deepEqual(offered('chat', '--user', 'a'), []); // user IDs cannot be completed
   rmSync(dir, { recursive: true });
 });

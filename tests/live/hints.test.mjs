@@ -1,4 +1,4 @@
-// Who is typing, and how many have read, through real processes and sockets; and what becomes of it when some of them stop.
+// Tests hints (typing indicators and read counts) with real processes, including stalled and crashed nodes.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { WebSocket } from '../../examples/websocket.mjs';
@@ -7,7 +7,7 @@ import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
 let cluster, ann, bob, cat, chat;
 
-// A device at this edge: they share a port, so it tries until it is there.
+// Connects a device to a specific edge. The edges share a port, so this retries until it reaches that edge.
 async function deviceAt(edge, user) {
   for (let i = 0; i < 100; i++) {
     const client = new Client(cluster, user, { device: `d${i}` });
@@ -36,23 +36,23 @@ after(async () => {
   await cluster?.stop();
 });
 
-test('typing is seen at the other edges, and ends by itself', async () => {
+test('a typing indicator reaches other edges and expires', async () => {
   say(ann, { type: 'typing' });
-  await until('bob sees it', () => typists(bob).at(-1) === 'ann');
-  await until('cat sees it', () => typists(cat).at(-1) === 'ann');
-  await until('it ends', () => typists(bob).at(-1) === '');
+  await until('bob sees ann typing', () => typists(bob).at(-1) === 'ann');
+  await until('cat sees ann typing', () => typists(cat).at(-1) === 'ann');
+  await until('the typing indicator ends', () => typists(bob).at(-1) === '');
   assert.deepEqual(typists(ann), []);
 });
 
-test('how many have read the last message', async () => {
+test('the sender receives the read count of the last message', async () => {
   const { seq } = await ann.send({ chat }, 'read this');
   for (const client of [bob, cat]) await client.request('read', { chat, seq });
-  await until('ann knows', () =>
+  await until('ann has the read count', () =>
     ann.hints.some((hint) => hint.type === 'read.by' && hint.seq === seq && hint.count === 2),
   );
 });
 
-// What web/parley.js needs of a browser.
+// The browser globals that web/parley.js needs.
 globalThis.WebSocket = class extends WebSocket {
   static OPEN = 1;
   get readyState() {
@@ -67,7 +67,7 @@ globalThis.CustomEvent ??= class extends Event {
   }
 };
 
-test('web/parley.js shows both', async () => {
+test('web/parley.js reports typing indicators and read counts', async () => {
   const { Parley } = await import('../../web/parley.js');
   const open = (user) => {
     const parley = new Parley({
@@ -79,7 +79,7 @@ test('web/parley.js shows both', async () => {
     const [typing, read] = [[], []];
     parley.addEventListener('typing', ({ detail }) => typing.push(detail.users.join()));
     parley.addEventListener('read_by', ({ detail }) => read.push(`${detail.seq} ${detail.count}`));
-    parley.focus(chat); // said when there is a connection
+    parley.focus(chat); // sent once the client is connected
     return new Promise((done) => {
       parley.addEventListener('live', () => done({ parley, typing, read }));
       parley.connect();
@@ -90,7 +90,7 @@ test('web/parley.js shows both', async () => {
     one.parley.typing(chat);
     await until('bob sees ann typing', () => other.typing.at(-1) === 'ann');
     const { seq } = await one.parley.send({ chat, body: 'typed' });
-    await until('it ends with the message', () => other.typing.at(-1) === '');
+    await until('the message ends the typing indicator', () => other.typing.at(-1) === '');
     await other.parley.read(chat, seq);
     await until('ann sees that bob has read it', () => one.read.includes(`${seq} 1`));
     assert.deepEqual(one.typing, []);
@@ -100,12 +100,13 @@ test('web/parley.js shows both', async () => {
   }
 });
 
-test('an edge that is stopped costs the others nothing', async () => {
+test('a stalled edge does not delay hints for other edges', async () => {
   cluster.signal('edge3', 'SIGSTOP');
   try {
     for (const users of ['ann', '', 'ann', '', 'ann', '']) {
       say(ann, { type: 'typing', off: users === '' });
-      await until(`bob sees '${users}'`, () => typists(bob).at(-1) === users, 4000); // after 5 s it would end by itself
+      // The limit is below 5 s, when the indicator would expire anyway.
+      await until(`bob sees '${users}'`, () => typists(bob).at(-1) === users, 4000);
       await sleep(300);
     }
   } finally {
@@ -113,20 +114,20 @@ test('an edge that is stopped costs the others nothing', async () => {
   }
 });
 
-test('a router that dies takes nobody along', async () => {
+test('typing indicators recover after a router crash', async () => {
   const seen = async () => {
-    // said again, as clients do: hints may be lost
+    // Repeat the hint, as clients do, because hints may be lost.
     say(ann, { type: 'typing' });
     await sleep(200);
     return typists(bob).at(-1) === 'ann';
   };
   for (const name of ['router1', 'router2']) {
-    await until('bob sees it', seen);
+    await until('bob sees ann typing', seen);
     await cluster.kill(name);
-    await until('nobody is typing for ever', () => typists(bob).at(-1) === '');
-    await until('the other one knows who looks', seen);
+    await until('the typing indicator expires', () => typists(bob).at(-1) === '');
+    await until('the other router delivers the typing indicator', seen);
     say(ann, { type: 'typing', off: true });
-    await until('it ends', () => typists(bob).at(-1) === '');
+    await until('the typing indicator ends', () => typists(bob).at(-1) === '');
     cluster.start(name);
     await cluster.wait();
   }

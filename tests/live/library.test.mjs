@@ -1,4 +1,5 @@
-// libparley as a C programmer gets it: `make install` into a folder of its own, pkg-config, gcc, and then a real server.
+// Tests libparley as a user gets it: installed with `make install-lib`, compiled with pkg-config and gcc, and run
+// against a real server.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -17,7 +18,8 @@ const token = (user, ...more) =>
   execFileSync(parley, ['token', user, '--data', cluster.data, ...more], { encoding: 'utf8' }).trim();
 let cluster, url;
 
-// One program of lib/library.c to its end: its output, or an error with what it complained of.
+// Runs one program of tests/lib/library.c. Resolves with its output, or rejects with an error that includes its stderr.
+// A trailing object adds environment variables.
 function use(what, ...words) {
   return new Promise((done, fail) => {
     const more = typeof words.at(-1) === 'object' ? words.pop() : {};
@@ -44,7 +46,7 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('nothing of the tree is in the header, and nothing but parley.h in the libraries', () => {
+test('the header is self-contained, and the libraries export only its functions', () => {
   const header = readFileSync(join(prefix, 'include/parley.h'), 'utf8');
   assert.deepEqual(readdirSync(join(prefix, 'include')), ['parley.h']);
   assert.deepEqual(
@@ -78,7 +80,7 @@ test('nothing of the tree is in the header, and nothing but parley.h in the libr
   );
 });
 
-test('the header is good for C++, and for the strictest C', () => {
+test('the header compiles as C++11 and as strict C99', () => {
   const check = (...words) =>
     execFileSync('gcc', [
       ...words,
@@ -93,12 +95,12 @@ test('the header is good for C++, and for the strictest C', () => {
   check('-x', 'c', '-std=c99');
 });
 
-test('the bot of the page answers, and misses nothing while it is away', async () => {
+test('the example bot replies, also to messages sent while it was stopped', async () => {
   const page = readFileSync('docs/clients/c-library.md', 'utf8');
   const source = readFileSync('examples/bot.c', 'utf8');
   assert.ok(
     page.includes(`\`\`\`c\n${source}\`\`\``),
-    'docs/clients/c-library.md does not show examples/bot.c as it is',
+    'docs/clients/c-library.md does not show the current examples/bot.c',
   );
   assert.ok(source.trim().split('\n').length <= 20);
   compile('examples/bot.c', 'bot');
@@ -106,25 +108,25 @@ test('the bot of the page answers, and misses nothing while it is away', async (
   const ask = (text) => use('ask', url, token('ann'), text);
   let bot = start();
   const place = () => existsSync(join(dir, 'bot.state')) && readFileSync(join(dir, 'bot.state'), 'utf8');
-  await until('the bot has a place in its inbox', () => /^(?!0{16})\w/.test(place()));
+  await until('the bot has saved a cursor', () => /^(?!0{16})\w/.test(place()));
   assert.equal(await ask('one'), 'You said that?');
   bot.kill('SIGTERM');
   await bot.ended;
   const late = ask('two');
-  await until('it is stored', async () => (await use('count', url, token('ann'))) === '3');
+  await until('the message is stored', async () => (await use('count', url, token('ann'))) === '3');
   bot = start();
   assert.equal(await late, 'You said that?');
-  assert.equal(await use('count', url, token('ann')), '4'); // and nothing is answered twice
+  assert.equal(await use('count', url, token('ann')), '4'); // no message got two replies
   bot.kill('SIGTERM');
   await bot.ended;
 });
 
-test('a request without a function of its own, as the page makes it', async () => {
+test('the group example sends a raw protobuf request', async () => {
   const page = readFileSync('docs/clients/c-library.md', 'utf8');
   const source = readFileSync('examples/group.c', 'utf8');
   assert.ok(
     page.includes(`\`\`\`c\n${source}\`\`\``),
-    'docs/clients/c-library.md does not show examples/group.c as it is',
+    'docs/clients/c-library.md does not show the current examples/group.c',
   );
   execFileSync('protoc-c', [`--c_out=${dir}`, '-I', config('--variable=protodir')[0], 'client.proto']);
   const flags = execFileSync('pkg-config', ['--cflags', '--libs', 'libprotobuf-c'], { encoding: 'utf8' })
@@ -141,7 +143,7 @@ test('a request without a function of its own, as the page makes it', async () =
   assert.equal(make(), chat);
 });
 
-test('a bot that is ended in the middle answers every message, and none twice', async () => {
+test('a bot that is repeatedly killed replies to every message exactly once', async () => {
   const N = 120;
   compile('examples/bot.c', 'busy');
   const start = () =>
@@ -149,7 +151,7 @@ test('a bot that is ended in the middle answers every message, and none twice', 
   rmSync(join(dir, 'bot.state'), { force: true });
   let bot = start();
   await until(
-    'it has a place',
+    'the bot has saved a cursor',
     () => existsSync(join(dir, 'bot.state')) && /^(?!0{16})\w/.test(readFileSync(join(dir, 'bot.state'), 'utf8')),
   );
   for (const signal of ['SIGTERM', 'SIGKILL']) {
@@ -164,28 +166,28 @@ test('a bot that is ended in the middle answers every message, and none twice', 
     }
     bot = start();
     const all = signal === 'SIGTERM' ? 2 * N : 4 * N + 2;
-    await until(`${all} messages are there`, async () => Number(await use('count', url, token('kim'))) >= all);
+    await until(`the chat has ${all} messages`, async () => Number(await use('count', url, token('kim'))) >= all);
     await use('flood', url, token('kim'), 'busy', '1');
-    await until('the last one is answered', async () => Number(await use('count', url, token('kim'))) >= all + 2);
+    await until('the last message has a reply', async () => Number(await use('count', url, token('kim'))) >= all + 2);
     assert.equal(await use('count', url, token('kim')), String(all + 2));
   }
   bot.kill();
   await bot.ended;
 });
 
-test('every request has its answer', async () => {
+test('every request function gets its response', async () => {
   assert.equal(await use('talk', url, token('carl')), '10#1:mended 10#2: 11#3:mended 13#4:👍 12#5: done');
 });
 
-test('what the server would refuse for good is refused at once, and the rest goes on', async () => {
+test('invalid requests are rejected locally, and later requests succeed', async () => {
   assert.equal(await use('refuse', url, token('rob')), 'done');
 });
 
-test('a wait ends by time, by a signal, and in a loop of the program', async () => {
+test('waiting works with a timeout, a wake-up from a signal handler, and a custom poll loop', async () => {
   assert.equal(await use('wait', url, token('will')), 'done');
 });
 
-test('handles in several threads, in a process with 600 files open', async () => {
+test('handles work in several threads of a process with 600 open files', async () => {
   assert.equal(await use('threads', url, token('tess')), 'done');
 });
 
@@ -208,7 +210,7 @@ test('open and close cycles in several threads leak nothing and close no descrip
   }
 });
 
-test('an end says why, and another token mends it', async () => {
+test('a failed connection reports its reason, and a new token resumes it', async () => {
   assert.match(await use('end', 'http://localhost', 'x'), /^3 0 url is not ws:/);
   assert.match(await use('end', url, ''), /^3 0 token is missing/);
   assert.match(await use('end', url, 'x'), /^3 200 /);
@@ -222,7 +224,7 @@ test('invalid UTF-8 in an error message is replaced', async () => {
   assert.match(await use('bad_state', url, 'x', `a${'ä'.repeat(200)}`), /^\/nonexistent\/aä+\ufffd$/);
 });
 
-test('a place that the program keeps itself: each message once', async () => {
+test('a cursor that the program stores itself resumes without duplicates', async () => {
   const follow = async (from, last) =>
     (await use('follow', url, token('fred'), from, last)).split('\n').map((line) => line.split('|'));
   const [[first, start]] = await follow('', 'resync');
@@ -239,7 +241,7 @@ test('a place that the program keeps itself: each message once', async () => {
   );
 });
 
-test('wss:// speaks TLS, and only with the server that it means', async () => {
+test('wss:// uses TLS and verifies the certificate and host name', async () => {
   const proxy = await tlsServer(dir, cluster.port);
   const at = (host) => `wss://${host}:${proxy.address().port}`;
   const trust = { SSL_CERT_FILE: join(dir, 'ca.pem') };
@@ -255,7 +257,7 @@ test('wss:// speaks TLS, and only with the server that it means', async () => {
   proxy.close();
 });
 
-test('the static library needs no libparley.so', async () => {
+test('a program linked with the static library does not need libparley.so', async () => {
   const libs = config('--static', '--libs').filter((word) => !word.startsWith('-L') && word !== '-lparley');
   compile('tests/lib/library.c', 'library-static', join(prefix, 'lib/libparley.a'), ...libs);
   const out = execFileSync(join(dir, 'library-static'), ['say', url, token('stan'), 'bob', 'static'], {

@@ -1,5 +1,5 @@
-// A bot with libparley while one of two shards is down: whose chats are on the other one are answered as ever, and what it owes
-// to the dead one is done later, once.
+// Tests a libparley bot while one of two shards is down. It keeps replying in chats on the healthy shard. Its pending
+// messages for the other shard are delivered later, exactly once.
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,8 +9,8 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, run, until } from '../lib/cluster.mjs';
 import { install } from '../lib/installed.mjs';
 
-const MESSAGES = 150; // with the answers more entries than a device may leave unacknowledged: 256
-const PLACE = 80; // bytes of a state file without messages
+const MESSAGES = 150; // with the replies, exceeds the window of 256 unacknowledged entries
+const PLACE = 80; // size of a state file without pending messages
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
 const state = join(dir, 'state');
 const { env, compile } = install(dir);
@@ -34,7 +34,8 @@ function connect(user) {
   return client.start().then(() => client);
 }
 
-// With the second shard down: a user for the bot, a friend who can talk with it, and somebody to whom it cannot write.
+// Call while the second shard is down. Picks a user for the bot (`hub`), a client that it can reach (`friend`), and a
+// user on the unavailable shard (`gone`).
 async function cast() {
   const names = Array.from({ length: 20 }, (_, i) => `user${i}`);
   const hub = await Promise.any(names.map(connect));
@@ -44,10 +45,10 @@ async function cast() {
       .send({ to }, 'are you there?')
       .then(() => reached.add(to))
       .catch(() => {});
-  const friend = await until('a friend is there', () =>
+  const friend = await until('a reachable user is found', () =>
     clients.find((client) => client !== hub && client.state === 'ready' && reached.has(client.user)),
   );
-  const refused = await until('somebody is not', () =>
+  const refused = await until('an unreachable user is found', () =>
     [...hub.pending.values()].find(({ story }) => story.some((what) => what.includes('unavailable'))),
   );
   for (const client of clients) if (client !== friend) client.stop();
@@ -56,7 +57,7 @@ async function cast() {
 
 const texts = (client, from) => client.entries.filter(({ sender }) => sender === from).map(({ body }) => body);
 
-test('a shard that is down silences a bot for its own chats alone, and what is owed to them is done later, once', async () => {
+test('a shard outage affects only the chats on that shard, and pending messages are delivered once afterwards', async () => {
   await cluster.kill('store2');
   const { hub, friend, gone } = await cast();
   const start = () =>
@@ -66,12 +67,12 @@ test('a shard that is down silences a bot for its own chats alone, and what is o
     });
   const answers = () => texts(friend, hub).filter((text) => text === 'yes').length;
   bot = start();
-  await until('the bot has a place', () => existsSync(state) && /^(?!0{16})\w/.test(readFileSync(state, 'utf8')));
+  await until('the bot has saved a cursor', () => existsSync(state) && /^(?!0{16})\w/.test(readFileSync(state, 'utf8')));
   for (let i = 0; i < MESSAGES; i++) {
     await friend.send({ to: hub }, i === 0 ? 'tell them' : 'and you?');
     await until(`answer ${i + 1}`, () => answers() === i + 1);
   }
-  assert.ok(statSync(state).size > PLACE); // the first message is kept there
+  assert.ok(statSync(state).size > PLACE); // the state file holds the pending first message
   bot.kill('SIGKILL');
   await bot.ended;
   cluster.start('store2');
@@ -79,10 +80,10 @@ test('a shard that is down silences a bot for its own chats alone, and what is o
   const late = await connect(gone);
   const { chat } = await late.send({ to: hub }, 'I am back');
   const told = async () => (await late.history(chat)).messages.filter(({ body }) => body === 'tell them').length;
-  await until('they are told', told);
-  await until('nothing is owed any more', () => statSync(state).size === PLACE);
+  await until('the pending message is delivered', told);
+  await until('no message is pending', () => statSync(state).size === PLACE);
   await friend.send({ to: hub }, 'tell them nothing');
-  await until('the last answer', () => answers() > MESSAGES);
+  await until('the last reply arrives', () => answers() > MESSAGES);
   assert.deepEqual([await told(), answers()], [1, MESSAGES + 1]);
   bot.kill();
   await bot.ended;

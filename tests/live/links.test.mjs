@@ -1,4 +1,5 @@
-// Who is no node of this cluster, or not the one it says it is, is refused and counted; the mesh goes on. And /metrics reads.
+// Tests the authentication of node links. A node with an unknown key or a false name is rejected and counted, and the
+// cluster keeps working. Also checks the format of /metrics.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,7 +12,7 @@ let cluster;
 
 before(async () => {
   cluster = await Cluster.up({ routers: 3, edges: 2 });
-  await cluster.kill('router3'); // their places are for the strangers
+  await cluster.kill('router3'); // the impostors use these two names
   await cluster.kill('edge2');
 });
 
@@ -24,13 +25,13 @@ const metric = (text, name, labels) => {
   return [...text.matchAll(found)].reduce((sum, m) => sum + Number(m[1]), 0);
 };
 
-// A node with the cluster's config, changed as edit says, and keys of its own.
+// Starts an impostor: a node with its own key files and a copy of the cluster's config, modified by edit().
 function stranger(name, edit, keyFiles) {
   const { role } = cluster.nodes[name];
   const dir = join(cluster.data, `stranger-${name}`);
   mkdirSync(join(dir, 'keys'), { recursive: true });
   for (const [from, to] of Object.entries(keyFiles)) copyFileSync(from, join(dir, 'keys', to));
-  copyFileSync(join(cluster.data, 'token.key'), join(dir, 'token.key')); // the config names it as its neighbour
+  copyFileSync(join(cluster.data, 'token.key'), join(dir, 'token.key')); // the config refers to it by a relative path
   writeFileSync(join(dir, 'cluster.conf'), edit(readFileSync(join(cluster.data, 'cluster.conf'), 'utf8')));
   const log = openSync(join(cluster.data, 'log', `stranger-${name}.log`), 'w');
   const child = run(
@@ -48,20 +49,20 @@ function stranger(name, edit, keyFiles) {
 const keyOf = (conf, name) =>
   new RegExp(`^    ${name}\\n(?:        .*\\n)*?        public_key = "(.*)"$`, 'm').exec(conf)[1];
 
-// The config with the keys of two nodes exchanged.
+// Returns the config with the public keys of two nodes swapped.
 const swapped = (conf, a, b) => {
   const other = { [keyOf(conf, a)]: keyOf(conf, b), [keyOf(conf, b)]: keyOf(conf, a) };
   return conf.replace(/public_key = "(.*)"/g, (line, key) => `public_key = "${other[key] ?? key}"`);
 };
 
-// by: who refuses and says so in his log. Counted there under labels.
+// Waits until one of the nodes `by` logs `line` and the rejection is counted with `labels`. Then stops the impostor.
 async function refused(child, by, line, labels) {
   const says = () => by.some((name) => line.test(cluster.log(name)));
   await until(`${by} log ${line}`, says, 60000, () => `${child.log()}\n${cluster.tails()}`);
   await until(`${labels} is counted`, () => metric(cluster.metrics(), 'parley_link_refused_total', labels) > 0);
   child.kill('SIGTERM');
   const { code, signal } = await child.ended;
-  assert.equal(code, 0, `the stranger ended with ${code ?? signal}: ${child.log()}`);
+  assert.equal(code, 0, `the impostor exited with ${code ?? signal}: ${child.log()}`);
 }
 
 async function goesOn(text) {
@@ -70,7 +71,7 @@ async function goesOn(text) {
   await Promise.all([ann.start(), bob.start()]);
   await ann.send({ to: 'bob' }, text);
   await until(
-    'bob has it',
+    'bob has the message',
     () => bob.entries.some((e) => e.body === text),
     60000,
     () => cluster.tails(),
@@ -79,7 +80,7 @@ async function goesOn(text) {
   bob.stop();
 }
 
-test('a router with a key nobody knows is refused by the store', async () => {
+test('the store rejects a router with an unknown key', async () => {
   execFileSync(parley, ['init', '--data', join(cluster.data, 'other'), '--routers', '3', '--port', '1']);
   const other = readFileSync(join(cluster.data, 'other', 'cluster.conf'), 'utf8');
   const child = stranger('router3', (conf) => conf.replace(keyOf(conf, 'router3'), () => keyOf(other, 'router3')), {
@@ -89,7 +90,7 @@ test('a router with a key nobody knows is refused by the store', async () => {
   await goesOn('after the wrong key');
 });
 
-test("a router with a right key under another node's name is refused by the store", async () => {
+test("the store rejects a router that uses another router's key", async () => {
   const child = stranger('router3', (conf) => swapped(conf, 'router3', 'router1'), {
     [join(cluster.data, 'keys', 'router1.key')]: 'router3.key',
   });
@@ -97,7 +98,7 @@ test("a router with a right key under another node's name is refused by the stor
   await goesOn('after the wrong name');
 });
 
-test("an edge with another edge's key is refused by the routers", async () => {
+test("the routers reject an edge that uses another edge's key", async () => {
   const edit = (conf) => swapped(conf, 'edge2', 'edge1').replace(/port = \d+/, 'port = 0');
   const child = stranger('edge2', edit, { [join(cluster.data, 'keys', 'edge1.key')]: 'edge2.key' });
   await refused(
@@ -109,14 +110,14 @@ test("an edge with another edge's key is refused by the routers", async () => {
   await goesOn('after the wrong edge');
 });
 
-test('a node whose key file does not go with its name does not start', async () => {
+test('a node does not start if its key file does not match its name', async () => {
   const child = stranger('edge2', (conf) => conf, { [join(cluster.data, 'keys', 'edge1.key')]: 'edge2.key' });
   const { code } = await child.ended;
   assert.notEqual(code, 0);
   assert.match(child.log(), /key_refused.*edge2/);
 });
 
-test('/metrics is Prometheus text', async () => {
+test('/metrics uses the Prometheus text format', async () => {
   const { status, head, body } = await get(cluster.port, '/metrics');
   assert.equal(status, 200);
   assert.match(head, /^content-type: text\/plain/im);
@@ -126,7 +127,7 @@ test('/metrics is Prometheus text', async () => {
   for (const line of body.trimEnd().split('\n')) {
     const comment = /^# (HELP|TYPE) ([a-z_:][a-z0-9_:]*) (.+)$/.exec(line);
     if (comment?.[1] === 'TYPE') {
-      assert.ok(!type[comment[2]], `typed twice: ${line}`);
+      assert.ok(!type[comment[2]], `duplicate TYPE line: ${line}`);
       assert.match(comment[3], /^(counter|gauge|histogram)$/);
       type[comment[2]] = comment[3];
     }
@@ -134,9 +135,9 @@ test('/metrics is Prometheus text', async () => {
     const sample = /^([a-z_:][a-z0-9_:]*)\{([a-z_]+="[^"\\\n]*"(?:,[a-z_]+="[^"\\\n]*")*)\} (-?\d+(?:\.\d+)?)$/.exec(
       line,
     );
-    assert.ok(sample, `no sample: ${line}`);
+    assert.ok(sample, `not a sample: ${line}`);
     const name = type[sample[1]] ? sample[1] : sample[1].replace(/_(bucket|sum|count)$/, '');
-    assert.ok(type[name], `without a type before it: ${line}`);
+    assert.ok(type[name], `sample without a preceding TYPE line: ${line}`);
     assert.ok(!seen.has(`${sample[1]}{${sample[2]}`), `twice: ${line}`);
     seen.add(`${sample[1]}{${sample[2]}`);
     if (type[name] === 'counter') assert.match(sample[1], /_total$/, line);
@@ -144,6 +145,6 @@ test('/metrics is Prometheus text', async () => {
   assert.ok(seen.size > 10);
 });
 
-test('a cluster with a stranger at its door ends well', async () => {
+test('the cluster shuts down cleanly after rejecting impostors', async () => {
   await cluster.stop();
 });

@@ -1,6 +1,6 @@
-// Texts, names and secrets that no log may have: they go through every program, are refused in many ways, and programs are
-// killed with them. Then nothing that an operator reads has any of them: logs at level debug, ledgers, metrics, command lines,
-// and what commands print.
+// Checks that message text, names and secrets never reach anything that an operator reads: debug logs, the notification
+// log, metrics, command lines and command output. The tests send unique canary values through every node, including
+// rejected requests and crashes. The last test searches for them.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
@@ -13,22 +13,22 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, get, until } from '../lib/cluster.mjs';
 import { Poller, request } from '../lib/poller.mjs';
 
-const canaries = {}; // what it was -> the text
+const canaries = {}; // description -> canary value
 const secret = (what, text) => (canaries[what] = text);
 const word = (what) => secret(what, `canary${randomBytes(9).toString('hex')}`);
 
 let cluster, gateway, backend, ann, bob;
-const seen = []; // { where, text }: all that an operator could read
-const lines = new Set(); // command lines of all processes
+const seen = []; // { where, text }: everything that an operator could read
+const lines = new Set(); // command lines of the test's processes
 
-// What `ps` shows, of the processes of this test.
+// Records the command lines of this test's processes, as `ps` shows them.
 function look() {
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     try {
       const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
       if (line.includes(cluster.data)) lines.add(line);
     } catch {
-      /* it has ended */
+      /* The process has exited. */
     }
   }
 }
@@ -58,9 +58,10 @@ const post = (path, fields, token, headers = {}) =>
   }));
 
 before(async () => {
-  gateway = await Gateway.open(async () => ({ status: 400, body: { reason: 'BadDeviceToken' } })); // refusals are logged more than successes
+  // Failures produce more log output than successes.
+  gateway = await Gateway.open(async () => ({ status: 400, body: { reason: 'BadDeviceToken' } }));
   backend = createServer((asked, answer) =>
-    asked.resume().on('end', () => answer.writeHead(500).end(word('answer of the hook'))),
+    asked.resume().on('end', () => answer.writeHead(500).end(word('webhook response'))),
   ).listen(0, '127.0.0.1');
   await new Promise((done) => backend.once('listening', done));
   const settings = Object.entries(environment({ ...apns(gateway), ...fcm(gateway), ...web() })).filter(([name]) =>
@@ -73,9 +74,9 @@ before(async () => {
     push: 1,
     env: { all: { ...all, LOG_LEVEL: 'debug', CLUSTER_ACCOUNTS: 'on' } },
   });
-  const hook = secret('secret of the hook', randomBytes(32).toString('base64'));
+  const hook = secret('webhook secret', randomBytes(32).toString('base64'));
   writeFileSync(join(cluster.data, 'hook.key'), `whsec_${hook}\n`, { mode: 0o600 });
-  const path = word('path of the hook');
+  const path = word('webhook path');
   appendFileSync(
     join(cluster.data, 'cluster.conf'),
     `
@@ -104,7 +105,7 @@ after(async () => {
   backend?.close();
 });
 
-test('everything has a canary in it, and goes through', async () => {
+test('requests with canaries in every field succeed', async () => {
   ann = new Client(cluster, 'ann', { name: word('display name') });
   bob = new Client(cluster, 'bob', { name: 'Bob' });
   secret('token', ann.token.split('.')[2]);
@@ -133,7 +134,7 @@ test('everything has a canary in it, and goes through', async () => {
   await ann.request('draft', { chat, body: word('draft') });
   await bob.request('report', { chat, seq, reason: word('reason of a report') });
   const link = await ann.request('upload', { chat, content_type: 'text/plain', size: 5 });
-  secret('link to a file', new URL(link.url, 'http://x').pathname.split('/').at(-1));
+  secret('signed URL', new URL(link.url, 'http://x').pathname.split('/').at(-1));
   const sent = await fetch(new URL(link.url, `http://127.0.0.1:${cluster.port}`), {
     method: 'PUT',
     body: 'hello',
@@ -142,22 +143,22 @@ test('everything has a canary in it, and goes through', async () => {
   assert.equal(sent.status, 200);
 });
 
-test('notifications and hooks fail with canaries in them', async () => {
+test('push notifications and webhooks with canaries fail', async () => {
   const devices = {
-    phone: { platform: 'apns', token: secret('token for Apple', randomBytes(32).toString('hex')) },
-    tablet: { platform: 'fcm', token: word('token for Firebase') },
+    phone: { platform: 'apns', token: secret('APNs token', randomBytes(32).toString('hex')) },
+    tablet: { platform: 'fcm', token: word('FCM token') },
     browser: { ...subscription(gateway, `/push/${word('endpoint')}`) },
   };
-  secret('key of a browser', devices.browser.auth);
+  secret('Web Push auth secret', devices.browser.auth);
   for (const [device, registration] of Object.entries(devices)) {
     const client = new Client(cluster, 'cyd', { device });
     await client.start();
     await client.request('device.push', registration);
     client.stop();
   }
-  await ann.send({ to: 'cyd' }, word('text for a sleeping phone'));
+  await ann.send({ to: 'cyd' }, word('text for an offline device'));
   await until(
-    'three devices were rung',
+    'three push notifications are sent',
     () =>
       ['/3/device/', ':send', '/push/'].every((part) => gateway.requests.some(({ path }) => path.includes(part))) ||
       gateway.requests.length >= 3,
@@ -165,7 +166,7 @@ test('notifications and hooks fail with canaries in them', async () => {
     () => JSON.stringify(gateway.requests.map(({ path }) => path)),
   );
   await until(
-    'the hook has failed',
+    'the webhook has failed',
     async () => /last error/.test((await command('hooks')).out),
     60000,
     () => cluster.tails(),
@@ -175,7 +176,7 @@ test('notifications and hooks fail with canaries in them', async () => {
   assert.match(why.out, /phone/);
 });
 
-test('accounts and API keys, right and wrong', async () => {
+test('accounts and API keys are used with valid and invalid canary credentials', async () => {
   const password = word('password');
   const made = await post('/v1/account.create', {
     user: 'dan',
@@ -195,7 +196,7 @@ test('accounts and API keys, right and wrong', async () => {
   const code = execFileSync(cluster.binary, ['token', 'fay', '--once', '--data', cluster.data], {
     encoding: 'utf8',
   }).trim();
-  secret('code of a link', code.split('.').at(-1));
+  secret('one-time code', code.split('.').at(-1));
   const entered = await post('/v1/account.code', { code, client_msg_id: 'c-1' });
   assert.equal(entered.status, 200, entered.text);
   secret('token for a code', entered.token.split('.')[2]);
@@ -208,7 +209,7 @@ test('accounts and API keys, right and wrong', async () => {
   secret('API key', key.split('_').at(-1));
   cluster.signal('edge1', 'SIGHUP');
   await until(
-    'the edge knows the key',
+    'the edge has loaded the key',
     () => cluster.log('edge1').includes('action=key-accepted on=key:backend'),
     60000,
     () => cluster.tail('edge1'),
@@ -251,13 +252,13 @@ test('refusals', async () => {
   const wrong = new Client(cluster, 'ann', { device: 'forger' });
   wrong.token = forged('signature at a WebSocket');
   wrong.start().catch(() => {});
-  await until('it is refused', () => wrong.seen.closes.includes(4300));
+  await until('the connection is rejected', () => wrong.seen.closes.includes(4300));
   wrong.stop();
   const bodies = [
     `{"body":"${word('broken JSON')}`,
     `{"body":["${word('wrong type')}"]}`,
     { to: 'bob', client_msg_id: 'x', [word('unknown field')]: 1 },
-    { to: word('id with a blank') + ' ', client_msg_id: 'x', body: word('text to nobody') },
+    { to: word('ID with a space') + ' ', client_msg_id: 'x', body: word('text to an invalid user') },
     { to: 'bob', client_msg_id: 'long', body: word('long text').repeat(10000) },
   ];
   for (const body of bodies) await post('/v1/send', body, ann.token);
@@ -265,11 +266,11 @@ test('refusals', async () => {
   const poller = new Poller(cluster, 'eve');
   await poller.poll({ type: 'send', id: 1, to: 'bob', client_msg_id: 'p-1', body: word('text of a poll') });
   await assert.rejects(
-    ann.request('send', { chat: 'g:not-there', client_msg_id: 'n-1', body: word('text to no chat') }),
+    ann.request('send', { chat: 'g:not-there', client_msg_id: 'n-1', body: word('text to an unknown chat') }),
   );
 });
 
-test('programs are killed with a canary in their hands', async () => {
+test('nodes are killed while they handle a canary', async () => {
   for (const name of ['store1', 'router1', 'push1', 'edge1']) {
     const sent = ann.send({ to: 'bob' }, word(`text while ${name} is killed`));
     await cluster.kill(name);
@@ -311,11 +312,11 @@ test('commands', async () => {
   assert.match(
     readFileSync(join(cluster.data, 'ann.jsonl'), 'utf8'),
     new RegExp(canaries['edited text']),
-    'the canaries were there to be found',
+    'the export proves that the canaries were stored',
   );
 });
 
-// Where these words are, with the line.
+// Searches the collected output for these values. Returns a description of each match, with its line.
 const search = (words) =>
   seen.flatMap(({ where, text }) =>
     Object.entries(words)
@@ -329,14 +330,14 @@ const search = (words) =>
       }),
   );
 
-test('and no operator can read any of them', () => {
+test('no canary appears in anything that an operator can read', () => {
   for (const name of cluster.names()) seen.push({ where: `log of ${name}`, text: cluster.log(name) });
   if (existsSync(join(cluster.data, 'audit.log')))
     seen.push({ where: 'audit.log', text: readFileSync(join(cluster.data, 'audit.log'), 'utf8') });
-  assert.ok(lines.size > 5, 'command lines were seen');
+  assert.ok(lines.size > 5, 'command lines were recorded');
   seen.push({ where: 'ps', text: [...lines].join('\n') });
   assert.ok(seen.find(({ where }) => where === 'log of edge1').text.includes('level=debug'));
   assert.ok(Object.keys(canaries).length > 50);
-  assert.ok(search({ 'id of a user': 'default/ann' }).length > 0, 'what is there is found');
+  assert.ok(search({ 'user ID': 'default/ann' }).length > 0, 'the search finds a value that is known to be logged');
   assert.deepEqual(search(canaries), []);
 });

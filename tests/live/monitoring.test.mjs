@@ -1,5 +1,5 @@
-// monitoring/ with a real Prometheus: it reads a cluster that works, each query of the board and of the alerts gets an answer, and
-// the alerts say nothing until a node is down.
+// Tests the files in monitoring/ with a real Prometheus. Every dashboard and alert query must return data, and no alert
+// may fire until a node is down.
 import assert from 'node:assert/strict';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ const skip = existsSync(program) ? false : 'Prometheus is not installed: scripts
 const people = [];
 let cluster, prometheus, url;
 
-// Give each node a port for operators. Returns their addresses.
+// Configures an admin port for each node and returns the addresses.
 async function addAdmins() {
   const conf = join(cluster.data, 'cluster.conf');
   const targets = [];
@@ -63,11 +63,11 @@ before(async () => {
   await cluster.wait();
   await startPrometheus(targets);
   await until(
-    'Prometheus reads every node',
+    'Prometheus scrapes every node',
     async () => {
       const all = await fetch(`${url}/targets`)
         .then((answer) => answer.json())
-        .catch(() => null); // while it starts it answers in words
+        .catch(() => null); // Prometheus responds with plain text during startup.
       return (
         all?.data.activeTargets.length === targets.length &&
         all.data.activeTargets.every(({ health }) => health === 'up')
@@ -87,7 +87,7 @@ after(async () => {
   await cluster?.stop();
 });
 
-// Ask until there is an answer: a rate needs two looks at something that happens.
+// Sends messages until each query returns data. A rate needs two scrapes with activity between them.
 async function answered(queries) {
   for (const [what, text] of queries) {
     await until(
@@ -101,19 +101,19 @@ async function answered(queries) {
   }
 }
 
-test('each panel of the board shows something', { skip }, async () => {
+test('every dashboard panel has data', { skip }, async () => {
   const { panels } = JSON.parse(readFileSync('monitoring/grafana.json', 'utf8'));
   const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr]));
   assert.ok(queries.length > 10);
   await answered(queries);
 });
 
-test('each alert looks at something, and none goes off while all is well', { skip }, async () => {
+test('every alert query has data, and no alert fires on a healthy cluster', { skip }, async () => {
   const { groups } = await ask('rules');
   const rules = groups.flatMap((group) => group.rules);
   assert.ok(rules.length > 10);
   for (const { name, health, lastError } of rules) assert.notEqual(health, 'err', `${name}: ${lastError}`);
-  // With `bool` a comparison gives 0 or 1 instead of nothing.
+  // With `bool`, a comparison returns 0 or 1 instead of an empty result.
   await answered(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
   assert.deepEqual(
     (await ask('alerts')).alerts.map(({ labels }) => labels),
@@ -121,10 +121,10 @@ test('each alert looks at something, and none goes off while all is well', { ski
   );
 });
 
-test('a node that is down is told', { skip }, async () => {
+test('an alert fires when a node is down', { skip }, async () => {
   await cluster.kill('router2');
   const [alert] = await until(
-    'an alert',
+    'ParleyNodeDown fires',
     async () => {
       const { alerts } = await ask('alerts');
       return (

@@ -1,5 +1,5 @@
-// Stores whose directories cannot be renamed, as is usual: one is a mount point of its own, one a symbolic link to another disk.
-// Both put bad data aside and take a copy of all rows, and everything stays on their disks.
+// Tests stores whose data directory cannot be renamed: one is a mount point, the other a symlink to another disk. Both
+// must quarantine corrupt data and install a snapshot, keeping all files on their own disk.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
@@ -27,19 +27,20 @@ after(async () => {
   rmSync(other, { recursive: true, force: true });
 });
 
-// Without CURRENT the data is damaged: the store puts it aside, and needs a copy because the others have trimmed their logs.
+// Corrupts a store by removing CURRENT. It quarantines its data and needs a snapshot, because the other replicas have
+// trimmed their logs.
 async function rebuilt(name) {
   const dir = join(cluster.data, name);
   const logged = cluster.log(name).length;
   const said = () => cluster.log(name).slice(logged);
   load.talk();
   await load.acked(1000);
-  await load.settle(); // nobody trims a log while the copy is taken
+  await load.settle(); // stop the load, so that no log is trimmed during the snapshot
   await cluster.kill(name);
   rmSync(join(dir, 'CURRENT'));
   cluster.start(name);
   await until(
-    'it has all again',
+    'the store has rebuilt its data',
     () => / event=data_rebuilt /.test(said()),
     REBUILT_MS,
     () => cluster.tails(),
@@ -47,7 +48,7 @@ async function rebuilt(name) {
   await load.settle();
   assert.match(said(), / event=data_quarantined .*CURRENT is missing/);
   assert.match(said(), / event=database_replaced .*copy=1 error=ok/);
-  assert.equal(said().match(/ event=copy_begun /g).length, 1, 'one copy is enough');
+  assert.equal(said().match(/ event=copy_begun /g).length, 1, 'expected exactly one snapshot');
   const [kept] = readdirSync(dir).filter((file) => file.startsWith('quarantine-'));
   assert.equal(statSync(join(dir, kept)).dev, statSync(dir).dev);
   assert.ok(
@@ -56,7 +57,7 @@ async function rebuilt(name) {
   await load.check();
 }
 
-test('a store on a disk of its own, and one behind a link', async (t) => {
+test('a store recovers when its directory is a mount point or a symlink', async (t) => {
   cluster = await Cluster.make({
     edges: 1,
     routers: 1,
@@ -71,7 +72,7 @@ test('a store on a disk of its own, and one behind a link', async (t) => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=256m', 'parley-test', mount], { stdio: 'pipe' });
     mounted = mount;
   } catch (error) {
-    t.diagnostic(`without the mount point, this machine allows none: ${error.message}`);
+    t.diagnostic(`skipping the mount point because mounting failed: ${error.message}`);
   }
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();

@@ -1,4 +1,5 @@
-// Operators at the same time: their commands have the same key, and none of them gets in the way of another.
+// Tests operator commands and the audit log. All commands share one key, and concurrent commands must not interfere
+// with each other.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
@@ -7,7 +8,7 @@ import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, now, parley, run, until } from '../lib/cluster.mjs';
 
-const BUSY = 4; // operators who look again and again
+const BUSY = 4; // number of concurrent `cluster status` loops
 let cluster;
 
 before(async () => {
@@ -22,7 +23,7 @@ const command = (...words) =>
     ),
   );
 
-test('a backup and a change of the group go through while others look at the cluster', async () => {
+test('backups and membership changes succeed while other operators poll the status', async () => {
   const looks = [];
   let ended = false;
   const lookers = Array.from({ length: BUSY }, async () => {
@@ -42,7 +43,7 @@ test('a backup and a change of the group go through while others look at the clu
   assert.doesNotMatch(cluster.log('store1') + cluster.log('router1'), /came back with a new connection/);
 });
 
-test('a reload signal ends no node', async () => {
+test('SIGHUP does not stop any node', async () => {
   const nodes = ['store1', 'router1', 'edge1'];
   for (const name of nodes) cluster.signal(name, 'SIGHUP');
   const bob = new Client(cluster, 'bob');
@@ -59,12 +60,12 @@ test('a backup waits for a shard that has no leader yet', async () => {
   });
   let said = '';
   backup.stderr.setEncoding('utf8').on('data', (text) => (said += text));
-  await until('it waits', () => said.includes('no leader now'));
+  await until('the backup waits for a leader', () => said.includes('no leader now'));
   cluster.start('store1');
   assert.equal((await backup.ended).code, 0, said);
 });
 
-test('what people report is listed, until somebody has dealt with it', async () => {
+test('a reported message is listed until it is marked as done', async () => {
   const ann = new Client(cluster, 'ann');
   const bob = new Client(cluster, 'bob');
   await Promise.all([ann.start(), bob.start()]);
@@ -80,10 +81,10 @@ test('what people report is listed, until somebody has dealt with it', async () 
   assert.doesNotMatch((await command('reports')).out, /insult/);
 });
 
-test('the audit log says who has done what, and with what result', async () => {
+test('the audit log records the operator, the action and the result', async () => {
   assert.notEqual((await command('cluster', 'transfer-leader', '0', 'store1')).code, 2);
   await command('revoke', '--user', 'eve');
-  await command('cluster', 'remove-store', 'store1'); // the last one: refused
+  await command('cluster', 'remove-store', 'store1'); // rejected, because it is the last replica
   const audit = (name) =>
     [...cluster.log(name).matchAll(/ event=audit by=\S+@\S+ action=(\S+) on=(\S+) result=(\S+)$/gm)].map(
       ([, ...what]) => what.join(' '),
@@ -106,10 +107,10 @@ test('the audit log says who has done what, and with what result', async () => {
   );
 });
 
-test('what no node sees is in audit.log, or is not done', async () => {
+test('commands that reach no node are recorded in audit.log', async () => {
   const { code, err } = await command('key', 'make', 'backend', '--rights', 'send');
   assert.equal(code, 0, err);
-  await command('cluster', 'add-edge', 'edge1'); // is there already
+  await command('cluster', 'add-edge', 'edge1'); // fails, because edge1 already exists
   const file = join(cluster.data, 'audit.log');
   const found = [
     ...readFileSync(file, 'utf8').matchAll(

@@ -1,4 +1,4 @@
-// `parley chat` for programs: nothing of a pipe is lost without a word, frames with --json, and TLS.
+// Tests `parley chat` in scripts: exit status for unsent input, JSON mode (--json) and TLS.
 import assert from 'node:assert/strict';
 import { openSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ function start(words, { env = {}, stdout = 'pipe' } = {}) {
   Object.assign(chat, { out: '', err: '' });
   chat.stdout?.setEncoding('utf8').on('data', (text) => (chat.out += text));
   chat.stderr.setEncoding('utf8').on('data', (text) => (chat.err += text));
-  chat.stdin.on('error', () => {}); // it ends before it has read all
+  chat.stdin.on('error', () => {}); // the client may exit before it has read all input
   return chat;
 }
 
@@ -38,13 +38,13 @@ async function pipe(input, words = as('ann'), options) {
   return { code, out: chat.out, err: chat.err };
 }
 
-test('what is not sent ends with a status that says so', async () => {
+test('input that cannot be sent causes a nonzero exit status', async () => {
   const lost = {
     'no chat is open': 'hello\n',
-    'the chat is not there, and the one before must not get the text': '/open @bob\n/open elsewhere\nsecret\n',
+    'an unknown chat, whose text must not go to the previous chat': '/open @bob\n/open elsewhere\nsecret\n',
     'a text that is too long': `/open @bob\n${'a'.repeat(100001)}\n`,
-    'a line without end': `/open @bob\n${'a'.repeat(500000)}\nrest\n`,
-    'no UTF-8': Buffer.from('/open @bob\n\xff\xfe\n', 'latin1'),
+    'an overlong line': `/open @bob\n${'a'.repeat(500000)}\nrest\n`,
+    'invalid UTF-8': Buffer.from('/open @bob\n\xff\xfe\n', 'latin1'),
     'a NUL': '/open @bob\none\0two\n',
     'an unknown command': '/shrug hello\n',
   };
@@ -65,7 +65,7 @@ test('what is not sent ends with a status that says so', async () => {
   bob.stop();
 });
 
-test('with --json a line is a frame, in and out', async () => {
+test('with --json, each input and output line is a frame', async () => {
   const dan = new Client(cluster, 'dan');
   await dan.start();
   const bot = start([...as('bot'), '--json', '--state', join(dir, 'bot.state')]);
@@ -86,19 +86,19 @@ test('with --json a line is a frame, in and out', async () => {
   const say = (frame) => bot.stdin.write(`${JSON.stringify(frame)}\n`);
   await gets('welcome', (f) => f.type === 'welcome' && f.user === 'bot');
   const { chat } = await dan.send({ to: 'bot' }, 'ping');
-  const ping = await gets('the message', (f) => f.type === 'message' && f.body === 'ping');
+  const ping = await gets('the message arrives', (f) => f.type === 'message' && f.body === 'ping');
   assert.equal(ping.sender, 'dan');
-  say({ type: 'send', id: 5, chat, body: 'pong 👍', reply_to: ping.seq }); // client_msg_id may be left out
-  const ack = await gets('its ack', (f) => f.type === 'ack' && f.id === 5);
+  say({ type: 'send', id: 5, chat, body: 'pong 👍', reply_to: ping.seq }); // client_msg_id is optional
+  const ack = await gets('the ack arrives', (f) => f.type === 'ack' && f.id === 5);
   assert.equal(ack.state, 'sent');
-  await until('dan has it', () => dan.entries.some((e) => e.body === 'pong 👍'));
+  await until('dan has the reply', () => dan.entries.some((e) => e.body === 'pong 👍'));
   say({ type: 'state', id: 6, state: 'active' });
   say({ type: 'watch', id: 7, users: ['dan'] });
-  await gets('how dan is', (f) => f.type === 'presence' && f.users?.[0].state === 'online');
+  await gets('the presence of dan arrives', (f) => f.type === 'presence' && f.users?.[0].state === 'online');
   say({ type: 'focus', id: 8, chat });
   await dan.request('focus', { chat });
   dan.connection.send(JSON.stringify({ type: 'typing', chat }));
-  await gets('that dan types', (f) => f.type === 'typing' && f.users?.[0] === 'dan');
+  await gets('the typing indicator arrives', (f) => f.type === 'typing' && f.users?.[0] === 'dan');
   for (const id of [6, 7, 8]) assert.equal(frames().find((f) => f.id === id).type, 'done');
   bot.stdin.end();
   assert.equal((await bot.ended).code, 0, bot.err);
@@ -117,11 +117,11 @@ test('with --json a line is a frame, in and out', async () => {
     [3, 'invalid'],
   ]);
   assert.equal(again.code, 1);
-  assert.ok(!again.out.includes('"ping"'), again.out); // it goes on where it was
+  assert.ok(!again.out.includes('"ping"'), again.out); // it resumes from the saved cursor
   dan.stop();
 });
 
-test('wss:// speaks TLS, and only with the server that it means', async () => {
+test('wss:// uses TLS and verifies the certificate and host name', async () => {
   const server = await tlsServer(dir, cluster.port);
   const { port } = server.address();
   const at = (host) => ['--url', `wss://${host}:${port}`, '--token', cluster.token('ann')];
@@ -143,7 +143,7 @@ test('wss:// speaks TLS, and only with the server that it means', async () => {
     const chat = start(words, options);
     chat.stdin.write('/open @bob\nunheard\n');
     await until(
-      'it is refused',
+      'the certificate is rejected',
       () => why.test(chat.out),
       60000,
       () => chat.out + chat.err,
@@ -152,6 +152,6 @@ test('wss:// speaks TLS, and only with the server that it means', async () => {
     assert.equal((await chat.ended).code, 1); // two lines were not sent
     assert.match(chat.err, /2 lines were not sent/);
   }
-  assert.equal(server.clients, before); // no handshake came to its end
+  assert.equal(server.clients, before); // no handshake completed
   server.close();
 });

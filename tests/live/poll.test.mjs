@@ -1,4 +1,4 @@
-// People without a WebSocket: they poll, each time another connection to any of two edges that share a port, while nodes die.
+// Tests long polling against two edges that share a port, including node crashes.
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { after, before, test } from 'node:test';
@@ -24,8 +24,8 @@ const post = (user, type, fields, options = {}) =>
     ...options,
   });
 
-test('a session goes on from answer to answer, and an answer that was lost is given again', async () => {
-  const agent = new http.Agent({ keepAlive: true, maxSockets: 1 }); // one connection: one edge
+test('a session continues across polls, and a lost response is repeated', async () => {
+  const agent = new http.Agent({ keepAlive: true, maxSockets: 1 }); // one connection, so always the same edge
   const eve = new Poller(cluster, 'eve', { agent });
   await eve.poll();
   assert.equal(eve.seen.resyncs, 1);
@@ -42,12 +42,12 @@ test('a session goes on from answer to answer, and an answer that was lost is gi
     pong.map((frame) => frame.type),
     ['pong', 'polled'],
   );
-  assert.equal(eve.seen.welcomes, 1, 'all of this was one session');
+  assert.equal(eve.seen.welcomes, 1, 'all polls used one session');
 
   const { cursor, last } = eve;
   await post('dan', 'send', { to: 'eve', client_msg_id: 'e-2', body: 'two' });
   await eve.poll();
-  Object.assign(eve, { cursor, last }); // as if that answer had never come
+  Object.assign(eve, { cursor, last }); // simulate a lost response
   eve.entries.pop();
   await eve.poll();
   assert.deepEqual(
@@ -56,16 +56,16 @@ test('a session goes on from answer to answer, and an answer that was lost is gi
   );
   assert.equal(eve.seen.welcomes, 1);
 
-  eve.last = undefined; // as if the page had been loaded again: the cursor alone is enough
+  eve.last = undefined; // simulate a page reload, which keeps only the cursor
   await post('dan', 'send', { to: 'eve', client_msg_id: 'e-3', body: 'three' });
-  await until('it comes', async () => (await eve.poll(), eve.entries.length === 3));
+  await until('the third message arrives', async () => (await eve.poll(), eve.entries.length === 3));
   assert.equal(eve.seen.welcomes, 2);
   assert.equal(eve.seen.resyncs, 1);
   assert.equal(eve.seen.holes, 0);
   agent.destroy();
 });
 
-test('of two polls the later one counts', async () => {
+test('a newer poll of the same device replaces the older one', async () => {
   const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
   const fay = new Poller(cluster, 'fay', { agent });
   await fay.poll();
@@ -74,7 +74,7 @@ test('of two polls the later one counts', async () => {
   Object.assign(other, { cursor: fay.cursor, attempt: 100 });
   const earlier = fay.poll();
   await sleep(200);
-  const later = other.poll(); // maybe at the other edge
+  const later = other.poll(); // may reach the other edge
   const given_up = await earlier;
   assert.equal(given_up.status, 409);
   assert.equal(given_up[0].name, 'replaced');
@@ -83,7 +83,7 @@ test('of two polls the later one counts', async () => {
   agent.destroy();
 });
 
-test('nothing is lost and nothing comes twice, though edges, routers and the store are killed', async () => {
+test('no message is lost or duplicated when edges, routers and the store are killed', async () => {
   const ann = new Poller(cluster, 'ann');
   const bob = new Client(cluster, 'bob');
   await ann.poll();
@@ -100,7 +100,7 @@ test('nothing is lost and nothing comes twice, though edges, routers and the sto
     }
   })();
   const answer = (async () => {
-    // ann writes by plain requests, each again until its answer is final
+    // ann sends with plain HTTP requests and retries each until it succeeds.
     for (let i = 0; talking; i++) {
       const client_msg_id = `a-${i}`;
       for (;;) {
@@ -118,7 +118,7 @@ test('nothing is lost and nothing comes twice, though edges, routers and the sto
   for (const name of ['edge1', 'router1', 'edge2', 'store1', 'router2']) {
     const before = sent.length;
     await until(
-      'they talk',
+      'more messages are sent',
       () => sent.length > before + 20,
       60000,
       () => cluster.tails(),
@@ -130,13 +130,13 @@ test('nothing is lost and nothing comes twice, though edges, routers and the sto
   talking = false;
   await Promise.all([talk, answer]);
   await until(
-    'all has come',
+    'ann has all messages',
     () => ann.entries.length >= sent.length,
     60000,
     () => JSON.stringify([ann.entries.length, sent.length, ann.seen]),
   );
   ann.stop();
-  await post('bob', 'send', { to: 'ann', client_msg_id: 'last', body: 'last' }); // ends the wait
+  await post('bob', 'send', { to: 'ann', client_msg_id: 'last', body: 'last' }); // completes the pending poll
   await polling;
   bob.stop();
   const got = ann.entries.map((entry) => entry.client_msg_id).filter((id) => id !== 'last');

@@ -1,5 +1,5 @@
-// Polls that each go to another edge, as behind a proxy that chooses none by the client: nothing is lost, doubled or late, and
-// who waits for news costs no more than an attach for each answer.
+// Tests long polling behind a load balancer without sticky sessions, where each poll reaches a different edge. No
+// message may be lost, duplicated or delayed. An idle client may cost at most one attach per response.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../../web/client/node.js';
@@ -41,7 +41,7 @@ async function write(to, n) {
 const attaches = () =>
   [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
 
-// came: the numbers that `to` has got.
+// Checks the cost of an idle client, then latency and order. `came` collects the message numbers that `to` receives.
 async function check(to, came) {
   let begun = now();
   let before = { polls: gateway.polls, attaches: attaches() };
@@ -50,7 +50,7 @@ async function check(to, came) {
   const idle = { polls: gateway.polls - before.polls, attaches: attaches() - before.attaches };
   assert.ok(
     idle.polls <= 1 + seconds / 5 && idle.attaches <= 2 + seconds / 5,
-    `without news, in ${seconds} s: ${JSON.stringify(idle)}`,
+    `idle for ${seconds} s: ${JSON.stringify(idle)}`,
   );
 
   before = { polls: gateway.polls, attaches: attaches() };
@@ -65,19 +65,19 @@ async function check(to, came) {
   }
   const each = { polls: gateway.polls - before.polls, attaches: attaches() - before.attaches };
   for (let n = 10; n < 60; n++) await write(to, n);
-  await until(`${to} has all`, () => came.length >= 60, 60000, tell);
+  await until(`${to} has all messages`, () => came.length >= 60, 60000, tell);
   assert.deepEqual(
     came,
     Array.from({ length: 60 }, (_, n) => n),
   );
   took.sort((a, b) => a - b);
   console.log(
-    `# ${to}: without news ${idle.polls} polls and ${idle.attaches} attaches in ${seconds.toFixed(0)} s; a message after ${took[5]} ms (${took[9]} at most); 10 messages cost ${each.polls} polls, ${each.attaches} attaches`,
+    `# ${to}: ${idle.polls} polls and ${idle.attaches} attaches in ${seconds.toFixed(0)} idle seconds; median latency ${took[5]} ms (max ${took[9]}); 10 messages cost ${each.polls} polls, ${each.attaches} attaches`,
   );
-  assert.ok(took[5] < 1000, tell()); // an edge that answers at once makes clients pause for seconds
+  assert.ok(took[5] < 1000, tell()); // If edges returned empty polls at once, clients would back off for seconds.
 }
 
-test('the JavaScript client', async () => {
+test('the JavaScript client polls efficiently without sticky sessions', async () => {
   const came = [];
   let state = {};
   const client = new Client({ url: `ws://127.0.0.1:${gateway.port}`, user: 'bob', token: () => cluster.token('bob') });
@@ -85,7 +85,7 @@ test('the JavaScript client', async () => {
   client.on('message', ({ sender, body }) => sender === 'ann' && came.push(Number(body.slice(1, -1))));
   await client.connect();
   await until(
-    'bob is there',
+    'bob is connected',
     () => state.live,
     60000,
     () => JSON.stringify(state),
@@ -94,7 +94,7 @@ test('the JavaScript client', async () => {
   await client.close();
 });
 
-test('the C client', async () => {
+test('the C client polls efficiently without sticky sessions', async () => {
   const came = [];
   let out = '';
   const chat = run(parley, ['chat', '--url', `ws://127.0.0.1:${gateway.port}`, '--token', cluster.token('cyd')], {
@@ -106,7 +106,7 @@ test('the C client', async () => {
   });
   chat.stdin.write('/open @ann\n');
   await until(
-    'cyd is there',
+    'cyd is connected',
     () => out.includes('-- @ann --'),
     60000,
     () => out,

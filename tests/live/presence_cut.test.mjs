@@ -1,5 +1,5 @@
-// Who is online while a link between two hosts is cut in one direction: who is at the edge that nobody hears goes, nobody else does,
-// and messages go on.
+// Tests presence during a one-way network partition. Only the users on the isolated edge go offline, and messages are
+// still delivered.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -7,9 +7,9 @@ import { sleep, until } from '../lib/cluster.mjs';
 import { Hosts, whyNoHosts } from '../lib/hosts.mjs';
 
 const skip = whyNoHosts() ?? false;
-if (skip) console.log(`# presence between hosts is skipped: ${skip}`);
+if (skip) console.log(`# the presence partition test is skipped: ${skip}`);
 
-test('an edge that is heard no more takes its people with it, and brings them back', { skip }, async () => {
+test('users of a partitioned edge go offline, and come back online when the partition heals', { skip }, async () => {
   const cluster = await Hosts.up({ edges: 2, routers: 2, replicas: 1 });
   const comesTo = async (edge, user) => {
     const client = new Client(
@@ -31,26 +31,26 @@ test('an edge that is heard no more takes its people with it, and brings them ba
     for (const one of [ann, cyd]) await one.send({ to: 'bob' }, 'hi');
     await bob.request('watch', { users: ['ann', 'cyd'] });
     const is = (user, state) => bob.people[user]?.state === state;
-    await until('bob sees both', () => is('ann', 'online') && is('cyd', 'online'), 10000);
+    await until('bob sees both users online', () => is('ann', 'online') && is('cyd', 'online'), 10000);
 
     const routers = cluster.names('router');
     for (const router of routers) cluster.cut('edge1', router);
     await until(
-      'ann is gone',
+      'ann is offline',
       () => {
-        assert.ok(is('cyd', 'online'), 'cyd has not gone');
+        assert.ok(is('cyd', 'online'), 'cyd must stay online');
         return is('ann', 'offline');
       },
       22000,
     );
     await cyd.send({ to: 'bob' }, 'still here');
     for (const router of routers) cluster.mend('edge1', router);
-    await until('ann is back', () => is('ann', 'online'), 30000);
+    await until('ann is online again', () => is('ann', 'online'), 30000);
 
-    cluster.cut('router1', 'edge2'); // the other way round: bob and cyd can be heard
+    cluster.cut('router1', 'edge2'); // the other direction: the edge can still reach the router
     const until_ = performance.now() + 5000;
     while (performance.now() < until_) {
-      assert.ok(is('ann', 'online'), 'ann has not gone');
+      assert.ok(is('ann', 'online'), 'ann must stay online');
       await sleep(100);
     }
     cluster.mend('router1', 'edge2');

@@ -44,7 +44,7 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-// The page's config, with the first of its edges down and the second ours.
+// Returns the config from the docs page. Its first edge is replaced by a closed port and its second by the test server.
 function shown(language, changes) {
   let text = page.split(`\`\`\`${language}\n`)[1].split('```')[0];
   for (const [from, to] of [
@@ -58,7 +58,8 @@ function shown(language, changes) {
   return text;
 }
 
-// What comes back through TLS until wanted is in it or the connection ends. then: what to send after the first answer.
+// Sends `bytes` over TLS and returns the response, once it contains `wanted` or the connection ends. `then` is sent
+// after the first response data.
 function talk(to, bytes, wanted, then) {
   return new Promise((done) => {
     let got = '';
@@ -89,7 +90,7 @@ async function chatsBehind(proxy, to) {
   assert.match(metrics, /^HTTP\/1.1 404 /);
 }
 
-// The HTTP API goes through as well: a long text, and a poll that waits for it.
+// Checks the HTTP API through the proxy: a long message, and a long poll that waits for it.
 async function pollsBehind(to, host, token) {
   const post = (type, fields, wanted) => {
     const body = JSON.stringify(fields);
@@ -100,7 +101,7 @@ async function pollsBehind(to, host, token) {
     );
   };
   const hello = { type: 'hello', device: `polls-${to}` };
-  const first = await post('poll', hello, '"answer":1'); // its last field
+  const first = await post('poll', hello, '"answer":1'); // the last field of the response
   const era = /"era":"(\d+)","inbox_seq":(\d+)|"era":"(\d+)"/.exec(first);
   const cursor = { era: era[1] ?? era[3], inbox_seq: Number(era[2] ?? 0) };
   const [, last] = /"polled",("session":"\w+","answer":1)/.exec(first);
@@ -113,7 +114,7 @@ async function pollsBehind(to, host, token) {
   assert.match(await waits, new RegExp(`"client_msg_id":"p-${to}"`));
 }
 
-// curl goes through TLS to the proxy. Returns the status and, without -o, what came.
+// Runs curl against the proxy over TLS. Returns { status, body }.
 async function curl(to, host, path, ...words) {
   const all = [
     '-s',
@@ -132,7 +133,8 @@ async function curl(to, host, path, ...words) {
   return { status: Number(stderr.toString()), body: stdout };
 }
 
-// A file of 30 MiB goes up, after a first try was cut, and comes back, also in parts. What is too big is refused in words.
+// Uploads a 30 MiB file after an aborted first attempt, and downloads it whole and by range. An oversized upload must
+// get an error message.
 async function filesBehind(to, host, token) {
   const ask = async (type, fields) => {
     const { body } = await curl(
@@ -172,10 +174,11 @@ async function filesBehind(to, host, token) {
   assert.equal(hash((await curl(to, host, url)).body), hash(bytes));
   const part = await curl(to, host, url, '-r', '20000000-20999999');
   assert.deepEqual([part.status, hash(part.body)], [206, hash(bytes.subarray(20000000, 21000000))]);
-  assert.equal((await put(up.url.replace('size=3', 'size=4'), picture)).status, 403); // a link that is no good, told although the file is large
+  // The 403 for a tampered URL must reach the client despite the large body.
+  assert.equal((await put(up.url.replace('size=3', 'size=4'), picture)).status, 403);
 }
 
-// Send the begin of a request, and end the connection in its middle.
+// Sends the start of a request and then aborts the connection.
 function cut(to, head, bytes) {
   return new Promise((done) => {
     const socket = connect({ host: '127.0.0.1', port: to, rejectUnauthorized: false }, () =>
@@ -211,7 +214,7 @@ test('nginx', async () => {
   const check = async () => {
     await chatsBehind('nginx', to);
     const { status } = await curl(to, `chat.example:${to}`, '/v1/send', '-T', picture);
-    assert.equal(status, 413); // only files may be that large
+    assert.equal(status, 413); // only file uploads may be this large
   };
   await withProxy('/usr/sbin/nginx', ['-p', dir, '-e', join(dir, 'error.log'), '-c', conf], check);
 });
@@ -232,7 +235,8 @@ test('haproxy', async () => {
 test('caddy', async () => {
   const to = await freePort(0);
   const conf = join(dir, 'Caddyfile');
-  const site = `{\n  admin off\n  auto_https off\n}\nhttps://:${to} {\n  tls ${cert} ${join(dir, 'key.pem')}`; // with a certificate of ours it asks nobody
+  // With a local certificate, Caddy does not contact a CA.
+  const site = `{\n  admin off\n  auto_https off\n}\nhttps://:${to} {\n  tls ${cert} ${join(dir, 'key.pem')}`;
   writeFileSync(conf, shown('caddy', [['chat.example {', site]]));
   const env = { ...process.env, HOME: dir, XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir };
   await withProxy(

@@ -1,5 +1,5 @@
-// A text that was erased leaves the files of all stores, though nothing new is written: also those of a store that was down
-// meanwhile, and of one that is killed in between. The hour is 12 s here.
+// Checks that deleted text is purged from the files of all stores, even without new writes, and even if a store was
+// down or crashes. The purge deadline (store.forget_s) is 12 s here instead of an hour.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
 
-const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no letter twice: nothing for a compressor
+const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no repeated letters, so compression leaves it searchable
 const NAME = 'Wyhkzqxvpj';
 const FORGET_S = 12;
 const top = mkdtempSync(join(tmpdir(), 'parley-forget-'));
@@ -30,7 +30,7 @@ after(async () => {
   await cluster.stop();
 });
 
-// Files under a data directory that have the text. One may be deleted while it is read.
+// Returns the files under a data directory that contain `text`. Ignores files that are deleted during the search.
 function files(text, data = cluster.data) {
   return readdirSync(data, { recursive: true, withFileTypes: true })
     .filter((file) => file.isFile())
@@ -48,13 +48,13 @@ function files(text, data = cluster.data) {
 const of = (store, text) => files(text).filter((file) => file.includes(`${store}/`));
 const gone = (text, data) =>
   until(
-    `"${text}" is in no file`,
+    `no file contains "${text}"`,
     () => files(text, data).length === 0,
     120000,
     () => files(text, data).join('\n'),
   );
 
-test('a deleted message leaves the disks, one that stays does not', async () => {
+test('a deleted message is purged from disk, and other messages stay', async () => {
   const { chat, seq } = await ann.send({ to: 'bob' }, `${CANARY} 1`);
   await ann.send({ to: 'bob' }, 'this stays');
   assert.ok(['store1', 'store2', 'store3'].every((store) => of(store, CANARY).length > 0));
@@ -63,10 +63,10 @@ test('a deleted message leaves the disks, one that stays does not', async () => 
   assert.ok(['store1', 'store2', 'store3'].every((store) => of(store, 'this stays').length > 0));
 });
 
-test('so does what an erased person wrote, also at a store that was down, and at one that is killed', async () => {
+test('the data of an erased user is purged, also on a store that was down or crashes', async () => {
   await ann.send({ to: 'bob' }, `${CANARY} 2`);
   const down = cluster.names('store').find((name) => !cluster.leads(name));
-  await until('the follower has it', () => of(down, CANARY).length > 0);
+  await until('the follower has the message', () => of(down, CANARY).length > 0);
   await cluster.kill(down);
   const { code, out } = await new Promise((done) =>
     execFile(
@@ -77,12 +77,12 @@ test('so does what an erased person wrote, also at a store that was down, and at
     ),
   );
   assert.equal(code, 0, out);
-  ann.stop(); // it tries again and again, and each time the log has the name
+  ann.stop(); // each reconnect attempt would write the name to the log again
   const other = cluster.names('store').find((name) => name !== down && !cluster.leads(name));
   await cluster.kill(other);
   cluster.start(other);
   await until(
-    'the stores that are up have nothing of it',
+    'the running stores have purged the text',
     () => files(CANARY).every((file) => file.includes(`${down}/`)),
     120000,
     () => files(CANARY).join('\n'),
@@ -93,7 +93,7 @@ test('so does what an erased person wrote, also at a store that was down, and at
   await gone(NAME);
 });
 
-test('`parley serve` alone does the same', async () => {
+test('parley serve also purges deleted messages', async () => {
   const data = join(top, 'data');
   const port = await freePort(0);
   let text = '';

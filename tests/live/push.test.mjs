@@ -1,5 +1,5 @@
-// The whole way of a notification, in real processes: a message to somebody who sleeps rings their phone through a gateway of
-// this test, also when the push node or the store is killed on the way.
+// End-to-end tests of push notifications with real processes and a mock APNs gateway, including crashes of the push
+// node and the store.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Gateway, apns, environment } from '../push/lib.mjs';
@@ -7,7 +7,7 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
 const FEW_MS = 20000;
-const answers = new Map(); // token -> how the gateway answers; others: at once
+const answers = new Map(); // device token -> handler; the default responds with 200 at once
 let cluster, gateway, ann;
 
 const rings = (token) => gateway.requests.filter(({ path }) => path.endsWith(`/${token}`));
@@ -29,7 +29,7 @@ after(async () => {
   gateway?.close();
 });
 
-// Somebody registers a phone and puts it away.
+// Registers a phone for push notifications and disconnects it.
 async function sleeper(user, token) {
   const phone = new Client(cluster, user, { device: 'phone' });
   await phone.start();
@@ -38,7 +38,7 @@ async function sleeper(user, token) {
   return phone;
 }
 
-test('a message rings a sleeping phone once, and says nothing of what is in it', async () => {
+test('an offline phone gets one notification, without the message text', async () => {
   await sleeper('bob', 'b0b1');
   await ann.send({ to: 'bob' }, 'canary');
   await rung('b0b1');
@@ -55,21 +55,21 @@ test('a message rings a sleeping phone once, and says nothing of what is in it',
   assert.ok(!all.join('\n').includes('canary'));
 });
 
-test('what is read before it is due rings nobody', async () => {
+test('a message that is read before the notification is due causes none', async () => {
   await sleeper('cat', 'ca70');
   const laptop = new Client(cluster, 'cat', { device: 'laptop' });
   await laptop.start();
   await laptop.request('state', { state: 'active' });
   const { chat, seq } = await ann.send({ to: 'cat' }, 'hello');
   await laptop.request('read', { chat, seq });
-  await ann.send({ to: 'bob' }, 'and to somebody who sleeps'); // held: this phone has rung a moment ago
+  await ann.send({ to: 'bob' }, 'and to somebody who sleeps'); // delayed, because this phone was just notified
   await rung('b0b1', 2);
   assert.equal(rings('ca70').length, 0);
   assert.equal(JSON.parse(rings('b0b1')[1].body).aps.alert.body, '2 new messages');
   laptop.stop();
 });
 
-test('a phone is told without a sound that its notification was read elsewhere', async () => {
+test('a phone gets a silent notification when the message is read on another device', async () => {
   await sleeper('dan', 'da40');
   const { chat, seq } = await ann.send({ to: 'dan' }, 'hello');
   await rung('da40');
@@ -83,7 +83,7 @@ test('a phone is told without a sound that its notification was read elsewhere',
   laptop.stop();
 });
 
-// What happens between the gateway's taking the notification and its answer
+// Runs what() after the gateway has received a notification but before it responds. Expects exactly one retry.
 async function killed(user, token, what) {
   await sleeper(user, token);
   answers.set(token, async () => {
@@ -95,22 +95,23 @@ async function killed(user, token, what) {
   await sleep(3000);
   assert.equal(rings(token).length, 2, tell());
   const [first, second] = rings(token);
-  assert.equal(first.headers['apns-collapse-id'], second.headers['apns-collapse-id']); // the second replaces the first
+  // The second notification replaces the first on the device.
+  assert.equal(first.headers['apns-collapse-id'], second.headers['apns-collapse-id']);
 }
 
-test('a push node that dies with the job: the next one rings, at most once more', () =>
+test('a notification is retried once if the push node crashes while sending it', () =>
   killed('dov', 'd040', async () => {
     await cluster.kill('push1');
     cluster.start('push1');
   }));
 
-test('a store that dies before it knows what became of the job: at most one ring more', () =>
+test('a notification is retried once if the store crashes before it gets the result', () =>
   killed('eve', 'e0e0', async () => {
     await cluster.kill('store1');
     cluster.start('store1');
   }));
 
-test('without any push node messages go on, and phones ring when there is one again', async () => {
+test('messages work without a push node, and notifications follow when one starts', async () => {
   await cluster.kill('push1');
   await sleeper('fay', 'fa41');
   for (let i = 0; i < 5; i++) await ann.send({ to: 'fay' }, `message ${i}`);

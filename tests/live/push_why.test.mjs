@@ -1,4 +1,4 @@
-// Operators ask what became of a user's notifications, and send one.
+// Tests `parley push why`, which shows the delivery results of a user's notifications, and `parley push test`.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';
@@ -7,7 +7,7 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 
 let cluster, gateway, ann;
-let answering; // the gateway answers when this is done
+let answering; // the gateway delays its response until this promise resolves
 const push = (...words) =>
   new Promise((done) =>
     execFile(parley, ['push', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
@@ -35,20 +35,21 @@ after(async () => {
   gateway?.close();
 });
 
-test('push why says what became of a message, and why there was nothing', async () => {
+test('push why shows the delivery result, or why no notification was sent', async () => {
   await says(/^nothing was sent to this user in the last 7 days\nphone +apns.*never rang\n$/, 'why', '--user', 'bob');
   let answer;
   answering = new Promise((done) => (answer = done));
   const { chat, seq } = await ann.send({ to: 'bob' }, 'hello');
   const about = ['why', '--user', 'bob', '--chat', chat, '--seq', seq];
-  await until('it is owed', async () => /^it is owed/.test((await push(...about)).out)); // also while the push node has it
+  // It stays pthe notification is \pendingpe the push node is sending it.
+  await until('it is owed', async () => /^it is owed/.test((await push(...about)).out));
   answer();
-  await until('it rings', () => gateway.requests.length === 1);
-  await until('the ledger has it', async () =>
+  await until('the gateway has the notification', () => gateway.requests.length === 1);
+  await until('the notification log has the result', async () =>
     / phone +accepted by the gateway: 200\n$/.test((await push(...about)).out),
   );
   await says(/^no device of this user is registered/, 'why', '--user', 'ann');
-  const laptop = new Client(cluster, 'bob', { device: 'laptop' }); // and so does the user
+  const laptop = new Client(cluster, 'bob', { device: 'laptop' }); // users can query their own results
   await laptop.start();
   const { devices, fates } = await laptop.request('pushes');
   assert.deepEqual(
@@ -66,7 +67,7 @@ test('push why says what became of a message, and why there was nothing', async 
   await says(/^the message is not in this user's inbox\n$/, 'why', '--user', 'bob', '--chat', chat, '--seq', 99);
 });
 
-test('push test rings all devices at once, and says what became of it', async () => {
+test('push test notifies all devices immediately and prints the results', async () => {
   const { code, out } = await push('test', '--user', 'bob');
   assert.equal(code, 0);
   assert.match(out, /^sent to 1 device\n.* phone +accepted by the gateway: 200\n$/);
@@ -76,7 +77,7 @@ test('push test rings all devices at once, and says what became of it', async ()
   assert.match(nobody.err, /no device of this user is registered/);
 });
 
-test('what is typed wrongly is explained', async () => {
+test('invalid arguments are rejected', async () => {
   for (const words of [
     ['why'],
     ['why', '--user', 'a b'],

@@ -1,4 +1,5 @@
-// Real conversations through the whole mesh, checked by `parley replay` against a list that another program made.
+// Replays a real IRC log through a cluster with `parley replay`, and checks it against a list from an independent
+// parser (scripts/irc-list.mjs).
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
@@ -23,7 +24,7 @@ after(async () => {
   await cluster?.stop({ quiet: true });
 });
 
-// Plays the file; meanwhile(child) is what else happens. Gives the last line.
+// Replays the file and runs meanwhile(child) concurrently. Returns the exit status, the last line of output and stderr.
 async function replay(expect, meanwhile = async () => {}) {
   const child = run(
     parley,
@@ -42,7 +43,7 @@ async function replay(expect, meanwhile = async () => {}) {
   return { ...how, last: out.trimEnd().split('\n').at(-1), err };
 }
 
-test('every line of a log reaches every member once, in order, byte for byte, while an edge and a router are killed', async () => {
+test('every line reaches every member once, in order and unchanged, while an edge and a router are killed', async () => {
   const list = execFileSync(process.execPath, ['scripts/irc-list.mjs', file], { encoding: 'utf8', maxBuffer: 1 << 26 });
   const expect = join(cluster.data, 'expect');
   writeFileSync(expect, list);
@@ -54,7 +55,7 @@ test('every line of a log reaches every member once, in order, byte for byte, wh
       await cluster.kill(name);
       await sleep(300);
       cluster.start(name);
-      console.log(`# ${name} killed and started`);
+      console.log(`# ${name} was killed and restarted`);
     }
   });
   console.log(`# ${last}`);
@@ -66,7 +67,7 @@ test('every line of a log reaches every member once, in order, byte for byte, wh
   assert.equal(code, 0);
 });
 
-test('a list that says something else makes it fail', async () => {
+test('the replay fails if the expected list differs', async () => {
   const list = execFileSync(process.execPath, ['scripts/irc-list.mjs', file], { encoding: 'utf8', maxBuffer: 1 << 26 })
     .trimEnd()
     .split('\n');
@@ -76,6 +77,6 @@ test('a list that says something else makes it fail', async () => {
   assert.notEqual(code, 0);
 });
 
-test('the cluster ends well', async () => {
+test('the cluster shuts down cleanly', async () => {
   await cluster.stop();
 });

@@ -1,4 +1,4 @@
-// `parley revoke` in a cluster of several edges and routers: whoever has the user's sessions, all of them end.
+// Tests that `parley revoke` closes all sessions of a user, on every edge and router.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { after, before, test } from 'node:test';
@@ -9,15 +9,15 @@ let cluster;
 before(async () => (cluster = await Cluster.up({ edges: 2, routers: 2 })));
 after(() => cluster.stop({ quiet: true }));
 
-test('no edge takes a revoked token', async () => {
+test('revoking a user closes their sessions on all edges', async () => {
   for (const user of ['ann', 'bob', 'cyd', 'dan']) {
-    // they belong to either router
-    const clients = ['d1', 'd2', 'd3', 'd4'].map((device) => new Client(cluster, user, { device })); // at either edge
+    // Several users cover both routers, and several devices cover both edges.
+    const clients = ['d1', 'd2', 'd3', 'd4'].map((device) => new Client(cluster, user, { device }));
     const other = new Client(cluster, 'eve', { device: user });
     await Promise.all([...clients, other].map((client) => client.start()));
     execFileSync(cluster.binary, ['revoke', '--user', user, '--data', cluster.data]);
     await until(
-      'all are closed',
+      'all sessions are closed',
       () => clients.every((client) => client.seen.closes.includes(4300)),
       15000,
       () => JSON.stringify(clients.map((client) => client.seen)),
@@ -29,7 +29,7 @@ test('no edge takes a revoked token', async () => {
   }
 });
 
-test('who mistypes a user is told so', () => {
+test('revoking an unknown user prints a warning', () => {
   const revoke = (user) =>
     spawnSync(cluster.binary, ['revoke', '--user', user, '--data', cluster.data], { encoding: 'utf8' });
   const [typo, ann] = [revoke('nan'), revoke('ann')];

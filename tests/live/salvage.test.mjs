@@ -1,4 +1,5 @@
-// A store that does not trust its data says which file and where, touches nothing, and names the tool; the tool's copy works.
+// Tests `parley store salvage`. A store with corrupt data refuses to start, logs the file and offset, changes nothing
+// and suggests the command. The salvaged copy must be usable.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -22,8 +23,8 @@ import { Load } from '../lib/load.mjs';
 
 let cluster, load, store, good;
 
-// The store is killed with acked messages in its newest log, in several records: one that is harmed has good ones behind it.
-// `good` is a copy of its files as they were then.
+// Kills the store when its newest log holds acknowledged messages in several records, so that valid records can follow
+// a corrupted one. `good` is a copy of its files at that point.
 before(async () => {
   cluster = await Cluster.up();
   load = await Load.start(cluster, { users: 4, seed: 5, pause: 20 });
@@ -32,7 +33,7 @@ before(async () => {
   await load.acked(250);
   for (let records = 0; records < 3; records++) {
     const size = written();
-    await until('more rows in the log', () => written() > size);
+    await until('the log has grown', () => written() > size);
   }
   await load.settle();
   await cluster.kill('store1');
@@ -63,8 +64,8 @@ function hashes(dir) {
   );
 }
 
-// A record for the place `at` of a log file: whole, but its checksum is wrong. (One that ends behind the file's end would be
-// taken for the torn end that a crash leaves.)
+// Builds a complete record with an invalid checksum, for offset `at` of a log file. An incomplete record would be
+// treated as a torn write.
 function badRecord(at) {
   const room = 32768 - (at % 32768);
   const trailer = room < 7 ? room : 0;
@@ -74,7 +75,8 @@ function badRecord(at) {
   return Buffer.concat([Buffer.alloc(trailer), record]);
 }
 
-// LevelDB's log has few records, each with the rows of a second. The Raft log has one for each sync.
+// Returns the newest nonempty file with the suffix `kind`. The LevelDB log has about one record per second, and the
+// Raft log one per sync.
 const newest = (dir, kind) =>
   join(
     dir,
@@ -86,13 +88,13 @@ const newest = (dir, kind) =>
 
 const written = () => statSync(newest(store, '.log')).size;
 
-// Start the store on what is there; it must refuse. Gives its log line.
+// Starts the store, checks that it refuses its data, and returns the log line.
 async function refused() {
   const before = hashes(store);
   const logged = cluster.log('store1').length;
   cluster.start('store1');
   const { code } = await cluster.gone('store1');
-  assert.deepEqual(hashes(store), before, 'it touched what it refused');
+  assert.deepEqual(hashes(store), before, 'the store modified the data that it refused');
   const text = cluster.log('store1').slice(logged);
   assert.notEqual(code, 0, text);
   const line = text.split('\n').find((l) => l.includes('event=data_refused'));
@@ -116,7 +118,7 @@ async function runsOn(copy) {
   await cluster.wait();
 }
 
-test('garbage behind the last record: refused by name and offset, untouched; the salvaged copy has every ack', async () => {
+test('a corrupt record at the end is reported with file and offset, and salvage recovers every acknowledged message', async () => {
   restore();
   const log = newest(store, '.log');
   const size = statSync(log).size;
@@ -124,12 +126,12 @@ test('garbage behind the last record: refused by name and offset, untouched; the
   const line = await refused();
   assert.ok(line.includes(log.split('/').at(-1)), line);
   const offset = Number(/offset[ =](\d+)/.exec(line)?.[1]);
-  assert.ok(offset >= size && offset <= size + 6, `bad from ${size}, said ${line}`);
+  assert.ok(offset >= size && offset <= size + 6, `the corruption starts at ${size}, but the log says ${line}`);
   const copy = join(cluster.data, 'copy1');
   const before = hashes(store);
   const { status, stdout, stderr, last } = salvage(copy);
   console.log(`# ${last}`);
-  assert.deepEqual(hashes(store), before, 'salvage touched its source');
+  assert.deepEqual(hashes(store), before, 'salvage modified its source');
   assert.match(last, /^salvaged: [1-9]\d* rows, 0 missing$/, stdout + stderr);
   assert.equal(status, 0);
   await runsOn(copy);
@@ -151,13 +153,13 @@ async function tornAway(kind, copy) {
   for (const { chat, seq } of rows) last.set(chat, Math.max(last.get(chat) ?? 0, seq));
   for (const { chat, seq } of rows) {
     if (missing.includes(`${chat} ${seq}`) || missing.includes(`default/${chat} ${seq}`))
-      assert.ok(seq > last.get(chat) - 4, `an old one is gone: ${chat} ${seq}`);
+      assert.ok(seq > last.get(chat) - 4, `an older message is missing: ${chat} ${seq}`);
   }
   await runsOn(copy);
   await cluster.kill('store1');
 }
 
-test('the last record torn away: what it held is reported, everything before it is there', async () => {
+test('after a torn last record, salvage reports its messages as missing and keeps all earlier ones', async () => {
   await tornAway('.log', join(cluster.data, 'copy2'));
   await tornAway('.raft', join(cluster.data, 'copy2'));
 });
@@ -178,12 +180,12 @@ async function badInside(kind, part, copy) {
   assert.match(stdout + stderr, new RegExp(`${log.split('/').at(-1)}.*offset`), stdout + stderr);
 }
 
-test('a bad record with good ones behind it is no torn end: refused, and not salvaged as if it were one', async () => {
+test('a corrupt record followed by valid ones is rejected by the store and by salvage', async () => {
   await badInside('.log', 1 / 100, join(cluster.data, 'copy3'));
   await badInside('.raft', 1 / 2, join(cluster.data, 'copy4'));
 });
 
-test('the same files unharmed: everything acked is there, and the cluster ends well', async () => {
+test('the intact files contain every acknowledged message, and the cluster shuts down cleanly', async () => {
   restore();
   cluster.start('store1');
   await cluster.wait();

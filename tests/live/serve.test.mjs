@@ -1,5 +1,5 @@
-// `parley serve`, as small installations run it: an operator's commands work on it while it serves, what it prints can be typed,
-// and its folder can be moved, saved and restored.
+// Tests `parley serve`, the single-process server: operator commands work while it runs, the commands that it prints
+// are valid, and its data directory can be moved, backed up and restored.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
 import { freePort, parley, run, until } from '../lib/cluster.mjs';
 
 const top = mkdtempSync(join(tmpdir(), 'parley-serve-'));
-const data = "Mes données d'été"; // relative to top, where every command is given
+const data = "Mes données d'été"; // relative to `top`, the working directory of all commands
 let port, server, text, chat;
 
 after(async () => {
@@ -36,7 +36,7 @@ async function stop() {
 }
 
 async function login(dir) {
-  // with a token of that folder's key
+  // Uses a token signed with the key in `dir`.
   const token = command('token', 'ann', '--data', dir).stdout.trim();
   const client = new Client({ address: () => ({ host: '127.0.0.1', port }), token: () => token }, 'ann');
   await client.start();
@@ -45,7 +45,7 @@ async function login(dir) {
 
 before(() => serve(data));
 
-test('the commands that it prints run where they were printed', () => {
+test('the commands printed at startup work in the same directory', () => {
   const lines = text.split('\n').filter((line) => line.startsWith('  /'));
   assert.equal(lines.length, 3, text);
   for (const line of lines) {
@@ -54,7 +54,7 @@ test('the commands that it prints run where they were printed', () => {
   }
 });
 
-test('status and metrics tell of the router and the store too', async () => {
+test('status and metrics include the router and the store', async () => {
   const ann = await login(data);
   ({ chat } = await ann.send({ to: 'bob' }, 'kept'));
   ann.stop();
@@ -67,7 +67,7 @@ test('status and metrics tell of the router and the store too', async () => {
   );
 });
 
-test('what is for several processes is refused, and changes nothing', () => {
+test('commands for multi-process clusters are rejected and change nothing', () => {
   const conf = () => readFileSync(join(top, data, 'cluster.conf'), 'utf8');
   const was = conf();
   for (const words of [['roll'], ['drain', 'store1'], ['add-edge', 'edge2']]) {
@@ -82,19 +82,20 @@ test('what is for several processes is refused, and changes nothing', () => {
   assert.equal(command('cluster', 'status', '--data', data).status, 0);
 });
 
-test('a folder is only made when it can be used, and where one means it', () => {
+test('the data directory is not created if the port is in use or --data is empty', () => {
   const taken = command('serve', '--data', 'new', '--port', String(port));
-  assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr); // or its config would name that port
+  // Otherwise its config would keep the unusable port.
+  assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr);
   assert.match(taken.stderr, /taken by another process/);
   for (const words of [['--data', ''], ['--data='], ['--data']]) {
-    // a variable of the shell that is not set
+    // These forms result from an unset shell variable.
     const { status, stderr } = command('serve', ...words);
     assert.deepEqual([status, stderr], [2, 'parley: --data wants DIR\n']);
   }
   assert.match(command('token', 'ann', '--data', 'new').stderr, /new\/token\.key: No such file/);
 });
 
-test('a backup while it serves becomes a new folder, which has the hash key of the old one', async () => {
+test('an online backup can be restored to a new directory with the same hash key', async () => {
   const backup = command('backup', '--data', data, '--to', 'backup');
   assert.equal(backup.status, 0, backup.stderr);
   for (const dir of [data, '.'])
@@ -106,7 +107,7 @@ test('a backup while it serves becomes a new folder, which has the hash key of t
   assert.equal(made.status, 0, made.stderr);
   assert.match(made.stdout, /^restore done: /m);
   await stop();
-  await serve('from backup'); // on another port than its config names
+  await serve('from backup'); // on a different port than the one in its config
   assert.equal(command('wait', '--data', 'from backup').status, 0);
   const ann = await login('from backup');
   assert.equal((await ann.history(chat)).messages[0].body, 'kept');
@@ -114,7 +115,7 @@ test('a backup while it serves becomes a new folder, which has the hash key of t
   await stop();
 });
 
-test('a folder can be copied and moved, one with the absolute paths of earlier releases too', async () => {
+test('a data directory can be copied and moved, even with the absolute paths of earlier releases', async () => {
   const conf = join(top, data, 'cluster.conf');
   assert.ok(!readFileSync(conf, 'utf8').includes(top));
   cpSync(join(top, data), join(top, 'copy'), { recursive: true, filter: (from) => !from.endsWith('/operator') });
@@ -126,7 +127,7 @@ test('a folder can be copied and moved, one with the absolute paths of earlier r
   );
   renameSync(join(top, data), join(top, 'moved'));
   const copied = join(top, 'copy', 'cluster.conf');
-  const withoutPage = join(top, 'sources'); // as the folder web/ of earlier releases, which had the page in it
+  const withoutPage = join(top, 'sources'); // like web/, which held the web app in earlier releases
   mkdirSync(withoutPage);
   writeFileSync(copied, readFileSync(copied, 'utf8').replace(/web_dir = .*/, `web_dir = "${withoutPage}"`));
   for (const dir of ['copy', 'moved']) {
@@ -140,7 +141,7 @@ test('a folder can be copied and moved, one with the absolute paths of earlier r
   assert.ok(!existsSync(join(top, data)));
 });
 
-test('an edge that listens on one address of the host: it starts, and what it prints leads there', async () => {
+test('with edge.host set, the printed URL and commands use that address', async () => {
   const conf = join(top, 'moved', 'cluster.conf');
   writeFileSync(conf, readFileSync(conf, 'utf8').replace(/^edge$/m, 'edge\n    host = "127.0.0.2"'));
   await serve('moved');

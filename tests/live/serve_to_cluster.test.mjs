@@ -1,4 +1,5 @@
-// From one process to a cluster, as docs/run.md says: a new config with the old hash key, and the store's directory moved in.
+// Migrates from `parley serve` to a cluster as docs/operations/clustering.md describes: create a new config with the
+// old hash key, and move the store's directory into it.
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +18,7 @@ after(async () => {
 
 const hashKey = (dir) => readFileSync(join(dir, 'cluster.conf'), 'utf8').match(/hash_key = "(\w+)"/)[1];
 
-test('what one process stored is there in a cluster of three replicas, and devices go on', async () => {
+test('data from parley serve is available in a cluster of three replicas, and cursors stay valid', async () => {
   const port = await freePort(0);
   const server = run(parley, ['serve', '--data', old, '--port', port], { stdio: 'ignore' });
   await until('parley serve answers', () =>
@@ -38,7 +39,7 @@ test('what one process stored is there in a cluster of three replicas, and devic
   );
   await before.start();
   const { chat } = await before.send({ to: 'bob' }, 'one process');
-  await until('ann has it', () => before.entries.length === 1);
+  await until('ann has the message', () => before.entries.length === 1);
   before.stop();
   server.kill('SIGTERM');
   await server.ended;
@@ -51,7 +52,7 @@ test('what one process stored is there in a cluster of three replicas, and devic
   const { durable, seq } = await ann.send({ chat }, 'a cluster');
   assert.deepEqual({ seq, resyncs: ann.seen.resyncs }, { seq: 2, resyncs: 0 });
   assert.ok(['disk', 'quorum'].includes(durable));
-  await until('all three vote', async () => (await ann.send({ chat }, 'is it safe?')).durable === 'quorum');
+  await until('messages are acknowledged by a quorum', async () => (await ann.send({ chat }, 'is it safe?')).durable === 'quorum');
   assert.equal((await ann.history(chat)).messages[0].body, 'one process');
   ann.stop();
 });

@@ -1,5 +1,5 @@
-// `parley chat` as people have it, with a terminal: `script` gives it one. What is on the screen is read by a small terminal
-// of the test's own, which knows no more than what is written here.
+// Tests the interactive mode of `parley chat` in a pseudo-terminal from `script`. A minimal terminal emulator,
+// screenOf(), reconstructs the screen.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
@@ -9,7 +9,7 @@ const COLUMNS = 70;
 const people = [];
 let cluster;
 
-// The rows that these bytes leave. Joined characters take one place.
+// Returns the screen rows that result from this output. A combining character shares the cell of its base character.
 function screenOf(bytes) {
   const rows = [[]];
   let [row, column] = [0, 0];
@@ -60,7 +60,7 @@ after(async () => {
   await cluster?.stop({ quiet: true });
 });
 
-test('one sees how the other is, and what is unread elsewhere, above the typed line', async () => {
+test('presence and unread counts of other chats appear above the input line', async () => {
   const [ann, bob] = [sit('ann'), sit('bob')];
   const cat = new Client(cluster, 'cat');
   await Promise.all([ann.sees('is here'), bob.sees('is here'), cat.start()]);
@@ -69,11 +69,11 @@ test('one sees how the other is, and what is unread elsewhere, above the typed l
   ann.type('hello\r');
   await bob.sees('ann: hello');
   bob.type('/open @ann\r');
-  await bob.sees('@ann: online'); // who has been written to may know
+  await bob.sees('@ann: online'); // bob may see ann's presence because she wrote to him
   ann.type('/status busy 2h at lunch\r');
   await ann.sees('you: busy, at lunch until ');
   await bob.sees('@ann: busy, at lunch');
-  assert.equal(ann.count('@bob:'), 0, tell()); // bob has written nothing yet: ann may not know how he is
+  assert.equal(ann.count('@bob:'), 0, tell()); // ann may not see bob's presence because he has not written to her
   const { chat } = await cat.send({ to: 'ann' }, 'first secret');
   await ann.sees('unread: @cat 1');
   ann.type('half');
@@ -81,27 +81,27 @@ test('one sees how the other is, and what is unread elsewhere, above the typed l
   await ann.sees('unread: @cat 2');
   assert.equal(ann.count('secret'), 0, tell()); // only the open chat is shown
   assert.equal(ann.rows().at(-1), '@bob> half', tell());
-  ann.type('\x15/open\r'); // the newest unread one
+  ann.type('\x15/open\r'); // opens the most recent unread chat
   await ann.sees('cat: second secret');
   assert.equal(ann.count('---- new ----'), 1, tell());
-  await until('nothing is unread', () => ann.count('unread') === 0, 60000, tell);
+  await until('no chat is unread', () => ann.count('unread') === 0, 60000, tell);
   cat.stop();
 });
 
-test('what is typed stands on the screen as it is written, in every script', async () => {
+test('the input line shows text in any writing system correctly', async () => {
   const [ann, bob] = people;
   const text = 'क्षि می‌خواهم Andre\u0301 👨‍👩‍👧 x';
   ann.type('/open @bob\r');
-  await until('ann is back', () => ann.rows().at(-1) === '@bob> ', 60000, tell);
+  await until('ann has reopened the chat', () => ann.rows().at(-1) === '@bob> ', 60000, tell);
   ann.type(text);
-  await until('all of it', () => ann.rows().at(-1) === `@bob> ${text}`, 60000, tell);
-  ann.type('\x1b[D\x1b[Dy'); // two to the left
-  await until('and the change', () => ann.rows().at(-1) === `@bob> ${text.replace(' x', 'y x')}`, 60000, tell);
-  ann.type('\x1b[D\x1b[D'); // before the emoji, which the terminal joins
+  await until('the whole text is shown', () => ann.rows().at(-1) === `@bob> ${text}`, 60000, tell);
+  ann.type('\x1b[D\x1b[Dy'); // cursor left twice
+  await until('the inserted character is shown', () => ann.rows().at(-1) === `@bob> ${text.replace(' x', 'y x')}`, 60000, tell);
+  ann.type('\x1b[D\x1b[D'); // move before the joined emoji
   bob.type('first\r');
   await ann.sees('bob: first');
   assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, tell());
-  ann.type('\x1b[C\x1b[C'); // it is one step
+  ann.type('\x1b[C\x1b[C'); // the emoji counts as one step
   bob.type('meanwhile\r');
   await ann.sees('bob: meanwhile');
   assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, tell());
@@ -115,17 +115,17 @@ test('what is typed stands on the screen as it is written, in every script', asy
   await bob.sees('      three!'); // several pasted lines are one message
   bob.type('after that\r');
   await ann.sees('bob: after that');
-  assert.equal(ann.count('bob: meanwhile'), 1, tell()); // no row went that should stay
-  assert.equal(ann.count('you: busy'), 1, tell()); // and none stayed that should go
-  assert.equal(ann.count('@bob: offline'), 0, tell()); // he has just written
+  assert.equal(ann.count('bob: meanwhile'), 1, tell()); // redrawing removed no message
+  assert.equal(ann.count('you: busy'), 1, tell()); // and left no stale status row
+  assert.equal(ann.count('@bob: offline'), 0, tell()); // bob has just sent a message
 });
 
-test('keys that type nothing leave the line alone, and earlier lines are found again', async () => {
+test('special keys do not corrupt the input line, and Ctrl+R searches earlier lines', async () => {
   const [ann, bob] = people;
   const line = async (text) => until(text, () => ann.rows().at(-1) === `@bob> ${text}`, 60000, tell);
   await line('');
   ann.type('one two\x1b[6~\x1b[15~\x1b[24~\x1b[2~\x1bOP\x1b[1;5A'); // page down, F5, F12, insert, F1, Ctrl+up
-  ann.type('\x15one two\x1b[1;5D'); // Ctrl+left: a word
+  ann.type('\x15one two\x1b[1;5D'); // Ctrl+left moves by a word
   ann.type('and ');
   await line('one and two');
   ann.type('\x1b[1;5H\x1b[3;5~'); // Ctrl+home, Ctrl+delete
@@ -140,19 +140,19 @@ test('keys that type nothing leave the line alone, and earlier lines are found a
   await line('');
 });
 
-test('Tab shows what there is, and Ctrl+C gives up the line but not the program', async () => {
+test('Tab lists completions, and Ctrl+C clears the line without exiting', async () => {
   const gus = sit('gus');
   await gus.sees('is here');
   gus.type('/re\t');
   await gus.sees('  reply  react  remove  rename  report');
   assert.equal(gus.rows().at(-1), '> /re', tell());
   gus.type('\x03');
-  await until('the line is gone', () => gus.rows().at(-1) === '> ', 60000, tell);
-  gus.type('\x1b[A'); // up
-  await until('it is back', () => gus.rows().at(-1) === '> /re', 60000, tell);
+  await until('the line is cleared', () => gus.rows().at(-1) === '> ', 60000, tell);
+  gus.type('\x1b[A'); // cursor up
+  await until('the line is restored', () => gus.rows().at(-1) === '> /re', 60000, tell);
 });
 
-test('a second program of the same user leaves the first one alone', async () => {
+test('a second client of the same user does not disturb the first', async () => {
   const [ann, bob] = people;
   ann.type('half a line');
   const job = run(parley, ['chat', '--user', 'ann', '--port', String(cluster.port), '--data', cluster.data], {
@@ -170,13 +170,13 @@ test('a second program of the same user leaves the first one alone', async () =>
   people.pop();
 });
 
-test('what comes while another window is used is not read', async () => {
+test('messages are not marked as read while the terminal has no focus', async () => {
   const [ann, bob] = people;
   const became = async (fate) => {
-    await until(`it is ${fate}`, () => (ann.type('/list\r'), ann.out.includes(`unseen (${fate})`)), 60000, tell);
+    await until(`the message is ${fate}`, () => (ann.type('/list\r'), ann.out.includes(`unseen (${fate})`)), 60000, tell);
   };
-  bob.type('\x1b[Ox'); // terminals say so
-  await until('he has it', () => bob.rows().at(-1).endsWith('> x'), 60000, tell);
+  bob.type('\x1b[Ox'); // the terminal's focus-out sequence
+  await until('the client has processed the input', () => bob.rows().at(-1).endsWith('> x'), 60000, tell);
   bob.type('\x7f');
   ann.type('unseen\r');
   await bob.sees('ann: unseen');
@@ -186,7 +186,7 @@ test('what comes while another window is used is not read', async () => {
   await became('read');
 });
 
-test('one reads back to the beginning, page by page', async () => {
+test('Page Up loads the history back to the first message', async () => {
   const phone = new Client(cluster, 'eve', { device: 'phone' });
   await phone.start();
   const { chat } = await phone.send({ to: 'dan' }, 'line 1.');
@@ -194,20 +194,20 @@ test('one reads back to the beginning, page by page', async () => {
   phone.stop();
   const eve = sit('eve');
   await eve.sees('@dan  ');
-  eve.type('/open da\r'); // the only chat that begins so
+  eve.type('/open da\r'); // the only chat with this prefix
   await eve.sees('#70 eve: line 70.');
   assert.equal(eve.count('#50 eve'), 0, tell());
   eve.type('half');
   for (let i = 0; i < 6 && eve.count('(the beginning)') === 0; i++) {
     const pages = eve.count('| (');
     eve.type('\x1b[5~'); // page up
-    await until('a page more', () => eve.count('| (') > pages, 60000, tell);
+    await until('another page is shown', () => eve.count('| (') > pages, 60000, tell);
   }
   for (let i = 1; i <= 70; i++) assert.equal(eve.count(`#${i} eve: line ${i}.`), 1, `line ${i}\n${tell()}`);
   assert.equal(eve.rows().at(-1), '@dan> half', tell());
 });
 
-test('all end well', async () => {
+test('all clients exit cleanly', async () => {
   for (const person of people) person.type('\x15/quit\r');
   for (const person of people) assert.equal((await person.child.ended).code, 0, tell());
 });

@@ -1,4 +1,5 @@
-// Which tokens a server accepts: audience and tenants of a provider, the app's user, key rotation and one-time codes.
+// Tests which JWTs a server accepts: the audience and tenants of an identity provider, the app's reserved user, key
+// rotation and one-time codes.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHmac, generateKeyPairSync, randomBytes, randomUUID, sign } from 'node:crypto';
@@ -128,7 +129,7 @@ class Server {
     return session;
   }
 
-  // 'accepted', or the error message.
+  // Connects with the token. Returns 'accepted' or the error message.
   async verdict(token, device) {
     const { response, socket } = await this.connect(token, device);
     socket.close();

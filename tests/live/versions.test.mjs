@@ -1,5 +1,5 @@
-// What a version does that meets a later one, shown by binaries that differ in nothing but their numbers (scripts/versions.sh):
-// it refuses data it cannot read, log entries it does not know and links it cannot speak on, says so, and hurts nobody else.
+// Tests mixed versions, using binaries that differ only in their version numbers (scripts/versions.sh). A node must
+// reject and log unsupported data formats, log entry types and link versions, without affecting other nodes.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -45,7 +45,7 @@ async function goesOn() {
   await load.acked(20);
 }
 
-test('data of a later format is refused with words, and stays as it was', async () => {
+test('a store rejects data in a newer format with an explanation and leaves it unchanged', async () => {
   old = await Cluster.up({ edges: 1, routers: 1, env, binary: apart });
   const ann = new Client(old, 'ann');
   await ann.start();
@@ -83,7 +83,7 @@ test('data of a later format is refused with words, and stays as it was', async 
   again.stop();
 });
 
-test('data of an earlier format is refused with words too', async () => {
+test('a store rejects data in an unsupported older format with an explanation', async () => {
   const name = followers()[0];
   await cluster.term(name);
   cluster.binaries[name] = apart;
@@ -98,15 +98,15 @@ test('data of an earlier format is refused with words too', async () => {
   await green();
 });
 
-test('a router of another release is refused by all, both sides say which versions they speak, and the others carry on', async () => {
+test('a router with an incompatible link version is rejected, both sides log it, and the cluster keeps working', async () => {
   await restart('router2', apart);
   const words =
     /event=hello_refused .*reason="it speaks versions \d+ to \d+ of node links and this node \d+ to \d+; upgrade the older"/;
   for (const name of cluster.names()) {
-    if (name === 'router1') continue; // routers do not talk to each other
+    if (name === 'router1') continue; // routers have no links to each other
     const claimed = name === 'router2' ? 'store' : 'router2';
     await until(
-      `${name} says so`,
+      `${name} logs the version mismatch`,
       () =>
         cluster
           .log(name)
@@ -123,15 +123,15 @@ test('a router of another release is refused by all, both sides say which versio
   await green();
 });
 
-test('an edge of another release takes nothing down', async () => {
+test('an edge with an incompatible link version does not affect the cluster', async () => {
   await restart('edge2', apart);
-  await until('it says so', () => /event=hello_refused claimed=router1/.test(cluster.log('edge2')), 60000, tell);
+  await until('the edge logs the rejection', () => /event=hello_refused claimed=router1/.test(cluster.log('edge2')), 60000, tell);
   await goesOn();
   await restart('edge2', parley);
   await green();
 });
 
-test('an operator of another release is told why nobody answers', () => {
+test('an operator command with an incompatible link version explains why no node responds', () => {
   const { status, stderr } = operate(apart, 'status');
   assert.equal(status, 1);
   assert.match(
@@ -141,7 +141,7 @@ test('an operator of another release is told why nobody answers', () => {
   assert.equal(operate(parley, 'status').stderr, '');
 });
 
-test('a store stops at a log entry of a kind it does not know, says so, and goes on as the later version', async () => {
+test('a store exits at an unknown log entry type, and resumes after an upgrade', async () => {
   const name = followers()[0];
   await restart(name, narrow);
   await green();
@@ -159,7 +159,7 @@ test('a store stops at a log entry of a kind it does not know, says so, and goes
   await green();
 });
 
-test('the next release works together with this one, and writes nothing new before all stores of the shard know it', async () => {
+test('the next release runs alongside this one and raises the level only when all replicas support it', async () => {
   const level = () => metric(cluster.metrics(), leader(), 'store_level');
   const now = level();
   const [one, other] = followers();
@@ -168,7 +168,7 @@ test('the next release works together with this one, and writes nothing new befo
     await green();
   }
   assert.equal(operate(parley, 'transfer-leader', '0', one).status, 0);
-  assert.equal(level(), now, 'one store is of the earlier release');
+  assert.equal(level(), now, 'one store still runs the older release');
   await goesOn();
   await restart(
     followers().find((name) => name !== other),
@@ -176,13 +176,13 @@ test('the next release works together with this one, and writes nothing new befo
   );
   await green();
   await until('the level rises', () => level() === now + 1, 60000, tell);
-  await restart(other, parley); // nothing new was written: the way back is open
+  await restart(other, parley); // a downgrade is possible because nothing was written at the new level
   await green();
   await until('the level falls', () => level() === now, 60000, tell);
   await goesOn();
 });
 
-test('nobody noticed anything but pauses', async () => {
+test('no message was lost, duplicated or reordered during these tests', async () => {
   await load.settle();
   await load.check();
   load.stop();

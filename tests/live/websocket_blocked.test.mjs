@@ -1,5 +1,5 @@
-// Networks that let no WebSocket through: `parley chat` and a libparley program go on by polls, come back to a WebSocket when
-// there is one again, and neither loses, doubles nor changes the order of a message on the way.
+// Tests networks that block WebSockets. `parley chat` and a libparley program fall back to long polling and return to a
+// WebSocket when possible, without losing, duplicating or reordering messages.
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +18,8 @@ let cluster;
 
 before(async () => {
   compile('tests/lib/library.c', 'library');
-  // One edge: a poll that comes to another one than the last begins a session, and who goes on so has to pause up to 5 s.
+  // Use one edge. A poll that reaches a different edge starts a new session, and repeated new sessions make the client
+  // back off for up to 5 s.
   cluster = await Cluster.up({ edges: 1, env: { all: { EDGE_RATE: 2000, EDGE_BURST: 4000 } } });
 });
 
@@ -28,7 +29,7 @@ after(async () => {
 });
 
 afterEach(() => {
-  for (const program of started.splice(0)) program.kill('SIGKILL'); // what a test that failed has left
+  for (const program of started.splice(0)) program.kill('SIGKILL'); // left over by a failed test
 });
 
 function begin(command, words, more = {}) {
@@ -37,12 +38,12 @@ function begin(command, words, more = {}) {
   program.out = '';
   for (const stream of [program.stdout, program.stderr])
     stream.setEncoding('utf8').on('data', (text) => (program.out += text));
-  // The numbers of the messages that came from the other one.
+  // Returns the numbers of the messages received from the other user.
   program.got = () => [...program.out.matchAll(/(?:^| )n(\d+)\.$/gm)].map((found) => Number(found[1]));
   return program;
 }
 
-// Two people who write to each other: one has `parley chat`, the other libparley.
+// Starts two users who write to each other, one with `parley chat` and one with libparley.
 function pair(name, url, more) {
   const [chat, lib] = [`chat-${name}`, `lib-${name}`];
   const people = [
@@ -53,15 +54,15 @@ function pair(name, url, more) {
   people.sent = 0;
   people.tell = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
   people.talk = async (upto) => {
-    // What was there before is history, which only one of them prints.
+    // Wait for both, because only one of them prints messages from before its start.
     await until(
-      'both are there',
+      'both clients are connected',
       () => people[0].out.includes(`-- @${lib} --`) && people[1].out.includes('(from here)'),
       60000,
       people.tell,
     );
     for (; people.sent < upto; people.sent++) for (const one of people) one.stdin.write(`n${people.sent}.\n`);
-    await until(`both have ${upto}`, () => people.every((one) => one.got().length >= upto), 60000, people.tell);
+    await until(`both clients have ${upto} messages`, () => people.every((one) => one.got().length >= upto), 60000, people.tell);
   };
   return people;
 }
@@ -75,7 +76,7 @@ async function finish(people) {
   assert.equal((await people[0].ended).code, 0, people.tell());
 }
 
-test('however upgrades are refused, both go on by polls, and come back', async () => {
+test('both clients fall back to polling however the upgrade fails, and return to WebSockets', async () => {
   const gateway = await Gateway.up(cluster.port, 403);
   try {
     const people = pair('403', `ws://127.0.0.1:${gateway.port}`);
@@ -91,10 +92,10 @@ test('however upgrades are refused, both go on by polls, and come back', async (
         await cluster.kill('edge1');
         cluster.start('edge1');
       }
-      await until(`both have a WebSocket again after ${rule}`, () => gateway.sockets.size === 2, 60000, people.tell);
+      await until(`both clients have a WebSocket again after ${rule}`, () => gateway.sockets.size === 2, 60000, people.tell);
       await between;
     }
-    await until('all goes by WebSockets', async () => {
+    await until('no more polls are sent', async () => {
       const { polls } = gateway;
       await people.talk(people.sent + 2);
       return gateway.polls === polls;
@@ -106,7 +107,7 @@ test('however upgrades are refused, both go on by polls, and come back', async (
   }
 });
 
-test('by TLS, too, and polls go only to the server that is meant', async () => {
+test('polling works over TLS and verifies the certificate', async () => {
   const gateway = await Gateway.up(cluster.port, 403);
   const proxy = await tlsServer(dir, gateway.port);
   try {
@@ -117,7 +118,7 @@ test('by TLS, too, and polls go only to the server that is meant', async () => {
     gateway.server.closeAllConnections();
     const later = people.talk(25);
     await until(
-      'both refuse the certificate',
+      'both clients reject the certificate',
       () => people.every((one) => one.out.includes('certificate of localhost is refused')),
       30000,
       people.tell,

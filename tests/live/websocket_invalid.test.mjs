@@ -1,4 +1,4 @@
-// Bad input on the edge's port, byte by byte.
+// Sends invalid HTTP requests, handshakes and WebSocket frames to the edge's public port.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -59,7 +59,7 @@ async function closesWith(bytes, codes, raw) {
   r.destroy();
 }
 
-// These take 10 s: begun here, looked at in the end.
+// These two connections time out after 10 s. They are opened here and checked by the last tests.
 const half = new Raw(hostname, port);
 half.send('GET / HTTP/1.1\r\nHost: a');
 const halfEnds = half.end();
@@ -69,7 +69,7 @@ for (const promise of [halfEnds, muteEnds]) promise.catch(() => {});
 
 // ---- the handshake ----
 
-test('the handshake is answered as RFC 6455 says, with the subprotocol alone', async () => {
+test('the handshake response follows RFC 6455 and does not echo the token', async () => {
   const key = randomBytes(16).toString('base64');
   const raw = new Raw(hostname, port);
   raw.send(handshake(host, { 'Sec-WebSocket-Key': key, 'Sec-WebSocket-Protocol': `parley.v1.json, token.${token}` }));
@@ -81,14 +81,14 @@ test('the handshake is answered as RFC 6455 says, with the subprotocol alone', a
   raw.destroy();
 });
 
-test('the token may come as the second subprotocol entry', async () => {
+test('the token is accepted as the second subprotocol entry', async () => {
   const raw = await open({ 'Sec-WebSocket-Protocol': `parley.v1.json, token.${token}` });
   raw.send(frame(OP.text, JSON.stringify({ type: 'hello', id: 7, device: `bad-sub-${process.pid}` })));
   assert.equal((await raw.event('welcome')).id, 7);
   raw.destroy();
 });
 
-test('bytes behind the handshake in the same packet are frames', async () => {
+test('frames in the same packet as the handshake are processed', async () => {
   const raw = new Raw(hostname, port);
   raw.send(Buffer.concat([Buffer.from(handshake(host)), frame(OP.text, hello())]));
   assert.equal((await raw.head()).status, 101);
@@ -96,7 +96,7 @@ test('bytes behind the handshake in the same packet are frames', async () => {
   raw.destroy();
 });
 
-test('a page with many cookies connects, with a token and frames behind the handshake', async () => {
+test('a handshake with many cookies, a token and pipelined frames is accepted', async () => {
   const raw = new Raw(hostname, port);
   const cookies = Array.from({ length: 100 }, (_, i) => `name${i}=${'x'.repeat(80)}`).join('; ');
   const head = handshake(host, { Cookie: cookies, 'Sec-WebSocket-Protocol': `parley.v1.json, token.${token}` });
@@ -108,7 +108,7 @@ test('a page with many cookies connects, with a token and frames behind the hand
   raw.destroy();
 });
 
-test('a handshake in single bytes works', async () => {
+test('a handshake sent byte by byte is accepted', async () => {
   const raw = new Raw(hostname, port);
   for (const byte of handshake(host)) {
     raw.send(byte);
@@ -123,47 +123,47 @@ for (const [origin, status] of [
   [`https://${host}`, 101],
   ['https://evil.example', 403],
   [`http://${host}.evil.example`, 403],
-  [`http://${hostname}:1`, 101], // ports do not count: proxies change them
+  [`http://${hostname}:1`, 101], // the port is ignored, because proxies change it
   ['null', 403],
   ['', 403],
 ]) {
-  test(`Origin '${origin}' is answered ${status}`, async () => {
+  test(`Origin '${origin}' gets status ${status}`, async () => {
     assert.equal((await ask(handshake(host, { Origin: origin }))).status, status);
   });
 }
 
-test('a token in the URL is refused', async () => {
+test('a token in the URL is rejected', async () => {
   for (const path of [`/v1/ws?token=${token}`, '/v1/ws?a=1&access_token=x', '/?Token=x']) {
     assert.equal((await ask(handshake(host, {}, path))).status, 400, path);
   }
 });
 
 for (const [what, request, status] of [
-  ['another path', handshake(host, {}, '/v2/ws'), 404],
-  ['no subprotocol of ours', handshake(host, { 'Sec-WebSocket-Protocol': 'chat' }), 400],
-  ['no subprotocol', handshake(host, { 'Sec-WebSocket-Protocol': null }), 400],
+  ['an unknown path', handshake(host, {}, '/v2/ws'), 404],
+  ['an unknown subprotocol', handshake(host, { 'Sec-WebSocket-Protocol': 'chat' }), 400],
+  ['a missing subprotocol', handshake(host, { 'Sec-WebSocket-Protocol': null }), 400],
   ['version 8', handshake(host, { 'Sec-WebSocket-Version': '8' }), 426],
   ['a short key', handshake(host, { 'Sec-WebSocket-Key': 'AAAA' }), 400],
-  ['no key', handshake(host, { 'Sec-WebSocket-Key': null }), 400],
+  ['a missing key', handshake(host, { 'Sec-WebSocket-Key': null }), 400],
   ['POST', handshake(host, {}, '/v1/ws', 'POST'), 405],
   ['a body', handshake(host, { 'Content-Length': '5' }), 400],
-  ['no upgrade', `GET /v1/ws HTTP/1.1\r\nHost: ${host}\r\n\r\n`, 426],
+  ['a missing Upgrade header', `GET /v1/ws HTTP/1.1\r\nHost: ${host}\r\n\r\n`, 426],
   ['POST to a file', `POST / HTTP/1.1\r\nHost: ${host}\r\nContent-Length: 3\r\n\r\nabc`, 405],
-  ['no Host', 'GET / HTTP/1.1\r\n\r\n', 400],
-  ['two Hosts', `GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n`, 400],
+  ['a missing Host header', 'GET / HTTP/1.1\r\n\r\n', 400],
+  ['a duplicate Host header', `GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n`, 400],
   ['a folded line', `GET / HTTP/1.1\r\nHost: a\r\nX: b\r\n c\r\n\r\n`, 400],
   ['a bare LF', `GET / HTTP/1.1\r\nHost: a\nX: b\r\n\r\n`, 400],
   ['a NUL', `GET / HTTP/1.1\r\nHost: a\0b\r\n\r\n`, 400],
-  ['a blank before the colon', `GET / HTTP/1.1\r\nHost : a\r\n\r\n`, 400],
+  ['a space before the colon', `GET / HTTP/1.1\r\nHost : a\r\n\r\n`, 400],
   ['HTTP/2', `GET / HTTP/2.0\r\nHost: a\r\n\r\n`, 400],
   ['an absolute target', `GET http://a/healthz HTTP/1.1\r\nHost: a\r\n\r\n`, 200],
   ['HTTP/1.0 without Host', 'GET /healthz HTTP/1.0\r\n\r\n', 200],
-  ['a target of another scheme', `GET ftp://a/ HTTP/1.1\r\nHost: a\r\n\r\n`, 400],
-  ['not HTTP', '\x16\x03\x01\x02\x00\x01\r\n\r\n', 400],
+  ['a target with another scheme', `GET ftp://a/ HTTP/1.1\r\nHost: a\r\n\r\n`, 400],
+  ['non-HTTP input', '\x16\x03\x01\x02\x00\x01\r\n\r\n', 400],
   ['a head of 17 KiB', `GET / HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(17000)}\r\n\r\n`, 431],
-  ['200 header lines', `GET / HTTP/1.1\r\nHost: a\r\n${'X: y\r\n'.repeat(200)}\r\n`, 400],
+  ['a head of 200 lines', `GET / HTTP/1.1\r\nHost: a\r\n${'X: y\r\n'.repeat(200)}\r\n`, 400],
 ]) {
-  test(`${what} is answered ${status}`, async () => {
+  test(`${what} gets status ${status}`, async () => {
     assert.equal((await ask(request)).status, status);
   });
 }
@@ -182,7 +182,7 @@ test('nothing outside of the web directory is served', async () => {
   }
 });
 
-test('every answer carries the security headers and ends the connection', async () => {
+test('every response has the security headers and closes the connection', async () => {
   for (const path of ['/', '/healthz', '/nothing']) {
     const { headers } = await ask(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
     assert.match(headers['content-security-policy'], /default-src 'self'/);
@@ -193,29 +193,30 @@ test('every answer carries the security headers and ends the connection', async 
   }
 });
 
-test('metrics are for loopback alone, and not through a proxy', async () => {
+test('metrics are served only to loopback clients, and not through a proxy', async () => {
   const direct = await ask(`GET /metrics HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
   assert.equal(direct.status, 200);
   assert.match(direct.body, /^parley_edge_websockets/m);
   const proxied = await ask(`GET /metrics HTTP/1.1\r\nHost: ${host}\r\nX-Forwarded-For: 10.1.2.3\r\n\r\n`);
   assert.equal(proxied.status, 404);
-  assert.equal([...cluster.log('edge1').matchAll(/event=proxy_not_trusted/g)].length, 1); // its clients have no limits
+  // An untrusted proxy is logged, because its clients get no per-address limits.
+  assert.equal([...cluster.log('edge1').matchAll(/event=proxy_not_trusted/g)].length, 1);
 });
 
 // ---- frames ----
 
 for (const [what, bytes, codes] of [
-  ['reserved bits', frame(OP.text, '{}', { rsv: 4 }), 1002],
+  ['a frame with reserved bits', frame(OP.text, '{}', { rsv: 4 }), 1002],
   ['opcode 3', frame(3, 'x'), 1002],
   ['opcode 11', frame(11, 'x'), 1002],
-  ['a continuation of nothing', frame(OP.cont, 'x'), 1002],
+  ['a continuation frame without a message', frame(OP.cont, 'x'), 1002],
   ['a message inside a message', Buffer.concat([frame(OP.text, '{', { fin: false }), frame(OP.text, '}')]), 1002],
   ['a fragmented ping', frame(OP.ping, 'x', { fin: false }), 1002],
   ['a ping of 126 bytes', frame(OP.ping, Buffer.alloc(126)), [1002, null]],
   ['invalid UTF-8', frame(OP.text, Buffer.from([0x22, 0xc3, 0x28, 0x22])), 1007],
   ['an overlong NUL', frame(OP.text, Buffer.from([0x22, 0xc0, 0x80, 0x22])), 1007],
   ['a surrogate', frame(OP.text, Buffer.from([0x22, 0xed, 0xa0, 0x80, 0x22])), 1007],
-  ['binary for JSON', frame(OP.binary, '{}'), 4000],
+  ['a binary frame on a JSON connection', frame(OP.binary, '{}'), 4000],
   [
     'a length with its top bit set',
     Buffer.from([0x81, 0xff, 0x80, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4]),
@@ -227,7 +228,7 @@ for (const [what, bytes, codes] of [
   });
 }
 
-test('text for protobuf closes the socket', async () => {
+test('a text frame on a protobuf connection closes the socket', async () => {
   const raw = await open({ 'Sec-WebSocket-Protocol': 'parley.v1.protobuf' });
   raw.send(frame(OP.text, '{}'));
   const { code } = await raw.closing();
@@ -235,13 +236,13 @@ test('text for protobuf closes the socket', async () => {
   raw.destroy();
 });
 
-test('a frame above the limit is cut by its declared length, before its bytes come', async () => {
+test('an oversized frame is rejected by its declared length, before the payload arrives', async () => {
   for (const declared of [FRAME_MAX + 1, 2 ** 40, 2 ** 52, 2 ** 62]) {
     await closesWith(frame(OP.text, 'x', { declared }), 1009);
   }
 });
 
-test('endless fragments are cut at the limit', async () => {
+test('a fragmented message is rejected when it exceeds the limit', async () => {
   const raw = await open();
   const piece = Buffer.alloc(16 * 1024, 0x20);
   raw.send(frame(OP.text, piece, { fin: false }));
@@ -251,7 +252,7 @@ test('endless fragments are cut at the limit', async () => {
   raw.destroy();
 });
 
-test('a message of exactly the limit is read', async () => {
+test('a message of exactly the limit is accepted', async () => {
   const raw = await loggedIn();
   const ping = JSON.stringify({ type: 'ping', id: 5, pad: '' });
   const pad = 'x'.repeat(FRAME_MAX - ping.length);
@@ -260,8 +261,8 @@ test('a message of exactly the limit is read', async () => {
   raw.destroy();
 });
 
-// Python and PHP write every character beyond ASCII so.
-test('the longest text is stored, with each character escaped', async () => {
+// Python and PHP escape all non-ASCII characters like this by default.
+test('a text of maximum length is stored even if every character is escaped', async () => {
   const raw = await loggedIn();
   const send = (id, characters) => {
     const body = '\\ud83d\\ude00'.repeat(characters);
@@ -274,7 +275,7 @@ test('the longest text is stored, with each character escaped', async () => {
   raw.destroy();
 });
 
-test('a hello in fragments of one byte works, with pings between', async () => {
+test('a hello in one-byte fragments with a ping in between is accepted', async () => {
   const raw = await open();
   const text = Buffer.from(hello());
   for (let i = 0; i < text.length; i++) {
@@ -288,7 +289,7 @@ test('a hello in fragments of one byte works, with pings between', async () => {
   raw.destroy();
 });
 
-test('empty messages and empty fragments harm nothing', async () => {
+test('empty fragments are accepted', async () => {
   const raw = await loggedIn();
   raw.send(Buffer.concat([frame(OP.text, '', { fin: false }), frame(OP.cont, '', { fin: false })]));
   raw.send(frame(OP.cont, '{"type":"ping","id":9}'));
@@ -296,7 +297,7 @@ test('empty messages and empty fragments harm nothing', async () => {
   raw.destroy();
 });
 
-test('a close is answered with the same code', async () => {
+test('a close frame is echoed with the same code', async () => {
   const raw = await open();
   raw.send(frame(OP.close, Buffer.from([0x03, 0xe8])));
   const { code } = await raw.closing();
@@ -304,7 +305,7 @@ test('a close is answered with the same code', async () => {
   await raw.end();
 });
 
-test('a ping flood is survived', async () => {
+test('the session survives a ping flood', async () => {
   const raw = await loggedIn();
   const pings = Buffer.concat(Array.from({ length: 5000 }, () => frame(OP.ping, 'x')));
   raw.send(pings);
@@ -313,24 +314,24 @@ test('a ping flood is survived', async () => {
   raw.destroy();
 });
 
-// ---- frames of the protocol ----
+// ---- protocol frames ----
 
 for (const [what, text] of [
-  ['not JSON', 'hello there'],
-  ['half of JSON', '{"type":"ping"'],
+  ['non-JSON text', 'hello there'],
+  ['truncated JSON', '{"type":"ping"'],
   ['a duplicate key', '{"type":"ping","id":1,"id":2}'],
-  ['a depth bomb', '['.repeat(100000)],
+  ['deeply nested JSON', '['.repeat(100000)],
   ['an array', '[]'],
-  ['a wrong type', '{"type":"ping","id":"one"}'],
-  ['an integer beyond range', '{"type":"ping","id":9007199254740993}'],
-  ['a negative id', '{"type":"ping","id":-1}'],
+  ['a field of the wrong type', '{"type":"ping","id":"one"}'],
+  ['an out-of-range integer', '{"type":"ping","id":9007199254740993}'],
+  ['a negative ID', '{"type":"ping","id":-1}'],
   ['a huge exponent', '{"type":"ping","id":1e400}'],
   ['a NUL', '{"type":"send","id":1,"chat":"a\\u0000b"}'],
   ['a lone surrogate', '{"type":"send","id":1,"body":"\\ud800"}'],
   ['an unknown type', '{"type":"sudo","id":1}'],
-  ['no type', '{"id":1}'],
+  ['a missing type', '{"id":1}'],
 ]) {
-  test(`${what} is one error, and the socket lives or is closed with 40xx`, async () => {
+  test(`${what} gets an error, and the socket either stays usable or is closed`, async () => {
     const raw = await loggedIn();
     raw.send(frame(OP.text, text));
     const event = await raw.event('error');
@@ -342,7 +343,7 @@ for (const [what, text] of [
   });
 }
 
-test('anything before hello is an error', async () => {
+test('a request before hello is an error', async () => {
   const raw = await open();
   raw.send(frame(OP.text, '{"type":"chats","id":4}'));
   const event = await raw.event('error');
@@ -357,7 +358,7 @@ test('a second hello is an error', async () => {
   raw.destroy();
 });
 
-test('a wrong token is refused and the socket closed', async () => {
+test('an invalid token is rejected and the socket is closed', async () => {
   for (const bad of ['', 'x', 'a.b.c', `${token}x`, token.split('.').slice(0, 2).join('.') + '.']) {
     const raw = await open();
     raw.send(frame(OP.text, JSON.stringify({ type: 'hello', id: 1, device: 'd', token: bad })));
@@ -368,7 +369,7 @@ test('a wrong token is refused and the socket closed', async () => {
   }
 });
 
-test('the log says why somebody was refused, and no secret', async () => {
+test('the log has the reason for each rejection and no secrets', async () => {
   const log = cluster.log('edge1');
   for (const reason of ['absent', 'malformed', 'signature'])
     assert.match(log, new RegExp(` event=token_refused .* reason=${reason}\\n`));
@@ -381,18 +382,18 @@ test('the log says why somebody was refused, and no secret', async () => {
     assert.ok(!log.includes(secret));
 });
 
-// ---- what was begun above ----
+// ---- timeouts of the connections opened above ----
 
-test('half a request is closed after 10 s', async () => {
+test('an incomplete request is closed after 10 s', async () => {
   assert.equal(await halfEnds, true);
 });
 
-test('no hello within 10 s closes the socket', async () => {
+test('a socket without hello is closed after 10 s', async () => {
   const { code } = await muteEnds;
   assert.equal(code, 4100);
   mute.destroy();
 });
 
-test('the cluster ends well', async () => {
+test('the cluster shuts down cleanly', async () => {
   await cluster.stop();
 });

@@ -1,4 +1,4 @@
-// The operator's commands on a cluster that is in use: nobody who talks loses a line, gets one twice or in another order.
+// Runs the `parley cluster` commands on a cluster under load. No message may be lost, duplicated or reordered.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -7,11 +7,11 @@ import { after, before, test } from 'node:test';
 import { Cluster, parley, run, sleep, until } from '../../lib/cluster.mjs';
 
 const log = 'tests/data/ubuntu-irc/2004-12-25.train-c.txt';
-const SPEED = 12; // lines a second: it lasts as long as the operator is at work
-const DRAIN_MS = 2000; // edge.drain_ms here; 20,000 by default
+const SPEED = 12; // lines per second, so that the replay outlasts the commands
+const DRAIN_MS = 2000; // edge.drain_ms; the default is 20,000
 let cluster, replay, over;
 
-// Like systemd with Restart=always.
+// Restarts the node whenever it exits, like systemd with Restart=always.
 function supervise(name) {
   const { child, ended } = cluster.nodes[name];
   child.expected = true;
@@ -41,7 +41,7 @@ after(async () => {
   await cluster?.stop({ quiet: true });
 });
 
-// parley cluster ...: { code, out, err }.
+// Runs `parley cluster WORDS` and resolves with { code, out, err }.
 function operate(...words) {
   return new Promise((done) => {
     execFile(parley, ['cluster', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
@@ -68,10 +68,10 @@ const green = (what) =>
     60000,
     () => cluster.tails(),
   );
-const playing = () => assert.equal(replay.child.exitCode, null, `the talk is over already: ${replay.out}${replay.err}`);
+const playing = () => assert.equal(replay.child.exitCode, null, `the replay ended too early: ${replay.out}${replay.err}`);
 
-test('a whole cluster is green', async () => {
-  await green('all is well');
+test('a healthy cluster is green', async () => {
+  await green('the cluster is green');
   const { code, out } = await operate('status');
   assert.equal(code, 0, out);
   assert.match(out, /^shard 0: leader store[123], term \d+, 3 of 3 voters, 4096 slots$/m);
@@ -79,7 +79,7 @@ test('a whole cluster is green', async () => {
   assert.match(out, /^green$/m);
 });
 
-test('the leadership goes where it is told to', async () => {
+test('transfer-leader moves the leadership to the given store', async () => {
   const {
     shards: [{ leader }],
   } = await status();
@@ -91,37 +91,38 @@ test('the leadership goes where it is told to', async () => {
   assert.match(err, /no store of this shard 'router1'/);
 });
 
-test('a router is drained and comes back', async () => {
+test('a drained router restarts and rejoins', async () => {
   const started = (await status()).nodes.find(({ name }) => name === 'router1').started_ms;
   assert.match(await done('drain', 'router1'), /^router1 drained in \d/);
-  await green('it is back');
+  await green('the router is back');
   assert.notEqual((await status()).nodes.find(({ name }) => name === 'router1').started_ms, started);
   assert.match(cluster.log('router1'), /event=drained_by operator=operator/);
 });
 
-test('a store is taken out, stays out when it starts anew, and is added again', async () => {
+test('a removed store stays removed after a restart, and can be added again', async () => {
   const {
     shards: [{ leader }],
   } = await status();
-  assert.match(await done('remove-store', leader), /is out of shard 0, which has 2 voters now/); // it hands over first
+  // the leader transfers its leadership first
+  assert.match(await done('remove-store', leader), /is out of shard 0, which has 2 voters now/);
   const { code, out } = await operate('status');
   assert.equal(code, 1);
   assert.match(out, new RegExp(`^! ${leader} was taken out of shard 0`, 'm'));
-  await cluster.term(leader); // the supervisor starts it again
-  await until('it runs', async () => (await status()).nodes.find(({ name }) => name === leader).up);
-  await sleep(6 * 250); // one that may join says so every STORE_GROUP_SEND_MS
+  await cluster.term(leader); // the supervisor restarts it
+  await until('the store is running', async () => (await status()).nodes.find(({ name }) => name === leader).up);
+  await sleep(6 * 250); // a store that may join asks every STORE_GROUP_SEND_MS
   const {
     shards: [{ members, voters }],
   } = await status();
   assert.equal(voters, 2);
   assert.equal(members.find(({ node }) => node === leader).role, 'taken out');
   assert.match(await done('add-store', leader), /is a voter of shard 0/);
-  await green('three voters');
+  await green('the shard has three voters');
   playing();
 });
 
-test('a node that is down is said to be', async () => {
-  over = true; // nobody starts it
+test('status reports a node that is down, and roll refuses to start', async () => {
+  over = true; // disables the supervisor
   await cluster.kill('router2');
   const { code, out } = await operate('status');
   assert.equal(code, 1);
@@ -132,10 +133,10 @@ test('a node that is down is said to be', async () => {
   over = false;
   cluster.start('router2');
   supervise('router2');
-  await green('it is back');
+  await green('the router is back');
 });
 
-test('a router and a shard are added to the config, and everybody learns of them by a roll', async () => {
+test('a new router and shard reach all nodes through a rolling restart', async () => {
   const port = cluster.port + 1000 + 20;
   assert.match(await done('add-router', 'router3', '--endpoint', `tcp://127.0.0.1:${port}`), /parley cluster roll/);
   assert.match(readFileSync(join(cluster.data, 'cluster.conf'), 'utf8'), /^ {4}router3$/m);
@@ -156,7 +157,7 @@ test('a router and a shard are added to the config, and everybody learns of them
   );
   const out = await done('roll');
   playing();
-  assert.match(out, /rolled: 7 nodes/); // the new ones have read the new config
+  assert.match(out, /rolled: 7 nodes/); // the two new nodes already have the new config
   const after = await status();
   assert.ok(after.green, after.problems.join('\n'));
   for (const { name, started_ms, live } of after.nodes) {
@@ -178,10 +179,10 @@ test('slots move to the new shard', async () => {
     shards.map(({ slots }) => slots),
     [4062, 34],
   );
-  await green('all is well');
+  await green('the cluster is green');
 });
 
-test('nobody noticed more than a pause', async () => {
+test('no message was lost, duplicated or reordered during these tests', async () => {
   const { code } = await replay.child.ended;
   const last = replay.out.trimEnd().split('\n').at(-1);
   console.log(`# ${last}`);

@@ -1,7 +1,11 @@
-// From the previous version to this one, node by node, while people talk: 2 shards of 3 stores, 3 routers, 2 edges; and back, or it
-// is shown that there is no way back, when this version has raised the level of the log or the format (proto/README.md, "Versions"). Every
-// mix that a roll passes through is held for a while, with leaders killed, slots moved and replicas rebuilt in it. Afterwards
-// histories and inboxes are held against a recorder outside, and the replicas of a shard against each other, row by row.
+// Rolling upgrade from the previous version under load, with 2 shards of 3 stores, 3 routers and 2 edges. Then a
+// downgrade, which must be rejected if this version raised the log level or the data format (proto/README.md,
+// "Versions").
+//
+// Each mix of versions runs for a while, during which leaders are killed, slots are moved and replicas are rebuilt.
+// Afterwards, histories and inboxes are compared with the recorded acks, and the replicas of each shard with each
+// other.
+//
 //   make -s MODE=asan && PARLEY=build/asan/parley node --test tests/live/long/upgrade.test.mjs
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -17,8 +21,8 @@ const { binary: previous, skip } = version('previous');
 const higher = !skip && ['level', 'format'].some((number) => numbers()[number] > numbers(previousCommit())[number]);
 const apart = version('apart').binary;
 const talks = ['2004-12-25.train-c.txt', '2017-07-15.train-c.txt'].map((name) => `tests/data/ubuntu-irc/${name}`);
-const SPEED = 12; // lines a second: a talk lasts as long as half of the way
-const HOLD_MS = Number(process.env.HOLD_MS ?? 3000); // each mix, at least
+const SPEED = 12; // lines per second, so that one replay lasts for half of the steps
+const HOLD_MS = Number(process.env.HOLD_MS ?? 3000); // minimum duration of each mix of versions
 const begin = now();
 let cluster,
   load,
@@ -30,9 +34,10 @@ let cluster,
 const say = (text) => console.log(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${text}`);
 const tell = () => load?.describe() ?? cluster.tails();
 
-// ---- the cluster as its operator has it ----
+// ---- operator actions ----
 
-// Like systemd with Restart=always: whatever ends comes back as the binary that is installed then. What refuses (2) stays away.
+// Restarts the node with the currently installed binary whenever it exits, like systemd with Restart=always. A node
+// that exits with status 2 (data refused) stays down.
 function supervise(name) {
   const { child, ended } = cluster.nodes[name];
   child.expected = true;
@@ -77,7 +82,7 @@ function install(binary, names = cluster.names()) {
   for (const name of names) cluster.binaries[name] = binary;
 }
 
-// What a roll does with one node.
+// Upgrades one node as `cluster roll` does.
 async function swap(name, binary) {
   install(binary, [name]);
   await done(parley, 'cluster', 'drain', name);
@@ -89,7 +94,7 @@ async function kill(name) {
   say(`${name} was killed`);
 }
 
-// An empty disk: everything comes from the others.
+// Wipes the node's data, so that it must rebuild from the other replicas.
 async function rebuild(name) {
   const node = cluster.nodes[name];
   node.held = true;
@@ -99,18 +104,18 @@ async function rebuild(name) {
   cluster.start(name);
   supervise(name);
   await until(
-    `${name} votes again`,
+    `${name} is a voter again`,
     () => new RegExp(`^parley_store_votes\\{node="${name}"\\} 1`, 'm').test(cluster.metrics()),
     60000,
     tell,
   );
   await green(`${name} is rebuilt`);
-  say(`${name} has got its rows from the others`);
+  say(`${name} was rebuilt from the other replicas`);
 }
 
-// ---- what must hold in every mix ----
+// ---- checks for every mix of versions ----
 
-// Both operators see every node, with its version; acks go on.
+// Checks that the operator commands of both versions see every node with its installed version, and that acks continue.
 async function mixed(what, installed) {
   await green(what);
   const { acks } = load.recorder;
@@ -125,18 +130,18 @@ async function mixed(what, installed) {
       tell,
     );
     for (const { name, version: found } of nodes) {
-      assert.equal(found, await words(installed(name)), `${name} runs another version than was installed`);
+      assert.equal(found, await words(installed(name)), `${name} does not run the installed version`);
     }
   }
   await sleep(HOLD_MS);
-  await until('acks go on', () => load.recorder.acks > acks + 50, 60000, tell);
+  await until('acks continue', () => load.recorder.acks > acks + 50, 60000, tell);
   assert.equal(load.failed, undefined, tell());
   say(`${what}: ${load.recorder.acks - acks} acks`);
 }
 
 const asInstalled = (name) => cluster.binaries[name] ?? cluster.binary;
 
-// Index and digest of the rows of every replica of a shard, from a copy of each.
+// Returns the index and row digest of each replica of a shard, taken from a backup of that replica.
 async function rows(shard) {
   const found = {};
   for (const name of stores(shard)) {
@@ -152,11 +157,11 @@ async function rows(shard) {
   return found;
 }
 
-// While nobody talks the replicas of a shard stand at one index, and then they hold the same rows, whoever wrote them.
+// Without load, checks that the replicas of each shard reach the same index and then hold identical rows.
 async function same(what) {
   for (const shard of [0, 1]) {
     const texts = await until(
-      'the replicas are at one index',
+      'the replicas are at the same index',
       async () => {
         const found = Object.values(await rows(shard));
         return new Set(found.map((text) => text.split(' ')[0])).size === 1 && found;
@@ -180,7 +185,7 @@ function play(file) {
     stream.setEncoding('utf8').on('data', (part) => (replay.text += part));
 }
 
-// The talk is over, all that was sent is where it belongs.
+// Waits for the replay to finish, and checks that every message was stored and delivered.
 async function proven(what) {
   await replay.child.ended;
   const last = replay.text
@@ -194,15 +199,15 @@ async function proven(what) {
   );
   await load.settle(120000);
   const messages = await load.check();
-  say(`${what}: ${last}; ${messages} messages of others, ${load.recorder.acks} acked, each there once and in order`);
+  say(`${what}: ${last}; ${messages} background messages, ${load.recorder.acks} acked, each stored once and in order`);
 }
 
-// ---- the way ----
+// ---- steps ----
 
-// Each begins where the one before ended.
+// Defines a test that continues from the previous step, and is skipped if that step failed.
 function step(name, go) {
   test(name, { skip }, async (t) => {
-    if (broken) return t.skip('a step before it failed');
+    if (broken) return t.skip('an earlier step failed');
     broken = true;
     await go();
     broken = false;
@@ -231,9 +236,9 @@ after(async () => {
   await cluster?.stop({ quiet: true });
 });
 
-step('all is the previous version', () => mixed('all previous', () => previous));
+step('the cluster runs on the previous version', () => mixed('all previous', () => previous));
 
-step('a roll to a release that does not speak with this one stops at its first node', async () => {
+step('a roll to an incompatible release stops at the first node', async () => {
   install(apart);
   const { code, err } = await command(previous, 'cluster', 'roll', '--wait', '6');
   assert.equal(code, 1);
@@ -241,15 +246,15 @@ step('a roll to a release that does not speak with this one stops at its first n
   assert.match(err, /roll: stopped: 6 s after router1 was restarted the cluster is not whole/);
   install(previous);
   await cluster.kill('router1');
-  await mixed('it was put back', () => previous);
+  await mixed('router1 is rolled back', () => previous);
 });
 
-step('one router is of this version', async () => {
+step('the cluster works with one upgraded router', async () => {
   await swap('router1', parley);
   await mixed('router1 new, all else old', asInstalled);
 });
 
-step('a shard whose leader is old and whose followers are new', async () => {
+step('a shard works with an old leader and new followers', async () => {
   const old = await leader(0);
   for (const name of await others(0)) await swap(name, parley);
   assert.equal(await leader(0), old);
@@ -257,34 +262,34 @@ step('a shard whose leader is old and whose followers are new', async () => {
   await rebuild((await others(0))[0]);
   assert.equal(await leader(0), old);
   await kill(old);
-  await green('another leads');
+  await green('another store is the leader');
   assert.notEqual(await leader(0), old);
   await mixed('shard 0: leader new, one follower old', asInstalled);
   await rebuild(old);
 });
 
-step('a shard whose leader is new and whose followers are old', async () => {
+step('a shard works with a new leader and old followers', async () => {
   const [first] = await others(1);
   await swap(first, parley);
   await done(parley, 'cluster', 'transfer-leader', '1', first);
   await mixed('shard 1: leader new, followers old', asInstalled);
 });
 
-step('slots move between shards of both, and leaders are killed meanwhile', async () => {
+step('slots move between mixed-version shards while a leader is killed', async () => {
   await done(parley, 'cluster', 'move-slots', '--to', '1', '--count', '24');
   await done(previous, 'cluster', 'move-slots', '--to', '0', '--slots', '2048-2071');
   const moving = done(parley, 'cluster', 'move-slots', '--to', '1', '--count', '60');
   const first = await leader(1);
   await kill(first);
   await moving;
-  await green('all is well');
+  await green('the move has finished');
   assert.notEqual(await leader(1), first);
   await mixed('shard 1: leader old again', asInstalled);
 });
 
-step('one edge is of this version', async () => {
+step('the cluster works with one upgraded edge', async () => {
   await swap('edge1', parley);
-  await mixed('edge1 new, edge2 old, routers and stores of both', asInstalled);
+  await mixed('edge1 new, edge2 old, routers and stores mixed', asInstalled);
 });
 
 step('replicas of both versions hold the same rows', async () => {
@@ -292,10 +297,11 @@ step('replicas of both versions hold the same rows', async () => {
   await same('mixed');
   load.talk();
   play(talks[1]);
-  await mixed('another talk', asInstalled); // a roll begins on a green cluster only, and so many people coming at once is much for a busy machine
+  // A roll reqsecond replayq cluster, and the logins of a new replay can briefly overload a busy machine.
+  await mixed('another talk', asInstalled);
 });
 
-step('`parley cluster roll` brings all to this version', async () => {
+step('parley cluster roll upgrades all nodes', async () => {
   install(parley);
   await done(parley, 'cluster', 'roll');
   await mixed('all new', () => parley);
@@ -303,7 +309,7 @@ step('`parley cluster roll` brings all to this version', async () => {
   await mixed('all new, after a kill', () => parley);
 });
 
-// While no level was raised nothing is written that the previous version does not know.
+// Downgrades all nodes. Unless the level was raised, this version writes nothing that the previous one cannot read.
 async function wayBack() {
   install(previous);
   await done(previous, 'cluster', 'roll');
@@ -311,12 +317,13 @@ async function wayBack() {
   await kill(await leader(1));
 }
 
-// A raised level: a store has entries to apply that the previous version does not know. What makes one, today: an attach.
+// Checks that a downgrade fails after the level was raised. The store must have unapplied entries that the previous
+// version does not know; attaches produce such entries.
 async function noWayBack() {
   const [name] = await others(0);
   const node = cluster.nodes[name];
   node.held = true;
-  cluster.signal(name, 'SIGSTOP'); // for less time than makes it silent
+  cluster.signal(name, 'SIGSTOP'); // too briefly for the leader to consider it down
   const guests = Array.from({ length: 12 }, (_, i) => new Client(cluster, `guest${i}`));
   await Promise.all(guests.map((guest) => guest.start()));
   await cluster.kill(name);
@@ -329,23 +336,23 @@ async function noWayBack() {
     /event=(entry_unknown|data_refused) .*downgrade is not possible.*run that version/,
     tell(),
   );
-  say(`${name} does not start as the previous version, and says why`);
+  say(`${name} refuses to start as the previous version and logs why`);
   install(parley, [name]);
-  await rebuild(name); // up to that entry it applied what it knew, and dropped fields of rows that it does not know
-  await mixed('it is as it was', () => parley);
+  await rebuild(name); // The old version applied the earlier entries and dropped the row fields that it does not know.
+  await mixed('upgraded again', () => parley);
 }
 
 step(
-  higher ? 'the way back is refused: a number was raised' : 'the way back: the same, to the previous version',
+  higher ? 'a downgrade is rejected because the level or format was raised' : 'a rolling downgrade to the previous version works',
   async () => {
     await (higher ? noWayBack() : wayBack());
-    await proven('after the way back');
-    await same('after the way back');
+    await proven('after the downgrade step');
+    await same('after the downgrade step');
     load.talk();
   },
 );
 
-step('and stopped and started as this version', async () => {
+step('the cluster restarts on this version after a full stop', async () => {
   for (const role of ['edge', 'router', 'store']) {
     await Promise.all(
       cluster.names(role).map(async (name) => {
