@@ -1,5 +1,4 @@
-/* The buckets of rate limits: edge/core/core.c takes from a session's for each frame, edge/limit/rate_user.c from a
- * user's. */
+/* Token bucket, used by the rate limits per session, user and tenant and by the limit on login attempts. */
 #include "edge/common/token_bucket.h"
 
 #include <assert.h>
@@ -13,9 +12,9 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
                            uint32_t *after_ms)
 {
     assert(rate > 0 && burst > 0);
-    /* The time of a turn can be earlier than the time of input that was handled during it. */
+    /* A turn's timestamp can be earlier than that of input handled during the turn. */
     now = now > limit->at ? now : limit->at;
-    /* rate per second is exactly rate thousandths per millisecond */
+    /* `rate` requests per second equals `rate` thousandths per millisecond. */
     int64_t full = burst * 1000;
     mesh_ms passed = now - limit->at;
     limit->level = passed >= 2 * full / rate + 1 ? full : limit->level + passed * rate;
@@ -29,7 +28,7 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
     return true;
 }
 
-void edge_token_bucket_pay(edge_token_bucket *limit, int64_t burst, int64_t cost)
+void edge_token_bucket_charge(edge_token_bucket *limit, int64_t burst, int64_t cost)
 {
     int64_t least = -burst * 1000;
     limit->level = limit->level - cost > least ? limit->level - cost : least;
@@ -41,6 +40,6 @@ bool edge_token_bucket_take(edge_token_bucket *limit, int64_t rate, int64_t burs
     if (!edge_token_bucket_has(limit, rate, burst, cost, now, after_ms)) {
         return false;
     }
-    edge_token_bucket_pay(limit, burst, cost);
+    edge_token_bucket_charge(limit, burst, cost);
     return true;
 }

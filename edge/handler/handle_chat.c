@@ -1,6 +1,4 @@
-/* Requests that make and change chats: edge/core/dispatch.c brings them, and they go the way of all others in
- * edge/handler/handle_message.c.
- */
+/* Handlers that create a chat, change a group's name or avatar, add or remove members, and leave a chat. */
 #include "edge/handler/handle_chat.h"
 
 #include <stdlib.h>
@@ -44,19 +42,19 @@ bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, co
     return true;
 }
 
-static const char *wrong_create(const Client__ChatCreate *create)
+static const char *validate_create(const Client__ChatCreate *create)
 {
     if (!mesh_id_valid(create->client_msg_id)) {
         return "client_msg_id: " EDGE_ID_IS;
     }
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->n_members != 1) {
-        return "members: a direct chat has exactly one";
+        return "members: a direct chat must list exactly one user";
     }
     if (create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT && create->name[0] != '\0') {
-        return "name: a direct chat has none";
+        return "name: must be empty for a direct chat";
     }
     if (create->name[0] != '\0' && !mesh_content_name(create->name, MESH_CHAT_NAME_MAX)) {
-        return "name: at most 128 characters without control characters";
+        return "name: must have at most 128 characters and no control characters";
     }
     return NULL;
 }
@@ -64,19 +62,19 @@ static const char *wrong_create(const Client__ChatCreate *create)
 void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *create)
 {
     edge_session *s = ctx->session;
-    const char *wrong = wrong_create(create);
-    if (wrong == NULL && create->n_members > MESH_GROUP_MAX - 1) {
+    const char *error = validate_create(create);
+    if (error == NULL && create->n_members > MESH_GROUP_MAX - 1) {
         edge_ctx_error(ctx, FAULT_TOO_MANY_MEMBERS, NULL);
         return;
     }
     bool direct = create->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
     Mesh__ChatCreate to = MESH__CHAT_CREATE__INIT;
-    if (wrong == NULL && !edge_handle_qualify_all(ctx, create->members, create->n_members, direct ? NULL : s->user,
+    if (error == NULL && !edge_handle_qualify_all(ctx, create->members, create->n_members, direct ? NULL : s->user,
                                                   &to.members, &to.n_members)) {
-        wrong = "members: must be ids";
+        error = "members: must be valid IDs";
     }
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     mesh_qid chat;
@@ -96,14 +94,14 @@ void edge_handle_chat_create(const edge_ctx *ctx, const Client__ChatCreate *crea
     }
     MESH_MSG(msg, CHAT_CREATE, chat_create, &to);
     edge_daily_quota_begin(ctx->turn, ctx->core, s, true, to.n_members > 0 && !direct, &msg);
-    edge_moderation_ask(ctx, &msg);
+    edge_moderation_submit(ctx, &msg);
 }
 
 edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char *client_msg_id, Mesh__ChatEdit *to)
 {
     to->chat = edge_upstream_qualify(ctx, chat);
     if (to->chat == NULL || !mesh_id_valid(client_msg_id)) {
-        edge_upstream_invalid(ctx, to->chat == NULL ? "chat: must be an id" : "client_msg_id: must be an id");
+        edge_upstream_invalid(ctx, to->chat == NULL ? "chat: must be a valid ID" : "client_msg_id: must be a valid ID");
         return NULL;
     }
     to->user = ctx->session->user;
@@ -117,13 +115,13 @@ edge_request *edge_handle_chat_edit(const edge_ctx *ctx, const char *chat, char 
         msg.body_case = MESH__MSG__BODY_CHAT_EDIT_MORE;
     }
     if (to->op == MESH__EDIT_OP__EDIT_RENAME || to->op == MESH__EDIT_OP__EDIT_PICTURE) {
-        edge_moderation_ask(ctx, &msg);
+        edge_moderation_submit(ctx, &msg);
         return NULL;
     }
     return edge_upstream(ctx, &msg, to->chat, MESH__MSG__BODY_SENT);
 }
 
-/* False: answered with an error. */
+/* Validates the member list and stores it in `to`. If it is invalid, responds with an error and returns false. */
 static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__ChatEdit *to)
 {
     if (n > MESH_GROUP_MAX - 1) {
@@ -131,21 +129,21 @@ static bool edit_members(const edge_ctx *ctx, char *const *ids, size_t n, Mesh__
         return false;
     }
     if (n == 0 || !edge_handle_qualify_all(ctx, ids, n, NULL, &to->members, &to->n_members)) {
-        edge_upstream_invalid(ctx, n == 0 ? "members: at least one" : "members: must be ids");
+        edge_upstream_invalid(ctx, n == 0 ? "members: must not be empty" : "members: must be valid IDs");
         return false;
     }
     return true;
 }
 
-/* NULL: it may be the group's picture. */
-static const char *wrong_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
+/* Validates a change of the group's avatar. Returns the error message, or NULL if it is valid. */
+static const char *validate_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
     if (update->name[0] != '\0' || (update->picture != NULL && update->no_picture)) {
         return "name, picture, no_picture: exactly one must be set";
     }
     const char *chat = edge_upstream_qualify(ctx, update->chat);
     if (update->no_picture || chat == NULL) {
-        return NULL; /* edge_handle_chat_edit refuses the chat */
+        return NULL; /* edge_handle_chat_edit rejects an invalid chat ID */
     }
     const Client__Attachment *file = update->picture;
     if (strncmp(file->content_type, "image/", 6) != 0) {
@@ -154,15 +152,15 @@ static const char *wrong_picture(const edge_ctx *ctx, const Client__ChatUpdate *
     Client__Send names = CLIENT__SEND__INIT;
     names.n_attachments = 1;
     names.attachments = (Client__Attachment **)(uintptr_t)&update->picture;
-    const char *wrong = mesh_content_wrong_file(file->ref, file->name, file->content_type);
-    return wrong != NULL ? wrong : edge_handle_media_wrong(ctx->turn, ctx->core, ctx->session->user, chat, &names);
+    const char *error = mesh_content_wrong_file(file->ref, file->name, file->content_type);
+    return error != NULL ? error : edge_handle_media_validate(ctx->turn, ctx->core, ctx->session->user, chat, &names);
 }
 
 static void update_picture(const edge_ctx *ctx, const Client__ChatUpdate *update)
 {
-    const char *wrong = wrong_picture(ctx, update);
-    if (wrong != NULL) {
-        edge_upstream_invalid(ctx, wrong);
+    const char *error = validate_picture(ctx, update);
+    if (error != NULL) {
+        edge_upstream_invalid(ctx, error);
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
@@ -187,7 +185,7 @@ void edge_handle_chat_update(const edge_ctx *ctx, const Client__ChatUpdate *upda
         return;
     }
     if (!mesh_content_name(update->name, MESH_CHAT_NAME_MAX)) {
-        edge_upstream_invalid(ctx, "name: 1 to 128 characters without control characters");
+        edge_upstream_invalid(ctx, "name: must have 1 to 128 characters and no control characters");
         return;
     }
     Mesh__ChatEdit to = MESH__CHAT_EDIT__INIT;
