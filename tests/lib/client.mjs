@@ -23,7 +23,7 @@ export class Client {
     this.people = {}; // user -> latest presence
     this.pending = new Map(); // request ID -> { text, done, fail, timer, begin, trace }
     // The slowest completed request. `trace` lists its events, each with the milliseconds since the request began.
-    this.slowest = { took: 0, story: [] };
+    this.slowest = { took: 0, trace: [] };
     this.nextId = 1;
     this.tries = 0;
     this.state = 'new'; // later: waiting, connecting, ready or stopped
@@ -52,12 +52,16 @@ export class Client {
   ready(ms = 60000) {
     if (this.state === 'ready') return Promise.resolve();
     return new Promise((resolve, reject) => {
-      const fail = () => (
-        clearTimeout(timer),
-        reject(new Error(`${this.user}/${this.device} is not logged in: ${JSON.stringify(this.seen)}`))
-      );
+      const fail = () => {
+        clearTimeout(timer);
+        reject(new Error(`${this.user}/${this.device} is not logged in: ${JSON.stringify(this.seen)}`));
+      };
+      const done = () => {
+        clearTimeout(timer);
+        resolve();
+      };
       const timer = setTimeout(fail, ms);
-      this.waiters.push({ done: () => (clearTimeout(timer), resolve()), fail });
+      this.waiters.push({ done, fail });
     });
   }
 
@@ -68,7 +72,7 @@ export class Client {
     const id = this.nextId++;
     const text = JSON.stringify({ type, id, ...fields });
     return new Promise((done, fail) => {
-      this.pending.set(id, { text, done, fail, type, begin: now(), story: [] });
+      this.pending.set(id, { text, done, fail, type, begin: now(), trace: [] });
       this.sendPending(id);
     });
   }
@@ -105,12 +109,12 @@ export class Client {
     if (event.type === 'ack') this.recorder?.acked(event, this.user, p.text);
     this.pending.delete(event.id);
     const took = now() - p.begin;
-    if (took > this.slowest.took) this.slowest = { took, story: p.story };
+    if (took > this.slowest.took) this.slowest = { took, trace: p.trace };
     p.done(event);
   }
 
   note(p, what) {
-    p.story.push(`${Math.round(now() - p.begin)} ${what}`);
+    p.trace.push(`${Math.round(now() - p.begin)} ${what}`);
   }
 
   // ---- connection ----
@@ -118,7 +122,7 @@ export class Client {
   connect() {
     this.state = 'connecting';
     this.seen.connects++;
-    this.heard = now();
+    this.lastInput = now();
     this.connection?.drop();
     const connection = new Connection(this.cluster.address(this), {
       open: () => {
@@ -160,10 +164,11 @@ export class Client {
   }
 
   tick() {
-    if (now() - this.ticked > 3 * PING_MS) this.heard = now(); // this process stalled and may have unread input
+    if (now() - this.ticked > 3 * PING_MS) this.lastInput = now(); // this process stalled and may have unread input
     this.ticked = now();
     if (this.state === 'ready') this.connection.send('{"type":"ping"}');
-    if ((this.state === 'ready' || this.state === 'connecting') && now() - this.heard > SILENT_MS) this.lost('silent');
+    if ((this.state === 'ready' || this.state === 'connecting') && now() - this.lastInput > SILENT_MS)
+      this.lost('silent');
   }
 
   ack() {
@@ -178,7 +183,7 @@ export class Client {
 
   event(event) {
     if (this.state === 'stopped') return; // a timer set now would never be cleared
-    this.heard = now();
+    this.lastInput = now();
     if (event.type === 'welcome') return this.welcome(event);
     if (event.type === 'message') return this.message(event);
     if (event.type === 'resync') return this.resync(event);

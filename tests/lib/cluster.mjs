@@ -24,17 +24,17 @@ const LONG_MS = 60000; // long enough for a heavily loaded machine
 
 // Polls check() until it returns a truthy value, and returns that value. On timeout, the error includes details(). Pass
 // a shorter `ms` only to test a documented time limit; otherwise a busy machine causes false failures.
-export async function until(what, check, ms = LONG_MS, tell = () => '') {
+export async function until(what, check, ms = LONG_MS, details = () => '') {
   const end = now() + ms;
   for (;;) {
     const got = await check();
     if (got) return got;
-    if (now() > end) throw new Error(`not in ${ms} ms: ${what}\n${tell()}`);
+    if (now() > end) throw new Error(`timed out after ${ms} ms waiting for: ${what}\n${details()}`);
     await sleep(20);
   }
 }
 
-const BESIDE = 13000;
+const RESERVATION_OFFSET = 13000;
 const listen = (port, host) =>
   new Promise((done) => {
     const server = createServer();
@@ -44,8 +44,8 @@ const listen = (port, host) =>
 
 // Reserves a port against other test processes and returns true if it is free. The reservation is a listening socket on
 // port + RESERVATION_OFFSET, held until this process exits.
-async function take(port) {
-  const mine = await listen(port + BESIDE, '127.0.0.9');
+async function reserve(port) {
+  const mine = await listen(port + RESERVATION_OFFSET, '127.0.0.9');
   const probe = mine && (await listen(port, '127.0.0.1'));
   mine?.unref();
   if (probe) await new Promise((done) => probe.close(done));
@@ -58,15 +58,15 @@ export async function freePort(nodes) {
   for (let tries = 0; tries < 200; tries++) {
     const port = 20000 + Math.floor(Math.random() * 10000);
     const all = [port, ...Array.from({ length: 2 * nodes }, (_, i) => port + 1000 * (1 + (i % 2)) + (i >> 1))];
-    if ((await Promise.all(all.map(take))).every(Boolean)) return port;
+    if ((await Promise.all(all.map(reserve))).every(Boolean)) return port;
   }
   throw new Error('no free port');
 }
 
-const living = new Set(); // processes to kill on exit
+const children = new Set(); // processes to kill on exit
 const directories = new Set();
 process.on('exit', () => {
-  for (const child of living) signal(child, 'SIGKILL');
+  for (const child of children) signal(child, 'SIGKILL');
   for (const dir of directories) rmSync(dir, { recursive: true, force: true });
 });
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => process.exit(1));
@@ -83,11 +83,11 @@ function signal(child, name) {
 // Starts a process in its own process group. It is killed when the test process exits, even by SIGKILL.
 export function run(command, args, options) {
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', command, ...args], { ...options, detached: true });
-  living.add(child);
+  children.add(child);
   child.ended = new Promise((done) => {
     child.once('error', (error) => done({ error }));
     child.once('exit', (code, signal) => done({ code, signal }));
-  }).finally(() => living.delete(child));
+  }).finally(() => children.delete(child));
   return child;
 }
 
@@ -160,6 +160,7 @@ export class Cluster {
 
   // Creates and starts a cluster, and waits until it delivers a message. The caller must call stop().
   static async up(options) {
+    // biome-ignore lint/complexity/noThisInStatic: `this` may be the subclass Hosts
     const c = await this.make(options);
     try {
       for (const name of c.names()) c.start(name);

@@ -59,7 +59,11 @@ export class Faults {
 
   choose() {
     let at = this.random() * this.kinds.reduce((sum, [, weight]) => sum + weight, 0);
-    return this.kinds.find(([, weight]) => (at -= weight) < 0) ?? this.kinds[0];
+    for (const kind of this.kinds) {
+      at -= kind[1];
+      if (at < 0) return kind;
+    }
+    return this.kinds[0];
   }
 
   // Returns the pairs of nodes that have a link.
@@ -255,7 +259,13 @@ export class Faults {
       { stdio: 'ignore' },
     );
     const gone = new Promise((done) => child.once('exit', done));
-    return { gone, end: () => (child.kill('SIGTERM'), gone) };
+    return {
+      gone,
+      end() {
+        child.kill('SIGTERM');
+        return gone;
+      },
+    };
   }
 
   // Makes a sync fail with EIO. The store must exit on its own with a nonzero status.

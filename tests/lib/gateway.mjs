@@ -16,7 +16,7 @@ export class Gateway {
     gateway.rule = rule;
     gateway.edgePorts = [edgePorts].flat();
     gateway.agent = new http.Agent({ keepAlive: true });
-    gateway.server = http.createServer((request, answer) => gateway.#pass(request, answer));
+    gateway.server = http.createServer((request, response) => gateway.#pass(request, response));
     gateway.server.on('connection', (socket) => {
       gateway.#all.add(socket);
       socket.on('close', () => gateway.#all.delete(socket));
@@ -32,21 +32,23 @@ export class Gateway {
     return this.edgePorts[0];
   }
 
-  #pass(request, answer) {
+  #pass(request, response) {
     const { method, url, headers } = request;
-    const further = http.request(
+    const upstream = http.request(
       { host: '127.0.0.1', port: this.edgePort, agent: this.agent, method, path: url, headers },
       (back) => {
         this.polls += back.statusCode === 200 && url === '/v1/poll';
-        answer.writeHead(back.statusCode, back.headers);
-        back.on('error', () => answer.destroy()); // the edge crashed in the middle of the response
-        back.pipe(answer);
+        response.writeHead(back.statusCode, back.headers);
+        back.on('error', () => response.destroy()); // the edge crashed in the middle of the response
+        back.pipe(response);
       },
     );
-    further.on('error', () => (answer.headersSent ? answer.destroy() : answer.writeHead(502).end('the edge is down')));
+    upstream.on('error', () =>
+      response.headersSent ? response.destroy() : response.writeHead(502).end('the edge is down'),
+    );
     request.on('error', () => {});
-    answer.on('close', () => answer.writableFinished || further.destroy());
-    request.pipe(further);
+    response.on('close', () => response.writableFinished || upstream.destroy());
+    request.pipe(upstream);
   }
 
   #upgrade(request, socket, head) {
@@ -67,7 +69,10 @@ export class Gateway {
     this.sockets.add(socket);
     edge.on('error', () => socket.destroy());
     edge.on('close', () => socket.destroy());
-    socket.on('close', () => (this.sockets.delete(socket), edge.destroy()));
+    socket.on('close', () => {
+      this.sockets.delete(socket);
+      edge.destroy();
+    });
     socket.pipe(edge).pipe(socket);
   }
 

@@ -20,7 +20,7 @@ function ip(...words) {
   return execFileSync('ip', words, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-function quietly(...words) {
+function tryIp(...words) {
   // Ignores errors, for removing resources that may no longer exist.
   try {
     return ip(...words);
@@ -38,30 +38,30 @@ function alive(number) {
 }
 
 function namespaces() {
-  return quietly('netns', 'list')
+  return tryIp('netns', 'list')
     .split('\n')
     .map((line) => line.split(' ')[0])
     .filter((name) => /^p\.\d+\./.test(name));
 }
 
 function bridges() {
-  return [...quietly('-o', 'link', 'show', 'type', 'bridge').matchAll(/^\d+: (pb\d+):/gm)].map((match) => match[1]);
+  return [...tryIp('-o', 'link', 'show', 'type', 'bridge').matchAll(/^\d+: (pb\d+):/gm)].map((match) => match[1]);
 }
 
 // Removes the namespaces and bridges of each PID for which matchesPid() is true. Deleting a namespace also deletes its
 // veth pair.
-function sweep(ofWhom) {
-  for (const name of namespaces().filter((each) => ofWhom(Number(each.split('.')[1])))) {
-    for (const left of quietly('netns', 'pids', name).split('\n').filter(Boolean)) {
+function removeNetworks(matchesPid) {
+  for (const name of namespaces().filter((each) => matchesPid(Number(each.split('.')[1])))) {
+    for (const left of tryIp('netns', 'pids', name).split('\n').filter(Boolean)) {
       try {
         process.kill(Number(left), 'SIGKILL');
       } catch {
         // The process has already exited.
       }
     }
-    quietly('netns', 'del', name);
+    tryIp('netns', 'del', name);
   }
-  for (const name of bridges().filter((each) => ofWhom(Number(each.slice(2))))) quietly('link', 'del', name);
+  for (const name of bridges().filter((each) => matchesPid(Number(each.slice(2))))) tryIp('link', 'del', name);
 }
 
 // Returns the reason why network namespaces cannot be used on this host, or null if they can.
@@ -81,25 +81,26 @@ export function whyNoHosts() {
         .split('\n')[0]
     }`;
   } finally {
-    quietly('netns', 'del', name);
-    quietly('link', 'del', bridge);
+    tryIp('netns', 'del', name);
+    tryIp('link', 'del', bridge);
   }
 }
 
 export class Hosts extends Cluster {
   static async make(options) {
-    sweep((number) => !alive(number));
+    removeNetworks((number) => !alive(number));
+    // biome-ignore lint/complexity/noThisInStatic: Cluster.make() would not create a Hosts
     const c = await super.make(options);
     c.cuts = new Map(); // 'from>to' -> number of active cuts
     c.turn = 0;
-    process.on('exit', () => c.takeAway());
-    c.lay();
+    process.on('exit', () => c.removeNetwork());
+    c.createNetwork();
     c.env.edge = { EDGE_HOST: '0.0.0.0', ...c.env.edge };
     return c;
   }
 
   // Creates the bridge and, for each node, a namespace connected to it by a veth pair.
-  lay() {
+  createNetwork() {
     const taken = ip('-4', '-o', 'addr');
     let net;
     do net = `10.77.${1 + Math.floor(Math.random() * 250)}`;
@@ -110,12 +111,12 @@ export class Hosts extends Cluster {
     const file = join(this.data, 'cluster.conf');
     let conf = readFileSync(file, 'utf8');
     this.names().forEach((name, i) => {
-      const [ns, cable] = [namespace(name), `pv${pid}x${i}`];
+      const [ns, veth] = [namespace(name), `pv${pid}x${i}`];
       const node = this.nodes[name];
       node.address = `${net}.${i + 1}`;
       ip('netns', 'add', ns);
-      ip('link', 'add', cable, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', ns);
-      ip('link', 'set', cable, 'master', bridge, 'up');
+      ip('link', 'add', veth, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', ns);
+      ip('link', 'set', veth, 'master', bridge, 'up');
       ip('-n', ns, 'addr', 'add', `${node.address}/24`, 'dev', 'eth0');
       ip('-n', ns, 'link', 'set', 'lo', 'up');
       ip('-n', ns, 'link', 'set', 'eth0', 'up');
@@ -151,15 +152,15 @@ export class Hosts extends Cluster {
       ip('-n', namespace(from), 'route', verb, 'blackhole', `${this.nodes[to].address}/32`);
   }
 
-  takeAway() {
-    sweep((number) => number === pid);
+  removeNetwork() {
+    removeNetworks((number) => number === pid);
   }
 
   async stop(options) {
     try {
       await super.stop(options);
     } finally {
-      this.takeAway();
+      this.removeNetwork();
     }
   }
 }

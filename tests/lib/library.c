@@ -19,7 +19,7 @@ static parley *open_as(char **words, const char *device)
 }
 
 /* Waits for the response to request `id` and skips all other events. */
-static parley_event answer(parley *p, uint64_t id)
+static parley_event await_response(parley *p, uint64_t id)
 {
     const parley_event *e;
     assert(id > 0);
@@ -33,16 +33,16 @@ static parley_event answer(parley *p, uint64_t id)
 static int talk(char **words)
 {
     parley *p = open_as(words, "talk");
-    parley_event e = answer(p, parley_send_to(p, "bob", "first"));
+    parley_event e = await_response(p, parley_send_to(p, "bob", "first"));
     assert(e.type == PARLEY_DONE && e.seq == 1 && e.time_ms > 1700000000000);
     char chat[65];
     snprintf(chat, sizeof chat, "%s", e.chat);
-    assert(answer(p, parley_reply(p, chat, 1, "second")).seq == 2);
-    assert(answer(p, parley_edit(p, chat, 1, "mended")).type == PARLEY_DONE);
-    assert(answer(p, parley_react(p, chat, 2, "👍", false)).type == PARLEY_DONE);
-    assert(answer(p, parley_delete(p, chat, 2)).type == PARLEY_DONE);
-    assert(answer(p, parley_read(p, chat, 2)).type == PARLEY_DONE);
-    assert(answer(p, parley_edit(p, chat, 99, "nothing there")).type == PARLEY_REFUSED);
+    assert(await_response(p, parley_reply(p, chat, 1, "second")).seq == 2);
+    assert(await_response(p, parley_edit(p, chat, 1, "mended")).type == PARLEY_DONE);
+    assert(await_response(p, parley_react(p, chat, 2, "👍", false)).type == PARLEY_DONE);
+    assert(await_response(p, parley_delete(p, chat, 2)).type == PARLEY_DONE);
+    assert(await_response(p, parley_read(p, chat, 2)).type == PARLEY_DONE);
+    assert(await_response(p, parley_edit(p, chat, 99, "nothing there")).type == PARLEY_REFUSED);
     assert(parley_error(p)[0]);
 
     uint64_t id = parley_history(p, chat, 0, 50);
@@ -54,14 +54,14 @@ static int talk(char **words)
         }
     }
     id = parley_chats(p, 0);
-    e = answer(p, id);
+    e = await_response(p, id);
     assert(e.type == PARLEY_CHAT && strcmp(e.chat, chat) == 0 && strcmp(e.user, "bob") == 0 && e.place > 0);
-    assert(answer(p, id).type == PARLEY_DONE && parley_waiting(p) == 0);
+    assert(await_response(p, id).type == PARLEY_DONE && parley_waiting(p) == 0);
 
     /* Encodes Request { members = 8 { chat = 1 } } by hand. */
     char frame[80];
     int n = snprintf(frame, sizeof frame, "\x42%c\x0a%c%s", (int)strlen(chat) + 2, (int)strlen(chat), chat);
-    e = answer(p, parley_request(p, frame, (size_t)n));
+    e = await_response(p, parley_request(p, frame, (size_t)n));
     assert(e.type == PARLEY_DONE && e.frame_size > 10);
     parley_close(p);
     puts("done");
@@ -85,11 +85,11 @@ static int refuse(char **words)
     for (int i = 0; i < PARLEY_WAITING_MAX; i++) {
         assert(parley_read(p, "nowhere", 1) > 0);
     }
-    assert(parley_read(p, "nowhere", 1) == 0 && strstr(parley_error(p), "wait for an answer"));
+    assert(parley_read(p, "nowhere", 1) == 0 && strstr(parley_error(p), "too many pending requests"));
     parley_close(p);
     p = open_as(words, "refuse");
     text[PARLEY_TEXT_MAX] = '\0';
-    assert(answer(p, parley_send_to(p, "bob", text)).type == PARLEY_DONE);
+    assert(await_response(p, parley_send_to(p, "bob", text)).type == PARLEY_DONE);
     free(text);
     parley_close(p);
     puts("done");
@@ -139,7 +139,7 @@ static int end(char **words)
     if (words[2]) {
         assert(parley_next(p, -1) == NULL);
         parley_set_token(p, words[2]);
-        assert(answer(p, parley_send_to(p, "bob", "with another token")).type == PARLEY_DONE);
+        assert(await_response(p, parley_send_to(p, "bob", "with another token")).type == PARLEY_DONE);
         puts("done");
     }
     parley_close(p);
@@ -182,7 +182,7 @@ static int follow(char **words)
 static int say(char **words)
 {
     parley *p = open_as(words, "say");
-    assert(answer(p, parley_send_to(p, words[2], words[3])).type == PARLEY_DONE);
+    assert(await_response(p, parley_send_to(p, words[2], words[3])).type == PARLEY_DONE);
     parley_close(p);
     puts("done");
     return 0;
@@ -209,7 +209,7 @@ static int ask(char **words)
     const parley_event *e;
     parley *p = open_as(words, "ask");
     char chat[65];
-    snprintf(chat, sizeof chat, "%s", answer(p, parley_send_to(p, "bot", words[2])).chat);
+    snprintf(chat, sizeof chat, "%s", await_response(p, parley_send_to(p, "bot", words[2])).chat);
     while ((e = parley_next(p, 20000)) && (e->type != PARLEY_MESSAGE || e->mine)) {
     }
     assert(e && e->ref > 0 && strcmp(e->chat, chat) == 0);
@@ -222,7 +222,7 @@ static int ask(char **words)
 static int count(char **words)
 {
     parley *p = open_as(words, "count");
-    parley_event e = answer(p, parley_chats(p, 0));
+    parley_event e = await_response(p, parley_chats(p, 0));
     printf("%d\n", e.type == PARLEY_CHAT ? (int)e.seq : 0);
     parley_close(p);
     return 0;
@@ -286,7 +286,7 @@ static void *in_thread(void *arg)
     snprintf(device, sizeof device, "t%lx", (unsigned long)pthread_self());
     for (int i = 0; i < 5; i++) {
         parley *p = open_as(words, device);
-        assert(answer(p, parley_send_to(p, "bob", device)).type == PARLEY_DONE);
+        assert(await_response(p, parley_send_to(p, "bob", device)).type == PARLEY_DONE);
         parley_close(p);
     }
     return NULL;

@@ -21,7 +21,10 @@ export class Load {
     load.sent = 0;
     load.slow = []; // { what, from, took }: latency of each ack and delivery
     const also = recorder.delivered?.bind(recorder);
-    recorder.delivered = (event, client) => (also?.(event, client), load.delivered(event));
+    recorder.delivered = (event, client) => {
+      also?.(event, client);
+      load.delivered(event);
+    };
     load.clients = load.people.flatMap((user, i) =>
       Array.from(
         { length: devices[i] ?? 1 },
@@ -106,12 +109,12 @@ export class Load {
   async settle(ms = 60000) {
     this.talking = false;
     const begin = now();
-    const tell = () => this.describe();
+    const details = () => this.describe();
     await until(
       'every send has a response',
       () => this.failed || this.clients.every((c) => c.pending.size === 0),
       ms,
-      tell,
+      details,
     );
     if (this.failed) throw this.failed;
     await this.running;
@@ -130,7 +133,7 @@ export class Load {
       'every device has all messages',
       () => missing().length === 0,
       ms,
-      () => `${missing().join('\n')}\n${tell()}`,
+      () => `${missing().join('\n')}\n${details()}`,
     );
     const complete = Math.round(now() - begin);
     await sleep(300); // give duplicates time to arrive
@@ -170,7 +173,11 @@ export class Load {
 }
 
 function summary(seen) {
-  const count = (list) => list.reduce((n, x) => ({ ...n, [x]: (n[x] ?? 0) + 1 }), {});
+  const count = (list) => {
+    const counts = {};
+    for (const item of list) counts[item] = (counts[item] ?? 0) + 1;
+    return counts;
+  };
   return { ...seen, closes: count(seen.closes), errors: count(seen.errors) };
 }
 

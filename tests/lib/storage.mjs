@@ -11,8 +11,8 @@ const aws4 = createRequire(new URL('../http/package.json', import.meta.url))('aw
 const key = { accessKeyId: 'AKIDEXAMPLE', secretAccessKey: 'wJalr/XUtn+FEMI' };
 const region = 'eu-north-7';
 
-const escape = (name) => name.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
-const unescape = (text) => text.replaceAll('&lt;', '<').replaceAll('&amp;', '&');
+const escapeXml = (name) => name.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+const unescapeXml = (text) => text.replaceAll('&lt;', '<').replaceAll('&amp;', '&');
 
 // A client for the bucket `files`. `url`, `key` and `region` are the values for parley's settings.
 class Bucket {
@@ -29,39 +29,39 @@ class Bucket {
   }
 
   async put(name, body = '') {
-    const answer = await this.ask('PUT', `/${encodeURIComponent(name)}`, body);
-    if (!answer.ok) throw new Error(`${name}: ${answer.status} ${await answer.text()}`);
+    const response = await this.ask('PUT', `/${encodeURIComponent(name)}`, body);
+    if (!response.ok) throw new Error(`${name}: ${response.status} ${await response.text()}`);
   }
 
   // Lists all object names with this prefix.
   async names(prefix = '') {
     const names = [];
-    for (let goesOn = true; goesOn; ) {
-      const answer = await this.ask(
+    for (let truncated = true; truncated; ) {
+      const response = await this.ask(
         'GET',
         `/?list-type=2&prefix=${prefix}&start-after=${encodeURIComponent(names.at(-1) ?? '')}`,
       );
-      const text = await answer.text();
-      if (!answer.ok) throw new Error(`list: ${answer.status} ${text}`);
-      names.push(...[...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => unescape(name)));
-      goesOn = text.includes('<IsTruncated>true<');
+      const text = await response.text();
+      if (!response.ok) throw new Error(`list: ${response.status} ${text}`);
+      names.push(...[...text.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => unescapeXml(name)));
+      truncated = text.includes('<IsTruncated>true<');
     }
     return names;
   }
 }
 
 // Verifies the SigV4 signature of a request. Tests send it in a header; parley sends it in the URL.
-function isSigned(asked, url) {
-  const header = /SignedHeaders=([^,]+), Signature=(\w+)/.exec(asked.headers.authorization);
+function isSigned(request, url) {
+  const header = /SignedHeaders=([^,]+), Signature=(\w+)/.exec(request.headers.authorization);
   const [names, signature] = header
     ? [header[1].split(';'), header[2]]
     : [url.searchParams.get('X-Amz-SignedHeaders')?.split(';') ?? [], url.searchParams.get('X-Amz-Signature')];
   for (const name of ['X-Amz-Signature', 'X-Amz-Algorithm', 'X-Amz-Credential', 'X-Amz-SignedHeaders'])
     url.searchParams.delete(name);
-  if (names.some((name) => asked.headers[name] === undefined)) return false;
-  const headers = Object.fromEntries(names.map((name) => [name, asked.headers[name]]));
+  if (names.some((name) => request.headers[name] === undefined)) return false;
+  const headers = Object.fromEntries(names.map((name) => [name, request.headers[name]]));
   const path = url.pathname + url.search.replaceAll('+', '%20');
-  const signed = aws4.sign({ service: 's3', region, method: asked.method, signQuery: !header, headers, path }, key);
+  const signed = aws4.sign({ service: 's3', region, method: request.method, signQuery: !header, headers, path }, key);
   const good = header
     ? /Signature=(\w+)/.exec(signed.headers.Authorization)[1]
     : new URL(signed.path, 'http://x').searchParams.get('X-Amz-Signature');
@@ -75,7 +75,7 @@ function list(objects, query) {
   const names = [...objects.keys()].filter((name) => name.startsWith(query.get('prefix') ?? '') && name > after).sort();
   const contents = names
     .slice(0, PAGE)
-    .map((name) => `<Contents><Key>${escape(name)}</Key><Size>${objects.get(name).length}</Size></Contents>`);
+    .map((name) => `<Contents><Key>${escapeXml(name)}</Key><Size>${objects.get(name).length}</Size></Contents>`);
   return `<ListBucketResult><IsTruncated>${names.length > PAGE}</IsTruncated>${contents.join('')}</ListBucketResult>`;
 }
 
@@ -84,31 +84,34 @@ export async function standIn() {
   const objects = new Map();
   let bucket;
   const server = http
-    .createServer({ keepAliveTimeout: 0 }, async (asked, answer) => {
+    .createServer({ keepAliveTimeout: 0 }, async (request, response) => {
       // keepAliveTimeout is 0 so that the server never closes an idle connection just as a client reuses it.
       const pieces = [];
-      for await (const piece of asked) pieces.push(piece);
-      const url = new URL(asked.url, 'http://x');
-      const { searchParams: query } = new URL(asked.url, 'http://x');
+      for await (const piece of request) pieces.push(piece);
+      const url = new URL(request.url, 'http://x');
+      const { searchParams: query } = new URL(request.url, 'http://x');
       const name = decodeURIComponent(url.pathname.slice('/files/'.length));
-      if (bucket.down) return answer.writeHead(503).end();
-      if (!isSigned(asked, url)) return answer.writeHead(403).end();
-      if (asked.method === 'PUT' && asked.headers['if-none-match'] === '*' && objects.has(name))
-        return answer.writeHead(412).end();
-      if (asked.method === 'PUT') objects.set(name, Buffer.concat(pieces));
-      if (asked.method === 'DELETE') return answer.writeHead(objects.delete(name) ? 204 : 404).end();
-      if (asked.method === 'PUT') return answer.end();
-      if (query.has('list-type')) return answer.end(list(objects, query));
+      if (bucket.down) return response.writeHead(503).end();
+      if (!isSigned(request, url)) return response.writeHead(403).end();
+      if (request.method === 'PUT' && request.headers['if-none-match'] === '*' && objects.has(name))
+        return response.writeHead(412).end();
+      if (request.method === 'PUT') objects.set(name, Buffer.concat(pieces));
+      if (request.method === 'DELETE') return response.writeHead(objects.delete(name) ? 204 : 404).end();
+      if (request.method === 'PUT') return response.end();
+      if (query.has('list-type')) return response.end(list(objects, query));
       const type = query.get('response-content-type');
-      answer.writeHead(
+      response.writeHead(
         objects.has(name) ? 200 : 404,
         type ? { 'Content-Type': type, 'Content-Disposition': query.get('response-content-disposition') } : {},
       );
-      return answer.end(objects.get(name));
+      return response.end(objects.get(name));
     })
     .listen(0, '127.0.0.1');
   await new Promise((done) => server.once('listening', done));
-  bucket = new Bucket(server.address().port, () => (server.closeAllConnections?.(), server.close()));
+  bucket = new Bucket(server.address().port, () => {
+    server.closeAllConnections?.();
+    server.close();
+  });
   return bucket;
 }
 
@@ -119,7 +122,9 @@ const places = [
 ];
 const sockets = '/tmp'; // where SeaweedFS creates seaweedfs-…-PORT.sock
 const weed = places.map((dir) => join(dir, 'weed')).find(existsSync);
-export const noSeaweed = weed ? false : 'SeaweedFS is not installed; scripts/deps.sh installs it if micromamba is available';
+export const noSeaweed = weed
+  ? false
+  : 'SeaweedFS is not installed; scripts/deps.sh installs it if micromamba is available';
 
 export async function seaweed() {
   const dir = mkdtempSync(join(tmpdir(), 'parley-weed-'));
@@ -170,7 +175,7 @@ export async function seaweed() {
     'SeaweedFS has created the bucket',
     () =>
       bucket.ask('PUT', '').then(
-        (answer) => answer.ok,
+        (response) => response.ok,
         () => false,
       ),
     60000,

@@ -38,7 +38,7 @@ const source = (path, commit) =>
 function logEntryTypes(commit) {
   const file = fileWith('^static (const store_message_type types|store_fsm_handler .handler_of)', commit);
   const text = source(file, commit);
-  const cases = /^static store_fsm_handler \*handler_of[^]*?^}/m.exec(text)?.[0];
+  const cases = /^static store_fsm_handler \*handler_of.*?^}/ms.exec(text)?.[0];
   const matches = cases
     ? cases.matchAll(/case MESH__MSG__BODY_(\w+):/g)
     : text.matchAll(/\[MESH__MSG__BODY_(\w+)\] = \{[^}]*\.apply = /g);

@@ -179,9 +179,7 @@ export class Raw {
 }
 
 export function acceptOf(key) {
-  return createHash('sha1')
-    .update(key + '258EAFA5-E914-47DA-95CA-C5AB0DC85B11')
-    .digest('base64');
+  return createHash('sha1').update(`${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64');
 }
 
 // Builds the handshake request. `headers` override the defaults; a null value removes a header.

@@ -2,14 +2,14 @@
 // drains.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { Cluster, freePort, parley, run, until } from '../lib/cluster.mjs';
+import { Cluster, freePort, parley, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
 let cluster;
-const doors = {}; // node -> http://127.0.0.1:PORT
+const adminUrls = {}; // node -> http://127.0.0.1:PORT
 
 function curl(url, ...options) {
   const { status, stdout } = spawnSync('curl', ['-s', '-m', '10', '-w', '\n%{http_code}', ...options, url], {
@@ -27,8 +27,9 @@ function checkPage(text, nodes) {
   const seen = new Set();
   for (const line of text.split('\n').filter((l) => l && !l.startsWith('#'))) {
     const name = line.split('{')[0];
-    assert.ok(name === last || !seen.has(name), `apart: ${line}`);
-    seen.add((last = name));
+    assert.ok(name === last || !seen.has(name), `not contiguous: ${line}`);
+    seen.add(name);
+    last = name;
   }
   assert.deepEqual(new Set([...text.matchAll(/node="([^"]+)"/g)].map((m) => m[1])), new Set(nodes));
 }
@@ -36,7 +37,7 @@ function checkPage(text, nodes) {
 const ready = (node) =>
   until(
     `${node} is ready`,
-    () => curl(`${doors[node]}/health/ready`).code === 200,
+    () => curl(`${adminUrls[node]}/health/ready`).code === 200,
     60000,
     () => cluster.tails(),
   );
@@ -49,7 +50,7 @@ before(async () => {
   const text = readFileSync(file, 'utf8').replace(
     /^ {4}(\S+)\n( {8}role = (?:edge|router|store)\n)/gm,
     (_, name, role) => {
-      doors[name] = `http://127.0.0.1:${port === first ? port : port + 1000}`;
+      adminUrls[name] = `http://127.0.0.1:${port === first ? port : port + 1000}`;
       const at = port === first ? `"127.0.0.1:${port}"` : port + 1000;
       port++;
       return `    ${name}\n${role}        admin = ${at}\n`;
@@ -61,26 +62,29 @@ before(async () => {
 after(async () => cluster?.stop({ quiet: true }));
 
 test('each node has its own admin port, although edges share the public port', async () => {
-  assert.deepEqual(Object.keys(doors).sort(), ['edge1', 'edge2', 'router1', 'store1']);
+  assert.deepEqual(Object.keys(adminUrls).sort(), ['edge1', 'edge2', 'router1', 'store1']);
   cluster.start('edge1');
   await until(
     'the admin port is open',
-    () => curl(`${doors.edge1}/health/live`).code === 200,
+    () => curl(`${adminUrls.edge1}/health/live`).code === 200,
     60000,
     () => cluster.tails(),
   );
   await until('the edge listens', () => curl(`http://127.0.0.1:${cluster.port}/healthz`).code !== 0);
-  const alone = curl(`${doors.edge1}/health/ready`);
+  const alone = curl(`${adminUrls.edge1}/health/ready`);
   assert.equal(alone.code, 503);
   assert.match(alone.body, /^edge1: no router of the ring is up$/m);
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 503);
 
   cluster.start('router1');
-  await until('the router reports that it has not joined the ring', () => curl(`${doors.router1}/health/ready`).body === 'router1: not in the ring\n');
+  await until(
+    'the router reports that it has not joined the ring',
+    () => curl(`${adminUrls.router1}/health/ready`).body === 'router1: not in the ring\n',
+  );
   for (const node of ['store1', 'edge2']) cluster.start(node);
-  for (const node of Object.keys(doors)) {
+  for (const node of Object.keys(adminUrls)) {
     await ready(node);
-    const { code, body } = curl(`${doors[node]}/metrics`);
+    const { code, body } = curl(`${adminUrls[node]}/metrics`);
     assert.equal(code, 200);
     checkPage(body, [node]);
     assert.match(body, new RegExp(`^parley_ready{node="${node}"} 1$`, 'm'));
@@ -88,13 +92,13 @@ test('each node has its own admin port, although edges share the public port', a
     assert.match(body, /^parley_uptime_seconds/m);
   }
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 200);
-  assert.equal(curl(`${doors.store1}/`).code, 404);
-  assert.equal(curl(`${doors.store1}/metrics`, '-d', 'x').code, 405);
+  assert.equal(curl(`${adminUrls.store1}/`).code, 404);
+  assert.equal(curl(`${adminUrls.store1}/metrics`, '-d', 'x').code, 405);
 });
 
 test('cluster status lists the admin ports', () => {
   const { stdout } = spawnSync(parley, ['cluster', 'status', '--data', cluster.data], { encoding: 'utf8' });
-  for (const door of Object.values(doors)) assert.ok(stdout.includes(door.slice(7)), stdout);
+  for (const adminUrl of Object.values(adminUrls)) assert.ok(stdout.includes(adminUrl.slice(7)), stdout);
 });
 
 test('/metrics on the public port redirects other OS users to the admin port', {
@@ -106,36 +110,33 @@ test('/metrics on the public port redirects other OS users to the admin port', {
     const words = ['-s', '-m', '10', '-w', '\n%{http_code} %{redirect_url}', ...options, url];
     return spawnSync('curl', words, { encoding: 'utf8', uid: 65534, cwd: '/' }).stdout;
   };
-  assert.match(other(), new RegExp(`\n307 (${doors.edge1}|${doors.edge2})/metrics$`));
+  assert.match(other(), new RegExp(`\n307 (${adminUrls.edge1}|${adminUrls.edge2})/metrics$`));
   assert.match(other('-L'), /^parley_edge_sockets\{.*\n200 $/ms);
   assert.match(other('-H', 'X-Forwarded-For: 10.1.2.3'), /\n404 $/);
 });
 
 test('a stalled node fails the liveness check, and an edge without a router fails the readiness check', async () => {
   cluster.signal('store1', 'SIGSTOP');
-  await until('the liveness check times out', () => curl(`${doors.store1}/health/live`, '-m', '1').exit !== 0);
+  await until('the liveness check times out', () => curl(`${adminUrls.store1}/health/live`, '-m', '1').exit !== 0);
   cluster.signal('store1', 'SIGCONT');
   await ready('store1');
 
   cluster.signal('router1', 'SIGTERM');
-  await until('the edge has no router', () => curl(`${doors.edge1}/health/ready`).code === 503);
+  await until('the edge has no router', () => curl(`${adminUrls.edge1}/health/ready`).code === 503);
   assert.equal(curl(`http://127.0.0.1:${cluster.port}/healthz`).code, 503);
 });
 
 test('parley serve has one admin port for all its nodes', async () => {
-  const data = mkdtempSync(join(tmpdir(), 'parley-admin-'));
   const port = await freePort(1);
-  const one = run(parley, ['serve', '--data', data, '--port', port, '--admin', port + 1000], { stdio: 'ignore' });
+  const server = await startServer({ port, args: ['--admin', port + 1000] });
   try {
-    const door = `http://127.0.0.1:${port + 1000}`;
-    await until('the server is ready', () => curl(`${door}/health/ready`).code === 200);
-    assert.equal(curl(`${door}/health/ready`).body.split('\n').length, 5);
-    checkPage(curl(`${door}/metrics`).body, ['edge1', 'router1', 'push1', 'store1']);
-    process.kill(one.pid, 'SIGTERM');
-    await until('the admin port is closed', () => curl(`${door}/health/live`).exit === 7);
+    const adminUrl = `http://127.0.0.1:${port + 1000}`;
+    await until('the server is ready', () => curl(`${adminUrl}/health/ready`).code === 200);
+    assert.equal(curl(`${adminUrl}/health/ready`).body.split('\n').length, 5);
+    checkPage(curl(`${adminUrl}/metrics`).body, ['edge1', 'router1', 'push1', 'store1']);
+    server.child.kill('SIGTERM');
+    await until('the admin port is closed', () => curl(`${adminUrl}/health/live`).exit === 7);
   } finally {
-    one.kill('SIGKILL');
-    await one.ended;
-    rmSync(data, { recursive: true, force: true });
+    await server.kill();
   }
 });

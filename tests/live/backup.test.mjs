@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 import { Load } from '../lib/load.mjs';
+import { checkHistory } from '../lib/recorder.mjs';
 
 const SIZE = { edges: 1, routers: 2, shards: 2, replicas: 3, env: { all: { STORE_FREE_MIN_MIB: 0 } } };
 let old, load, dir, acked, cursors, fresh;
@@ -34,13 +35,16 @@ function restore(cluster) {
 
 test('an interrupted backup fails the check and can be rerun', async () => {
   const child = run(parley, ['backup', '--data', old.data, '--to', dir], { stdio: 'ignore' });
-  await until('the backup has started writing', () => existsSync(join(dir, 'shard-0.incoming')) || existsSync(join(dir, 'shard-0')));
+  await until(
+    'the backup has started writing',
+    () => existsSync(join(dir, 'shard-0.incoming')) || existsSync(join(dir, 'shard-0')),
+  );
   child.kill('SIGKILL');
   await child.ended;
   rmSync(join(dir, 'manifest'), { force: true }); // in case the backup finished before the kill
   const checked = spawnSync(parley, ['backup', '--check', dir], { encoding: 'utf8' });
   assert.equal(checked.status, 1);
-  assert.match(checked.stderr, /no backup/);
+  assert.match(checked.stderr, /not a backup/);
   await load.acked(50);
 });
 
@@ -57,7 +61,7 @@ test('an online backup passes the check and is never overwritten', async () => {
   assert.match(checked.stdout.trimEnd().split('\n').at(-1), /^backup good: /);
   const again = spawnSync(parley, ['backup', '--data', old.data, '--to', dir], { encoding: 'utf8' });
   assert.equal(again.status, 1);
-  assert.match(again.stderr, /holds a backup already/);
+  assert.match(again.stderr, /already contains a backup/);
   await load.acked(100);
   await load.settle();
   await load.check();
@@ -73,7 +77,7 @@ test('restore rejects a cluster that has data, and gives a new cluster the hash 
   await Promise.all(old.names().map((name) => old.kill(name)));
   const full = restore(old);
   assert.equal(full.status, 1);
-  assert.match(full.stderr, /there is data/);
+  assert.match(full.stderr, /already contains data/);
   fresh = await Cluster.make(SIZE);
   const key = /^hash_key (.*)$/m.exec(readFileSync(join(dir, 'manifest'), 'utf8'))[1];
   const conf = () => readFileSync(join(fresh.data, 'cluster.conf'), 'utf8');
@@ -89,7 +93,6 @@ test('restore rejects a cluster that has data, and gives a new cluster the hash 
 let restored; // chat -> messages
 
 test('every message acknowledged before the backup is restored with its seq', async () => {
-  const { checkHistory } = await import('../lib/recorder.mjs');
   const made = Object.fromEntries(
     Object.entries(load.members).filter(([chat]) => acked.some((row) => row.chat === chat) || chat === load.group),
   );

@@ -40,7 +40,7 @@ const files = (name, suffix) =>
     .filter((file) => file.endsWith(suffix) && statSync(join(dirOf(name), file)).size > 0)
     .sort()
     .map((file) => join(dirOf(name), file));
-const kept = (name) => readdirSync(dirOf(name)).filter((file) => file.startsWith('quarantine-'));
+const quarantines = (name) => readdirSync(dirOf(name)).filter((file) => file.startsWith('quarantine-'));
 const leader = () => cluster.names('store').find((name) => cluster.leads(name));
 const followers = () => cluster.names('store').filter((name) => name !== leader());
 
@@ -111,36 +111,36 @@ function flip(file, places) {
 }
 
 // Kills a store under load, corrupts its data and restarts it. Checks that it recovers all data and logs `found`.
-async function spoiled(name, spoil, found) {
-  const logged = cluster.log(name).length;
-  const said = () => cluster.log(name).slice(logged);
-  const says = (what) => {
-    assert.ok(what.test(said()) || cluster.nodes[name].child, `${name} has exited\n${said()}`);
-    return what.test(said());
+async function corruptAndRecover(name, corrupt, found) {
+  const from = cluster.log(name).length;
+  const newLog = () => cluster.log(name).slice(from);
+  const logged = (what) => {
+    assert.ok(what.test(newLog()) || cluster.nodes[name].child, `${name} has exited\n${newLog()}`);
+    return what.test(newLog());
   };
   load.talk();
   await load.acked(30);
   await cluster.kill(name);
-  await spoil(dirOf(name));
+  await corrupt(dirOf(name));
   cluster.start(name);
   await until(
     'the store quarantines its data',
-    () => says(/level=error .*event=data_quarantined /),
+    () => logged(/level=error .*event=data_quarantined /),
     REBUILT_MS,
     () => cluster.tails(),
   );
   await until(
     'the store has rebuilt its data',
-    () => says(/ event=data_rebuilt /),
+    () => logged(/ event=data_rebuilt /),
     REBUILT_MS,
     () => cluster.tails(),
   );
   await load.settle();
-  assert.match(said(), found);
-  const line = said()
+  assert.match(newLog(), found);
+  const line = newLog()
     .split('\n')
     .find((l) => l.includes('event=data_quarantined'));
-  const [dir, ...more] = kept(name);
+  const [dir, ...more] = quarantines(name);
   assert.equal(more.length, 0);
   assert.ok(line.includes(dir), line);
   assert.ok(
@@ -155,23 +155,31 @@ async function spoiled(name, spoil, found) {
 test('a replica recovers from a flipped bit in its newest LevelDB log', async () => {
   const name = followers()[0];
   await fill(name);
-  await spoiled(name, () => flipRecord(name, 1 / 2), /reason="[^"]*\.log: a record's checksum is wrong at offset \d+/);
+  await corruptAndRecover(
+    name,
+    () => flipRecord(name, 1 / 2),
+    /reason="[^"]*\.log: record checksum mismatch at offset \d+/,
+  );
 });
 
 test('a replica recovers from a flipped bit in its Raft log', async () => {
   const name = followers()[0];
   await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     () => flip(files(name, '.raft').at(-1), (size) => [Math.floor(size / 2)]),
-    /event=data_quarantined .*\.raft: a damaged frame at offset \d+ of \d+, good records follow/,
+    /event=data_quarantined .*\.raft: corrupt frame at offset \d+ of \d+, valid records follow/,
   );
 });
 
 test('a replica recovers from a missing Raft log file', async () => {
   const name = followers()[1];
   await talk(100, name);
-  await spoiled(name, () => rmSync(files(name, '.raft').at(-1)), /event=data_quarantined .*\.raft is missing/);
+  await corruptAndRecover(
+    name,
+    () => rmSync(files(name, '.raft').at(-1)),
+    /event=data_quarantined .*\.raft is missing/,
+  );
 });
 
 test('a replica recovers from flipped bits in its newest table file', async () => {
@@ -179,13 +187,13 @@ test('a replica recovers from flipped bits in its newest table file', async () =
   await cluster.kill(name);
   cluster.start(name); // a restart flushes the log files to a table file
   await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     () =>
       flip(files(name, '.ldb').at(-1), (size) =>
         Array.from({ length: Math.ceil(size / 4096) }, (_, i) => Math.min(size - 1, i * 4096 + 700)),
       ),
-    /event=data_quarantined .*reason="?[^=]*(does not read back|\.ldb|corrupt|checksum)/i,
+    /event=data_quarantined .*reason="?[^=]*(cannot be read|\.ldb|corrupt|checksum)/i,
   );
 });
 
@@ -194,13 +202,13 @@ test('a replica recovers from a truncated table file', async () => {
   await cluster.kill(name);
   cluster.start(name);
   await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     () => {
       const file = files(name, '.ldb').at(-1);
       truncateSync(file, Math.floor(statSync(file).size / 2));
     },
-    /event=data_quarantined .*\.ldb: only \d+ of \d+ bytes/,
+    /event=data_quarantined .*\.ldb: truncated to \d+ of \d+ bytes/,
   );
 });
 
@@ -209,13 +217,13 @@ test('a replica recovers from a missing table file', async () => {
   await cluster.kill(name);
   cluster.start(name);
   await talk(100, name);
-  await spoiled(name, () => rmSync(files(name, '.ldb').at(-1)), /event=data_quarantined .*missing/i);
+  await corruptAndRecover(name, () => rmSync(files(name, '.ldb').at(-1)), /event=data_quarantined .*missing/i);
 });
 
 test('a replica recovers from a truncated Raft log that looks like a torn write', async () => {
   const name = followers()[0];
   await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     () => {
       const file = files(name, '.raft').at(-1);
@@ -232,7 +240,7 @@ test('a replica recovers from a stale copy of its directory', async () => {
   cpSync(dirOf(name), copy, { recursive: true });
   cluster.start(name);
   await talk(150, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     (dir) => {
       rmSync(dir, { recursive: true });
@@ -251,7 +259,7 @@ test('a stale copy is detected even after the leader has restarted', async () =>
   cluster.start(name);
   await talk(150, name);
   await sleep(CONFIRMED_MS);
-  await spoiled(
+  await corruptAndRecover(
     name,
     async (dir) => {
       await cluster.kill(old);
@@ -266,7 +274,7 @@ test('a stale copy is detected even after the leader has restarted', async () =>
 test('the leader recovers from a corrupt LevelDB log', async () => {
   const name = leader();
   await fill(name);
-  await spoiled(name, () => flipRecord(name, 1 / 3), /checksum is wrong/);
+  await corruptAndRecover(name, () => flipRecord(name, 1 / 3), /checksum mismatch/);
   await talk(50);
   await load.check();
   const counts = cluster.metrics();

@@ -106,7 +106,7 @@ async function histories(cluster, members) {
 
 // Compares the recorded acks and deliveries with the histories. Returns the counts { missing, doubled, reordered } and
 // `bad`, a list of problems.
-export function judge({ rows, devices, clients, members, chats }) {
+export function compareRun({ rows, devices, clients, members, chats }) {
   const found = { missing: 0, doubled: 0, reordered: 0, bad: [] };
   const perChat = new Map(Object.keys(chats).map((chat) => [chat, []]));
   for (const row of rows) {
@@ -125,7 +125,8 @@ export function judge({ rows, devices, clients, members, chats }) {
       const m = at.get(`${row.user} ${row.client_msg_id}`);
       if (!m) found.missing++;
       else if (m.seq !== row.seq) found.reordered++;
-      else if (m.body !== row.body) found.bad.push(`${chat}: the body of seq ${row.seq} differs from the acknowledged one`);
+      else if (m.body !== row.body)
+        found.bad.push(`${chat}: the body of seq ${row.seq} differs from the acknowledged one`);
     }
   }
   for (const client of clients) {
@@ -164,7 +165,7 @@ function metric(text, name) {
 // the outbox is not empty.
 function disagreements(cluster) {
   const text = cluster.metrics();
-  const [applied, leader, owed] = ['applied_index', 'leader', 'outbox_items'].map((name) =>
+  const [applied, leader, outbox] = ['applied_index', 'leader', 'outbox_items'].map((name) =>
     metric(text, `parley_store_${name}`),
   );
   const bad = [];
@@ -175,13 +176,13 @@ function disagreements(cluster) {
   }
   for (const [shard, names] of shards) {
     const told = names
-      .map((name) => `${name} ${applied[name]}${leader[name] ? ' leads' : ''} owes ${owed[name]}`)
+      .map((name) => `${name} ${applied[name]}${leader[name] ? ' leads' : ''} outbox ${outbox[name]}`)
       .join(', ');
     const same = names.every((name) => applied[name] !== undefined && applied[name] === applied[names[0]]);
     if (
       !same ||
       names.filter((name) => leader[name] === 1).length !== 1 ||
-      names.some((name) => leader[name] && owed[name] > 0)
+      names.some((name) => leader[name] && outbox[name] > 0)
     ) {
       bad.push(`shard ${shard}: ${told}`);
     }
@@ -191,7 +192,7 @@ function disagreements(cluster) {
 
 // Histories are served by the leader, so this kills leaders until every replica has led, and reads the histories from
 // each. That detects replicas with the same index but different rows. Returns a list of problems.
-async function askEveryReplica(cluster, members, chats, tell) {
+async function compareReplicas(cluster, members, chats, log) {
   const bad = [];
   const shards = new Set(cluster.names('store').map((name) => cluster.nodes[name].shard));
   for (const shard of shards) {
@@ -214,7 +215,7 @@ async function askEveryReplica(cluster, members, chats, tell) {
         () => disagreements(cluster).join('\n'),
       );
     }
-    tell(`shard ${shard}: ${[...asked].join(', ')} were asked for every history`);
+    log(`shard ${shard}: ${[...asked].join(', ')} each served all histories`);
   }
   return bad;
 }
@@ -249,9 +250,11 @@ function byKind(done, load) {
 
 // After all faults are healed, waits for the cluster to converge and runs compareRun(). Adds the figures for the
 // summary to its result.
-async function prove(cluster, load, witness, tell) {
+async function verify(cluster, load, witness, log) {
   const { answered, complete } = await load.settle(HEAL_MS);
-  tell(`after the last fault, all sends had a response in ${answered} ms and all deliveries were complete in ${complete} ms`);
+  log(
+    `after the last fault, all sends had a response in ${answered} ms and all deliveries were complete in ${complete} ms`,
+  );
   await until(
     'the replicas have converged',
     () => disagreements(cluster).length === 0,
@@ -261,7 +264,7 @@ async function prove(cluster, load, witness, tell) {
   const chats = await histories(cluster, load.members);
   const rows = witness.rows();
   const devices = witness.devices();
-  const found = judge({ rows, devices, clients: load.clients, members: load.members, chats });
+  const found = compareRun({ rows, devices, clients: load.clients, members: load.members, chats });
   return {
     ...found,
     chats,
@@ -281,23 +284,23 @@ function counted(list) {
 }
 
 // Prints latency and connection statistics. They do not affect the result.
-function report({ load, witness, faults, figures, each }, tell) {
+function report({ load, witness, faults, figures, each }, log) {
   if (each)
     for (const { text, at, until: end } of faults.done)
-      tell(
+      log(
         `${text}: the slowest send was acked after ${load.longest('acked', at, end)} ms, delivered after ${load.longest('delivered', at, end)} ms`,
       );
-  for (const line of byKind(faults.done, load)) tell(line);
+  for (const line of byKind(faults.done, load)) log(line);
   for (const { name, took } of figures)
-    tell(`SIGKILL of ${name} without other faults: the last send in flight was acked after ${took()} ms`);
-  tell(
+    log(`SIGKILL of ${name} without other faults: the last send in flight was acked after ${took()} ms`);
+  log(
     `the longest time without any ack was ${Math.round(witness.pause.ms)} ms, ${Math.round(witness.pause.at / 1000)} s after the load began`,
   );
   const slow = load.clients
     .map((c) => ({ who: `${c.user}/${c.device}`, ...c.slowest }))
     .sort((a, b) => b.took - a.took)[0];
-  tell(`the slowest answer took ${Math.round(slow.took)} ms, at ${slow.who}: ${slow.story.join(', ')}`);
-  tell(
+  log(`the slowest response took ${Math.round(slow.took)} ms, at ${slow.who}: ${slow.trace.join(', ')}`);
+  log(
     `${load.clients.reduce((n, c) => n + c.seen.connects, 0)} connections of ${load.clients.length} devices; errors: ${counted(load.clients.flatMap((c) => c.seen.errors))}; disconnects: ${counted(load.clients.flatMap((c) => c.seen.closes))}`,
   );
 }
@@ -336,9 +339,9 @@ export async function chaos({
   say = console.log,
 }) {
   const begin = now();
-  const tell = (line) => say(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${line}`);
-  tell(
-    `seed ${seed}: ${shards} x ${replicas} stores, ${routers} routers, ${edges} edges, ${users} people, faults for ${seconds} s${traces ? '' : ', no disk faults because strace is not permitted'}`,
+  const log = (line) => say(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${line}`);
+  log(
+    `seed ${seed}: ${shards} x ${replicas} stores, ${routers} routers, ${edges} edges, ${users} users, faults for ${seconds} s${traces ? '' : ', no disk faults because strace is not permitted'}`,
   );
   // LeakSanitizer does not work under strace.
   const options = `${process.env.ASAN_OPTIONS ? `${process.env.ASAN_OPTIONS}:` : ''}detect_leaks=0`;
@@ -356,17 +359,17 @@ export async function chaos({
       only,
       atOnce,
       clients: load.clients,
-      say: tell,
+      say: log,
     });
     await faults.run(seconds * 1000);
     bad.push(...faults.bad);
-    tell('healed');
-    const found = await prove(cluster, load, witness, tell);
+    log('healed');
+    const found = await verify(cluster, load, witness, log);
     bad.push(...found.bad);
-    report({ load, witness, faults, figures, each: atOnce === 1 }, tell);
+    report({ load, witness, faults, figures, each: atOnce === 1 }, log);
     if (found.acked < seconds * 5) bad.push(`only ${found.acked} acks in ${seconds} s`);
     load.stop();
-    if (everyReplica && replicas > 1) bad.push(...(await askEveryReplica(cluster, load.members, found.chats, tell)));
+    if (everyReplica && replicas > 1) bad.push(...(await compareReplicas(cluster, load.members, found.chats, log)));
     await cluster.stop({ keep: true }).catch((error) => bad.push(error.message));
     const { acked, delivered, missing, doubled, reordered } = found;
     return {
@@ -381,7 +384,7 @@ export async function chaos({
     if (bad.length > 0 && process.env.CHAOS_KEEP) {
       const kept = mkdtempSync(join(tmpdir(), 'chaos-kept-'));
       cpSync(cluster.data, kept, { recursive: true });
-      tell(`the data is kept in ${kept}`);
+      log(`the data is kept in ${kept}`);
     }
     await cluster.stop({ quiet: true });
   }

@@ -1,7 +1,7 @@
 // A short version of `make chaos`: three replicas in network namespaces, with all kinds of faults.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chaos, judge } from './chaos.mjs';
+import { chaos, compareRun } from './chaos.mjs';
 import { whyNoHosts } from '../lib/hosts.mjs';
 
 const seconds = Number(process.env.CHAOS_SECONDS || 15);
@@ -43,11 +43,11 @@ const ack = (seq) => ({
   user: 'ann',
   body: `b${seq}`,
 });
-const scene = (change) => {
+const countWith = (change) => {
   const messages = [1, 2, 3].map(message);
   const s = { rows: [1, 2, 3].map(ack), entries: messages.map((m, i) => ({ ...m, inbox_seq: i + 1 })), messages };
   change(s);
-  return judge({
+  return compareRun({
     rows: s.rows,
     devices: new Map([['bob/d0', s.entries]]),
     clients: [{ user: 'bob', device: 'd0', seen: { holes: 0, repeats: 0, resyncs: 0 } }],
@@ -78,7 +78,7 @@ for (const [what, change, want] of [
   ['a different body', (s) => (s.rows[1].body = 'x'), { missing: 0, doubled: 0, reordered: 0 }],
 ]) {
   test(`the chaos checker reports ${what}`, () => {
-    const { bad, ...counts } = scene(change);
+    const { bad, ...counts } = countWith(change);
     assert.deepEqual(counts, want);
     assert.equal(bad.length > 0, what !== 'nothing', bad.join('\n'));
   });

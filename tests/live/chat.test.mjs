@@ -19,7 +19,7 @@ after(async () => {
 });
 
 // Starts `parley chat` with its input and output connected to the test.
-function sit(user, name) {
+function startChat(user, name) {
   const person = { name, out: '' };
   person.child = run(
     parley,
@@ -48,13 +48,18 @@ function sit(user, name) {
   return person;
 }
 
-const tell = () => `${people.map((p) => `--- ${p.name}\n${p.out}`).join('\n')}\n${cluster.tails()}`;
+const details = () => `${people.map((p) => `--- ${p.name}\n${p.out}`).join('\n')}\n${cluster.tails()}`;
 
 test('both users see every line exactly once, although both edges are killed', async () => {
-  const ann = sit('ann', 'Ann');
-  const bob = sit('bob', 'Bob');
+  const ann = startChat('ann', 'Ann');
+  const bob = startChat('bob', 'Bob');
   const lines = [];
-  await until('both users are connected', () => ann.out.includes('is here') && bob.out.includes('is here'), 60000, tell);
+  await until(
+    'both users are connected',
+    () => ann.out.includes('(logged in as') && bob.out.includes('(logged in as'),
+    60000,
+    details,
+  );
   ann.say('/open @bob');
   bob.say('/open @ann');
   const say = async (person, n) => {
@@ -85,60 +90,65 @@ test('both users see every line exactly once, although both edges are killed', a
     'both users have every line',
     () => lines.every((line) => ann.shows(line) > 0 && bob.shows(line) > 0),
     60000,
-    tell,
+    details,
   );
   await sleep(500); // give duplicates time to appear
   for (const person of people) {
     for (const line of lines)
-      assert.equal(person.shows(line), 1, `${person.name} shows ${line} ${person.shows(line)} times\n${tell()}`);
+      assert.equal(person.shows(line), 1, `${person.name} shows ${line} ${person.shows(line)} times\n${details()}`);
     const shown = (who) => [...person.out.matchAll(new RegExp(`<${who}-(\\d+)>`, 'g'))].map((m) => Number(m[1]));
     for (const who of ['Ann', 'Bob'])
       assert.deepEqual(
         shown(who),
         [...shown(who)].sort((a, b) => a - b),
-        `${person.name} shows the lines of ${who} out of order\n${tell()}`,
+        `${person.name} shows the lines of ${who} out of order\n${details()}`,
       );
   }
   assert.ok(
-    people.some((p) => p.out.includes('online again')),
-    tell(),
+    people.some((p) => p.out.includes('(reconnected)')),
+    details(),
   );
   for (const person of people) person.child.stdin.end();
-  for (const person of people) assert.equal((await person.child.ended).code, 0, tell());
+  for (const person of people) assert.equal((await person.child.ended).code, 0, details());
 });
 
 test('a restart with the same state file shows missed messages once', async () => {
   const file = (user) => join(cluster.data, `${user}.state`);
   const state = (user) => readFileSync(file(user), 'utf8').split(' ');
   const ahead = Date.now() + 3600e3; // The attempt number of hello must still increase if the clock was once ahead.
-  writeFileSync(file('bob'), [...state('bob').slice(0, 2), String(ahead).padStart(20, '0')].join(' ') + '\n');
-  writeFileSync(file('ann'), state('ann').slice(0, 2).join(' ') + '\n'); // the older format, without an attempt number
-  const bob = sit('bob', 'Bob');
-  await until('bob is connected', () => bob.out.includes('is here'), 60000, tell);
+  writeFileSync(file('bob'), `${[...state('bob').slice(0, 2), String(ahead).padStart(20, '0')].join(' ')}\n`);
+  writeFileSync(file('ann'), `${state('ann').slice(0, 2).join(' ')}\n`); // the older format, without an attempt number
+  const bob = startChat('bob', 'Bob');
+  await until('bob is connected', () => bob.out.includes('(logged in as'), 60000, details);
   bob.say('/open @ann');
   bob.say('<missed>');
-  await until('the message is sent', () => bob.shows('<missed>') === 1, 60000, tell);
+  await until('the message is sent', () => bob.shows('<missed>') === 1, 60000, details);
   bob.child.stdin.end();
-  assert.equal((await bob.child.ended).code, 0, tell());
-  const ann = sit('ann', 'Ann');
-  await until('ann sees the message', () => ann.shows(': <missed>') > 0, 60000, tell);
+  assert.equal((await bob.child.ended).code, 0, details());
+  const ann = startChat('ann', 'Ann');
+  await until('ann sees the message', () => ann.shows(': <missed>') > 0, 60000, details);
   await sleep(300); // give a duplicate time to appear
   const next = Number(state('bob')[2]); // grows by one, plus the milliseconds between start and hello
   assert.ok(next > ahead && next < ahead + 60000, `${next} after ${ahead}`);
-  assert.ok(Math.abs(Number(state('ann')[2]) - Date.now()) < 60000, tell());
+  assert.ok(Math.abs(Number(state('ann')[2]) - Date.now()) < 60000, details());
   const plain = ann.out.split('\n').filter((line) => /\] Bob: <missed>$/.test(line));
-  assert.equal(plain.length, 1, tell());
+  assert.equal(plain.length, 1, details());
   ann.child.stdin.end();
-  assert.equal((await ann.child.ended).code, 0, tell());
+  assert.equal((await ann.child.ended).code, 0, details());
 });
 
 test('replies, reactions, edits, deletions and read receipts work in the terminal', async () => {
-  const cat = sit('cat', 'Cat');
-  const dan = sit('dan', 'Dan');
-  await until('both users are connected', () => cat.out.includes('is here') && dan.out.includes('is here'), 60000, tell);
+  const cat = startChat('cat', 'Cat');
+  const dan = startChat('dan', 'Dan');
+  await until(
+    'both users are connected',
+    () => cat.out.includes('(logged in as') && dan.out.includes('(logged in as'),
+    60000,
+    details,
+  );
   cat.say('/open @dan');
   cat.say('<at eight>');
-  await until('dan has the message', () => dan.shows('<at eight>') === 1, 60000, tell);
+  await until('dan has the message', () => dan.shows('<at eight>') === 1, 60000, details);
   dan.say('/open @cat');
   dan.say('/reply <fine>');
   dan.say('/react +1');
@@ -146,16 +156,16 @@ test('replies, reactions, edits, deletions and read receipts work in the termina
     'cat has the reply and the reaction',
     () => cat.shows('Dan: <fine>') === 1 && cat.shows('Dan: +1 to #') === 1,
     60000,
-    tell,
+    details,
   );
   cat.say('/edit <at nine>');
-  await until('dan has the new text', () => dan.shows('<at nine>') === 1, 60000, tell);
-  await until('cat sees the read receipt', () => cat.say('/seen') && cat.shows('@dan  read') > 0, 60000, tell);
+  await until('dan has the new text', () => dan.shows('<at nine>') === 1, 60000, details);
+  await until('cat sees the read receipt', () => cat.say('/seen') && cat.shows('@dan  read') > 0, 60000, details);
   cat.say('/delete');
-  await until('dan sees the deletion', () => dan.shows('Cat deleted #') === 1, 60000, tell);
-  assert.equal(dan.shows('! '), 0, tell());
+  await until('dan sees the deletion', () => dan.shows('Cat deleted #') === 1, 60000, details);
+  assert.equal(dan.shows('! '), 0, details());
   for (const person of [cat, dan]) person.child.stdin.end();
-  for (const person of [cat, dan]) assert.equal((await person.child.ended).code, 0, tell());
+  for (const person of [cat, dan]) assert.equal((await person.child.ended).code, 0, details());
 });
 
 test('message requests, group roles and forwarding work in the terminal', async () => {
@@ -163,19 +173,24 @@ test('message requests, group roles and forwarding work in the terminal', async 
   await settings.start();
   await settings.request('settings', { requests: true });
   settings.stop();
-  const [eva, fin, gil] = [sit('eva', 'Eva'), sit('fin', 'Fin'), sit('gil', 'Gil')];
-  await until('all users are connected', () => [eva, fin, gil].every((person) => person.out.includes('is here')), 60000, tell);
+  const [eva, fin, gil] = [startChat('eva', 'Eva'), startChat('fin', 'Fin'), startChat('gil', 'Gil')];
+  await until(
+    'all users are connected',
+    () => [eva, fin, gil].every((person) => person.out.includes('(logged in as')),
+    60000,
+    details,
+  );
   for (const person of [fin, gil]) {
     person.say('/open @eva');
     person.say(`<hello from ${person.name}>`);
   }
-  await until('eva has both message requests', () => eva.shows('is from a stranger') === 2, 60000, tell);
+  await until('eva has both message requests', () => eva.shows('is a message request') === 2, 60000, details);
   eva.say('/open @gil');
   eva.say('/block');
-  await until('gil is blocked', () => eva.shows('(blocked)') === 1 && eva.shows('(declined)') === 1, 60000, tell);
+  await until('gil is blocked', () => eva.shows('(blocked)') === 1 && eva.shows('(declined)') === 1, 60000, details);
   eva.say('/open @fin');
   eva.say('/accept');
-  await until('fin is accepted', () => eva.shows('(accepted)') === 1, 60000, tell);
+  await until('fin is accepted', () => eva.shows('(accepted)') === 1, 60000, details);
   gil.say('<unheard>');
   eva.say('/forward @fin');
   eva.say('/new plans @fin');
@@ -185,23 +200,33 @@ test('message requests, group roles and forwarding work in the terminal', async 
     'fin sees the new role and the mention',
     () => fin.shows('Eva made fin an admin') === 1 && fin.shows('<your turn>') === 1,
     60000,
-    tell,
+    details,
   );
   fin.say('/list');
-  await until('fin is mentioned', () => fin.shows('plans (1 new, you are mentioned)') === 1, 60000, tell);
+  await until('fin is mentioned', () => fin.shows('plans (1 new, you are mentioned)') === 1, 60000, details);
   // the original, the forwarded copy and the preview in the list
-  assert.equal(fin.shows('<hello from Fin>'), 3, tell());
+  assert.equal(fin.shows('<hello from Fin>'), 3, details());
   fin.say('/open plans');
   fin.say('/pin');
   fin.say('/mute');
   fin.say('/top');
-  await until('the message and the chat are pinned', () => eva.shows('Fin pinned #') === 1 && fin.shows('(pinned)') === 1, 60000, tell);
+  await until(
+    'the message and the chat are pinned',
+    () => eva.shows('Fin pinned #') === 1 && fin.shows('(pinned)') === 1,
+    60000,
+    details,
+  );
   fin.say('/list');
-  await until('the list shows the chat as pinned and muted', () => fin.shows('plans (pinned) (muted)') === 1, 60000, tell);
-  assert.equal(eva.shows('<unheard>'), 0, tell());
-  for (const person of people) assert.equal(person.shows('does not know'), 0, tell());
+  await until(
+    'the list shows the chat as pinned and muted',
+    () => fin.shows('plans (pinned) (muted)') === 1,
+    60000,
+    details,
+  );
+  assert.equal(eva.shows('<unheard>'), 0, details());
+  for (const person of people) assert.equal(person.shows('cannot display'), 0, details());
   for (const person of [eva, fin, gil]) person.child.stdin.end();
-  for (const person of [eva, fin, gil]) assert.equal((await person.child.ended).code, 0, tell());
+  for (const person of [eva, fin, gil]) assert.equal((await person.child.ended).code, 0, details());
 });
 
 // `script` runs the client in a pseudo-terminal.
@@ -217,11 +242,11 @@ test('a half-typed line survives incoming messages and shows a typing indicator'
     person.child.stdout.setEncoding('utf8').on('data', (text) => (person.out += text));
     person.type = (keys) => person.child.stdin.write(keys);
     person.sees = (text, after = 0) =>
-      until(`${user} sees ${text}`, () => person.out.slice(after).includes(text), 60000, tell);
+      until(`${user} sees ${text}`, () => person.out.slice(after).includes(text), 60000, details);
     people.push(person);
     return person;
   });
-  await Promise.all([hal.sees('is here'), ivy.sees('is here')]);
+  await Promise.all([hal.sees('(logged in as'), ivy.sees('(logged in as')]);
   hal.type('/op\t@ivy\r'); // Tab
   await hal.sees('@ivy> ');
   hal.type('hello\r');
@@ -240,7 +265,7 @@ test('a half-typed line survives incoming messages and shows a typing indicator'
   await hal.sees('half a líke', hal.out.indexOf('✓', before));
   hal.type('\x15/quit\r');
   ivy.type('\x04');
-  for (const person of [hal, ivy]) assert.equal((await person.child.ended).code, 0, tell());
+  for (const person of [hal, ivy]) assert.equal((await person.child.ended).code, 0, details());
 });
 
 test('the cluster shuts down cleanly', async () => {

@@ -9,10 +9,10 @@ let cluster, child, origin, key;
 before(async () => {
   cluster = await Cluster.up({ edges: 2, routers: 2 });
   child = run(parley, ['console', '--data', cluster.data], { stdio: ['ignore', 'pipe', 'inherit'] });
-  let said = '';
-  child.stdout.on('data', (text) => (said += text));
-  await until('the console prints its URL', () => said.includes('\n'));
-  [, origin, key] = said.match(/^open {2}(http:\/\/127\.0\.0\.1:\d+)\/#([0-9a-f]{32})\n$/);
+  let output = '';
+  child.stdout.on('data', (text) => (output += text));
+  await until('the console prints its URL', () => output.includes('\n'));
+  [, origin, key] = output.match(/^open {2}(http:\/\/127\.0\.0\.1:\d+)\/#([0-9a-f]{32})\n$/);
 });
 after(async () => {
   child.kill();
@@ -60,7 +60,10 @@ test('the console shows the sessions and push devices of a user', async () => {
   assert.match(session.edge, /^edge[12]$/);
   assert.match(await (await get('/push?user=default/ann')).text(), /no device of this user is registered/);
   ann.stop();
-  await until('the session has ended', async () => (await (await get('/sessions?user=ann')).json()).flat().length === 0);
+  await until(
+    'the session has ended',
+    async () => (await (await get('/sessions?user=ann')).json()).flat().length === 0,
+  );
 });
 
 test('the console rejects requests without the key, and invalid user IDs', async () => {
@@ -70,6 +73,6 @@ test('the console rejects requests without the key, and invalid user IDs', async
   }
   const bad = await get('/sessions?user=not%20an%20id');
   assert.equal(bad.status, 400);
-  assert.match(await bad.text(), /no id of a user/);
+  assert.match(await bad.text(), /invalid user ID/);
   assert.equal((await get('/nothing')).status, 404);
 });

@@ -72,49 +72,56 @@ class Talk {
   }
 
   // Sends one message and resolves with its ack. On rejection, `error.event` is the error frame.
-  say(size = 100) {
+  send(size = 100) {
     const n = this.n++;
-    return this.ann
-      .send({ to: 'bob' }, `${n} ${'x'.repeat(size)}`, `ann-${n}`)
-      .then((ack) => ((this.chat = ack.chat), ack));
+    return this.ann.send({ to: 'bob' }, `${n} ${'x'.repeat(size)}`, `ann-${n}`).then((ack) => {
+      this.chat = ack.chat;
+      return ack;
+    });
   }
 
-  async says(n, size) {
-    for (let i = 0; i < n; i++) await this.say(size);
+  async sendMany(n, size) {
+    for (let i = 0; i < n; i++) await this.send(size);
   }
 
   // Sends until a message is rejected, and returns the error frame. The store may need a while to notice the full disk.
-  async refusal() {
-    let told;
+  async sendUntilRejected() {
+    let rejection;
     await until(
       'a send is rejected',
       () =>
-        this.say(2000).then(
+        this.send(2000).then(
           () => false,
-          (error) => ((told = error.event), true),
+          (error) => {
+            rejection = error.event;
+            return true;
+          },
         ),
       60000,
       () => this.cluster.tail('store1'),
     );
-    return told;
+    return rejection;
   }
 
-  async goesOn() {
+  async expectRecovery() {
     await until(
       'a send is accepted',
       () =>
-        this.say().then(
+        this.send().then(
           () => true,
-          (error) => (assert.ok(error.event, error), false),
+          (error) => {
+            assert.ok(error.event, error);
+            return false;
+          },
         ),
       60000,
       () => this.cluster.tail('store1'),
     );
-    await this.says(20);
-    await this.allThere();
+    await this.sendMany(20);
+    await this.checkAcks();
   }
 
-  async allThere() {
+  async checkAcks() {
     const rows = this.recorder.rows();
     await checkHistory(this.cluster, rows, { [this.chat]: 'bob' });
     await until(
@@ -123,7 +130,7 @@ class Talk {
       60000,
       () => this.cluster.tails(),
     );
-    this.bob.entries.forEach((e, i) => assert.equal(e.seq, i + 1, "bob's entries"));
+    for (const [i, entry] of this.bob.entries.entries()) assert.equal(entry.seq, i + 1, "bob's entries");
   }
 
   stop() {
@@ -134,7 +141,7 @@ class Talk {
 }
 
 // Checks that a new login fails with disk_full promptly, instead of timing out.
-async function toldFull(cluster) {
+async function expectLoginRejected(cluster) {
   const begin = now();
   const late = new Client(cluster, 'carl');
   late.start().catch(() => {});
@@ -148,7 +155,7 @@ async function toldFull(cluster) {
   assert.ok(now() - begin < 5000, `${now() - begin} ms`);
 }
 
-function scene(env) {
+function fixture(env) {
   const s = {};
   before(async () => {
     s.disk = mount();
@@ -158,7 +165,7 @@ function scene(env) {
       env: { store: { STORE_PATH: s.disk, STORE_WRITE_BUFFER_MIB: 2, ...env } },
     });
     s.talk = await Talk.start(s.cluster);
-    await s.talk.says(20);
+    await s.talk.sendMany(20);
   });
   after(async () => {
     s.talk?.stop();
@@ -169,18 +176,18 @@ function scene(env) {
 }
 
 describe('with a free-space watermark', () => {
-  const s = scene({ STORE_FREE_MIN_MIB: 24 });
+  const s = fixture({ STORE_FREE_MIN_MIB: 24 });
 
   test('writes fail with disk_full below the watermark and resume above it, while reads continue', async () => {
     const { disk, cluster, talk } = s;
     fill(disk, 20);
-    const told = await talk.refusal();
-    assert.equal(told.name, 'disk_full');
-    assert.equal(told.code, 403);
-    assert.equal(told.retry, 'later');
-    assert.ok(told.after_ms >= 1000, JSON.stringify(told));
+    const rejection = await talk.sendUntilRejected();
+    assert.equal(rejection.name, 'disk_full');
+    assert.equal(rejection.code, 403);
+    assert.equal(rejection.retry, 'later');
+    assert.ok(rejection.after_ms >= 1000, JSON.stringify(rejection));
     assert.match(cluster.log('store1'), /event=space_low .*store.free_min_mib=24 writes=refused/);
-    await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full', 'the next send is also rejected');
+    await assert.rejects(talk.send(), (error) => error.event.name === 'disk_full', 'the next send is also rejected');
     const { messages } = await talk.bob.history(talk.chat);
     assert.equal(messages.length, talk.recorder.acks);
     // Attaching writes a row, so it may be rejected. The client must still log in once there is space.
@@ -188,7 +195,7 @@ describe('with a free-space watermark', () => {
     late.start().catch(() => {});
     assert.ok(((await talk.ann.request('chats')).chats ?? []).length === 1);
     empty(disk);
-    await talk.goesOn();
+    await talk.expectRecovery();
     await late.ready();
     late.stop();
     assert.match(cluster.log('store1'), /event=space_back .*writes=taken/);
@@ -199,14 +206,14 @@ describe('with a free-space watermark', () => {
 });
 
 describe('without a watermark', () => {
-  const s = scene({ STORE_FREE_MIN_MIB: 0 });
+  const s = fixture({ STORE_FREE_MIN_MIB: 0 });
 
   test('a full disk stops acks and is logged, and writes resume without data loss when space is freed', async () => {
     const { disk, cluster, talk } = s;
     fill(disk, 0);
-    const told = await talk.refusal();
+    const rejection = await talk.sendUntilRejected();
     console.log(`# ${talk.recorder.acks} acks before the disk was full`);
-    assert.ok(['disk_full', 'unavailable'].includes(told.name), JSON.stringify(told));
+    assert.ok(['disk_full', 'unavailable'].includes(rejection.name), JSON.stringify(rejection));
     await until(
       'disk_full is logged',
       () => /event=disk_full /.test(cluster.log('store1')),
@@ -214,16 +221,16 @@ describe('without a watermark', () => {
       () => cluster.tail('store1'),
     );
     const acks = talk.recorder.acks;
-    await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full');
-    await toldFull(cluster);
+    await assert.rejects(talk.send(), (error) => error.event.name === 'disk_full');
+    await expectLoginRejected(cluster);
     await sleep(1500); // let the store retry while the disk is still full
-    await assert.rejects(talk.say(), (error) => error.event.name === 'disk_full');
+    await assert.rejects(talk.send(), (error) => error.event.name === 'disk_full');
     assert.equal(talk.recorder.acks, acks, 'a message was acknowledged while the disk was full');
     empty(disk);
-    await talk.goesOn();
+    await talk.expectRecovery();
     await cluster.kill('store1'); // verify the data on disk, not the cache
     cluster.start('store1');
-    await talk.goesOn();
+    await talk.expectRecovery();
     talk.stop();
     await cluster.stop();
   });
@@ -246,22 +253,22 @@ describe('three replicas without a watermark', () => {
       env: { ...env, all: { STORE_FREE_MIN_MIB: 0, STORE_WRITE_BUFFER_MIB: 2 } },
     });
     const talk = await Talk.start(cluster);
-    await talk.says(5);
-    disks.forEach((disk) => fill(disk, 0));
-    await talk.refusal();
+    await talk.sendMany(5);
+    for (const disk of disks) fill(disk, 0);
+    await talk.sendUntilRejected();
     await until(
       'a send fails with disk_full',
       () =>
-        talk.say().then(
+        talk.send().then(
           () => false,
           (error) => error.event?.name === 'disk_full',
         ),
       60000,
       () => cluster.tails(),
     );
-    await toldFull(cluster);
+    await expectLoginRejected(cluster);
     disks.forEach(empty);
-    await talk.goesOn();
+    await talk.expectRecovery();
     talk.stop();
     await cluster.stop();
   });
@@ -301,16 +308,16 @@ describe('a slow disk', () => {
     talk = await Talk.start(cluster);
     for (let i = 0; i < 5; i++) {
       const begin = now();
-      await talk.say();
+      await talk.send();
       assert.ok(now() - begin >= SYNC_MS, `acked after ${now() - begin} ms, but a sync takes ${SYNC_MS} ms`);
     }
     const syncs = () => Number(/^parley_store_kv_syncs_total\{node="store1"[^}]*\} (\d+)$/m.exec(cluster.metrics())[1]);
     const before = syncs();
-    await Promise.all(Array.from({ length: 50 }, () => talk.say()));
+    await Promise.all(Array.from({ length: 50 }, () => talk.send()));
     const all = syncs() - before;
     console.log(`# 50 sends at once: ${all} syncs`);
     assert.ok(all > 0 && all < 25, `${all} syncs`);
-    await talk.allThere();
+    await talk.checkAcks();
     talk.stop();
     await cluster.stop();
   });
@@ -328,11 +335,14 @@ describe('a failing disk', () => {
     await cluster.wait();
     talk = await Talk.start(cluster);
     let failed = false;
-    const gone = cluster.gone('store1', 40000).then((how) => ((failed = true), how));
+    const gone = cluster.gone('store1', 40000).then((how) => {
+      failed = true;
+      return how;
+    });
     let acks = 0;
     const talking = (async () => {
       while (!failed) {
-        await talk.say();
+        await talk.send();
         acks++;
         if (acks > 500) throw new Error('no sync has failed');
       }
@@ -348,8 +358,8 @@ describe('a failing disk', () => {
     cluster.wrap = {};
     cluster.start('store1');
     await talking; // the send that was in flight completes now
-    await talk.says(10);
-    await talk.allThere();
+    await talk.sendMany(10);
+    await talk.checkAcks();
     talk.stop();
     await cluster.stop();
   });
@@ -375,7 +385,7 @@ test('a store without replicas refuses to start on a truncated table file and lo
   const was = readdirSync(dir).sort();
   cluster.start('store1');
   assert.equal((await cluster.gone('store1')).code, 2, cluster.tails());
-  assert.match(cluster.log('store1'), /event=data_refused .*\.ldb: only \d+ of \d+ bytes/);
+  assert.match(cluster.log('store1'), /event=data_refused .*\.ldb: truncated to \d+ of \d+ bytes/);
   assert.deepEqual(readdirSync(dir).sort(), was);
   await cluster.stop({ quiet: true });
 });

@@ -19,16 +19,16 @@ after(async () => {
   await cluster?.stop({ quiet: true });
 });
 
-const tell = () => load.describe();
+const details = () => load.describe();
 
 test('a draining edge asks its clients to reconnect and then exits', async () => {
   load.talk();
   await load.acked(50);
-  const there = load.clients.filter((client) => client.node === 'edge1');
-  assert.ok(there.length > 0, 'no client is connected to edge1');
-  const told = new Map(there.map((client) => [client, client.seen.reconnects]));
-  const going = cluster.term('edge1');
-  await until('the edge logs that it is draining', () => /edge_draining/.test(cluster.log('edge1')), 60000, tell);
+  const onEdge1 = load.clients.filter((client) => client.node === 'edge1');
+  assert.ok(onEdge1.length > 0, 'no client is connected to edge1');
+  const reconnects = new Map(onEdge1.map((client) => [client, client.seen.reconnects]));
+  const exited = cluster.term('edge1');
+  await until('the edge logs that it is draining', () => /edge_draining/.test(cluster.log('edge1')), 60000, details);
   for (let i = 0; i < 8; i++) {
     // The draining edge accepts no new connections.
     const guest = new Client(cluster, 'guest', { device: `g${i}` });
@@ -36,16 +36,19 @@ test('a draining edge asks its clients to reconnect and then exits', async () =>
     assert.equal(guest.node, 'edge2');
     guest.stop();
   }
-  const { code, ms } = await going;
-  assert.equal(code, 0, tell());
+  const { code, ms } = await exited;
+  assert.equal(code, 0, details());
   assert.ok(ms < DRAIN_MS + 10000, `${ms} ms`);
-  console.log(`# ${there.length} clients drained from an edge in ${ms} ms`);
-  for (const client of there)
-    assert.ok(client.seen.reconnects > told.get(client), `${client.user}/${client.device} got no reconnect event\n${tell()}`);
-  await Promise.all(there.map((client) => client.ready())); // They must reach edge2 before edge1 restarts.
+  console.log(`# ${onEdge1.length} clients drained from an edge in ${ms} ms`);
+  for (const client of onEdge1)
+    assert.ok(
+      client.seen.reconnects > reconnects.get(client),
+      `${client.user}/${client.device} got no reconnect event\n${details()}`,
+    );
+  await Promise.all(onEdge1.map((client) => client.ready())); // They must reach edge2 before edge1 restarts.
   cluster.start('edge1');
   await load.settle();
-  for (const client of there) assert.equal(client.node, 'edge2', tell());
+  for (const client of onEdge1) assert.equal(client.node, 'edge2', details());
   await load.check();
 });
 
@@ -60,7 +63,7 @@ test('a client that ignores the reconnect event is closed with 4200', async () =
   }
   const last = lazy.at(-1);
   const { code, ms } = await cluster.term('edge1');
-  assert.equal(code, 0, tell());
+  assert.equal(code, 0, details());
   assert.ok(ms < DRAIN_MS + 10000, `${ms} ms`);
   assert.equal(last.seen.reconnects, 1);
   assert.deepEqual(last.seen.closes, [4200]);
@@ -72,7 +75,7 @@ test('a draining router hands over its users', async () => {
   load.talk();
   await load.acked(50);
   const { code, ms } = await cluster.term('router1');
-  assert.equal(code, 0, tell());
+  assert.equal(code, 0, details());
   assert.ok(ms < 30000, `${ms} ms`);
   console.log(`# a router drained in ${ms} ms`);
   await load.acked(50); // while router1 is down
@@ -85,10 +88,15 @@ test('a draining store finishes its pending writes', async () => {
   load.talk();
   await load.acked(50);
   const { code, ms } = await cluster.term('store1');
-  assert.equal(code, 0, tell());
+  assert.equal(code, 0, details());
   assert.ok(ms < 30000, `${ms} ms`);
   console.log(`# the store drained in ${ms} ms`);
-  await until('a request is waiting for the store', () => load.clients.some((client) => client.pending.size > 0), 60000, tell);
+  await until(
+    'a request is waiting for the store',
+    () => load.clients.some((client) => client.pending.size > 0),
+    60000,
+    details,
+  );
   cluster.start('store1');
   await load.acked(50);
   await load.settle();

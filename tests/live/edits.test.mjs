@@ -1,38 +1,25 @@
 // Tests message edits and deletions against a real server: deleted text disappears from later backups, and the browser
 // client's view of a chat matches the history.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { WebSocket } from '../../examples/websocket.mjs';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
 const CANARY = 'kzqvxwjpfbymgcuhdnr'; // no repeated letters, so compression leaves it searchable
-const data = mkdtempSync(join(tmpdir(), 'parley-forget-'));
-let server, port;
+const backups = tempDir('backups');
+let server;
 
 before(async () => {
-  port = await freePort(0);
-  server = run(parley, ['serve', '--data', join(data, 'node'), '--port', port], { stdio: 'ignore' });
-  await until('parley serve answers', () =>
-    fetch(`http://127.0.0.1:${port}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
+  server = await startServer();
 });
-
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(data, { recursive: true, force: true });
-});
+after(() => server?.stop());
 
 async function connect(user) {
-  const token = execFileSync(parley, ['token', user, '--data', join(data, 'node')], { encoding: 'utf8' }).trim();
-  const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, ['parley.v1.json']);
+  const token = server.token(user);
+  const socket = new WebSocket(server.wsUrl, ['parley.v1.json']);
   const frames = [];
   socket.onmessage = (event) =>
     frames.push(
@@ -43,7 +30,7 @@ async function connect(user) {
     );
   await new Promise((done) => (socket.onopen = done));
   let id = 0;
-  const ask = async (frame) => {
+  const request = async (frame) => {
     const mine = ++id;
     socket.send(JSON.stringify({ ...frame, id: mine }));
     await until(
@@ -54,13 +41,13 @@ async function connect(user) {
     );
     return frames.find((f) => f.id === mine);
   };
-  await ask({ type: 'hello', token, device: 'd', features: ['edits'] });
-  return { ask, frames, close: () => socket.close() };
+  await request({ type: 'hello', token, device: 'd', features: ['edits'] });
+  return { request, frames, close: () => socket.close() };
 }
 
 function backup(name) {
-  const dir = join(data, name);
-  execFileSync(parley, ['backup', '--data', join(data, 'node'), '--to', dir], { encoding: 'utf8' });
+  const dir = join(backups, name);
+  server.command('backup', '--to', dir);
   return readdirSync(dir, { recursive: true, withFileTypes: true }).filter(
     (file) => file.isFile() && readFileSync(join(file.path ?? file.parentPath, file.name)).includes(CANARY),
   ).length;
@@ -69,15 +56,21 @@ function backup(name) {
 test('a backup taken after a deletion does not contain the text', async () => {
   (await connect('bob')).close(); // creates bob's inbox
   const ann = await connect('ann');
-  const sent = await ann.ask({ type: 'send', to: 'bob', client_msg_id: 'm1', body: `${CANARY} one` });
+  const sent = await ann.request({ type: 'send', to: 'bob', client_msg_id: 'm1', body: `${CANARY} one` });
   assert.equal(sent.state, 'sent');
-  await ann.ask({ type: 'message.edit', chat: sent.chat, client_msg_id: 'm2', seq: sent.seq, body: `${CANARY} two` });
-  await ann.ask({ type: 'send', chat: sent.chat, client_msg_id: 'm3', body: 'an answer', reply_to: sent.seq });
+  await ann.request({
+    type: 'message.edit',
+    chat: sent.chat,
+    client_msg_id: 'm2',
+    seq: sent.seq,
+    body: `${CANARY} two`,
+  });
+  await ann.request({ type: 'send', chat: sent.chat, client_msg_id: 'm3', body: 'an answer', reply_to: sent.seq });
   assert.ok(backup('before') > 0);
-  const gone = await ann.ask({ type: 'message.delete', chat: sent.chat, client_msg_id: 'm4', seq: sent.seq });
+  const gone = await ann.request({ type: 'message.delete', chat: sent.chat, client_msg_id: 'm4', seq: sent.seq });
   assert.equal(gone.state, 'sent');
   assert.equal(backup('later'), 0);
-  const page = await ann.ask({ type: 'history', chat: sent.chat });
+  const page = await ann.request({ type: 'history', chat: sent.chat });
   assert.equal(page.messages[0].deleted, true);
   assert.ok(!JSON.stringify(page).includes(CANARY));
   ann.close();
@@ -88,10 +81,10 @@ test('the browser client applies changes so that its chat matches the history', 
   globalThis.addEventListener ??= () => {};
   const { Parley, change } = await import('../../web/parley.js');
   const clients = [];
-  const come = async (user) => {
-    const token = execFileSync(parley, ['token', user, '--data', join(data, 'node')], { encoding: 'utf8' }).trim();
+  const open = async (user) => {
+    const token = server.token(user);
     const client = new Parley({
-      url: `ws://127.0.0.1:${port}/v1/ws`,
+      url: server.wsUrl,
       token,
       device: user,
       storage: null,
@@ -108,8 +101,8 @@ test('the browser client applies changes so that its chat matches the history', 
     clients.push(client);
     return { client, messages };
   };
-  const cat = await come('cat');
-  const dan = await come('dan');
+  const cat = await open('cat');
+  const dan = await open('dan');
   const { chat, seq } = await cat.client.send({ to: 'dan', body: 'helo' });
   await dan.client.send({ chat, body: 'yes?', replyTo: seq, mentions: ['cat'] });
   await cat.client.edit(chat, seq, 'hello');
@@ -131,7 +124,9 @@ test('the browser client applies changes so that its chat matches the history', 
       (m.reactions || []).map((r) => [r.reaction, r.count, Boolean(r.mine)]),
     ];
     const same = () => JSON.stringify([...messages.values()].map(what)) === JSON.stringify(shown.map(what));
-    await until('the chat matches the history', same, 60000, () => JSON.stringify([...messages.values(), '---', ...shown], null, 1));
+    await until('the chat matches the history', same, 60000, () =>
+      JSON.stringify([...messages.values(), '---', ...shown], null, 1),
+    );
     assert.deepEqual(
       shown.map((m) => m.body || ''),
       ['hello', 'yes?', ''],

@@ -2,17 +2,16 @@
 // The browser example runs in tests/web/web.test.mjs, and the C examples in tests/live/library.test.mjs.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { run, tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
-const data = mkdtempSync(join(tmpdir(), 'parley-examples-'));
+const data = tempDir('examples');
 const key = join(data, 'token.key');
 const runners = { mjs: 'node', py: 'python3', sh: 'sh' };
-const servers = [];
-let url;
+let server, url;
 let lunch; // ID of the group that the example in docs/guides/groups.md creates
 
 const doc = (page) => readFileSync(`docs/${page}`, 'utf8');
@@ -30,28 +29,11 @@ function example(file, ...args) {
   });
 }
 
-// Starts a server with its data in `dir`, and returns its port.
-async function serve(dir) {
-  const port = await freePort(servers.length);
-  servers.push(run(parley, ['serve', '--data', dir, '--port', port], { stdio: 'ignore' }));
-  await until('parley serve is ready', () =>
-    fetch(`http://127.0.0.1:${port}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
-  return port;
-}
-
 before(async () => {
-  url = `ws://127.0.0.1:${await serve(data)}/v1/ws`;
+  server = await startServer({ data });
+  url = server.wsUrl;
 });
-
-after(async () => {
-  for (const server of servers) server.kill('SIGTERM');
-  await Promise.all(servers.map((server) => server.ended));
-  rmSync(data, { recursive: true, force: true });
-});
+after(() => server?.stop());
 
 test('the docs show each JavaScript example verbatim and link to the other languages', () => {
   const pages = ['quick-start.md', 'guides/custom-clients.md', 'guides/example-backend.md'].map(doc).join('\n');
@@ -78,22 +60,22 @@ async function play(page, heading, user, name, least = 10) {
   const text = section(`guides/${page}`, heading);
   const token = (await example('make_token.mjs', key, user, name)).trim();
   const socket = new WebSocket(url, ['parley.v1.json']);
-  const came = [];
-  socket.onmessage = ({ data }) => came.push(...data.split('\n').filter(Boolean));
+  const received = [];
+  socket.onmessage = ({ data }) => received.push(...data.split('\n').filter(Boolean));
   await new Promise((done) => (socket.onopen = done));
   let chat;
   const exchanges = text.split('    → ').slice(1);
   assert.ok(exchanges.length >= least);
   for (const exchange of exchanges) {
-    const [request, ...answers] = exchange.trim().split(/\n    ← /);
+    const [request, ...answers] = exchange.trim().split(/\n {4}← /);
     socket.send(request.replace('"token":"…"', `"token":"${token}"`).replaceAll('g:…', chat));
     await until(
       `responses to ${request}`,
-      () => came.length >= answers.length,
+      () => received.length >= answers.length,
       60000,
-      () => came.join('\n'),
+      () => received.join('\n'),
     );
-    const frames = came.splice(0);
+    const frames = received.splice(0);
     for (const answer of answers) {
       const at = frames.findIndex((frame) => pattern(answer).test(frame));
       assert.ok(at >= 0, `the page shows\n${answer}\nbut the server sent\n${frames.join('\n')}`);
@@ -121,33 +103,33 @@ async function playTogether(page, heading, ...users) {
   for (const user of users) {
     const token = (await example('make_token.mjs', key, user, user)).trim();
     const socket = new WebSocket(url, ['parley.v1.json']);
-    const came = [];
-    people[user] = { socket, came };
-    socket.onmessage = ({ data }) => came.push(...data.split('\n').filter(Boolean));
+    const received = [];
+    people[user] = { socket, received };
+    socket.onmessage = ({ data }) => received.push(...data.split('\n').filter(Boolean));
     await new Promise((done) => (socket.onopen = done));
     socket.send(JSON.stringify({ type: 'hello', id: 1, token, device: heading.split(/\W+/)[1] }));
-    await until(`${user} is live`, () => came.some((frame) => frame.includes('"type":"live"')));
-    came.splice(0);
+    await until(`${user} is live`, () => received.some((frame) => frame.includes('"type":"live"')));
+    received.splice(0);
   }
   let direct; // ID of the direct chat in the example
   const lines = [...text.matchAll(/^ {4}(\w+) (→|←) (.+)$/gm)];
   assert.ok(lines.length >= 10);
   for (const [, user, way, frame] of lines) {
-    const { socket, came } = people[user];
+    const { socket, received } = people[user];
     if (way === '→') socket.send(frame.replace('g:…', lunch).replace('d:…', direct));
     else {
-      const find = () => came.findIndex((one) => pattern(frame).test(one)); // an ack and its entry arrive in either order
+      const find = () => received.findIndex((one) => pattern(frame).test(one)); // an ack and its entry arrive in either order
       await until(
         `${user} gets ${frame}`,
         () => find() >= 0,
         60000,
-        () => came.join('\n'),
+        () => received.join('\n'),
       );
-      direct = came.splice(find(), 1)[0].match(/"chat":"(d:[^"]+)"/)?.[1] ?? direct;
+      direct = received.splice(find(), 1)[0].match(/"chat":"(d:[^"]+)"/)?.[1] ?? direct;
     }
   }
-  for (const { socket, came } of Object.values(people)) {
-    assert.deepEqual(came, []);
+  for (const { socket, received } of Object.values(people)) {
+    assert.deepEqual(received, []);
     socket.close();
   }
 }
@@ -179,10 +161,11 @@ function runCurlExamples(page, variables) {
   return commands.length;
 }
 
-test('the quick start sends a message with the SDK and replies with curl', async () => {
-  const dir = join(data, 'quick-start'); // a separate server, so that the chat between ann and bob is empty
-  const base = `http://127.0.0.1:${await serve(dir)}`;
-  const token = (user) => execFileSync(parley, ['token', user, '--data', dir], { encoding: 'utf8' }).trim();
+test('the quick start sends a message with the SDK and replies with curl', async (t) => {
+  const own = await startServer(); // a separate server, so that the chat between ann and bob is empty
+  t.after(() => own.stop());
+  const base = own.url;
+  const token = (user) => own.command('token', user);
   const ann = run(process.execPath, ['examples/chat.mjs', base, 'ann', token('ann'), 'bob', 'hello'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -201,12 +184,12 @@ test('the quick start sends a message with the SDK and replies with curl', async
   }
 });
 
-test('the curl examples in the backend API guide work', async () => {
-  const dir = join(data, 'backend'); // a separate server, because the examples expect new chats
-  const base = `http://127.0.0.1:${await serve(dir)}`;
-  const args = ['key', 'make', 'backend', '--rights', 'read,send,manage,as,users,export,erase', '--data', dir];
-  const apiKey = execFileSync(parley, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
-  servers.at(-1).kill('SIGHUP');
+test('the curl examples in the backend API guide work', async (t) => {
+  const own = await startServer(); // a separate server, because the examples expect new chats
+  t.after(() => own.stop());
+  const base = own.url;
+  const apiKey = own.command('key', 'make', 'backend', '--rights', 'read,send,manage,as,users,export,erase');
+  own.child.kill('SIGHUP');
   const headers = { authorization: `Bearer ${apiKey}` };
   await until('the edge has loaded the key', async () => (await fetch(`${base}/v1/ping`, { headers })).ok);
   assert.equal(runCurlExamples('guides/backend-api.md', { URL: base, KEY: apiKey }), 9);

@@ -83,8 +83,8 @@ test('world-readable paths cause a warning and are not changed', async () => {
   );
   store.kill('SIGTERM');
   await store.ended;
-  assert.match(text, new RegExp(`warning: ${conf} is open to every account of this host \\(mode 0644\\)`));
-  assert.match(text, new RegExp(`warning: ${data} is open to every account of this host \\(mode 0755\\)`));
+  assert.match(text, new RegExp(`warning: ${conf} is accessible to all users on this host \\(mode 0644\\)`));
+  assert.match(text, new RegExp(`warning: ${data} is accessible to all users on this host \\(mode 0755\\)`));
   assert.equal(mode(conf), 0o644);
   assert.equal(mode(data), 0o755);
   // A command that rewrites the config preserves its mode.

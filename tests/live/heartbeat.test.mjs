@@ -1,43 +1,26 @@
 // Tests the idle timeout of WebSocket sessions with a heartbeat of two seconds. Any incoming frame keeps a session
 // alive.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { freePort, now, parley, run, until, within } from '../lib/cluster.mjs';
+import { now, within } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 import { frame, handshake, OP, Raw } from '../lib/ws.mjs';
 
-const data = mkdtempSync(join(tmpdir(), 'parley-heartbeat-'));
 const BEAT = 2000;
 const LIFE = 6 * BEAT;
-let server, port;
+let server;
 
 before(async () => {
-  port = await freePort(0);
-  const env = { ...process.env, PARLEY_EDGE_HEARTBEAT_MS: BEAT };
-  server = run(parley, ['serve', '--data', data, '--port', port], { stdio: 'ignore', env });
-  await until('parley serve answers', () =>
-    fetch(`http://127.0.0.1:${port}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
+  server = await startServer({ settings: { EDGE_HEARTBEAT_MS: BEAT } });
 });
-
-after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
-  rmSync(data, { recursive: true, force: true });
-});
+after(() => server?.stop());
 
 // Runs a client that sends the frame own() at intervals of `every` ms, and responds to pings if `answers` is true.
 // Returns the close code, if any, and the session's duration as { code, ms }.
 async function live(device, own, every, answers) {
-  const raw = new Raw('127.0.0.1', port);
-  const token = execFileSync(parley, ['token', device, '--data', data], { encoding: 'utf8' }).trim();
-  raw.send(handshake(`127.0.0.1:${port}`));
+  const raw = new Raw('127.0.0.1', server.port);
+  const token = server.token(device);
+  raw.send(handshake(`127.0.0.1:${server.port}`));
   assert.equal((await raw.head()).status, 101);
   raw.send(frame(OP.text, JSON.stringify({ type: 'hello', id: 1, device, token })));
   assert.equal((await raw.event('live')).type, 'live');
@@ -64,7 +47,11 @@ test('any incoming frame keeps a session alive, and a silent session times out',
   ]);
   assert.equal(pings.code, undefined, 'a client that sends WebSocket pings');
   assert.equal(speaks.code, undefined, 'a client that sends a request every heartbeat');
-  assert.equal(rarely.code, undefined, 'a client that sends a request every second heartbeat, as a background tab does');
+  assert.equal(
+    rarely.code,
+    undefined,
+    'a client that sends a request every second heartbeat, as a background tab does',
+  );
   assert.equal(pongs.code, undefined, 'a client that only responds to pings');
   assert.equal(dead.code, 4101);
   assert.ok(dead.ms > 2.3 * BEAT, `after ${dead.ms} ms`);

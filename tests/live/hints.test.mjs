@@ -20,7 +20,7 @@ async function deviceAt(edge, user) {
 
 const typists = (client) =>
   client.hints.filter((hint) => hint.type === 'typing').map((hint) => (hint.users ?? []).join());
-const say = (client, frame) => client.connection.send(JSON.stringify({ chat, ...frame }));
+const sendHint = (client, frame) => client.connection.send(JSON.stringify({ chat, ...frame }));
 
 before(async () => {
   cluster = await Cluster.up({ edges: 3, routers: 2 });
@@ -37,7 +37,7 @@ after(async () => {
 });
 
 test('a typing indicator reaches other edges and expires', async () => {
-  say(ann, { type: 'typing' });
+  sendHint(ann, { type: 'typing' });
   await until('bob sees ann typing', () => typists(bob).at(-1) === 'ann');
   await until('cat sees ann typing', () => typists(cat).at(-1) === 'ann');
   await until('the typing indicator ends', () => typists(bob).at(-1) === '');
@@ -104,7 +104,7 @@ test('a stalled edge does not delay hints for other edges', async () => {
   cluster.signal('edge3', 'SIGSTOP');
   try {
     for (const users of ['ann', '', 'ann', '', 'ann', '']) {
-      say(ann, { type: 'typing', off: users === '' });
+      sendHint(ann, { type: 'typing', off: users === '' });
       // The limit is below 5 s, when the indicator would expire anyway.
       await until(`bob sees '${users}'`, () => typists(bob).at(-1) === users, 4000);
       await sleep(300);
@@ -117,7 +117,7 @@ test('a stalled edge does not delay hints for other edges', async () => {
 test('typing indicators recover after a router crash', async () => {
   const seen = async () => {
     // Repeat the hint, as clients do, because hints may be lost.
-    say(ann, { type: 'typing' });
+    sendHint(ann, { type: 'typing' });
     await sleep(200);
     return typists(bob).at(-1) === 'ann';
   };
@@ -126,7 +126,7 @@ test('typing indicators recover after a router crash', async () => {
     await cluster.kill(name);
     await until('the typing indicator expires', () => typists(bob).at(-1) === '');
     await until('the other router delivers the typing indicator', seen);
-    say(ann, { type: 'typing', off: true });
+    sendHint(ann, { type: 'typing', off: true });
     await until('the typing indicator ends', () => typists(bob).at(-1) === '');
     cluster.start(name);
     await cluster.wait();

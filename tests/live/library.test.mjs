@@ -8,14 +8,13 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
-import { Cluster, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, run, sleep, until } from '../lib/cluster.mjs';
 import { install } from '../lib/installed.mjs';
 import { tlsServer } from '../lib/tls.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
 const { prefix, env, config, compile } = install(dir);
-const token = (user, ...more) =>
-  execFileSync(parley, ['token', user, '--data', cluster.data, ...more], { encoding: 'utf8' }).trim();
+const token = (user, options) => cluster.token(user, options);
 let cluster, url;
 
 // Runs one program of tests/lib/library.c. Resolves with its output, or rejects with an error that includes its stderr.
@@ -27,8 +26,8 @@ function use(what, ...words) {
       join(dir, 'library'),
       [what, ...words],
       { env: { ...env, ...more }, timeout: 60000 },
-      (error, out, complaint) => {
-        if (error) fail(Object.assign(error, { complaint, out }));
+      (error, out, stderr) => {
+        if (error) fail(Object.assign(error, { stderr, out }));
         else done(out.trim());
       },
     );
@@ -37,6 +36,7 @@ function use(what, ...words) {
 
 before(async () => {
   compile('tests/lib/library.c', 'library');
+  compile('examples/bot.c', 'bot');
   cluster = await Cluster.up({ edges: 1, routers: 1 });
   url = `ws://127.0.0.1:${cluster.port}`;
 });
@@ -103,12 +103,12 @@ test('the example bot replies, also to messages sent while it was stopped', asyn
     'docs/clients/c-library.md does not show the current examples/bot.c',
   );
   assert.ok(source.trim().split('\n').length <= 20);
-  compile('examples/bot.c', 'bot');
+
   const start = () => run(join(dir, 'bot'), [url], { cwd: dir, env: { ...env, TOKEN: token('bot') }, stdio: 'ignore' });
   const ask = (text) => use('ask', url, token('ann'), text);
   let bot = start();
-  const place = () => existsSync(join(dir, 'bot.state')) && readFileSync(join(dir, 'bot.state'), 'utf8');
-  await until('the bot has saved a cursor', () => /^(?!0{16})\w/.test(place()));
+  const cursor = () => existsSync(join(dir, 'bot.state')) && readFileSync(join(dir, 'bot.state'), 'utf8');
+  await until('the bot has saved a cursor', () => /^(?!0{16})\w/.test(cursor()));
   assert.equal(await ask('one'), 'You said that?');
   bot.kill('SIGTERM');
   await bot.ended;
@@ -145,9 +145,9 @@ test('the group example sends a raw protobuf request', async () => {
 
 test('a bot that is repeatedly killed replies to every message exactly once', async () => {
   const N = 120;
-  compile('examples/bot.c', 'busy');
+
   const start = () =>
-    run(join(dir, 'busy'), [url], { cwd: dir, env: { ...env, TOKEN: token('busy') }, stdio: 'ignore' });
+    run(join(dir, 'bot'), [url], { cwd: dir, env: { ...env, TOKEN: token('busy') }, stdio: 'ignore' });
   rmSync(join(dir, 'bot.state'), { force: true });
   let bot = start();
   await until(
@@ -211,11 +211,11 @@ test('open and close cycles in several threads leak nothing and close no descrip
 });
 
 test('a failed connection reports its reason, and a new token resumes it', async () => {
-  assert.match(await use('end', 'http://localhost', 'x'), /^3 0 url is not ws:/);
+  assert.match(await use('end', 'http://localhost', 'x'), /^3 0 url must be ws:/);
   assert.match(await use('end', url, ''), /^3 0 token is missing/);
   assert.match(await use('end', url, 'x'), /^3 200 /);
-  assert.match(await use('end', 'ws://127.0.0.1:1', 'x'), /^2 0 no server answers there/);
-  assert.match(await use('end', url, token('eve', '--ttl', '-1000'), token('eve')), /^3 201 .*\ndone$/);
+  assert.match(await use('end', 'ws://127.0.0.1:1', 'x'), /^2 0 cannot connect to the server/);
+  assert.match(await use('end', url, token('eve', { seconds: -1000 }), token('eve')), /^3 201 .*\ndone$/);
 });
 
 test('invalid UTF-8 in an error message is replaced', async () => {
@@ -248,11 +248,11 @@ test('wss:// uses TLS and verifies the certificate and host name', async () => {
   assert.equal(await use('say', at('localhost'), token('tim'), 'bob', 'by TLS', trust), 'done');
   assert.match(
     await use('end', at('localhost'), 'x', { SSL_CERT_FILE: '/dev/null' }),
-    /^2 0 the certificate of localhost is refused: /,
+    /^2 0 the certificate of localhost was rejected: /,
   );
   assert.match(
     await use('end', at('127.0.0.1'), 'x', trust),
-    /^2 0 the certificate of 127\.0\.0\.1 is refused: IP address mismatch/,
+    /^2 0 the certificate of 127\.0\.0\.1 was rejected: IP address mismatch/,
   );
   proxy.close();
 });

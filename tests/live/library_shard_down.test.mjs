@@ -10,7 +10,7 @@ import { Cluster, run, until } from '../lib/cluster.mjs';
 import { install } from '../lib/installed.mjs';
 
 const MESSAGES = 150; // with the replies, exceeds the window of 256 unacknowledged entries
-const PLACE = 80; // size of a state file without pending messages
+const EMPTY_STATE_SIZE = 80; // size of a state file without pending messages
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
 const state = join(dir, 'state');
 const { env, compile } = install(dir);
@@ -36,7 +36,7 @@ function connect(user) {
 
 // Call while the second shard is down. Picks a user for the bot (`hub`), a client that it can reach (`friend`), and a
 // user on the unavailable shard (`gone`).
-async function cast() {
+async function pickUsers() {
   const names = Array.from({ length: 20 }, (_, i) => `user${i}`);
   const hub = await Promise.any(names.map(connect));
   const reached = new Set();
@@ -49,7 +49,7 @@ async function cast() {
     clients.find((client) => client !== hub && client.state === 'ready' && reached.has(client.user)),
   );
   const refused = await until('an unreachable user is found', () =>
-    [...hub.pending.values()].find(({ story }) => story.some((what) => what.includes('unavailable'))),
+    [...hub.pending.values()].find(({ trace }) => trace.some((what) => what.includes('unavailable'))),
   );
   for (const client of clients) if (client !== friend) client.stop();
   return { hub: hub.user, friend, gone: JSON.parse(refused.text).to };
@@ -59,7 +59,7 @@ const texts = (client, from) => client.entries.filter(({ sender }) => sender ===
 
 test('a shard outage affects only the chats on that shard, and pending messages are delivered once afterwards', async () => {
   await cluster.kill('store2');
-  const { hub, friend, gone } = await cast();
+  const { hub, friend, gone } = await pickUsers();
   const start = () =>
     run(join(dir, 'library'), ['tell', `ws://127.0.0.1:${cluster.port}`, cluster.token(hub), state, gone], {
       env,
@@ -67,24 +67,27 @@ test('a shard outage affects only the chats on that shard, and pending messages 
     });
   const answers = () => texts(friend, hub).filter((text) => text === 'yes').length;
   bot = start();
-  await until('the bot has saved a cursor', () => existsSync(state) && /^(?!0{16})\w/.test(readFileSync(state, 'utf8')));
+  await until(
+    'the bot has saved a cursor',
+    () => existsSync(state) && /^(?!0{16})\w/.test(readFileSync(state, 'utf8')),
+  );
   for (let i = 0; i < MESSAGES; i++) {
     await friend.send({ to: hub }, i === 0 ? 'tell them' : 'and you?');
     await until(`answer ${i + 1}`, () => answers() === i + 1);
   }
-  assert.ok(statSync(state).size > PLACE); // the state file holds the pending first message
+  assert.ok(statSync(state).size > EMPTY_STATE_SIZE); // the state file holds the pending first message
   bot.kill('SIGKILL');
   await bot.ended;
   cluster.start('store2');
   bot = start();
   const late = await connect(gone);
   const { chat } = await late.send({ to: hub }, 'I am back');
-  const told = async () => (await late.history(chat)).messages.filter(({ body }) => body === 'tell them').length;
-  await until('the pending message is delivered', told);
-  await until('no message is pending', () => statSync(state).size === PLACE);
+  const relayed = async () => (await late.history(chat)).messages.filter(({ body }) => body === 'tell them').length;
+  await until('the pending message is delivered', relayed);
+  await until('no message is pending', () => statSync(state).size === EMPTY_STATE_SIZE);
   await friend.send({ to: hub }, 'tell them nothing');
   await until('the last reply arrives', () => answers() > MESSAGES);
-  assert.deepEqual([await told(), answers()], [1, MESSAGES + 1]);
+  assert.deepEqual([await relayed(), answers()], [1, MESSAGES + 1]);
   bot.kill();
   await bot.ended;
 });

@@ -26,7 +26,7 @@ const metric = (text, name, labels) => {
 };
 
 // Starts an impostor: a node with its own key files and a copy of the cluster's config, modified by edit().
-function stranger(name, edit, keyFiles) {
+function startImpostor(name, edit, keyFiles) {
   const { role } = cluster.nodes[name];
   const dir = join(cluster.data, `stranger-${name}`);
   mkdirSync(join(dir, 'keys'), { recursive: true });
@@ -52,20 +52,20 @@ const keyOf = (conf, name) =>
 // Returns the config with the public keys of two nodes swapped.
 const swapped = (conf, a, b) => {
   const other = { [keyOf(conf, a)]: keyOf(conf, b), [keyOf(conf, b)]: keyOf(conf, a) };
-  return conf.replace(/public_key = "(.*)"/g, (line, key) => `public_key = "${other[key] ?? key}"`);
+  return conf.replace(/public_key = "(.*)"/g, (_, key) => `public_key = "${other[key] ?? key}"`);
 };
 
 // Waits until one of the nodes `by` logs `line` and the rejection is counted with `labels`. Then stops the impostor.
-async function refused(child, by, line, labels) {
-  const says = () => by.some((name) => line.test(cluster.log(name)));
-  await until(`${by} log ${line}`, says, 60000, () => `${child.log()}\n${cluster.tails()}`);
+async function expectRejected(child, by, line, labels) {
+  const logged = () => by.some((name) => line.test(cluster.log(name)));
+  await until(`${by} log ${line}`, logged, 60000, () => `${child.log()}\n${cluster.tails()}`);
   await until(`${labels} is counted`, () => metric(cluster.metrics(), 'parley_link_refused_total', labels) > 0);
   child.kill('SIGTERM');
   const { code, signal } = await child.ended;
   assert.equal(code, 0, `the impostor exited with ${code ?? signal}: ${child.log()}`);
 }
 
-async function goesOn(text) {
+async function expectDelivery(text) {
   const ann = new Client(cluster, 'ann');
   const bob = new Client(cluster, 'bob');
   await Promise.all([ann.start(), bob.start()]);
@@ -83,35 +83,44 @@ async function goesOn(text) {
 test('the store rejects a router with an unknown key', async () => {
   execFileSync(parley, ['init', '--data', join(cluster.data, 'other'), '--routers', '3', '--port', '1']);
   const other = readFileSync(join(cluster.data, 'other', 'cluster.conf'), 'utf8');
-  const child = stranger('router3', (conf) => conf.replace(keyOf(conf, 'router3'), () => keyOf(other, 'router3')), {
-    [join(cluster.data, 'other', 'keys', 'router3.key')]: 'router3.key',
-  });
-  await refused(child, ['store1'], /link_key_refused/, 'node="store1",reason="key"');
-  await goesOn('after the wrong key');
+  const child = startImpostor(
+    'router3',
+    (conf) => conf.replace(keyOf(conf, 'router3'), () => keyOf(other, 'router3')),
+    {
+      [join(cluster.data, 'other', 'keys', 'router3.key')]: 'router3.key',
+    },
+  );
+  await expectRejected(child, ['store1'], /link_key_refused/, 'node="store1",reason="key"');
+  await expectDelivery('after the wrong key');
 });
 
 test("the store rejects a router that uses another router's key", async () => {
-  const child = stranger('router3', (conf) => swapped(conf, 'router3', 'router1'), {
+  const child = startImpostor('router3', (conf) => swapped(conf, 'router3', 'router1'), {
     [join(cluster.data, 'keys', 'router1.key')]: 'router3.key',
   });
-  await refused(child, ['store1'], /hello_refused.*claimed=router3 key_of=router1/, 'node="store1",reason="name"');
-  await goesOn('after the wrong name');
+  await expectRejected(
+    child,
+    ['store1'],
+    /hello_refused.*claimed=router3 key_of=router1/,
+    'node="store1",reason="name"',
+  );
+  await expectDelivery('after the wrong name');
 });
 
 test("the routers reject an edge that uses another edge's key", async () => {
   const edit = (conf) => swapped(conf, 'edge2', 'edge1').replace(/port = \d+/, 'port = 0');
-  const child = stranger('edge2', edit, { [join(cluster.data, 'keys', 'edge1.key')]: 'edge2.key' });
-  await refused(
+  const child = startImpostor('edge2', edit, { [join(cluster.data, 'keys', 'edge1.key')]: 'edge2.key' });
+  await expectRejected(
     child,
     ['router1', 'router2'],
     /hello_refused.*claimed=edge2 key_of=edge1/,
     'node="router[12]",reason="name"',
   );
-  await goesOn('after the wrong edge');
+  await expectDelivery('after the wrong edge');
 });
 
 test('a node does not start if its key file does not match its name', async () => {
-  const child = stranger('edge2', (conf) => conf, { [join(cluster.data, 'keys', 'edge1.key')]: 'edge2.key' });
+  const child = startImpostor('edge2', (conf) => conf, { [join(cluster.data, 'keys', 'edge1.key')]: 'edge2.key' });
   const { code } = await child.ended;
   assert.notEqual(code, 0);
   assert.match(child.log(), /key_refused.*edge2/);

@@ -22,7 +22,7 @@ const seen = []; // { where, text }: everything that an operator could read
 const lines = new Set(); // command lines of the test's processes
 
 // Records the command lines of this test's processes, as `ps` shows them.
-function look() {
+function recordCommandLines() {
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     try {
       const line = readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');
@@ -39,7 +39,7 @@ async function command(...words) {
       done({ code: error?.code ?? 0, out, err }),
     ),
   );
-  const watch = setInterval(look, 5);
+  const watch = setInterval(recordCommandLines, 5);
   const { code, out, err } = await child;
   clearInterval(watch);
   seen.push({ where: `parley ${words.slice(0, 2).join(' ')}`, text: out + err });
@@ -60,8 +60,8 @@ const post = (path, fields, token, headers = {}) =>
 before(async () => {
   // Failures produce more log output than successes.
   gateway = await Gateway.open(async () => ({ status: 400, body: { reason: 'BadDeviceToken' } }));
-  backend = createServer((asked, answer) =>
-    asked.resume().on('end', () => answer.writeHead(500).end(word('webhook response'))),
+  backend = createServer((incoming, response) =>
+    incoming.resume().on('end', () => response.writeHead(500).end(word('webhook response'))),
   ).listen(0, '127.0.0.1');
   await new Promise((done) => backend.once('listening', done));
   const settings = Object.entries(environment({ ...apns(gateway), ...fcm(gateway), ...web() })).filter(([name]) =>
@@ -238,7 +238,7 @@ test('accounts and API keys are used with valid and invalid canary credentials',
   await command('key', 'list');
 });
 
-test('refusals', async () => {
+test('requests with canaries are rejected', async () => {
   const forged = (name) =>
     `${ann.token.slice(0, ann.token.lastIndexOf('.'))}.${secret(name, randomBytes(32).toString('base64url'))}`;
   assert.equal((await post('/v1/ping', {}, forged('signature of a forged token'))).status, 401);
@@ -258,7 +258,7 @@ test('refusals', async () => {
     `{"body":"${word('broken JSON')}`,
     `{"body":["${word('wrong type')}"]}`,
     { to: 'bob', client_msg_id: 'x', [word('unknown field')]: 1 },
-    { to: word('ID with a space') + ' ', client_msg_id: 'x', body: word('text to an invalid user') },
+    { to: `${word('ID with a space')} `, client_msg_id: 'x', body: word('text to an invalid user') },
     { to: 'bob', client_msg_id: 'long', body: word('long text').repeat(10000) },
   ];
   for (const body of bodies) await post('/v1/send', body, ann.token);
@@ -279,7 +279,7 @@ test('nodes are killed while they handle a canary', async () => {
   }
 });
 
-test('commands', async () => {
+test('operator commands run on data with canaries', async () => {
   const chat = spawn(
     cluster.binary,
     ['chat', '--token', ann.token, '--port', String(cluster.port), '--device', 'terminal', '--data', cluster.data],
@@ -291,7 +291,7 @@ test('commands', async () => {
     readFileSync(`/proc/${chat.pid}/cmdline`, 'utf8').includes('*****'),
   );
   const ended = new Promise((done) => chat.on('close', done));
-  look();
+  recordCommandLines();
   chat.stdin.end(`@bob ${word('text from a terminal')}\n`);
   await ended;
   seen.push({ where: 'parley chat', text: err });

@@ -9,7 +9,7 @@ import { Cluster, freePort, run, until } from '../lib/cluster.mjs';
 
 const program = '/usr/bin/prometheus';
 const skip = existsSync(program) ? false : 'Prometheus is not installed: scripts/deps.sh test';
-const people = [];
+const clients = [];
 let cluster, prometheus, url;
 
 // Configures an admin port for each node and returns the addresses.
@@ -48,12 +48,12 @@ async function startPrometheus(targets) {
   url = `http://127.0.0.1:${port}/api/v1`;
 }
 
-const ask = async (path) => {
-  const answer = await (await fetch(`${url}/${path}`)).json();
-  assert.equal(answer.status, 'success', `${path}: ${answer.error}`);
-  return answer.data;
+const get = async (path) => {
+  const response = await (await fetch(`${url}/${path}`)).json();
+  assert.equal(response.status, 'success', `${path}: ${response.error}`);
+  return response.data;
 };
-const query = async (text) => (await ask(`query?query=${encodeURIComponent(text)}`)).result;
+const query = async (text) => (await get(`query?query=${encodeURIComponent(text)}`)).result;
 
 before(async () => {
   if (skip) return;
@@ -66,7 +66,7 @@ before(async () => {
     'Prometheus scrapes every node',
     async () => {
       const all = await fetch(`${url}/targets`)
-        .then((answer) => answer.json())
+        .then((response) => response.json())
         .catch(() => null); // Prometheus responds with plain text during startup.
       return (
         all?.data.activeTargets.length === targets.length &&
@@ -75,25 +75,25 @@ before(async () => {
     },
     60000,
   );
-  for (const user of ['ann', 'bob', 'cyd']) people.push(new Client(cluster, user));
-  await Promise.all(people.map((person) => person.start()));
-  people.pop().stop();
+  for (const user of ['ann', 'bob', 'cyd']) clients.push(new Client(cluster, user));
+  await Promise.all(clients.map((client) => client.start()));
+  clients.pop().stop();
 });
 
 after(async () => {
-  for (const person of people) person.stop();
+  for (const client of clients) client.stop();
   prometheus?.kill('SIGTERM');
   await prometheus?.ended;
   await cluster?.stop();
 });
 
 // Sends messages until each query returns data. A rate needs two scrapes with activity between them.
-async function answered(queries) {
+async function expectData(queries) {
   for (const [what, text] of queries) {
     await until(
       `${what}: ${text}`,
       async () => {
-        await people[0].send({ to: 'bob' }, 'hello');
+        await clients[0].send({ to: 'bob' }, 'hello');
         return (await query(text)).some(({ value }) => value[1] !== 'NaN');
       },
       60000,
@@ -105,18 +105,18 @@ test('every dashboard panel has data', { skip }, async () => {
   const { panels } = JSON.parse(readFileSync('monitoring/grafana.json', 'utf8'));
   const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr]));
   assert.ok(queries.length > 10);
-  await answered(queries);
+  await expectData(queries);
 });
 
 test('every alert query has data, and no alert fires on a healthy cluster', { skip }, async () => {
-  const { groups } = await ask('rules');
+  const { groups } = await get('rules');
   const rules = groups.flatMap((group) => group.rules);
   assert.ok(rules.length > 10);
   for (const { name, health, lastError } of rules) assert.notEqual(health, 'err', `${name}: ${lastError}`);
   // With `bool`, a comparison returns 0 or 1 instead of an empty result.
-  await answered(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
+  await expectData(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
   assert.deepEqual(
-    (await ask('alerts')).alerts.map(({ labels }) => labels),
+    (await get('alerts')).alerts.map(({ labels }) => labels),
     [],
   );
 });
@@ -126,7 +126,7 @@ test('an alert fires when a node is down', { skip }, async () => {
   const [alert] = await until(
     'ParleyNodeDown fires',
     async () => {
-      const { alerts } = await ask('alerts');
+      const { alerts } = await get('alerts');
       return (
         alerts.some(({ labels }) => labels.alertname === 'ParleyNodeDown') &&
         alerts.filter(({ labels }) => labels.alertname === 'ParleyNodeDown')
@@ -134,5 +134,5 @@ test('an alert fires when a node is down', { skip }, async () => {
     },
     60000,
   );
-  assert.match(alert.annotations.summary, /^127\.0\.0\.1:\d+ answers no operator$/);
+  assert.match(alert.annotations.summary, /^The admin port of 127\.0\.0\.1:\d+ is unreachable$/);
 });

@@ -32,7 +32,7 @@ after(async () => {
 async function rebuilt(name) {
   const dir = join(cluster.data, name);
   const logged = cluster.log(name).length;
-  const said = () => cluster.log(name).slice(logged);
+  const newLog = () => cluster.log(name).slice(logged);
   load.talk();
   await load.acked(1000);
   await load.settle(); // stop the load, so that no log is trimmed during the snapshot
@@ -41,14 +41,14 @@ async function rebuilt(name) {
   cluster.start(name);
   await until(
     'the store has rebuilt its data',
-    () => / event=data_rebuilt /.test(said()),
+    () => / event=data_rebuilt /.test(newLog()),
     REBUILT_MS,
     () => cluster.tails(),
   );
   await load.settle();
-  assert.match(said(), / event=data_quarantined .*CURRENT is missing/);
-  assert.match(said(), / event=database_replaced .*copy=1 error=ok/);
-  assert.equal(said().match(/ event=copy_begun /g).length, 1, 'expected exactly one snapshot');
+  assert.match(newLog(), / event=data_quarantined .*CURRENT is missing/);
+  assert.match(newLog(), / event=database_replaced .*copy=1 error=ok/);
+  assert.equal(newLog().match(/ event=copy_begun /g).length, 1, 'expected exactly one snapshot');
   const [kept] = readdirSync(dir).filter((file) => file.startsWith('quarantine-'));
   assert.equal(statSync(join(dir, kept)).dev, statSync(dir).dev);
   assert.ok(

@@ -24,10 +24,10 @@ const command = (...words) =>
   );
 
 test('backups and membership changes succeed while other operators poll the status', async () => {
-  const looks = [];
+  const polls = [];
   let ended = false;
-  const lookers = Array.from({ length: BUSY }, async () => {
-    while (!ended) looks.push(await command('cluster', 'status'));
+  const pollers = Array.from({ length: BUSY }, async () => {
+    while (!ended) polls.push(await command('cluster', 'status'));
   });
   const begin = now();
   const done = [];
@@ -37,10 +37,10 @@ test('backups and membership changes succeed while other operators poll the stat
       await command('cluster', 'add-store', 'store1'),
     );
   ended = true;
-  await Promise.all(lookers);
-  console.log(`# ${looks.length} looks, ${Math.round(now() - begin)} ms`);
-  for (const { code, out, err } of [...done, ...looks]) assert.equal(code, 0, out + err);
-  assert.doesNotMatch(cluster.log('store1') + cluster.log('router1'), /came back with a new connection/);
+  await Promise.all(pollers);
+  console.log(`# ${polls.length} status calls, ${Math.round(now() - begin)} ms`);
+  for (const { code, out, err } of [...done, ...polls]) assert.equal(code, 0, out + err);
+  assert.doesNotMatch(cluster.log('store1') + cluster.log('router1'), /replaced by a new connection/);
 });
 
 test('SIGHUP does not stop any node', async () => {
@@ -58,11 +58,11 @@ test('a backup waits for a shard that has no leader yet', async () => {
   const backup = run(parley, ['backup', '--to', join(cluster.data, 'backup-late'), '--data', cluster.data], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  let said = '';
-  backup.stderr.setEncoding('utf8').on('data', (text) => (said += text));
-  await until('the backup waits for a leader', () => said.includes('no leader now'));
+  let stderr = '';
+  backup.stderr.setEncoding('utf8').on('data', (text) => (stderr += text));
+  await until('the backup waits for a leader', () => stderr.includes('a shard has no leader'));
   cluster.start('store1');
-  assert.equal((await backup.ended).code, 0, said);
+  assert.equal((await backup.ended).code, 0, stderr);
 });
 
 test('a reported message is listed until it is marked as done', async () => {
@@ -75,7 +75,7 @@ test('a reported message is listed until it is marked as done', async () => {
   bob.stop();
   const listed = await command('reports');
   assert.equal(listed.code, 0, listed.err);
-  assert.match(listed.out, /"an insult"[^]*bob[^]*"it is one"/);
+  assert.match(listed.out, /"an insult".*bob.*"it is one"/s);
   const done = await command('reports', `default/${chat}`, String(seq), '--done');
   assert.equal(done.code, 0, done.err);
   assert.doesNotMatch((await command('reports')).out, /insult/);

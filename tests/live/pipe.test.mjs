@@ -55,7 +55,7 @@ test('input that cannot be sent causes a nonzero exit status', async () => {
   }
   const full = await pipe('/open @bob\nfine\n', as('ann'), { stdout: openSync('/dev/full', 'w') });
   assert.equal(full.code, 1);
-  assert.match(full.err, /the output cannot be written/);
+  assert.match(full.err, /cannot write the output/);
   const good = await pipe('\ufeff/open @bob\nfine\nlast, without a newline');
   assert.deepEqual([good.code, good.err], [0, '']);
   const bob = new Client(cluster, 'bob');
@@ -135,9 +135,9 @@ test('wss:// uses TLS and verifies the certificate and host name', async () => {
     [
       at('localhost'),
       { env: { SSL_CERT_FILE: '/dev/null' } },
-      /certificate of localhost is refused: unable to get local issuer certificate/,
+      /certificate of localhost was rejected: unable to get local issuer certificate/,
     ],
-    [at('127.0.0.1'), trust, /certificate of 127\.0\.0\.1 is refused: IP address mismatch/],
+    [at('127.0.0.1'), trust, /certificate of 127\.0\.0\.1 was rejected: IP address mismatch/],
   ];
   for (const [words, options, why] of wrong) {
     const chat = start(words, options);

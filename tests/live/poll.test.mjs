@@ -58,7 +58,10 @@ test('a session continues across polls, and a lost response is repeated', async 
 
   eve.last = undefined; // simulate a page reload, which keeps only the cursor
   await post('dan', 'send', { to: 'eve', client_msg_id: 'e-3', body: 'three' });
-  await until('the third message arrives', async () => (await eve.poll(), eve.entries.length === 3));
+  await until('the third message arrives', async () => {
+    await eve.poll();
+    return eve.entries.length === 3;
+  });
   assert.equal(eve.seen.welcomes, 2);
   assert.equal(eve.seen.resyncs, 1);
   assert.equal(eve.seen.holes, 0);
@@ -75,9 +78,9 @@ test('a newer poll of the same device replaces the older one', async () => {
   const earlier = fay.poll();
   await sleep(200);
   const later = other.poll(); // may reach the other edge
-  const given_up = await earlier;
-  assert.equal(given_up.status, 409);
-  assert.equal(given_up[0].name, 'replaced');
+  const replaced = await earlier;
+  assert.equal(replaced.status, 409);
+  assert.equal(replaced[0].name, 'replaced');
   assert.ok(last.session);
   await later;
   agent.destroy();

@@ -1,36 +1,34 @@
 // Tests long polling behind a load balancer without sticky sessions, where each poll reaches a different edge. No
 // message may be lost, duplicated or delayed. An idle client may cost at most one attach per response.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { Client } from '../../web/client/node.js';
 import { Cluster, freePort, now, parley, run, sleep, until } from '../lib/cluster.mjs';
 import { Gateway } from '../lib/gateway.mjs';
 import { request } from '../lib/poller.mjs';
 
-let cluster, gateway, port;
-
-before(async () => {
-  cluster = await Cluster.make({ edges: 3 });
+// Starts a cluster behind a gateway. Each test has its own, because the poll and attach counters are global.
+async function startCluster(t) {
+  const cluster = await Cluster.make({ edges: 3 });
   const ports = [];
   for (const name of cluster.names('edge')) {
     ports.push(await freePort(0));
     cluster.env[name] = { EDGE_PORT: ports.at(-1) };
   }
-  [port] = ports;
-  cluster.port = port;
+  [cluster.port] = ports;
   for (const name of cluster.names()) cluster.start(name);
   await cluster.wait();
-  gateway = await Gateway.up(ports, 403);
-});
+  const gateway = await Gateway.up(ports, 403);
+  t.after(async () => {
+    await gateway.stop();
+    await cluster.stop();
+  });
+  return { cluster, gateway };
+}
 
-after(async () => {
-  await gateway?.stop();
-  await cluster?.stop();
-});
-
-async function write(to, n) {
+async function write(cluster, to, n) {
   const headers = { Authorization: `Bearer ${cluster.token('ann')}` };
-  const { status, text } = await request(port, '/v1/send', {
+  const { status, text } = await request(cluster.port, '/v1/send', {
     method: 'POST',
     headers,
     body: JSON.stringify({ to, client_msg_id: `${to}-${n}`, body: `n${n}.` }),
@@ -38,80 +36,88 @@ async function write(to, n) {
   assert.equal(status, 200, text);
 }
 
-const attaches = () =>
+const attaches = (cluster) =>
   [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
 
-// Checks the cost of an idle client, then latency and order. `came` collects the message numbers that `to` receives.
-async function check(to, came) {
+// Checks the cost of an idle client, then latency and order. `received` collects the message numbers that `to` receives.
+async function check({ cluster, gateway }, to, received) {
   let begun = now();
-  let before = { polls: gateway.polls, attaches: attaches() };
+  let before = { polls: gateway.polls, attaches: attaches(cluster) };
   await sleep(10000);
   const seconds = (now() - begun) / 1000;
-  const idle = { polls: gateway.polls - before.polls, attaches: attaches() - before.attaches };
+  const idle = { polls: gateway.polls - before.polls, attaches: attaches(cluster) - before.attaches };
   assert.ok(
     idle.polls <= 1 + seconds / 5 && idle.attaches <= 2 + seconds / 5,
     `idle for ${seconds} s: ${JSON.stringify(idle)}`,
   );
 
-  before = { polls: gateway.polls, attaches: attaches() };
+  before = { polls: gateway.polls, attaches: attaches(cluster) };
   const took = [];
-  const tell = () => `came: ${came.join()}; ms: ${took.join()}`;
+  const details = () => `received:  ${received.join()}; ms: ${took.join()}`;
   for (let n = 0; n < 10; n++) {
     begun = now();
-    await write(to, n);
-    await until(`${to} has message ${n}`, () => came.includes(n), 60000, tell);
+    await write(cluster, to, n);
+    await until(`${to} has message ${n}`, () => received.includes(n), 60000, details);
     took.push(Math.round(now() - begun));
     await sleep(500);
   }
-  const each = { polls: gateway.polls - before.polls, attaches: attaches() - before.attaches };
-  for (let n = 10; n < 60; n++) await write(to, n);
-  await until(`${to} has all messages`, () => came.length >= 60, 60000, tell);
+  const each = { polls: gateway.polls - before.polls, attaches: attaches(cluster) - before.attaches };
+  for (let n = 10; n < 60; n++) await write(cluster, to, n);
+  await until(`${to} has all messages`, () => received.length >= 60, 60000, details);
   assert.deepEqual(
-    came,
+    received,
     Array.from({ length: 60 }, (_, n) => n),
   );
   took.sort((a, b) => a - b);
   console.log(
     `# ${to}: ${idle.polls} polls and ${idle.attaches} attaches in ${seconds.toFixed(0)} idle seconds; median latency ${took[5]} ms (max ${took[9]}); 10 messages cost ${each.polls} polls, ${each.attaches} attaches`,
   );
-  assert.ok(took[5] < 1000, tell()); // If edges returned empty polls at once, clients would back off for seconds.
+  assert.ok(took[5] < 1000, details()); // If edges returned empty polls at once, clients would back off for seconds.
 }
 
-test('the JavaScript client polls efficiently without sticky sessions', async () => {
-  const came = [];
-  let state = {};
-  const client = new Client({ url: `ws://127.0.0.1:${gateway.port}`, user: 'bob', token: () => cluster.token('bob') });
-  client.on('connection', (now) => (state = now));
-  client.on('message', ({ sender, body }) => sender === 'ann' && came.push(Number(body.slice(1, -1))));
-  await client.connect();
-  await until(
-    'bob is connected',
-    () => state.live,
-    60000,
-    () => JSON.stringify(state),
-  );
-  await check('bob', came);
-  await client.close();
-});
+describe('polling through a round-robin proxy', { concurrency: true }, () => {
+  test('the JavaScript client polls efficiently without sticky sessions', async (t) => {
+    const { cluster, gateway } = await startCluster(t);
+    const received = [];
+    let state = {};
+    const client = new Client({
+      url: `ws://127.0.0.1:${gateway.port}`,
+      user: 'bob',
+      token: () => cluster.token('bob'),
+    });
+    client.on('connection', (now) => (state = now));
+    client.on('message', ({ sender, body }) => sender === 'ann' && received.push(Number(body.slice(1, -1))));
+    await client.connect();
+    await until(
+      'bob is connected',
+      () => state.live,
+      60000,
+      () => JSON.stringify(state),
+    );
+    await check({ cluster, gateway }, 'bob', received);
+    await client.close();
+  });
 
-test('the C client polls efficiently without sticky sessions', async () => {
-  const came = [];
-  let out = '';
-  const chat = run(parley, ['chat', '--url', `ws://127.0.0.1:${gateway.port}`, '--token', cluster.token('cyd')], {
-    stdio: ['pipe', 'pipe', 'inherit'],
+  test('the C client polls efficiently without sticky sessions', async (t) => {
+    const { cluster, gateway } = await startCluster(t);
+    const received = [];
+    let out = '';
+    const chat = run(parley, ['chat', '--url', `ws://127.0.0.1:${gateway.port}`, '--token', cluster.token('cyd')], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    chat.stdout.setEncoding('utf8').on('data', (text) => {
+      out += text;
+      received.splice(0, received.length, ...[...out.matchAll(/(?:^| )n(\d+)\.$/gm)].map(([, n]) => Number(n)));
+    });
+    chat.stdin.write('/open @ann\n');
+    await until(
+      'cyd is connected',
+      () => out.includes('-- @ann --'),
+      60000,
+      () => out,
+    );
+    await check({ cluster, gateway }, 'cyd', received);
+    chat.stdin.write('/quit\n');
+    assert.equal((await chat.ended).code, 0, out);
   });
-  chat.stdout.setEncoding('utf8').on('data', (text) => {
-    out += text;
-    came.splice(0, came.length, ...[...out.matchAll(/(?:^| )n(\d+)\.$/gm)].map(([, n]) => Number(n)));
-  });
-  chat.stdin.write('/open @ann\n');
-  await until(
-    'cyd is connected',
-    () => out.includes('-- @ann --'),
-    60000,
-    () => out,
-  );
-  await check('cyd', came);
-  chat.stdin.write('/quit\n');
-  assert.equal((await chat.ended).code, 0, out);
 });

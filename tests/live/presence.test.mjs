@@ -1,139 +1,194 @@
-// Who is online, through real processes and sockets, while some of them stop: whoever has gone is offline in time, and
-// nobody else ever is. cyd is there all the time; ann and eve come and go; bob looks at all of them.
+// Tests presence (online, away, offline) with real processes while nodes stall or crash. A user who has left must be
+// shown as offline in time, and a connected user never. bob watches all users, cyd stays connected, and ann and eve
+// connect and disconnect.
+//
+// The tests mostly wait for the grace period of 15 s, so they run concurrently, each on its own cluster.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { Cluster, now, sleep, until } from '../lib/cluster.mjs';
+import { request } from '../lib/poller.mjs';
 
 const AWAY_S = 10;
-const SLOW_MS = 2000; // a machine with much to do, on top of each bound
-let cluster, bob, cyd;
+const SLACK_MS = 2000; // added to each time limit, for a busy machine
 
-// A device at this edge: they share a port, so it tries until it is there.
-async function deviceAt(edge, user) {
-  for (let i = 0; i < 100; i++) {
-    const client = new Client(cluster, user, { device: `${edge}-${i}` });
-    await client.start();
-    if (client.node === edge) return client;
-    client.stop();
+class Fixture {
+  #clients = [];
+
+  constructor(size) {
+    this.size = size;
   }
-  throw new Error(`no connection reached ${edge}`);
+
+  async start() {
+    this.cluster = await Cluster.up({ routers: 2, ...this.size, env: { router: { ROUTER_AWAY_S: AWAY_S } } });
+    this.bob = await this.deviceAt('edge2', 'bob');
+    await this.deviceAt('edge2', 'cyd');
+    // bob may see the presence of users who have written to him. HTTP requests do not bring the sender online.
+    for (const user of ['ann', 'cyd', 'eve']) {
+      const { status, text } = await request(this.cluster.port, '/v1/send', {
+        method: 'POST',
+        headers: { Authorization: `Bearer ${this.cluster.token(user)}` },
+        body: JSON.stringify({ to: 'bob', client_msg_id: 'hi', body: 'hi' }),
+      });
+      assert.equal(status, 200, text);
+    }
+    await this.bob.request('watch', { users: ['ann', 'cyd', 'eve', 'nobody'] });
+    await until(
+      'bob sees cyd online and an unknown user offline',
+      () => this.isShown('cyd', 'online') && this.isShown('nobody', 'offline'),
+      5000 + SLACK_MS,
+    );
+  }
+
+  async stop() {
+    for (const client of this.#clients) client.stop();
+    await this.cluster?.stop();
+  }
+
+  // Connects a device to a specific edge. The edges share a port, so this retries until it reaches that edge.
+  async deviceAt(edge, user) {
+    for (let i = 0; i < 100; i++) {
+      const client = new Client(this.cluster, user, { device: `${edge}-${i}` });
+      this.#clients.push(client);
+      await client.start();
+      if (client.node === edge) return client;
+      client.stop();
+    }
+    throw new Error(`no connection reached ${edge}`);
+  }
+
+  isShown(user, state) {
+    return this.bob.people[user]?.state === state;
+  }
+
+  // Connects a device and waits until bob sees its user online.
+  async comeOnline(edge, user = 'ann') {
+    const client = await this.deviceAt(edge, user);
+    await until(`bob sees ${user} online`, () => this.isShown(user, 'online'), 5000 + SLACK_MS);
+    return client;
+  }
+
+  // Waits until bob sees the user offline, and returns the elapsed milliseconds.
+  async offlineWithin(ms, user = 'ann') {
+    const begin = now();
+    await until(
+      `bob sees ${user} offline`,
+      () => {
+        assert.ok(this.isShown('cyd', 'online'), 'cyd must stay online');
+        return this.isShown(user, 'offline');
+      },
+      ms + SLACK_MS,
+    );
+    return now() - begin;
+  }
 }
 
-const isShown = (user, state) => bob.people[user]?.state === state;
-
-async function comesTo(edge, user = 'ann') {
-  const client = await deviceAt(edge, user);
-  await until(`bob sees ${user}`, () => isShown(user, 'online'), 5000 + SLOW_MS);
-  return client;
-}
-
-async function goneIn(ms, user = 'ann') {
-  const begin = now();
-  await until(
-    `bob sees that ${user} has gone`,
-    () => {
-      assert.equal(bob.people.cyd.state, 'online', 'cyd has not gone');
-      return isShown(user, 'offline');
-    },
-    ms + SLOW_MS,
-  );
-  return now() - begin;
-}
-
-before(async () => {
-  cluster = await Cluster.up({ edges: 3, routers: 2, replicas: 3, env: { router: { ROUTER_AWAY_S: AWAY_S } } });
-  bob = await deviceAt('edge2', 'bob');
-  cyd = await deviceAt('edge2', 'cyd');
-  const [ann, eve] = [await deviceAt('edge1', 'ann'), await deviceAt('edge1', 'eve')];
-  for (const one of [ann, cyd, eve]) await one.send({ to: 'bob' }, 'hi'); // so he may know how they are
-  await bob.request('watch', { users: ['ann', 'cyd', 'eve', 'nobody'] });
-  await until(
-    'bob sees all',
-    () => ['ann', 'cyd', 'eve'].every((user) => isShown(user, 'online')) && isShown('nobody', 'offline'),
-    5000 + SLOW_MS,
-  );
-  for (const one of [ann, eve]) one.stop();
-  await Promise.all([goneIn(17000), goneIn(17000, 'eve')]);
-});
-
-after(async () => {
-  for (const client of [bob, cyd]) client?.stop();
-  await cluster?.stop();
-});
-
-async function comesAndGoes(ann) {
+async function goesAwayAndOffline(fixture, ann) {
   ann.connection.send('{"type":"state","state":"away"}');
-  await until('she is away', () => isShown('ann', 'away'), AWAY_S * 1000 + SLOW_MS);
+  await until('ann is away', () => fixture.isShown('ann', 'away'), AWAY_S * 1000 + SLACK_MS);
   ann.connection.send('{"type":"state","state":"active"}');
-  await until('she is back', () => isShown('ann', 'online'), 3000 + SLOW_MS);
+  await until('ann is online again', () => fixture.isShown('ann', 'online'), 3000 + SLACK_MS);
   ann.stop();
-  assert.ok((await goneIn(17000)) > 13000, 'a reconnect would not have been seen');
-  const minutes = (Date.now() - bob.people.ann.last_seen_ms) / 60000;
+  assert.ok((await fixture.offlineWithin(17000)) > 13000, 'the grace period must hide a reconnect');
+  const minutes = (Date.now() - fixture.bob.people.ann.last_seen_ms) / 60000;
   assert.ok(minutes >= 0 && minutes < 2, `last seen ${minutes} minutes ago`);
 }
 
-async function losesItsEdge(eve) {
-  cluster.signal('edge3', 'SIGSTOP');
+async function leavesStalledEdge(fixture, eve) {
+  fixture.cluster.signal('edge3', 'SIGSTOP');
   try {
     eve.stop();
-    await goneIn(20000, 'eve');
+    await fixture.offlineWithin(20000, 'eve');
   } finally {
-    cluster.signal('edge3', 'SIGCONT');
+    fixture.cluster.signal('edge3', 'SIGCONT');
   }
-  await sleep(2000); // it reads now that she has closed the connection
-  assert.ok(isShown('eve', 'offline'));
+  await sleep(2000); // the resumed edge now notices the closed connection
+  assert.ok(fixture.isShown('eve', 'offline'));
 }
 
-test('online, away, offline; and meanwhile another edge is stopped, and goes on', async () => {
-  const [ann, eve] = [await comesTo('edge1'), await comesTo('edge3', 'eve')];
-  await Promise.all([comesAndGoes(ann), losesItsEdge(eve)]);
-});
+describe('presence', { concurrency: true }, () => {
+  const fixtures = [];
 
-test('an edge is killed: who had no other one goes, and who had stays online until she leaves that, too', async () => {
-  await cluster.wait();
-  const [ann, eve] = [await comesTo('edge1'), await comesTo('edge1', 'eve')];
-  const laptop = await deviceAt('edge3', 'ann');
-  const killed = cluster.kill('edge1');
-  for (const one of [ann, eve]) one.stop();
-  await killed;
-  const gone = goneIn(20000, 'eve');
-  gone.catch(() => {}); // it is looked at below
-  for (const end = now() + 25000; now() < end; await sleep(200)) assert.ok(isShown('ann', 'online'));
-  await gone;
-  laptop.stop();
-  await goneIn(17000);
-  cluster.start('edge1');
-  await cluster.wait();
-});
+  // All clusters start before the first test, so that startup load does not affect the time limits.
+  before(() => Promise.all(fixtures.map((fixture) => fixture.start())));
+  after(() => Promise.all(fixtures.map((fixture) => fixture.stop())));
 
-test('the leader of the stores is killed', async () => {
-  const ann = await comesTo('edge1');
-  const leader = cluster.names('store').find((name) => cluster.leads(name));
-  await cluster.kill(leader);
-  await ann.send({ to: 'bob' }, 'still here');
-  assert.ok(isShown('ann', 'online'));
-  ann.stop();
-  await goneIn(17000);
-  cluster.start(leader);
-  await cluster.wait();
-});
-
-test('a router is killed, and messages go on', async () => {
-  const ann = await comesTo('edge1');
-  for (const router of ['router1', 'router2']) {
-    await cluster.kill(router);
-    const end = now() + 18000; // longer than the grace
-    while (now() < end) {
-      await ann.send({ to: 'bob' }, 'still here');
-      assert.ok(isShown('ann', 'online') && isShown('cyd', 'online'));
-      await sleep(200);
-    }
-    cluster.start(router);
-    await cluster.wait();
+  function scenario(name, size, body) {
+    const fixture = new Fixture(size);
+    fixtures.push(fixture);
+    test(name, () => body(fixture, fixture.cluster));
   }
-  const killed = Promise.all([cluster.kill('edge1'), cluster.kill('router1')]);
-  ann.stop();
-  await killed;
-  await goneIn(40000);
+
+  scenario(
+    'users go away, offline and online again, also when their edge stalls',
+    { edges: 3 },
+    async (fixture, cluster) => {
+      const [ann, eve] = [await fixture.comeOnline('edge1'), await fixture.comeOnline('edge3', 'eve')];
+      await Promise.all([goesAwayAndOffline(fixture, ann), leavesStalledEdge(fixture, eve)]);
+      await cluster.wait();
+      await fixture.comeOnline('edge1');
+      await fixture.comeOnline('edge1', 'eve');
+    },
+  );
+
+  scenario(
+    'after an edge crash, only users with a device on another edge stay online',
+    { edges: 3 },
+    async (fixture, cluster) => {
+      const [ann, eve] = [await fixture.comeOnline('edge1'), await fixture.comeOnline('edge1', 'eve')];
+      const laptop = await fixture.deviceAt('edge3', 'ann');
+      const killed = cluster.kill('edge1');
+      for (const client of [ann, eve]) client.stop();
+      await killed;
+      const offline = fixture.offlineWithin(20000, 'eve');
+      offline.catch(() => {}); // awaited below
+      for (const end = now() + 25000; now() < end; await sleep(200)) assert.ok(fixture.isShown('ann', 'online'));
+      await offline;
+      laptop.stop();
+      await fixture.offlineWithin(17000);
+      cluster.start('edge1');
+      await cluster.wait();
+      await fixture.comeOnline('edge1');
+    },
+  );
+
+  scenario(
+    'presence keeps working when the store leader crashes',
+    { edges: 2, replicas: 3 },
+    async (fixture, cluster) => {
+      const ann = await fixture.comeOnline('edge1');
+      const leader = cluster.names('store').find((name) => cluster.leads(name));
+      await cluster.kill(leader);
+      await ann.send({ to: 'bob' }, 'still here');
+      assert.ok(fixture.isShown('ann', 'online'));
+      ann.stop();
+      await fixture.offlineWithin(17000);
+      cluster.start(leader);
+      await cluster.wait();
+      await fixture.comeOnline('edge1');
+    },
+  );
+
+  scenario(
+    'connected users stay online and messages flow when a router crashes',
+    { edges: 2 },
+    async (fixture, cluster) => {
+      const ann = await fixture.comeOnline('edge1');
+      for (const router of ['router1', 'router2']) {
+        await cluster.kill(router);
+        const end = now() + 18000; // longer than the grace period
+        while (now() < end) {
+          await ann.send({ to: 'bob' }, 'still here');
+          assert.ok(fixture.isShown('ann', 'online') && fixture.isShown('cyd', 'online'));
+          await sleep(200);
+        }
+        cluster.start(router);
+        await cluster.wait();
+      }
+      const killed = Promise.all([cluster.kill('edge1'), cluster.kill('router1')]);
+      ann.stop();
+      await killed;
+      await fixture.offlineWithin(40000);
+    },
+  );
 });

@@ -5,9 +5,7 @@ import { test } from 'node:test';
 import { numbers, previousCommit, schema } from '../lib/versions.mjs';
 
 const previous = previousCommit();
-const skip = previous
-  ? false
-  : 'this clone lacks the commit in tests/live/previous; run git fetch --unshallow --tags';
+const skip = previous ? false : 'this clone lacks the commit in tests/live/previous; run git fetch --unshallow --tags';
 
 test('the schemas are compatible with the previous version', { skip }, () => {
   for (const file of ['client', 'mesh', 'store']) {
@@ -36,7 +34,10 @@ test('the version numbers are compatible with the previous version', { skip }, (
     added.length === 0 || now.level > then.level,
     `new log entry types (${added}) require a STORE_GROUP_LEVEL above ${now.level}`,
   );
-  assert.ok(now.level >= then.level && now.format >= then.format && now.link >= then.link, 'a version number decreased');
+  assert.ok(
+    now.level >= then.level && now.format >= then.format && now.link >= then.link,
+    'a version number decreased',
+  );
   assert.ok(
     now.link_min <= then.link,
     `LINK_VERSION_MIN is ${now.link_min}, but the previous version supports at most ${then.link}`,

@@ -9,38 +9,28 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import { freePort, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { freePort, run, sleep, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 import { frame, handshake, OP } from '../lib/ws.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'parley-proxies-'));
 const page = readFileSync('docs/operations/tls-and-proxies.md', 'utf8');
 const cert = join(dir, 'cert.pem');
 const MIB = 1 << 20;
-const picture = join(dir, 'picture');
-let server, port, nobody;
+const bigFile = join(dir, 'picture');
+let server, closedPort;
 
 before(async () => {
-  port = await freePort(0);
-  nobody = await freePort(0);
-  server = run(parley, ['serve', '--data', join(dir, 'data'), '--port', port], {
-    stdio: 'ignore',
-    env: { ...process.env, PARLEY_MEDIA_DIR: join(dir, 'media') },
-  });
-  writeFileSync(picture, randomBytes(30 * MIB));
+  closedPort = await freePort(0);
+  server = await startServer({ settings: { MEDIA_DIR: join(dir, 'media') } });
+  writeFileSync(bigFile, randomBytes(30 * MIB));
   const key = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=chat.example', '-days', '2'];
   execFileSync('openssl', [...key, '-keyout', join(dir, 'key.pem'), '-out', cert], { stdio: 'ignore' });
   writeFileSync(join(dir, 'both.pem'), readFileSync(cert, 'utf8') + readFileSync(join(dir, 'key.pem'), 'utf8'));
-  await until('parley serve answers', () =>
-    fetch(`http://127.0.0.1:${port}/healthz`).then(
-      (r) => r.ok,
-      () => false,
-    ),
-  );
 });
 
 after(async () => {
-  server.kill('SIGTERM');
-  await server.ended;
+  await server?.stop();
   rmSync(dir, { recursive: true, force: true });
 });
 
@@ -48,8 +38,8 @@ after(async () => {
 function shown(language, changes) {
   let text = page.split(`\`\`\`${language}\n`)[1].split('```')[0];
   for (const [from, to] of [
-    ['10.0.0.1:8080', `127.0.0.1:${nobody}`],
-    ['10.0.0.2:8080', `127.0.0.1:${port}`],
+    ['10.0.0.1:8080', `127.0.0.1:${closedPort}`],
+    ['10.0.0.2:8080', `127.0.0.1:${server.port}`],
     ...changes,
   ]) {
     assert.ok(text.includes(from), `docs/operations/tls-and-proxies.md: no ${from} for ${language}`);
@@ -64,11 +54,17 @@ function talk(to, bytes, wanted, then) {
   return new Promise((done) => {
     let got = '';
     const socket = connect({ host: '127.0.0.1', port: to, rejectUnauthorized: false }, () => socket.write(bytes));
-    const end = () => (socket.destroy(), done(got));
+    const end = () => {
+      socket.destroy();
+      done(got);
+    };
     socket.setTimeout(5000, end);
     if (then) socket.once('data', () => socket.write(then));
     socket
-      .on('data', (data) => (got += data.toString('latin1')).includes(wanted) && end())
+      .on('data', (data) => {
+        got += data.toString('latin1');
+        if (got.includes(wanted)) end();
+      })
       .on('end', end)
       .on('error', end);
   });
@@ -77,8 +73,8 @@ function talk(to, bytes, wanted, then) {
 async function chatsBehind(proxy, to) {
   const host = `chat.example:${to}`;
   const healthy = () => talk(to, `GET /healthz HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`, '\r\n\r\nok');
-  await until(`${proxy} answers`, async () => (await healthy()).startsWith('HTTP/1.1 200'));
-  const token = execFileSync(parley, ['token', 'ann', '--data', join(dir, 'data')], { encoding: 'utf8' }).trim();
+  await until(`${proxy} responds`, async () => (await healthy()).startsWith('HTTP/1.1 200'));
+  const token = server.token('ann');
   const hello = frame(OP.text, JSON.stringify({ type: 'hello', id: 1, device: proxy, token }));
   const from = (origin) => handshake(host, { Origin: origin });
   for (let i = 0; i < 4; i++)
@@ -151,18 +147,18 @@ async function filesBehind(to, host, token) {
   const type = 'video/mp4';
   const size = 30 * MIB;
   const tooBig = await ask('upload', { to: 'ann', content_type: type, size: 101 * MIB });
-  assert.deepEqual([tooBig.name, tooBig.message], ['invalid', 'size: too big']);
+  assert.deepEqual([tooBig.name, tooBig.message], ['invalid', 'size: exceeds the file size limit']);
 
   const up = await ask('upload', { to: 'ann', content_type: type, size });
   assert.equal(up.type, 'link', JSON.stringify(up));
-  const bytes = readFileSync(picture);
+  const bytes = readFileSync(bigFile);
   await cut(
     to,
     `PUT ${up.url} HTTP/1.1\r\nHost: ${host}\r\nContent-Type: ${type}\r\nContent-Length: ${size}\r\n\r\n`,
     bytes.subarray(0, 5 * MIB),
   );
   const put = (url, file) => curl(to, host, url, '-H', `Content-Type: ${type}`, '-T', file);
-  const whole = await put(up.url, picture);
+  const whole = await put(up.url, bigFile);
   assert.deepEqual([whole.status, JSON.parse(whole.body.toString()).type], [200, 'done']);
   const sent = await ask('send', {
     to: 'ann',
@@ -175,7 +171,7 @@ async function filesBehind(to, host, token) {
   const part = await curl(to, host, url, '-r', '20000000-20999999');
   assert.deepEqual([part.status, hash(part.body)], [206, hash(bytes.subarray(20000000, 21000000))]);
   // The 403 for a tampered URL must reach the client despite the large body.
-  assert.equal((await put(up.url.replace('size=3', 'size=4'), picture)).status, 403);
+  assert.equal((await put(up.url.replace('size=3', 'size=4'), bigFile)).status, 403);
 }
 
 // Sends the start of a request and then aborts the connection.
@@ -198,7 +194,7 @@ async function withProxy(command, args, check, env = process.env) {
   }
 }
 
-test('nginx', async () => {
+test('the documented nginx configuration works', async () => {
   const to = await freePort(0);
   const own = [
     ['listen 443', `listen 127.0.0.1:${to}`],
@@ -213,13 +209,13 @@ test('nginx', async () => {
   writeFileSync(conf, `${around}http {\naccess_log off;\n${temporary}\n${shown('nginx', own)}}\n`);
   const check = async () => {
     await chatsBehind('nginx', to);
-    const { status } = await curl(to, `chat.example:${to}`, '/v1/send', '-T', picture);
+    const { status } = await curl(to, `chat.example:${to}`, '/v1/send', '-T', bigFile);
     assert.equal(status, 413); // only file uploads may be this large
   };
   await withProxy('/usr/sbin/nginx', ['-p', dir, '-e', join(dir, 'error.log'), '-c', conf], check);
 });
 
-test('haproxy', async () => {
+test('the documented haproxy configuration works', async () => {
   const to = await freePort(0);
   const conf = join(dir, 'haproxy.cfg');
   writeFileSync(
@@ -232,7 +228,7 @@ test('haproxy', async () => {
   await withProxy('/usr/sbin/haproxy', ['-f', conf], () => chatsBehind('haproxy', to));
 });
 
-test('caddy', async () => {
+test('the documented caddy configuration works', async () => {
   const to = await freePort(0);
   const conf = join(dir, 'Caddyfile');
   // With a local certificate, Caddy does not contact a CA.

@@ -7,17 +7,20 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 
 let cluster, gateway, ann;
-let answering; // the gateway delays its response until this promise resolves
+let released; // the gateway delays its response until this promise resolves
 const push = (...words) =>
   new Promise((done) =>
     execFile(parley, ['push', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
       done({ code: error?.code ?? 0, out, err }),
     ),
   );
-const says = async (expected, ...words) => assert.match((await push(...words)).out, expected);
+const expectOutput = async (expected, ...words) => assert.match((await push(...words)).out, expected);
 
 before(async () => {
-  gateway = await Gateway.open(async () => (await answering, { status: 200 }));
+  gateway = await Gateway.open(async () => {
+    await released;
+    return { status: 200 };
+  });
   const settings = Object.entries(environment(apns(gateway))).filter(([name]) => name.startsWith('PARLEY_PUSH_'));
   const all = Object.fromEntries(settings.map(([name, value]) => [name.slice('PARLEY_'.length), value]));
   cluster = await Cluster.up({ edges: 1, routers: 1, push: 1, env: { all } });
@@ -36,19 +39,24 @@ after(async () => {
 });
 
 test('push why shows the delivery result, or why no notification was sent', async () => {
-  await says(/^nothing was sent to this user in the last 7 days\nphone +apns.*never rang\n$/, 'why', '--user', 'bob');
-  let answer;
-  answering = new Promise((done) => (answer = done));
+  await expectOutput(
+    /^no notifications were sent to this user in the last 7 days\nphone +apns.*never notified\n$/,
+    'why',
+    '--user',
+    'bob',
+  );
+  let release;
+  released = new Promise((done) => (release = done));
   const { chat, seq } = await ann.send({ to: 'bob' }, 'hello');
   const about = ['why', '--user', 'bob', '--chat', chat, '--seq', seq];
   // It stays pthe notification is \pendingpe the push node is sending it.
-  await until('it is owed', async () => /^it is owed/.test((await push(...about)).out));
-  answer();
+  await until('it is owed', async () => /^the notification is pending/.test((await push(...about)).out));
+  release();
   await until('the gateway has the notification', () => gateway.requests.length === 1);
   await until('the notification log has the result', async () =>
-    / phone +accepted by the gateway: 200\n$/.test((await push(...about)).out),
+    / phone +accepted by the push service: 200\n$/.test((await push(...about)).out),
   );
-  await says(/^no device of this user is registered/, 'why', '--user', 'ann');
+  await expectOutput(/^no device of this user is registered/, 'why', '--user', 'ann');
   const laptop = new Client(cluster, 'bob', { device: 'laptop' }); // users can query their own results
   await laptop.start();
   const { devices, fates } = await laptop.request('pushes');
@@ -63,14 +71,23 @@ test('push why shows the delivery result, or why no notification was sent', asyn
   terminal.stdout.on('data', (text) => (shown += text));
   terminal.stdin.end('/push\n');
   assert.equal((await terminal.ended).code, 0);
-  assert.match(shown, /notifications:\n.* phone +accepted by the gateway: 200\ndevices that ring:\n +phone +apns/);
-  await says(/^the message is not in this user's inbox\n$/, 'why', '--user', 'bob', '--chat', chat, '--seq', 99);
+  assert.match(shown, /notifications:\n.* phone +accepted by the push service: 200\npush devices:\n +phone +apns/);
+  await expectOutput(
+    /^the message is not in this user's inbox\n$/,
+    'why',
+    '--user',
+    'bob',
+    '--chat',
+    chat,
+    '--seq',
+    99,
+  );
 });
 
 test('push test notifies all devices immediately and prints the results', async () => {
   const { code, out } = await push('test', '--user', 'bob');
   assert.equal(code, 0);
-  assert.match(out, /^sent to 1 device\n.* phone +accepted by the gateway: 200\n$/);
+  assert.match(out, /^sent to 1 device\n.* phone +accepted by the push service: 200\n$/);
   assert.equal(gateway.requests.length, 2);
   const nobody = await push('test', '--user', 'ann');
   assert.equal(nobody.code, 1);

@@ -34,6 +34,6 @@ test('revoking an unknown user prints a warning', () => {
     spawnSync(cluster.binary, ['revoke', '--user', user, '--data', cluster.data], { encoding: 'utf8' });
   const [typo, ann] = [revoke('nan'), revoke('ann')];
   assert.deepEqual([typo.status, ann.status], [0, 0]);
-  assert.match(typo.stderr, /^nan has never been here: is that the right user\?$/m);
-  assert.doesNotMatch(ann.stderr, /never been here/);
+  assert.match(typo.stderr, /^warning: user nan has never connected; check that the ID is correct$/m);
+  assert.doesNotMatch(ann.stderr, /never connected/);
 });

@@ -8,37 +8,37 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { parley } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
 const top = mkdtempSync(join(tmpdir(), 'parley-serve-'));
 const data = "Mes données d'été"; // relative to `top`, the working directory of all commands
-let port, server, text, chat;
+let server, chat;
 
 after(async () => {
-  server?.kill('SIGTERM');
-  await server?.ended;
+  await server?.stop();
   rmSync(top, { recursive: true, force: true });
 });
 
 const command = (...words) => spawnSync(parley, words, { cwd: top, encoding: 'utf8' });
 
-async function serve(dir) {
-  port = await freePort(0);
-  server = run(parley, ['serve', '--data', dir, '--port', port], { cwd: top, stdio: ['ignore', 'pipe', 'ignore'] });
-  text = '';
-  server.stdout.setEncoding('utf8').on('data', (part) => (text += part));
-  await until('it is up', () => text.includes('cluster status'));
+async function serve(dir, options) {
+  server = await startServer({
+    data: dir,
+    cwd: top,
+    ready: ({ output }) => output.includes('cluster status'),
+    ...options,
+  });
 }
 
 async function stop() {
-  server.kill('SIGTERM');
-  assert.deepEqual(await server.ended, { code: 0, signal: null });
+  assert.deepEqual(await server.stop(), { code: 0, signal: null });
 }
 
 async function login(dir) {
   // Uses a token signed with the key in `dir`.
   const token = command('token', 'ann', '--data', dir).stdout.trim();
-  const client = new Client({ address: () => ({ host: '127.0.0.1', port }), token: () => token }, 'ann');
+  const client = new Client({ address: () => server.address(), token: () => token }, 'ann');
   await client.start();
   return client;
 }
@@ -46,8 +46,8 @@ async function login(dir) {
 before(() => serve(data));
 
 test('the commands printed at startup work in the same directory', () => {
-  const lines = text.split('\n').filter((line) => line.startsWith('  /'));
-  assert.equal(lines.length, 3, text);
+  const lines = server.output.split('\n').filter((line) => line.startsWith('  /'));
+  assert.equal(lines.length, 3, server.output);
   for (const line of lines) {
     const { status, stderr } = spawnSync('sh', ['-c', line], { cwd: top, encoding: 'utf8', input: '/list\n' });
     assert.equal(status, 0, `${line}: ${stderr}`);
@@ -73,24 +73,24 @@ test('commands for multi-process clusters are rejected and change nothing', () =
   for (const words of [['roll'], ['drain', 'store1'], ['add-edge', 'edge2']]) {
     const { status, stderr } = command('cluster', ...words, '--data', data);
     assert.equal(status, 1);
-    assert.match(stderr, /one process/);
+    assert.match(stderr, /single-process/);
   }
   assert.equal(conf(), was);
-  const second = command('serve', '--data', data, '--port', String(port + 1));
+  const second = command('serve', '--data', data, '--port', String(server.port + 1));
   assert.equal(second.status, 1);
-  assert.match(second.stderr, /another `parley serve` runs/);
+  assert.match(second.stderr, /another `parley serve` is already running/);
   assert.equal(command('cluster', 'status', '--data', data).status, 0);
 });
 
 test('the data directory is not created if the port is in use or --data is empty', () => {
-  const taken = command('serve', '--data', 'new', '--port', String(port));
+  const taken = command('serve', '--data', 'new', '--port', String(server.port));
   // Otherwise its config would keep the unusable port.
   assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr);
-  assert.match(taken.stderr, /taken by another process/);
+  assert.match(taken.stderr, /is already in use/);
   for (const words of [['--data', ''], ['--data='], ['--data']]) {
     // These forms result from an unset shell variable.
     const { status, stderr } = command('serve', ...words);
-    assert.deepEqual([status, stderr], [2, 'parley: --data wants DIR\n']);
+    assert.deepEqual([status, stderr], [2, 'parley: --data requires a value: DIR\n']);
   }
   assert.match(command('token', 'ann', '--data', 'new').stderr, /new\/token\.key: No such file/);
 });
@@ -101,7 +101,7 @@ test('an online backup can be restored to a new directory with the same hash key
   for (const dir of [data, '.'])
     assert.match(
       command('backup', '--data', data, '--to', dir).stderr,
-      /holds other things, as .*: a backup wants a directory of its own/,
+      /contains other files, such as .*; a backup needs its own directory/,
     );
   const made = command('restore', 'backup', '--data', 'from backup');
   assert.equal(made.status, 0, made.stderr);
@@ -135,7 +135,7 @@ test('a data directory can be copied and moved, even with the absolute paths of 
     const ann = await login(dir);
     assert.equal((await ann.history(chat)).messages[0].body, 'kept');
     ann.stop();
-    assert.equal((await fetch(`http://127.0.0.1:${port}/`)).status, 200);
+    assert.equal((await fetch(`http://127.0.0.1:${server.port}/`)).status, 200);
     await stop();
   }
   assert.ok(!existsSync(join(top, data)));
@@ -145,23 +145,17 @@ test('with edge.host set, the printed URL and commands use that address', async 
   const conf = join(top, 'moved', 'cluster.conf');
   writeFileSync(conf, readFileSync(conf, 'utf8').replace(/^edge$/m, 'edge\n    host = "127.0.0.2"'));
   await serve('moved');
-  assert.match(text, new RegExp(`open {2}http://127\\.0\\.0\\.2:${port}/`));
-  const chat = text.split('\n').find((line) => line.includes(' chat --user ann'));
+  assert.match(server.output, new RegExp(`open {2}http://127\\.0\\.0\\.2:${server.port}/`));
+  const chat = server.output.split('\n').find((line) => line.includes(' chat --user ann'));
   assert.equal(spawnSync('sh', ['-c', chat], { cwd: top, input: '/list\n' }).status, 0);
   await stop();
 });
 
 test('no descriptor is closed twice by the startup probe or at shutdown', async () => {
   const trace = join(top, 'closes');
-  const ownPort = await freePort(0);
-  const traced = run('strace', [...traceCloses(trace), parley, 'serve', '--data', 'traced', '--port', ownPort], {
-    cwd: top,
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
-  let output = '';
-  traced.stdout.setEncoding('utf8').on('data', (part) => (output += part));
-  await until('it is up', () => output.includes('cluster status'));
-  process.kill(Number(readFileSync(`/proc/${traced.pid}/task/${traced.pid}/children`, 'utf8').trim()), 'SIGTERM');
-  assert.deepEqual(await traced.ended, { code: 0, signal: null });
+  await serve('traced', { wrap: ['strace', ...traceCloses(trace)] });
+  const { pid, ended } = server.child;
+  process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim()), 'SIGTERM');
+  assert.deepEqual(await ended, { code: 0, signal: null });
   assertNoDoubleClose(trace);
 });

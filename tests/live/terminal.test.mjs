@@ -13,26 +13,32 @@ let cluster;
 function screenOf(bytes) {
   const rows = [[]];
   let [row, column] = [0, 0];
-  const tokens = bytes.matchAll(/\x1b\[([\d;?]*)([A-Za-z])|\x1b[=>]|[\r\n]|[\p{M}\u200c\u200d]|(?<=\u200d)\p{L}|[^]/gu);
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: this parses terminal escape sequences
+  const tokens = bytes.matchAll(/\x1b\[([\d;?]*)([A-Za-z])|\x1b[=>]|[\r\n]|[\p{M}\u200c\u200d]|(?<=\u200d)\p{L}|./gsu);
   for (const [token, number, command] of tokens) {
     if (command === 'A') row = Math.max(0, row - (Number(number) || 1));
     else if (command === 'D') column -= Number(number);
-    else if (command === 'J' && number === '') rows.splice(row + 1), rows[row].splice(column);
-    else if (command || token[0] === '\x1b') continue;
+    else if (command === 'J' && number === '') {
+      rows.splice(row + 1);
+      rows[row].splice(column);
+    } else if (command || token[0] === '\x1b') continue;
     else if (token === '\r') column = 0;
     else if (token === '\n') rows[++row] ??= [];
     else if (/^[\p{M}\u200c\u200d]$/u.test(token) && column > 0) rows[row][column - 1] += token;
     else {
-      if (column === COLUMNS) (column = 0), (rows[++row] ??= []);
+      if (column === COLUMNS) {
+        column = 0;
+        rows[++row] ??= [];
+      }
       rows[row][column++] = token;
     }
   }
   return rows.map((cells) => Array.from(cells, (cell) => cell ?? ' ').join(''));
 }
 
-const tell = () => `${people.map((p) => `--- ${p.user}\n${p.rows().join('\n')}`).join('\n')}\n${cluster.tails()}`;
+const details = () => `${people.map((p) => `--- ${p.user}\n${p.rows().join('\n')}`).join('\n')}\n${cluster.tails()}`;
 
-function sit(user) {
+function startChat(user) {
   const command = `stty cols ${COLUMNS} rows 30; exec ${parley} chat --user ${user} --port ${cluster.port} --data ${cluster.data}`;
   const person = {
     user,
@@ -46,7 +52,7 @@ function sit(user) {
   person.type = (keys) => person.child.stdin.write(keys);
   person.rows = () => screenOf(person.out);
   person.count = (text) => person.rows().filter((row) => row.includes(text)).length;
-  person.sees = (text) => until(`${user} sees ${text}`, () => person.count(text) > 0, 60000, tell);
+  person.sees = (text) => until(`${user} sees ${text}`, () => person.count(text) > 0, 60000, details);
   people.push(person);
   return person;
 }
@@ -61,9 +67,9 @@ after(async () => {
 });
 
 test('presence and unread counts of other chats appear above the input line', async () => {
-  const [ann, bob] = [sit('ann'), sit('bob')];
+  const [ann, bob] = [startChat('ann'), startChat('bob')];
   const cat = new Client(cluster, 'cat');
-  await Promise.all([ann.sees('is here'), bob.sees('is here'), cat.start()]);
+  await Promise.all([ann.sees('(logged in as'), bob.sees('(logged in as'), cat.start()]);
   ann.type('/open @bob\r');
   await ann.sees('@bob> ');
   ann.type('hello\r');
@@ -73,18 +79,18 @@ test('presence and unread counts of other chats appear above the input line', as
   ann.type('/status busy 2h at lunch\r');
   await ann.sees('you: busy, at lunch until ');
   await bob.sees('@ann: busy, at lunch');
-  assert.equal(ann.count('@bob:'), 0, tell()); // ann may not see bob's presence because he has not written to her
+  assert.equal(ann.count('@bob:'), 0, details()); // ann may not see bob's presence because he has not written to her
   const { chat } = await cat.send({ to: 'ann' }, 'first secret');
   await ann.sees('unread: @cat 1');
   ann.type('half');
   await cat.send({ chat }, 'second secret');
   await ann.sees('unread: @cat 2');
-  assert.equal(ann.count('secret'), 0, tell()); // only the open chat is shown
-  assert.equal(ann.rows().at(-1), '@bob> half', tell());
+  assert.equal(ann.count('secret'), 0, details()); // only the open chat is shown
+  assert.equal(ann.rows().at(-1), '@bob> half', details());
   ann.type('\x15/open\r'); // opens the most recent unread chat
   await ann.sees('cat: second secret');
-  assert.equal(ann.count('---- new ----'), 1, tell());
-  await until('no chat is unread', () => ann.count('unread') === 0, 60000, tell);
+  assert.equal(ann.count('---- new ----'), 1, details());
+  await until('no chat is unread', () => ann.count('unread') === 0, 60000, details);
   cat.stop();
 });
 
@@ -92,19 +98,24 @@ test('the input line shows text in any writing system correctly', async () => {
   const [ann, bob] = people;
   const text = 'क्षि می‌خواهم Andre\u0301 👨‍👩‍👧 x';
   ann.type('/open @bob\r');
-  await until('ann has reopened the chat', () => ann.rows().at(-1) === '@bob> ', 60000, tell);
+  await until('ann has reopened the chat', () => ann.rows().at(-1) === '@bob> ', 60000, details);
   ann.type(text);
-  await until('the whole text is shown', () => ann.rows().at(-1) === `@bob> ${text}`, 60000, tell);
+  await until('the whole text is shown', () => ann.rows().at(-1) === `@bob> ${text}`, 60000, details);
   ann.type('\x1b[D\x1b[Dy'); // cursor left twice
-  await until('the inserted character is shown', () => ann.rows().at(-1) === `@bob> ${text.replace(' x', 'y x')}`, 60000, tell);
+  await until(
+    'the inserted character is shown',
+    () => ann.rows().at(-1) === `@bob> ${text.replace(' x', 'y x')}`,
+    60000,
+    details,
+  );
   ann.type('\x1b[D\x1b[D'); // move before the joined emoji
   bob.type('first\r');
   await ann.sees('bob: first');
-  assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, tell());
+  assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, details());
   ann.type('\x1b[C\x1b[C'); // the emoji counts as one step
   bob.type('meanwhile\r');
   await ann.sees('bob: meanwhile');
-  assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, tell());
+  assert.equal(ann.rows().at(-1), `@bob> ${text.replace(' x', 'y x')}`, details());
   ann.type(` ${'long '.repeat(30)}\r`);
   await bob.sees('👨‍👩‍👧y long');
   await ann.sees('✓');
@@ -115,14 +126,14 @@ test('the input line shows text in any writing system correctly', async () => {
   await bob.sees('      three!'); // several pasted lines are one message
   bob.type('after that\r');
   await ann.sees('bob: after that');
-  assert.equal(ann.count('bob: meanwhile'), 1, tell()); // redrawing removed no message
-  assert.equal(ann.count('you: busy'), 1, tell()); // and left no stale status row
-  assert.equal(ann.count('@bob: offline'), 0, tell()); // bob has just sent a message
+  assert.equal(ann.count('bob: meanwhile'), 1, details()); // redrawing removed no message
+  assert.equal(ann.count('you: busy'), 1, details()); // and left no stale status row
+  assert.equal(ann.count('@bob: offline'), 0, details()); // bob has just sent a message
 });
 
 test('special keys do not corrupt the input line, and Ctrl+R searches earlier lines', async () => {
   const [ann, bob] = people;
-  const line = async (text) => until(text, () => ann.rows().at(-1) === `@bob> ${text}`, 60000, tell);
+  const line = async (text) => until(text, () => ann.rows().at(-1) === `@bob> ${text}`, 60000, details);
   await line('');
   ann.type('one two\x1b[6~\x1b[15~\x1b[24~\x1b[2~\x1bOP\x1b[1;5A'); // page down, F5, F12, insert, F1, Ctrl+up
   ann.type('\x15one two\x1b[1;5D'); // Ctrl+left moves by a word
@@ -141,15 +152,15 @@ test('special keys do not corrupt the input line, and Ctrl+R searches earlier li
 });
 
 test('Tab lists completions, and Ctrl+C clears the line without exiting', async () => {
-  const gus = sit('gus');
-  await gus.sees('is here');
+  const gus = startChat('gus');
+  await gus.sees('(logged in as');
   gus.type('/re\t');
   await gus.sees('  reply  react  remove  rename  report');
-  assert.equal(gus.rows().at(-1), '> /re', tell());
+  assert.equal(gus.rows().at(-1), '> /re', details());
   gus.type('\x03');
-  await until('the line is cleared', () => gus.rows().at(-1) === '> ', 60000, tell);
+  await until('the line is cleared', () => gus.rows().at(-1) === '> ', 60000, details);
   gus.type('\x1b[A'); // cursor up
-  await until('the line is restored', () => gus.rows().at(-1) === '> /re', 60000, tell);
+  await until('the line is restored', () => gus.rows().at(-1) === '> /re', 60000, details);
 });
 
 test('a second client of the same user does not disturb the first', async () => {
@@ -159,11 +170,11 @@ test('a second client of the same user does not disturb the first', async () => 
     stdio: ['pipe', 'ignore', 'inherit'],
   });
   job.stdin.end('/open @bob\njob done\n');
-  const again = sit('ann');
+  const again = startChat('ann');
   await bob.sees('job done');
   assert.equal((await job.ended).code, 0);
-  await again.sees('is here');
-  assert.equal(ann.rows().at(-1), '@bob> half a line', tell());
+  await again.sees('(logged in as');
+  assert.equal(ann.rows().at(-1), '@bob> half a line', details());
   ann.type('\x15');
   again.type('/quit\r');
   await again.child.ended;
@@ -172,16 +183,24 @@ test('a second client of the same user does not disturb the first', async () => 
 
 test('messages are not marked as read while the terminal has no focus', async () => {
   const [ann, bob] = people;
-  const became = async (fate) => {
-    await until(`the message is ${fate}`, () => (ann.type('/list\r'), ann.out.includes(`unseen (${fate})`)), 60000, tell);
+  const became = async (state) => {
+    await until(
+      `the message is ${state}`,
+      () => {
+        ann.type('/list\r');
+        return ann.out.includes(`unseen (${state})`);
+      },
+      60000,
+      details,
+    );
   };
   bob.type('\x1b[Ox'); // the terminal's focus-out sequence
-  await until('the client has processed the input', () => bob.rows().at(-1).endsWith('> x'), 60000, tell);
+  await until('the client has processed the input', () => bob.rows().at(-1).endsWith('> x'), 60000, details);
   bob.type('\x7f');
   ann.type('unseen\r');
   await bob.sees('ann: unseen');
   await became('delivered');
-  assert.ok(!ann.out.includes('unseen (read)'), tell());
+  assert.ok(!ann.out.includes('unseen (read)'), details());
   bob.type('\x1b[I');
   await became('read');
 });
@@ -192,22 +211,22 @@ test('Page Up loads the history back to the first message', async () => {
   const { chat } = await phone.send({ to: 'dan' }, 'line 1.');
   for (let i = 2; i <= 70; i++) await phone.send({ chat }, `line ${i}.`);
   phone.stop();
-  const eve = sit('eve');
+  const eve = startChat('eve');
   await eve.sees('@dan  ');
   eve.type('/open da\r'); // the only chat with this prefix
   await eve.sees('#70 eve: line 70.');
-  assert.equal(eve.count('#50 eve'), 0, tell());
+  assert.equal(eve.count('#50 eve'), 0, details());
   eve.type('half');
-  for (let i = 0; i < 6 && eve.count('(the beginning)') === 0; i++) {
+  for (let i = 0; i < 6 && eve.count('(start of the chat)') === 0; i++) {
     const pages = eve.count('| (');
     eve.type('\x1b[5~'); // page up
-    await until('another page is shown', () => eve.count('| (') > pages, 60000, tell);
+    await until('another page is shown', () => eve.count('| (') > pages, 60000, details);
   }
-  for (let i = 1; i <= 70; i++) assert.equal(eve.count(`#${i} eve: line ${i}.`), 1, `line ${i}\n${tell()}`);
-  assert.equal(eve.rows().at(-1), '@dan> half', tell());
+  for (let i = 1; i <= 70; i++) assert.equal(eve.count(`#${i} eve: line ${i}.`), 1, `line ${i}\n${details()}`);
+  assert.equal(eve.rows().at(-1), '@dan> half', details());
 });
 
 test('all clients exit cleanly', async () => {
   for (const person of people) person.type('\x15/quit\r');
-  for (const person of people) assert.equal((await person.child.ended).code, 0, tell());
+  for (const person of people) assert.equal((await person.child.ended).code, 0, details());
 });

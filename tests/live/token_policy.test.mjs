@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHmac, generateKeyPairSync, randomBytes, randomUUID, sign } from 'node:crypto';
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Connection } from '../lib/connection.mjs';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { freePort, parley, until } from '../lib/cluster.mjs';
+import { Server } from '../lib/server.mjs';
 
 const PASSWORD = 'correct horse';
 const encode = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
@@ -28,15 +28,17 @@ const providerToken = (claims) =>
 const secretKey = (text) => ({ kty: 'oct', k: Buffer.from(text).toString('base64url') });
 
 // A new installation of `parley serve` with accounts, two tenants and the provider's key.
-class Server {
+class PolicyServer extends Server {
   static async create(t, settings = {}) {
-    const server = new Server();
-    server.data = mkdtempSync(join(tmpdir(), 'parley-policy-'));
-    server.port = await freePort(0);
-    t.after(async () => {
-      await server.stop();
-      rmSync(server.data, { recursive: true, force: true });
+    const server = new PolicyServer({
+      port: await freePort(0),
+      settings: (data) => ({
+        CLUSTER_ACCOUNTS: 'on',
+        CLUSTER_TENANTS: 'default acme',
+        EDGE_TOKEN_JWKS_FILE: join(data, 'jwks.json'),
+      }),
     });
+    t.after(() => server.stop());
     server.writeSet(providerKey);
     await server.start(settings);
     return server;
@@ -50,59 +52,11 @@ class Server {
   checkConfig = () =>
     spawnSync(parley, ['config', 'check', this.path('cluster.conf')], { env: this.env, encoding: 'utf8' });
 
-  async start(settings = {}) {
-    const all = {
-      CLUSTER_ACCOUNTS: 'on',
-      CLUSTER_TENANTS: 'default acme',
-      EDGE_TOKEN_JWKS_FILE: this.path('jwks.json'),
-      ...settings,
-    };
-    this.env = {
-      ...process.env,
-      ...Object.fromEntries(Object.entries(all).map(([name, value]) => [`PARLEY_${name}`, value])),
-    };
-    this.log = '';
-    this.child = run(parley, ['serve', '--data', this.data, '--port', this.port], {
-      env: this.env,
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
-    this.child.stderr.setEncoding('utf8').on('data', (text) => (this.log += text));
-    const healthy = () =>
-      fetch(`http://127.0.0.1:${this.port}/healthz`).then(
-        (response) => response.ok,
-        () => false,
-      );
-    await until('the server is healthy', healthy, 60000, () => this.log);
-  }
-
-  async stop() {
-    this.child?.kill('SIGTERM');
-    await this.child?.ended;
-  }
-
-  async reload() {
-    const from = this.log.length;
-    this.child.kill('SIGHUP');
-    await until(
-      'the keys are reloaded',
-      () => this.log.includes('on=keys result=done', from),
-      60000,
-      () => this.log,
-    );
-  }
-
-  command(...args) {
-    const { status, stdout, stderr } = spawnSync(parley, [...args, '--data', this.data], {
-      env: this.env,
-      encoding: 'utf8',
-    });
-    assert.equal(status, 0, stderr);
-    return stdout.trim();
-  }
+  reload = () => super.reload('on=keys result=done');
 
   async post(type, fields, token) {
     const headers = token ? { Authorization: `Bearer ${token}` } : {};
-    const response = await fetch(`http://127.0.0.1:${this.port}/v1/${type}`, {
+    const response = await fetch(`${this.url}/v1/${type}`, {
       method: 'POST',
       headers,
       body: JSON.stringify(fields),
@@ -117,20 +71,23 @@ class Server {
   async connect(token, device = 'phone') {
     const session = { closed: false };
     await new Promise((resolve) => {
-      session.socket = new Connection(
-        { host: '127.0.0.1', port: this.port },
-        {
-          open: () => session.socket.send(JSON.stringify({ type: 'hello', id: 1, token, device })),
-          text: (text) => resolve((session.response ??= JSON.parse(text.split('\n')[0]))),
-          close: () => resolve((session.closed = true)),
+      session.socket = new Connection(this.address(), {
+        open: () => session.socket.send(JSON.stringify({ type: 'hello', id: 1, token, device })),
+        text: (text) => {
+          session.response ??= JSON.parse(text.split('\n')[0]);
+          resolve();
         },
-      );
+        close: () => {
+          session.closed = true;
+          resolve();
+        },
+      });
     });
     return session;
   }
 
   // Connects with the token. Returns 'accepted' or the error message.
-  async verdict(token, device) {
+  async tryLogin(token, device) {
     const { response, socket } = await this.connect(token, device);
     socket.close();
     return response.type === 'welcome' ? 'accepted' : response.message;
@@ -138,7 +95,7 @@ class Server {
 }
 
 test('a new installation', async (t) => {
-  const server = await Server.create(t, { EDGE_TOKEN_JWKS_FILE_TENANTS: 'acme' });
+  const server = await PolicyServer.create(t, { EDGE_TOKEN_JWKS_FILE_TENANTS: 'acme' });
 
   await t.test('has no warnings', () => {
     assert.doesNotMatch(server.log, /token_setting_unsafe/);
@@ -149,20 +106,20 @@ test('a new installation', async (t) => {
   await t.test("requires the audience in a provider's token, but not in the backend's", async () => {
     for (const [claims, expected] of [
       [{}, /aud is missing/],
-      [{ aud: null }, /aud names/],
+      [{ aud: null }, /aud does not include/],
       [{ aud: ['shop', 'parley'] }, /accepted/],
       [{ client_id: 'parley' }, /accepted/],
       [{ azp: 'parley' }, /accepted/],
-      [{ client_id: 'shop' }, /aud names/],
-      [{ aud: 'shop', azp: 'parley' }, /aud names/],
+      [{ client_id: 'shop' }, /aud does not include/],
+      [{ aud: 'shop', azp: 'parley' }, /aud does not include/],
     ])
-      assert.match(await server.verdict(providerToken(claims)), expected, JSON.stringify(claims));
-    assert.equal(await server.verdict(server.token({ azp: 'shop' })), 'accepted');
+      assert.match(await server.tryLogin(providerToken(claims)), expected, JSON.stringify(claims));
+    assert.equal(await server.tryLogin(server.token({ azp: 'shop' })), 'accepted');
   });
 
   await t.test('binds a key set to its tenant', async () => {
     assert.match(
-      await server.verdict(providerToken({ aud: 'parley', tenant: 'default' })),
+      await server.tryLogin(providerToken({ aud: 'parley', tenant: 'default' })),
       /not allowed .* this tenant/,
     );
     const { chat } = await server.send(providerToken({ aud: 'parley', sub: 'bob' }));
@@ -181,7 +138,7 @@ test('a new installation', async (t) => {
     await until('the earlier session is closed', () => session.closed, 15000);
     const others = [server.token({ sub: 'app', app: 'true' }), providerToken({ sub: 'app', aud: 'parley', app: true })];
     for (const rejected of [token, server.command('token', 'app'), ...others])
-      assert.match(await server.verdict(rejected), /app's own/);
+      assert.match(await server.tryLogin(rejected), /reserved for the app/);
     assert.equal((await server.post('chats', {}, token)).status, 401);
     assert.equal((await server.post('account.login', { ...account, user: 'App' })).status, 401);
     assert.equal((await server.post('account.create', account)).status, 409);
@@ -189,10 +146,10 @@ test('a new installation', async (t) => {
   });
 
   await t.test('accepts the app claim', async () => {
-    assert.equal(await server.verdict(server.token({ sub: 'app', app: true })), 'accepted');
-    assert.equal(await server.verdict(server.command('token', 'app', '--app')), 'accepted');
+    assert.equal(await server.tryLogin(server.token({ sub: 'app', app: true })), 'accepted');
+    assert.equal(await server.tryLogin(server.command('token', 'app', '--app')), 'accepted');
     const { token } = await server.exchange(server.command('token', 'app', '--app', '--once'));
-    assert.equal(await server.verdict(token), 'accepted');
+    assert.equal(await server.tryLogin(token), 'accepted');
     const input = '{"type":"send","to":"ann","body":"hello"}\n';
     const chat = (...args) =>
       spawnSync(parley, ['chat', '--user', 'app', '--json', '--data', server.data, ...args], {
@@ -207,8 +164,8 @@ test('a new installation', async (t) => {
     server.command('key', 'revoke', 'backend');
     server.command('key', 'revoke', 'other');
     await server.reload();
-    assert.match(await server.verdict(server.token({ sub: 'app' })), /app's own/);
-    assert.equal(await server.verdict(server.token({ sub: 'app', app: true })), 'accepted');
+    assert.match(await server.tryLogin(server.token({ sub: 'app' })), /reserved for the app/);
+    assert.equal(await server.tryLogin(server.token({ sub: 'app', app: true })), 'accepted');
   });
 
   await t.test('gives a token the permissions and the device of its one-time code', async () => {
@@ -218,22 +175,22 @@ test('a new installation', async (t) => {
     const code = server.code({ sub: 'cyd', device: 'phone' });
     assert.equal((await server.exchange(code, { device: 'laptop' })).status, 401);
     const bound = (await server.exchange(code)).token;
-    assert.equal(await server.verdict(bound, 'phone'), 'accepted');
-    assert.match(await server.verdict(bound, 'laptop'), /another device/);
+    assert.equal(await server.tryLogin(bound, 'phone'), 'accepted');
+    assert.match(await server.tryLogin(bound, 'laptop'), /another device/);
   });
 
   await t.test('does not let a one-time code undo a logout or a revocation', async () => {
     for (const fields of [{}, { device: 'phone' }]) {
       const code = server.code({ sub: randomUUID() });
       const { token } = await server.exchange(code, fields);
-      assert.equal(await server.verdict((await server.exchange(code, fields)).token), 'accepted', 'a retry');
+      assert.equal(await server.tryLogin((await server.exchange(code, fields)).token), 'accepted', 'a retry');
       assert.equal((await server.post('account.logout', {}, token)).status, 200);
-      assert.match(await server.verdict((await server.exchange(code, fields)).token), /revoked/);
+      assert.match(await server.tryLogin((await server.exchange(code, fields)).token), /revoked/);
       assert.equal((await server.exchange(code, { device: 'laptop' })).status, 409);
     }
     const code = server.code({ sub: 'dan', device: 'phone' });
     server.command('revoke', '--user', 'dan', '--device', 'phone');
-    assert.match(await server.verdict((await server.exchange(code)).token), /revoked/);
+    assert.match(await server.tryLogin((await server.exchange(code)).token), /revoked/);
   });
 
   for (const [where, keep] of [
@@ -249,18 +206,18 @@ test('a new installation', async (t) => {
       keep();
       writeFileSync(server.path('token.key'), randomBytes(32).toString('hex'), { mode: 0o600 });
       await server.reload();
-      assert.equal(await server.verdict(phone, 'phone'), 'accepted');
-      assert.match(await server.verdict(phone, 'tablet'), /another device/);
+      assert.equal(await server.tryLogin(phone, 'phone'), 'accepted');
+      assert.match(await server.tryLogin(phone, 'tablet'), /another device/);
       const rejected = async () => /revoked/.test((await server.post('chats', {}, loggedOut)).message);
       await until('the cached check of the logged-out token expires', rejected, 15000);
-      assert.equal(await server.verdict(app), 'accepted');
+      assert.equal(await server.tryLogin(app), 'accepted');
       const { token } = await server.exchange(code);
 
       rmSync(server.path('token.previous.key'), { force: true });
       server.writeSet(providerKey);
       await server.reload();
-      assert.match(await server.verdict(phone, 'phone'), /another key/);
-      assert.equal(await server.verdict(token), 'accepted', 'new tokens are signed with the current key');
+      assert.match(await server.tryLogin(phone, 'phone'), /does not match any of the server's keys/);
+      assert.equal(await server.tryLogin(token), 'accepted', 'new tokens are signed with the current key');
     });
   }
 
@@ -268,16 +225,16 @@ test('a new installation', async (t) => {
     const [hex, text] = [randomBytes(32).toString('hex'), 'a secret that is not hexadecimal at all'];
     server.writeSet(secretKey(hex), secretKey(text));
     await server.reload();
-    assert.match(await server.verdict(hs256(hex, { iss: 'https://id.example' })), /aud is missing/);
-    assert.match(await server.verdict(hs256(text, {})), /aud is missing/);
-    assert.match(await server.verdict(hs256(text, { aud: 'parley', device: 'phone' }), 'laptop'), /another device/);
+    assert.match(await server.tryLogin(hs256(hex, { iss: 'https://id.example' })), /aud is missing/);
+    assert.match(await server.tryLogin(hs256(text, {})), /aud is missing/);
+    assert.match(await server.tryLogin(hs256(text, { aud: 'parley', device: 'phone' }), 'laptop'), /another device/);
     assert.match(server.checkConfig().stderr, /Move it to edge\.token_previous_key_file/);
   });
 });
 
 test('an existing installation', async (t) => {
-  const server = await Server.create(t);
-  await server.stop();
+  const server = await PolicyServer.create(t);
+  await server.kill('SIGTERM');
   const config = readFileSync(server.path('cluster.conf'), 'utf8');
   writeFileSync(server.path('cluster.conf'), config.replace(/^ +token_(?!key_file).*\n/gm, ''));
   server.command('key', 'make', 'backend', '--rights', 'read');
@@ -289,10 +246,10 @@ test('an existing installation', async (t) => {
       providerToken({ tenant: 'acme' }),
       server.token({ sub: 'app' }),
     ]) {
-      assert.equal(await server.verdict(token), 'accepted');
+      assert.equal(await server.tryLogin(token), 'accepted');
     }
-    assert.match(await server.verdict(providerToken({ aud: 'shop' })), /aud names/);
-    assert.match(await server.verdict(providerToken({ sub: 'app' })), /app's own/);
+    assert.match(await server.tryLogin(providerToken({ aud: 'shop' })), /aud does not include/);
+    assert.match(await server.tryLogin(providerToken({ sub: 'app' })), /reserved for the app/);
   });
 
   await t.test('gets warnings in the log and from config check', () => {
@@ -305,15 +262,14 @@ test('an existing installation', async (t) => {
   });
 
   await t.test('requires an audience that is set explicitly, in the configured claim', async () => {
-    await server.stop();
-    await server.start({
+    await server.restart({
       EDGE_JWT_AUDIENCE: 'parley',
       EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp',
       EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme',
     });
-    assert.match(await server.verdict(providerToken({ aud: 'parley' })), /aud is missing/);
-    assert.equal(await server.verdict(providerToken({ aud: 'account', azp: 'parley' })), 'accepted');
-    assert.equal(await server.verdict(providerToken({ azp: 'parley', tenant: 'acme' })), 'accepted');
+    assert.match(await server.tryLogin(providerToken({ aud: 'parley' })), /aud is missing/);
+    assert.equal(await server.tryLogin(providerToken({ aud: 'account', azp: 'parley' })), 'accepted');
+    assert.equal(await server.tryLogin(providerToken({ azp: 'parley', tenant: 'acme' })), 'accepted');
     server.env.PARLEY_EDGE_TOKEN_JWKS_FILE_TENANTS = 'acme typo';
     assert.match(server.checkConfig().stderr, /tenant 'typo' is not in cluster\.tenants/);
   });

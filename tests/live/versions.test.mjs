@@ -12,7 +12,7 @@ import { version } from '../lib/versions.mjs';
 const [later, apart, narrow] = ['later', 'apart', 'narrow'].map((name) => version(name).binary);
 let cluster, load, old;
 
-const tell = () => load.describe();
+const details = () => load.describe();
 const env = { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 1000 } };
 
 before(async () => {
@@ -28,7 +28,7 @@ after(async () => {
 });
 
 async function restart(name, binary) {
-  if (cluster.nodes[name].child) assert.equal((await cluster.term(name)).code, 0, tell());
+  if (cluster.nodes[name].child) assert.equal((await cluster.term(name)).code, 0, details());
   cluster.binaries[name] = binary;
   cluster.start(name);
 }
@@ -37,11 +37,11 @@ const leader = () => cluster.names('store').find((name) => cluster.nodes[name].c
 const followers = () => cluster.names('store').filter((name) => name !== leader());
 const operate = (binary, ...words) =>
   spawnSync(binary, ['cluster', ...words, '--data', cluster.data], { encoding: 'utf8' });
-const green = () => until('green', () => operate(parley, 'status').status === 0, 60000, tell);
+const green = () => until('the cluster is green', () => operate(parley, 'status').status === 0, 60000, details);
 const metric = (text, node, name) =>
   Number(new RegExp(`^parley_${name}\\{node="${node}"[^}]*\\} (\\d+)`, 'm').exec(text)?.[1]);
 
-async function goesOn() {
+async function expectAcks() {
   await load.acked(20);
 }
 
@@ -66,13 +66,16 @@ test('a store rejects data in a newer format with an explanation and leaves it u
       .findLast((text) => /event=data_refused/.test(text));
     assert.match(
       line,
-      /it was written by a later version \(format (\d+), this one knows up to \d+\); downgrade is not possible/,
+      /it was written by a later version \(format (\d+); this version supports up to \d+\); downgrade is not possible/,
     );
     assert.match(line, /next="nothing was changed; run that version again, or restore a backup"/);
   }
   const restored = spawnSync(parley, ['restore', dir, '--data', old.data], { encoding: 'utf8' });
   assert.equal(restored.status, 1);
-  assert.match(restored.stderr, /its data is of another format; restore it with the version that made it/);
+  assert.match(
+    restored.stderr,
+    /the backup has an unsupported data format; restore it with the version that created it/,
+  );
   old.binaries.store1 = apart;
   old.start('store1');
   await old.wait();
@@ -88,12 +91,12 @@ test('a store rejects data in an unsupported older format with an explanation', 
   await cluster.term(name);
   cluster.binaries[name] = apart;
   cluster.start(name);
-  assert.equal((await cluster.gone(name)).code, 2, tell());
+  assert.equal((await cluster.gone(name)).code, 2, details());
   assert.match(
     cluster.tail(name),
-    /event=data_refused .*it was written by an earlier version \(format \d+, this one knows \d+ to \d+\)/,
+    /event=data_refused .*it was written by an earlier version with a different key layout \(format \d+; this version supports \d+ to \d+\)/,
   );
-  await goesOn();
+  await expectAcks();
   await restart(name, parley);
   await green();
 });
@@ -101,7 +104,7 @@ test('a store rejects data in an unsupported older format with an explanation', 
 test('a router with an incompatible link version is rejected, both sides log it, and the cluster keeps working', async () => {
   await restart('router2', apart);
   const words =
-    /event=hello_refused .*reason="it speaks versions \d+ to \d+ of node links and this node \d+ to \d+; upgrade the older"/;
+    /event=hello_refused .*reason="the peer supports node protocol versions \d+ to \d+ and this node \d+ to \d+; upgrade the older one"/;
   for (const name of cluster.names()) {
     if (name === 'router1') continue; // routers have no links to each other
     const claimed = name === 'router2' ? 'store' : 'router2';
@@ -113,20 +116,25 @@ test('a router with an incompatible link version is rejected, both sides log it,
           .split('\n')
           .some((line) => words.test(line) && line.includes(`claimed=${claimed}`)),
       60000,
-      tell,
+      details,
     );
   }
   assert.match(operate(parley, 'status').stdout, /^! router2 is down$/m);
   assert.match(cluster.metrics(), /^parley_link_refused_total\{node="store1",reason="version"\} [1-9]/m);
-  await goesOn();
+  await expectAcks();
   await restart('router2', parley);
   await green();
 });
 
 test('an edge with an incompatible link version does not affect the cluster', async () => {
   await restart('edge2', apart);
-  await until('the edge logs the rejection', () => /event=hello_refused claimed=router1/.test(cluster.log('edge2')), 60000, tell);
-  await goesOn();
+  await until(
+    'the edge logs the rejection',
+    () => /event=hello_refused claimed=router1/.test(cluster.log('edge2')),
+    60000,
+    details,
+  );
+  await expectAcks();
   await restart('edge2', parley);
   await green();
 });
@@ -136,7 +144,7 @@ test('an operator command with an incompatible link version explains why no node
   assert.equal(status, 1);
   assert.match(
     stderr,
-    /^parley: nodes were heard that speak other versions of node links than parley apart: use the parley that they run/m,
+    /^parley: some nodes use a link protocol version that is incompatible with parley apart: use the parley version that they run/m,
   );
   assert.equal(operate(parley, 'status').stderr, '');
 });
@@ -146,15 +154,15 @@ test('a store exits at an unknown log entry type, and resumes after an upgrade',
   await restart(name, narrow);
   await green();
   await load.of('u0').request('profile', { name: 'A Name' });
-  assert.equal((await cluster.gone(name)).code, 2, tell());
+  assert.equal((await cluster.gone(name)).code, 2, details());
   assert.match(
     cluster.tail(name),
     /event=entry_unknown .*a later version wrote it.*downgrade is not possible: run that version, or restore a backup/,
   );
   cluster.start(name);
-  assert.equal((await cluster.gone(name)).code, 2, tell());
+  assert.equal((await cluster.gone(name)).code, 2, details());
   assert.match(cluster.tail(name), /event=data_refused .*run that version again, or restore a backup/);
-  await goesOn();
+  await expectAcks();
   await restart(name, parley);
   await green();
 });
@@ -169,17 +177,17 @@ test('the next release runs alongside this one and raises the level only when al
   }
   assert.equal(operate(parley, 'transfer-leader', '0', one).status, 0);
   assert.equal(level(), now, 'one store still runs the older release');
-  await goesOn();
+  await expectAcks();
   await restart(
     followers().find((name) => name !== other),
     later,
   );
   await green();
-  await until('the level rises', () => level() === now + 1, 60000, tell);
+  await until('the level rises', () => level() === now + 1, 60000, details);
   await restart(other, parley); // a downgrade is possible because nothing was written at the new level
   await green();
-  await until('the level falls', () => level() === now, 60000, tell);
-  await goesOn();
+  await until('the level falls', () => level() === now, 60000, details);
+  await expectAcks();
 });
 
 test('no message was lost, duplicated or reordered during these tests', async () => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, afterEach, before, test } from 'node:test';
+import { after, before, describe, test } from 'node:test';
 import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 import { Gateway } from '../lib/gateway.mjs';
 import { install } from '../lib/installed.mjs';
@@ -24,15 +24,12 @@ before(async () => {
 });
 
 after(async () => {
+  for (const program of started) program.kill('SIGKILL'); // left over by a failed test
   await cluster?.stop({ quiet: true });
   rmSync(dir, { recursive: true });
 });
 
-afterEach(() => {
-  for (const program of started.splice(0)) program.kill('SIGKILL'); // left over by a failed test
-});
-
-function begin(command, words, more = {}) {
+function startProgram(command, words, more = {}) {
   const program = run(command, words, { stdio: 'pipe', env: { ...env, ...more } });
   started.push(program);
   program.out = '';
@@ -47,40 +44,46 @@ function begin(command, words, more = {}) {
 function pair(name, url, more) {
   const [chat, lib] = [`chat-${name}`, `lib-${name}`];
   const people = [
-    begin(parley, ['chat', '--url', url, '--token', cluster.token(chat), '--linger', '600'], more),
-    begin(join(dir, 'library'), ['relay', url, cluster.token(lib), chat], more),
+    startProgram(parley, ['chat', '--url', url, '--token', cluster.token(chat), '--linger', '600'], more),
+    startProgram(join(dir, 'library'), ['relay', url, cluster.token(lib), chat], more),
   ];
   people[0].stdin.write(`/open @${lib}\n`);
   people.sent = 0;
-  people.tell = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
+  people.details = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
   people.talk = async (upto) => {
     // Wait for both, because only one of them prints messages from before its start.
     await until(
       'both clients are connected',
       () => people[0].out.includes(`-- @${lib} --`) && people[1].out.includes('(from here)'),
       60000,
-      people.tell,
+      people.details,
     );
     for (; people.sent < upto; people.sent++) for (const one of people) one.stdin.write(`n${people.sent}.\n`);
-    await until(`both clients have ${upto} messages`, () => people.every((one) => one.got().length >= upto), 60000, people.tell);
+    await until(
+      `both clients have ${upto} messages`,
+      () => people.every((one) => one.got().length >= upto),
+      60000,
+      people.details,
+    );
   };
   return people;
 }
 
 async function finish(people) {
   const all = Array.from({ length: people.sent }, (_, i) => i);
-  for (const one of people) assert.deepEqual(one.got(), all, people.tell());
+  for (const one of people) assert.deepEqual(one.got(), all, people.details());
   people[1].stdin.end();
-  assert.equal((await people[1].ended).code, 0, people.tell());
+  assert.equal((await people[1].ended).code, 0, people.details());
   people[0].stdin.write('/quit\n');
-  assert.equal((await people[0].ended).code, 0, people.tell());
+  assert.equal((await people[0].ended).code, 0, people.details());
 }
 
-test('both clients fall back to polling however the upgrade fails, and return to WebSockets', async () => {
-  const gateway = await Gateway.up(cluster.port, 403);
+// Blocks WebSockets with each rule in turn. Both clients must fall back to polling and then return.
+async function fallBackAndReturn(rules) {
+  const gateway = await Gateway.up(cluster.port, rules[0]);
   try {
-    const people = pair('403', `ws://127.0.0.1:${gateway.port}`);
-    for (const rule of [403, 400, 502, 200, 'drop', 'silence']) {
+    const people = pair(rules[0], `ws://127.0.0.1:${gateway.port}`);
+    for (const rule of rules) {
       gateway.set(rule);
       const { polls } = gateway;
       await people.talk(people.sent + 20);
@@ -92,7 +95,12 @@ test('both clients fall back to polling however the upgrade fails, and return to
         await cluster.kill('edge1');
         cluster.start('edge1');
       }
-      await until(`both clients have a WebSocket again after ${rule}`, () => gateway.sockets.size === 2, 60000, people.tell);
+      await until(
+        `both clients have a WebSocket again after ${rule}`,
+        () => gateway.sockets.size === 2,
+        60000,
+        people.details,
+      );
       await between;
     }
     await until('no more polls are sent', async () => {
@@ -105,9 +113,9 @@ test('both clients fall back to polling however the upgrade fails, and return to
   } finally {
     await gateway.stop();
   }
-});
+}
 
-test('polling works over TLS and verifies the certificate', async () => {
+async function pollOverTls() {
   const gateway = await Gateway.up(cluster.port, 403);
   const proxy = await tlsServer(dir, gateway.port);
   try {
@@ -119,9 +127,9 @@ test('polling works over TLS and verifies the certificate', async () => {
     const later = people.talk(25);
     await until(
       'both clients reject the certificate',
-      () => people.every((one) => one.out.includes('certificate of localhost is refused')),
+      () => people.every((one) => one.out.includes('certificate of localhost was rejected')),
       30000,
-      people.tell,
+      people.details,
     );
     proxy.setSecureContext(certificate(dir, 'localhost'));
     await later;
@@ -130,4 +138,13 @@ test('polling works over TLS and verifies the certificate', async () => {
     proxy.close();
     await gateway.stop();
   }
+}
+
+// The tests mostly wait for client backoff, so they run concurrently, each with its own gateway and users.
+describe('with WebSockets blocked', { concurrency: true }, () => {
+  test('clients poll while upgrades get an error status, and then return to WebSockets', () =>
+    fallBackAndReturn([403, 400, 502]));
+  test('clients poll while upgrades get 200, are dropped or time out, and then return to WebSockets', () =>
+    fallBackAndReturn([200, 'drop', 'silence']));
+  test('polling works over TLS and verifies the certificate', pollOverTls);
 });

@@ -19,23 +19,23 @@ after(async () => {
   await cluster.stop({ quiet: true });
 });
 
-async function ask(request) {
+async function exchange(request) {
   const raw = new Raw(hostname, port);
   raw.send(request);
-  const answer = await raw.head();
-  if (answer && answer.status !== 101) {
+  const response = await raw.head();
+  if (response && response.status !== 101) {
     await raw.end();
-    answer.body = raw.input.toString();
+    response.body = raw.input.toString();
   }
   raw.destroy();
-  return answer;
+  return response;
 }
 
 async function open(headers = {}) {
   const raw = new Raw(hostname, port);
   raw.send(handshake(host, headers));
-  const answer = await raw.head();
-  assert.equal(answer?.status, 101);
+  const response = await raw.head();
+  assert.equal(response?.status, 101);
   return raw;
 }
 
@@ -63,9 +63,9 @@ async function closesWith(bytes, codes, raw) {
 const half = new Raw(hostname, port);
 half.send('GET / HTTP/1.1\r\nHost: a');
 const halfEnds = half.end();
-const mute = await open();
-const muteEnds = mute.closing();
-for (const promise of [halfEnds, muteEnds]) promise.catch(() => {});
+const silent = await open();
+const silentEnds = silent.closing();
+for (const promise of [halfEnds, silentEnds]) promise.catch(() => {});
 
 // ---- the handshake ----
 
@@ -73,11 +73,11 @@ test('the handshake response follows RFC 6455 and does not echo the token', asyn
   const key = randomBytes(16).toString('base64');
   const raw = new Raw(hostname, port);
   raw.send(handshake(host, { 'Sec-WebSocket-Key': key, 'Sec-WebSocket-Protocol': `parley.v1.json, token.${token}` }));
-  const answer = await raw.head();
-  assert.equal(answer.status, 101);
-  assert.equal(answer.headers['sec-websocket-accept'], acceptOf(key));
-  assert.equal(answer.headers['sec-websocket-protocol'], 'parley.v1.json');
-  assert.equal(answer.headers['sec-websocket-extensions'], undefined);
+  const response = await raw.head();
+  assert.equal(response.status, 101);
+  assert.equal(response.headers['sec-websocket-accept'], acceptOf(key));
+  assert.equal(response.headers['sec-websocket-protocol'], 'parley.v1.json');
+  assert.equal(response.headers['sec-websocket-extensions'], undefined);
   raw.destroy();
 });
 
@@ -128,13 +128,13 @@ for (const [origin, status] of [
   ['', 403],
 ]) {
   test(`Origin '${origin}' gets status ${status}`, async () => {
-    assert.equal((await ask(handshake(host, { Origin: origin }))).status, status);
+    assert.equal((await exchange(handshake(host, { Origin: origin }))).status, status);
   });
 }
 
 test('a token in the URL is rejected', async () => {
   for (const path of [`/v1/ws?token=${token}`, '/v1/ws?a=1&access_token=x', '/?Token=x']) {
-    assert.equal((await ask(handshake(host, {}, path))).status, 400, path);
+    assert.equal((await exchange(handshake(host, {}, path))).status, 400, path);
   }
 });
 
@@ -164,7 +164,7 @@ for (const [what, request, status] of [
   ['a head of 200 lines', `GET / HTTP/1.1\r\nHost: a\r\n${'X: y\r\n'.repeat(200)}\r\n`, 400],
 ]) {
   test(`${what} gets status ${status}`, async () => {
-    assert.equal((await ask(request)).status, status);
+    assert.equal((await exchange(request)).status, status);
   });
 }
 
@@ -178,13 +178,13 @@ test('nothing outside of the web directory is served', async () => {
     '/.git/config',
     '/index.html/',
   ]) {
-    assert.equal((await ask(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`)).status, 404, path);
+    assert.equal((await exchange(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`)).status, 404, path);
   }
 });
 
 test('every response has the security headers and closes the connection', async () => {
   for (const path of ['/', '/healthz', '/nothing']) {
-    const { headers } = await ask(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
+    const { headers } = await exchange(`GET ${path} HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
     assert.match(headers['content-security-policy'], /default-src 'self'/);
     assert.equal(headers['x-content-type-options'], 'nosniff');
     assert.equal(headers['referrer-policy'], 'no-referrer');
@@ -194,10 +194,10 @@ test('every response has the security headers and closes the connection', async 
 });
 
 test('metrics are served only to loopback clients, and not through a proxy', async () => {
-  const direct = await ask(`GET /metrics HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
+  const direct = await exchange(`GET /metrics HTTP/1.1\r\nHost: ${host}\r\n\r\n`);
   assert.equal(direct.status, 200);
   assert.match(direct.body, /^parley_edge_websockets/m);
-  const proxied = await ask(`GET /metrics HTTP/1.1\r\nHost: ${host}\r\nX-Forwarded-For: 10.1.2.3\r\n\r\n`);
+  const proxied = await exchange(`GET /metrics HTTP/1.1\r\nHost: ${host}\r\nX-Forwarded-For: 10.1.2.3\r\n\r\n`);
   assert.equal(proxied.status, 404);
   // An untrusted proxy is logged, because its clients get no per-address limits.
   assert.equal([...cluster.log('edge1').matchAll(/event=proxy_not_trusted/g)].length, 1);
@@ -359,7 +359,7 @@ test('a second hello is an error', async () => {
 });
 
 test('an invalid token is rejected and the socket is closed', async () => {
-  for (const bad of ['', 'x', 'a.b.c', `${token}x`, token.split('.').slice(0, 2).join('.') + '.']) {
+  for (const bad of ['', 'x', 'a.b.c', `${token}x`, `${token.split('.').slice(0, 2).join('.')}.`]) {
     const raw = await open();
     raw.send(frame(OP.text, JSON.stringify({ type: 'hello', id: 1, device: 'd', token: bad })));
     const { code, events } = await raw.closing();
@@ -377,7 +377,7 @@ test('the log has the reason for each rejection and no secrets', async () => {
     log,
     / event=websocket_refused status=403 origin=https:\/\/evil.example host=127.0.0.1:\d+ .* reason=origin\n/,
   );
-  assert.match(log, / event=websocket_refused status=400 .* reason="no subprotocol/);
+  assert.match(log, / event=websocket_refused status=400 .* reason="no supported subprotocol/);
   for (const secret of [token, token.split('.')[2], readFileSync(join(cluster.data, 'token.key'), 'utf8').trim()])
     assert.ok(!log.includes(secret));
 });
@@ -389,9 +389,9 @@ test('an incomplete request is closed after 10 s', async () => {
 });
 
 test('a socket without hello is closed after 10 s', async () => {
-  const { code } = await muteEnds;
+  const { code } = await silentEnds;
   assert.equal(code, 4100);
-  mute.destroy();
+  silent.destroy();
 });
 
 test('the cluster shuts down cleanly', async () => {

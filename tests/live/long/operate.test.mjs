@@ -68,7 +68,8 @@ const green = (what) =>
     60000,
     () => cluster.tails(),
   );
-const playing = () => assert.equal(replay.child.exitCode, null, `the replay ended too early: ${replay.out}${replay.err}`);
+const playing = () =>
+  assert.equal(replay.child.exitCode, null, `the replay ended too early: ${replay.out}${replay.err}`);
 
 test('a healthy cluster is green', async () => {
   await green('the cluster is green');
@@ -104,10 +105,10 @@ test('a removed store stays removed after a restart, and can be added again', as
     shards: [{ leader }],
   } = await status();
   // the leader transfers its leadership first
-  assert.match(await done('remove-store', leader), /is out of shard 0, which has 2 voters now/);
+  assert.match(await done('remove-store', leader), /was removed from shard 0, which now has 2 voters/);
   const { code, out } = await operate('status');
   assert.equal(code, 1);
-  assert.match(out, new RegExp(`^! ${leader} was taken out of shard 0`, 'm'));
+  assert.match(out, new RegExp(`^! ${leader} was removed from shard 0`, 'm'));
   await cluster.term(leader); // the supervisor restarts it
   await until('the store is running', async () => (await status()).nodes.find(({ name }) => name === leader).up);
   await sleep(6 * 250); // a store that may join asks every STORE_GROUP_SEND_MS
@@ -129,7 +130,7 @@ test('status reports a node that is down, and roll refuses to start', async () =
   assert.match(out, /^! router2 is down$/m);
   const rolled = await operate('roll');
   assert.equal(rolled.code, 1);
-  assert.match(rolled.err, /roll: stopped: before it began the cluster is not whole/);
+  assert.match(rolled.err, /roll: stopped: before it began the cluster is not healthy/);
   over = false;
   cluster.start('router2');
   supervise('router2');
@@ -152,12 +153,12 @@ test('a new router and shard reach all nodes through a rolling restart', async (
   }
   const before = await status();
   assert.ok(
-    before.problems.some((line) => /store1 runs with another config/.test(line)),
+    before.problems.some((line) => /store1 runs with a different config/.test(line)),
     before.problems.join('\n'),
   );
   const out = await done('roll');
   playing();
-  assert.match(out, /rolled: 7 nodes/); // the two new nodes already have the new config
+  assert.match(out, /rolling restart complete: 7 nodes/); // the two new nodes already have the new config
   const after = await status();
   assert.ok(after.green, after.problems.join('\n'));
   for (const { name, started_ms, live } of after.nodes) {

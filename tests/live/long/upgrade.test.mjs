@@ -31,8 +31,8 @@ let cluster,
   broken,
   copies = 0;
 
-const say = (text) => console.log(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${text}`);
-const tell = () => load?.describe() ?? cluster.tails();
+const log = (text) => console.log(`# ${((now() - begin) / 1000).toFixed(1).padStart(6)} ${text}`);
+const details = () => load?.describe() ?? cluster.tails();
 
 // ---- operator actions ----
 
@@ -60,14 +60,14 @@ function command(binary, ...words) {
 
 async function done(binary, ...words) {
   const { code, out, err } = await command(binary, ...words);
-  assert.equal(code, 0, `${words.join(' ')}: ${out}${err}${tell()}`);
-  say(`${words.slice(1).join(' ')}: ${out.trimEnd().split('\n').at(-1)}`);
+  assert.equal(code, 0, `${words.join(' ')}: ${out}${err}${details()}`);
+  log(`${words.slice(1).join(' ')}: ${out.trimEnd().split('\n').at(-1)}`);
 }
 
 const status = async (binary = parley) => JSON.parse((await command(binary, 'cluster', 'status', '--json')).out);
-const green = (what) => until(`green: ${what}`, async () => (await status()).green, 60000, tell);
+const green = (what) => until(`green: ${what}`, async () => (await status()).green, 60000, details);
 const leader = async (shard) =>
-  until(`shard ${shard} has a leader`, async () => (await status()).shards[shard].leader, 60000, tell);
+  until(`shard ${shard} has a leader`, async () => (await status()).shards[shard].leader, 60000, details);
 const stores = (shard) => cluster.names('store').filter((name) => cluster.nodes[name].shard === shard);
 const others = async (shard) => {
   const first = await leader(shard);
@@ -91,7 +91,7 @@ async function swap(name, binary) {
 
 async function kill(name) {
   await cluster.kill(name);
-  say(`${name} was killed`);
+  log(`${name} was killed`);
 }
 
 // Wipes the node's data, so that it must rebuild from the other replicas.
@@ -107,10 +107,10 @@ async function rebuild(name) {
     `${name} is a voter again`,
     () => new RegExp(`^parley_store_votes\\{node="${name}"\\} 1`, 'm').test(cluster.metrics()),
     60000,
-    tell,
+    details,
   );
   await green(`${name} is rebuilt`);
-  say(`${name} was rebuilt from the other replicas`);
+  log(`${name} was rebuilt from the other replicas`);
 }
 
 // ---- checks for every mix of versions ----
@@ -127,16 +127,16 @@ async function mixed(what, installed) {
         return seen.green && seen;
       },
       60000,
-      tell,
+      details,
     );
     for (const { name, version: found } of nodes) {
       assert.equal(found, await words(installed(name)), `${name} does not run the installed version`);
     }
   }
   await sleep(HOLD_MS);
-  await until('acks continue', () => load.recorder.acks > acks + 50, 60000, tell);
-  assert.equal(load.failed, undefined, tell());
-  say(`${what}: ${load.recorder.acks - acks} acks`);
+  await until('acks continue', () => load.recorder.acks > acks + 50, 60000, details);
+  assert.equal(load.failed, undefined, details());
+  log(`${what}: ${load.recorder.acks - acks} acks`);
 }
 
 const asInstalled = (name) => cluster.binaries[name] ?? cluster.binary;
@@ -147,7 +147,7 @@ async function rows(shard) {
   for (const name of stores(shard)) {
     const dir = join(cluster.data, `copy${copies++}`);
     const { code, err } = await command(parley, 'backup', '--to', dir, '--from', name);
-    assert.equal(code, 0, err + tell());
+    assert.equal(code, 0, err + details());
     found[name] = /^shard \d+ index (\d+) era \w+ (rows .*)$/m
       .exec(readFileSync(join(dir, 'manifest'), 'utf8'))
       .slice(1)
@@ -158,7 +158,7 @@ async function rows(shard) {
 }
 
 // Without load, checks that the replicas of each shard reach the same index and then hold identical rows.
-async function same(what) {
+async function compareReplicas(what) {
   for (const shard of [0, 1]) {
     const texts = await until(
       'the replicas are at the same index',
@@ -167,11 +167,11 @@ async function same(what) {
         return new Set(found.map((text) => text.split(' ')[0])).size === 1 && found;
       },
       30000,
-      tell,
+      details,
     );
     assert.equal(new Set(texts).size, 1, `${what}: shard ${shard}'s replicas differ:\n${texts.join('\n')}`);
   }
-  say(`${what}: the replicas of each shard hold the same rows`);
+  log(`${what}: the replicas of each shard hold the same rows`);
 }
 
 function play(file) {
@@ -186,7 +186,7 @@ function play(file) {
 }
 
 // Waits for the replay to finish, and checks that every message was stored and delivered.
-async function proven(what) {
+async function verifyMessages(what) {
   await replay.child.ended;
   const last = replay.text
     .trimEnd()
@@ -195,11 +195,11 @@ async function proven(what) {
   assert.match(
     last ?? '',
     /^replayed \d+ lines, [1-9]\d* deliveries, 0 missing, 0 doubled, 0 reordered$/,
-    `${replay.text}${tell()}`,
+    `${replay.text}${details()}`,
   );
   await load.settle(120000);
   const messages = await load.check();
-  say(`${what}: ${last}; ${messages} background messages, ${load.recorder.acks} acked, each stored once and in order`);
+  log(`${what}: ${last}; ${messages} background messages, ${load.recorder.acks} acked, each stored once and in order`);
 }
 
 // ---- steps ----
@@ -243,7 +243,7 @@ step('a roll to an incompatible release stops at the first node', async () => {
   const { code, err } = await command(previous, 'cluster', 'roll', '--wait', '6');
   assert.equal(code, 1);
   assert.match(err, /router1 is down/);
-  assert.match(err, /roll: stopped: 6 s after router1 was restarted the cluster is not whole/);
+  assert.match(err, /roll: stopped: 6 s after router1 was restarted the cluster is not healthy/);
   install(previous);
   await cluster.kill('router1');
   await mixed('router1 is rolled back', () => previous);
@@ -293,8 +293,8 @@ step('the cluster works with one upgraded edge', async () => {
 });
 
 step('replicas of both versions hold the same rows', async () => {
-  await proven('mixed');
-  await same('mixed');
+  await verifyMessages('mixed');
+  await compareReplicas('mixed');
   load.talk();
   play(talks[1]);
   // A roll reqsecond replayq cluster, and the logins of a new replay can briefly overload a busy machine.
@@ -310,7 +310,7 @@ step('parley cluster roll upgrades all nodes', async () => {
 });
 
 // Downgrades all nodes. Unless the level was raised, this version writes nothing that the previous one cannot read.
-async function wayBack() {
+async function downgrade() {
   install(previous);
   await done(previous, 'cluster', 'roll');
   await mixed('all previous again', () => previous);
@@ -319,7 +319,7 @@ async function wayBack() {
 
 // Checks that a downgrade fails after the level was raised. The store must have unapplied entries that the previous
 // version does not know; attaches produce such entries.
-async function noWayBack() {
+async function expectDowngradeRejected() {
   const [name] = await others(0);
   const node = cluster.nodes[name];
   node.held = true;
@@ -330,24 +330,26 @@ async function noWayBack() {
   for (const guest of guests) guest.stop();
   install(previous, [name]);
   cluster.start(name);
-  assert.equal((await cluster.gone(name, 30000)).code, 2, tell());
+  assert.equal((await cluster.gone(name, 30000)).code, 2, details());
   assert.match(
     cluster.tail(name),
     /event=(entry_unknown|data_refused) .*downgrade is not possible.*run that version/,
-    tell(),
+    details(),
   );
-  say(`${name} refuses to start as the previous version and logs why`);
+  log(`${name} refuses to start as the previous version and logs why`);
   install(parley, [name]);
   await rebuild(name); // The old version applied the earlier entries and dropped the row fields that it does not know.
   await mixed('upgraded again', () => parley);
 }
 
 step(
-  higher ? 'a downgrade is rejected because the level or format was raised' : 'a rolling downgrade to the previous version works',
+  higher
+    ? 'a downgrade is rejected because the level or format was raised'
+    : 'a rolling downgrade to the previous version works',
   async () => {
-    await (higher ? noWayBack() : wayBack());
-    await proven('after the downgrade step');
-    await same('after the downgrade step');
+    await (higher ? expectDowngradeRejected() : downgrade());
+    await verifyMessages('after the downgrade step');
+    await compareReplicas('after the downgrade step');
     load.talk();
   },
 );
@@ -357,7 +359,7 @@ step('the cluster restarts on this version after a full stop', async () => {
     await Promise.all(
       cluster.names(role).map(async (name) => {
         cluster.nodes[name].held = true;
-        assert.equal((await cluster.term(name)).code, 0, tell());
+        assert.equal((await cluster.term(name)).code, 0, details());
       }),
     );
   }
@@ -370,7 +372,7 @@ step('the cluster restarts on this version after a full stop', async () => {
   await mixed('all new', () => parley);
   await load.settle(120000);
   await load.check();
-  await same('at the end');
+  await compareReplicas('at the end');
   over = true;
   load.stop();
   await cluster.stop();
