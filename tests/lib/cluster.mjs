@@ -91,7 +91,7 @@ export function run(command, args, options) {
   return child;
 }
 
-// Creates a temporary directory that is removed when the test process exits, at the latest.
+// Creates a temporary directory that is removed when the test process exits.
 export function tempDir(name) {
   const dir = mkdtempSync(join(tmpdir(), `parley-${name}-`));
   directories.add(dir);

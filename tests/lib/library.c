@@ -318,6 +318,9 @@ static void *cycle(void *arg)
         parley *p = open_as(arg, device);
         if (i % 4 == 3) {
             const parley_event *e = parley_next(p, 60000);
+            if (e && e->type != PARLEY_ONLINE) {
+                fprintf(stderr, "unexpected event %d, code %d: %s\n", e->type, e->code, parley_error(p));
+            }
             assert(e && e->type == PARLEY_ONLINE);
         } else if (i % 4 > 0) {
             parley_next(p, i % 4 - 1);

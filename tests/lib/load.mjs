@@ -141,7 +141,8 @@ export class Load {
   }
 
   // Compares the history with the acks, and each device's inbox with the history. Returns the number of messages.
-  async check() {
+  // mayResync: the test changed the store's era, so a resync is not an error.
+  async check({ mayResync = false } = {}) {
     const chats = await checkHistory(
       this.cluster,
       this.recorder.rows(),
@@ -149,7 +150,7 @@ export class Load {
     );
     const bad = this.clients.flatMap((client) =>
       compareDevice(
-        client,
+        mayResync ? { ...client, seen: { ...client.seen, resyncs: 0 } } : client,
         Object.fromEntries(Object.entries(chats).filter(([chat]) => this.members[chat].includes(client.user))),
       ),
     );

@@ -117,7 +117,7 @@ test('the messages of a user are exported, and then erased for all members', asy
   cluster.start('store1');
   const { code, out, err } = await erased;
   assert.equal(code, 0, out + err);
-  assert.match(out, /^erased/m);
+  assert.match(out, /^user erased/m);
   assert.ok(ann.seen.closes.includes(4300), JSON.stringify(ann.seen));
   assert.equal(await inBackup('later', CANARY), 0);
   assert.equal(await inBackup('later-name', NAME), 0);

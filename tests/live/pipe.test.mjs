@@ -51,7 +51,7 @@ test('input that cannot be sent causes a nonzero exit status', async () => {
   for (const [what, input] of Object.entries(lost)) {
     const { code, out, err } = await pipe(input);
     assert.equal(code, 1, `${what}: ${out.slice(-500)} ${err}`);
-    assert.match(err, /refused|no message/, what);
+    assert.match(err, /rejected|exceeds the limit/, what);
   }
   const full = await pipe('/open @bob\nfine\n', as('ann'), { stdout: openSync('/dev/full', 'w') });
   assert.equal(full.code, 1);

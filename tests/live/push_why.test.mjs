@@ -49,8 +49,10 @@ test('push why shows the delivery result, or why no notification was sent', asyn
   released = new Promise((done) => (release = done));
   const { chat, seq } = await ann.send({ to: 'bob' }, 'hello');
   const about = ['why', '--user', 'bob', '--chat', chat, '--seq', seq];
-  // It stays pthe notification is \pendingpe the push node is sending it.
-  await until('it is owed', async () => /^the notification is pending/.test((await push(...about)).out));
+  // It stays pending while the push node is sending it.
+  await until('the notification is pending', async () =>
+    /^the notification is pending/.test((await push(...about)).out),
+  );
   release();
   await until('the gateway has the notification', () => gateway.requests.length === 1);
   await until('the notification log has the result', async () =>

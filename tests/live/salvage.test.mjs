@@ -111,6 +111,7 @@ function salvage(to) {
   return { status, stdout, stderr, last: stdout.trimEnd().split('\n').at(-1) };
 }
 
+// Runs the store on a salvaged copy. The copy has a new era, so connected devices may get a resync from now on.
 async function runsOn(copy) {
   rmSync(store, { recursive: true });
   renameSync(copy, store);
@@ -135,7 +136,7 @@ test('a corrupt record at the end is reported with file and offset, and salvage 
   assert.match(last, /^salvaged: [1-9]\d* rows, 0 missing$/, stdout + stderr);
   assert.equal(status, 0);
   await runsOn(copy);
-  await load.check();
+  await load.check({ mayResync: true });
   await cluster.kill('store1');
 });
 
@@ -189,7 +190,7 @@ test('the intact files contain every acknowledged message, and the cluster shuts
   restore();
   cluster.start('store1');
   await cluster.wait();
-  await load.check();
+  await load.check({ mayResync: true });
   load.stop();
   await cluster.stop();
 });

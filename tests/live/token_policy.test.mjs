@@ -263,7 +263,7 @@ test('an existing installation', async (t) => {
 
   await t.test('requires an audience that is set explicitly, in the configured claim', async () => {
     await server.restart({
-      EDGE_JWT_AUDIENCE: 'parley',
+      EDGE_TOKEN_AUDIENCE: 'parley',
       EDGE_TOKEN_AUDIENCE_CLAIMS: 'azp',
       EDGE_TOKEN_JWKS_FILE_TENANTS: 'default acme',
     });

@@ -89,7 +89,7 @@ test('transfer-leader moves the leadership to the given store', async () => {
   assert.equal((await status()).shards[0].leader, to);
   const { code, err } = await operate('transfer-leader', '0', 'router1');
   assert.equal(code, 1);
-  assert.match(err, /no store of this shard 'router1'/);
+  assert.match(err, /no store in this shard 'router1'/);
 });
 
 test('a drained router restarts and rejoins', async () => {
@@ -130,7 +130,7 @@ test('status reports a node that is down, and roll refuses to start', async () =
   assert.match(out, /^! router2 is down$/m);
   const rolled = await operate('roll');
   assert.equal(rolled.code, 1);
-  assert.match(rolled.err, /roll: stopped: before it began the cluster is not healthy/);
+  assert.match(rolled.err, /roll: stopped: before the first restart the cluster is not healthy/);
   over = false;
   cluster.start('router2');
   supervise('router2');
