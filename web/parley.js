@@ -1,22 +1,35 @@
-// A parley client for browsers, over the WebSocket subprotocol parley.v1.json (docs/protocol.md), for pages that keep
-// everything themselves.
+// A minimal browser client for pages that manage their own storage. It uses the WebSocket subprotocol parley.v1.json
+// (docs/reference/protocol.md).
 //
-// What it promises its owner: every inbox entry once and in order ("message" events), every send() stored once however often
-// the connection breaks, and an explicit "resync" when there is nothing to resume from. It keeps (era, inbox_seq) as its
-// cursor and acknowledges only what the owner has been handed. It stores nothing: that is what client/ adds, whose connection
-// this is.
-import { asSent } from './client/codec.js';
+// Guarantees: each inbox entry is delivered once and in order as a "message" event, each send() is stored once however
+// often the connection fails, and a "resync" event is emitted if the session cannot be resumed. The cursor is (era,
+// inbox_seq), and only entries that were delivered to the application are acknowledged.
+//
+// It stores no messages. For offline storage, use @parley/client (client/), whose connection code this file shares.
+import { toWireNames } from './client/codec.js';
 import { newId } from './client/id.js';
-import { Line } from './client/connection.js';
+import { ConnectionDriver } from './client/connection.js';
 import { Session } from './client/session.js';
 import { openSocket } from './client/transport/websocket.js';
 
-const TYPING_MS = 3000; // the server takes somebody for typing for 5 s
+/**
+ * @typedef {import('./client/internal.js').Frame} Frame
+ * @typedef {import('./client/protocol.js').ChatRules} ChatRules
+ * @typedef {import('./client/protocol.js').Role} Role
+ * @typedef {Record<string, any>} WireObject A frame or a part of one, with snake_case field names.
+ * @typedef {{resolve: (frame: WireObject) => void, reject: (error: Error) => void}} Callbacks
+ */
+
+const TYPING_MS = 3000; // the server shows a typing indicator for 5 s
 const FOCUS_MAX = 8;
 const WATCH_MAX = 200;
-const WATCH_MS = 600; // pause between two lists of watched people: the server takes 20 in 10 s
+const WATCH_MS = 600; // minimum interval between watch lists; the server accepts 20 in 10 s
 
-// Storage may be full, and a browser may forbid it altogether. The client then works without it.
+/**
+ * Returns null instead of throwing. Storage may be full or blocked, and the client works without it.
+ * @template T
+ * @param {() => T} use
+ */
 function quietly(use) {
   try {
     return use();
@@ -28,6 +41,7 @@ function quietly(use) {
 const sessionStorageIfAny = () => quietly(() => globalThis.sessionStorage) ?? null;
 
 export class ParleyError extends Error {
+  /** @param {WireObject} frame */
   constructor(frame) {
     super(frame.message || frame.name);
     this.code = frame.code;
@@ -39,9 +53,14 @@ export class ParleyError extends Error {
 
 export { newId as randomId };
 
-// An entry of kind edited, deleted or reacted has come: change the message in `messages` (a Map from seq to message, of one chat)
-// as the server has. me: the user's id. Returns the message; null: there is nothing to change, or only `history` tells the new
-// text (entry.off).
+/**
+ * Applies an entry of kind edited, deleted or reacted to `messages`, a Map from seq to message for one chat. `me` is
+ * the user's ID. Returns the changed message. Returns null if nothing changes, or if the new text must be fetched with
+ * history() (entry.off).
+ * @param {Map<number, WireObject>} messages
+ * @param {WireObject} entry
+ * @param {string} me
+ */
 export function change(messages, entry, me) {
   const message = messages.get(entry.ref_seq);
   if (entry.kind === 'edited' || entry.kind === 'deleted') changeQuotes(messages, entry);
@@ -71,15 +90,17 @@ export function change(messages, entry, me) {
   return message;
 }
 
+/** @param {Map<number, WireObject>} messages @param {WireObject} entry */
 function changeQuotes(messages, entry) {
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
-  if (entry.users?.length) return; // for this user alone: what others quote stays
+  if (entry.users?.length) return; // a deletion for this user only does not affect quotes
   for (const { quote } of messages.values()) {
     if (quote?.seq === entry.ref_seq && quote.sender)
       Object.assign(quote, { deleted, body: deleted ? '' : (entry.body || '').slice(0, 200) });
   }
 }
 
+/** @param {WireObject[]} reactions @param {WireObject} entry @param {boolean} own */
 function changeReactions(reactions, { reaction, off }, own) {
   const old = reactions.find((one) => one.reaction === reaction) || { reaction, count: 0 };
   const now = { ...old, count: old.count + (off ? -1 : 1), mine: own ? !off : old.mine };
@@ -87,76 +108,98 @@ function changeReactions(reactions, { reaction, off }, own) {
   return reactions.includes(old) ? reactions.map((one) => (one === old ? now : one)) : [...reactions, now];
 }
 
-// Events: "state" (detail: connecting | online | offline | closed), "welcome", "message", "resync", "live", "fatal" (detail: reason).
-// Of chats in focus(): "typing" (detail: {chat, users}, all who are typing now) and "read_by" (detail: {chat, seq, count}).
-// Of people in watch(): "presence" (detail: {users: [{user, state, since_ms, last_seen_ms, text, until_ms}]}): whoever is not named is as
-// before, and of whom nothing ever came nothing is known.
-// With the feature "state" also "changes" (detail: the frame `state`): values that replace those from before, whichever device
-// changed them. After "resync" all of them come anew.
+// Events, with their `detail`:
+// - "state": connecting, online, offline or closed.
+// - "welcome", "message", "resync", "live": the frame.
+// - "fatal": the reason.
+// - "typing": {chat, users}, all users who are typing in a chat passed to focus().
+// - "read_by": {chat, seq, count}, for a chat passed to focus().
+// - "presence": {users: [{user, state, since_ms, last_seen_ms, text, until_ms}]}, for users passed to watch(). Users
+//   who are not listed are unchanged. The state of a user who was never listed is unknown.
+// - "changes": the `state` frame, only with the feature "state". Its values replace earlier ones, whichever device
+//   changed them. All values are sent again after "resync".
 export class Parley extends EventTarget {
-  #line;
+  #driver;
   #storage;
   #device;
   #token;
   #isTokenUsed = false;
-  #reason = ''; // why the connection ended
+  #reason = ''; // why the connection was closed
   #cursor = { era: '', inboxSeq: 0, stateSeq: 0 };
-  #answers = new Map(); // request -> {resolve, reject}
-  #active = typeof document === 'undefined' || !document.hidden; // somebody looks
-  #focused = new Set(); // chats, the oldest first
-  #typingIn = new Set(); // chats where the owner was told that somebody types
-  #typed = new Map(); // chat -> when the server was last told that this user types
-  #watched = []; // users
-  #watchId = 0; // the request with the last list
-  #watchDue = 0; // the next list may go out
-  #watchTimer = 0;
-  #textMax = 100000; // code points, until welcome says it
+  /** @type {Map<number, Callbacks>} By request key. */
+  #answers = new Map();
+  #active = typeof document === 'undefined' || !document.hidden; // the page is visible
+  /** @type {Set<string>} Chat IDs, oldest first. */
+  #focused = new Set();
+  /** @type {Set<string>} Chats with an active typing indicator. */
+  #typingIn = new Set();
+  /** @type {Map<string | undefined, number>} Chat ID -> time when our last typing indicator was sent. */
+  #typed = new Map();
+  /** @type {string[]} User IDs. */
+  #watched = [];
+  #watchId = 0; // key of the last `watch` request
+  #watchDue = 0; // earliest time for the next `watch` request
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #watchTimer;
+  #textMax = 100000; // code points; default until `welcome` reports the limit
 
-  // storage keeps the number of the last hello over a reload. Without storage (null, or forbidden) that number is lost.
-  // features: what the owner knows of the protocol. With 'edits' it gets changes of messages as they are, and gives them to
-  // `change` above; without, an entry without a kind comes for each. With 'state' there are "changes" events.
+  /**
+   * `storage` keeps the attempt number of the last `hello` across reloads. If it is null or blocked, the number is
+   * lost.
+   *
+   * `features` lists the protocol features that the application supports. With 'edits', it receives edits, deletions
+   * and reactions as entries to pass to change(); without it, each arrives as an entry without a kind. With 'state', it
+   * receives "changes" events.
+   * @param {{url: string, token: string, device: string, storage?: Storage | null, features?: string[]}} options
+   */
   constructor({ url, token, device, storage = sessionStorageIfAny(), features }) {
     super();
     this.#storage = storage;
     this.#device = device;
     this.#token = token;
     const attempt = Number(quietly(() => storage?.getItem(this.#helloKey()))) || 0;
+    /** @type {import('./client/internal.js').Clock} */
     const clock = {
       now: () => performance.now(),
       wall: () => Date.now(),
       set: (call, ms) => setTimeout(call, ms),
-      clear: (timer) => clearTimeout(timer),
+      clear: (timer) => clearTimeout(/** @type {number} */ (timer)),
     };
     const session = new Session({ device, attempt, features: features ?? [], random: Math.random, wall: clock.wall });
-    this.#line = new Line(session, {
+    this.#driver = new ConnectionDriver(session, {
       url,
       open: openSocket,
       clock,
-      token: () => this.#giveToken(),
+      token: () => this.#nextToken(),
       act: (action) => this.#act(action),
     });
-    addEventListener('online', () => this.#line.tell((it, now) => it.hurry(now)));
-    addEventListener('offline', () => this.#line.tell((it, now) => it.lost(now)));
+    addEventListener('online', () => this.#driver.update((it, now) => it.hurry(now)));
+    addEventListener('offline', () => this.#driver.update((it, now) => it.lost(now)));
   }
 
   connect() {
     this.#isTokenUsed = false;
-    this.#line.tell((session, now) => {
+    this.#driver.update((session, now) => {
       session.setActivity(this.#active ? 'active' : 'away', now);
       session.connect(now);
     });
   }
 
   close() {
-    this.#line.tell((session) => session.disconnect());
+    this.#driver.update((session) => session.disconnect());
   }
 
-  // Resolves with the ack once the message is stored; retried with the same client_msg_id until then. Rejects at once what the
-  // server would refuse for its length: such a frame would end the connection, and hold up all that follows.
-  // replyTo: a seq of the same chat. mentions: ids of members. forward: {chat, seq} of a message to send on, instead of a body.
+  /**
+   * Sends a message, and resolves with the ack once it is stored. Retries use the same client_msg_id. A text that is
+   * too long is rejected locally, because its frame would close the connection and block later requests.
+   *
+   * `replyTo` is a seq in the same chat, and `mentions` lists member IDs. `forward` is the {chat, seq} of a message to
+   * forward instead of a body.
+   * @param {Omit<import('./client/index.js').NewMessage, 'contentType' | 'attachments'>} message
+   */
   send({ chat, to, body, clientMsgId = newId(), replyTo, mentions, mentionAll, forward }) {
     this.#typed.delete(chat);
-    return this.#text(body, {
+    return this.#requestWithBody(body, {
       type: 'send',
       chat,
       to,
@@ -167,8 +210,14 @@ export class Parley extends EventTarget {
       forward,
     });
   }
+  /**
+   * @param {string} chat
+   * @param {number} seq
+   * @param {string} body
+   * @param {{mentions?: string[], mentionAll?: boolean}} [options]
+   */
   edit(chat, seq, body, { mentions, mentionAll } = {}) {
-    return this.#text(body, {
+    return this.#requestWithBody(body, {
       type: 'message.edit',
       chat,
       seq,
@@ -177,81 +226,135 @@ export class Parley extends EventTarget {
       mention_all: mentionAll,
     });
   }
-  // For everyone, or with forMe for this user alone.
+  /**
+   * Deletes a message for everyone, or with `forMe` only for this user.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {{forMe?: boolean}} [options]
+   */
   remove(chat, seq, { forMe } = {}) {
     return this.#change('message.delete', { chat, seq, for_me: forMe });
   }
+  /** @param {string} chat @param {number} seq @param {string} reaction @param {boolean} [on] */
   react(chat, seq, reaction, on = true) {
     return this.#change('message.react', { chat, seq, reaction, off: !on });
   }
+  /** @param {string} chat @param {number} seq @param {boolean} [on] */
   pin(chat, seq, on = true) {
     return this.#change('message.pin', { chat, seq, off: !on });
   }
-  // role: owner (it is passed on), admin or member
+  /**
+   * Sets a member's role to owner (which transfers ownership), admin or member.
+   * @param {string} chat
+   * @param {string} user
+   * @param {Role} role
+   */
   setRole(chat, user, role) {
     return this.#change('chat.role', { chat, user, role });
   }
-  // rules: {add, rename, pin, post}, each owner, admin or member; what is left out stays
+  /**
+   * Sets the minimum role (owner, admin or member) for add, rename, pin and post. Omitted rules are unchanged.
+   * @param {string} chat
+   * @param {ChatRules} rules
+   */
   setRules(chat, rules) {
     return this.#change('chat.rules', { ...rules, chat });
   }
+  /** @param {string} name @param {string[]} members */
   createGroup(name, members) {
     return this.#request({ type: 'chat.create', name, members, client_msg_id: newId() });
   }
+  /** @param {string} user */
   createDirect(user) {
     return this.#request({ type: 'chat.create', kind: 'direct', members: [user], client_msg_id: newId() });
   }
-  // thread: only the message with this seq and the replies to it
+  /**
+   * Fetches a page of history. With `thread`, returns only the message with that seq and its replies.
+   * @param {string} chat
+   * @param {{before?: number, after?: number, limit?: number, thread?: number}} [options]
+   */
   history(chat, { before, after, limit = 50, thread } = {}) {
     return this.#request({ type: 'history', chat, before, after, limit, thread });
   }
+  /** @param {number} [before] */
   chats(before) {
     return this.#request({ type: 'chats', before });
   }
-  // after: a user; the next page begins behind them
+  /**
+   * Lists a chat's members. For the next page, pass the last user ID as `after`.
+   * @param {string} chat
+   * @param {string} [after]
+   */
   members(chat, after) {
     return this.#request({ type: 'members', chat, after });
   }
+  /** @param {string} chat @param {number} seq */
   read(chat, seq) {
     return this.#request({ type: 'read', chat, seq });
   }
+  /** @param {string} chat @param {string} name */
   rename(chat, name) {
     return this.#change('chat.update', { chat, name });
   }
+  /** @param {string} chat @param {string[]} members */
   addMembers(chat, members) {
     return this.#change('chat.add', { chat, members });
   }
+  /** @param {string} chat @param {string[]} members */
   removeMembers(chat, members) {
     return this.#change('chat.remove', { chat, members });
   }
+  /** @param {string} chat */
   leave(chat) {
     return this.#change('chat.leave', { chat });
   }
-  // To a chat that a stranger began: with accept it goes on, without it is left.
+  /**
+   * Accepts a message request, or declines it and leaves the chat.
+   * @param {string} chat
+   * @param {boolean} accept
+   */
   answer(chat, accept) {
     return this.#request({ type: 'chat.answer', chat, verdict: accept ? 'accept' : 'decline' });
   }
+  /** @param {string} user @param {boolean} [on] */
   block(user, on = true) {
     return this.#request({ type: 'block', user, off: !on });
   }
-  // The user's display name.
+  /**
+   * Sets the user's display name.
+   * @param {string} name
+   */
   setName(name) {
     return this.#request({ type: 'profile', name });
   }
-  // To the operator.
+  /**
+   * Reports a message to the server's operator.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {string} reason
+   */
   report(chat, seq, reason) {
     return this.#request({ type: 'report', chat, seq, reason });
   }
-  // The page shows this chat: from now on there are "typing" and "read_by" events of it, also after a reconnect. At most 8
-  // chats; with one more the oldest goes.
+  /**
+   * Declares that the page displays this chat, which enables its "typing" and "read_by" events, also after a reconnect.
+   * At most 8 chats are in focus; another one replaces the oldest.
+   * @param {string} chat
+   * @param {boolean} [on]
+   */
   focus(chat, on = true) {
     this.#focused.delete(chat);
     if (on) this.#focused.add(chat);
-    if (this.#focused.size > FOCUS_MAX) this.#focused.delete(this.#focused.values().next().value);
+    if (this.#focused.size > FOCUS_MAX) this.#focused.delete([...this.#focused][0]);
     if (this.#ready()) this.#write({ type: 'focus', chat, off: !on });
-    if (!on) this.#nobodyTypes(chat);
+    if (!on) this.#clearTyping(chat);
   }
-  // The user types in a chat that is in focus: call it at each key. A sent message ends it, and so do 5 s without a call.
+  /**
+   * Sends a typing indicator for a chat in focus. Call it on every keystroke. The indicator ends when a message is
+   * sent, or after 5 s without a call.
+   * @param {string} chat
+   * @param {boolean} [on]
+   */
   typing(chat, on = true) {
     const now = Date.now();
     if (
@@ -267,101 +370,146 @@ export class Parley extends EventTarget {
   readAll() {
     return this.#request({ type: 'read.all' });
   }
-  // Who has got and read message seq: resolves with {users: [{user, name, delivered, read}], has_more}.
+  /**
+   * Lists the members who have received and read a message. Resolves with {users: [{user, name, delivered, read}],
+   * has_more}.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {{after?: string, limit?: number}} [options]
+   */
   who(chat, seq, { after, limit } = {}) {
     return this.#request({ type: 'who', chat, seq, after, limit });
   }
-  // until: when it ends, as of Date.now(); 0: it is not muted
+  /**
+   * Mutes a chat until `until` (ms since the Unix epoch). 0 unmutes it.
+   * @param {string} chat
+   * @param {number} until
+   */
   muteChat(chat, until) {
     return this.#request({ type: 'chat.mute', chat, until_ms: until });
   }
+  /** @param {string} chat @param {boolean} [on] */
   pinChat(chat, on = true) {
     return this.#request({ type: 'chat.pin', chat, off: !on });
   }
+  /** @param {string} chat @param {boolean} [on] */
   archiveChat(chat, on = true) {
     return this.#request({ type: 'chat.archive', chat, off: !on });
   }
+  /** @param {string} chat @param {boolean} [on] */
   markUnread(chat, on = true) {
     return this.#request({ type: 'chat.unread', chat, off: !on });
   }
+  /** @param {string} chat @param {string} body @param {number} [replyTo] */
   saveDraft(chat, body, replyTo) {
     return this.#request({ type: 'draft', chat, body, reply_to: replyTo });
   }
-  // Replaces all settings: hideRead, requests, and push ({zone, locale, previews, quiet}); without push those of before stay.
+  /**
+   * Replaces all settings. If `push` ({zone, locale, previews, quiet}) is omitted, the push settings are kept.
+   * @param {import('./client/protocol.js').Settings} settings
+   */
   saveSettings({ hideRead, requests, push }) {
     return this.#request({ type: 'settings', hide_read: hideRead, requests, push });
   }
-  // The people whom the page shows at the moment: from now on there are "presence" events of them and of nobody else, also after
-  // a reconnect. Call it as often as what is in view changes. Of more than 200 people the first ones are watched.
+  /**
+   * Subscribes to "presence" events for exactly these users, also after a reconnect. Call it whenever the displayed
+   * users change. Only the first 200 are watched.
+   * @param {string[]} users
+   */
   watch(users) {
     const watched = [...new Set(users)].slice(0, WATCH_MAX);
     if (watched.join() === this.#watched.join()) return;
     this.#watched = watched;
-    this.#watchTimer ||= setTimeout(() => this.#sayWatched(), Math.max(0, this.#watchDue - Date.now()));
+    this.#watchTimer ||= setTimeout(() => this.#sendWatched(), Math.max(0, this.#watchDue - Date.now()));
   }
-  // What others see of the user. show: auto, away, busy or invisible; until: when it ends, as of Date.now(). Replaces all of it.
+  /**
+   * Replaces the user's status. `show` is auto, away, busy or invisible. `until` is the expiry time in ms since the
+   * Unix epoch.
+   * @param {{show?: string, text?: string, until?: number}} status
+   */
   setStatus({ show, text, until }) {
     return this.#request({ type: 'status', show, text, until_ms: until });
   }
-  // Who may know whether the user is online, and when they were last seen. Each: {to, except}; to: known, contacts or nobody.
+  /**
+   * Sets who can see the user's online status and last seen time. Each is {to, except}, where `to` is known, contacts
+   * or nobody.
+   * @param {import('./client/protocol.js').Audience} audience
+   */
   setAudience({ online, lastSeen }) {
     return this.#request({ type: 'audience', online, last_seen: lastSeen });
   }
-  // name: what the user calls them. Contacts come in "changes" events.
+  /**
+   * Adds a contact under a name that the user chooses. Contacts arrive in "changes" events.
+   * @param {string} user
+   * @param {string} [name]
+   */
   addContact(user, name) {
     return this.#request({ type: 'contact.add', user, name });
   }
+  /** @param {string} user */
   removeContact(user) {
     return this.#request({ type: 'contact.remove', user });
   }
-  // Ring this device when its user sleeps. subscription: PushSubscription.toJSON() of the browser; key: `push_key` of "welcome", with
-  // which it was made. Say it at every start. Without arguments: ring it no more.
+  /**
+   * Registers this browser for push notifications. Call it on every start, with the result of PushSubscription.toJSON()
+   * and the `push_key` from "welcome" that the subscription was created with. Without arguments, unregisters it.
+   * @param {PushSubscriptionJSON} [subscription]
+   * @param {string} [key]
+   */
   registerPush({ endpoint, keys } = {}, key) {
     return this.#request({ type: 'device.push', endpoint, ...keys, key });
   }
+  /** @param {boolean} active */
   setActive(active) {
     this.#active = active;
-    this.#line.tell((session, now) => session.setActivity(active ? 'active' : 'away', now));
+    this.#driver.update((session, now) => session.setActivity(active ? 'active' : 'away', now));
   }
 
-  #sayWatched() {
+  #sendWatched() {
     clearTimeout(this.#watchTimer);
-    this.#watchTimer = 0;
-    if (!this.#ready()) return; // it is said after `welcome`
-    this.#line.tell((session) => session.forget(this.#watchId));
+    this.#watchTimer = undefined;
+    if (!this.#ready()) return; // sent after `welcome` instead
+    this.#driver.update((session) => session.forget(this.#watchId));
     this.#watchDue = Date.now() + WATCH_MS;
-    this.#watchId = this.#ask({ type: 'watch', users: this.#watched }, { resolve() {}, reject() {} }); // an id that is none: the list before stays
+    // Errors are ignored: if a user ID is invalid, the previous list stays in effect.
+    this.#watchId = this.#ask({ type: 'watch', users: this.#watched }, { resolve() {}, reject() {} });
   }
 
+  /** @param {string} type @param {unknown} detail */
   #emit(type, detail) {
     this.dispatchEvent(new CustomEvent(type, { detail }));
   }
   #ready() {
-    return this.#line.online;
+    return this.#driver.online;
   }
+  /** @param {Frame} frame */
   #write(frame) {
-    this.#line.tell((session) => session.say(frame));
+    this.#driver.update((session) => session.sendFrame(frame));
   }
 
+  /** @param {string} type @param {WireObject} fields */
   #change(type, fields) {
     return this.#request({ type, ...fields, client_msg_id: newId() });
   }
 
-  #text(body = '', frame) {
+  /** @param {string | undefined} body @param {Frame} frame */
+  #requestWithBody(body = '', frame) {
     const n = body.length > this.#textMax ? [...body].length : body.length;
     if (n > this.#textMax) {
-      const message = `too long: ${n} characters, at most ${this.#textMax} are possible`;
+      const message = `the text has ${n} characters; the limit is ${this.#textMax}`;
       return Promise.reject(new ParleyError({ code: 104, name: 'text_too_long', message }));
     }
     return this.#request({ ...frame, body });
   }
 
+  /** @param {Frame} frame @returns {Promise<WireObject>} */
   #request(frame) {
     return new Promise((resolve, reject) => this.#ask(frame, { resolve, reject }));
   }
+  /** @param {Frame} frame @param {Callbacks} answer */
   #ask(frame, answer) {
-    let key;
-    this.#line.tell((session, now) => {
+    let key = 0;
+    this.#driver.update((session, now) => {
       key = session.request(frame, now);
       this.#answers.set(key, answer);
     });
@@ -372,73 +520,83 @@ export class Parley extends EventTarget {
     return `parley-hello-${this.#device}`;
   }
 
-  // There is only one: if the server wants another, the session is over.
-  #giveToken() {
+  // Returns the token on the first call. There is no other, so the session ends if the server asks for a new one.
+  #nextToken() {
     if (!this.#isTokenUsed) {
       this.#isTokenUsed = true;
       return this.#token;
     }
-    if (this.#line.phase === 'token')
-      this.#line.tell((session) =>
-        session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has ended', code: 200 }),
+    if (this.#driver.phase === 'token')
+      this.#driver.update((session) =>
+        session.disconnect({ name: 'unauthorized', message: this.#reason || 'the token has expired', code: 200 }),
       );
-    throw new Error('there is no other token');
+    throw new Error('no new token is available');
   }
 
-  // What the session wants done.
-  #act({ do: what, frame, ...action }) {
-    if (what === 'attempt') quietly(() => this.#storage?.setItem(this.#helloKey(), String(action.attempt)));
-    else if (what === 'connection') this.#connected(action);
-    else if (what === 'welcome') this.#welcome(asSent(frame));
-    else if (what === 'inbox') this.#take(frame, asSent(frame));
-    else if (what === 'hint') this.#hint(asSent(frame));
-    else if (what === 'answer') this.#answer(action.key, asSent(frame));
+  /**
+   * Handles an action of the session.
+   * @param {import('./client/internal.js').Action} action
+   */
+  #act(action) {
+    if (action.do === 'attempt') quietly(() => this.#storage?.setItem(this.#helloKey(), String(action.attempt)));
+    else if (action.do === 'connection') this.#connected(action);
+    else if (action.do === 'welcome') this.#welcome(toWireNames(action.frame));
+    else if (action.do === 'inbox') this.#onInbox(action.frame, toWireNames(action.frame));
+    else if (action.do === 'hint') this.#hint(toWireNames(action.frame));
+    else if (action.do === 'answer') this.#answer(action.key, toWireNames(action.frame));
   }
 
+  /** @param {{state: string, error?: import('./client/index.js').ErrorData}} action */
   #connected({ state, error }) {
-    if (error?.code) this.#reason = error.message; // the server said it
+    if (error?.code) this.#reason = error.message; // only errors from the server have a code
     if (state === 'online') this.#reason = '';
-    if (state === 'online') return; // with `welcome`
+    if (state === 'online') return; // reported together with `welcome`
     this.#emit('state', state === 'closed' && error ? 'offline' : state);
     if (state === 'offline' || state === 'closed') {
       this.#typed.clear();
-      for (const chat of this.#typingIn) this.#nobodyTypes(chat);
+      for (const chat of this.#typingIn) this.#clearTyping(chat);
     }
     if (state === 'closed' && error) this.#emit('fatal', this.#reason);
   }
 
+  /** @param {WireObject} frame */
   #welcome(frame) {
     this.#textMax = frame.limits?.text_code_points ?? this.#textMax;
     this.#emit('welcome', frame);
     this.#emit('state', 'online');
     for (const chat of this.#focused) this.#write({ type: 'focus', chat });
-    if (this.#watched.length > 0) this.#sayWatched();
+    if (this.#watched.length > 0) this.#sendWatched();
   }
 
-  #take({ type, era, inboxSeq = 0, stateSeq }, frame) {
+  /** @param {Frame} decoded @param {WireObject} frame */
+  #onInbox({ type, era, inboxSeq = 0, stateSeq }, frame) {
     this.#emit(type === 'state' ? 'changes' : type, frame);
     if (type === 'resync') this.#cursor = { era, inboxSeq, stateSeq: 0 };
     else if (type === 'message') this.#cursor.inboxSeq = inboxSeq;
     else if (type === 'state') this.#cursor.stateSeq = stateSeq;
     else return;
-    this.#line.tell((session, now) => session.stored(this.#cursor, now));
+    this.#driver.update((session, now) => session.stored(this.#cursor, now));
   }
 
+  /** @param {WireObject} frame */
   #hint(frame) {
     if (frame.type === 'presence') this.#emit('presence', { users: frame.users ?? [] });
     else if (!this.#focused.has(frame.chat)) return;
     else if (frame.type === 'typing') this.#typing(frame.chat, frame.users ?? []);
     else this.#emit('read_by', { chat: frame.chat, seq: frame.seq, count: frame.count ?? 0 });
   }
+  /** @param {string} chat @param {string[]} users */
   #typing(chat, users) {
     if (users.length > 0) this.#typingIn.add(chat);
     else this.#typingIn.delete(chat);
     this.#emit('typing', { chat, users });
   }
-  #nobodyTypes(chat) {
+  /** @param {string} chat */
+  #clearTyping(chat) {
     if (this.#typingIn.has(chat)) this.#typing(chat, []);
   }
 
+  /** @param {number} key @param {WireObject} frame */
   #answer(key, frame) {
     const asked = this.#answers.get(key);
     this.#answers.delete(key);

@@ -1,4 +1,4 @@
-// The page in poor surroundings: a part of it does not arrive, or the browser forbids it to keep anything.
+// The web app in a degraded browser: a script fails to load, or site storage is blocked.
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,8 +9,9 @@ import { base, browser, bubble, launching, login, say, startChat, token, until }
 
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
-test('a part of the page does not arrive: it is loaded again, and if that does not help the page says so', async () => {
-  const context = await browser.newContext();
+test('a failed script load causes one reload, and then shows an error', async () => {
+  // The service worker would load the app from its cache if the server is slow.
+  const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
   const address = `${base}/#token=${token('ann', 'Ann')}`;
   await page.route('**/client/codec.js', (route) => route.abort(), { times: 1 });
@@ -18,20 +19,22 @@ test('a part of the page does not arrive: it is loaded again, and if that does n
   await online(page);
   assert.equal(await page.locator('#late').count(), 0);
 
-  let tries = 0;
-  await page.route('**/client/codec.js', (route) => (tries++, route.abort()));
+  await page.route('**/client/codec.js', (route) => route.abort());
   await page.goto('about:blank');
+  // Counts page loads. One load can request the script twice: for its preload link, and again for the import.
+  let loads = 0;
+  page.on('framenavigated', () => loads++);
   await page.goto(address);
-  await until('it was loaded twice', () => tries === 2);
-  const button = page.getByRole('button', { name: 'Load the page again' });
-  await page.locator('#late', { hasText: 'A part of this page has not arrived.' }).waitFor();
+  await until('the page has reloaded', () => loads === 2);
+  const button = page.getByRole('button', { name: 'Reload' });
+  await page.locator('#late', { hasText: 'Couldn’t load the app.' }).waitFor();
   await page.unroute('**/client/codec.js');
   await button.click();
   await online(page);
   await context.close();
 });
 
-test('where the browser keeps nothing, the page works and says what is lost', async () => {
+test('with storage blocked, the app works and warns about data loss', async () => {
   const profile = mkdtempSync(join(tmpdir(), 'parley-poor-'));
   mkdirSync(join(profile, 'Default'));
   writeFileSync(
@@ -52,12 +55,12 @@ test('where the browser keeps nothing, the page works and says what is lost', as
   await assert.rejects(
     page.evaluate(() => localStorage.length),
     /denied/,
-    'this browser forbids it',
+    'storage is blocked',
   );
-  await page.locator('#not-kept', { hasText: 'This browser keeps nothing for this page.' }).waitFor();
+  await page.locator('#not-kept', { hasText: 'This browser blocks site storage.' }).waitFor();
   await startChat(page, 'bob');
   await say(page, 'hello');
-  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // Bob may have it already
+  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // it may already be delivered
   await bob.page.locator('.chats button', { hasText: 'Ann' }).click();
   await say(bob.page, 'hello, Ann');
   await bubble(page, 'hello, Ann').waitFor();

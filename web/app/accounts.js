@@ -1,16 +1,21 @@
-// Requests that one makes without a connection: to log in, and for one's account (docs/accounts.md).
+// HTTP requests for login and account management, which need no WebSocket connection. See docs/guides/accounts.md.
 
 import { t } from './texts.js';
 
-const TRIES = 6; // of what the server had no time for
-const PAUSE_MS = 2000; // if it does not say how long
-const LATER = new Set(['busy', 'rate_limited', 'unavailable']);
+const MAX_ATTEMPTS = 6; // attempts at a request while the server is overloaded or rate limiting
+const RETRY_MS = 2000; // retry delay if the error has no after_ms
+const RETRYABLE = new Set(['busy', 'rate_limited', 'unavailable']);
 
-/** @typedef {{name: string, message: string, after_ms?: number}} Refusal */
+/** @typedef {{name: string, message: string, after_ms?: number}} ApiError */
 /** @typedef {{user: string, token: string}} Account */
 
-/** @param {string} type @param {Record<string, unknown>} fields @param {string} [token] */
-async function once(type, fields, token) {
+/**
+ * @param {string} type
+ * @param {Record<string, unknown>} fields
+ * @param {string} [token]
+ * @returns {Promise<Account & {accounts?: boolean, login_only?: boolean}>}
+ */
+async function post(type, fields, token) {
   const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
   const answer = await fetch(`/v1/${type}`, { method: 'POST', headers, body: JSON.stringify(fields) })
     .then((response) => response.json())
@@ -22,18 +27,20 @@ async function once(type, fields, token) {
 }
 
 /**
- * waits: called with the seconds until the next attempt, while the server takes no more.
- * @param {string} type @param {Record<string, unknown>} fields @param {{token?: string, waits?: (seconds: number, why: Refusal) => void}} [options]
- * @returns {Promise<any>} rejects with a Refusal
+ * Sends an account request, and retries if the server is busy, unavailable or rate limiting.
+ * @param {string} type
+ * @param {Record<string, unknown>} fields
+ * @param {import('./types.js').AccountRequestOptions} [options]
+ * @returns {Promise<Account>} Only login requests return the account's fields. Rejects with an ApiError.
  */
 export async function request(type, fields, { token, waits = () => {} } = {}) {
   for (let n = 1; ; n++) {
     try {
-      return await once(type, fields, token);
+      return await post(type, fields, token);
     } catch (error) {
-      const why = /** @type {Refusal} */ (error);
-      if (!LATER.has(why.name) || n === TRIES) throw why;
-      for (let seconds = Math.ceil((why.after_ms || PAUSE_MS) / 1000); seconds > 0; seconds--) {
+      const why = /** @type {ApiError} */ (error);
+      if (!RETRYABLE.has(why.name) || n === MAX_ATTEMPTS) throw why;
+      for (let seconds = Math.ceil((why.after_ms || RETRY_MS) / 1000); seconds > 0; seconds--) {
         waits(seconds, why);
         await new Promise((done) => setTimeout(done, 1000));
       }
@@ -41,9 +48,9 @@ export async function request(type, fields, { token, waits = () => {} } = {}) {
   }
 }
 
-/** Can one log in with a password here, and sign up? */
-export const hasAccounts = () =>
-  once('about', {}).then(
+/** Asks the server whether password login and sign-up are enabled. */
+export const fetchLoginOptions = () =>
+  post('about', {}).then(
     ({ accounts = false, login_only = false }) => ({ accounts, signUp: accounts && !login_only }),
     () => ({ accounts: false, signUp: false }),
   );

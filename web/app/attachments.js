@@ -1,32 +1,38 @@
-// Files in a message: pictures with their size known before they load, all others as a row. A click opens what browsers show, and
-// saves the rest. Nothing of a file runs here: pictures, sound and video are only shown.
+// Renders message attachments: images with their space reserved before they load, and other files as a row. A click
+// opens images, audio and video in the viewer and downloads any other file. File content is never executed.
 import { html, nothing, render } from './lit.js';
 import { model } from './model.js';
-import { ownPictures } from './files.js';
-import { clean } from './names.js';
-import { $, complain } from './text.js';
+import { localPreviews } from './files.js';
+import { sanitizeName } from './names.js';
+import { $, showError } from './text.js';
 import { t } from './texts.js';
-import { sizeOf } from './format.js';
+import { formatSize } from './format.js';
 
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 
-const SIDE = 320; // px of a picture in the conversation
+const SIDE = 320; // longest side of an inline image, in px
 const SIDE_MIN = 60;
-const UNKNOWN = { width: 4, height: 3 }; // of a picture whose sender did not say it
-const NEAR = '600px'; // pictures so far from what is on the screen are loaded
-const AGAIN_MS = 5000; // a picture that did not come is asked for again, then after twice as long …
-const AGAIN_MAX_MS = 300000; // … up to this
+const UNKNOWN = { width: 4, height: 3 }; // aspect ratio if the sender gave no dimensions
+const NEAR = '600px'; // images within this distance of the viewport are loaded
+const RETRY_MS = 5000; // first retry delay for an image; doubles on each failure
+const RETRY_MAX_MS = 300000; // upper limit of the retry delay
 
-/** Refs of pictures that came, and that this browser cannot show, like those of some phones. They are files like others. @type {Set<string>} */
+/**
+ * Refs of downloaded images that this browser cannot decode, such as HEIC. They are shown as plain files.
+ * @type {Set<string>}
+ */
 const unreadable = new Set();
 
-const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:'); // the server's, and not the application's
+const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:'); // stored by parley, not by the application
 const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
   contentType.startsWith('image/') && contentType !== 'image/svg+xml' && !unreadable.has(ref);
 const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|audio)\//.test(file.contentType ?? '');
 
-/** @param {Attachment} file @returns {{width: number, height: number}} */
-function roomOf({ width, height }) {
+/**
+ * @param {Attachment} file
+ * @returns {{width: number, height: number}}
+ */
+function displaySize({ width, height }) {
   const given = width && height ? { width, height } : { width: UNKNOWN.width * SIDE, height: UNKNOWN.height * SIDE };
   const scale = Math.min(1, SIDE / Math.max(given.width, given.height));
   return {
@@ -35,37 +41,51 @@ function roomOf({ width, height }) {
   };
 }
 
-const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw=='; // until the real one has come
+// Placeholder until the image has loaded.
+const EMPTY = 'data:image/gif;base64,R0lGODlhAQABAAAAACH5BAEKAAEALAAAAAABAAEAAAICTAEAOw==';
 
-// ---- in a message ----
+// ---- attachments in a message ----
 
 /** @param {Attachment} file */
 const row = (file) =>
-  html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? sizeOf(file.size) : ''}</span>`;
+  html`<span class="sign file"></span><span class="name" dir="auto">${file.name || t.file}</span><span class="size">${file.size ? formatSize(file.size) : ''}</span>`;
 
-/** address: of a picture that was sent from here, and is on its way. @typedef {Attachment & {address?: string}} File */
+/**
+ * An attachment. `address` is the local data URL of an image that this tab is uploading.
+ * @typedef {Attachment & {address?: string}} File
+ */
 
-/** @param {File} file @param {Attachment} shown what stands for it @param {{chat: string, seq: number}} [at] */
+/**
+ * @param {File} file
+ * @param {Attachment} shown The file to display: the thumbnail, or the image itself.
+ * @param {{chat: string, seq: number}} [at]
+ */
 function picture(file, shown, at) {
-  const room = roomOf(file);
-  const own = file.address || ownPictures.get(file.ref);
+  const room = displaySize(file);
+  const own = file.address || localPreviews.get(file.ref);
   return html`<img class="picture" src=${own ?? EMPTY} width=${room.width} .style=${`aspect-ratio: ${room.width} / ${room.height}`} alt=${file.name || t.picture}
     data-ref=${own || !at ? nothing : shown.ref} data-chat=${at?.chat ?? nothing} data-at=${at?.seq ?? nothing}>`;
 }
 
-/** @param {Attachment} file @param {Attachment | undefined} small @param {{chat: string, seq: number}} [at] absent: it is on its way */
+/**
+ * @param {File} file
+ * @param {Attachment | undefined} small The thumbnail.
+ * @param {{chat: string, seq: number}} [at] The message; absent while it is still being sent.
+ */
 function one(file, small, at) {
-  if (/^https?:\/\//i.test(file.ref)) return elsewhere(file);
-  const isHere = at || file.address || ownPictures.has(file.ref); // what is on its way can be shown only from here
+  if (/^https?:\/\//i.test(file.ref)) return externalFile(file);
+  const isHere = at || file.address || localPreviews.has(file.ref); // an unsent image can only be shown from a local copy
   const inside = isPicture(file) && isPicture(small ?? file) && isHere ? picture(file, small ?? file, at) : row(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
   const verb = isShown(file) ? t.open : t.save;
   return html`<button class="attachment" type="button" title="${verb} ${file.name ?? ''}" @click=${() => open(file, at, small)}><span class="said">${verb} </span>${inside}</button>`;
 }
 
-// A file of the application's own store. Pictures of this server are shown.
-/** @param {Attachment} file */
-function elsewhere(file) {
+/**
+ * Renders a link to a file in the application's own storage. Only same-origin images are shown inline.
+ * @param {Attachment} file
+ */
+function externalFile(file) {
   const isHere = isPicture(file) && file.ref.startsWith(`${location.origin}/`);
   const inside = isHere
     ? html`<img class="picture" src=${file.ref} alt=${file.name || t.picture} loading="lazy">`
@@ -73,38 +93,52 @@ function elsewhere(file) {
   return html`<a class="attachment" href=${file.ref} target="_blank" rel="noopener noreferrer">${inside}</a>`;
 }
 
-/** All that the look of these files depends on beside themselves. @param {Attachment[]} [files] */
-export const lookOfFiles = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;
+/**
+ * Returns the external state that affects how these files render, as a dependency for guard().
+ * @param {Attachment[]} [files]
+ */
+export const attachmentDeps = (files = []) => files.filter(({ ref }) => unreadable.has(ref)).length;
 
-/** @param {Attachment[]} files @param {{chat: string, seq: number}} [at] */
+/**
+ * @param {Attachment[]} files
+ * @param {{chat: string, seq: number}} [at]
+ */
 export const attachments = (files, at) =>
   files.map((file, i) =>
     file.preview && i > 0
       ? nothing
-      : one({ ...file, name: clean(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at),
+      : one({ ...file, name: sanitizeName(file.name ?? '') }, files[i + 1]?.preview ? files[i + 1] : undefined, at),
   );
 
-// ---- pictures come when they are near ----
+// ---- lazy loading of images ----
 
-/** Has it come, and only cannot be shown? @param {string} url */
-const hasCome = (url) =>
+/**
+ * Checks whether the URL can be downloaded, to tell a decoding error from a network error.
+ * @param {string} url
+ */
+const isDownloadable = (url) =>
   fetch(url).then(
     ({ ok, body }) => body?.cancel().then(() => ok) ?? ok,
     () => false,
   );
 
-/** @type {Map<string, number>} ref -> pause before it is asked for again */
-const pauses = new Map();
-/** @param {HTMLImageElement} img @param {string} ref @param {string} [url] what it could not show */
-async function giveUp(img, ref, url) {
+/** @type {Map<string, number>} Ref -> next retry delay in ms. */
+const retryDelays = new Map();
+/**
+ * Handles a failed image: marks it as undecodable, or retries with exponential backoff.
+ * @param {HTMLImageElement} img
+ * @param {string} ref
+ * @param {string} [url] The URL that failed to display.
+ */
+async function onImageError(img, ref, url) {
   img.onerror = null;
   img.src = EMPTY;
-  if (url && (await hasCome(url))) {
+  if (url && (await isDownloadable(url))) {
     unreadable.add(ref);
     return model.changed();
   }
-  const pause = pauses.get(ref) ?? AGAIN_MS;
-  pauses.set(ref, Math.min(2 * pause, AGAIN_MAX_MS));
+  const pause = retryDelays.get(ref) ?? RETRY_MS;
+  retryDelays.set(ref, Math.min(2 * pause, RETRY_MAX_MS));
   setTimeout(() => img.isConnected && watcher.observe(img), pause);
 }
 
@@ -114,12 +148,12 @@ async function load(img) {
   try {
     const url = await model.client.fileUrl(chat, Number(at), ref);
     if (img.dataset.ref !== ref) return;
-    img.onerror = () => giveUp(img, ref, url);
+    img.onerror = () => onImageError(img, ref, url);
     img.src = url;
   } catch (error) {
     const isGone = /** @type {Error} */ (error).name === 'not_found';
     if (isGone) img.classList.add('gone');
-    else giveUp(img, ref);
+    else onImageError(img, ref);
   }
 }
 
@@ -134,17 +168,20 @@ const watcher = new IntersectionObserver(
   { rootMargin: NEAR },
 );
 
-/** Call it when the conversation has been drawn. */
-export function loadPictures() {
+/** Starts lazy loading for new images. Call it after each render. */
+export function observeImages() {
   for (const img of document.querySelectorAll('img[data-ref]:not([data-watched])')) {
     img.setAttribute('data-watched', '');
     watcher.observe(img);
   }
 }
 
-// ---- one file, large ----
+// ---- full-screen viewer ----
 
-/** @param {string} url @param {string} name */
+/**
+ * @param {string} url
+ * @param {string} name
+ */
 function save(url, name) {
   const link = Object.assign(document.createElement('a'), {
     href: url,
@@ -155,7 +192,11 @@ function save(url, name) {
   link.click();
 }
 
-/** @param {Attachment} file @param {{chat: string, seq: number}} at @param {Attachment} [small] for browsers that cannot show the large one */
+/**
+ * @param {Attachment} file
+ * @param {{chat: string, seq: number}} at
+ * @param {Attachment} [small] The thumbnail, shown if the browser cannot decode the original.
+ */
 async function open(file, { chat, seq }, small) {
   const { name = '', contentType = '' } = file;
   try {
@@ -172,16 +213,16 @@ async function open(file, { chat, seq }, small) {
     const viewer = $('viewer');
     const close = () => viewer.close();
     render(
-      html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? sizeOf(file.size) : ''}</span>
+      html`<header><span class="name" dir="auto">${name}</span> <span class="size">${file.size ? formatSize(file.size) : ''}</span>
       <button class="plain" type="button" @click=${() => save(url, name)}>${t.save}</button>
       <button class="quiet" type="button" aria-label=${t.close} @click=${close}>✕</button></header>
       <div class="file" @click=${(/** @type {Event} */ e) => e.target === e.currentTarget && close()}>${inside}</div>`,
       viewer,
     );
     viewer.setAttribute('aria-label', name || t.file);
-    viewer.onclose = () => render(nothing, viewer); // sound ends
+    viewer.onclose = () => render(nothing, viewer); // stops playback
     viewer.showModal();
   } catch (error) {
-    complain(error);
+    showError(error);
   }
 }

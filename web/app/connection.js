@@ -1,21 +1,24 @@
-// Why there is no connection, in words, and when it is tried again. Browsers do not tell pages why a WebSocket was refused, so the
-// server is asked by HTTP.
+// Connection status: shows why the app is offline and when it retries. Browsers do not reveal why a WebSocket was
+// rejected, so the reason comes from an HTTP request.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
-import { problemWords } from './format.js';
+import { errorMessage } from './format.js';
 
 const ANSWER_MS = 5000;
-const LEAVING_MS = 3000; // then somebody has stayed after all
+const LEAVING_MS = 3000; // if the page is still open by then, the user cancelled the navigation
 const FULL = 503;
-const TOO_MANY = 429; // from this address
+const TOO_MANY = 429; // per-IP rate limit
 
-/** @type {'' | 'serverFull' | 'tooMany' | 'serverSilent' | 'noNetwork'} '': nothing is known, or all is well */
+/**
+ * '' if online, or if the reason is unknown.
+ * @type {'' | 'serverFull' | 'tooMany' | 'serverSilent' | 'noNetwork'}
+ */
 let why = '';
-let isLeaving = false; // the page is being loaded again, or another one in its place
-let timer = 0; // while there is no connection: the seconds go by
+let isLeaving = false; // the page is reloading or navigating away
+let timer = 0; // updates the retry countdown while offline
 
-async function ask() {
+async function probeServer() {
   try {
     const { status } = await fetch('/v1/about', {
       method: 'POST',
@@ -31,8 +34,11 @@ async function ask() {
   model.changed();
 }
 
-/** What the page says of its connection. @returns {import('../client/index.js').ConnectionState} */
-export const stateNow = () => (isLeaving ? 'connecting' : model.client.connection.state);
+/**
+ * Returns the connection state to display.
+ * @returns {import('../client/index.js').ConnectionState}
+ */
+export const connectionState = () => (isLeaving ? 'connecting' : model.client.connection.state);
 
 /** @param {boolean} now */
 function setLeaving(now) {
@@ -46,7 +52,7 @@ export function startConnection() {
     setTimeout(setLeaving, LEAVING_MS, false);
   });
   model.client.on('connection', ({ state }) => {
-    if (state === 'offline') ask();
+    if (state === 'offline') probeServer();
     if (state === 'online') why = '';
     if (state === 'online' || state === 'closed') {
       clearInterval(timer);
@@ -57,19 +63,21 @@ export function startConnection() {
   });
 }
 
-/** Why there is none, as far as that is known. */
-export function whyOffline() {
+/** Returns the reason for being offline, or '' if there is none or it is unknown. */
+export function offlineReason() {
   const { state, error } = model.client.connection;
   if (state === 'online' || state === 'closed') return '';
   if (why) return why === 'tooMany' ? t.problems.rate_limited : t[why];
-  return error?.code ? problemWords(error) : '';
+  return error?.code ? errorMessage(error) : '';
 }
 
-// The seconds are not for those who listen: they would hear each of them.
-/** Below one's own name. */
+/**
+ * Renders the offline notice below the user's name. The countdown is hidden from screen readers, which would announce
+ * every second.
+ */
 export function offlineNote() {
   const { state, retryAtMs = 0 } = model.client.connection;
-  const words = whyOffline();
+  const words = offlineReason();
   if (!words) return nothing;
   const seconds = state === 'offline' ? Math.max(0, Math.ceil((retryAtMs - Date.now()) / 1000)) : 0;
   return html`<p id="why-offline" class="lost"><span role="status">${words} <span class="said">${t.triesSoon}</span></span> <span aria-hidden="true">${t.triesIn(seconds)}</span></p>`;

@@ -1,16 +1,16 @@
-// What the page says: days and times, what happened in a chat, how somebody is, why something was not done. Pure.
-import { clean } from './names.js';
+// Formats dates, times, file sizes, system messages, presence and errors for display. Does not use the DOM.
+import { sanitizeName } from './names.js';
 import { locale, t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('./names.js').Names} Names */
 
-// ---- days and times ----
+// ---- dates and times ----
 
 const MINUTE_MS = 60000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 
-// Making a format is slow, using it is not. Whoever travels gets new ones.
+// Formatters are expensive to create, so they are cached until the time zone changes.
 let zone = '';
 let formats = makeFormats();
 function makeFormats() {
@@ -21,7 +21,7 @@ function makeFormats() {
     date: new Intl.DateTimeFormat(locale),
   };
 }
-export function lookAtZone() {
+export function refreshTimeZone() {
   const now = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (now !== zone) formats = makeFormats();
   zone = now;
@@ -29,53 +29,74 @@ export function lookAtZone() {
 
 /** @param {number} ms */
 const midnight = (ms) => new Date(ms).setHours(0, 0, 0, 0);
-/** Nights between the two. @param {number} ms @param {number} now */
-const nights = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY_MS); // a day may have 23 or 25 hours
+/**
+ * Returns the number of calendar days from `ms` to `now`.
+ * @param {number} ms
+ * @param {number} now
+ */
+const daysBetween = (ms, now) => Math.round((midnight(now) - midnight(ms)) / DAY_MS); // a day may have 23 or 25 hours
 
 /** @param {number} ms */
-export const clock = (ms) => formats.clock.format(ms);
-/** In the list of chats. @param {number} ms */
-export const when = (ms, now = Date.now()) => (nights(ms, now) === 0 ? clock(ms) : formats.date.format(ms));
-/** Above the messages of a day. @param {number} ms */
-export function day(ms, now = Date.now()) {
-  const ago = nights(ms, now);
+export const formatTime = (ms) => formats.clock.format(ms);
+/**
+ * Formats a timestamp for the chat list: the time if it is today, otherwise the date.
+ * @param {number} ms
+ */
+export const formatTimestamp = (ms, now = Date.now()) =>
+  daysBetween(ms, now) === 0 ? formatTime(ms) : formats.date.format(ms);
+/**
+ * Formats the date separator above a day's messages.
+ * @param {number} ms
+ */
+export function formatDay(ms, now = Date.now()) {
+  const ago = daysBetween(ms, now);
   if (ago === 0) return t.today;
   if (ago === 1) return t.yesterday;
   return (new Date(ms).getFullYear() === new Date(now).getFullYear() ? formats.day : formats.dayOfYear).format(ms);
 }
-/** @param {number} a @param {number} b */
+/**
+ * @param {number} a
+ * @param {number} b
+ */
 export const isSameDay = (a, b) => midnight(a) === midnight(b);
 
 const minutesFormat = new Intl.RelativeTimeFormat(locale);
-/** When somebody was last seen: the server tells it to the minute. @param {number} ms */
-export function longAgo(ms, now = Date.now()) {
+/**
+ * Formats a "last seen" time, which the server reports to the minute.
+ * @param {number} ms
+ */
+export function formatLastSeen(ms, now = Date.now()) {
   const minutes = Math.floor((now - ms) / MINUTE_MS);
   if (minutes < 2) return t.justNow;
   if (minutes < 60) return minutesFormat.format(-minutes, 'minute');
-  const ago = nights(ms, now);
+  const ago = daysBetween(ms, now);
   if (ago > 1) return t.onDay(formats.date.format(ms));
-  return ago === 1 ? t.yesterdayAt(clock(ms)) : t.atTime(clock(ms));
+  return ago === 1 ? t.yesterdayAt(formatTime(ms)) : t.atTime(formatTime(ms));
 }
 
-// ---- a line of a chat ----
+// ---- messages ----
 
-/** @param {Record<string, any>} rules */
+/** @param {import('../client/index.js').ChatRules} rules */
 function describeRules(rules = {}) {
   const doing = (/** @type {string} */ role) =>
     Object.entries(t.doing)
-      .filter(([rule]) => rules[rule] === role)
+      .filter(([rule]) => rules[/** @type {keyof typeof t.doing} */ (rule)] === role)
       .map(([, what]) => what);
   const roles = /** @type {const} */ (['member', 'admin', 'owner']).filter((role) => doing(role).length > 0);
   const lines = roles.map((role) => t.may(t.allowed[role], doing(role)));
   return [...lines, ...(rules.keepDays || lines.length === 0 ? [t.kept(rules.keepDays ?? 0)] : [])].join('; ');
 }
 
-/** @param {Names} names @param {string} me @param {string} user */
-export const callOf = (names, me, user) => (user === me ? t.You : names.of(user));
+/**
+ * @param {Names} names
+ * @param {string} me
+ * @param {string} user
+ */
+export const senderLabel = (names, me, user) => (user === me ? t.You : names.of(user));
 
 const SIZES = ['byte', 'kilobyte', 'megabyte', 'gigabyte'];
 /** @param {number} bytes */
-export function sizeOf(bytes) {
+export function formatSize(bytes) {
   const step = bytes < 1000 ? 0 : Math.min(SIZES.length - 1, Math.floor(Math.log10(bytes) / 3));
   const value = bytes / 1000 ** step;
   return new Intl.NumberFormat([], {
@@ -92,25 +113,33 @@ export function textOf({ deleted, body, attachments = [] }) {
     : body ||
         attachments
           .filter(({ preview }) => !preview)
-          .map(({ name, ref }) => clean(name ?? '') || ref)
+          .map(({ name, ref }) => sanitizeName(name ?? '') || ref)
           .join(', ');
 }
 
-/** The name or the picture of a group is new. @param {Message} message @param {string} who */
+/**
+ * Describes a change of a group's name or photo.
+ * @param {Message} message
+ * @param {string} who
+ */
 function describeCard({ name = '', attachments, off }, who) {
   if (attachments) return t.newPicture(who);
-  return off ? t.noPicture(who) : t.renamed(who, clean(name));
+  return off ? t.noPicture(who) : t.renamed(who, sanitizeName(name));
 }
 
-/** @param {Message} message @param {Names} names @param {string} me */
+/**
+ * @param {Message} message
+ * @param {Names} names
+ * @param {string} me
+ */
 export function describe(message, names, me) {
-  const who = callOf(names, me, message.sender);
+  const who = senderLabel(names, me, message.sender);
   const users = (message.users ?? []).map((user) => (user === me ? t.you : names.of(user)));
   switch (message.kind) {
     case 'text':
       return textOf(message);
     case 'created':
-      return t.started(who, clean(message.name ?? ''));
+      return t.started(who, sanitizeName(message.name ?? ''));
     case 'added':
       return t.added(who, users);
     case 'removed':
@@ -128,26 +157,29 @@ export function describe(message, names, me) {
   }
 }
 
-// ---- how somebody is ----
+// ---- presence ----
 
 /** @typedef {import('../client/index.js').PersonNow} PersonNow */
 
-// Of strangers, and of people who let nobody know, the server says `offline` without a time. That may be wrong, so it is not shown.
-/** @param {PersonNow} [person] */
-export const isUntold = (person) => person?.state === 'offline' && !person.lastSeenMs;
+/**
+ * For non-contacts and users who hide their presence, the server reports `offline` without a time. They may be online,
+ * so no status is shown.
+ * @param {PersonNow} [person]
+ */
+export const isPresenceHidden = (person) => person?.state === 'offline' && !person.lastSeenMs;
 
 /** @param {PersonNow} [person] */
-export function stateWords(person) {
-  if (!person || isUntold(person) || person.state === 'unknown') return '';
-  if (person.state === 'offline') return t.lastSeen(longAgo(person.lastSeenMs ?? 0));
+export function presenceText(person) {
+  if (!person || isPresenceHidden(person) || person.state === 'unknown') return '';
+  if (person.state === 'offline') return t.lastSeen(formatLastSeen(person.lastSeenMs ?? 0));
   const state = t.states[person.state ?? 'unknown'];
   return person.text ? `${state}: ${person.text}` : state;
 }
 
-// ---- what went wrong ----
+// ---- errors ----
 
 /** @param {number} count */
-export const unsentWords = (count) => t.unsent(count);
+export const unsentText = (count) => t.unsent(count);
 
 /** @param {{name: string, message: string}} error */
-export const problemWords = ({ name, message }) => /** @type {Record<string, string>} */ (t.problems)[name] ?? message;
+export const errorMessage = ({ name, message }) => /** @type {Record<string, string>} */ (t.problems)[name] ?? message;

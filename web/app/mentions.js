@@ -1,20 +1,19 @@
-// People whose name stands behind an @ notice the message. composer.js asks here whom a text mentions; while somebody types an @,
-// names to choose from stand above the box.
+// Mentions: finds the users that a text mentions with @, and shows autocomplete suggestions above the composer.
 import { html } from './lit.js';
 import { model } from './model.js';
-import { isChief } from './roles.js';
+import { isAdminOrOwner } from './roles.js';
 import { $ } from './text.js';
 import { t } from './texts.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 const OFFERED = 6;
-const PAGES_MAX = 10; // of members that are loaded to find one
-// What is typed, up to the cursor, ends with an @ and the beginning of a name. (No lookbehind here: Safari has it since 16.4 only.)
+const PAGES_MAX = 10; // maximum pages of members to load for suggestions
+// Matches an @ and a partial name just before the cursor. It avoids lookbehind, which needs Safari 16.4.
 const BEGUN = /(^|\s)@([^\s@]*)$/;
 const EVERYBODY = 'all';
 
-/** @type {string[]} names */
+/** @type {string[]} The suggested names. */
 let offered = [];
 let chosen = 0;
 
@@ -22,26 +21,32 @@ let chosen = 0;
 const others = ({ id, kind, peer }) =>
   (kind === 'direct' ? [peer] : [...(model.members.get(id)?.keys() ?? [])]).filter((user) => user && user !== model.me);
 
-// The longest first: "@Ann Lee" is not Ann.
-/** @param {Chat} chat */
+/**
+ * Returns the names that can be mentioned, longest first, so that "@Ann Lee" does not match Ann.
+ * @param {Chat} chat
+ */
 function namesOf(chat) {
   const names = others(chat).flatMap((user) =>
     [...new Set([model.names.publicOf(user), user])].map((name) => ({ user, name })),
   );
-  if (isChief(chat)) names.push({ user: EVERYBODY, name: EVERYBODY });
+  if (isAdminOrOwner(chat)) names.push({ user: EVERYBODY, name: EVERYBODY });
   return names.sort((a, b) => b.name.length - a.name.length);
 }
 
 /** @param {string} name */
-const called = (name) =>
+const mentionPattern = (name) =>
   new RegExp(`(^|\\s)@${name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}(?![\\p{L}\\p{N}_])`, 'giu');
 
-/** As send() and edit() of the client take it. @param {Chat} chat @param {string} text */
+/**
+ * Returns the mention options for the client's send() and edit().
+ * @param {Chat} chat
+ * @param {string} text
+ */
 export function mentionsIn(chat, text) {
   if (!text.includes('@')) return {};
   const found = new Set();
   for (const { user, name } of namesOf(chat)) {
-    const rest = text.replace(called(name), '$1 ');
+    const rest = text.replace(mentionPattern(name), '$1 ');
     if (rest !== text) found.add(user);
     text = rest;
   }
@@ -49,14 +54,16 @@ export function mentionsIn(chat, text) {
   return { mentions: [...found], mentionAll };
 }
 
-// ---- names to choose from ----
+// ---- autocomplete ----
 
 /** @returns {RegExpMatchArray | null} */
 const begun = () => $('text').value.slice(0, $('text').selectionStart).match(BEGUN);
 
 let isLoading = false;
-// Of a large group only the first members are here. More come when somebody is to be mentioned.
-/** @param {Chat} chat */
+/**
+ * Loads more members for suggestions. A large group starts with only its first page loaded.
+ * @param {Chat} chat
+ */
 async function loadRest({ id }) {
   isLoading = true;
   for (let i = 0; i < PAGES_MAX && model.openId === id && model.membersEnd.get(id); i++)
@@ -65,7 +72,7 @@ async function loadRest({ id }) {
 }
 
 /** @param {Chat} chat */
-export function offerNames(chat) {
+export function updateSuggestions(chat) {
   offer(chat);
   if (isLoading || !model.membersEnd.get(chat.id) || !$('text').value.includes('@')) return;
   loadRest(chat).then(() => model.openId === chat.id && $('text') && offer(chat));
@@ -84,7 +91,7 @@ function offer(chat) {
   chosen = 0;
   model.changed();
 }
-export function offerNone() {
+export function closeSuggestions() {
   offered = [];
   model.changed();
 }
@@ -92,14 +99,17 @@ export function offerNone() {
 /** @param {string} name */
 function take(name) {
   const found = begun();
-  offerNone();
+  closeSuggestions();
   if (!found) return;
   $('text').setRangeText(`@${name} `, (found.index ?? 0) + found[1].length, $('text').selectionStart, 'end');
   $('text').dispatchEvent(new Event('input'));
 }
 
-/** Was this key for the names? @param {KeyboardEvent} e */
-export function takeKey(e) {
+/**
+ * Handles a key press for the suggestion list. Returns true if the key was consumed.
+ * @param {KeyboardEvent} e
+ */
+export function handleSuggestionKey(e) {
   const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
   if (offered.length === 0 || !(step || ['Enter', 'Tab', 'Escape'].includes(e.key))) return false;
   e.preventDefault();
@@ -110,10 +120,10 @@ export function takeKey(e) {
   return true;
 }
 
-/** The chosen one, for the box. */
-export const chosenId = () => (offered.length > 0 ? `name-${chosen}` : undefined);
+/** Returns the element ID of the highlighted suggestion, for aria-activedescendant. */
+export const activeSuggestionId = () => (offered.length > 0 ? `name-${chosen}` : undefined);
 
-const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // the box keeps it
-export const offeredNames =
+const keepFocus = (/** @type {Event} */ e) => e.preventDefault(); // keep the focus in the composer
+export const suggestionList =
   () => html`<div id="names" class="names" role="listbox" aria-label=${t.peopleToMention} ?hidden=${offered.length === 0} @mousedown=${keepFocus}
   >${offered.map((name, i) => html`<div role="option" id="name-${i}" aria-selected=${i === chosen} @click=${() => take(name)}>${name}</div>`)}</div>`;

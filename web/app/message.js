@@ -1,23 +1,23 @@
-// How the lines of a chat look. conversation.js puts them into the page, menus.js has what one can do with a message.
-import { attachments, lookOfFiles } from './attachments.js';
-import { takeBack } from './composer.js';
-import { cancel, discard, giveBack, uploadOf, uploading } from './files.js';
+// Renders the rows of the message list: message bubbles, pending messages, system events and separators.
+import { attachments, attachmentDeps } from './attachments.js';
+import { restoreToComposer } from './composer.js';
+import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from './files.js';
 import { guard, html, nothing, repeat } from './lit.js';
 import { linesOf } from './lines.js';
 import { openMessageMenu, react } from './menus.js';
 import { model } from './model.js';
-import { avatar, complain, hue, linked } from './text.js';
+import { avatar, showError, hue, linkify } from './text.js';
 import { t } from './texts.js';
-import { callOf, clock, day, describe, problemWords, sizeOf, textOf } from './format.js';
+import { senderLabel, formatTime, formatDay, describe, errorMessage, formatSize, textOf } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 /** @typedef {import('../client/index.js').Pending} Pending */
 
 const MARKS = { sending: '◷', sent: '✓', delivered: '✓✓', read: '✓✓' };
-const LONG = 3000; // characters; of a longer message only so many are shown until somebody asks for all
+const LONG = 3000; // longer messages are collapsed to this many characters
 
-/** @type {Set<string>} ids of messages that are shown whole */
+/** @type {Set<string>} IDs of long messages that the user has expanded. */
 const whole = new Set();
 /** @param {string} id */
 function showWhole(id) {
@@ -25,9 +25,14 @@ function showWhole(id) {
   model.changed();
 }
 
-const call = (/** @type {string} */ user) => callOf(model.names, model.me, user);
+const call = (/** @type {string} */ user) => senderLabel(model.names, model.me, user);
 
-/** What became of an own message. @param {Chat} chat @param {number} seq @returns {keyof typeof MARKS} */
+/**
+ * Returns the delivery status of one of the user's own messages.
+ * @param {Chat} chat
+ * @param {number} seq
+ * @returns {keyof typeof MARKS}
+ */
 function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
   if (seq <= othersReadSeq) return 'read';
   return seq <= othersDeliveredSeq ? 'delivered' : 'sent';
@@ -35,8 +40,11 @@ function markOf({ othersReadSeq, othersDeliveredSeq }, seq) {
 
 // ---- parts of a message ----
 
-// Of a message without a text the quote has nothing: its files are in the message itself, if that is here.
-/** @param {import('../client/index.js').Quote} quote */
+/**
+ * Returns the text of a quote. A quote has no attachments, so for a message without text the file names come from the
+ * original message, if it is loaded.
+ * @param {import('../client/index.js').Quote} quote
+ */
 const quotedText = ({ seq = 0, body, deleted }) =>
   textOf({ body, deleted, ...(!body && !deleted && model.timeline.find(seq)) }) || '…';
 
@@ -49,14 +57,18 @@ const quoted = ({
 }) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
   class="quoted" dir="auto">${quotedText({ seq, body, deleted })}</span></button>`;
 
-// Each paragraph runs in its own direction, so the last one may end where the time would stand.
+// Each paragraph has its own direction, so a right-to-left last paragraph could overlap an inline timestamp.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 
-/** @param {string} id @param {string} text @param {{author?: string, time?: string}} [around] time: stands behind the text, if there is room */
+/**
+ * @param {string} id
+ * @param {string} text
+ * @param {{author?: string, time?: string}} [around] `time` is placed after the last line if it fits.
+ */
 function body(id, text, { author = '', time = '' } = {}) {
   const isCut = text.length > LONG && !whole.has(id);
   const isMixed = text.includes('\n') && LEFTWARD.test(text);
-  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linked(isCut ? `${text.slice(0, LONG)}…` : text)}${
+  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linkify(isCut ? `${text.slice(0, LONG)}…` : text)}${
     isCut ? html`<button class="plain whole" type="button" @click=${() => showWhole(id)}>${t.showAll}</button>` : ''
   }</div>`;
 }
@@ -64,9 +76,9 @@ function body(id, text, { author = '', time = '' } = {}) {
 /** @param {import('./files.js').Upload} upload */
 function progress(upload) {
   const { sent, size } = upload;
-  const words = sent > 0 ? t.sentOf(sizeOf(sent), sizeOf(size)) : sizeOf(size);
+  const words = sent > 0 ? t.sentOf(formatSize(sent), formatSize(size)) : formatSize(size);
   return html`<div class="upload"><progress max=${size} .value=${sent} aria-label=${t.filesOnWay}></progress><span>${words}</span>
-    <button class="plain cancel" type="button" @click=${() => writeAgain(upload.item)}>${t.cancel}</button></div>`;
+    <button class="plain cancel" type="button" @click=${() => editAndResend(upload.item)}>${t.cancel}</button></div>`;
 }
 
 /** @param {Message} message */
@@ -85,9 +97,9 @@ const tick = (mark) =>
 // ---- messages ----
 
 /**
- * The same template before and after the server has a message: its node stays, with what is selected in it.
- * @param {{classes: (string | false | undefined)[], text: any, time: string, seq?: number, sender?: any, forwarded?: any, quote?: any,
- *   attachments?: any, reactions?: any, mark?: keyof typeof MARKS | '', after?: any}} parts
+ * Renders a message bubble. Pending and stored messages share this template, so the DOM node and any text selection in
+ * it survive the server's confirmation.
+ * @param {import('./types.js').BubbleParts} parts
  */
 const bubble = ({
   classes,
@@ -105,7 +117,11 @@ const bubble = ({
   class="bubble ${classes.filter(Boolean).join(' ')}" data-seq=${seq ?? nothing}>${sender}${forwarded}${quote}${text}${attachments}${below}<div
   class="meta">${time}${tick(mark)}</div>${after}</div>`;
 
-/** @param {Chat} chat @param {Message} message @param {boolean} isNext */
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ * @param {boolean} isNext
+ */
 function stored(chat, message, isNext) {
   const { me, names } = model;
   const { seq, sender, deleted, forwarded, quote, editedMs, tsMs = 0 } = message;
@@ -113,7 +129,7 @@ function stored(chat, message, isNext) {
   const isAction = message.contentType === 'text/x-irc-action';
   const isForMe = !isMine && (message.mentionAll || message.mentions?.includes(me));
   const classes = [isMine && 'mine', isForMe && 'for-me', isAction && 'action', deleted && 'deleted', isNext && 'next'];
-  const time = editedMs ? `${t.edited} ${clock(tsMs)}` : clock(tsMs);
+  const time = editedMs ? `${t.edited} ${formatTime(tsMs)}` : formatTime(tsMs);
   const mark = model.isWaiting(seq) ? 'sending' : isMine ? markOf(chat, seq) : '';
   const withMark = mark ? `${time} ${MARKS[mark]}` : time;
   const isTextLast = !message.attachments?.length && !message.reactions?.length;
@@ -150,22 +166,24 @@ function stored(chat, message, isNext) {
   });
 }
 
-// What was refused for good, or takes too long, goes back to its writer with all that belongs to it.
-/** @param {Pending} item */
-function writeAgain(item) {
+/**
+ * Returns a failed or still uploading message to the composer, with its reply and attachments.
+ * @param {Pending} item
+ */
+function editAndResend(item) {
   const { chat } = model;
   if (!chat) return;
   const upload = uploadOf(item);
-  if (upload) cancel(upload);
-  else giveBack(item);
-  takeBack(chat, item.fields);
-  if (!upload) model.discard(item.id).catch(complain);
+  if (upload) cancelUpload(upload);
+  else restoreFiles(item);
+  restoreToComposer(chat, item.fields);
+  if (!upload) model.discard(item.id).catch(showError);
 }
 /** @param {Pending} item */
 function drop(item) {
   const upload = uploadOf(item);
-  if (upload) discard(upload);
-  else model.discard(item.id).catch(complain);
+  if (upload) discardUpload(upload);
+  else model.discard(item.id).catch(showError);
 }
 
 /** @param {Pending} item */
@@ -177,10 +195,10 @@ function waiting(item) {
     ? upload.files.map(({ name, size, type, picture }) => ({ ref: '', name, size, contentType: type, ...picture }))
     : fields.attachments;
   const replied = fields.replyTo && model.timeline.find(fields.replyTo);
-  const time = problem ? `${clock(atMs)} ${problemWords(problem)}` : clock(atMs);
+  const time = problem ? `${formatTime(atMs)} ${errorMessage(problem)}` : formatTime(atMs);
   const again =
     !fields.forward &&
-    html`<button class="plain again" type="button" @click=${() => writeAgain(item)}>${t.writeAgain}</button>`;
+    html`<button class="plain again" type="button" @click=${() => editAndResend(item)}>${t.writeAgain}</button>`;
   const actions = html`<div class="actions">${again || nothing}<button class="plain discard" type="button" @click=${() => drop(item)}>${t.discard}</button></div>`;
   return bubble({
     classes: ['mine', error && 'failed'],
@@ -193,13 +211,16 @@ function waiting(item) {
   });
 }
 
-// ---- all lines ----
+// ---- message list ----
 
-/** @param {Chat} chat @param {import('./lines.js').Line} line */
+/**
+ * @param {Chat} chat
+ * @param {import('./lines.js').Line} line
+ */
 function draw(chat, line) {
   switch (line.type) {
     case 'day':
-      return html`<div class="day"><span>${day(line.ms)}</span></div>`;
+      return html`<div class="day"><span>${formatDay(line.ms)}</span></div>`;
     case 'new':
       return html`<div class="first-new">${t.newMessages}</div>`;
     case 'event':
@@ -213,13 +234,16 @@ function draw(chat, line) {
   }
 }
 
-// All that the look of a line depends on: only lines where this has changed are made again.
-/** @param {Chat} chat @param {import('./lines.js').Line} line */
-function lookOf(chat, line) {
+/**
+ * Returns the dependencies of a row for guard(), so that unchanged rows are not re-rendered.
+ * @param {Chat} chat
+ * @param {import('./lines.js').Line} line
+ */
+function rowDeps(chat, line) {
   const { names, me } = model;
   switch (line.type) {
     case 'day':
-      return [day(line.ms)];
+      return [formatDay(line.ms)];
     case 'event':
       return [line.message, names.version];
     case 'readBy':
@@ -244,13 +268,13 @@ function lookOf(chat, line) {
         line.message.sender === me && markOf(chat, line.message.seq),
         whole.has(String(line.message.seq)),
         line.message.quote && quotedText(line.message.quote),
-        lookOfFiles(line.message.attachments),
+        attachmentDeps(line.message.attachments),
       ];
   }
 }
 
 /** @param {Chat} chat */
-export function lines(chat) {
+export function messageList(chat) {
   const { timeline, seen, me, readBy } = model;
   const pending = [...model.pending, ...uploading()];
   const hasRead = chat.kind === 'group' && readBy.seq === chat.last?.seq;
@@ -263,6 +287,6 @@ export function lines(chat) {
     me,
     readBy: hasRead ? readBy.count : 0,
   });
-  const look = (/** @type {import('./lines.js').Line} */ line) => guard(lookOf(chat, line), () => draw(chat, line));
+  const look = (/** @type {import('./lines.js').Line} */ line) => guard(rowDeps(chat, line), () => draw(chat, line));
   return repeat(all, (/** @type {import('./lines.js').Line} */ { key }) => key, look);
 }

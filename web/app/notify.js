@@ -1,35 +1,40 @@
-// Notifications of this browser: asks for permission when somebody wants them, and tells the server where to ring. If the server rings
-// no browsers, the page does it itself, as long as it is open. worker.js shows the notifications; a click on one comes back here and
-// opens its chat, and when that is read the notification goes.
+// Browser notifications: requests permission and registers a Web Push subscription with the server. If the server has
+// no Web Push key, the open page triggers notifications itself. worker.js displays them. Clicking one opens its chat,
+// and reading the chat closes it.
 import { model } from './model.js';
 import { openChat } from './open.js';
-import { isQuiet } from './quiet.js';
-import { isKept, ofBrowser } from './storage.js';
+import { isQuietHours } from './quiet.js';
+import { hasStorage, browserStorage } from './storage.js';
 import { t } from './texts.js';
-import { callOf, describe } from './format.js';
+import { senderLabel, describe } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Message} Message */
 
-const READ_MS = 500; // pause before read notifications are looked for
-const RING_MS = 1000; // after a pause the messages may come before the news of what was read elsewhere
-const PAGE = 'page'; // stands for a device in the hashes of chats that the page itself rings for
+const READ_MS = 500; // delay before closing the notifications of chats that were read
+// Delay before a local notification. After a reconnect, messages can arrive before the read receipts of other devices.
+const NOTIFY_DELAY_MS = 1000;
+const PAGE = 'page'; // device name used in the chat hashes of local notifications
 
-let key = ''; // with which one subscribes; empty: this server rings no browsers
-let wanted = new URLSearchParams(location.hash.slice(1)).get('chat'); // the hash of a chat: a click on a notification has opened this page
+let key = ''; // the server's VAPID public key; empty if Web Push is disabled
+// Hash of the chat to open, from a clicked notification.
+let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
 if (wanted !== null) history.replaceState(null, '', location.pathname);
 
-// Who has turned notifications on in this browser: {user, devices}. devices: for which of the user's devices a notification may be.
-const recall = () => JSON.parse(ofBrowser.getItem('notified') ?? 'null');
+// Returns {user, devices}: the user who enabled notifications in this browser, and the device names that a chat hash
+// may be based on.
+const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
-const canNotify = () => Boolean(isKept && globalThis.Notification && navigator.serviceWorker);
-const rings = () => Boolean(key && 'PushManager' in globalThis);
-/** Is there something to turn on, or to say about it? Browsers have notifications only on https and localhost. */
-export const mayNotify = () => canNotify() || !isSecureContext;
-const isMine = () => recall()?.user === model.me;
-export const isNotified = () => isMine() && Notification.permission === 'granted';
+const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
+const hasWebPush = () => Boolean(key && 'PushManager' in globalThis);
+/**
+ * Returns true if the menu should offer notifications. On plain HTTP it does, in order to explain that they need HTTPS.
+ */
+export const offersNotifications = () => canNotify() || !isSecureContext;
+const isMine = () => readRegistration()?.user === model.me;
+export const notificationsEnabled = () => isMine() && Notification.permission === 'granted';
 
-// ---- where to ring ----
+// ---- Web Push subscription ----
 
 /** @param {ArrayBuffer} bytes */
 const toText = (bytes) =>
@@ -38,7 +43,7 @@ const toText = (bytes) =>
     .replace(/\//g, '_')
     .replace(/=+$/, '');
 
-// A subscription is good for the key with which it was made.
+// Returns a subscription for the server's current key, replacing one that was created for another key.
 async function subscribe() {
   const worker = await navigator.serviceWorker.register('worker.js');
   const old = await worker.pushManager.getSubscription();
@@ -49,19 +54,19 @@ async function subscribe() {
 }
 
 /** @param {string[]} devices */
-const remember = (devices) =>
-  ofBrowser.setItem('notified', JSON.stringify({ user: model.me, devices: [PAGE, ...devices] }));
+const saveRegistration = (devices) =>
+  browserStorage.setItem('notified', JSON.stringify({ user: model.me, devices: [PAGE, ...devices] }));
 
 async function register() {
-  if (!rings()) return remember([]);
+  if (!hasWebPush()) return saveRegistration([]);
   const { endpoint, keys = {} } = (await subscribe()).toJSON();
   await model.client.registerPush({ platform: 'web', endpoint, p256dh: keys.p256dh, auth: keys.auth, key });
   const { devices = [] } = await model.client.pushes();
-  remember(devices.map(({ device }) => device));
+  saveRegistration(devices.map(({ device }) => device));
 }
 
-// In the user's language, and for the quiet hours that another client may set.
-function savePlace() {
+// Saves the time zone and locale, which the server uses for quiet hours and for the language of notifications.
+function saveLocale() {
   const { settings } = model.client.me;
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
   if (!settings.push?.zone)
@@ -70,70 +75,86 @@ function savePlace() {
       .catch(() => {});
 }
 
-/** Called by a click: browsers ask nobody otherwise. @param {boolean} on */
-export async function turnNotifications(on) {
+/**
+ * Enables or disables notifications. Call it from a click handler, because the permission prompt needs a user gesture.
+ * @param {boolean} on
+ */
+export async function setNotifications(on) {
   if (!isSecureContext) throw new Error(t.needsHttps);
   if (!on) return stopNotifying();
   if ((await Notification.requestPermission()) !== 'granted') throw new Error(t.notAllowed);
   await register();
-  savePlace();
+  saveLocale();
 }
 
-// Waits for no server: without a subscription nothing arrives here.
+// Disables notifications. It does not wait for the server, because unsubscribing already stops delivery.
 export async function stopNotifying() {
   if (!isMine()) return;
-  ofBrowser.removeItem('notified');
+  browserStorage.removeItem('notified');
   model.client.registerPush().catch(() => {});
   const worker = await navigator.serviceWorker.getRegistration();
   await (await worker?.pushManager?.getSubscription())?.unsubscribe();
   for (const one of (await worker?.getNotifications()) ?? []) one.close();
 }
 
-// ---- the page rings ----
+// ---- local notifications ----
 
 const isLookedAt = () => model.isActive && document.hasFocus();
 
 /** @param {Message} message */
-async function ring(message) {
+async function notifyLocally(message) {
   const { client, names, me } = model;
-  if (rings() || !isNotified() || isLookedAt() || message.kind !== 'text' || message.deleted || message.sender === me)
+  if (
+    hasWebPush() ||
+    !notificationsEnabled() ||
+    isLookedAt() ||
+    message.kind !== 'text' ||
+    message.deleted ||
+    message.sender === me
+  )
     return;
-  await new Promise((done) => setTimeout(done, RING_MS));
+  await new Promise((done) => setTimeout(done, NOTIFY_DELAY_MS));
   const chat = client.chat(message.chat);
   const isMuted = chat && chat.mutedUntilMs > Date.now() && !message.mentions?.includes(me);
-  if (!chat || chat.request || chat.readSeq >= message.seq || isMuted || isQuiet(client.me.settings.push)) return;
+  if (!chat || chat.request || chat.readSeq >= message.seq || isMuted || isQuietHours(client.me.settings.push)) return;
   const words = describe(message, names, me);
-  const body = chat.kind === 'direct' ? words : `${callOf(names, me, message.sender)}: ${words}`;
+  const body = chat.kind === 'direct' ? words : `${senderLabel(names, me, message.sender)}: ${words}`;
   const worker = await navigator.serviceWorker.ready;
   worker.active?.postMessage({ title: model.titleOf(chat), body, chat: await hashOf(PAGE, chat.id) });
 }
 
-// ---- which chat ----
+// ---- chat hashes ----
 
-// The server names a chat by the first half of SHA-256(device, 0, chat).
-/** @param {string} device @param {string} chat */
+/**
+ * Computes the hash that identifies a chat in a push payload: the first 16 bytes of SHA-256(device, 0, chat), in hex.
+ * @param {string} device
+ * @param {string} chat
+ */
 async function hashOf(device, chat) {
   const hash = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(`${device}\0${chat}`));
   return Array.from(new Uint8Array(hash, 0, 16), (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** @param {string} hash @returns {Promise<Chat | undefined>} */
+/**
+ * @param {string} hash
+ * @returns {Promise<Chat | undefined>}
+ */
 async function chatOf(hash) {
-  for (const device of recall()?.devices ?? []) {
+  for (const device of readRegistration()?.devices ?? []) {
     for (const chat of model.client.chats) if (hash === (await hashOf(device, chat.id))) return chat;
   }
 }
 
 async function openWanted() {
   const hash = wanted;
-  const isLast = model.client.connection.live; // no more chats will come
+  const isLast = model.client.connection.live; // the chat list is complete
   const chat = hash ? await chatOf(hash) : undefined;
   if (hash !== wanted || !(chat || isLast)) return;
   wanted = null;
   if (chat) openChat(chat.id);
 }
 
-// ---- what is read ----
+// ---- closing read notifications ----
 
 let reading = 0;
 async function closeRead() {
@@ -146,17 +167,17 @@ async function closeRead() {
 }
 
 export function startNotifications() {
-  let said = ''; // the connection for which the subscription was said
+  let said = ''; // the session for which the subscription was last registered
   model.client.on('connection', ({ state, server }) => {
     key = server?.pushKey ?? key;
     if (state !== 'online' || !server || said === server.session) return;
     said = server.session;
-    if (canNotify() && isNotified()) register().catch(() => {}); // the next start tries again
+    if (canNotify() && notificationsEnabled()) register().catch(() => {}); // retried on the next connection
   });
-  model.client.on('message', (message) => void ring(message).catch(() => {}));
+  model.client.on('message', (message) => void notifyLocally(message).catch(() => {}));
   model.onChange(() => {
     if (wanted) openWanted();
-    if (canNotify() && isNotified()) reading ||= window.setTimeout(closeRead, READ_MS);
+    if (canNotify() && notificationsEnabled() && !reading) reading = window.setTimeout(closeRead, READ_MS);
   });
   navigator.serviceWorker?.addEventListener('message', (e) => {
     e.ports[0].postMessage(isMine() && (!e.data.looks || isLookedAt()));

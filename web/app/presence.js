@@ -1,15 +1,19 @@
-// Who is in view is watched, and nobody else: the client then tells how they are. Of whom nothing is known, nothing is shown.
-import { lookAtFaces } from './avatars.js';
+// Subscribes to the presence (online status) of the users who are currently visible, and of no others.
+import { fetchAvatars } from './avatars.js';
 import { model } from './model.js';
 import { $ } from './text.js';
-import { lookAtZone } from './format.js';
+import { refreshTimeZone } from './format.js';
 
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const AGAIN_MS = 30000; // words like "5 minutes ago" are made anew, and days at midnight
-const LOOK_MS = 600; // the server takes 20 lists in 10 s
+const REFRESH_MS = 30000; // interval for refreshing relative times and date labels
+const WATCH_INTERVAL_MS = 600; // the server allows 20 watch requests per 10 s
 
-/** @param {Element | null} box @param {string} selector @returns {HTMLElement[]} */
+/**
+ * @param {Element | null} box
+ * @param {string} selector
+ * @returns {HTMLElement[]}
+ */
 function inView(box, selector) {
   if (!box) return [];
   const { top, bottom } = box.getBoundingClientRect();
@@ -19,12 +23,12 @@ function inView(box, selector) {
   });
 }
 
-let told = '';
+let watched = '';
 
 /** @param {Chat} [chat] */
 const personOf = (chat) => chat?.peer ?? '';
 
-function look() {
+function updateWatched() {
   const listed = inView($('chats'), 'button[data-chat]').map((row) =>
     personOf(model.client.chat(row.dataset.chat ?? '')),
   );
@@ -36,31 +40,32 @@ function look() {
         ...listed,
       ];
   const users = [...new Set(all)].filter((user) => user && user !== model.me);
-  lookAtFaces([model.me, ...users]);
-  if (users.join() === told) return;
-  told = users.join();
+  fetchAvatars([model.me, ...users]);
+  if (users.join() === watched) return;
+  watched = users.join();
   model.client.watch(users);
 }
 
 let due = 0;
 let looked = 0;
-/** Soon: when the views have been drawn, and not too often. */
-function lookSoon() {
-  const wait = Math.max(0, looked + LOOK_MS - performance.now());
-  due ||= window.setTimeout(() => {
+/** Schedules an update of the watched users after the render, at most once per LOOK_MS. */
+function scheduleUpdate() {
+  if (due) return;
+  const wait = Math.max(0, looked + WATCH_INTERVAL_MS - performance.now());
+  due = window.setTimeout(() => {
     due = 0;
     looked = performance.now();
-    look();
+    updateWatched();
   }, wait);
 }
 
 export function startPresence() {
-  model.onChange(lookSoon);
-  document.addEventListener('scroll', lookSoon, true);
-  addEventListener('resize', lookSoon);
-  document.addEventListener('visibilitychange', lookSoon);
+  model.onChange(scheduleUpdate);
+  document.addEventListener('scroll', scheduleUpdate, true);
+  addEventListener('resize', scheduleUpdate);
+  document.addEventListener('visibilitychange', scheduleUpdate);
   setInterval(() => {
-    lookAtZone();
+    refreshTimeZone();
     if (!document.hidden) model.changed();
-  }, AGAIN_MS);
+  }, REFRESH_MS);
 }

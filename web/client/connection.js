@@ -1,5 +1,5 @@
-// Carries out what a session decides: opens and closes its way to the server, asks for tokens, and wakes it when it is due.
-// engine.js has one, and so has web/parley.js.
+// Performs the I/O for the session state machine (session.js): opens and closes the transport, fetches tokens and runs
+// the session's timer. Used by engine.js and web/parley.js.
 import { decode, encode } from './codec.js';
 
 /**
@@ -8,27 +8,26 @@ import { decode, encode } from './codec.js';
  * @typedef {import('./internal.js').Frame} Frame
  */
 
-const TOKEN_MS = 30000;
-const SLEEP_MAX_MS = 3600000; // timers of browsers end at 2^31 ms
+const TOKEN_TIMEOUT_MS = 30000;
+const SLEEP_MAX_MS = 3600000; // browser timers overflow at 2^31 ms
 
-export class Line {
+export class ConnectionDriver {
   #session;
-  #o;
-  /** @type {import('./internal.js').Wire | null} */
-  #wire = null;
+  #options;
+  /** @type {import('./internal.js').Transport | null} */
+  #transport = null;
   #isActing = false;
-  #isOver = false;
+  #isClosed = false;
   /** @type {unknown} */
   #timer = null;
 
   /**
    * @param {Session} session
-   * @param {{url: string, token: () => string | Promise<string>, open: import('./internal.js').OpenWire, clock: import('./internal.js').Clock,
-   *   act: (action: Action) => void}} options  act: gets the actions that are not carried out here
+   * @param {import('./internal.js').DriverOptions} options
    */
   constructor(session, options) {
     this.#session = session;
-    this.#o = options;
+    this.#options = options;
   }
 
   get online() {
@@ -38,13 +37,16 @@ export class Line {
     return this.#session.phase;
   }
 
-  /** Tell the session something, and carry out what it wants. @param {(session: Session, now: number) => void} what */
-  tell(what) {
-    const { clock } = this.#o;
+  /**
+   * Runs a function on the session, then executes the actions that the session has queued.
+   * @param {import('./internal.js').SessionUpdate} change
+   */
+  update(change) {
+    const { clock } = this.#options;
     const session = this.#session;
-    if (this.#isOver) return;
-    what(session, clock.now());
-    if (this.#isActing) return; // called by an action: the loop below goes on with what is new
+    if (this.#isClosed) return;
+    change(session, clock.now());
+    if (this.#isActing) return; // re-entrant call: the loop below picks up the new actions
     this.#isActing = true;
     try {
       for (let actions = session.take(); actions.length > 0; actions = session.take())
@@ -58,54 +60,59 @@ export class Line {
   }
 
   tick() {
-    this.tell((session, now) => session.tick(now, this.#wire?.buffered));
+    this.update((session, now) => session.tick(now, this.#transport?.buffered));
   }
 
-  /** Nothing comes of it any more. */
+  /** Disconnects permanently. No more actions are executed afterwards. */
   close() {
-    this.tell((session) => session.disconnect());
-    this.#isOver = true;
-    this.#o.clock.clear(this.#timer);
+    this.update((session) => session.disconnect());
+    this.#isClosed = true;
+    this.#options.clock.clear(this.#timer);
   }
 
   /** @param {Action} action */
   #act(action) {
-    if (action.do === 'token') this.#askToken();
+    if (action.do === 'token') this.#fetchToken();
     else if (action.do === 'open') this.#open();
-    else if (action.do === 'write') this.#wire?.send(encode(action.frame));
+    else if (action.do === 'write') this.#transport?.send(encode(action.frame));
     else if (action.do === 'drop') this.#drop();
-    else this.#o.act(action);
+    else this.#options.act(action);
   }
 
   #drop() {
-    this.#wire?.close();
-    this.#wire = null;
+    this.#transport?.close();
+    this.#transport = null;
   }
 
   #open() {
-    const { url, open } = this.#o;
-    const wire = open(url, {
-      opened: () => this.#wire === wire && this.tell((session, now) => session.opened(now)),
+    const { url, open } = this.#options;
+    const transport = open(url, {
+      opened: () => this.#transport === transport && this.update((session, now) => session.opened(now)),
       text: (text) => {
-        if (this.#wire === wire)
-          this.tell((session, now) => decode(text).forEach((frame) => session.received(frame, now)));
+        if (this.#transport === transport)
+          this.update((session, now) => {
+            for (const frame of decode(text)) session.received(frame, now);
+          });
       },
-      closed: (code, reason) => this.#wire === wire && this.tell((session, now) => session.closed(code, reason, now)),
+      closed: (code, reason) =>
+        this.#transport === transport && this.update((session, now) => session.closed(code, reason, now)),
     });
-    this.#wire = wire;
+    this.#transport = transport;
   }
 
-  async #askToken() {
-    const { token, clock } = this.#o;
+  async #fetchToken() {
+    const { token, clock } = this.#options;
     /** @type {unknown} */
     let timer;
-    const late = new Promise((_, fail) => (timer = clock.set(() => fail(new Error('no token came')), TOKEN_MS)));
+    const timeout = new Promise(
+      (_, fail) => (timer = clock.set(() => fail(new Error('the token callback timed out')), TOKEN_TIMEOUT_MS)),
+    );
     try {
-      const given = await Promise.race([Promise.resolve().then(token), late]);
-      if (typeof given !== 'string' || !given) throw new Error('the token is no text');
-      this.tell((session, now) => session.tokenGiven(given, now));
+      const given = await Promise.race([Promise.resolve().then(token), timeout]);
+      if (typeof given !== 'string' || !given) throw new Error('the token callback must return a non-empty string');
+      this.update((session, now) => session.tokenGiven(given, now));
     } catch (error) {
-      this.tell((session, now) => session.tokenFailed(error instanceof Error ? error.message : String(error), now));
+      this.update((session, now) => session.tokenFailed(error instanceof Error ? error.message : String(error), now));
     } finally {
       clock.clear(timer);
     }

@@ -1,9 +1,10 @@
-// The messages on this device: entries of the inbox and pages of the server go in, pages and search results come out.
+// Local message store. Saves inbox entries and history pages, and serves pages and search results.
 //
-// Each entry of a chat is a row, also those that only change an older one. Between `from` and `head` of its chat no row is
-// missing, so pages from there need no server. Other rows are pages that somebody looked at further up; they are kept in step
-// like all others. A message carries in `asOf` up to which entry of its chat it has all changes.
-import { changeMessage, changeQuote, isLine, presentMessage, takeEntry } from './chats.js';
+// Every entry of a chat is a row, including entries that only modify an earlier one. The rows from a chat's `from` to
+// its `head` have no gaps, so that range can be read without the server. Rows outside it come from older pages that the
+// user viewed, and receive the same updates. A message's `asOf` is the last entry of its chat that has been applied to
+// it.
+import { changeMessage, changeQuote, isDisplayed, toPublicMessage, applyEntry } from './chats.js';
 import { Search } from './search.js';
 
 /**
@@ -13,26 +14,26 @@ import { Search } from './search.js';
  * @typedef {import('./protocol.js').Page} Page
  */
 
-const SLACK = 1.25; // messages are dropped when a chat has so many times what it keeps
-const PIECE = 5000; // rows that are read at once while a search waits for them …
-const SMALL_PIECE = 500; // … and while nobody does: they take a few ms
+const SLACK = 1.25; // a chat is trimmed when it exceeds its `keep` limit by this factor
+const INDEX_BATCH = 5000; // rows indexed per batch while a search is waiting
+const IDLE_INDEX_BATCH = 500; // rows indexed per batch in idle time; this takes a few ms
 
 /** @param {number} n */
-export const number = (n) => String(n).padStart(16, '0');
+export const padded = (n) => String(n).padStart(16, '0');
 /** @param {string} chat @param {number} seq */
-const rowOf = (chat, seq) => `m/${chat}/${number(seq)}`;
+const rowOf = (chat, seq) => `m/${chat}/${padded(seq)}`;
 /** @param {string} chat @param {number} quoted @param {number} reply */
-const quoteOf = (chat, quoted, reply) => `q/${chat}/${number(quoted)}/${number(reply)}`;
+const quoteOf = (chat, quoted, reply) => `q/${chat}/${padded(quoted)}/${padded(reply)}`;
 
-// Rows as they will be when this is written.
+// A write batch under construction. Reads through it see the batch's own rows.
 class Changes {
   /** @type {Map<string, any>} */
   put = new Map();
   /** @type {[string, string][]} */
   clear = [];
-  /** @type {Map<string, StoredMessage>} messages that have changed, the last state of each */
+  /** @type {Map<string, StoredMessage>} The latest version of each changed message. */
   changed = new Map();
-  /** @type {Set<string>} chats of which entries are missing here */
+  /** @type {Set<string>} Chats in which entries were skipped. */
   gaps = new Set();
   #rows;
 
@@ -63,59 +64,65 @@ class Changes {
 
 export class Messages {
   #rows;
-  #book;
+  #cache;
   #me;
   #keep;
-  /** @type {{texts: Search, next: string} | null} texts of the rows before this key; '': of all */
+  /**
+   * The search index. It covers the rows before the key `next`, or all rows if `next` is ''.
+   * @type {{texts: Search, next: string} | null}
+   */
   #index = null;
-  /** @type {Promise<unknown>} the last of those that read rows and write them back: one at a time */
+  /** @type {Promise<unknown>} The tail of the queue that serializes read-modify-write operations. */
   #last = Promise.resolve();
 
   /**
-   * @param {import('./internal.js').Rows} rows @param {import('./chat_cache.js').Book} book @param {string} me
-   * @param {number} keep entries of a chat; the server has the older ones
+   * @param {import('./internal.js').Rows} rows
+   * @param {import('./chat_cache.js').ChatCache} cache
+   * @param {string} me
+   * @param {number} keep The number of entries to keep per chat.
    */
-  constructor(rows, book, me, keep) {
+  constructor(rows, cache, me, keep) {
     this.#keep = keep;
     this.#rows = rows;
-    this.#book = book;
+    this.#cache = cache;
     this.#me = me;
   }
 
   /** @template T @param {() => Promise<T>} work @returns {Promise<T>} */
-  alone(work) {
+  serialize(work) {
     const result = this.#last.then(work);
     this.#last = result.catch(() => {});
     return result;
   }
 
   /**
-   * Take entries of the inbox, and keep them with their chats.
+   * Applies inbox entries and persists them together with their chats.
    * @param {StoredMessage[]} entries
-   * @returns {Promise<{changed: Message[], stale: Message[], gaps: Set<string>}>} older messages as they are now; edits whose text only the
-   *   server has; chats of which entries before these are missing
+   * @returns {Promise<{changed: Message[], stale: Message[], gaps: Set<string>}>} `changed` has the earlier messages
+   *   that were updated. `stale` has the edits whose text must be fetched from the server. `gaps` has the chats in
+   *   which entries were skipped.
    */
-  takeEntries(entries) {
-    return this.alone(async () => {
+  applyEntries(entries) {
+    return this.serialize(async () => {
       const changes = new Changes(this.#rows);
       const stale = [];
       for (const entry of entries) {
-        await this.#take(entry, changes);
+        await this.#apply(entry, changes);
         if (entry.kind === 'edited' && entry.off) stale.push(entry);
       }
       await this.#write(changes);
-      return { changed: [...changes.changed.values()].map(presentMessage), stale, gaps: changes.gaps };
+      return { changed: [...changes.changed.values()].map(toPublicMessage), stale, gaps: changes.gaps };
     });
   }
 
   /** @param {StoredMessage} entry @param {Changes} changes */
-  async #take(entry, changes) {
-    const chat = this.#book.edit(entry.chat);
+  async #apply(entry, changes) {
+    const chat = this.#cache.edit(entry.chat);
     const key = rowOf(chat.id, entry.seq);
     const before = chat.head;
-    takeEntry(chat, entry, this.#me);
+    applyEntry(chat, entry, this.#me);
     if (before > 0 && entry.seq > before + 1) {
-      // one was away: what is here may have changed
+      // The skipped entries may have modified stored messages, so discard those.
       this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
@@ -127,14 +134,19 @@ export class Messages {
     const old = entry.seq <= before ? await changes.get(key) : undefined;
     if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.seq });
     if (entry.quote) changes.put.set(quoteOf(chat.id, entry.quote.seq, entry.seq), entry.seq);
-    if (isLine(entry) || !entry.refSeq) return;
+    if (isDisplayed(entry) || !entry.refSeq) return;
     const target = await changes.get(rowOf(chat.id, entry.refSeq));
     if (target) changes.replace(target, changeMessage(target, entry, this.#me));
     if (chat.last?.seq === entry.refSeq) chat.last = changeMessage(chat.last, entry, this.#me);
     if (entry.kind === 'edited' || entry.kind === 'deleted') await this.#changeQuotes(entry, changes);
   }
 
-  /** Everything before this entry. @param {string} chat @param {number} seq @param {Changes} changes */
+  /**
+   * Deletes all entries of a chat before `seq`.
+   * @param {string} chat
+   * @param {number} seq
+   * @param {Changes} changes
+   */
   #drop(chat, seq, changes) {
     changes.drop(`m/${chat}/`, rowOf(chat, seq));
     changes.drop(`q/${chat}/`, quoteOf(chat, seq, 0));
@@ -154,33 +166,38 @@ export class Messages {
 
   /** @param {Changes} changes */
   async #write({ put, clear }) {
-    await this.#rows.write({ clear, put: [...put, ...this.#book.takeRows()] });
+    await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()] });
     if (!this.#index) return;
     const { texts, next } = this.#index;
     if (clear.length > 0)
-      this.#index = null; // rare: the next search begins anew
+      this.#index = null; // rare; the next search rebuilds the index
     else for (const [key, value] of put) if (key.startsWith('m/') && (!next || key < next)) putText(texts, value);
   }
 
-  /** The inbox begins anew: nothing that is here can be trusted. @param {Put[]} put */
+  /**
+   * Deletes all messages and chats for a resync.
+   * @param {Put[]} put Rows to store in the same write.
+   */
   clear(put) {
-    return this.alone(async () => {
+    return this.serialize(async () => {
       const clear = /** @type {[string, string][]} */ (['m', 'q', 'c'].map((table) => [`${table}/`, `${table}0`]));
-      await this.#rows.write({ clear, put: [...put, ...this.#book.takeRows()] });
+      await this.#rows.write({ clear, put: [...put, ...this.#cache.takeDirtyRows()] });
       this.#index = null;
     });
   }
 
   /**
-   * Keep a page of the server. before: it was asked for what is before this entry; 0: for the newest.
-   * @param {Page} page @param {number} [before] absent: for something else
+   * Stores a history page from the server.
+   * @param {Page} page
+   * @param {number} [before] The seq before which the page was requested, or 0 for the newest page. Omit it for a
+   *   page that does not extend the stored range.
    */
-  takePage(page, before) {
-    return this.alone(async () => {
+  storePage(page, before) {
+    return this.serialize(async () => {
       const changes = new Changes(this.#rows);
       const asOf = page.lastSeq ?? 0;
       const later = (await this.#rows.range(rowOf(page.chat, asOf + 1), `m/${page.chat}0`)).filter(
-        (entry) => !isLine(entry),
+        (entry) => !isDisplayed(entry),
       );
       const messages = page.messages ?? [];
       const old = await this.#rows.get(messages.map(({ seq }) => rowOf(page.chat, seq)));
@@ -194,23 +211,28 @@ export class Messages {
         if (message.quote) changes.put.set(quoteOf(page.chat, message.quote.seq, message.seq), message.seq);
       });
       if (before !== undefined) this.#extend(page, before);
-      await this.#forget(page.chat, page.oldestAvailable ?? 1, changes);
+      await this.#dropExpired(page.chat, page.oldestAvailable ?? 1, changes);
       await this.#write(changes);
     });
   }
 
-  /** The server has deleted what was before this entry: so does the device. @param {string} id @param {number} oldest @param {Changes} changes */
-  async #forget(id, oldest, changes) {
-    const chat = this.#book.get(id);
+  /**
+   * Deletes the entries before `oldest`, which have expired on the server.
+   * @param {string} id
+   * @param {number} oldest
+   * @param {Changes} changes
+   */
+  async #dropExpired(id, oldest, changes) {
+    const chat = this.#cache.get(id);
     if (oldest === 1 || !chat || (await this.#rows.range(rowOf(id, 0), rowOf(id, oldest), 1)).length === 0) return;
     this.#drop(id, oldest, changes);
     if (chat.head < oldest || chat.from > oldest) return;
-    Object.assign(this.#book.edit(id), { from: oldest, atStart: true });
+    Object.assign(this.#cache.edit(id), { from: oldest, atStart: true });
   }
 
   /** @param {Page} page @param {number} before */
   #extend(page, before) {
-    const chat = this.#book.edit(page.chat);
+    const chat = this.#cache.edit(page.chat);
     const first = page.messages?.[0]?.seq ?? 0;
     const last = before ? before - 1 : (page.lastSeq ?? 0);
     if (chat.head === 0) {
@@ -218,68 +240,90 @@ export class Messages {
       chat.from = first;
       chat.head = last;
     } else if (last < chat.from - 1 || first > chat.from) {
-      return; // a hole would be between them
+      return; // the page is not adjacent to the stored range
     }
     if (first) chat.from = Math.min(chat.from, first);
     chat.atStart = !page.hasMore;
   }
 
   /**
-   * Lines from the gapless part of a chat.
-   * @param {string} id @param {{before?: number, after?: number, limit: number}} where
-   * @returns {Promise<{messages: Message[], hasMore: boolean, isWhole: boolean}>} isWhole: the server could add nothing
+   * Reads messages from the stored range of a chat, which has no gaps.
+   * @param {string} id
+   * @param {{before?: number, after?: number, limit: number}} where
+   * @returns {Promise<{messages: Message[], hasMore: boolean, isComplete: boolean}>} `isComplete` is true if the server
+   *   could not add anything to the result.
    */
   async read(id, { before, after, limit }) {
-    const chat = this.#book.get(id);
-    if (!chat || chat.head === 0) return { messages: [], hasMore: true, isWhole: false };
+    const chat = this.#cache.get(id);
+    if (!chat || chat.head === 0) return { messages: [], hasMore: true, isComplete: false };
     const { from, head, atStart } = chat;
     if (after !== undefined) {
-      if (after < from - 1) return { messages: [], hasMore: true, isWhole: false };
-      const lines = await this.#collect(id, after + 1, head, limit, 1);
-      return { messages: lines, hasMore: lines.length === limit && lines[limit - 1].seq < head, isWhole: true };
+      if (after < from - 1) return { messages: [], hasMore: true, isComplete: false };
+      const messages = await this.#collect(id, after + 1, head, limit, 1);
+      return {
+        messages,
+        hasMore: messages.length === limit && messages[limit - 1].seq < head,
+        isComplete: true,
+      };
     }
     if (before !== undefined && (before < from || before > head + 1))
-      return { messages: [], hasMore: true, isWhole: false };
-    const lines = await this.#collect(id, from, (before ?? head + 1) - 1, limit, -1);
-    const hasMore = !atStart || (lines.length === limit && lines[0].seq > from);
-    return { messages: lines, hasMore, isWhole: lines.length === limit || atStart };
+      return { messages: [], hasMore: true, isComplete: false };
+    const messages = await this.#collect(id, from, (before ?? head + 1) - 1, limit, -1);
+    const hasMore = !atStart || (messages.length === limit && messages[0].seq > from);
+    return { messages, hasMore, isComplete: messages.length === limit || atStart };
   }
 
-  /** Up to limit lines from low..high, from its beginning (1) or its end (-1). @param {string} id @param {number} low @param {number} high @param {number} limit @param {1 | -1} step */
+  /**
+   * Reads up to `limit` messages with a seq in low..high.
+   * @param {string} id
+   * @param {number} low
+   * @param {number} high
+   * @param {number} limit
+   * @param {1 | -1} step 1 to start at `low`, -1 to start at `high`.
+   */
   async #collect(id, low, high, limit, step) {
     /** @type {StoredMessage[]} */
-    let lines = [];
-    while (low <= high && lines.length < limit) {
+    let messages = [];
+    while (low <= high && messages.length < limit) {
       const begin = step > 0 ? low : Math.max(low, high - limit + 1);
       const end = step > 0 ? Math.min(high, low + limit - 1) : high;
-      const rows = (await this.#rows.range(rowOf(id, begin), rowOf(id, end + 1))).filter(isLine);
-      lines = step > 0 ? [...lines, ...rows].slice(0, limit) : [...rows, ...lines].slice(-limit);
+      const rows = (await this.#rows.range(rowOf(id, begin), rowOf(id, end + 1))).filter(isDisplayed);
+      messages = step > 0 ? [...messages, ...rows].slice(0, limit) : [...rows, ...messages].slice(-limit);
       if (step > 0) low = end + 1;
       else high = begin - 1;
     }
-    return lines.map(presentMessage);
+    return messages.map(toPublicMessage);
   }
 
-  /** These messages, as far as they are on the device. @param {{chat: string, seq: number}[]} places @returns {Promise<Message[]>} */
+  /**
+   * Returns those of the given messages that are stored locally.
+   * @param {{chat: string, seq: number}[]} places
+   * @returns {Promise<Message[]>}
+   */
   async get(places) {
     const rows = await this.#rows.get(places.map(({ chat, seq }) => rowOf(chat, seq)));
-    return rows.filter(Boolean).map(presentMessage);
+    return rows.filter(Boolean).map(toPublicMessage);
   }
 
   /** @param {string} words @param {{chat?: string, limit?: number}} [options] */
   async search(words, options) {
-    while (this.#index?.next !== '') await this.readTexts(PIECE);
+    while (this.#index?.next !== '') await this.extendIndex(INDEX_BATCH);
     return this.get(this.#index?.texts.find(words, options) ?? []);
   }
 
-  /** Read on for the search. @param {number} [most] rows @returns {Promise<boolean>} has it all texts now? */
-  readTexts(most = SMALL_PIECE) {
-    return this.alone(async () => {
-      const index = (this.#index ??= { texts: new Search(), next: 'm/' });
+  /**
+   * Adds the next batch of rows to the search index.
+   * @param {number} [batchSize] The batch size in rows.
+   * @returns {Promise<boolean>} True if the index is complete.
+   */
+  extendIndex(batchSize = IDLE_INDEX_BATCH) {
+    return this.serialize(async () => {
+      this.#index ??= { texts: new Search(), next: 'm/' };
+      const index = this.#index;
       if (!index.next) return true;
-      const rows = await this.#rows.range(index.next, 'm0', most);
+      const rows = await this.#rows.range(index.next, 'm0', batchSize);
       for (const row of rows) putText(index.texts, row);
-      const last = rows.length < most ? undefined : rows[rows.length - 1];
+      const last = rows.length < batchSize ? undefined : rows[rows.length - 1];
       index.next = last ? `${rowOf(last.chat, last.seq)}\0` : '';
       return !last;
     });

@@ -1,10 +1,10 @@
-// What the user does, from the call to the last word on it. engine.js has one.
+// Sends the user's changes (mutations) reliably, from the API call to the final result. Owned by engine.js.
 //
-//   write() -> row of the outbox -> session -> answer, or its entry, whichever comes first
+//    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
 import { lengthOf } from './codec.js';
 import { isChange } from './optimistic.js';
 import { ParleyError } from './errors.js';
-import { number } from './messages.js';
+import { padded } from './messages.js';
 import { Outbox } from './outbox.js';
 
 /**
@@ -12,76 +12,78 @@ import { Outbox } from './outbox.js';
  * @typedef {import('./internal.js').OutboxItem} OutboxItem
  * @typedef {import('./protocol.js').Message} Message
  * @typedef {import('./index.js').ErrorData} ErrorData
- * @typedef {{done: (value: any) => void, fail: (error: Error) => void}} Promised
+ * @typedef {import('./internal.js').Promised} Promised
  */
 
-const OUTBOX_MAX = 10000; // that wait
-const REFUSED_MAX = 1000; // that are kept for their writer, the newest
+const OUTBOX_MAX = 10000; // pending mutations
+const REFUSED_MAX = 1000; // rejected messages kept for the user to correct; the oldest are dropped
 const TEXT_MAX = 100000; // code points
 const DRAFT_MAX = 4000;
-const LONG = 100; // who has more pending is told at most each …
-const LONG_MS = 100; // … since each telling has all of them
-const SOON_MS = 5000; // nobody who closes waits for what the server takes later than that
+const THROTTLE_ABOVE = 100; // longer outboxes throttle `pending` events, which carry the whole list
+const THROTTLE_MS = 100; // interval between throttled `pending` events
+const SOON_MS = 5000; // close() does not wait for a mutation with a longer retry delay
 
-// Requests that the server knows again by their id.
+// Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|rules))$/;
 
-/** @param {OutboxItem} item @param {OutboxItem} [value] absent: delete the row @returns {import('./internal.js').Put} */
-const rowOf = ({ n }, value) => [`o/${number(n)}`, value];
+/**
+ * @param {OutboxItem} item
+ * @param {OutboxItem} [value] Omit it to delete the row.
+ * @returns {import('./internal.js').Put}
+ */
+const rowOf = ({ n }, value) => [`o/${padded(n)}`, value];
 
-export class Writer {
-  #o;
+export class Mutations {
+  #options;
   #outbox;
-  /** @type {Map<string, {promise: Promise<any>} & Promised>} by id of an outbox item */
+  /** @type {Map<string, {promise: Promise<any>} & Promised>} The callers' promises, by outbox item ID. */
   #results = new Map();
-  /** @type {Map<number, string>} key of a request -> id of its outbox item */
+  /** @type {Map<number, string>} Request key -> outbox item ID. */
   #sending = new Map();
-  /** @type {Map<string, ErrorData>} by id of an outbox item: why the server does not take it yet */
+  /** @type {Map<string, ErrorData>} Outbox item ID -> the temporary error that delays it. */
   #delays = new Map();
   #lastItem = 0;
-  #isGoingOn = false;
-  /** @type {unknown} of a long list that is to be told */
-  #late;
+  #isSendScheduled = false;
+  /** @type {unknown} The timer of a throttled `pending` event. */
+  #throttleTimer;
   #whenSettled = () => {};
-  #isOver = false;
+  #isClosed = false;
 
-  /**
-   * @param {{clock: import('./internal.js').Clock, emit: import('./internal.js').Emit, book: import('./chat_cache.js').Book, messages: import('./messages.js').Messages,
-   *   echo: import('./optimistic.js').Echo, isOnline: () => boolean, keep: (batch: import('./internal.js').Batch) => Promise<void>,
-   *   request: (frame: Frame, answer: (frame: Frame) => void) => number, show: () => void, tellChanged: (messages: Message[]) => void,
-   *   written: (chat: string) => void}} options  request: gives its key; written: the user no longer types there
-   */
+  /** @param {import('./internal.js').MutationsOptions} options */
   constructor(options) {
-    this.#o = options;
-    this.#outbox = new Outbox((user) => options.book.directWith(user));
+    this.#options = options;
+    this.#outbox = new Outbox((user) => options.cache.directWith(user));
   }
 
-  /** @param {OutboxItem[]} items as they are kept */
+  /** @param {OutboxItem[]} items The items read from storage. */
   load(items) {
     this.#outbox.items = items;
     this.#lastItem = items.at(-1)?.n ?? 0;
-    this.#dropRefused();
+    this.#trimRejected();
   }
   get items() {
     return this.#outbox.items;
   }
-  /** What applications see of them. */
+  /** The outbox items as the application sees them. */
   get pending() {
     return this.items.map(({ n, count, ...item }) => ({
       ...item,
       ...(this.#delays.has(item.id) && { delay: this.#delays.get(item.id) }),
     }));
   }
-  /** Rows of all that the server has not confirmed. */
+  /** The rows of all items that the server has not confirmed. */
   get rows() {
     return this.items.filter((item) => !item.sent).map((item) => rowOf(item, item));
   }
 
-  /** Does somebody wait for an answer? */
+  /** True if a caller is waiting for a result. */
   get isAwaited() {
     return this.#results.size > 0;
   }
-  /** Is there a last word on everything, also on what an earlier run has left? What the server takes only later does not count. */
+  /**
+   * True if every mutation has a final result, including those left by an earlier run. Mutations with a long retry
+   * delay are ignored.
+   */
   get isSettled() {
     const isSoon = (/** @type {string} */ id) => (this.#delays.get(id)?.afterMs ?? 0) < SOON_MS;
     for (const id of this.#results.keys()) if (isSoon(id)) return false;
@@ -95,34 +97,39 @@ export class Writer {
     });
   }
 
-  /** What is not sent yet stays in the rows. */
+  /** Rejects all promises. Unsent mutations stay in storage. */
   close() {
-    this.#isOver = true;
-    if (this.#late) this.#tellPending();
-    this.abandon({ name: 'closed', message: 'the client was closed before the server had it', code: 0 });
+    this.#isClosed = true;
+    if (this.#throttleTimer) this.#emitPending();
+    this.abandon({ name: 'closed', message: 'the client was closed before the server confirmed the request', code: 0 });
   }
-  /** Nobody waits for answers any more. @param {ErrorData} error why */
+  /**
+   * Rejects all promises with this error. The mutations stay in the outbox.
+   * @param {ErrorData} error
+   */
   abandon(error) {
     for (const { fail } of this.#results.values()) fail(new ParleyError(error));
     this.#results.clear();
   }
 
   /**
-   * Keep it, then send it until the server has an answer.
-   * @param {string} type @param {Record<string, any>} fields @param {string} id said again with the same id, it is done once
+   * Persists a mutation, then sends it until the server returns a final response.
+   * @param {string} type
+   * @param {Record<string, any>} fields
+   * @param {string} id The idempotency key: repeated calls with the same ID are executed once.
    * @returns {Promise<any>}
    */
   write(type, fields, id) {
     const known = this.#results.get(id);
     if (known) return known.promise;
-    const problem = this.#problemOf(type, fields);
+    const problem = this.#validate(type, fields);
     if (problem) return Promise.reject(new ParleyError(problem));
     const item = this.#outbox.find(id);
     if (item?.sent) return Promise.resolve(item.sent);
     if (item?.error) return Promise.reject(new ParleyError(item.error));
     const result = this.#newResult(id);
-    this.#o.written(fields.chat);
-    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#o.clock.wall() });
+    this.#options.written(fields.chat);
+    if (!item) this.#put({ id, n: ++this.#lastItem, type, fields, atMs: this.#options.clock.wall() });
     return result;
   }
 
@@ -130,134 +137,149 @@ export class Writer {
   #newResult(id) {
     const result = /** @type {{promise: Promise<any>} & Promised} */ ({});
     result.promise = new Promise((done, fail) => Object.assign(result, { done, fail }));
-    result.promise.catch(() => {}); // who does not wait for it hears `refused`
+    result.promise.catch(() => {}); // callers that ignore the promise get the `refused` event
     this.#results.set(id, result);
     return result.promise;
   }
 
   /** @param {string} type @param {Record<string, any>} fields @returns {ErrorData | undefined} */
-  #problemOf(type, { body }) {
-    if (this.#isOver) return { name: 'closed', message: 'the client is closed', code: 0 };
-    const most = type === 'draft' ? DRAFT_MAX : TEXT_MAX;
-    const length = typeof body === 'string' && body.length > most ? lengthOf(body) : 0;
-    if (length > most)
-      return { name: 'text_too_long', message: `${length} characters; at most ${most} are possible`, code: 104 };
+  #validate(type, { body }) {
+    if (this.#isClosed) return { name: 'closed', message: 'the client is closed', code: 0 };
+    const limit = type === 'draft' ? DRAFT_MAX : TEXT_MAX;
+    const length = typeof body === 'string' && body.length > limit ? lengthOf(body) : 0;
+    if (length > limit)
+      return { name: 'text_too_long', message: `the text has ${length} characters; the limit is ${limit}`, code: 104 };
     const isFull = this.items.length >= OUTBOX_MAX && this.items.filter(({ error }) => !error).length >= OUTBOX_MAX;
-    if (isFull) return { name: 'outbox_full', message: `${OUTBOX_MAX} requests wait already`, code: 0 };
+    if (isFull)
+      return { name: 'outbox_full', message: `the outbox is full: ${OUTBOX_MAX} requests are pending`, code: 0 };
   }
 
   /** @param {OutboxItem} item */
   async #put(item) {
     if (item.type === 'read') item.count = await this.#countAt(item);
-    await this.#o.keep({ put: [rowOf(item, item)] });
+    await this.#options.keep({ put: [rowOf(item, item)] });
     const replaced = this.#outbox.put(item);
-    if (replaced.length > 0) await this.#o.keep({ put: replaced.map((one) => rowOf(one)) });
+    if (replaced.length > 0) await this.#options.keep({ put: replaced.map((one) => rowOf(one)) });
     for (const { id } of replaced) this.#settle(id, ({ done }) => done({ type: 'done' }));
     this.#touch(item);
-    this.#goOn();
+    this.#scheduleSend();
   }
 
-  // A thousand that were written at once are told and sent at once: both look at all of them.
-  #goOn() {
-    if (this.#isGoingOn) return;
-    this.#isGoingOn = true;
+  // Batches the `pending` event and the sending for a burst of mutations, because both scan the whole outbox.
+  #scheduleSend() {
+    if (this.#isSendScheduled) return;
+    this.#isSendScheduled = true;
     queueMicrotask(() => {
-      this.#isGoingOn = false;
-      this.#tell();
+      this.#isSendScheduled = false;
+      this.#notify();
       this.send();
     });
   }
 
-  /** Countable messages up to the one that was read. @param {OutboxItem} item */
+  /**
+   * Returns the number of countable messages up to the one that a `read` item refers to.
+   * @param {OutboxItem} item
+   */
   async #countAt({ fields: { chat, seq } }) {
-    const { book, messages } = this.#o;
-    const record = book.get(chat);
+    const { cache, messages } = this.#options;
+    const record = cache.get(chat);
     if (!record || seq >= (record.last?.seq ?? 0)) return record?.count ?? 0;
     return (await messages.get([{ chat, seq }]))[0]?.count ?? 0;
   }
 
-  /** Send those whose turn it is. */
+  /** Sends the items that are ready. */
   send() {
-    if (!this.#o.isOnline()) return;
+    if (!this.#options.isOnline()) return;
     for (const item of this.#outbox.next()) {
       const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
       let key = 0;
-      key = this.#o.request({ ...item.fields, type: item.type, ...id }, (frame) => {
+      key = this.#options.request({ ...item.fields, type: item.type, ...id }, (frame) => {
         this.#sending.delete(key);
         this.#delays.delete(item.id);
         this.#finish(item, frame);
       });
-      if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id); // it may be refused at once
+      if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id); // it may have been rejected synchronously
     }
   }
 
-  /** The server wants to be asked again later. @param {number} key @param {Frame} frame */
+  /**
+   * Records that the server has asked for a request to be retried later.
+   * @param {number} key
+   * @param {Frame} frame
+   */
   delayed(key, { name, message = name, code = 0, afterMs = 0 }) {
     const id = this.#sending.get(key);
     const last = id && this.#delays.get(id);
     if (!id || (last && last.name === name && (last.afterMs ?? 0) >= afterMs)) return;
     this.#delays.set(id, { name, message, code, afterMs });
-    this.#tell();
+    this.#notify();
   }
 
-  /** An own entry says as much as the answer to its request, and may be faster. @param {Message} entry */
+  /**
+   * Completes a mutation from its own inbox entry, which can arrive before the response.
+   * @param {Message} entry
+   */
   arrived({ chat, seq, messageId, tsMs, clientMsgId }) {
     const item = clientMsgId ? this.#outbox.find(clientMsgId) : undefined;
     if (!item) return;
     this.#finish(item, { type: 'ack', chat, seq, messageId, tsMs, clientMsgId });
     this.#outbox.remove(item);
-    this.#tell();
+    this.#notify();
     this.send();
   }
 
-  /** Entries of confirmed items come no more: the chats come anew. */
+  /** Drops confirmed items after a resync, because their inbox entries will never arrive. */
   reset() {
     this.#outbox.settle();
-    this.#tell();
+    this.#notify();
   }
 
-  /** The last word on an item. @param {OutboxItem} given @param {Frame} frame */
+  /**
+   * Handles the final response to an item.
+   * @param {OutboxItem} given
+   * @param {Frame} frame
+   */
   #finish(given, frame) {
-    const { book, echo, keep } = this.#o;
+    const { cache, optimistic, keep } = this.#options;
     const item = this.#outbox.find(given.id);
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
     if (type === 'error')
-      return this.#refuse(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
-    const isHere = item.type !== 'send' || book.has(answer.chat, answer.seq);
+      return this.#reject(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
+    const isHere = item.type !== 'send' || cache.has(answer.chat, answer.seq);
     if (isHere) this.#outbox.remove(item);
-    else this.#outbox.confirm(item, /** @type {any} */ (answer)); // it is shown as pending until its entry comes
+    else this.#outbox.confirm(item, /** @type {any} */ (answer)); // stays in `pending` until its entry arrives
     keep({ put: [rowOf(item)] });
-    if (isChange(item) && !book.has(answer.chat, answer.seq))
-      echo.confirm({ ...item, sent: /** @type {any} */ (answer) });
-    if (answer.chat) book.begin(answer.chat, item);
-    book.confirm(item, this.#o.clock.wall());
+    if (isChange(item) && !cache.has(answer.chat, answer.seq))
+      optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
+    if (answer.chat) cache.begin(answer.chat, item);
+    cache.confirm(item, this.#options.clock.wall());
     this.#settle(item.id, ({ done }) => done(answer));
-    book.touch(item); // a message that it changes looks as before
-    this.#tell();
+    cache.touch(item); // no `changed` event: the optimistic update already showed the result
+    this.#notify();
     this.send();
   }
 
   /** @param {OutboxItem} item @param {ErrorData} error */
-  #refuse(item, error) {
+  #reject(item, error) {
     const refused = this.#outbox.refuse(item, error);
     const isText = item.type === 'send';
     if (!isText) this.#outbox.remove(refused);
-    this.#o.keep({ put: [rowOf(item, isText ? refused : undefined)] });
-    this.#dropRefused();
+    this.#options.keep({ put: [rowOf(item, isText ? refused : undefined)] });
+    this.#trimRejected();
     this.#settle(item.id, ({ fail }) => fail(new ParleyError(error)));
     this.#changed(item);
-    this.#o.emit('refused', refused);
+    this.#options.emit('refused', refused);
     this.send();
   }
 
-  // A program that never takes them back has room for others all the same.
-  #dropRefused() {
+  // Limits the number of rejected messages, for programs that never cancel them.
+  #trimRejected() {
     if (this.items.length <= REFUSED_MAX) return;
     const old = this.items.filter(({ error }) => error).slice(0, -REFUSED_MAX);
     if (old.length === 0) return;
     this.#outbox.drop(old);
-    this.#o.keep({ put: old.map((item) => rowOf(item)) });
+    this.#options.keep({ put: old.map((item) => rowOf(item)) });
   }
 
   /** @param {string} id @param {(result: Promised) => void} how */
@@ -270,26 +292,26 @@ export class Writer {
   /** @param {OutboxItem} item */
   #changed(item) {
     this.#touch(item);
-    this.#tell();
+    this.#notify();
   }
   /** @param {OutboxItem} item */
   #touch(item) {
-    const { book, messages, tellChanged } = this.#o;
-    book.touch(item);
+    const { cache, messages, emitChanged } = this.#options;
+    cache.touch(item);
     if (isChange(item))
-      messages.alone(() => messages.get([/** @type {any} */ (item.fields)])).then(tellChanged, () => {});
+      messages.serialize(() => messages.get([/** @type {any} */ (item.fields)])).then(emitChanged, () => {});
   }
-  #tell() {
-    if (this.items.length <= LONG) this.#tellPending();
-    else this.#late ??= this.#o.clock.set(() => this.#tellPending(), LONG_MS);
-    this.#o.show();
+  #notify() {
+    if (this.items.length <= THROTTLE_ABOVE) this.#emitPending();
+    else this.#throttleTimer ??= this.#options.clock.set(() => this.#emitPending(), THROTTLE_MS);
+    this.#options.show();
     if (this.isSettled) this.#whenSettled();
   }
 
-  #tellPending() {
-    this.#o.clock.clear(this.#late);
-    this.#late = undefined;
-    this.#o.emit('pending', this.pending);
+  #emitPending() {
+    this.#options.clock.clear(this.#throttleTimer);
+    this.#throttleTimer = undefined;
+    this.#options.emit('pending', this.pending);
   }
 
   /** @param {string} id */
@@ -297,8 +319,8 @@ export class Writer {
     const item = this.#outbox.find(id);
     if (!item || item.sent || this.#outbox.isBusy(item)) return false;
     this.#outbox.remove(item);
-    await this.#o.keep({ put: [rowOf(item)] });
-    this.#settle(id, ({ fail }) => fail(new ParleyError({ name: 'cancelled', message: 'taken back' })));
+    await this.#options.keep({ put: [rowOf(item)] });
+    this.#settle(id, ({ fail }) => fail(new ParleyError({ name: 'cancelled', message: 'the request was cancelled' })));
     this.#changed(item);
     return true;
   }

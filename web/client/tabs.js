@@ -1,35 +1,37 @@
-// One engine for all tabs of a browser. The tab that holds a lock has it; the others call it over a BroadcastChannel and hear
-// its events. When that tab is closed, or the browser has put it to sleep, another one takes over and the calls without
-// an answer are made again there, which does nothing twice.
+// Shares one engine between all tabs of a browser, with leader election. The tab that holds a lock runs the engine. The
+// other tabs call it and receive its events over a BroadcastChannel. When the leader is closed or frozen, another tab
+// takes over. Unanswered calls are then repeated there, which is safe because they are idempotent.
 import { ParleyError } from './errors.js';
 import { locks } from './storage/locks.js';
 
 /**
  * @typedef {import('./engine.js').Engine} Engine
- * @typedef {{method: string, args: any[], done: (value: any) => void, fail: (error: Error) => void}} Call
- * What client.js gives. begin: everything as it is now. take: what is new. broken: start again.
- * @typedef {{start: (emit: import('./internal.js').Emit, broken: (error: Error) => void) => Promise<Engine>,
- *   begin: (snapshot: import('./internal.js').Snapshot) => void, take: import('./internal.js').Emit}} Owner
+ * @typedef {import('./internal.js').Call} Call
+ * @typedef {import('./internal.js').EngineOwner} Owner
+ * @typedef {import('./internal.js').Resolve} Resolve
  */
 
-const TICK_MS = 1000; // a tab that somebody looks at keeps the engine awake: browsers slow down timers of the others
+const TICK_MS = 1000; // visible tabs drive the engine's timers, which browsers throttle in hidden tabs
 const PAUSE_MS = 100;
-const pause = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
-const ASLEEP_MS = 6000; // without a word from the engine's tab so long, this one takes over
-// While an engine moves there are two for a moment. What the other one tells is on the device already, so it comes only once; all else is
-// in the next snapshot.
-const TAKEN = new Set(['message', 'changed']);
+const sleep = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
+const LEADER_TIMEOUT_MS = 6000; // a tab takes over if the leader is silent for this long
+// Two engines overlap briefly during a handover. The other engine has already persisted these events and they will not
+// be repeated, so they must be passed on. The next snapshot covers all other events.
+const FORWARDED = new Set(['message', 'changed']);
 
-/** The engine of a program, or of the only tab. */
-export class Alone {
+/** Runs an engine that is not shared, as in Node. */
+export class LocalEngine {
   #owner;
   /** @type {Engine | null} */
   #engine = null;
-  #isOver = false;
-  #waiting = 0; // calls
-  /** @type {() => void} */
+  #isClosed = false;
+  #waiting = 0; // calls waiting for an engine
+  /** @type {Resolve} */
   #begun = () => {};
-  /** @type {Promise<void>} there is an engine, the first or the next one after one whose rows took no more, or there will be none */
+  /**
+   * Resolves when an engine has started (initially or after a storage failure), or when none will.
+   * @type {Promise<void>}
+   */
   #ready = new Promise((done) => (this.#begun = done));
 
   /** @param {Owner} owner */
@@ -40,7 +42,7 @@ export class Alone {
     try {
       await this.#start();
     } catch (error) {
-      this.#isOver = true;
+      this.#isClosed = true;
       throw error;
     } finally {
       this.#begun();
@@ -48,9 +50,9 @@ export class Alone {
   }
   async #start() {
     const { start, take, begin } = this.#owner;
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     const engine = await start(take, () => (this.#ready = this.#restart()));
-    if (this.#isOver) return engine.close();
+    if (this.#isClosed) return engine.close();
     this.#engine = engine;
     begin(engine.snapshot());
   }
@@ -60,14 +62,18 @@ export class Alone {
     await engine?.close().catch(() => {});
     await this.#start();
   }
-  // What an engine leaves without an answer at its end is done by the next one: it does nothing twice.
-  /** @param {string} method @param {any[]} args @returns {Promise<any>} */
+  /**
+   * Calls an engine method. If the engine is replaced during the call, the call is repeated on the new one.
+   * @param {string} method
+   * @param {any[]} args
+   * @returns {Promise<any>}
+   */
   async call(method, args) {
     const engine = this.#engine;
     try {
       if (engine) return await /** @type {any} */ (engine)[method](...args);
     } catch (error) {
-      if (engine === this.#engine || this.#isOver) throw error;
+      if (engine === this.#engine || this.#isClosed) throw error;
     }
     this.#waiting++;
     await this.#ready;
@@ -75,47 +81,58 @@ export class Alone {
     if (!this.#engine) throw new ParleyError({ name: 'closed', message: 'the client is closed' });
     return this.call(method, args);
   }
-  /** What was called before is done first. @param {boolean} isErased */
+  /**
+   * Stops the engine after the calls that are already waiting.
+   * @param {boolean} isErased
+   */
   async stop(isErased) {
     if (this.#waiting > 0) await this.#ready;
-    this.#isOver = true;
+    this.#isClosed = true;
     if (!isErased) await this.#engine?.finish();
     await this.#engine?.close();
     this.#engine = null;
   }
 }
 
-export class Shared {
+/** Runs the engine while this tab is the leader, and otherwise forwards calls to the leader. */
+export class SharedEngine {
   #owner;
   #name;
   #tab;
   #channel;
   /** @type {Engine | null} */
   #engine = null;
-  /** @type {Map<number, Call>} without an answer */
+  /** @type {Map<number, Call>} Calls that have no result yet. */
   #calls = new Map();
   #lastCall = 0;
-  #heard = 0;
-  #asking = new AbortController(); // for the lock
+  #leaderSeenAt = 0;
+  #lockRequest = new AbortController(); // aborts the pending lock request
   #isStealing = false;
   #release = () => {};
   #leave = () => {};
-  /** @type {() => void} */
+  /** @type {Resolve} */
   #begun = () => {};
   /** @type {ReturnType<typeof setInterval> | undefined} */
   #ticker;
-  #isOver = false;
-  /** @type {Promise<void>} this tab knows what the engine has */
+  #isClosed = false;
+  /** @type {Promise<void>} Resolves when this tab has received its first snapshot. */
   #ready = Promise.resolve();
-  #isAlone = false; // where the browser forbids a site to keep anything there are no locks: each tab has an engine of its own
-  /** @type {(value?: void) => void} */
+  #isAlone = false; // If the browser blocks storage, there are no locks, and each tab runs its own engine.
+  /** @type {Resolve} */
   #arrive = () => {};
-  /** @type {Promise<void>} this tab has a lock by which others notice its end */
-  #isHere = new Promise((done) => (this.#arrive = done));
-  /** @type {Set<string>} tabs whose end is waited for */
+  /**
+   * Resolves when this tab holds its own lock, which lets the leader detect when the tab closes.
+   * @type {Promise<void>}
+   */
+  #hasOwnLock = new Promise((done) => (this.#arrive = done));
+  /** @type {Set<string>} The other tabs that this leader monitors. */
   #others = new Set();
 
-  /** @param {Owner} owner @param {string} name the same in all tabs that share @param {string} tab */
+  /**
+   * @param {Owner} owner
+   * @param {string} name The name of the channel and lock, the same in all tabs that share an engine.
+   * @param {string} tab
+   */
   constructor(owner, name, tab) {
     this.#owner = owner;
     this.#name = name;
@@ -124,28 +141,32 @@ export class Shared {
   }
 
   start() {
-    const begun = new Promise((/** @type {(value: void) => void} */ done) => (this.#begun = done));
+    const begun = new Promise((/** @type {Resolve} */ done) => (this.#begun = done));
     this.#ready = begun;
-    this.#channel.onmessage = ({ data }) => this.#receive(data); // until now the last client of this page may still be closing
-    const stays = new Promise((/** @type {(value: void) => void} */ done) => (this.#leave = done)); // or until the tab ends
-    const stay = () => (this.#arrive(), stays);
+    // Not set earlier, because the page's previous client may still have been closing.
+    this.#channel.onmessage = ({ data }) => this.#receive(data);
+    const stays = new Promise((/** @type {Resolve} */ done) => (this.#leave = done));
+    const stay = () => {
+      this.#arrive();
+      return stays;
+    };
     locks.request(`${this.#name} ${this.#tab}`, {}, stay).catch(() => (this.#isAlone = true));
-    this.#heard = performance.now();
+    this.#leaderSeenAt = performance.now();
     this.#ticker = setInterval(() => this.#tick(), TICK_MS);
     this.#compete();
     this.#greet();
     return begun;
   }
 
-  // Who hears it gives the snapshot, and waits for the end of this tab.
+  // Announces this tab. The leader responds with a snapshot and starts monitoring the tab.
   async #greet() {
-    await this.#isHere;
-    if (!this.#isOver) this.#channel.postMessage({ hello: this.#tab });
+    await this.#hasOwnLock;
+    if (!this.#isClosed) this.#channel.postMessage({ hello: this.#tab });
   }
 
   /** @param {string} method @param {any[]} args @returns {Promise<any>} */
   call(method, args) {
-    if (this.#isOver) return Promise.reject(new ParleyError({ name: 'closed', message: 'the client is closed' }));
+    if (this.#isClosed) return Promise.reject(new ParleyError({ name: 'closed', message: 'the client is closed' }));
     return new Promise((done, fail) => {
       const n = ++this.#lastCall;
       this.#calls.set(n, { method, args, done, fail });
@@ -154,59 +175,62 @@ export class Shared {
   }
 
   /**
-   * What was written is sent first; until then the engine works for the other tabs, too.
-   * @param {boolean} isErased all tabs end: none of them is to take over
+   * Sends pending mutations, then stops. Until then the engine keeps serving the other tabs.
+   * @param {boolean} isErased All tabs are stopping, so none of them must take over.
    */
   async stop(isErased) {
-    if (!isErased && this.#calls.size > 0) await Promise.race([this.#ready, pause(ASLEEP_MS)]);
+    if (!isErased && this.#calls.size > 0) await Promise.race([this.#ready, sleep(LEADER_TIMEOUT_MS)]);
     if (!isErased) await this.#engine?.finish();
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#leave();
     clearInterval(this.#ticker);
-    this.#asking.abort();
+    this.#lockRequest.abort();
     const engine = this.#engine;
     this.#engine = null;
     await engine?.close();
-    for (let ms = 0; isErased && this.#others.size > 0 && ms < ASLEEP_MS; ms += PAUSE_MS) await pause();
+    for (let ms = 0; isErased && this.#others.size > 0 && ms < LEADER_TIMEOUT_MS; ms += PAUSE_MS) await sleep();
     this.#release();
     if (!engine) this.#channel.postMessage({ bye: this.#tab });
     this.#channel.close();
     for (const { fail } of this.#calls.values())
       fail(new ParleyError({ name: 'closed', message: 'the client was closed' }));
     this.#calls.clear();
-    this.#begun(); // who still waits for the beginning
+    this.#begun(); // release callers that still wait for start()
   }
 
-  // ---- which tab has the engine ----
+  // ---- leader election ----
 
-  // Wait for the lock, have the engine while it is held, and wait again.
+  // Waits for the lock, runs the engine while holding it, and repeats.
   async #compete() {
-    while (!this.#isOver) {
-      const options = this.#isStealing ? { steal: true } : { signal: this.#asking.signal };
+    while (!this.#isClosed) {
+      const options = this.#isStealing ? { steal: true } : { signal: this.#lockRequest.signal };
       this.#isStealing = false;
       try {
         const lead = () => this.#lead();
         await (this.#isAlone ? lead() : locks.request(this.#name, options, lead));
       } catch {
-        await this.#unseat(); // another tab took over while this one slept, or this one is about to
-        await pause();
+        await this.#stepDown(); // another tab stole the lock, or this tab is about to steal it
+        await sleep();
       }
     }
   }
 
-  /** Holds the lock until the returned promise ends. @returns {Promise<void>} */
+  /**
+   * Runs the engine. The lock is held until the returned promise settles.
+   * @returns {Promise<void>}
+   */
   async #lead() {
-    if (this.#isOver) return;
-    const held = new Promise((/** @type {(value: void) => void} */ done) => (this.#release = done));
+    if (this.#isClosed) return;
+    const held = new Promise((/** @type {Resolve} */ done) => (this.#release = done));
     const { start, begin, take } = this.#owner;
     const engine = await start(
       (event, detail) => {
-        if (!this.#isOver) this.#channel.postMessage({ event, detail });
+        if (!this.#isClosed) this.#channel.postMessage({ event, detail });
         return take(event, detail);
       },
-      () => this.#unseat(),
+      () => this.#stepDown(),
     );
-    if (this.#isOver) return engine.close();
+    if (this.#isClosed) return engine.close();
     this.#engine = engine;
     begin(engine.snapshot());
     this.#begun();
@@ -215,29 +239,29 @@ export class Shared {
     return held;
   }
 
-  async #unseat() {
+  async #stepDown() {
     const engine = this.#engine;
     this.#engine = null;
     await engine?.close().catch(() => {});
     this.#release();
-    this.#heard = performance.now();
+    this.#leaderSeenAt = performance.now();
     this.#greet();
   }
 
   #tick() {
     if (this.#engine || document.hidden) {
-      this.#heard = performance.now();
+      this.#leaderSeenAt = performance.now();
       return;
     }
     this.#channel.postMessage({ tick: this.#tab });
-    if (performance.now() - this.#heard < ASLEEP_MS) return;
-    this.#heard = performance.now();
+    if (performance.now() - this.#leaderSeenAt < LEADER_TIMEOUT_MS) return;
+    this.#leaderSeenAt = performance.now();
     this.#isStealing = true;
-    this.#asking.abort();
-    this.#asking = new AbortController();
+    this.#lockRequest.abort();
+    this.#lockRequest = new AbortController();
   }
 
-  // ---- between tabs ----
+  // ---- messages between tabs ----
 
   /** @param {number} n */
   async #send(n) {
@@ -246,12 +270,12 @@ export class Shared {
     const { method, args } = call;
     if (!this.#engine) return this.#channel.postMessage({ call: n, tab: this.#tab, method, args });
     const engine = this.#engine;
-    const result = await answerOf(engine, method, args);
-    if (engine === this.#engine || !result.error) this.#take(n, result);
+    const result = await invoke(engine, method, args);
+    if (engine === this.#engine || !result.error) this.#settle(n, result);
   }
 
   /** @param {number} n @param {{value?: any, error?: import('./index.js').ErrorData}} result */
-  #take(n, { value, error }) {
+  #settle(n, { value, error }) {
     const call = this.#calls.get(n);
     this.#calls.delete(n);
     if (error) call?.fail(new ParleyError(error));
@@ -261,20 +285,24 @@ export class Shared {
   /** @param {any} message */
   #receive(message) {
     if (this.#isAlone) return;
-    if (this.#engine && TAKEN.has(message.event)) this.#owner.take(message.event, message.detail);
+    if (this.#engine && FORWARDED.has(message.event)) this.#owner.take(message.event, message.detail);
     if (this.#engine) return void this.#serve(this.#engine, message);
-    if (message.leader || message.tock || message.event || message.to === this.#tab) this.#heard = performance.now();
+    if (message.leader || message.tock || message.event || message.to === this.#tab)
+      this.#leaderSeenAt = performance.now();
     if (message.leader) this.#greet();
     if (message.event) this.#owner.take(message.event, message.detail);
     if (message.to !== this.#tab) return;
-    if (message.result) return this.#take(message.n, message.result);
+    if (message.result) return this.#settle(message.n, message.result);
     this.#owner.begin(message.snapshot);
     this.#begun();
     for (const n of this.#calls.keys()) this.#send(n);
   }
 
-  // What other tabs want of the engine here.
-  /** @param {Engine} engine @param {any} message */
+  /**
+   * Handles a message from another tab while this tab is the leader.
+   * @param {Engine} engine
+   * @param {any} message
+   */
   async #serve(engine, { leader, hello, bye, tick, call, tab, method, args }) {
     if (leader) return engine.check();
     if (bye) return engine.screen(bye, null);
@@ -284,15 +312,18 @@ export class Shared {
     }
     if (hello) {
       this.#channel.postMessage({ to: hello, snapshot: engine.snapshot() });
-      return this.#await(hello);
+      return this.#monitor(hello);
     }
     if (!call) return;
-    const result = await answerOf(engine, method, args);
+    const result = await invoke(engine, method, args);
     if (this.#engine === engine) this.#channel.postMessage({ to: tab, n: call, result });
   }
 
-  /** When a tab is gone, what it showed does not count any more. @param {string} tab */
-  async #await(tab) {
+  /**
+   * Waits until a tab closes, then removes its open chats and watched users.
+   * @param {string} tab
+   */
+  async #monitor(tab) {
     if (this.#others.has(tab)) return;
     this.#others.add(tab);
     await locks.request(`${this.#name} ${tab}`, {}, async () => {});
@@ -302,7 +333,7 @@ export class Shared {
 }
 
 /** @param {Engine} engine @param {string} method @param {any[]} args */
-async function answerOf(engine, method, args) {
+async function invoke(engine, method, args) {
   try {
     return { value: await /** @type {any} */ (engine)[method](...args) };
   } catch (error) {

@@ -1,5 +1,5 @@
-/* The core of presence against a slow, plain model that looks at every user at every step, in random stories; and what
- * the stories are about, one by one. */
+/* Tests the presence core, first in random scenarios against a simple model that checks every user at every step, then
+ * in individual cases. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,33 +16,33 @@
 
 static const mesh_hash_key hash_key = { "0123456789abcdef" };
 
-typedef struct plain { /* one user, as the model sees them */
+typedef struct model_user { /* one user in the model */
     char id[32];
     mesh_slot slot;
     presence_fact fact;
     mesh_ms active_at, gone_at;
     presence_state state;
-    presence_state told; /* by the core's changes */
-    bool left;           /* and that is not known yet */
-} plain;
+    presence_state reported; /* last state reported by the core */
+    bool left;               /* went offline, but the core has not reported it yet */
+} model_user;
 
-typedef struct story {
+typedef struct scenario {
     mesh_rand rand;
     presence_core *core;
-    plain users[USERS];
+    model_user users[USERS];
     bool own[MESH_SLOTS];
     mesh_ms heard_since[MESH_SLOTS];
     mesh_ms now;
-} story;
+} scenario;
 
-static unsigned chance(story *s, unsigned below)
+static unsigned chance(scenario *s, unsigned below)
 {
     return (unsigned)mesh_rand_below(&s->rand, below);
 }
 
 /* ---- the model ---- */
 
-static void look_at(const story *s, plain *u)
+static void update_model(const scenario *s, model_user *u)
 {
     if (u->fact == PRESENCE_ACTIVE) {
         u->active_at = s->now;
@@ -61,9 +61,9 @@ static void look_at(const story *s, plain *u)
     }
 }
 
-/* ---- what happens ---- */
+/* ---- random events ---- */
 
-static void change_fact(story *s, plain *u)
+static void change_fact(scenario *s, model_user *u)
 {
     presence_fact fact = (presence_fact)chance(s, 3);
     mesh_ms at = s->now - (mesh_ms)chance(s, 400) * STEP_MS;
@@ -83,11 +83,11 @@ static void change_fact(story *s, plain *u)
     u->fact = fact;
 }
 
-/* Whoever went offline is named once; nobody else is. */
-static void take_left(story *s)
+/* Asserts that only users who went offline are reported, each of them once. */
+static void take_left(scenario *s)
 {
     for (presence_user *user; (user = presence_core_take_left(s->core)) != NULL;) {
-        plain *u = &s->users[atoi(user->id + strlen("default/"))];
+        model_user *u = &s->users[atoi(user->id + strlen("default/"))];
         assert_true(u->left);
         u->left = false;
     }
@@ -95,11 +95,11 @@ static void take_left(story *s)
 
 static void visit(void *arg, presence_user *user)
 {
-    assert_non_null(presence_core_find(((story *)arg)->core, user->id));
+    assert_non_null(presence_core_find(((scenario *)arg)->core, user->id));
 }
 
-/* As a router does: the sessions of users in lost slots are closed, and the users forgotten. */
-static void change_ring(story *s)
+/* Changes the owned slots. As in a router, users in lost slots have their sessions closed and are removed. */
+static void change_ring(scenario *s)
 {
     for (size_t i = 0; i < MESH_SLOTS; i++) {
         bool own = chance(s, 4) != 0;
@@ -111,7 +111,7 @@ static void change_ring(story *s)
     }
     take_left(s);
     for (size_t i = 0; i < USERS; i++) {
-        plain *u = &s->users[i];
+        model_user *u = &s->users[i];
         presence_user *user = presence_core_find(s->core, u->id);
         if (!s->own[u->slot]) {
             if (user != NULL) {
@@ -120,13 +120,13 @@ static void change_ring(story *s)
             }
             assert_null(presence_core_find(s->core, u->id));
             u->fact = PRESENCE_GONE;
-            u->state = u->told = PRESENCE_UNKNOWN;
+            u->state = u->reported = PRESENCE_UNKNOWN;
             u->active_at = u->gone_at = PRESENCE_LONG_AGO;
         }
     }
 }
 
-static void watch(story *s, plain *u)
+static void watch(scenario *s, model_user *u)
 {
     if (s->own[u->slot]) {
         presence_user *user = presence_core_get(s->core, u->id, s->now);
@@ -134,7 +134,7 @@ static void watch(story *s, plain *u)
     }
 }
 
-static void pass_time(story *s)
+static void pass_time(scenario *s)
 {
     mesh_ms ms = chance(s, 50) == 0 ? 10000 : (mesh_ms)(1 + chance(s, 8)) * STEP_MS;
     s->now += ms;
@@ -143,50 +143,50 @@ static void pass_time(story *s)
     }
 }
 
-static void compare(story *s)
+static void compare(scenario *s)
 {
     presence_core_turn(s->core, SIZE_MAX, s->now);
     for (presence_user *user; (user = presence_core_take(s->core, false)) != NULL;) {
-        plain *u = &s->users[atoi(user->id + strlen("default/"))];
-        assert_true(u->told != user->state || user->watched != NULL);
-        u->told = (presence_state)user->state;
+        model_user *u = &s->users[atoi(user->id + strlen("default/"))];
+        assert_true(u->reported != user->state || user->watched != NULL);
+        u->reported = (presence_state)user->state;
     }
     for (size_t i = 0; i < USERS; i++) {
-        look_at(s, &s->users[i]);
+        update_model(s, &s->users[i]);
     }
     take_left(s);
     for (size_t i = 0; i < USERS; i++) {
-        plain *u = &s->users[i];
+        model_user *u = &s->users[i];
         assert_false(u->left);
         const presence_user *user = presence_core_find(s->core, u->id);
         if (user != NULL) {
             assert_int_equal(user->state, u->state);
-            assert_int_equal(u->told, u->state);
+            assert_int_equal(u->reported, u->state);
         } else {
             assert_true(u->state <= PRESENCE_OFFLINE);
         }
         presence_core_release(s->core, presence_core_get(s->core, u->id, s->now));
-        if (presence_core_find(s->core, u->id) == NULL) { /* if somebody looks, it begins anew */
-            u->told = u->state = PRESENCE_UNKNOWN;
+        if (presence_core_find(s->core, u->id) == NULL) { /* a later watch starts from the unknown state */
+            u->reported = u->state = PRESENCE_UNKNOWN;
             u->gone_at = PRESENCE_LONG_AGO;
         }
     }
 }
 
-static void random_story(uint64_t seed)
+static void random_scenario(uint64_t seed)
 {
-    story *s = calloc(1, sizeof *s);
-    *s = (story){ .rand = { seed }, .now = 1000000 };
+    scenario *s = calloc(1, sizeof *s);
+    *s = (scenario){ .rand = { seed }, .now = 1000000 };
     s->core = presence_core_new(&hash_key, AWAY_MS, s->now);
     for (size_t i = 0; i < USERS; i++) {
-        plain *u = &s->users[i];
+        model_user *u = &s->users[i];
         (void)snprintf(u->id, sizeof u->id, "default/%zu", i);
         u->slot = mesh_id_slot(&hash_key, u->id);
         u->active_at = u->gone_at = PRESENCE_LONG_AGO;
     }
     change_ring(s);
     for (int i = 0; i < STEPS; i++) {
-        plain *u = &s->users[chance(s, USERS)];
+        model_user *u = &s->users[chance(s, USERS)];
         unsigned what = chance(s, 100);
         if (what < 50) {
             change_fact(s, u);
@@ -203,14 +203,14 @@ static void random_story(uint64_t seed)
     free(s);
 }
 
-TEST(does_what_the_plain_model_does)
+TEST(core_matches_the_model)
 {
     for (uint64_t seed = 1; seed <= 60; seed++) {
-        random_story(seed);
+        random_scenario(seed);
     }
 }
 
-/* ---- one by one ---- */
+/* ---- individual cases ---- */
 
 static presence_core *core_of_all(mesh_ms now)
 {
@@ -229,7 +229,7 @@ static presence_state state_at(presence_core *core, mesh_ms now)
     return ann != NULL ? (presence_state)ann->state : PRESENCE_UNKNOWN;
 }
 
-TEST(reconnect_is_not_seen)
+TEST(quick_reconnect_causes_no_state_change)
 {
     presence_core *core = core_of_all(0);
     presence_core_set(core, "default/ann", PRESENCE_ACTIVE, 0, 0);
@@ -245,11 +245,11 @@ TEST(reconnect_is_not_seen)
     presence_core_destroy(&core);
 }
 
-TEST(reconnect_alone_makes_nobody_online)
+TEST(reconnect_without_activity_does_not_set_online)
 {
     presence_core *core = core_of_all(0);
     presence_core_get(core, "default/ann", 0)->watched = (struct router_watched *)(void *)core;
-    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* the slot has just been taken */
+    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* the slot was only just acquired */
     for (mesh_ms t = 0; t <= PRESENCE_GRACE_MS; t += 500) {
         assert_int_equal(state_at(core, t), t < PRESENCE_GRACE_MS ? PRESENCE_UNKNOWN : PRESENCE_OFFLINE);
     }
@@ -264,7 +264,7 @@ TEST(reconnect_alone_makes_nobody_online)
     presence_core_destroy(&core);
 }
 
-TEST(who_was_silent_long_enough_is_offline_at_once)
+TEST(user_silent_beyond_the_grace_period_goes_offline_immediately)
 {
     presence_core *core = core_of_all(0);
     presence_core_set(core, "default/ann", PRESENCE_ACTIVE, 0, 0);
@@ -280,7 +280,7 @@ TEST(who_was_silent_long_enough_is_offline_at_once)
     presence_core_destroy(&core);
 }
 
-TEST(work_is_bounded)
+TEST(work_per_turn_is_limited)
 {
     presence_core *core = core_of_all(0);
     char id[32];
@@ -300,8 +300,8 @@ TEST(work_is_bounded)
     presence_core_destroy(&core);
 }
 
-/* What the router has for their sessions comes on top, and is there without presence too. */
-TEST(an_online_user_takes_200_bytes)
+/* This excludes the router's session data, which exists even without presence. */
+TEST(online_user_needs_at_most_200_bytes)
 {
     if (!heap_is_known()) {
         skip();
@@ -315,7 +315,7 @@ TEST(an_online_user_takes_200_bytes)
         presence_core_set(core, id, PRESENCE_ACTIVE, 0, 0);
     }
     double each = (double)(heap_bytes() - before) / ONLINE;
-    print_message("%.1f bytes for each\n", each);
+    print_message("%.1f bytes per user\n", each);
     assert_true(each > 50 && each <= 200);
     presence_core_destroy(&core);
 }

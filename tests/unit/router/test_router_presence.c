@@ -1,5 +1,5 @@
-/* How people are, at the router: what stores are asked, what edges are told, and when. bob is the one at whom others
- * look; the test is the edges and the store. */
+/* Tests presence at the router: permission checks at the store, and the content and timing of updates to edges. bob is
+ * the watched user. The test acts as the edges and the store. */
 #include "presence/core.h"
 #include "router/hints.h"
 #include "router/presence.h"
@@ -9,7 +9,7 @@
 
 #define BOB "default/bob"
 
-/* ---- what edges say ---- */
+/* ---- messages from edges ---- */
 
 static void watch(fixture *f, mesh_peer edge, uint64_t session, const char *watcher, const char *user, bool again)
 {
@@ -26,16 +26,16 @@ static void watch(fixture *f, mesh_peer edge, uint64_t session, const char *watc
     MESH_MSG(msg, WATCH, watch, &body);
     msg.key = body.user;
     msg.epoch = f->epoch;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
-static void watch_no_more(fixture *f, mesh_peer edge, const char *user)
+static void unwatch(fixture *f, mesh_peer edge, const char *user)
 {
     Mesh__Watch body = MESH__WATCH__INIT;
     body.user = (char *)(uintptr_t)user;
     MESH_MSG(msg, WATCH, watch, &body);
     msg.key = body.user;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 static void activity(fixture *f, mesh_peer edge, uint64_t session, Mesh__ActivityState state, uint64_t idle_ms)
@@ -47,7 +47,7 @@ static void activity(fixture *f, mesh_peer edge, uint64_t session, Mesh__Activit
     body.idle_ms = idle_ms;
     MESH_MSG(msg, ACTIVITY, activity, &body);
     msg.key = body.user;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
 static void detach(fixture *f, mesh_peer edge, uint64_t session)
@@ -57,14 +57,14 @@ static void detach(fixture *f, mesh_peer edge, uint64_t session)
     body.session = session;
     MESH_MSG(msg, DETACH, detach, &body);
     msg.key = body.user;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
 }
 
-/* ---- what the store says ---- */
+/* ---- messages from the store ---- */
 
-static Mesh__Msg *question(fixture *f)
+static Mesh__Msg *permit_request(fixture *f)
 {
-    pass(f, 0);
+    router_advance(f, 0);
     return router_only(f, STORE1, MESH__MSG__BODY_PERMIT);
 }
 
@@ -78,7 +78,7 @@ static void permit_with(fixture *f, uint64_t corr, uint32_t may, Mesh__Status *s
     body.status = status;
     MESH_MSG(msg, PERMITS, permits, &body);
     msg.corr = corr;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
 static void permit(fixture *f, uint64_t corr, uint32_t may)
@@ -86,19 +86,19 @@ static void permit(fixture *f, uint64_t corr, uint32_t may)
     permit_with(f, corr, may, NULL);
 }
 
-/* ---- what edges are told ---- */
+/* ---- updates to edges ---- */
 
-typedef struct told {
+typedef struct updates {
     size_t frames, people, answers, again;
     Mesh__PersonNow last;
-    uint8_t may;     /* of the last answer */
-    uint64_t number; /* of the last frame */
-} told;
+    uint8_t may;     /* from the last permission result */
+    uint64_t number; /* number of the last frame */
+} updates;
 
-/* Time passes, and the loop comes when it is asked to. What this edge is told meanwhile. */
-static told told_in(fixture *f, mesh_peer edge, mesh_ms ms)
+/* Advances the clock, running turns whenever they are due. Returns a summary of the hints sent to this edge. */
+static updates updates_within(fixture *f, mesh_peer edge, mesh_ms ms)
 {
-    told t = { .last = MESH__PERSON_NOW__INIT };
+    updates t = { .last = MESH__PERSON_NOW__INIT };
     mesh_ms end = f->now.mono + ms;
     do {
         mesh_ms next = router_core_turn(f->core, f->now, f->out);
@@ -133,103 +133,103 @@ static told told_in(fixture *f, mesh_peer edge, mesh_ms ms)
 #define OFFLINE MESH__PRESENCE_STATE__PRESENCE_OFFLINE
 #define MINUTE 60000
 
-/* bob is there with session 1 at edge1, and ann looks at him with session 9 at edge2. */
+/* Connects bob as session 1 on edge1, and has ann watch him from session 9 on edge2. */
 static void ann_sees_bob(fixture *f, uint32_t may)
 {
-    told_in(f, EDGE2, PRESENCE_GRACE_MS); /* the router is sure of whom it does not know */
+    updates_within(f, EDGE2, PRESENCE_GRACE_MS); /* after the grace period, users without a session count as offline */
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    const Mesh__Msg *ask = question(f);
+    const Mesh__Msg *ask = permit_request(f);
     assert_string_equal(ask->permit->user, BOB);
     assert_string_equal(ask->permit->watchers[0], "default/ann");
     permit(f, ask->corr, may);
-    told t = told_in(f, EDGE2, ROUTER_HINTS_MS);
+    updates t = updates_within(f, EDGE2, ROUTER_HINTS_MS);
     assert_int_equal(t.answers, 1);
     assert_int_equal(t.may, may);
     assert_int_equal(t.people, may != 0);
     assert_true(may == 0 || t.last.state == ONLINE);
 }
 
-TEST_WITH(online_away_offline, steps_setup, router_teardown)
+TEST_WITH(user_goes_from_online_to_away_to_offline, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
     activity(f, EDGE1, 1, OPEN, 1);
-    assert_int_equal(told_in(f, EDGE2, 10 * MINUTE - 1000).people, 0); /* he was active within 10 minutes */
-    told t = told_in(f, EDGE2, 3000);
+    assert_int_equal(updates_within(f, EDGE2, 10 * MINUTE - 1000).people, 0); /* he was active within 10 minutes */
+    updates t = updates_within(f, EDGE2, 3000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, AWAY);
     uint64_t left = (uint64_t)f->now.wall;
     detach(f, EDGE1, 1);
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
-    t = told_in(f, EDGE2, 2000);
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
+    t = updates_within(f, EDGE2, 2000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, left - left % MINUTE);
-    assert_int_equal(t.last.since_ms, 0); /* that is for those who may know when he was last seen */
+    assert_int_equal(t.last.since_ms, 0); /* it would reveal the last seen time */
 }
 
-TEST_WITH(a_reconnect_is_not_seen, steps_setup, router_teardown)
+TEST_WITH(quick_reconnect_is_invisible_to_watchers, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
     for (uint64_t i = 1; i < 5; i++) {
         detach(f, EDGE1, i);
-        assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 1000).people, 0);
+        assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1000).people, 0);
         steps_attach(f, EDGE1, i + 1, "phone", 4);
     }
-    assert_int_equal(told_in(f, EDGE2, MINUTE).people, 0);
-    activity(f, EDGE1, 5, ASLEEP, 0); /* a phone in the pocket does not count */
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000).last.state, OFFLINE);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).people, 0);
+    activity(f, EDGE1, 5, ASLEEP, 0); /* an inactive device does not count as online */
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000).last.state, OFFLINE);
     activity(f, EDGE1, 5, ACTIVE, 0);
-    assert_int_equal(told_in(f, EDGE2, 1100).last.state, ONLINE);
+    assert_int_equal(updates_within(f, EDGE2, 1100).last.state, ONLINE);
 }
 
-TEST_WITH(who_may_know_nothing_gets_nothing, steps_setup, router_teardown)
+TEST_WITH(watcher_without_permission_gets_no_updates, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 0);
     detach(f, EDGE1, 1);
-    told t = told_in(f, EDGE2, MINUTE);
+    updates t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.people, 0);
-    assert_in_range(t.frames, 10, 14); /* the last number is repeated every 5 s */
+    assert_in_range(t.frames, 10, 14); /* only a heartbeat every 5 s */
 }
 
-TEST_WITH(an_answer_is_remembered, steps_setup, router_teardown)
+TEST_WITH(permission_result_is_cached, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
     watch(f, EDGE1, 8, "default/ann", BOB, false);
-    pass(f, 0);
+    router_advance(f, 0);
     assert_int_equal(count(f, MESH__MSG__BODY_PERMIT), 0);
-    assert_int_equal(told_in(f, EDGE1, ROUTER_HINTS_MS).last.state, ONLINE);
+    assert_int_equal(updates_within(f, EDGE1, ROUTER_HINTS_MS).last.state, ONLINE);
     watch(f, EDGE2, 9, "default/ann", BOB, true); /* after a lost frame */
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).people, 1);
-    watch_no_more(f, EDGE2, BOB);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).people, 1);
+    unwatch(f, EDGE2, BOB);
     detach(f, EDGE1, 1);
-    told t = told_in(f, EDGE2, MINUTE);
+    updates t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.people + t.frames, 0);
 }
 
-/* So that the edge notices that one was lost. */
-TEST_WITH(without_news_there_is_a_frame_every_5_s, steps_setup, router_teardown)
+/* The heartbeat lets the edge detect a lost frame. */
+TEST_WITH(idle_edge_gets_a_heartbeat_every_5_s, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
-    uint64_t number = told_in(f, EDGE2, ROUTER_HINTS_IDLE_MS).number;
-    told t = told_in(f, EDGE2, 10 * ROUTER_HINTS_IDLE_MS);
+    uint64_t number = updates_within(f, EDGE2, ROUTER_HINTS_IDLE_MS).number;
+    updates t = updates_within(f, EDGE2, 10 * ROUTER_HINTS_IDLE_MS);
     assert_in_range(t.frames, 9, 11);
     assert_int_equal(t.number, number + t.frames);
     assert_int_equal(t.people + t.answers + t.again, 0);
 }
 
-/* From a change's way to the store on, until edges have asked again, nothing is told. */
-TEST_WITH(a_change_of_who_may_know_comes_first, steps_setup, router_teardown)
+/* No updates are sent from the moment a visibility change goes to the store until the edge subscribes again. */
+TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
     activity(f, EDGE1, 1, ASLEEP, 0);
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 500).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 500).people, 0);
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     set.user = BOB;
     set.op = MESH__STATE_OP__STATE_BLOCK;
@@ -237,28 +237,28 @@ TEST_WITH(a_change_of_who_may_know_comes_first, steps_setup, router_teardown)
     MESH_MSG(msg, STATE_SET, state_set, &set);
     msg.key = set.user;
     msg.corr = 70;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_STATE_SET)->corr;
-    assert_int_equal(told_in(f, EDGE2, 3000).people, 0); /* he goes offline meanwhile */
+    assert_int_equal(updates_within(f, EDGE2, 3000).people, 0); /* he goes offline meanwhile */
     Mesh__Done done = MESH__DONE__INIT;
     MESH_MSG(ok, DONE, done, &done);
     ok.corr = corr;
-    say(f, STORE1, &ok);
+    router_feed(f, STORE1, &ok);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_DONE)->corr, 70);
-    told t = told_in(f, EDGE2, ROUTER_HINTS_MS);
+    updates t = updates_within(f, EDGE2, ROUTER_HINTS_MS);
     assert_int_equal(t.again, 1);
     assert_int_equal(t.people, 0);
     activity(f, EDGE1, 1, ACTIVE, 0);
-    assert_int_equal(told_in(f, EDGE2, 2000).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, 2000).people, 0);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit(f, question(f)->corr, 0);
-    t = told_in(f, EDGE2, MINUTE);
+    permit(f, permit_request(f)->corr, 0);
+    t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.answers, 1);
     assert_int_equal(t.people, 0);
 }
 
-/* He has written to ann for the first time, so she may know now. If he is not there, there is nothing new to know. */
-TEST_WITH(who_greets_and_is_never_there_costs_nobody_a_question, steps_setup, router_teardown)
+/* bob's first message to ann lets her see his presence. While he is offline, she has nothing new to learn. */
+TEST_WITH(first_message_of_an_offline_user_defers_the_resubscription, steps_setup, router_teardown)
 {
     fixture *f = *state;
     char *greeted[] = { (char *)(uintptr_t) "default/ann" };
@@ -268,36 +268,36 @@ TEST_WITH(who_greets_and_is_never_there_costs_nobody_a_question, steps_setup, ro
     news.watchers = greeted;
     MESH_MSG(msg, PERMIT, permit, &news);
     ann_sees_bob(f, 0);
-    say(f, STORE1, &msg);
-    assert_int_equal(told_in(f, EDGE2, 5000).again, 1);
+    router_feed(f, STORE1, &msg);
+    assert_int_equal(updates_within(f, EDGE2, 5000).again, 1);
     watch(f, EDGE2, 9, "default/ann", BOB, true);
-    permit(f, question(f)->corr, 0);
+    permit(f, permit_request(f)->corr, 0);
     detach(f, EDGE1, 1);
-    (void)told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
-    say(f, STORE1, &msg);
-    assert_int_equal(told_in(f, EDGE2, 1500).again, 0);
+    (void)updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    router_feed(f, STORE1, &msg);
+    assert_int_equal(updates_within(f, EDGE2, 1500).again, 0);
     steps_attach(f, EDGE1, 2, "phone", 5);
-    assert_int_equal(told_in(f, EDGE2, 1500).again, 1); /* now there is */
+    assert_int_equal(updates_within(f, EDGE2, 1500).again, 1); /* now he is online */
 }
 
-TEST_WITH(an_answer_from_before_the_change_is_void, steps_setup, router_teardown)
+TEST_WITH(permission_result_from_before_a_change_is_discarded, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    uint64_t corr = question(f)->corr;
+    uint64_t corr = permit_request(f)->corr;
     Mesh__Permit news = MESH__PERMIT__INIT; /* ann has blocked him, at her own store */
     news.user = BOB;
     MESH_MSG(msg, PERMIT, permit, &news);
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
     permit(f, corr, 3);
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).people, 0);
     router_core_turn(f->core, f->now, f->out);
     permit(f, corr + 1, 0);
-    assert_int_equal(told_in(f, EDGE2, 5000).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, 5000).people, 0);
 }
 
-TEST_WITH(a_status_hides_and_ends, steps_setup, router_teardown)
+TEST_WITH(invisible_status_hides_the_user_until_it_expires, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -306,65 +306,65 @@ TEST_WITH(a_status_hides_and_ends, steps_setup, router_teardown)
     status.text = "secret";
     status.until_ms = (uint64_t)f->now.wall + MINUTE;
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit_with(f, question(f)->corr, 3, &status);
-    told t = told_in(f, EDGE2, MINUTE / 2);
+    permit_with(f, permit_request(f)->corr, 3, &status);
+    updates t = updates_within(f, EDGE2, MINUTE / 2);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, 600000);
     assert_string_equal(t.last.text, "");
     activity(f, EDGE1, 1, OPEN, 1);
     activity(f, EDGE1, 1, ACTIVE, 0);
-    t = told_in(f, EDGE2, MINUTE);
+    t = updates_within(f, EDGE2, MINUTE);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, ONLINE);
 }
 
-/* Of users without a session nothing is known before a grace has passed. */
-TEST_WITH(a_new_router_is_silent_first, steps_setup, router_teardown)
+/* The state of a user without a session is unknown until the grace period has passed. */
+TEST_WITH(new_router_reports_offline_only_after_the_grace_period, steps_setup, router_teardown)
 {
     fixture *f = *state;
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit(f, question(f)->corr, 3);
-    told t = told_in(f, EDGE2, PRESENCE_GRACE_MS - 1000);
+    permit(f, permit_request(f)->corr, 3);
+    updates t = updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1000);
     assert_int_equal(t.answers, 1);
     assert_int_equal(t.people, 0);
-    t = told_in(f, EDGE2, 2500);
+    t = updates_within(f, EDGE2, 2500);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, 600000);
 }
 
-TEST_WITH(an_edge_goes_with_all_its_people, steps_setup, router_teardown)
+TEST_WITH(users_of_a_disconnected_edge_go_offline, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
     down(f, EDGE1);
-    told t = told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    updates t = updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     down(f, EDGE2);
-    told_in(f, EDGE2, 2000);
+    updates_within(f, EDGE2, 2000);
     assert_int_equal(metric_of(f, "parley_router_presence_users"), 0);
     assert_int_equal(metric_of(f, "parley_router_last_seen_total"), 1);
 }
 
-/* Who may know one thing of somebody is not sent the other. */
-TEST_WITH(each_edge_gets_what_somebody_there_may_know, steps_setup, router_teardown)
+/* Online status and last seen time have separate permissions. */
+TEST_WITH(edge_gets_only_the_fields_that_its_watchers_may_see, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, PRESENCE_MAY_ONLINE);
     detach(f, EDGE1, 1);
-    told t = told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    updates t = updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, 0);
     watch(f, EDGE1, 7, "default/cat", BOB, false);
-    permit(f, question(f)->corr, PRESENCE_MAY_LAST_SEEN);
-    t = told_in(f, EDGE1, ROUTER_HINTS_MS);
+    permit(f, permit_request(f)->corr, PRESENCE_MAY_LAST_SEEN);
+    t = updates_within(f, EDGE1, ROUTER_HINTS_MS);
     assert_int_equal(t.last.state, MESH__PRESENCE_STATE__PRESENCE_NONE);
     assert_true(t.last.last_seen_ms > 0);
 }
 
-TEST_WITH(who_leaves_invisible_was_last_seen_before, steps_setup, router_teardown)
+TEST_WITH(invisible_user_keeps_the_earlier_last_seen_time, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -372,40 +372,40 @@ TEST_WITH(who_leaves_invisible_was_last_seen_before, steps_setup, router_teardow
     status.show = MESH__STATUS_SHOW__STATUS_INVISIBLE;
     status.text = "";
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit_with(f, question(f)->corr, 3, &status);
-    assert_int_equal(told_in(f, EDGE2, MINUTE).last.last_seen_ms, 600000);
+    permit_with(f, permit_request(f)->corr, 3, &status);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).last.last_seen_ms, 600000);
     detach(f, EDGE1, 1);
-    told_in(f, EDGE2, PRESENCE_GRACE_MS + 2000);
-    watch(f, EDGE2, 9, "default/ann", BOB, true); /* whoever asks again is told the same */
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.last_seen_ms, 600000);
+    updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
+    watch(f, EDGE2, 9, "default/ann", BOB, true); /* a repeated subscription gets the same time */
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.last_seen_ms, 600000);
 }
 
-/* More than the frames of one tick hold: the others are told with the next ones. */
-TEST_WITH(a_whole_town_leaves_at_once, steps_setup, router_teardown)
+/* The updates exceed the frames of one tick, so the rest is sent in later ticks. */
+TEST_WITH(mass_disconnect_is_spread_over_several_ticks, steps_setup, router_teardown)
 {
     enum { PEOPLE = ROUTER_HINTS_FRAMES * ROUTER_HINTS_ELEMENTS + 5000 };
     fixture *f = *state;
     presence_core *people = f->core->presence->core;
     char id[32];
-    told_in(f, EDGE2, PRESENCE_GRACE_MS);
+    updates_within(f, EDGE2, PRESENCE_GRACE_MS);
     for (unsigned i = 0; i < PEOPLE; i++) {
         snprintf(id, sizeof id, "default/u%u", i);
         presence_core_set(people, id, PRESENCE_ACTIVE, 0, f->now.mono);
         router_presence_look(f->core, presence_core_find(people, id), EDGE2, 3, true);
     }
-    assert_int_equal(told_in(f, EDGE2, 5000).people, PEOPLE);
+    assert_int_equal(updates_within(f, EDGE2, 5000).people, PEOPLE);
     for (unsigned i = 0; i < PEOPLE; i++) {
         snprintf(id, sizeof id, "default/u%u", i);
         presence_core_set(people, id, PRESENCE_GONE, f->now.mono, f->now.mono);
     }
-    assert_int_equal(told_in(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
-    told t = told_in(f, EDGE2, 5000);
+    assert_int_equal(updates_within(f, EDGE2, PRESENCE_GRACE_MS - 1).people, 0);
+    updates t = updates_within(f, EDGE2, 5000);
     assert_int_equal(t.people, PEOPLE);
     assert_int_equal(t.last.state, OFFLINE);
-    assert_in_range(t.frames, ROUTER_HINTS_FRAMES + 1, 2 * ROUTER_HINTS_FRAMES + 1); /* few, and full */
+    assert_in_range(t.frames, ROUTER_HINTS_FRAMES + 1, 2 * ROUTER_HINTS_FRAMES + 1); /* a few full frames */
 }
 
-TEST_WITH(a_store_that_is_busy_is_asked_later, steps_setup, router_teardown)
+TEST_WITH(permission_check_is_retried_if_the_store_is_busy, steps_setup, router_teardown)
 {
     fixture *f = *state;
     steps_attach(f, EDGE1, 1, "phone", 4);
@@ -413,26 +413,26 @@ TEST_WITH(a_store_that_is_busy_is_asked_later, steps_setup, router_teardown)
     Mesh__Fault busy = MESH__FAULT__INIT;
     busy.code = FAULT_BUSY;
     MESH_MSG(msg, FAULT, fault, &busy);
-    msg.corr = question(f)->corr;
-    say(f, STORE1, &msg);
-    pass(f, ROUTER_WATCH_PAUSE_MS - 1);
+    msg.corr = permit_request(f)->corr;
+    router_feed(f, STORE1, &msg);
+    router_advance(f, ROUTER_WATCH_PAUSE_MS - 1);
     assert_int_equal(count(f, MESH__MSG__BODY_PERMIT), 0);
-    pass(f, 1);
+    router_advance(f, 1);
     permit(f, router_only(f, STORE1, MESH__MSG__BODY_PERMIT)->corr, 3);
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, ONLINE);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.state, ONLINE);
 }
 
-TEST_WITH(nonsense_is_counted, steps_setup, router_teardown)
+TEST_WITH(invalid_messages_are_counted, steps_setup, router_teardown)
 {
     fixture *f = *state;
     watch(f, EDGE2, 9, "", BOB, false);
     watch(f, EDGE2, 9, "default/ann", "no id", false);
     assert_int_equal(metric_of(f, "parley_router_malformed_total"), 2);
-    activity(f, EDGE2, 7, ACTIVE, 0); /* nobody's session */
+    activity(f, EDGE2, 7, ACTIVE, 0); /* unknown session */
     assert_int_equal(metric_of(f, "parley_router_presence_users"), 0);
 }
 
-/* The loop comes late, and then in time again. */
+/* The loop first runs late, then on time. */
 TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -449,8 +449,8 @@ TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
     router_collect(f);
 }
 
-/* ROUTER_RUNS times, which is when the number of the link's run comes again, with no time to clean up between. */
-TEST_WITH(an_edge_that_fails_often_must_ask_again, steps_setup, router_teardown)
+/* After ROUTER_RUNS reconnects the link's run counter wraps around. No cleanup runs in between. */
+TEST_WITH(edge_must_resubscribe_after_its_run_counter_wraps, steps_setup, router_teardown)
 {
     fixture *f = *state;
     ann_sees_bob(f, 3);
@@ -459,13 +459,13 @@ TEST_WITH(an_edge_that_fails_often_must_ask_again, steps_setup, router_teardown)
         up(f, EDGE2);
     }
     activity(f, EDGE1, 1, ASLEEP, 0);
-    assert_int_equal(told_in(f, EDGE2, MINUTE).people, 0);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).people, 0);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
-    permit(f, question(f)->corr, 3);
-    assert_int_equal(told_in(f, EDGE2, ROUTER_HINTS_MS).last.state, OFFLINE);
+    permit(f, permit_request(f)->corr, 3);
+    assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.state, OFFLINE);
 }
 
-TEST_WITH(without_presence_there_is_none, steps_setup, router_teardown)
+TEST_WITH(disabled_presence_sends_no_updates, steps_setup, router_teardown)
 {
     fixture *f = *state;
     router_core_destroy(&f->core);
@@ -478,7 +478,7 @@ TEST_WITH(without_presence_there_is_none, steps_setup, router_teardown)
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
     activity(f, EDGE1, 1, ASLEEP, 0);
-    assert_int_equal(told_in(f, EDGE2, MINUTE).frames, 0);
+    assert_int_equal(updates_within(f, EDGE2, MINUTE).frames, 0);
     assert_int_equal(metric_of(f, "parley_router_permits_total"), 0);
     down(f, EDGE1);
 }

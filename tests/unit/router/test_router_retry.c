@@ -1,15 +1,13 @@
-/* Requests on their way to a leader that moves: which store is asked, how often, and whose answer counts. */
-/* Whom the router asks: the table by itself, and the core over a shard of three stores. The test is the edge and the
- * stores. */
+/* Tests request retries during leader failover: which store gets the request, how often, and which response counts. */
 #include "tests/fixtures/router/retry.h"
 #include "tests/fixtures/router/router.h"
 
 #define TTL_MS 5000
 
-/* Another try of it, which has a corr of its own. */
-static uint64_t asked_anew(fixture *f, mesh_peer store, uint64_t before)
+/* Asserts that the request was retried with a new correlation ID, and returns that ID. */
+static uint64_t expect_retry(fixture *f, mesh_peer store, uint64_t before)
 {
-    uint64_t corr = retry_fixture_asked(f, store);
+    uint64_t corr = retry_fixture_expect_send(f, store);
     assert_int_not_equal(corr, before);
     return corr;
 }
@@ -21,36 +19,36 @@ static void expect_fault(fixture *f, uint64_t corr, uint32_t code)
     assert_int_equal(msg->fault->code, code);
 }
 
-TEST_WITH(a_refused_request_follows_the_hint, retry_fixture_setup, router_teardown)
+TEST_WITH(rejected_request_follows_the_leader_hint, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 3000, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     assert_int_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_SEND)->ttl_ms, 3000);
     retry_fixture_refuse(f, S1, corr, "s3");
     assert_int_equal(f->n_sent, 0);
-    retry_fixture_send_text(f, 43, 0, 10); /* the shard pauses for new ones too */
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, FIRST_PAUSE - 1);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, 1);
+    retry_fixture_send_text(f, 43, 0, 10); /* the backoff also applies to new requests */
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, FIRST_PAUSE - 1);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
-    assert_int_not_equal(f->sent[0].msg->corr, corr); /* in its order, with the time that is left */
+    assert_int_not_equal(f->sent[0].msg->corr, corr); /* resent in order, with the remaining TTL */
     corr = f->sent[0].msg->corr;
     assert_int_equal(f->sent[0].msg->ttl_ms, 3000 - FIRST_PAUSE);
     assert_int_equal(f->sent[0].msg->send->body.len, 10);
     retry_fixture_sent(f, S3, corr, 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
-    pass(f, 0);
+    router_advance(f, 0);
     assert_true(retry_fixture_metric(f, "parley_router_resent_total{node=\"router1\"} 1\n"));
     assert_true(retry_fixture_metric(f, "parley_router_leader_changes_total{node=\"router1\"} 1\n"));
     assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 1\n"));
     assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"7\"} 0\n"));
 }
 
-/* During an election nobody knows: each is asked in turn, slower and slower, until one says that it leads. */
-TEST_WITH(without_a_hint_the_stores_are_asked_in_turn, retry_fixture_setup, router_teardown)
+/* During an election, the router tries each store with increasing backoff until one announces that it is the leader. */
+TEST_WITH(stores_are_tried_round_robin_without_a_hint, retry_fixture_setup, router_teardown)
 {
     static const mesh_peer turns[] = { S1, S2, S3, S1 };
     fixture *f = *state;
@@ -58,39 +56,39 @@ TEST_WITH(without_a_hint_the_stores_are_asked_in_turn, retry_fixture_setup, rout
     retry_fixture_send_text(f, 42, 0, 10);
     uint64_t corr = 0;
     for (size_t i = 0; i < sizeof turns / sizeof *turns; i++, pause *= 2) {
-        corr = asked_anew(f, turns[i], corr);
+        corr = expect_retry(f, turns[i], corr);
         retry_fixture_refuse(f, turns[i], corr, "");
-        retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+        retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
         if (i + 1 < sizeof turns / sizeof *turns) {
-            pass(f, pause);
+            router_advance(f, pause);
         }
     }
-    pass(f, 1);
+    router_advance(f, 1);
     assert_true(retry_fixture_metric(f, "parley_router_leader_known{node=\"router1\",shard=\"0\"} 0\n"));
-    retry_fixture_say_leading(f, S3, 0, 2);
-    corr = asked_anew(f, S3, corr); /* at once */
+    retry_fixture_announce_leader(f, S3, 0, 2);
+    corr = expect_retry(f, S3, corr); /* without delay */
 }
 
-TEST_WITH(the_leader_goes_down_in_the_middle, retry_fixture_setup, router_teardown)
+TEST_WITH(request_survives_a_leader_crash, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     down(f, S1);
-    retry_fixture_nothing(f, MESH__MSG__BODY_FAULT);
-    pass(f, FIRST_PAUSE);
-    corr = asked_anew(f, S2, corr);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_FAULT);
+    router_advance(f, FIRST_PAUSE);
+    corr = expect_retry(f, S2, corr);
     down(f, S2);
     down(f, S3);
-    pass(f, 1000); /* nobody is there: it waits */
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    retry_fixture_send_text(f, 43, 0, 10); /* and so does one that comes now */
+    router_advance(f, 1000); /* all stores are down, so the request waits */
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    retry_fixture_send_text(f, 43, 0, 10); /* a new request waits too */
     assert_int_equal(f->n_sent, 0);
     up(f, S3);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     assert_int_equal(f->sent[0].to, S3);
-    router_core_up(f->core, S3, 6, f->now, f->out); /* reborn, and nobody noticed that it went */
-    pass(f, ROUTER_PAUSE_MAX_MS);
+    router_core_up(f->core, S3, 6, f->now, f->out); /* S3 restarted without a down event */
+    router_advance(f, ROUTER_PAUSE_MAX_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     size_t first = 0; /* leases go first */
     while (f->sent[first].msg->body_case != MESH__MSG__BODY_SEND) {
@@ -101,68 +99,68 @@ TEST_WITH(the_leader_goes_down_in_the_middle, retry_fixture_setup, router_teardo
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-TEST_WITH(a_silent_store_is_not_waited_for, retry_fixture_setup, router_teardown)
+TEST_WITH(request_moves_on_from_an_unresponsive_store, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
-    pass(f, ROUTER_TRY_MS - 1);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, 1);
-    pass(f, FIRST_PAUSE);
-    corr = asked_anew(f, S2, corr);
-    retry_fixture_refuse(f, S2, corr, "s1"); /* it still believes in that one */
-    pass(f, 2 * FIRST_PAUSE);
-    corr = asked_anew(f, S1, corr);
-    retry_fixture_say_leading(f, S3, 0, 2); /* what the others have is not waited for */
-    corr = asked_anew(f, S3, corr);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
+    router_advance(f, ROUTER_TRY_MS - 1);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1);
+    router_advance(f, FIRST_PAUSE);
+    corr = expect_retry(f, S2, corr);
+    retry_fixture_refuse(f, S2, corr, "s1"); /* S2 still considers S1 the leader */
+    router_advance(f, 2 * FIRST_PAUSE);
+    corr = expect_retry(f, S1, corr);
+    retry_fixture_announce_leader(f, S3, 0, 2); /* the router does not wait for earlier attempts */
+    corr = expect_retry(f, S3, corr);
     retry_fixture_refuse(f, S1, corr, "s3"); /* late */
     assert_int_equal(f->n_sent, 0);
-    pass(f, 100);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 100);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
     retry_fixture_sent(f, S3, corr, 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-/* A store that answers others is slow, not gone: the same again would make it slower. */
-TEST_WITH(a_slow_store_is_not_asked_twice, retry_fixture_setup, router_teardown)
+/* A store that responds to other requests is slow, not down. A retry would only add load. */
+TEST_WITH(request_to_a_slow_store_is_not_retried, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     for (unsigned i = 0; i < 4; i++) {
-        pass(f, ROUTER_TRY_MS / 2);
+        router_advance(f, ROUTER_TRY_MS / 2);
         retry_fixture_send_text(f, 50 + i, 0, 10);
-        retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), i + 1);
-        retry_fixture_set_ring(f, S1, 1, 1); /* the lease */
-        pass(f, ROUTER_TRY_MS / 2);
-        retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+        retry_fixture_sent(f, S1, retry_fixture_expect_send(f, S1), i + 1);
+        retry_fixture_set_ring(f, S1, 1, 1); /* response to the lease */
+        router_advance(f, ROUTER_TRY_MS / 2);
+        retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
     }
     retry_fixture_sent(f, S1, corr, 9);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-/* An earlier try may have been denied what a later one may do: what it is answered is nobody's. */
-TEST_WITH(only_the_last_try_counts, retry_fixture_setup, router_teardown)
+/* A later attempt may succeed where an earlier one was denied, so responses to earlier attempts are ignored. */
+TEST_WITH(only_the_response_to_the_last_attempt_counts, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t first = retry_fixture_asked(f, S1);
-    pass(f, ROUTER_TRY_MS);
-    pass(f, FIRST_PAUSE);
-    uint64_t last = asked_anew(f, S2, first);
+    uint64_t first = retry_fixture_expect_send(f, S1);
+    router_advance(f, ROUTER_TRY_MS);
+    router_advance(f, FIRST_PAUSE);
+    uint64_t last = expect_retry(f, S2, first);
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_DENIED;
     MESH_MSG(msg, FAULT, fault, &fault);
     msg.corr = first;
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     assert_int_equal(f->n_sent, 0);
     assert_true(retry_fixture_metric(f, "parley_router_late_total{node=\"router1\"} 1\n"));
     retry_fixture_sent(f, S2, last, 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
 }
 
-TEST_WITH(a_store_that_is_not_ready_is_asked_again, retry_fixture_setup, router_teardown)
+TEST_WITH(request_is_retried_if_the_store_is_not_ready, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -170,19 +168,19 @@ TEST_WITH(a_store_that_is_not_ready_is_asked_again, retry_fixture_setup, router_
     fault.code = FAULT_UNAVAILABLE;
     fault.after_ms = 250;
     MESH_MSG(msg, FAULT, fault, &fault);
-    msg.corr = retry_fixture_asked(f, S1);
+    msg.corr = retry_fixture_expect_send(f, S1);
     uint64_t corr = msg.corr;
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     assert_int_equal(f->n_sent, 0);
-    retry_fixture_send_text(f, 43, 0, 10); /* others need not wait for it */
-    retry_fixture_sent(f, S1, retry_fixture_asked(f, S1), 1);
-    pass(f, 249);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    pass(f, 1);
-    corr = asked_anew(f, S1, corr);
+    retry_fixture_send_text(f, 43, 0, 10); /* other requests are not delayed */
+    retry_fixture_sent(f, S1, retry_fixture_expect_send(f, S1), 1);
+    router_advance(f, 249);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1);
+    corr = expect_retry(f, S1, corr);
 }
 
-TEST_WITH(the_deadline_ends_it_all, retry_fixture_setup, router_teardown)
+TEST_WITH(retries_stop_at_the_deadline, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
@@ -200,22 +198,22 @@ TEST_WITH(the_deadline_ends_it_all, retry_fixture_setup, router_teardown)
                 router_core_message(f->core, f->sent[i].to, &answer, (mesh_slice){ NULL, 0 }, f->now, f->out);
             }
         }
-        pass(f, 1);
+        router_advance(f, 1);
         mesh_arena_reset(f->arena);
         router_collect(f);
     }
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
-    pass(f, 1);
+    router_advance(f, 1);
     expect_fault(f, 42, FAULT_UNAVAILABLE);
-    pass(f, 1000);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    router_advance(f, 1000);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
 }
 
-TEST_WITH(what_is_kept_is_bounded, retry_fixture_setup, router_teardown)
+TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
-    const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9; /* the common half, and one of eight shards' parts */
+    const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9; /* the shared half, plus an eighth of the reserved half */
     uint64_t n = 0;
     uint64_t first = 0;
     for (;; n++) {
@@ -224,18 +222,19 @@ TEST_WITH(what_is_kept_is_bounded, retry_fixture_setup, router_teardown)
         if (count(f, MESH__MSG__BODY_FAULT) > 0) {
             break;
         }
-        first = first ? first : retry_fixture_asked(f, S1);
+        first = first ? first : retry_fixture_expect_send(f, S1);
         assert_true(n < max / size);
     }
     assert_int_equal(n, max / size);
     expect_fault(f, n + 1, FAULT_BUSY);
     retry_fixture_sent(f, S1, first, 1);
-    retry_fixture_send_text(f, n + 2, 0, size); /* one is done: there is room for one */
-    retry_fixture_asked(f, S1);
+    retry_fixture_send_text(f, n + 2, 0, size); /* frees capacity for one more */
+    retry_fixture_expect_send(f, S1);
 }
 
-/* What was just asked of S1 is refused, and comes to S2 the same. Then S1 leads again, for the next kind. */
-static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
+/* Rejects the last request to S1 and asserts that S2 receives it unchanged. Then makes S1 the leader again and returns
+ * the correlation ID of the attempt that it receives. */
+static uint64_t expect_resend(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
 {
     mesh_buf first = { 0 };
     mesh_buf second = { 0 };
@@ -245,7 +244,7 @@ static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
     msg->ttl_ms = 0;
     mesh_wire_pack(msg, &first);
     retry_fixture_refuse(f, S1, corr, "s2");
-    pass(f, FIRST_PAUSE);
+    router_advance(f, FIRST_PAUSE);
     msg = retry_fixture_lone(f, S2, kind);
     assert_in_range(msg->ttl_ms, 1, TTL_MS - FIRST_PAUSE);
     assert_int_not_equal(msg->corr, corr);
@@ -256,11 +255,11 @@ static uint64_t bounces(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
     assert_memory_equal(first.data, second.data, first.size);
     mesh_buf_fini(&first);
     mesh_buf_fini(&second);
-    retry_fixture_say_leading(f, S1, 0, term);
+    retry_fixture_announce_leader(f, S1, 0, term);
     return retry_fixture_lone(f, S1, kind)->corr; /* S2 has not answered yet */
 }
 
-static void say_attached(fixture *f, mesh_peer from, uint64_t corr, uint64_t generation, bool resync)
+static void respond_attached(fixture *f, mesh_peer from, uint64_t corr, uint64_t generation, bool resync)
 {
     Mesh__Attached attached = MESH__ATTACHED__INIT;
     attached.session = 1;
@@ -269,7 +268,7 @@ static void say_attached(fixture *f, mesh_peer from, uint64_t corr, uint64_t gen
     attached.resync = resync;
     MESH_MSG(answer, ATTACHED, attached, &attached);
     answer.corr = corr;
-    say(f, from, &answer);
+    router_feed(f, from, &answer);
 }
 
 static void ask_attach(fixture *f)
@@ -282,13 +281,13 @@ static void ask_attach(fixture *f)
     MESH_MSG(ask, ATTACH, attach, &body);
     ask.key = body.user;
     ask.corr = 8;
-    say(f, EDGE, &ask);
+    router_feed(f, EDGE, &ask);
 }
 
 static void attach_and_resync(fixture *f)
 {
     ask_attach(f);
-    say_attached(f, S2, bounces(f, MESH__MSG__BODY_ATTACH, 1), 1, true);
+    respond_attached(f, S2, expect_resend(f, MESH__MSG__BODY_ATTACH, 1), 1, true);
     Mesh__HeadAsk chat = MESH__HEAD_ASK__INIT;
     Mesh__HeadAsk *chats[] = { &chat };
     chat.chat = "default/g:x";
@@ -296,12 +295,12 @@ static void attach_and_resync(fixture *f)
     page.chats = chats;
     page.n_chats = 1;
     MESH_MSG(rows, USER_CHAT_PAGE, user_chat_page, &page);
-    rows.corr = bounces(f, MESH__MSG__BODY_USER_CHATS, 2);
-    say(f, S1, &rows);
+    rows.corr = expect_resend(f, MESH__MSG__BODY_USER_CHATS, 2);
+    router_feed(f, S1, &rows);
     Mesh__ChatList list = MESH__CHAT_LIST__INIT;
     MESH_MSG(heads, CHAT_LIST, chat_list, &list);
-    heads.corr = bounces(f, MESH__MSG__BODY_HEADS, 3);
-    say(f, S2, &heads);
+    heads.corr = expect_resend(f, MESH__MSG__BODY_HEADS, 3);
+    router_feed(f, S2, &heads);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->corr, 8);
 }
 
@@ -319,19 +318,20 @@ static void append_pull_and_ack(fixture *f)
     body.users = users;
     body.n_users = 1;
     MESH_MSG(deliver, DELIVER, deliver, &body);
-    say(f, S3, &deliver);
+    router_feed(f, S3, &deliver);
     Mesh__AppendResult result = MESH__APPEND_RESULT__INIT;
     Mesh__AppendResult *results[] = { &result };
-    result.state = MESH__APPEND_STATE__APPEND_DUP; /* the first try was done after all */
+    result.state = MESH__APPEND_STATE__APPEND_DUP; /* the first attempt had succeeded */
     result.inbox_seq = 1;
     Mesh__Appended appended = MESH__APPENDED__INIT;
     appended.results = results;
     appended.n_results = 1;
     appended.era = 1;
     MESH_MSG(done, APPENDED, appended, &appended);
-    done.corr = bounces(f, MESH__MSG__BODY_APPEND, 4);
-    say(f, S1, &done);
-    assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900); /* whoever sent it */
+    done.corr = expect_resend(f, MESH__MSG__BODY_APPEND, 4);
+    router_feed(f, S1, &done);
+    /* goes to the sender, not to the leader */
+    assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
     Mesh__InboxEntry row = MESH__INBOX_ENTRY__INIT;
     Mesh__InboxEntry *rows[] = { &row };
     row.inbox_seq = 1;
@@ -340,8 +340,8 @@ static void append_pull_and_ack(fixture *f)
     page.entries = rows;
     page.n_entries = page.head = page.era = 1;
     MESH_MSG(pulled, INBOX_PAGE, inbox_page, &page);
-    pulled.corr = bounces(f, MESH__MSG__BODY_INBOX_READ, 5);
-    say(f, S1, &pulled);
+    pulled.corr = expect_resend(f, MESH__MSG__BODY_INBOX_READ, 5);
+    router_feed(f, S1, &pulled);
     retry_fixture_lone(f, EDGE, MESH__MSG__BODY_LIVE);
     Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
     ack.user = "default/bob";
@@ -349,87 +349,88 @@ static void append_pull_and_ack(fixture *f)
     ack.session = ack.inbox_seq = 1;
     MESH_MSG(acked, INBOX_ACK, inbox_ack, &ack);
     acked.key = ack.user;
-    say(f, EDGE, &acked);
-    bounces(f, MESH__MSG__BODY_INBOX_ACK, 6);
+    router_feed(f, EDGE, &acked);
+    expect_resend(f, MESH__MSG__BODY_INBOX_ACK, 6);
 }
 
-TEST_WITH(every_kind_is_sent_again, retry_fixture_setup, router_teardown)
+TEST_WITH(every_request_type_is_retried, retry_fixture_setup, router_teardown)
 {
     attach_and_resync(*state);
     append_pull_and_ack(*state);
 }
 
-/* Each try may have raised the device's generation: what an earlier one says may be too low by now. */
-TEST_WITH(an_attach_takes_the_answer_of_its_last_try, retry_fixture_setup, router_teardown)
+/* Each attempt may raise the device's generation, so the response to an earlier one may be out of date. */
+TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     ask_attach(f);
     uint64_t first = retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
     down(f, S1);
-    pass(f, FIRST_PAUSE);
+    router_advance(f, FIRST_PAUSE);
     uint64_t last = retry_fixture_lone(f, S2, MESH__MSG__BODY_ATTACH)->corr;
     up(f, S1);
-    say_attached(f, S1, first, 1, false);
+    respond_attached(f, S1, first, 1, false);
     assert_int_equal(f->n_sent, 0);
-    say_attached(f, S2, last, 2, false);
+    respond_attached(f, S2, last, 2, false);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->attached->generation, 2);
 }
 
-/* In a later term it has nothing of what it was asked before; said again in the same term it still has it. */
-TEST_WITH(a_later_term_of_the_same_store_is_asked_again, retry_fixture_setup, router_teardown)
+/* A store that leads a new term has dropped its earlier requests. A repeated announcement of the same term causes no
+ * retry. */
+TEST_WITH(request_is_retried_when_the_same_store_leads_a_new_term, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
-    retry_fixture_say_leading(f, S1, 0, 5);
+    retry_fixture_announce_leader(f, S1, 0, 5);
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     ask_attach(f);
     uint64_t first = retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr;
-    retry_fixture_say_leading(f, S1, 0, 5);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
-    retry_fixture_say_leading(f, S1, 0, 6);
-    corr = asked_anew(f, S1, corr);
+    retry_fixture_announce_leader(f, S1, 0, 5);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
+    retry_fixture_announce_leader(f, S1, 0, 6);
+    corr = expect_retry(f, S1, corr);
     assert_int_not_equal(retry_fixture_lone(f, S1, MESH__MSG__BODY_ATTACH)->corr, first);
     retry_fixture_sent(f, S1, corr, 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
-    retry_fixture_say_leading(f, S1, 0, 7);
-    retry_fixture_nothing(f, MESH__MSG__BODY_SEND);
+    retry_fixture_announce_leader(f, S1, 0, 7);
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
 }
 
-/* A router that leaves is not done while something waits to be sent again. */
-TEST_WITH(quiet_waits_for_what_is_sent_again, retry_fixture_setup, router_teardown)
+/* A leaving router keeps running while a request waits for a retry. */
+TEST_WITH(shutdown_waits_for_pending_retries, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1);
+    uint64_t corr = retry_fixture_expect_send(f, S1);
     router_core_leave(f->core, f->now, f->out);
     Mesh__Ring ring = MESH__RING__INIT;
     ring.epoch = 2;
     MESH_MSG(msg, RING, ring, &ring);
-    say(f, S1, &msg);
+    router_feed(f, S1, &msg);
     assert_true(retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE)->lease->leaving);
     down(f, S1);
     assert_false(router_core_quiet(f->core, f->now));
-    pass(f, FIRST_PAUSE);
-    assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* said to the next one too */
+    router_advance(f, FIRST_PAUSE);
+    assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* also sent to the next store */
     corr = router_only(f, S2, MESH__MSG__BODY_SEND)->corr;
     retry_fixture_sent(f, S2, corr, 7);
     assert_true(router_core_quiet(f->core, f->now));
 }
 
-TEST_WITH(what_waits_goes_where_its_slot_has_gone, retry_fixture_setup, router_teardown)
+TEST_WITH(pending_requests_follow_their_slot_to_the_new_shard, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
     up(f, LONE);
     retry_fixture_send_text(f, 42, 0, 10);
-    uint64_t corr = retry_fixture_asked(f, S1); /* has no answer yet */
+    uint64_t corr = retry_fixture_expect_send(f, S1); /* in flight */
     retry_fixture_send_text(f, 43, 0, 10);
-    uint64_t second = retry_fixture_asked(f, S1);
+    uint64_t second = retry_fixture_expect_send(f, S1);
     Mesh__Fault fault = MESH__FAULT__INIT;
     fault.code = FAULT_UNAVAILABLE;
     fault.after_ms = 50;
     MESH_MSG(no, FAULT, fault, &fault);
     no.corr = second;
-    say(f, S1, &no); /* and this one pauses */
+    router_feed(f, S1, &no); /* this request is in backoff */
     retry_fixture_give_all_to_lone(f);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
     uint64_t anew[2] = { 0 };
@@ -439,8 +440,8 @@ TEST_WITH(what_waits_goes_where_its_slot_has_gone, retry_fixture_setup, router_t
             anew[n++] = f->sent[i].msg->corr;
         }
     }
-    retry_fixture_sent(f, S1, corr, 7); /* the old shard's word comes too late: the new one says the same */
-    retry_fixture_nothing(f, MESH__MSG__BODY_SENT);
+    retry_fixture_sent(f, S1, corr, 7); /* ignored; the new shard returns the same result */
+    retry_fixture_expect_none(f, MESH__MSG__BODY_SENT);
     retry_fixture_sent(f, LONE, anew[0], 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);
     retry_fixture_sent(f, LONE, anew[1], 8);

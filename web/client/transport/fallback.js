@@ -1,92 +1,97 @@
-// WebSockets first. Some networks let none through: after two that brought nothing the next way is by polls. But so is the way after
-// a server that was away for a moment. Therefore a WebSocket is tried beside the polls. When it brings something, it takes their
-// place: its owner is told `opened` once more, says hello by it, and has lost nothing.
+// Falls back from WebSocket to long polling, for networks that block WebSockets.
+//
+// After two WebSockets in a row deliver no data, the next connection uses long polling. A short server outage has the
+// same effect, so WebSockets are probed in the background while polling. When a probe receives data, it replaces the
+// polling transport: the owner gets a second `opened` event and sends `hello` again, and nothing is lost.
+import { backoff } from '../backoff.js';
 
-/** @typedef {import('../internal.js').OpenWire} OpenWire */
-/** @typedef {import('../internal.js').Wire} Wire */
+/** @typedef {import('../internal.js').OpenTransport} OpenTransport */
+/** @typedef {import('../internal.js').Transport} Transport */
 
 const TRIES = 2;
-/** When so many connections in a row have brought nothing, both ways were tried. */
-export const ALL_WAYS = TRIES + 1;
-const SLOW_MS = 5000; // one that hangs so long counts twice
-const TRIAL_MS = 10000; // beside the polls, one is given up after so long
-const AGAIN_MS = 2000; // pause before the first trial; it doubles …
-const AGAIN_MAX_MS = 30 * 60000; // … up to this
+/** After this many consecutive failed connections, both transports have been tried. */
+export const ALL_TRANSPORTS_TRIED = TRIES + 1;
+const SLOW_MS = 5000; // a WebSocket that hangs this long counts as two failures
+const PROBE_TIMEOUT_MS = 10000; // timeout of a WebSocket probe
+const BACKOFF_BASE_MS = 2000; // delay before the first probe; doubles after each failure
+const BACKOFF_CAP_MS = 30 * 60000;
 
-/** @param {OpenWire} openSocket @param {OpenWire} openPoll @returns {OpenWire} */
+/** @param {OpenTransport} openSocket @param {OpenTransport} openPoll @returns {OpenTransport} */
 export function withFallback(openSocket, openPoll) {
-  let silent = 0; // WebSockets in a row that brought nothing
-  let pause = AGAIN_MS;
-  let tryAt = 0; // the next trial: it also comes when polls break off again and again
+  let silent = 0; // consecutive WebSockets that delivered no data
+  let failedProbes = 0;
+  const probeDelay = () => backoff(failedProbes, BACKOFF_BASE_MS, BACKOFF_CAP_MS);
+  let probeAt = 0; // time of the next probe; it persists across polling reconnects
   return (url, events) => {
     let polls = silent >= TRIES;
     let begin = performance.now();
-    let isHeard = false;
-    let isOver = false;
-    /** @type {Wire | undefined} */
-    let trial;
+    let hasData = false;
+    let isClosed = false;
+    /** @type {Transport | undefined} */
+    let probe;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
-    const endTrial = () => {
+    const endProbe = () => {
       clearTimeout(timer);
-      trial?.close();
-      trial = undefined;
+      probe?.close();
+      probe = undefined;
     };
     const over = () => {
-      if (isOver) return;
-      isOver = true;
-      endTrial();
+      if (isClosed) return;
+      isClosed = true;
+      endProbe();
       if (polls)
-        silent = isHeard ? silent : Math.min(silent, TRIES - 1); // if nothing gets through, both take turns
-      else silent = isHeard ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
-      if (!polls && isHeard) pause = AGAIN_MS;
-      if (!polls) tryAt = performance.now() + pause;
+        silent = hasData ? silent : Math.min(silent, TRIES - 1); // if both transports fail, they alternate
+      else silent = hasData ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
+      if (!polls && hasData) failedProbes = 0;
+      if (!polls) probeAt = performance.now() + probeDelay();
     };
     const text = (/** @type {string} */ frames) => {
-      isHeard = true;
+      hasData = true;
       events.text(frames);
     };
     const closed = (/** @type {number} */ code, /** @type {string} */ reason) => {
       over();
       events.closed(code, reason);
     };
-    let wire = (polls ? openPoll : openSocket)(url, { opened: events.opened, text, closed });
+    let transport = (polls ? openPoll : openSocket)(url, { opened: events.opened, text, closed });
 
-    const tryLater = () => {
-      endTrial();
-      pause = Math.min(2 * pause, AGAIN_MAX_MS);
-      tryAt = performance.now() + pause;
-      timer = setTimeout(tryNow, pause);
+    const probeLater = () => {
+      endProbe();
+      failedProbes++;
+      probeAt = performance.now() + probeDelay();
+      timer = setTimeout(probeNow, probeDelay());
     };
-    const tryNow = () => {
-      timer = setTimeout(tryLater, TRIAL_MS);
-      tryAt = performance.now() + pause;
+    const probeNow = () => {
+      timer = setTimeout(probeLater, PROBE_TIMEOUT_MS);
+      probeAt = performance.now() + probeDelay();
       const socket = openSocket(url, {
-        opened: () => socket.send('{"type":"ping"}'), // the answer is that a hello comes first: it got through
-        text: (frames) => (socket === wire ? text(frames) : takeOver(socket)),
-        closed: (code, reason) => (socket === wire ? closed(code, reason) : tryLater()),
+        // Any response, even the expected `hello_first` error, shows that WebSockets work.
+        opened: () => socket.send('{"type":"ping"}'),
+        text: (frames) => (socket === transport ? text(frames) : takeOver(socket)),
+        closed: (code, reason) => (socket === transport ? closed(code, reason) : probeLater()),
       });
-      trial = socket;
+      probe = socket;
     };
-    const takeOver = (/** @type {Wire} */ socket) => {
+    const takeOver = (/** @type {Transport} */ socket) => {
       clearTimeout(timer);
-      trial = undefined;
-      wire.close();
-      wire = socket;
-      polls = isHeard = false;
+      probe = undefined;
+      transport.close();
+      transport = socket;
+      polls = hasData = false;
       silent = 0;
       begin = performance.now();
       events.opened();
     };
-    if (polls) timer = setTimeout(tryNow, Math.max(0, tryAt - begin));
+    if (polls) timer = setTimeout(probeNow, Math.max(0, probeAt - begin));
     return {
-      send: (frame) => wire.send(frame),
+      send: (frame) => transport.send(frame),
       close() {
         over();
-        wire.close();
+        transport.close();
       },
       get buffered() {
-        return wire.buffered;
+        return transport.buffered;
       },
     };
   };

@@ -1,5 +1,5 @@
-/* Accounts at an edge core: what is asked of the store, and what a storm of log-ins gets. No password is hashed here.
- */
+/* Tests account requests in the edge core: requests to the store, and rate limiting of logins. No password is actually
+ * hashed. */
 #include "edge/api/login.h"
 #include "edge/auth/api_keys.h"
 #include "edge/auth/jwt.h"
@@ -36,8 +36,8 @@ static void expect_reply(world *w, uint64_t caller, unsigned status, const char 
     free(body);
 }
 
-/* The store says that the account has this hash; "": there is none. */
-static void say_account(world *w, const Mesh__Msg *ask, const char *hash)
+/* Responds as the store with this password hash. An empty hash means that the account does not exist. */
+static void respond_with_account(world *w, const Mesh__Msg *ask, const char *hash)
 {
     Mesh__Account account = MESH__ACCOUNT__INIT;
     account.password = (char *)(uintptr_t)hash;
@@ -47,44 +47,44 @@ static void say_account(world *w, const Mesh__Msg *ask, const char *hash)
 
 static edge_password_job *job_for(world *w, const char *hash)
 {
-    say_account(w, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK), hash);
+    respond_with_account(w, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK), hash);
     edge_password_job *job = edge_login_next(w->core);
     assert_non_null(job);
     return job;
 }
 
-static void work(world *w, edge_password_job *job, bool good)
+static void finish_job(world *w, edge_password_job *job, bool good)
 {
     job->good = good;
     edge_login_worked(w->core, &job, w->now, w->out);
     edge_collect(w);
 }
 
-/* The same, and the next message to the mesh is for edge_only. */
-static void work_on(world *w, edge_password_job *job)
+/* Completes the job successfully, and leaves the resulting mesh message for edge_only. */
+static void finish_job_ok(world *w, edge_password_job *job)
 {
     job->good = true;
     strcpy(job->made, "new hash");
     edge_login_worked(w->core, &job, w->now, w->out);
 }
 
-static void set_up(world *w)
+static void enable_accounts(world *w)
 {
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "on"), MESH_OK);
 }
 
-EDGE_TEST(who_does_not_exist_has_a_wrong_password)
+EDGE_TEST(unknown_user_gets_the_same_error_as_a_wrong_password)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "alice");
-    work(w, job_for(w, "a hash"), false);
+    finish_job(w, job_for(w, "a hash"), false);
     char *wrong = reply_of(w, 1, 401);
     log_in(w, 2, "nobody");
     edge_password_job *job = job_for(w, "");
     assert_string_equal(job->hash, EDGE_PASSWORD_NOBODY);
     assert_string_equal(job->password, "long enough");
-    work(w, job, true); /* even then */
+    finish_job(w, job, true); /* rejected even if the dummy hash matches */
     char *nobody = reply_of(w, 2, 401);
     assert_string_equal(wrong, nobody);
     free(wrong);
@@ -92,7 +92,7 @@ EDGE_TEST(who_does_not_exist_has_a_wrong_password)
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-/* Of the token that the caller gets. */
+/* Returns the claims of the token in the caller's response. */
 static edge_jwt_claims claims_of(world *w, uint64_t caller)
 {
     char *body = reply_of(w, caller, 200);
@@ -108,140 +108,140 @@ static edge_jwt_claims claims_of(world *w, uint64_t caller)
     return claims;
 }
 
-EDGE_TEST(a_token_is_for_one_device)
+EDGE_TEST(login_token_is_bound_to_the_device)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "alice");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     edge_jwt_claims claims = claims_of(w, 1);
     assert_string_equal(claims.user, "alice");
     assert_string_equal(claims.device, "phone");
     assert_true(claims.issued_ms >= w->now.wall - 1);
 }
 
-/* Somebody types "Alice". The store has these hashes for alice and for Alice. */
+/* Responds to the lookups for the input "Alice" with the hashes of the accounts alice and Alice. */
 static edge_password_job *job_for_both(world *w, const char *lower, const char *typed)
 {
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
     assert_string_equal(ask->account_ask->user, "default/alice");
-    say_account(w, ask, lower);
+    respond_with_account(w, ask, lower);
     assert_null(edge_login_next(w->core));
     ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
     assert_string_equal(ask->account_ask->user, "default/Alice");
-    say_account(w, ask, typed);
+    respond_with_account(w, ask, typed);
     edge_password_job *job = edge_login_next(w->core);
     assert_non_null(job);
     return job;
 }
 
-EDGE_TEST(a_phone_writes_a_capital_first)
+EDGE_TEST(capitalized_user_id_maps_to_the_lowercase_account)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "Alice");
     edge_password_job *job = job_for_both(w, "a hash", "");
     assert_string_equal(job->hash, "a hash");
-    work(w, job, true);
+    finish_job(w, job, true);
     assert_string_equal(claims_of(w, 1).user, "alice");
 
     call(w, 2, "account.create", "{\"user\":\"Alice\",\"password\":\"long enough\"}");
-    work_on(w, job_for_both(w, "", ""));
+    finish_job_ok(w, job_for_both(w, "", ""));
     const Mesh__Msg *add = edge_only(w, ROUTER1, MESH__MSG__BODY_USER_ADD);
     assert_string_equal(add->user_add->user, "default/alice");
     done(w, add->corr);
     assert_string_equal(claims_of(w, 2).user, "alice");
 }
 
-EDGE_TEST(an_account_of_before_keeps_its_capitals)
+EDGE_TEST(existing_account_with_capitals_keeps_its_id)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "Alice");
     edge_password_job *job = job_for_both(w, "another hash", "a hash");
     assert_string_equal(job->hash, "a hash");
-    work(w, job, true);
+    finish_job(w, job, true);
     assert_string_equal(claims_of(w, 1).user, "Alice");
 }
 
-/* The store has voided all tokens until then, by a clock that is ahead of the edge's. */
-EDGE_TEST(a_new_token_is_not_void_already)
+/* The store has revoked all tokens up to a time that is ahead of the edge's clock. */
+EDGE_TEST(new_token_is_issued_after_the_revocation_time)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     Mesh__Account account = MESH__ACCOUNT__INIT;
     account.password = (char *)(uintptr_t) "a hash";
     account.voided_ms = (uint64_t)w->now.wall + 700;
     MESH_MSG(msg, ACCOUNT, account, &account);
     log_in(w, 1, "alice");
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
-    work(w, edge_login_next(w->core), true);
+    finish_job(w, edge_login_next(w->core), true);
     assert_true(claims_of(w, 1).issued_ms > (mesh_ms)account.voided_ms);
 }
 
-EDGE_TEST(a_storm_is_slowed_down)
+EDGE_TEST(concurrent_logins_are_limited)
 {
     world *w = *state;
     char name[16];
-    set_up(w);
+    enable_accounts(w);
     for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) {
         (void)snprintf(name, sizeof name, "user%u", i);
         log_in(w, i + 1, name);
     }
     log_in(w, 1000, "late");
     expect_reply(w, 1000, 503, "\"after_ms\"");
-    for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) { /* those who leave make room */
+    for (unsigned i = 0; i < EDGE_LOGIN_MAX; i++) { /* disconnected callers free their capacity */
         edge_api_request_gone(w->core, i + 1, w->now, w->out);
     }
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
     log_in(w, 1001, "later");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     expect_reply(w, 1001, 200, "\"token\"");
 }
 
-EDGE_TEST(who_guesses_is_slowed_down)
+EDGE_TEST(login_is_rate_limited_after_failed_attempts)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     for (unsigned i = 0; i < EDGE_LOGIN_TRIES; i++) {
         log_in(w, i + 1, "alice");
-        work(w, job_for(w, "a hash"), false);
+        finish_job(w, job_for(w, "a hash"), false);
         expect_reply(w, i + 1, 401, "unauthorized");
     }
     log_in(w, 100, "alice");
     expect_reply(w, 100, 429, "rate_limited");
-    later(w, EDGE_LOGIN_TRY_S * 1000);
+    advance_clock(w, EDGE_LOGIN_TRY_S * 1000);
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
     log_in(w, 101, "alice");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     expect_reply(w, 101, 200, "\"token\"");
 }
 
-/* The client has gone while its password was compared. */
-EDGE_TEST(who_leaves_leaves_nothing)
+/* The client disconnects while its password is being verified. */
+EDGE_TEST(disconnect_during_login_leaves_no_session)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     log_in(w, 1, "alice");
     edge_password_job *job = job_for(w, "a hash");
     edge_api_request_gone(w->core, 1, w->now, w->out);
-    work(w, job, true);
+    finish_job(w, job, true);
     assert_int_equal(edge_core_sessions(w->core), 0);
     assert_null(edge_login_next(w->core));
 }
 
-EDGE_TEST(without_accounts_there_are_none)
+EDGE_TEST(login_is_unsupported_if_accounts_are_off)
 {
     world *w = *state;
     log_in(w, 1, "alice");
-    expect_reply(w, 1, 501, "no accounts");
+    expect_reply(w, 1, 501, "Accounts are not enabled");
     call(w, 2, "account.logout", "{}");
     expect_reply(w, 2, 401, "no token");
 }
 
-/* The app's backend asks, with a key that may all; the store says whether the user has come. */
+/* Sends a request with an API key, and responds as the store that the user is registered or not (`came`). */
 static void by_key(world *w, uint64_t caller, const char *type, const char *body, bool came)
 {
     edge_api_keys keys = { .n = 1 };
@@ -259,22 +259,22 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
 }
 
-EDGE_TEST(the_app_needs_no_old_password)
+EDGE_TEST(api_key_request_needs_no_old_password)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     by_key(w, 1, "account.password", "{\"as\":\"ann\",\"new_password\":\"long enough\"}", true);
     edge_password_job *job = job_for(w, "a hash");
     assert_null(job->password);
     assert_string_equal(job->fresh, "long enough");
-    work_on(w, job);
+    finish_job_ok(w, job);
     const Mesh__Revoke *revoke = edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke;
     assert_string_equal(revoke->user, "default/ann");
     assert_string_equal(revoke->was, "a hash");
     assert_string_equal(revoke->password, "new hash");
 
     by_key(w, 2, "account.password", "{\"as\":\"bob\",\"new_password\":\"a first one\"}", true);
-    work_on(w, job_for(w, ""));
+    finish_job_ok(w, job_for(w, ""));
     const Mesh__Msg *put = edge_only(w, ROUTER1, MESH__MSG__BODY_USER_PUT);
     assert_string_equal(put->user_put->user, "default/bob");
     assert_string_equal(put->user_put->password, "new hash");
@@ -282,47 +282,47 @@ EDGE_TEST(the_app_needs_no_old_password)
     expect_reply(w, 2, 200, "done");
 
     by_key(w, 3, "account.delete", "{\"as\":\"cyd\"}", true);
-    work_on(w, job_for(w, "a hash"));
+    finish_job_ok(w, job_for(w, "a hash"));
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke->gone);
 }
 
-/* The backend of an app that asks people for their old password lets this server compare it. */
-EDGE_TEST(an_old_password_that_the_app_names_is_compared)
+/* A backend that asks users for their old password can have the server verify it. */
+EDGE_TEST(password_in_an_api_key_request_is_verified)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     by_key(w, 1, "account.delete", "{\"as\":\"ann\",\"password\":\"a wrong guess\"}", true);
     edge_password_job *job = job_for(w, "a hash");
     assert_string_equal(job->password, "a wrong guess");
-    work(w, job, false);
-    expect_reply(w, 1, 403, "The password is wrong.");
-    quiet(w);
+    finish_job(w, job, false);
+    expect_reply(w, 1, 403, "The password is incorrect.");
+    assert_mesh_idle(w);
 }
 
-EDGE_TEST(the_app_has_no_password_and_a_deleted_user_stays_away)
+EDGE_TEST(api_key_request_needs_an_existing_account)
 {
     world *w = *state;
-    set_up(w);
-    by_key(w, 1, "account.password", "{\"new_password\":\"long enough\"}", true); /* `as` was forgotten */
-    expect_reply(w, 1, 400, "as: whose account");
-    by_key(w, 2, "account.delete", "{\"as\":\"ann\"}", false); /* the first answer was lost */
+    enable_accounts(w);
+    by_key(w, 1, "account.password", "{\"new_password\":\"long enough\"}", true); /* `as` is missing */
+    expect_reply(w, 1, 400, "as: must name the account's user");
+    by_key(w, 2, "account.delete", "{\"as\":\"ann\"}", false); /* a retry after the user was deleted */
     expect_reply(w, 2, 404, "no_such_user");
     by_key(w, 3, "account.delete", "{\"as\":\"bob\"}", true);
-    work(w, job_for(w, ""), true);
+    finish_job(w, job_for(w, ""), true);
     expect_reply(w, 3, 404, "no account");
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-static void enter(world *w, uint64_t caller, const char *code)
+static void send_code(world *w, uint64_t caller, const char *code)
 {
     char body[1000];
     (void)snprintf(body, sizeof body, "{\"code\":\"%s\",\"client_msg_id\":\"once\"}", code);
     call(w, caller, "account.code", body);
 }
 
-/* The store has taken the code, or says why not. */
-static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
+/* Responds as the store: accepts the login code, or rejects it with this error. */
+static void respond_to_code(world *w, const Mesh__Msg *use, mesh_fault code)
 {
     uint64_t corr = use->corr;
     Mesh__Done done = MESH__DONE__INIT;
@@ -333,63 +333,63 @@ static void judge(world *w, const Mesh__Msg *use, mesh_fault code)
     answer(w, ROUTER1, corr, code == FAULT_NONE ? &taken : &refused);
 }
 
-/* With accounts or without. */
-EDGE_TEST(a_code_is_exchanged_for_a_token)
+/* Login codes work whether or not accounts are enabled. */
+EDGE_TEST(login_code_is_exchanged_for_a_token_once)
 {
     world *w = *state;
     char *code = edge_jwt_issue(world_key, "alice", NULL, "Alice", w->now.wall, 60, EDGE_JWT_AS_CODE);
-    enter(w, 1, code);
+    send_code(w, 1, code);
     const Mesh__Msg *use = edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE);
     assert_string_equal(use->code_use->user, "default/alice");
     assert_string_equal(use->code_use->by, "once");
     assert_int_equal(strlen(use->code_use->token->jti), 32);
     assert_true(use->code_use->until_ms >= (uint64_t)w->now.wall + 60000 + EDGE_LOGIN_CODE_MS);
-    judge(w, use, FAULT_NONE);
+    respond_to_code(w, use, FAULT_NONE);
     char *body = reply_of(w, 1, 200);
     assert_non_null(strstr(body, "\"user\":\"alice\""));
     free(body);
 
-    enter(w, 2, code);
-    judge(w, edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE), FAULT_CONFLICT);
-    expect_reply(w, 2, 409, "used already");
-    later(w, 200000);
+    send_code(w, 2, code);
+    respond_to_code(w, edge_only(w, ROUTER1, MESH__MSG__BODY_CODE_USE), FAULT_CONFLICT);
+    expect_reply(w, 2, 409, "already been used");
+    advance_clock(w, 200000);
     edge_collect(w);
-    enter(w, 3, code);
+    send_code(w, 3, code);
     expect_reply(w, 3, 401, "token_expired");
     assert_int_equal(edge_core_sessions(w->core), 0);
     free(code);
 }
 
-EDGE_TEST(a_code_is_no_token_and_a_token_no_code)
+EDGE_TEST(login_code_and_token_are_not_interchangeable)
 {
     world *w = *state;
     char *code = edge_jwt_issue(world_key, "alice", NULL, NULL, w->now.wall, 60, EDGE_JWT_AS_CODE);
     edge_api_request ping = { .caller = 1, .name = text("ping"), .token = text(code) };
     assert_int_equal(edge_api_request_take(w->core, &ping, w->now, w->out), MESH_OK);
     expect_reply(w, 1, 401, "crit");
-    enter(w, 2, w->token);
+    send_code(w, 2, w->token);
     expect_reply(w, 2, 401, "code");
-    enter(w, 3, "");
+    send_code(w, 3, "");
     expect_reply(w, 3, 401, "code");
     call(w, 4, "account.code", "{}");
     expect_reply(w, 4, 400, "client_msg_id");
     edge_collect(w);
-    quiet(w);
+    assert_mesh_idle(w);
     free(code);
 }
 
-EDGE_TEST(anybody_may_ask_for_accounts)
+EDGE_TEST(about_reports_accounts_without_authentication)
 {
     world *w = *state;
     edge_api_request about = { .caller = 1, .get = true, .name = text("about") };
     assert_int_equal(edge_api_request_take(w->core, &about, w->now, w->out), MESH_OK);
     expect_reply(w, 1, 200, "{\"type\":\"about\"");
-    set_up(w);
+    enable_accounts(w);
     call(w, 2, "about", "");
     expect_reply(w, 2, 200, "\"accounts\":true");
 }
 
-EDGE_TEST(where_the_app_makes_the_accounts_nobody_signs_up)
+EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "cluster.accounts", "some"), MESH_MALFORMED);
@@ -397,10 +397,10 @@ EDGE_TEST(where_the_app_makes_the_accounts_nobody_signs_up)
     call(w, 1, "about", "");
     expect_reply(w, 1, 200, "\"accounts\":true,\"login_only\":true");
     call(w, 2, "account.create", "{\"user\":\"zeo\",\"password\":\"long enough\"}");
-    expect_reply(w, 2, 501, "nobody can sign up");
-    quiet(w);
+    expect_reply(w, 2, 501, "Sign-up is disabled");
+    assert_mesh_idle(w);
     log_in(w, 3, "alice");
-    work(w, job_for(w, "a hash"), true);
+    finish_job(w, job_for(w, "a hash"), true);
     expect_reply(w, 3, 200, "\"token\"");
 }
 
@@ -408,7 +408,7 @@ EDGE_TEST(where_the_app_makes_the_accounts_nobody_signs_up)
 EDGE_TEST(an_overlong_name_from_the_store_is_left_out_of_the_token)
 {
     world *w = *state;
-    set_up(w);
+    enable_accounts(w);
     char name[302] = "x";
     for (int i = 0; i < 100; i++) {
         strcat(name, "\u20ac");
@@ -419,6 +419,6 @@ EDGE_TEST(an_overlong_name_from_the_store_is_left_out_of_the_token)
     account.name = name;
     MESH_MSG(msg, ACCOUNT, account, &account);
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK)->corr, &msg);
-    work(w, edge_login_next(w->core), true);
+    finish_job(w, edge_login_next(w->core), true);
     expect_reply(w, 1, 200, "\"token\"");
 }

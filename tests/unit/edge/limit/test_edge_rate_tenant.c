@@ -1,9 +1,9 @@
-/* edge/limit/rate_tenant.c: a storm at one tenant leaves room for the others. */
+/* Tests the per-tenant socket and rate limits, which keep one tenant's load from affecting the others. */
 #include "edge/core/api_request.h"
 #include "edge/limit/rate_tenant.h"
 #include "tests/fixtures/edge/edge.h"
 
-enum { ROOM = 10 };
+enum { CAPACITY = 10 };
 
 static void restart(world *w, const char *share, const char *rate)
 {
@@ -14,70 +14,70 @@ static void restart(world *w, const char *share, const char *rate)
     w->core = edge_core_new(&(edge_core_conf){ w->conf, EDGE1, 7, edge_jwt_keys_of_text(world_key), NULL }, w->now);
     edge_core_up(w->core, ROUTER1, 101, w->now, w->out);
     set_ring(w, true, false);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-/* A user of this tenant says hello. What they hear; empty: the router is asked for the inbox. */
-static const char *enter(world *w, const char *tenant, int user, edge_session_id *id)
+/* Sends hello as a user of this tenant. Returns the immediate output, which is empty if the hello was accepted. */
+static const char *send_hello(world *w, const char *tenant, int user, edge_session_id *id)
 {
     char name[16];
     snprintf(name, sizeof name, "u%d", user);
     char *token = edge_jwt_create(world_key, name, tenant, NULL, w->now.wall / 1000, 3600);
     *id = open_socket(w, EDGE_JSON, token);
     free(token);
-    says(w, *id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}");
+    send_json(w, *id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\"}");
     edge_collect(w);
-    return hears(w, *id);
+    return read_output(w, *id);
 }
 
-EDGE_TEST(a_tenant_leaves_places_to_others)
+EDGE_TEST(tenant_is_limited_to_its_share_of_sockets)
 {
     world *w = *state;
     edge_session_id id, last = 0;
     restart(w, "75", "0");
-    for (int i = 0; i < 8; i++) { /* a part of a place is one */
-        assert_string_equal(enter(w, "acme", i, &last), "");
+    for (int i = 0; i < 8; i++) { /* 75% of 10 rounds up to 8 */
+        assert_string_equal(send_hello(w, "acme", i, &last), "");
     }
-    const char *heard = enter(w, "acme", 8, &id);
-    assert_non_null(strstr(heard, "\"rate_limited\""));
-    assert_true(strtoul(strstr(heard, "\"after_ms\":") + 11, NULL, 10) >= 1000);
+    const char *output = send_hello(w, "acme", 8, &id);
+    assert_non_null(strstr(output, "\"rate_limited\""));
+    assert_true(strtoul(strstr(output, "\"after_ms\":") + 11, NULL, 10) >= 1000);
     assert_int_equal(w->close_code, 4103);
     edge_core_closed(w->core, id, w->now, w->out);
-    assert_string_equal(enter(w, "default", 1, &id), "");
+    assert_string_equal(send_hello(w, "default", 1, &id), "");
     edge_core_closed(w->core, last, w->now, w->out);
-    assert_string_equal(enter(w, "acme", 9, &id), "");
+    assert_string_equal(send_hello(w, "acme", 9, &id), "");
     assert_int_equal(edge_metric(w, "parley_edge_tenant_limited_total{node=\"edge1\",reason=\"sockets\"}"), 1);
     edge_collect(w);
 }
 
-/* The process has descriptors for fewer sockets than the config allows. */
-EDGE_TEST(the_share_is_of_the_sockets_that_there_are)
+/* The descriptor limit allows fewer sockets than the configuration. */
+EDGE_TEST(share_is_based_on_the_available_sockets)
 {
     world *w = *state;
     edge_session_id id;
     restart(w, "50", "0");
     edge_core_set_sockets(w->core, 4);
-    assert_string_equal(enter(w, "acme", 0, &id), "");
-    assert_string_equal(enter(w, "acme", 1, &id), "");
-    assert_non_null(strstr(enter(w, "acme", 2, &id), "\"rate_limited\""));
-    assert_string_equal(enter(w, "default", 0, &id), "");
+    assert_string_equal(send_hello(w, "acme", 0, &id), "");
+    assert_string_equal(send_hello(w, "acme", 1, &id), "");
+    assert_non_null(strstr(send_hello(w, "acme", 2, &id), "\"rate_limited\""));
+    assert_string_equal(send_hello(w, "default", 0, &id), "");
     assert_int_equal(edge_core_open(w->core, EDGE_JSON, NULL, w->now, &id), MESH_FULL);
     edge_collect(w);
 }
 
-EDGE_TEST(the_only_tenant_may_have_all)
+EDGE_TEST(only_tenant_may_use_all_sockets)
 {
     world *w = *state;
     edge_session_id id;
     assert_int_equal(mesh_conf_set(w->conf, "cluster.tenants", " default "), MESH_OK);
     restart(w, "50", "0");
-    for (int i = 0; i < ROOM; i++) {
-        assert_string_equal(enter(w, "default", i, &id), "");
+    for (int i = 0; i < CAPACITY; i++) {
+        assert_string_equal(send_hello(w, "default", i, &id), "");
     }
     edge_collect(w);
 }
 
-/* GET /v1/chats for a user: the status of the answer; 0: the mesh was asked. */
+/* Sends GET /v1/chats as a user. Returns the HTTP status, or 0 if the request was forwarded to the mesh. */
 static unsigned ask(world *w, const char *tenant, int user)
 {
     char name[16];
@@ -96,23 +96,23 @@ static unsigned ask(world *w, const char *tenant, int user)
     return answered ? reply.status : 0;
 }
 
-EDGE_TEST(a_tenant_has_a_rate)
+EDGE_TEST(requests_are_rate_limited_per_tenant)
 {
     world *w = *state;
     restart(w, "100", "2");
     int n = 0;
-    while (ask(w, "acme", n) == 0) { /* each time another user */
+    while (ask(w, "acme", n) == 0) { /* a different user each time */
         assert_true(++n < 100);
     }
     assert_int_equal(n, 2 * EDGE_RATE_TENANT_BURST_S);
     assert_int_equal(ask(w, "acme", n), 429);
     assert_int_equal(ask(w, "default", n), 0);
-    later(w, 1000);
+    advance_clock(w, 1000);
     assert_int_equal(ask(w, "acme", n), 0);
     assert_true(edge_metric(w, "parley_edge_tenant_limited_total{node=\"edge1\",reason=\"rate\"}") >= 2);
 }
 
-/* A config like w's, with limits of its own for acme. */
+/* Creates a configuration with tenant-specific limits for acme. */
 static mesh_conf *own_limits(const char *sockets, const char *rate)
 {
     mesh_conf *conf = mesh_conf_new();
@@ -121,29 +121,29 @@ static mesh_conf *own_limits(const char *sockets, const char *rate)
     return conf;
 }
 
-EDGE_TEST(a_tenant_has_limits_of_its_own_and_others_from_now_on)
+EDGE_TEST(tenant_specific_limits_apply_on_reload)
 {
     world *w = *state;
     edge_session_id id;
     restart(w, "100", "0");
     mesh_conf *few = own_limits("2", "1"), *more = own_limits("3", "2");
-    assert_string_equal(enter(w, "acme", 0, &id), "");
+    assert_string_equal(send_hello(w, "acme", 0, &id), "");
     edge_core_set_limits(w->core, few);
-    assert_string_equal(enter(w, "acme", 1, &id), "");
-    assert_non_null(strstr(enter(w, "acme", 2, &id), "\"rate_limited\""));
+    assert_string_equal(send_hello(w, "acme", 1, &id), "");
+    assert_non_null(strstr(send_hello(w, "acme", 2, &id), "\"rate_limited\""));
     for (int i = 0; i < 3; i++) {
-        assert_string_equal(enter(w, "default", i, &id), "");
+        assert_string_equal(send_hello(w, "default", i, &id), "");
     }
     edge_core_set_limits(w->core, more);
-    assert_string_equal(enter(w, "acme", 2, &id), "");
-    assert_non_null(strstr(enter(w, "acme", 3, &id), "\"rate_limited\""));
+    assert_string_equal(send_hello(w, "acme", 2, &id), "");
+    assert_non_null(strstr(send_hello(w, "acme", 3, &id), "\"rate_limited\""));
     edge_core_set_limits(w->core, w->conf);
-    assert_string_equal(enter(w, "acme", 3, &id), "");
+    assert_string_equal(send_hello(w, "acme", 3, &id), "");
     mesh_conf_destroy(&few);
     mesh_conf_destroy(&more);
 }
 
-EDGE_TEST(one_tenant_at_its_rate_slows_no_other)
+EDGE_TEST(rate_limited_tenant_does_not_slow_the_others)
 {
     world *w = *state;
     restart(w, "100", "0");
