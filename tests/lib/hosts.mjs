@@ -135,7 +135,7 @@ export class Hosts extends Cluster {
     return { host: this.nodes[edges[this.turn++ % edges.length]].address, port: this.port };
   }
 
-  // Drops all packets from `from` to `to`; the other direction stays open. Each cut() needs a matching mend().
+  // Drops all packets from `from` to `to`; the other direction stays open. Each call must be undone separately.
   cut(from, to) {
     this.route(from, to, 1, 'add');
   }

@@ -37,7 +37,8 @@ function use(what, ...words) {
 before(async () => {
   compile('tests/lib/library.c', 'library');
   compile('examples/bot.c', 'bot');
-  cluster = await Cluster.up({ edges: 1, routers: 1 });
+  // The open and close cycles log in about 240 times as one user, which can exceed the default burst.
+  cluster = await Cluster.up({ edges: 1, routers: 1, env: { edge: { EDGE_BURST: 10000 } } });
   url = `ws://127.0.0.1:${cluster.port}`;
 });
 
