@@ -208,12 +208,25 @@ static int ask(char **words)
 {
     const parley_event *e;
     parley *p = open_as(words, "ask");
-    char chat[65];
-    snprintf(chat, sizeof chat, "%s", await_response(p, parley_send_to(p, "bot", words[2])).chat);
-    while ((e = parley_next(p, 20000)) && (e->type != PARLEY_MESSAGE || e->mine)) {
+    /* A reply that is stored before the initial resync would not be delivered. */
+    while ((e = parley_next(p, 20000)) && e->type != PARLEY_RESYNC) {
     }
-    assert(e && e->ref > 0 && strcmp(e->chat, chat) == 0);
-    puts(e->text);
+    assert(e);
+    uint64_t id = parley_send_to(p, "bot", words[2]);
+    char chat[65] = "", reply_chat[65] = "";
+    while (!chat[0] || !reply_chat[0]) { /* the ack and the reply arrive in either order */
+        e = parley_next(p, 20000);
+        assert(e);
+        if (e->request == id) {
+            assert(e->type == PARLEY_DONE);
+            snprintf(chat, sizeof chat, "%s", e->chat);
+        } else if (e->type == PARLEY_MESSAGE && !e->mine) {
+            assert(e->ref > 0);
+            snprintf(reply_chat, sizeof reply_chat, "%s", e->chat);
+            puts(e->text);
+        }
+    }
+    assert(strcmp(reply_chat, chat) == 0);
     parley_close(p);
     return 0;
 }
