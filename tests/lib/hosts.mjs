@@ -1,14 +1,16 @@
-// hosts.mjs: a cluster whose nodes are each on a host of their own: a network namespace with one address, all on one bridge.
-// This side of the bridge (clients, the operator) is the namespace the test runs in. Needs root, iproute2 and a kernel that lets
-// this user make namespaces. What is made bears the number of the process that made it: p.PID.NODE, pbPID, pvPIDxN. It goes when the process ends, and
-// what a killed one left behind goes at the next start.
+// A cluster in which each node runs in its own network namespace, so that tests can partition the network. All
+// namespaces share one bridge. Clients and operator commands run in the namespace of the test. Requires root, iproute2
+// and permission to create namespaces.
+//
+// Resource names contain the PID of the test: p.PID.NODE, pbPID and pvPIDxN. They are removed when the process exits.
+// Leftovers of a killed test are removed at the next start.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from './cluster.mjs';
 
-const PORT = 7700; // of every store and router: each has an address of its own
-const HERE = 254; // last number of this side's address
+const PORT = 7700; // used by every store and router, since each has its own address
+const HERE = 254; // last octet of the test's own address
 
 const pid = process.pid;
 const namespace = (node) => `p.${pid}.${node}`;
@@ -18,8 +20,8 @@ function ip(...words) {
   return execFileSync('ip', words, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-function quietly(...words) {
-  // to take away what may be gone
+function tryIp(...words) {
+  // Ignores errors, for removing resources that may no longer exist.
   try {
     return ip(...words);
   } catch {
@@ -36,32 +38,33 @@ function alive(number) {
 }
 
 function namespaces() {
-  return quietly('netns', 'list')
+  return tryIp('netns', 'list')
     .split('\n')
     .map((line) => line.split(' ')[0])
     .filter((name) => /^p\.\d+\./.test(name));
 }
 
 function bridges() {
-  return [...quietly('-o', 'link', 'show', 'type', 'bridge').matchAll(/^\d+: (pb\d+):/gm)].map((match) => match[1]);
+  return [...tryIp('-o', 'link', 'show', 'type', 'bridge').matchAll(/^\d+: (pb\d+):/gm)].map((match) => match[1]);
 }
 
-// Takes away all that is of a process for which it says yes. A namespace's end takes its veth with it.
-function sweep(ofWhom) {
-  for (const name of namespaces().filter((each) => ofWhom(Number(each.split('.')[1])))) {
-    for (const left of quietly('netns', 'pids', name).split('\n').filter(Boolean)) {
+// Removes the namespaces and bridges of each PID for which matchesPid() is true. Deleting a namespace also deletes its
+// veth pair.
+function removeNetworks(matchesPid) {
+  for (const name of namespaces().filter((each) => matchesPid(Number(each.split('.')[1])))) {
+    for (const left of tryIp('netns', 'pids', name).split('\n').filter(Boolean)) {
       try {
         process.kill(Number(left), 'SIGKILL');
       } catch {
-        // it ended meanwhile
+        // The process has already exited.
       }
     }
-    quietly('netns', 'del', name);
+    tryIp('netns', 'del', name);
   }
-  for (const name of bridges().filter((each) => ofWhom(Number(each.slice(2))))) quietly('link', 'del', name);
+  for (const name of bridges().filter((each) => matchesPid(Number(each.slice(2))))) tryIp('link', 'del', name);
 }
 
-// Why this machine does not allow what is needed here; null: it does.
+// Returns the reason why network namespaces cannot be used on this host, or null if they can.
 export function whyNoHosts() {
   const name = namespace('try');
   try {
@@ -78,25 +81,26 @@ export function whyNoHosts() {
         .split('\n')[0]
     }`;
   } finally {
-    quietly('netns', 'del', name);
-    quietly('link', 'del', bridge);
+    tryIp('netns', 'del', name);
+    tryIp('link', 'del', bridge);
   }
 }
 
 export class Hosts extends Cluster {
   static async make(options) {
-    sweep((number) => !alive(number));
+    removeNetworks((number) => !alive(number));
+    // biome-ignore lint/complexity/noThisInStatic: Cluster.make() would not create a Hosts
     const c = await super.make(options);
-    c.cuts = new Map(); // 'from>to' -> how many faults want it
+    c.cuts = new Map(); // 'from>to' -> number of active cuts
     c.turn = 0;
-    process.on('exit', () => c.takeAway());
-    c.lay();
+    process.on('exit', () => c.removeNetwork());
+    c.createNetwork();
     c.env.edge = { EDGE_HOST: '0.0.0.0', ...c.env.edge };
     return c;
   }
 
-  // The bridge, and a namespace for each node with its end of a cable in it.
-  lay() {
+  // Creates the bridge and, for each node, a namespace connected to it by a veth pair.
+  createNetwork() {
     const taken = ip('-4', '-o', 'addr');
     let net;
     do net = `10.77.${1 + Math.floor(Math.random() * 250)}`;
@@ -107,12 +111,12 @@ export class Hosts extends Cluster {
     const file = join(this.data, 'cluster.conf');
     let conf = readFileSync(file, 'utf8');
     this.names().forEach((name, i) => {
-      const [ns, cable] = [namespace(name), `pv${pid}x${i}`];
+      const [ns, veth] = [namespace(name), `pv${pid}x${i}`];
       const node = this.nodes[name];
       node.address = `${net}.${i + 1}`;
       ip('netns', 'add', ns);
-      ip('link', 'add', cable, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', ns);
-      ip('link', 'set', cable, 'master', bridge, 'up');
+      ip('link', 'add', veth, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', ns);
+      ip('link', 'set', veth, 'master', bridge, 'up');
       ip('-n', ns, 'addr', 'add', `${node.address}/24`, 'dev', 'eth0');
       ip('-n', ns, 'link', 'set', 'lo', 'up');
       ip('-n', ns, 'link', 'set', 'eth0', 'up');
@@ -125,13 +129,13 @@ export class Hosts extends Cluster {
     writeFileSync(file, conf);
   }
 
-  // An edge, each time the next one, as a balancer that knows nothing of them would choose.
+  // Returns the edges round-robin, like a load balancer without health checks.
   address() {
     const edges = this.names('edge');
     return { host: this.nodes[edges[this.turn++ % edges.length]].address, port: this.port };
   }
 
-  // Nothing leaves `from` for `to` any more; the other way is open. Each cut wants its mend.
+  // Drops all packets from `from` to `to`; the other direction stays open. Each call must be undone separately.
   cut(from, to) {
     this.route(from, to, 1, 'add');
   }
@@ -148,15 +152,15 @@ export class Hosts extends Cluster {
       ip('-n', namespace(from), 'route', verb, 'blackhole', `${this.nodes[to].address}/32`);
   }
 
-  takeAway() {
-    sweep((number) => number === pid);
+  removeNetwork() {
+    removeNetworks((number) => number === pid);
   }
 
   async stop(options) {
     try {
       await super.stop(options);
     } finally {
-      this.takeAway();
+      this.removeNetwork();
     }
   }
 }

@@ -1,6 +1,7 @@
-/* Programs of people who use libparley, for library.test.mjs: it compiles them against the installed files. Each is a
- * function below; a line on standard output says what came of it.
- * usage: library WHAT URL TOKEN [more words] */
+/* Test programs for libparley. tests/live/library.test.mjs compiles this file against the installed library. Each
+ * function below is one program and prints its result to standard output.
+ *
+ * usage: library PROGRAM URL TOKEN [ARGUMENT...] */
 #include <assert.h>
 #include <dirent.h>
 #include <parley.h>
@@ -17,8 +18,8 @@ static parley *open_as(char **words, const char *device)
     return parley_open(&(parley_options){ .url = words[0], .token = words[1], .device = device });
 }
 
-/* The answer to request id; what else comes is passed over. */
-static parley_event answer(parley *p, uint64_t id)
+/* Waits for the response to request `id` and skips all other events. */
+static parley_event await_response(parley *p, uint64_t id)
 {
     const parley_event *e;
     assert(id > 0);
@@ -28,20 +29,20 @@ static parley_event answer(parley *p, uint64_t id)
     return *e;
 }
 
-/* Everything that can be asked for, in one conversation. */
+/* Uses every request function in one conversation. */
 static int talk(char **words)
 {
     parley *p = open_as(words, "talk");
-    parley_event e = answer(p, parley_send_to(p, "bob", "first"));
+    parley_event e = await_response(p, parley_send_to(p, "bob", "first"));
     assert(e.type == PARLEY_DONE && e.seq == 1 && e.time_ms > 1700000000000);
     char chat[65];
     snprintf(chat, sizeof chat, "%s", e.chat);
-    assert(answer(p, parley_reply(p, chat, 1, "second")).seq == 2);
-    assert(answer(p, parley_edit(p, chat, 1, "mended")).type == PARLEY_DONE);
-    assert(answer(p, parley_react(p, chat, 2, "👍", false)).type == PARLEY_DONE);
-    assert(answer(p, parley_delete(p, chat, 2)).type == PARLEY_DONE);
-    assert(answer(p, parley_read(p, chat, 2)).type == PARLEY_DONE);
-    assert(answer(p, parley_edit(p, chat, 99, "nothing there")).type == PARLEY_REFUSED);
+    assert(await_response(p, parley_reply(p, chat, 1, "second")).seq == 2);
+    assert(await_response(p, parley_edit(p, chat, 1, "mended")).type == PARLEY_DONE);
+    assert(await_response(p, parley_react(p, chat, 2, "👍", false)).type == PARLEY_DONE);
+    assert(await_response(p, parley_delete(p, chat, 2)).type == PARLEY_DONE);
+    assert(await_response(p, parley_read(p, chat, 2)).type == PARLEY_DONE);
+    assert(await_response(p, parley_edit(p, chat, 99, "nothing there")).type == PARLEY_REFUSED);
     assert(parley_error(p)[0]);
 
     uint64_t id = parley_history(p, chat, 0, 50);
@@ -53,21 +54,21 @@ static int talk(char **words)
         }
     }
     id = parley_chats(p, 0);
-    e = answer(p, id);
+    e = await_response(p, id);
     assert(e.type == PARLEY_CHAT && strcmp(e.chat, chat) == 0 && strcmp(e.user, "bob") == 0 && e.place > 0);
-    assert(answer(p, id).type == PARLEY_DONE && parley_waiting(p) == 0);
+    assert(await_response(p, id).type == PARLEY_DONE && parley_waiting(p) == 0);
 
-    /* by the schema: Request { members = 8 { chat = 1 } } */
+    /* Encodes Request { members = 8 { chat = 1 } } by hand. */
     char frame[80];
     int n = snprintf(frame, sizeof frame, "\x42%c\x0a%c%s", (int)strlen(chat) + 2, (int)strlen(chat), chat);
-    e = answer(p, parley_request(p, frame, (size_t)n));
+    e = await_response(p, parley_request(p, frame, (size_t)n));
     assert(e.type == PARLEY_DONE && e.frame_size > 10);
     parley_close(p);
     puts("done");
     return 0;
 }
 
-/* What is wrong is refused here, and hurts nothing. */
+/* Checks that the library rejects invalid requests locally and that later requests still work. */
 static int refuse(char **words)
 {
     parley *p = open_as(words, "refuse");
@@ -84,11 +85,11 @@ static int refuse(char **words)
     for (int i = 0; i < PARLEY_WAITING_MAX; i++) {
         assert(parley_read(p, "nowhere", 1) > 0);
     }
-    assert(parley_read(p, "nowhere", 1) == 0 && strstr(parley_error(p), "wait for an answer"));
+    assert(parley_read(p, "nowhere", 1) == 0 && strstr(parley_error(p), "too many pending requests"));
     parley_close(p);
     p = open_as(words, "refuse");
     text[PARLEY_TEXT_MAX] = '\0';
-    assert(answer(p, parley_send_to(p, "bob", text)).type == PARLEY_DONE);
+    assert(await_response(p, parley_send_to(p, "bob", text)).type == PARLEY_DONE);
     free(text);
     parley_close(p);
     puts("done");
@@ -103,7 +104,7 @@ static void on_alarm(int number)
     parley_wake(waiting);
 }
 
-/* Time is over, a signal handler wakes it, and a loop of one's own. */
+/* Checks the three ways to stop waiting: a timeout, parley_wake() from a signal handler, and a custom poll() loop. */
 static int wait_for(char **words)
 {
     const parley_event *e;
@@ -127,7 +128,7 @@ static int wait_for(char **words)
     return 0;
 }
 
-/* Says why it ended; with a third word as token it goes on. */
+/* Prints why the connection ended. If words[2] is given, resumes with it as the new token. */
 static int end(char **words)
 {
     const parley_event *e;
@@ -139,7 +140,7 @@ static int end(char **words)
     if (words[2]) {
         assert(parley_next(p, -1) == NULL);
         parley_set_token(p, words[2]);
-        assert(answer(p, parley_send_to(p, "bob", "with another token")).type == PARLEY_DONE);
+        assert(await_response(p, parley_send_to(p, "bob", "with another token")).type == PARLEY_DONE);
         puts("done");
     }
     parley_close(p);
@@ -160,7 +161,7 @@ static int bad_state(char **words)
     return 0;
 }
 
-/* Print what comes after the place, until `last`, and the place behind each. */
+/* Prints each message after the cursor words[2], with the new cursor, until the message words[3] arrives. */
 static int follow(char **words)
 {
     const parley_event *e;
@@ -178,17 +179,17 @@ static int follow(char **words)
     return 0;
 }
 
-/* Send one message and see it stored. */
+/* Sends one message and waits for its ack. */
 static int say(char **words)
 {
     parley *p = open_as(words, "say");
-    assert(answer(p, parley_send_to(p, words[2], words[3])).type == PARLEY_DONE);
+    assert(await_response(p, parley_send_to(p, words[2], words[3])).type == PARLEY_DONE);
     parley_close(p);
     puts("done");
     return 0;
 }
 
-/* Write to a user so many times. */
+/* Sends words[3] messages to the user words[2]. */
 static int flood(char **words)
 {
     parley *p = open_as(words, "flood");
@@ -203,33 +204,46 @@ static int flood(char **words)
     return 0;
 }
 
-/* Write to the bot, and print what it says. */
+/* Sends a message to the bot and prints its reply. */
 static int ask(char **words)
 {
     const parley_event *e;
     parley *p = open_as(words, "ask");
-    char chat[65];
-    snprintf(chat, sizeof chat, "%s", answer(p, parley_send_to(p, "bot", words[2])).chat);
-    while ((e = parley_next(p, 20000)) && (e->type != PARLEY_MESSAGE || e->mine)) {
+    /* A reply that is stored before the initial resync would not be delivered. */
+    while ((e = parley_next(p, 20000)) && e->type != PARLEY_RESYNC) {
     }
-    assert(e && e->ref > 0 && strcmp(e->chat, chat) == 0);
-    puts(e->text);
+    assert(e);
+    uint64_t id = parley_send_to(p, "bot", words[2]);
+    char chat[65] = "", reply_chat[65] = "";
+    while (!chat[0] || !reply_chat[0]) { /* the ack and the reply arrive in either order */
+        e = parley_next(p, 20000);
+        assert(e);
+        if (e->request == id) {
+            assert(e->type == PARLEY_DONE);
+            snprintf(chat, sizeof chat, "%s", e->chat);
+        } else if (e->type == PARLEY_MESSAGE && !e->mine) {
+            assert(e->ref > 0);
+            snprintf(reply_chat, sizeof reply_chat, "%s", e->chat);
+            puts(e->text);
+        }
+    }
+    assert(strcmp(reply_chat, chat) == 0);
     parley_close(p);
     return 0;
 }
 
-/* How many messages does the newest chat have? */
+/* Prints the number of messages in the most recent chat. */
 static int count(char **words)
 {
     parley *p = open_as(words, "count");
-    parley_event e = answer(p, parley_chats(p, 0));
+    parley_event e = await_response(p, parley_chats(p, 0));
     printf("%d\n", e.type == PARLEY_CHAT ? (int)e.seq : 0);
     parley_close(p);
     return 0;
 }
 
-/* Each line of standard input goes to a user, and what comes from others after "(from here)" is printed, until the
- * input ends and all is stored. */
+/* Sends each line of standard input to the user words[2]. Prints "(from here)" at the resync, and then each message
+ * from other users. Exits when the input has ended and all messages are acknowledged. */
 static int relay(char **words)
 {
     parley *p = open_as(words, "relay");
@@ -265,7 +279,7 @@ static int relay(char **words)
     return 0;
 }
 
-/* A bot that tells a user what begins with "tell", and answers everybody. */
+/* A bot that replies to every message, and relays those that start with "tell" to the user words[3]. */
 static int tell(char **words)
 {
     const parley_event *e;
@@ -286,13 +300,13 @@ static void *in_thread(void *arg)
     snprintf(device, sizeof device, "t%lx", (unsigned long)pthread_self());
     for (int i = 0; i < 5; i++) {
         parley *p = open_as(words, device);
-        assert(answer(p, parley_send_to(p, "bob", device)).type == PARLEY_DONE);
+        assert(await_response(p, parley_send_to(p, "bob", device)).type == PARLEY_DONE);
         parley_close(p);
     }
     return NULL;
 }
 
-/* Handles in several threads of a process that has many files open. */
+/* Uses handles in several threads of a process that has many open files. */
 static int threads(char **words)
 {
     pthread_t all[4];
@@ -318,6 +332,9 @@ static void *cycle(void *arg)
         parley *p = open_as(arg, device);
         if (i % 4 == 3) {
             const parley_event *e = parley_next(p, 60000);
+            if (e && e->type != PARLEY_ONLINE) {
+                fprintf(stderr, "unexpected event %d, code %d: %s\n", e->type, e->code, parley_error(p));
+            }
             assert(e && e->type == PARLEY_ONLINE);
         } else if (i % 4 > 0) {
             parley_next(p, i % 4 - 1);

@@ -1,5 +1,5 @@
-// One replica of three gets a bad disk, in every way a disk goes bad: it puts its data aside, gets it back from the others by
-// itself, and from outside nothing is missing and nothing is there twice.
+// Corrupts the data of one of three replicas in many ways. The store must quarantine its data and rebuild it from the
+// other replicas automatically, without losing or duplicating a message.
 import assert from 'node:assert/strict';
 import {
   closeSync,
@@ -18,8 +18,9 @@ import { Cluster, sleep, until } from '../lib/cluster.mjs';
 import { Load } from '../lib/load.mjs';
 
 const REBUILT_MS = 60000;
-const RECORDS = 5; // in a log file, before one in the middle of it is spoiled
-// What was confirmed is told every STORE_GROUP_SEND_MS (250) and on all disks STORE_CONFIRMED_SAVE_MS (1,000) later. No metric says so.
+const RECORDS = 5; // minimum in a log file before one in the middle is corrupted
+// The leader sends the confirmed indexes every STORE_GROUP_SEND_MS (250), and the replicas save them within
+// STORE_CONFIRMED_SAVE_MS (1,000). No metric reports this, so the test waits twice as long.
 const CONFIRMED_MS = 2 * (250 + 1000);
 let cluster, load;
 
@@ -39,7 +40,7 @@ const files = (name, suffix) =>
     .filter((file) => file.endsWith(suffix) && statSync(join(dirOf(name), file)).size > 0)
     .sort()
     .map((file) => join(dirOf(name), file));
-const kept = (name) => readdirSync(dirOf(name)).filter((file) => file.startsWith('quarantine-'));
+const quarantines = (name) => readdirSync(dirOf(name)).filter((file) => file.startsWith('quarantine-'));
 const leader = () => cluster.names('store').find((name) => cluster.leads(name));
 const followers = () => cluster.names('store').filter((name) => name !== leader());
 
@@ -48,35 +49,38 @@ const applied = (name) =>
     new RegExp(`^parley_store_applied_index\\{node="${name}"[^}]*\\} (\\d+)`, 'm').exec(cluster.metrics())?.[1] ?? 0,
   );
 
-// n sends are acked, and this store has them all.
+// Sends `n` more messages and waits until the store `name` has applied them.
 async function talk(n, name = leader()) {
   load.talk();
   await load.acked(n);
   await load.settle();
   const all = applied(leader());
   await until(
-    `${name} has all`,
+    `${name} has caught up`,
     () => applied(name) >= all,
     60000,
     () => cluster.tails(),
   );
 }
 
-// Where each record of a LevelDB log file begins and ends. Its pieces stand in blocks of 32 KiB, behind 7 bytes with length and kind.
+// Returns the start and end offsets of each record in a LevelDB log file. Records are split into fragments within 32
+// KiB blocks. Each fragment has a 7-byte header with its length and type.
 function records(file) {
   const bytes = readFileSync(file);
   const found = [];
   for (let at = 0, begin = 0; at + 7 < bytes.length; ) {
     const room = 32768 - (at % 32768);
     const kind = room < 7 ? 0 : bytes[at + 6];
-    if (kind === 1 || kind === 2) begin = at; // whole, or the first piece
+    if (kind === 1 || kind === 2) begin = at; // a full record or the first fragment
     at += kind === 0 ? room : 7 + bytes.readUInt16LE(at + 4);
-    if ((kind === 1 || kind === 4) && at <= bytes.length) found.push({ begin, end: at }); // whole, or the last piece
+    // a full record or the last fragment
+    if ((kind === 1 || kind === 4) && at <= bytes.length) found.push({ begin, end: at });
   }
   return found;
 }
 
-// The last byte of a record of its newest log file, this part of the way through. Other records follow, so it is no torn end.
+// Corrupts the last byte of one record in the newest log file. `part` (0 to 1) selects the record. Valid records follow
+// it, so it cannot be mistaken for a torn write.
 function flipRecord(name, part) {
   const file = files(name, '.log').at(-1);
   const all = records(file);
@@ -84,11 +88,11 @@ function flipRecord(name, part) {
   flip(file, () => [all[Math.floor((all.length - 2) * part)].end - 1]);
 }
 
-// People talk until there are enough records: each has the rows of a second.
+// Sends messages until the newest log file has enough records. The store writes about one record per second.
 async function fill(name) {
   load.talk();
   await until(
-    'enough records',
+    'the log file has enough records',
     () => records(files(name, '.log').at(-1)).length >= RECORDS,
     60000,
     () => cluster.tails(),
@@ -106,112 +110,120 @@ function flip(file, places) {
   closeSync(fd);
 }
 
-// Kill it, spoil it, and start it while people talk; it must come back with everything.
-async function spoiled(name, spoil, found) {
-  const logged = cluster.log(name).length;
-  const said = () => cluster.log(name).slice(logged);
-  const says = (what) => {
-    assert.ok(what.test(said()) || cluster.nodes[name].child, `${name} has ended\n${said()}`);
-    return what.test(said());
+// Kills a store under load, corrupts its data and restarts it. Checks that it recovers all data and logs `found`.
+async function corruptAndRecover(name, corrupt, found) {
+  const from = cluster.log(name).length;
+  const newLog = () => cluster.log(name).slice(from);
+  const logged = (what) => {
+    assert.ok(what.test(newLog()) || cluster.nodes[name].child, `${name} has exited\n${newLog()}`);
+    return what.test(newLog());
   };
   load.talk();
   await load.acked(30);
   await cluster.kill(name);
-  await spoil(dirOf(name));
+  await corrupt(dirOf(name));
   cluster.start(name);
   await until(
-    'it puts its data aside',
-    () => says(/level=error .*event=data_quarantined /),
+    'the store quarantines its data',
+    () => logged(/level=error .*event=data_quarantined /),
     REBUILT_MS,
     () => cluster.tails(),
   );
   await until(
-    'it has all again',
-    () => says(/ event=data_rebuilt /),
+    'the store has rebuilt its data',
+    () => logged(/ event=data_rebuilt /),
     REBUILT_MS,
     () => cluster.tails(),
   );
   await load.settle();
-  assert.match(said(), found);
-  const line = said()
+  assert.match(newLog(), found);
+  const line = newLog()
     .split('\n')
     .find((l) => l.includes('event=data_quarantined'));
-  const [dir, ...more] = kept(name);
+  const [dir, ...more] = quarantines(name);
   assert.equal(more.length, 0);
   assert.ok(line.includes(dir), line);
   assert.ok(
     readdirSync(join(dirOf(name), dir)).some((file) => file.startsWith('MANIFEST') || file.endsWith('.ldb')),
-    'what was there is kept',
+    'the quarantine directory keeps the old files',
   );
   assert.ok(!readdirSync(cluster.data).includes(`${name}.lost`) && !readdirSync(dirOf(name)).includes('LOST'));
   rmSync(join(dirOf(name), dir), { recursive: true });
   await load.check();
 }
 
-test('a flipped byte in its newest log file', async () => {
+test('a replica recovers from a flipped bit in its newest LevelDB log', async () => {
   const name = followers()[0];
   await fill(name);
-  await spoiled(name, () => flipRecord(name, 1 / 2), /reason="[^"]*\.log: a record's checksum is wrong at offset \d+/);
-});
-
-test('a flipped byte in its Raft log', async () => {
-  const name = followers()[0];
-  await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
-    () => flip(files(name, '.raft').at(-1), (size) => [Math.floor(size / 2)]),
-    /event=data_quarantined .*\.raft: a damaged frame at offset \d+ of \d+, good records follow/,
+    () => flipRecord(name, 1 / 2),
+    /reason="[^"]*\.log: record checksum mismatch at offset \d+/,
   );
 });
 
-test('a file of its Raft log that is gone', async () => {
-  const name = followers()[1];
+test('a replica recovers from a flipped bit in its Raft log', async () => {
+  const name = followers()[0];
   await talk(100, name);
-  await spoiled(name, () => rmSync(files(name, '.raft').at(-1)), /event=data_quarantined .*\.raft is missing/);
+  await corruptAndRecover(
+    name,
+    () => flip(files(name, '.raft').at(-1), (size) => [Math.floor(size / 2)]),
+    /event=data_quarantined .*\.raft: corrupt frame at offset \d+ of \d+, valid records follow/,
+  );
 });
 
-test('flipped bytes in its newest table file', async () => {
+test('a replica recovers from a missing Raft log file', async () => {
+  const name = followers()[1];
+  await talk(100, name);
+  await corruptAndRecover(
+    name,
+    () => rmSync(files(name, '.raft').at(-1)),
+    /event=data_quarantined .*\.raft is missing/,
+  );
+});
+
+test('a replica recovers from flipped bits in its newest table file', async () => {
   const name = followers()[0];
   await cluster.kill(name);
-  cluster.start(name); // what the log files hold goes into a table file
+  cluster.start(name); // a restart flushes the log files to a table file
   await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     () =>
       flip(files(name, '.ldb').at(-1), (size) =>
         Array.from({ length: Math.ceil(size / 4096) }, (_, i) => Math.min(size - 1, i * 4096 + 700)),
       ),
-    /event=data_quarantined .*reason="?[^=]*(does not read back|\.ldb|corrupt|checksum)/i,
+    /event=data_quarantined .*reason="?[^=]*(cannot be read|\.ldb|corrupt|checksum)/i,
   );
 });
 
-test('a table file that is cut short', async () => {
+test('a replica recovers from a truncated table file', async () => {
   const name = followers()[0];
   await cluster.kill(name);
   cluster.start(name);
   await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     () => {
       const file = files(name, '.ldb').at(-1);
       truncateSync(file, Math.floor(statSync(file).size / 2));
     },
-    /event=data_quarantined .*\.ldb: only \d+ of \d+ bytes/,
+    /event=data_quarantined .*\.ldb: truncated to \d+ of \d+ bytes/,
   );
 });
 
-test('a file that is gone', async () => {
+test('a replica recovers from a missing table file', async () => {
   const name = followers()[1];
   await cluster.kill(name);
   cluster.start(name);
   await talk(100, name);
-  await spoiled(name, () => rmSync(files(name, '.ldb').at(-1)), /event=data_quarantined .*missing/i);
+  await corruptAndRecover(name, () => rmSync(files(name, '.ldb').at(-1)), /event=data_quarantined .*missing/i);
 });
 
-test('a Raft log cut short, which looks like the torn end that a crash leaves', async () => {
+test('a replica recovers from a truncated Raft log that looks like a torn write', async () => {
   const name = followers()[0];
   await talk(100, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     () => {
       const file = files(name, '.raft').at(-1);
@@ -221,14 +233,14 @@ test('a Raft log cut short, which looks like the torn end that a crash leaves', 
   );
 });
 
-test('an old copy of its directory', async () => {
+test('a replica recovers from a stale copy of its directory', async () => {
   const name = followers()[1];
   const copy = join(cluster.data, 'copy');
   await cluster.kill(name);
   cpSync(dirOf(name), copy, { recursive: true });
   cluster.start(name);
   await talk(150, name);
-  await spoiled(
+  await corruptAndRecover(
     name,
     (dir) => {
       rmSync(dir, { recursive: true });
@@ -238,7 +250,7 @@ test('an old copy of its directory', async () => {
   );
 });
 
-test('an old copy of its directory, when nobody who had its confirmations has run since', async () => {
+test('a stale copy is detected even after the leader has restarted', async () => {
   const name = followers()[0];
   const old = leader();
   const copy = join(cluster.data, 'older');
@@ -247,7 +259,7 @@ test('an old copy of its directory, when nobody who had its confirmations has ru
   cluster.start(name);
   await talk(150, name);
   await sleep(CONFIRMED_MS);
-  await spoiled(
+  await corruptAndRecover(
     name,
     async (dir) => {
       await cluster.kill(old);
@@ -259,10 +271,10 @@ test('an old copy of its directory, when nobody who had its confirmations has ru
   );
 });
 
-test('the disk of the leader', async () => {
+test('the leader recovers from a corrupt LevelDB log', async () => {
   const name = leader();
   await fill(name);
-  await spoiled(name, () => flipRecord(name, 1 / 3), /checksum is wrong/);
+  await corruptAndRecover(name, () => flipRecord(name, 1 / 3), /checksum mismatch/);
   await talk(50);
   await load.check();
   const counts = cluster.metrics();
@@ -271,8 +283,8 @@ test('the disk of the leader', async () => {
   await cluster.stop();
 });
 
-test('three times is enough: it refuses and changes nothing', async () => {
-  await cluster.stop({ quiet: true }); // if the test before has failed
+test('a store with three quarantine directories refuses to start and changes nothing', async () => {
+  await cluster.stop({ quiet: true }); // in case the previous test failed
   cluster = await Cluster.up({ edges: 1, routers: 1, replicas: 3 });
   const name = 'store3';
   await cluster.kill(name);

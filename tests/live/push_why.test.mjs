@@ -1,4 +1,4 @@
-// Operators ask what became of a user's notifications, and send one.
+// Tests `parley push why`, which shows the delivery results of a user's notifications, and `parley push test`.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, test } from 'node:test';
@@ -7,17 +7,20 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, parley, run, until } from '../lib/cluster.mjs';
 
 let cluster, gateway, ann;
-let answering; // the gateway answers when this is done
+let released; // the gateway delays its response until this promise resolves
 const push = (...words) =>
   new Promise((done) =>
     execFile(parley, ['push', ...words, '--data', cluster.data], { encoding: 'utf8' }, (error, out, err) =>
       done({ code: error?.code ?? 0, out, err }),
     ),
   );
-const says = async (expected, ...words) => assert.match((await push(...words)).out, expected);
+const expectOutput = async (expected, ...words) => assert.match((await push(...words)).out, expected);
 
 before(async () => {
-  gateway = await Gateway.open(async () => (await answering, { status: 200 }));
+  gateway = await Gateway.open(async () => {
+    await released;
+    return { status: 200 };
+  });
   const settings = Object.entries(environment(apns(gateway))).filter(([name]) => name.startsWith('PARLEY_PUSH_'));
   const all = Object.fromEntries(settings.map(([name, value]) => [name.slice('PARLEY_'.length), value]));
   cluster = await Cluster.up({ edges: 1, routers: 1, push: 1, env: { all } });
@@ -35,20 +38,28 @@ after(async () => {
   gateway?.close();
 });
 
-test('push why says what became of a message, and why there was nothing', async () => {
-  await says(/^nothing was sent to this user in the last 7 days\nphone +apns.*never rang\n$/, 'why', '--user', 'bob');
-  let answer;
-  answering = new Promise((done) => (answer = done));
+test('push why shows the delivery result, or why no notification was sent', async () => {
+  await expectOutput(
+    /^no notifications were sent to this user in the last 7 days\nphone +apns.*never notified\n$/,
+    'why',
+    '--user',
+    'bob',
+  );
+  let release;
+  released = new Promise((done) => (release = done));
   const { chat, seq } = await ann.send({ to: 'bob' }, 'hello');
   const about = ['why', '--user', 'bob', '--chat', chat, '--seq', seq];
-  await until('it is owed', async () => /^it is owed/.test((await push(...about)).out)); // also while the push node has it
-  answer();
-  await until('it rings', () => gateway.requests.length === 1);
-  await until('the ledger has it', async () =>
-    / phone +accepted by the gateway: 200\n$/.test((await push(...about)).out),
+  // It stays pending while the push node is sending it.
+  await until('the notification is pending', async () =>
+    /^the notification is pending/.test((await push(...about)).out),
   );
-  await says(/^no device of this user is registered/, 'why', '--user', 'ann');
-  const laptop = new Client(cluster, 'bob', { device: 'laptop' }); // and so does the user
+  release();
+  await until('the gateway has the notification', () => gateway.requests.length === 1);
+  await until('the notification log has the result', async () =>
+    / phone +accepted by the push service: 200\n$/.test((await push(...about)).out),
+  );
+  await expectOutput(/^no device of this user is registered/, 'why', '--user', 'ann');
+  const laptop = new Client(cluster, 'bob', { device: 'laptop' }); // users can query their own results
   await laptop.start();
   const { devices, fates } = await laptop.request('pushes');
   assert.deepEqual(
@@ -62,21 +73,30 @@ test('push why says what became of a message, and why there was nothing', async 
   terminal.stdout.on('data', (text) => (shown += text));
   terminal.stdin.end('/push\n');
   assert.equal((await terminal.ended).code, 0);
-  assert.match(shown, /notifications:\n.* phone +accepted by the gateway: 200\ndevices that ring:\n +phone +apns/);
-  await says(/^the message is not in this user's inbox\n$/, 'why', '--user', 'bob', '--chat', chat, '--seq', 99);
+  assert.match(shown, /notifications:\n.* phone +accepted by the push service: 200\npush devices:\n +phone +apns/);
+  await expectOutput(
+    /^the message is not in this user's inbox\n$/,
+    'why',
+    '--user',
+    'bob',
+    '--chat',
+    chat,
+    '--seq',
+    99,
+  );
 });
 
-test('push test rings all devices at once, and says what became of it', async () => {
+test('push test notifies all devices immediately and prints the results', async () => {
   const { code, out } = await push('test', '--user', 'bob');
   assert.equal(code, 0);
-  assert.match(out, /^sent to 1 device\n.* phone +accepted by the gateway: 200\n$/);
+  assert.match(out, /^sent to 1 device\n.* phone +accepted by the push service: 200\n$/);
   assert.equal(gateway.requests.length, 2);
   const nobody = await push('test', '--user', 'ann');
   assert.equal(nobody.code, 1);
   assert.match(nobody.err, /no device of this user is registered/);
 });
 
-test('what is typed wrongly is explained', async () => {
+test('invalid arguments are rejected', async () => {
   for (const words of [
     ['why'],
     ['why', '--user', 'a b'],

@@ -1,5 +1,5 @@
-// `parley serve`, as small installations run it: an operator's commands work on it while it serves, what it prints can be typed,
-// and its folder can be moved, saved and restored.
+// Tests `parley serve`, the single-process server: operator commands work while it runs, the commands that it prints
+// are valid, and its data directory can be moved, backed up and restored.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,53 +8,53 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
 import { assertNoDoubleClose, traceCloses } from '../lib/closes.mjs';
-import { freePort, parley, run, until } from '../lib/cluster.mjs';
+import { parley } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
 const top = mkdtempSync(join(tmpdir(), 'parley-serve-'));
-const data = "Mes données d'été"; // relative to top, where every command is given
-let port, server, text, chat;
+const data = "Mes données d'été"; // relative to `top`, the working directory of all commands
+let server, chat;
 
 after(async () => {
-  server?.kill('SIGTERM');
-  await server?.ended;
+  await server?.stop();
   rmSync(top, { recursive: true, force: true });
 });
 
 const command = (...words) => spawnSync(parley, words, { cwd: top, encoding: 'utf8' });
 
-async function serve(dir) {
-  port = await freePort(0);
-  server = run(parley, ['serve', '--data', dir, '--port', port], { cwd: top, stdio: ['ignore', 'pipe', 'ignore'] });
-  text = '';
-  server.stdout.setEncoding('utf8').on('data', (part) => (text += part));
-  await until('it is up', () => text.includes('cluster status'));
+async function serve(dir, options) {
+  server = await startServer({
+    data: dir,
+    cwd: top,
+    ready: ({ output }) => output.includes('cluster status'),
+    ...options,
+  });
 }
 
 async function stop() {
-  server.kill('SIGTERM');
-  assert.deepEqual(await server.ended, { code: 0, signal: null });
+  assert.deepEqual(await server.stop(), { code: 0, signal: null });
 }
 
 async function login(dir) {
-  // with a token of that folder's key
+  // Uses a token signed with the key in `dir`.
   const token = command('token', 'ann', '--data', dir).stdout.trim();
-  const client = new Client({ address: () => ({ host: '127.0.0.1', port }), token: () => token }, 'ann');
+  const client = new Client({ address: () => server.address(), token: () => token }, 'ann');
   await client.start();
   return client;
 }
 
 before(() => serve(data));
 
-test('the commands that it prints run where they were printed', () => {
-  const lines = text.split('\n').filter((line) => line.startsWith('  /'));
-  assert.equal(lines.length, 3, text);
+test('the commands printed at startup work in the same directory', () => {
+  const lines = server.output.split('\n').filter((line) => line.startsWith('  /'));
+  assert.equal(lines.length, 3, server.output);
   for (const line of lines) {
     const { status, stderr } = spawnSync('sh', ['-c', line], { cwd: top, encoding: 'utf8', input: '/list\n' });
     assert.equal(status, 0, `${line}: ${stderr}`);
   }
 });
 
-test('status and metrics tell of the router and the store too', async () => {
+test('status and metrics include the router and the store', async () => {
   const ann = await login(data);
   ({ chat } = await ann.send({ to: 'bob' }, 'kept'));
   ann.stop();
@@ -67,46 +67,47 @@ test('status and metrics tell of the router and the store too', async () => {
   );
 });
 
-test('what is for several processes is refused, and changes nothing', () => {
+test('commands for multi-process clusters are rejected and change nothing', () => {
   const conf = () => readFileSync(join(top, data, 'cluster.conf'), 'utf8');
   const was = conf();
   for (const words of [['roll'], ['drain', 'store1'], ['add-edge', 'edge2']]) {
     const { status, stderr } = command('cluster', ...words, '--data', data);
     assert.equal(status, 1);
-    assert.match(stderr, /one process/);
+    assert.match(stderr, /single-process/);
   }
   assert.equal(conf(), was);
-  const second = command('serve', '--data', data, '--port', String(port + 1));
+  const second = command('serve', '--data', data, '--port', String(server.port + 1));
   assert.equal(second.status, 1);
-  assert.match(second.stderr, /another `parley serve` runs/);
+  assert.match(second.stderr, /another `parley serve` is already running/);
   assert.equal(command('cluster', 'status', '--data', data).status, 0);
 });
 
-test('a folder is only made when it can be used, and where one means it', () => {
-  const taken = command('serve', '--data', 'new', '--port', String(port));
-  assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr); // or its config would name that port
-  assert.match(taken.stderr, /taken by another process/);
+test('the data directory is not created if the port is in use or --data is empty', () => {
+  const taken = command('serve', '--data', 'new', '--port', String(server.port));
+  // Otherwise its config would keep the unusable port.
+  assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr);
+  assert.match(taken.stderr, /is already in use/);
   for (const words of [['--data', ''], ['--data='], ['--data']]) {
-    // a variable of the shell that is not set
+    // These forms result from an unset shell variable.
     const { status, stderr } = command('serve', ...words);
-    assert.deepEqual([status, stderr], [2, 'parley: --data wants DIR\n']);
+    assert.deepEqual([status, stderr], [2, 'parley: --data requires a value: DIR\n']);
   }
   assert.match(command('token', 'ann', '--data', 'new').stderr, /new\/token\.key: No such file/);
 });
 
-test('a backup while it serves becomes a new folder, which has the hash key of the old one', async () => {
+test('an online backup can be restored to a new directory with the same hash key', async () => {
   const backup = command('backup', '--data', data, '--to', 'backup');
   assert.equal(backup.status, 0, backup.stderr);
   for (const dir of [data, '.'])
     assert.match(
       command('backup', '--data', data, '--to', dir).stderr,
-      /holds other things, as .*: a backup wants a directory of its own/,
+      /contains other files, such as .*; a backup needs its own directory/,
     );
   const made = command('restore', 'backup', '--data', 'from backup');
   assert.equal(made.status, 0, made.stderr);
   assert.match(made.stdout, /^restore done: /m);
   await stop();
-  await serve('from backup'); // on another port than its config names
+  await serve('from backup'); // on a different port than the one in its config
   assert.equal(command('wait', '--data', 'from backup').status, 0);
   const ann = await login('from backup');
   assert.equal((await ann.history(chat)).messages[0].body, 'kept');
@@ -114,7 +115,7 @@ test('a backup while it serves becomes a new folder, which has the hash key of t
   await stop();
 });
 
-test('a folder can be copied and moved, one with the absolute paths of earlier releases too', async () => {
+test('a data directory can be copied and moved, even with the absolute paths of earlier releases', async () => {
   const conf = join(top, data, 'cluster.conf');
   assert.ok(!readFileSync(conf, 'utf8').includes(top));
   cpSync(join(top, data), join(top, 'copy'), { recursive: true, filter: (from) => !from.endsWith('/operator') });
@@ -126,7 +127,7 @@ test('a folder can be copied and moved, one with the absolute paths of earlier r
   );
   renameSync(join(top, data), join(top, 'moved'));
   const copied = join(top, 'copy', 'cluster.conf');
-  const withoutPage = join(top, 'sources'); // as the folder web/ of earlier releases, which had the page in it
+  const withoutPage = join(top, 'sources'); // like web/, which held the web app in earlier releases
   mkdirSync(withoutPage);
   writeFileSync(copied, readFileSync(copied, 'utf8').replace(/web_dir = .*/, `web_dir = "${withoutPage}"`));
   for (const dir of ['copy', 'moved']) {
@@ -134,33 +135,27 @@ test('a folder can be copied and moved, one with the absolute paths of earlier r
     const ann = await login(dir);
     assert.equal((await ann.history(chat)).messages[0].body, 'kept');
     ann.stop();
-    assert.equal((await fetch(`http://127.0.0.1:${port}/`)).status, 200);
+    assert.equal((await fetch(`http://127.0.0.1:${server.port}/`)).status, 200);
     await stop();
   }
   assert.ok(!existsSync(join(top, data)));
 });
 
-test('an edge that listens on one address of the host: it starts, and what it prints leads there', async () => {
+test('with edge.host set, the printed URL and commands use that address', async () => {
   const conf = join(top, 'moved', 'cluster.conf');
   writeFileSync(conf, readFileSync(conf, 'utf8').replace(/^edge$/m, 'edge\n    host = "127.0.0.2"'));
   await serve('moved');
-  assert.match(text, new RegExp(`open {2}http://127\\.0\\.0\\.2:${port}/`));
-  const chat = text.split('\n').find((line) => line.includes(' chat --user ann'));
+  assert.match(server.output, new RegExp(`open {2}http://127\\.0\\.0\\.2:${server.port}/`));
+  const chat = server.output.split('\n').find((line) => line.includes(' chat --user ann'));
   assert.equal(spawnSync('sh', ['-c', chat], { cwd: top, input: '/list\n' }).status, 0);
   await stop();
 });
 
 test('no descriptor is closed twice by the startup probe or at shutdown', async () => {
   const trace = join(top, 'closes');
-  const ownPort = await freePort(0);
-  const traced = run('strace', [...traceCloses(trace), parley, 'serve', '--data', 'traced', '--port', ownPort], {
-    cwd: top,
-    stdio: ['ignore', 'pipe', 'ignore'],
-  });
-  let output = '';
-  traced.stdout.setEncoding('utf8').on('data', (part) => (output += part));
-  await until('it is up', () => output.includes('cluster status'));
-  process.kill(Number(readFileSync(`/proc/${traced.pid}/task/${traced.pid}/children`, 'utf8').trim()), 'SIGTERM');
-  assert.deepEqual(await traced.ended, { code: 0, signal: null });
+  await serve('traced', { wrap: ['strace', ...traceCloses(trace)] });
+  const { pid, ended } = server.child;
+  process.kill(Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim()), 'SIGTERM');
+  assert.deepEqual(await ended, { code: 0, signal: null });
   assertNoDoubleClose(trace);
 });

@@ -1,5 +1,5 @@
-// What a version does that meets a later one, shown by binaries that differ in nothing but their numbers (scripts/versions.sh):
-// it refuses data it cannot read, log entries it does not know and links it cannot speak on, says so, and hurts nobody else.
+// Tests mixed versions, using binaries that differ only in their version numbers (scripts/versions.sh). A node must
+// reject and log unsupported data formats, log entry types and link versions, without affecting other nodes.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { version } from '../lib/versions.mjs';
 const [later, apart, narrow] = ['later', 'apart', 'narrow'].map((name) => version(name).binary);
 let cluster, load, old;
 
-const tell = () => load.describe();
+const details = () => load.describe();
 const env = { all: { STORE_FREE_MIN_MIB: 0 }, edge: { EDGE_DRAIN_MS: 1000 } };
 
 before(async () => {
@@ -28,7 +28,7 @@ after(async () => {
 });
 
 async function restart(name, binary) {
-  if (cluster.nodes[name].child) assert.equal((await cluster.term(name)).code, 0, tell());
+  if (cluster.nodes[name].child) assert.equal((await cluster.term(name)).code, 0, details());
   cluster.binaries[name] = binary;
   cluster.start(name);
 }
@@ -37,15 +37,15 @@ const leader = () => cluster.names('store').find((name) => cluster.nodes[name].c
 const followers = () => cluster.names('store').filter((name) => name !== leader());
 const operate = (binary, ...words) =>
   spawnSync(binary, ['cluster', ...words, '--data', cluster.data], { encoding: 'utf8' });
-const green = () => until('green', () => operate(parley, 'status').status === 0, 60000, tell);
+const green = () => until('the cluster is green', () => operate(parley, 'status').status === 0, 60000, details);
 const metric = (text, node, name) =>
   Number(new RegExp(`^parley_${name}\\{node="${node}"[^}]*\\} (\\d+)`, 'm').exec(text)?.[1]);
 
-async function goesOn() {
+async function expectAcks() {
   await load.acked(20);
 }
 
-test('data of a later format is refused with words, and stays as it was', async () => {
+test('a store rejects data in a newer format with an explanation and leaves it unchanged', async () => {
   old = await Cluster.up({ edges: 1, routers: 1, env, binary: apart });
   const ann = new Client(old, 'ann');
   await ann.start();
@@ -66,13 +66,16 @@ test('data of a later format is refused with words, and stays as it was', async 
       .findLast((text) => /event=data_refused/.test(text));
     assert.match(
       line,
-      /it was written by a later version \(format (\d+), this one knows up to \d+\); downgrade is not possible/,
+      /it was written by a later version \(format (\d+); this version supports up to \d+\); downgrade is not possible/,
     );
     assert.match(line, /next="nothing was changed; run that version again, or restore a backup"/);
   }
   const restored = spawnSync(parley, ['restore', dir, '--data', old.data], { encoding: 'utf8' });
   assert.equal(restored.status, 1);
-  assert.match(restored.stderr, /its data is of another format; restore it with the version that made it/);
+  assert.match(
+    restored.stderr,
+    /the backup has an unsupported data format; restore it with the version that created it/,
+  );
   old.binaries.store1 = apart;
   old.start('store1');
   await old.wait();
@@ -83,83 +86,88 @@ test('data of a later format is refused with words, and stays as it was', async 
   again.stop();
 });
 
-test('data of an earlier format is refused with words too', async () => {
+test('a store rejects data in an unsupported older format with an explanation', async () => {
   const name = followers()[0];
   await cluster.term(name);
   cluster.binaries[name] = apart;
   cluster.start(name);
-  assert.equal((await cluster.gone(name)).code, 2, tell());
+  assert.equal((await cluster.gone(name)).code, 2, details());
   assert.match(
     cluster.tail(name),
-    /event=data_refused .*it was written by an earlier version \(format \d+, this one knows \d+ to \d+\)/,
+    /event=data_refused .*it was written by an earlier version with a different key layout \(format \d+; this version supports \d+ to \d+\)/,
   );
-  await goesOn();
+  await expectAcks();
   await restart(name, parley);
   await green();
 });
 
-test('a router of another release is refused by all, both sides say which versions they speak, and the others carry on', async () => {
+test('a router with an incompatible link version is rejected, both sides log it, and the cluster keeps working', async () => {
   await restart('router2', apart);
   const words =
-    /event=hello_refused .*reason="it speaks versions \d+ to \d+ of node links and this node \d+ to \d+; upgrade the older"/;
+    /event=hello_refused .*reason="the peer supports node protocol versions \d+ to \d+ and this node \d+ to \d+; upgrade the older one"/;
   for (const name of cluster.names()) {
-    if (name === 'router1') continue; // routers do not talk to each other
+    if (name === 'router1') continue; // routers have no links to each other
     const claimed = name === 'router2' ? 'store' : 'router2';
     await until(
-      `${name} says so`,
+      `${name} logs the version mismatch`,
       () =>
         cluster
           .log(name)
           .split('\n')
           .some((line) => words.test(line) && line.includes(`claimed=${claimed}`)),
       60000,
-      tell,
+      details,
     );
   }
   assert.match(operate(parley, 'status').stdout, /^! router2 is down$/m);
   assert.match(cluster.metrics(), /^parley_link_refused_total\{node="store1",reason="version"\} [1-9]/m);
-  await goesOn();
+  await expectAcks();
   await restart('router2', parley);
   await green();
 });
 
-test('an edge of another release takes nothing down', async () => {
+test('an edge with an incompatible link version does not affect the cluster', async () => {
   await restart('edge2', apart);
-  await until('it says so', () => /event=hello_refused claimed=router1/.test(cluster.log('edge2')), 60000, tell);
-  await goesOn();
+  await until(
+    'the edge logs the rejection',
+    () => /event=hello_refused claimed=router1/.test(cluster.log('edge2')),
+    60000,
+    details,
+  );
+  await expectAcks();
   await restart('edge2', parley);
   await green();
 });
 
-test('an operator of another release is told why nobody answers', () => {
+test('an operator command with an incompatible link version explains why no node responds', () => {
   const { status, stderr } = operate(apart, 'status');
   assert.equal(status, 1);
   assert.match(
     stderr,
-    /^parley: nodes were heard that speak other versions of node links than parley apart: use the parley that they run/m,
+    /^parley: some nodes use a link protocol version that is incompatible with parley apart: use the parley version that they run/m,
   );
   assert.equal(operate(parley, 'status').stderr, '');
 });
 
-test('a store stops at a log entry of a kind it does not know, says so, and goes on as the later version', async () => {
+test('a store exits at an unknown log entry type, and resumes after an upgrade', async () => {
   const name = followers()[0];
   await restart(name, narrow);
   await green();
   await load.of('u0').request('profile', { name: 'A Name' });
-  assert.equal((await cluster.gone(name)).code, 2, tell());
+  assert.equal((await cluster.gone(name)).code, 2, details());
   assert.match(
     cluster.tail(name),
     /event=entry_unknown .*a later version wrote it.*downgrade is not possible: run that version, or restore a backup/,
   );
   cluster.start(name);
-  assert.equal((await cluster.gone(name)).code, 2, tell());
+  assert.equal((await cluster.gone(name)).code, 2, details());
   assert.match(cluster.tail(name), /event=data_refused .*run that version again, or restore a backup/);
-  await goesOn();
+  await expectAcks();
   await restart(name, parley);
   await green();
 });
 
-test('the next release works together with this one, and writes nothing new before all stores of the shard know it', async () => {
+test('the next release runs alongside this one and raises the level only when all replicas support it', async () => {
   const level = () => metric(cluster.metrics(), leader(), 'store_level');
   const now = level();
   const [one, other] = followers();
@@ -168,21 +176,21 @@ test('the next release works together with this one, and writes nothing new befo
     await green();
   }
   assert.equal(operate(parley, 'transfer-leader', '0', one).status, 0);
-  assert.equal(level(), now, 'one store is of the earlier release');
-  await goesOn();
+  assert.equal(level(), now, 'one store still runs the older release');
+  await expectAcks();
   await restart(
     followers().find((name) => name !== other),
     later,
   );
   await green();
-  await until('the level rises', () => level() === now + 1, 60000, tell);
-  await restart(other, parley); // nothing new was written: the way back is open
+  await until('the level rises', () => level() === now + 1, 60000, details);
+  await restart(other, parley); // a downgrade is possible because nothing was written at the new level
   await green();
-  await until('the level falls', () => level() === now, 60000, tell);
-  await goesOn();
+  await until('the level falls', () => level() === now, 60000, details);
+  await expectAcks();
 });
 
-test('nobody noticed anything but pauses', async () => {
+test('no message was lost, duplicated or reordered during these tests', async () => {
   await load.settle();
   await load.check();
   load.stop();
