@@ -114,7 +114,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->ring = mesh_ring_new(conf->conf);
     core->leaders = router_leaders_new(conf->conf);
     core->requests = router_requests_new(conf->conf, conf->boot);
-    core->held_bytes = router_quota_new(conf->conf, ROUTER_DELIVER_BYTES_MAX);
+    core->held_bytes = router_shard_budget_new(conf->conf, ROUTER_DELIVER_BYTES_MAX);
     core->ages = mesh_alloc(ROUTER_AGES * sizeof *core->ages);
     core->registry =
         router_registry_new(mesh_conf_hash_key(conf->conf), (size_t)mesh_conf_int(conf->conf, "router.sessions_max"));
@@ -153,7 +153,7 @@ void router_core_destroy(router_core **core_p)
         router_hints_free(&core->hints);
         router_leaders_destroy(&core->leaders);
         router_requests_destroy(&core->requests);
-        router_quota_destroy(&core->held_bytes);
+        router_shard_budget_destroy(&core->held_bytes);
         router_registry_destroy(&core->registry);
         free(core->ages);
         free(core->edges);

@@ -59,7 +59,7 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
 /* Frees the Deliver that was saved for an Append, and returns its bytes to the quota. */
 static void drop_held(router_core *core, router_request *req)
 {
-    router_quota_release(core->held_bytes, req->charged, req->held_size);
+    router_shard_budget_release(core->held_bytes, req->charged, req->held_size);
     free(req->held);
     req->held = NULL;
     req->held_size = 0;
@@ -108,13 +108,13 @@ static void send_append(const mesh_turn *turn, router_core *core, mesh_peer from
     ask.trace = msg->trace;
     ask.key = append->users[0]->user; /* all users of a Deliver are on the same shard */
     uint32_t shard = mesh_ring_shard_of(core->ring, ask.key);
-    if (!router_quota_acquire(core->held_bytes, shard, packed.size)) {
+    if (!router_shard_budget_acquire(core->held_bytes, shard, packed.size)) {
         retry_later(turn, core, from, msg->deliver);
         return;
     }
     router_request *req = router_upstream_store(turn, core, ROUTER_APPEND, &ask, MESH_NO_PEER);
     if (!req) {
-        router_quota_release(core->held_bytes, shard, packed.size);
+        router_shard_budget_release(core->held_bytes, shard, packed.size);
         retry_later(turn, core, from, msg->deliver);
         return;
     }

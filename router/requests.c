@@ -8,12 +8,12 @@
 #include "mesh/alloc.h"
 #include "mesh/table.h"
 #include "router/core.h"
-#include "router/quota.h"
+#include "router/shard_budget.h"
 
 struct router_requests {
     mesh_table *by_corr;
     uint64_t last_corr;
-    router_quota *places, *bytes;
+    router_shard_budget *places, *bytes;
     router_request *oldest, *newest;
     router_request *first[ROUTER_REQUEST_LISTS], *last[ROUTER_REQUEST_LISTS];
 };
@@ -22,8 +22,8 @@ router_requests *router_requests_new(const mesh_conf *conf, uint64_t boot)
 {
     router_requests *requests = mesh_alloc(sizeof *requests);
     requests->by_corr = mesh_table_new(mesh_conf_hash_key(conf));
-    requests->places = router_quota_new(conf, ROUTER_INFLIGHT_MAX);
-    requests->bytes = router_quota_new(conf, ROUTER_HELD_BYTES_MAX);
+    requests->places = router_shard_budget_new(conf, ROUTER_INFLIGHT_MAX);
+    requests->bytes = router_shard_budget_new(conf, ROUTER_HELD_BYTES_MAX);
     requests->last_corr = boot << 24;
     return requests;
 }
@@ -36,8 +36,8 @@ void router_requests_destroy(router_requests **requests_p)
             router_requests_remove(requests, requests->oldest);
         }
         mesh_table_destroy(&requests->by_corr);
-        router_quota_destroy(&requests->places);
-        router_quota_destroy(&requests->bytes);
+        router_shard_budget_destroy(&requests->places);
+        router_shard_budget_destroy(&requests->bytes);
         free(requests);
         *requests_p = NULL;
     }
@@ -101,11 +101,11 @@ static uint64_t next_corr(router_requests *requests)
 router_request *router_requests_add(router_requests *requests, router_request_kind kind, uint32_t shard,
                                     mesh_ms deadline, size_t kept_size)
 {
-    if (!router_quota_acquire(requests->places, shard, 1)) {
+    if (!router_shard_budget_acquire(requests->places, shard, 1)) {
         return NULL;
     }
-    if (!router_quota_acquire(requests->bytes, shard, kept_size)) {
-        router_quota_release(requests->places, shard, 1);
+    if (!router_shard_budget_acquire(requests->bytes, shard, kept_size)) {
+        router_shard_budget_release(requests->places, shard, 1);
         return NULL;
     }
     router_request *req = mesh_realloc(NULL, sizeof *req + kept_size); /* not zeroed: the caller overwrites `kept` */
@@ -140,8 +140,8 @@ void router_requests_remove(router_requests *requests, router_request *req)
     *(req->older ? &req->older->newer : &requests->oldest) = req->newer;
     *(req->newer ? &req->newer->older : &requests->newest) = req->older;
     list_remove(requests, req);
-    router_quota_release(requests->places, req->charged, 1);
-    router_quota_release(requests->bytes, req->charged, req->kept_size);
+    router_shard_budget_release(requests->places, req->charged, 1);
+    router_shard_budget_release(requests->bytes, req->charged, req->kept_size);
     mesh_table_remove(requests->by_corr, mesh_table_u64(&req->corr));
     free(req->held);
     free(req);

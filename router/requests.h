@@ -1,6 +1,6 @@
 /* The table of pending requests to stores. Requests are indexed by correlation ID (corr), ordered by deadline, and kept
  * in one of four lists according to their retry state. The table holds at most ROUTER_INFLIGHT_MAX requests and
- * ROUTER_HELD_BYTES_MAX bytes of messages; the shards share both limits (router/quota.h).
+ * ROUTER_HELD_BYTES_MAX bytes of messages; the shards share both limits (router/shard_budget.h).
  *
  * Sorted insertion searches from the tail. Nearly all requests have the same TTL, so it almost always stops at once. */
 #ifndef ROUTER_REQUESTS_H

@@ -1,6 +1,6 @@
 /* Per-shard accounting of a shared limit. Used for pending requests and their bytes (router/requests.c) and for
  * buffered deliveries (router/fanout.c). */
-#include "router/quota.h"
+#include "router/shard_budget.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-struct router_quota {
+struct router_shard_budget {
     size_t shards;
     size_t reserved;   /* reserve of each shard */
     size_t common_max; /* size of the common pool */
@@ -16,34 +16,34 @@ struct router_quota {
     size_t used[];
 };
 
-router_quota *router_quota_new(const mesh_conf *conf, size_t max)
+router_shard_budget *router_shard_budget_new(const mesh_conf *conf, size_t max)
 {
     size_t shards = mesh_max(mesh_conf_shards(conf), 1);
-    router_quota *quota = mesh_alloc(sizeof *quota + shards * sizeof *quota->used);
+    router_shard_budget *quota = mesh_alloc(sizeof *quota + shards * sizeof *quota->used);
     quota->shards = shards;
     quota->reserved = max / 2 / shards;
     quota->common_max = max - quota->reserved * shards;
     return quota;
 }
 
-void router_quota_destroy(router_quota **quota_p)
+void router_shard_budget_destroy(router_shard_budget **quota_p)
 {
     free(*quota_p);
     *quota_p = NULL;
 }
 
 /* A shard that is not in the configuration is charged to the last one. */
-static size_t *used_by(router_quota *quota, uint32_t shard)
+static size_t *used_by(router_shard_budget *quota, uint32_t shard)
 {
     return &quota->used[mesh_min(shard, quota->shards - 1)];
 }
 
-static size_t common_part(const router_quota *quota, size_t used)
+static size_t common_part(const router_shard_budget *quota, size_t used)
 {
     return used > quota->reserved ? used - quota->reserved : 0;
 }
 
-bool router_quota_acquire(router_quota *quota, uint32_t shard, size_t amount)
+bool router_shard_budget_acquire(router_shard_budget *quota, uint32_t shard, size_t amount)
 {
     size_t *used = used_by(quota, shard);
     size_t more = common_part(quota, *used + amount) - common_part(quota, *used);
@@ -55,7 +55,7 @@ bool router_quota_acquire(router_quota *quota, uint32_t shard, size_t amount)
     return true;
 }
 
-void router_quota_release(router_quota *quota, uint32_t shard, size_t amount)
+void router_shard_budget_release(router_shard_budget *quota, uint32_t shard, size_t amount)
 {
     size_t *used = used_by(quota, shard);
     assert(amount <= *used);

@@ -10,9 +10,9 @@
 #include "mesh/num.h"
 #include "router/core.h"
 #include "router/leaders.h"
-#include "router/quota.h"
 #include "router/registry.h"
 #include "router/requests.h"
+#include "router/shard_budget.h"
 
 typedef enum router_stat {
     ROUTER_STAT_FORWARDED,
@@ -71,7 +71,7 @@ struct router_core {
     mesh_ms ring_at;        /* when the current ring arrived */
     mesh_ms *ring_sent_at;  /* by peer: when the ring was last resent to a stale store */
     bool leaving;
-    router_quota *held_bytes; /* bytes of deliveries that wait for an Append response */
+    router_shard_budget *held_bytes; /* bytes of deliveries that wait for an Append response */
     mesh_ms next_lease;
     mesh_peer lease_to;     /* recipient of the last lease request */
     mesh_ms lease_since;    /* send time of its oldest pending lease request, or MESH_NEVER */

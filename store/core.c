@@ -264,7 +264,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->done_since = MESH_NEVER;
     core->reads_end = &core->reads;
     core->group = store_group_new(core->conf, core->self, conf->lost);
-    core->retain = store_retain_new(core->conf, core->self);
+    core->retain = store_log_retention_new(core->conf, core->self);
     core->forget_ms = mesh_conf_int(core->conf, "store.forget_s") * 1000;
     return core;
 }
@@ -286,7 +286,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         uint64_t seed = mesh_rand_next(&core->rand);
         core->pusher = store_pusher_new(core->fsm, seed);
         core->hooks = store_webhooks_new(core->fsm, ~seed);
-        core->expiry = store_expiry_new(core->fsm, now);
+        core->expiry = store_retention_scan_new(core->fsm, now);
         core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring) : NULL;
         err = begin_or_wait(core, why, why_size);
     }
@@ -326,12 +326,12 @@ void store_core_destroy(store_core **core_p)
     }
     store_transfer_destroy(&core->transfer);
     store_group_destroy(&core->group);
-    store_retain_destroy(&core->retain);
+    store_log_retention_destroy(&core->retain);
     store_outbox_destroy(&core->outbox);
     store_slot_move_destroy(&core->slot_move);
     store_pusher_destroy(&core->pusher);
     store_webhooks_destroy(&core->hooks);
-    store_expiry_destroy(&core->expiry);
+    store_retention_scan_destroy(&core->expiry);
     store_leases_destroy(&core->leases);
     store_fsm_destroy(&core->fsm);
     store_batch_destroy(&core->batch);

@@ -9,15 +9,15 @@
 #include "store/batch.h"
 #include "store/consensus/consensus.h"
 #include "store/core.h"
-#include "store/expiry.h"
 #include "store/leases.h"
 #include "store/outbox/outbox.h"
 #include "store/purge.h"
 #include "store/push/pusher.h"
 #include "store/replica/fetch.h"
 #include "store/replica/group.h"
-#include "store/replica/retain.h"
+#include "store/replica/log_retention.h"
 #include "store/replica/transfer.h"
+#include "store/retention_scan.h"
 #include "store/slot_move.h"
 #include "store/webhooks/webhooks.h"
 
@@ -43,7 +43,7 @@ struct store_core {
     store_group *group;
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
-    store_retain *retain;
+    store_log_retention *retain;
     bool retain_dropped;         /* another replica's log hold exceeds the limit */
     store_transfer_counts given; /* snapshot counters already added to the stats */
     store_fetch_counts taken;
@@ -74,7 +74,7 @@ struct store_core {
     store_slot_move *slot_move;
     store_pusher *pusher;
     store_webhooks *hooks;
-    store_expiry *expiry;
+    store_retention_scan *expiry;
     store_leases *leases; /* NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;
@@ -139,7 +139,8 @@ mesh_ms store_snapshot_turn(store_core *core);
 /* Handles a snapshot transfer or log hold message from another store of the shard. Errors: MESH_MALFORMED if it has
  * another type or invalid fields. */
 MESH_MUST mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
-/* Returns the index above which the log must be retained for lagging replicas, or STORE_RETAIN_NONE. Requires cons. */
+/* Returns the index above which the log must be retained for lagging replicas, or STORE_LOG_RETENTION_NONE. Requires
+ * cons. */
 uint64_t store_snapshot_retain(store_core *core);
 /* Adds the snapshot counters to the stats. Call it before printing the stats and before destroying fetch. */
 void store_snapshot_count(store_core *core);

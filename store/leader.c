@@ -165,8 +165,8 @@ static void reset(store_core *core)
     core->pusher = store_pusher_new(core->fsm, seed);
     store_webhooks_destroy(&core->hooks);
     core->hooks = store_webhooks_new(core->fsm, ~seed);
-    store_expiry_destroy(&core->expiry);
-    core->expiry = store_expiry_new(core->fsm, core->now);
+    store_retention_scan_destroy(&core->expiry);
+    core->expiry = store_retention_scan_new(core->fsm, core->now);
     if (core->leases != NULL) {
         store_leases_destroy(&core->leases);
         core->leases = store_leases_new(core->conf, core->fsm->ring);
@@ -245,7 +245,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
         store_slot_move_applied(core->slot_move);
     }
     if (msg->body_case == MESH__MSG__BODY_EXPIRE || msg->body_case == MESH__MSG__BODY_TICK) {
-        store_expiry_applied(core->expiry);
+        store_retention_scan_applied(core->expiry);
     }
     if (msg->body_case == MESH__MSG__BODY_PUSH_FATES) {
         store_pusher_applied(core->pusher, msg->push_fates, core->now);
@@ -366,7 +366,7 @@ static mesh_ms log_expired(store_core *core)
         return MESH_NEVER;
     }
     mesh_arena_reset(core->arena);
-    mesh_ms next = store_expiry_turn(core->expiry, core->now, core->arena, &msg);
+    mesh_ms next = store_retention_scan_turn(core->expiry, core->now, core->arena, &msg);
     if (msg.body_case != MESH__MSG__BODY__NOT_SET) {
         store_leader_log(core, &msg);
     }

@@ -1,6 +1,6 @@
 /* The retention scan. It finds expired entries in a shard and returns the Expire messages that store/leader.c appends
  * to the log. */
-#include "store/expiry.h"
+#include "store/retention_scan.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@
 
 static const char tables[] = "chx"; /* chats, users, copies; in the order of Mesh__ExpireWhat */
 
-struct store_expiry {
+struct store_retention_scan {
     store_fsm *fsm;
     uint32_t keep_days; /* the setting store.keep_days */
     size_t table;       /* index into `tables`; at its terminator, the scan is idle until `due` */
@@ -32,7 +32,7 @@ struct store_expiry {
     unsigned tries;     /* consecutive attempts without effect */
 };
 
-static void begin_table(store_expiry *e, size_t table)
+static void begin_table(store_retention_scan *e, size_t table)
 {
     e->table = table;
     e->at.size = 1;
@@ -41,24 +41,24 @@ static void begin_table(store_expiry *e, size_t table)
     e->tries = 0;
 }
 
-store_expiry *store_expiry_new(store_fsm *fsm, mesh_time now)
+store_retention_scan *store_retention_scan_new(store_fsm *fsm, mesh_time now)
 {
-    store_expiry *e = mesh_alloc(sizeof *e);
+    store_retention_scan *e = mesh_alloc(sizeof *e);
     e->fsm = fsm;
     e->keep_days = (uint32_t)mesh_conf_int(fsm->conf, "store.keep_days");
-    e->look = now.mono + STORE_EXPIRY_FIRST_MS;
+    e->look = now.mono + STORE_RETENTION_SCAN_FIRST_MS;
     e->ticked = now.mono;
     begin_table(e, 0);
     return e;
 }
 
-void store_expiry_destroy(store_expiry **e_p)
+void store_retention_scan_destroy(store_retention_scan **e_p)
 {
     free(*e_p);
     *e_p = NULL;
 }
 
-void store_expiry_applied(store_expiry *e)
+void store_retention_scan_applied(store_retention_scan *e)
 {
     e->logging = false;
 }
@@ -66,7 +66,7 @@ void store_expiry_applied(store_expiry *e)
 /* ---- expiry checks ---- */
 
 typedef struct found {
-    const store_expiry *e;
+    const store_retention_scan *e;
     mesh_arena *arena;
     uint64_t now_ms;
     char id[MESH_QID_MAX + 1];
@@ -165,7 +165,7 @@ static bool check_row(found *f, char table, mesh_slice key, mesh_slice value)
 /* ---- the scan ---- */
 
 /* Positions the iterator on the next row to check. */
-static void seek(const store_expiry *e, store_kv_iter *it)
+static void seek(const store_retention_scan *e, store_kv_iter *it)
 {
     store_kv_iter_seek(it, store_key_slice(&e->at));
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ 0 };
@@ -175,7 +175,7 @@ static void seek(const store_expiry *e, store_kv_iter *it)
 }
 
 /* Returns true if an Expire is worth logging, that is, unless the last TRIES attempts had no effect. */
-static bool should_log(store_expiry *e, const found *f)
+static bool should_log(store_retention_scan *e, const found *f)
 {
     e->tries = e->again && e->first == f->first ? e->tries + 1 : 0;
     e->first = f->first;
@@ -184,14 +184,15 @@ static bool should_log(store_expiry *e, const found *f)
 
 /* Runs one scan step. Returns true if it found expired data, which f describes. Otherwise the step's budget is used up
  * or, if *end is set, the table is finished. */
-static bool scan(store_expiry *e, found *f, bool *end)
+static bool scan(store_retention_scan *e, found *f, bool *end)
 {
     size_t looks = 0, rows = 0;
     bool due = false; /* also clears `again` if the expired row was the last one */
     const char table = tables[e->table];
     store_kv_iter *it = store_kv_iter_new(e->fsm->kv, (mesh_slice){ (const uint8_t *)&table, 1 });
     seek(e, it);
-    for (; store_kv_iter_valid(it) && !due && looks < STORE_EXPIRY_LOOKS && rows < STORE_EXPIRY_ROWS; rows++) {
+    for (; store_kv_iter_valid(it) && !due && looks < STORE_RETENTION_SCAN_LOOKS && rows < STORE_RETENTION_SCAN_ROWS;
+         rows++) {
         mesh_slice key = store_kv_iter_key(it);
         mesh_arena_reset(f->arena);
         due = check_row(f, table, key, store_kv_iter_value(it)) && should_log(e, f);
@@ -208,7 +209,7 @@ static bool scan(store_expiry *e, found *f, bool *end)
     return due;
 }
 
-static void build_expire(const store_expiry *e, const found *f, Mesh__Msg *msg)
+static void build_expire(const store_retention_scan *e, const found *f, Mesh__Msg *msg)
 {
     msg->body_case = MESH__MSG__BODY_EXPIRE;
     msg->expire = mesh_arena_alloc(f->arena, sizeof *msg->expire);
@@ -221,20 +222,20 @@ static void build_expire(const store_expiry *e, const found *f, Mesh__Msg *msg)
 
 /* Builds a tick with the time that this replica has been the leader since the previous one
  * (store/apply/common/retention_clock.h). */
-static void tick(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
+static void tick(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {
     msg->body_case = MESH__MSG__BODY_TICK;
     msg->tick = mesh_arena_alloc(arena, sizeof *msg->tick);
     mesh__tick__init(msg->tick);
     msg->tick->ran_ms = (uint64_t)(now.mono - e->ticked);
     e->ticked = now.mono;
-    e->tick_due = now.wall + STORE_EXPIRY_EVERY_MS;
+    e->tick_due = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
 }
 
 /* Returns the time of the next scan step or tick. */
-static mesh_ms next_deadline(store_expiry *e, mesh_time now)
+static mesh_ms next_deadline(store_retention_scan *e, mesh_time now)
 {
-    mesh_ms latest = now.wall + STORE_EXPIRY_EVERY_MS; /* the clock may have been set back */
+    mesh_ms latest = now.wall + STORE_RETENTION_SCAN_EVERY_MS; /* the clock may have been set back */
     e->tick_due = mesh_earlier(e->tick_due, latest);
     if (tables[e->table] != '\0') {
         return e->look;
@@ -244,7 +245,7 @@ static mesh_ms next_deadline(store_expiry *e, mesh_time now)
     return due > now.wall ? now.mono + due - now.wall : now.mono;
 }
 
-mesh_ms store_expiry_turn(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
+mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {
     found f = { .e = e, .arena = arena, .now_ms = store_retention_clock_now(e->fsm) };
     bool end;
@@ -269,8 +270,8 @@ mesh_ms store_expiry_turn(store_expiry *e, mesh_time now, mesh_arena *arena, Mes
         e->logging = true;
     } else if (end) {
         begin_table(e, e->table + 1);
-        e->due = now.wall + STORE_EXPIRY_EVERY_MS;
+        e->due = now.wall + STORE_RETENTION_SCAN_EVERY_MS;
     }
-    e->look = now.mono + (e->keep_days > 0 || e->again ? STORE_EXPIRY_STEP_MS : STORE_EXPIRY_SLOW_MS);
+    e->look = now.mono + (e->keep_days > 0 || e->again ? STORE_RETENTION_SCAN_STEP_MS : STORE_RETENTION_SCAN_SLOW_MS);
     return next_deadline(e, now);
 }

@@ -1,34 +1,35 @@
 /* Enforces message retention. Scans for data that is past its retention period and deletes it through log entries
  * (store/apply/chat/message_retention.h). Runs on the shard leader.
  *
- * Once per STORE_EXPIRY_EVERY_MS, it scans all chats, then all inboxes, then the local copies of other shards' entries.
- * Each turn inspects only a few rows, and only one Expire is in the log at a time, so the scan does not delay messages.
- * After an Expire is applied, the same chat is checked again until it has no expired entries left.
+ * Once per STORE_RETENTION_SCAN_EVERY_MS, it scans all chats, then all inboxes, then the local copies of other shards'
+ * entries. Each turn inspects only a few rows, and only one Expire is in the log at a time, so the scan does not delay
+ * messages. After an Expire is applied, the same chat is checked again until it has no expired entries left.
  *
  * The scan keeps no persistent state; a new leader starts over.
  *
  * At the same interval, it logs a tick that advances the retention clock (store/apply/common/retention_clock.h). A new
- * leader first waits for STORE_EXPIRY_FIRST_MS, because a machine that has just booted may not have the correct time
- * yet. */
-#ifndef STORE_EXPIRY_H
-#define STORE_EXPIRY_H
+ * leader first waits for STORE_RETENTION_SCAN_FIRST_MS, because a machine that has just booted may not have the correct
+ * time yet. */
+#ifndef STORE_RETENTION_SCAN_H
+#define STORE_RETENTION_SCAN_H
 
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_EXPIRY_EVERY_MS (3600 * 1000)
-#define STORE_EXPIRY_FIRST_MS 10000
-#define STORE_EXPIRY_STEP_MS 10 /* delay between scan steps */
-#define STORE_EXPIRY_SLOW_MS 50 /* the delay if only individual groups can have a retention period: 4,000 rows/s */
-#define STORE_EXPIRY_LOOKS 20   /* chats or inboxes whose oldest entry is read per step */
-#define STORE_EXPIRY_ROWS 200   /* rows per step, including those skipped for having no retention period */
+#define STORE_RETENTION_SCAN_EVERY_MS (3600 * 1000)
+#define STORE_RETENTION_SCAN_FIRST_MS 10000
+#define STORE_RETENTION_SCAN_STEP_MS 10 /* delay between scan steps */
+#define STORE_RETENTION_SCAN_SLOW_MS                                                                                   \
+    50 /* the delay if only individual groups can have a retention period: 4,000 rows/s */
+#define STORE_RETENTION_SCAN_LOOKS 20 /* chats or inboxes whose oldest entry is read per step */
+#define STORE_RETENTION_SCAN_ROWS 200 /* rows per step, including those skipped for having no retention period */
 
-typedef struct store_expiry store_expiry;
+typedef struct store_retention_scan store_retention_scan;
 
-store_expiry *store_expiry_new(store_fsm *fsm, mesh_time now); /* fsm is borrowed */
-void store_expiry_destroy(store_expiry **e_p);
+store_retention_scan *store_retention_scan_new(store_fsm *fsm, mesh_time now); /* fsm is borrowed */
+void store_retention_scan_destroy(store_retention_scan **e_p);
 /* Continues the scan. Sets msg to the message to append to the log, allocated from arena; it has no body if there is
  * nothing to log. Returns the next deadline. Sets fsm->error if a row cannot be read. */
-mesh_ms store_expiry_turn(store_expiry *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg);
-void store_expiry_applied(store_expiry *e); /* the message from the last turn was applied */
+mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg);
+void store_retention_scan_applied(store_retention_scan *e); /* the message from the last turn was applied */
 
 #endif

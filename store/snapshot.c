@@ -109,7 +109,7 @@ static mesh_ms send_needed(store_core *core)
 {
     bool copies;
     uint64_t index = needed_log(core, &copies);
-    return store_retain_send(core->retain, index, copies, core->up, core->now, core->out);
+    return store_log_retention_send(core->retain, index, copies, core->up, core->now, core->out);
 }
 
 static mesh_err receive_needed(store_core *core, mesh_peer from, const Mesh__StateHold *msg)
@@ -118,15 +118,15 @@ static mesh_err receive_needed(store_core *core, mesh_peer from, const Mesh__Sta
         return MESH_OK; /* a removed replica never catches up, so its hold would never end */
     }
     uint64_t first = core->cons != NULL ? store_consensus_min_catch_up_index(core->cons) : 0;
-    return store_retain_receive(core->retain, from, msg, first, core->now);
+    return store_log_retention_receive(core->retain, from, msg, first, core->now);
 }
 
 static bool may_keep(const store_core *core, uint64_t index)
 {
     uint64_t limit = (uint64_t)mesh_conf_int(core->conf, "store.log_hold_mib") << 20;
     uint64_t last = store_consensus_last_index(core->cons);
-    return core->enough_space &&
-           store_retain_fits(store_consensus_log_bytes(core->cons, index), index < last ? last - index : 0, limit);
+    return core->enough_space && store_log_retention_fits(store_consensus_log_bytes(core->cons, index),
+                                                          index < last ? last - index : 0, limit);
 }
 
 static void log_dropped(store_core *core, uint64_t index, bool dropped)
@@ -143,16 +143,17 @@ static void log_dropped(store_core *core, uint64_t index, bool dropped)
 
 uint64_t store_snapshot_retain(store_core *core)
 {
-    uint64_t needed[MESH_REPLICAS_MAX + 1], kept = STORE_RETAIN_NONE, dropped = STORE_RETAIN_NONE;
-    size_t n = store_retain_indexes(core->retain, store_consensus_min_catch_up_index(core->cons), core->now, needed);
+    uint64_t needed[MESH_REPLICAS_MAX + 1], kept = STORE_LOG_RETENTION_NONE, dropped = STORE_LOG_RETENTION_NONE;
+    size_t n =
+        store_log_retention_indexes(core->retain, store_consensus_min_catch_up_index(core->cons), core->now, needed);
     needed[n++] = store_transfer_oldest(core->transfer);
     for (size_t i = 0; i < n; i++) {
         uint64_t *least = needed[i] == STORE_TRANSFER_NONE || may_keep(core, needed[i]) ? &kept : &dropped;
         *least = needed[i] < *least ? needed[i] : *least;
     }
     mesh_stats_set(core->stats, STORE_M_LOG_HELD,
-                   kept != STORE_RETAIN_NONE ? store_consensus_log_bytes(core->cons, kept) : 0);
-    log_dropped(core, dropped, dropped != STORE_RETAIN_NONE);
+                   kept != STORE_LOG_RETENTION_NONE ? store_consensus_log_bytes(core->cons, kept) : 0);
+    log_dropped(core, dropped, dropped != STORE_LOG_RETENTION_NONE);
     return kept;
 }
 

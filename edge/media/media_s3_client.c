@@ -7,7 +7,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
-#include "push/http/easy.h"
+#include "push/http/curl_request.h"
 
 #define ABORT_CHECK_MS 100 /* interval between checks of give_up */
 
@@ -22,14 +22,14 @@ void edge_media_call_fini(edge_media_call *call)
     mesh_buf_fini(&call->answer);
 }
 
-static CURL *begin(edge_media_call *call, push_easy *request, struct curl_slist *headers)
+static CURL *begin(edge_media_call *call, push_curl_request *request, struct curl_slist *headers)
 {
-    *request = (push_easy){ .plain = true,
-                            .connect_ms = EDGE_MEDIA_S3_CLIENT_CONNECT_MS,
-                            .timeout_ms = EDGE_MEDIA_S3_CLIENT_ANSWER_MS,
-                            .body = &call->answer,
-                            .body_max = EDGE_MEDIA_S3_CLIENT_MAX };
-    CURL *easy = push_easy_new(request, (const char *)call->url.data);
+    *request = (push_curl_request){ .plain = true,
+                                    .connect_ms = EDGE_MEDIA_S3_CLIENT_CONNECT_MS,
+                                    .timeout_ms = EDGE_MEDIA_S3_CLIENT_ANSWER_MS,
+                                    .body = &call->answer,
+                                    .body_max = EDGE_MEDIA_S3_CLIENT_MAX };
+    CURL *easy = push_curl_request_new(request, (const char *)call->url.data);
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->method);
     if (call->body != NULL) {
         curl_easy_setopt(easy, CURLOPT_POSTFIELDS, call->body);
@@ -53,7 +53,7 @@ static void collect(edge_media_s3_client *http)
 
 static void run_some(edge_media_s3_client *http, edge_media_call *calls, size_t n)
 {
-    push_easy requests[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
+    push_curl_request requests[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     CURL *easy[EDGE_MEDIA_S3_CLIENT_AT_ONCE];
     /* suppresses libcurl's default form content type */
     struct curl_slist *headers = curl_slist_append(NULL, "Content-Type:");

@@ -15,7 +15,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
-#include "push/http/easy.h"
+#include "push/http/curl_request.h"
 #include "push/http/resolve.h"
 
 #define HEADER_MAX 64 /* buffer size for a response header value */
@@ -24,7 +24,7 @@ typedef struct transfer {
     struct transfer *next, **link;
     push_http *http;
     void *ticket;
-    push_easy options;
+    push_curl_request options;
     CURL *easy;
     struct curl_slist *headers, *pins;
     mesh_ms token_at;
@@ -346,15 +346,15 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
     t->http = http;
     t->ticket = ticket;
     t->token_at = request->token_at;
-    t->options = (push_easy){ .plain = http->conf.plain,
-                              .ca_file = http->conf.ca_file,
-                              .connect_ms = PUSH_HTTP_CONNECT_MS,
-                              .timeout_ms = http->conf.answer_ms,
-                              .body = &t->answer,
-                              .body_max = http->conf.body_max,
-                              .public_only = request->foreign,
-                              .allow = http->conf.allow };
-    t->easy = push_easy_new(&t->options, url);
+    t->options = (push_curl_request){ .plain = http->conf.plain,
+                                      .ca_file = http->conf.ca_file,
+                                      .connect_ms = PUSH_HTTP_CONNECT_MS,
+                                      .timeout_ms = http->conf.answer_ms,
+                                      .body = &t->answer,
+                                      .body_max = http->conf.body_max,
+                                      .public_only = request->foreign,
+                                      .allow = http->conf.allow };
+    t->easy = push_curl_request_new(&t->options, url);
     t->next = http->transfers;
     t->link = &http->transfers;
     if (t->next) {

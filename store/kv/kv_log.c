@@ -1,5 +1,5 @@
 /* Appends entries to the Raft log files and deletes old files. The writer thread (store/kv/kv_writer.c) appends; the
- * loop thread reads entries through store/kv/kv_log_places.c. */
+ * loop thread reads entries through store/kv/kv_log_index.c. */
 #include "store/kv/kv_log.h"
 
 #include <dirent.h>

@@ -1,6 +1,6 @@
 /* Sends this replica's log hold to the other stores and tracks theirs. store/snapshot.c uses the holds to limit log
  * compaction. */
-#include "store/replica/retain.h"
+#include "store/replica/log_retention.h"
 
 #include <stdlib.h>
 
@@ -12,7 +12,7 @@ typedef struct need { /* the hold of one other store */
     mesh_ms until;
 } need;
 
-struct store_retain {
+struct store_log_retention {
     const mesh_conf *conf;
     mesh_peer self;
     size_t n;
@@ -24,23 +24,23 @@ struct store_retain {
     mesh_ms next_send_at;
 };
 
-store_retain *store_retain_new(const mesh_conf *conf, mesh_peer self)
+store_log_retention *store_log_retention_new(const mesh_conf *conf, mesh_peer self)
 {
-    store_retain *retain = mesh_alloc(sizeof *retain);
+    store_log_retention *retain = mesh_alloc(sizeof *retain);
     retain->conf = conf;
     retain->self = self;
     retain->n = mesh_conf_stores(conf, mesh_conf_node(conf, self)->shard, retain->peers);
     return retain;
 }
 
-void store_retain_destroy(store_retain **retain_p)
+void store_log_retention_destroy(store_log_retention **retain_p)
 {
     free(*retain_p);
     *retain_p = NULL;
 }
 
-mesh_ms store_retain_send(store_retain *retain, uint64_t index, bool copies, const uint64_t *up, mesh_time now,
-                          mesh_out *out)
+mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bool copies, const uint64_t *up,
+                                 mesh_time now, mesh_out *out)
 {
     bool changed = (index == 0) != (retain->sent_index == 0) || (index != 0 && copies != retain->sent_copies);
     if (changed || (index != 0 && now.mono >= retain->next_send_at)) {
@@ -55,15 +55,15 @@ mesh_ms store_retain_send(store_retain *retain, uint64_t index, bool copies, con
         }
         retain->sent_index = index;
         retain->sent_copies = copies;
-        retain->next_send_at = now.mono + STORE_RETAIN_SEND_MS;
+        retain->next_send_at = now.mono + STORE_LOG_RETENTION_SEND_MS;
     }
     return index != 0 && retain->n > 1 ? retain->next_send_at : MESH_NEVER;
 }
 
-mesh_err store_retain_receive(store_retain *retain, mesh_peer peer, const Mesh__StateHold *msg, uint64_t first,
-                              mesh_time now)
+mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer, const Mesh__StateHold *msg,
+                                     uint64_t first, mesh_time now)
 {
-    if (!store_transfer_is_replica(retain->conf, retain->self, peer) || msg->index >= STORE_RETAIN_NONE ||
+    if (!store_transfer_is_replica(retain->conf, retain->self, peer) || msg->index >= STORE_LOG_RETENTION_NONE ||
         msg->shard != mesh_conf_node(retain->conf, retain->self)->shard) {
         return MESH_MALFORMED;
     }
@@ -75,13 +75,13 @@ mesh_err store_retain_receive(store_retain *retain, mesh_peer peer, const Mesh__
     return MESH_OK;
 }
 
-bool store_retain_fits(uint64_t bytes, uint64_t entries, uint64_t limit)
+bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit)
 {
-    return bytes <= limit && entries <= STORE_RETAIN_ENTRIES;
+    return bytes <= limit && entries <= STORE_LOG_RETENTION_ENTRIES;
 }
 
-size_t store_retain_indexes(const store_retain *retain, uint64_t first, mesh_time now,
-                            uint64_t indexes[MESH_REPLICAS_MAX])
+size_t store_log_retention_indexes(const store_log_retention *retain, uint64_t first, mesh_time now,
+                                   uint64_t indexes[MESH_REPLICAS_MAX])
 {
     size_t n = 0;
     for (size_t i = 0; i < retain->n; i++) {

@@ -2,7 +2,7 @@
  *
  * Until a replica has caught up with its leader, it needs the log after some index. That is its own last index or,
  * while it fetches a snapshot (store/replica/fetch.h), the index at which the snapshot will be installed. It sends this
- * index in a StateHold message to every store of its shard, immediately and then every STORE_RETAIN_SEND_MS, and
+ * index in a StateHold message to every store of its shard, immediately and then every STORE_LOG_RETENTION_SEND_MS, and
  * continues after installing the snapshot. Once it has caught up, it sends 0.
  *
  * Without these holds, a busy shard would compact exactly the entries that the receiver needs after a long snapshot
@@ -11,43 +11,43 @@
  *
  * A hold expires after STORE_TRANSFER_GRACE_MS. A hold below the start of this store's log is ignored, because those
  * entries are already gone. store/snapshot.c drops a hold that exceeds a limit (store.log_hold_mib,
- * STORE_RETAIN_ENTRIES or low disk space). The log is then compacted, and the lagging replica starts over with a new
- * snapshot. */
-#ifndef STORE_RETAIN_H
-#define STORE_RETAIN_H
+ * STORE_LOG_RETENTION_ENTRIES or low disk space). The log is then compacted, and the lagging replica starts over with a
+ * new snapshot. */
+#ifndef STORE_LOG_RETENTION_H
+#define STORE_LOG_RETENTION_H
 
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 
-#define STORE_RETAIN_SEND_MS 1000
-#define STORE_RETAIN_ENTRIES 2000000 /* maximum entries retained for lagging replicas; each uses some memory */
-#define STORE_RETAIN_NONE UINT64_MAX
+#define STORE_LOG_RETENTION_SEND_MS 1000
+#define STORE_LOG_RETENTION_ENTRIES 2000000 /* maximum entries retained for lagging replicas; each uses some memory */
+#define STORE_LOG_RETENTION_NONE UINT64_MAX
 
-typedef struct store_retain store_retain;
+typedef struct store_log_retention store_log_retention;
 
 /* conf is borrowed. */
-store_retain *store_retain_new(const mesh_conf *conf, mesh_peer self);
-void store_retain_destroy(store_retain **retain_p);
+store_log_retention *store_log_retention_new(const mesh_conf *conf, mesh_peer self);
+void store_log_retention_destroy(store_log_retention **retain_p);
 
 /* ---- on the lagging replica ---- */
 
 /* Sends this replica's hold to the other stores if it is due. The replica needs the log after index, or none if index
  * is 0. copies is true if a snapshot will be installed at index; a change of this flag is sent immediately. up is
  * indexed by peer and is 0 for a link that is down. Returns the next deadline. */
-mesh_ms store_retain_send(store_retain *retain, uint64_t index, bool copies, const uint64_t *up, mesh_time now,
-                          mesh_out *out);
+mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bool copies, const uint64_t *up,
+                                 mesh_time now, mesh_out *out);
 
 /* ---- on the other stores ---- */
 
 /* Records the hold that peer sent. first is the lowest index from which a replica can catch up using this store's log.
  * Errors: MESH_MALFORMED if peer is not another store of this shard or the message is for another shard. */
-MESH_MUST mesh_err store_retain_receive(store_retain *retain, mesh_peer peer, const Mesh__StateHold *msg,
-                                        uint64_t first, mesh_time now);
+MESH_MUST mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer, const Mesh__StateHold *msg,
+                                               uint64_t first, mesh_time now);
 /* Returns true if a log of this size may be retained for lagging replicas. limit is in bytes. */
-bool store_retain_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
+bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
 /* Stores the unexpired holds that are not below first in indexes, in config order. Returns their number. */
-size_t store_retain_indexes(const store_retain *retain, uint64_t first, mesh_time now,
-                            uint64_t indexes[MESH_REPLICAS_MAX]);
+size_t store_log_retention_indexes(const store_log_retention *retain, uint64_t first, mesh_time now,
+                                   uint64_t indexes[MESH_REPLICAS_MAX]);
 
 #endif

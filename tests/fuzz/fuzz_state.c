@@ -5,7 +5,7 @@
 
 #include "store/kv/kv_rows.h"
 #include "store/replica/fetch.h"
-#include "store/replica/retain.h"
+#include "store/replica/log_retention.h"
 #include "store/replica/transfer.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/sim/kv_mem.h"
@@ -15,7 +15,7 @@ enum { SENDER, RECEIVER, OTHER, PEERS };
 typedef struct world {
     store_kv *kv;
     store_transfer *transfer;
-    store_retain *hold;
+    store_log_retention *hold;
     store_fetch *fetch;
     store_kv_incoming *in;
     mesh_out *out;
@@ -118,11 +118,12 @@ static void send_to_receiver(world *w, Mesh__Msg *msg, bool right)
 static void send_hold(world *w, const Mesh__Msg *msg)
 {
     uint64_t words[MESH_REPLICAS_MAX], index = msg->state_hold->index;
-    mesh_err err = store_retain_receive(w->hold, msg->key[0] == 'x' ? OTHER : RECEIVER, msg->state_hold, 3, w->now);
-    size_t n = store_retain_indexes(w->hold, 3, w->now, words);
+    mesh_err err =
+        store_log_retention_receive(w->hold, msg->key[0] == 'x' ? OTHER : RECEIVER, msg->state_hold, 3, w->now);
+    size_t n = store_log_retention_indexes(w->hold, 3, w->now, words);
     bool found = false;
     for (size_t i = 0; i < n; i++) {
-        if (words[i] < 3 || words[i] == STORE_RETAIN_NONE) {
+        if (words[i] < 3 || words[i] == STORE_LOG_RETENTION_NONE) {
             abort();
         }
         found = found || words[i] == index;
@@ -189,7 +190,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     w.arena = mesh_arena_new();
     w.answers = mesh_arena_new();
     w.transfer = store_transfer_new(&giver, w.kv);
-    w.hold = store_retain_new(conf, SENDER);
+    w.hold = store_log_retention_new(conf, SENDER);
     w.fetch = store_fetch_new(&taker, peers, 1, 5, w.now);
     one(&w, 4, (mesh_slice){ NULL, 0 });
     w.begun = 1;
@@ -201,7 +202,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     store_kv_incoming_close(&w.in);
     store_fetch_destroy(&w.fetch);
     store_transfer_destroy(&w.transfer);
-    store_retain_destroy(&w.hold);
+    store_log_retention_destroy(&w.hold);
     store_kv_close(&w.kv);
     mesh_out_destroy(&w.out);
     mesh_arena_destroy(&w.arena);

@@ -8,7 +8,7 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
-#include "store/expiry.h"
+#include "store/retention_scan.h"
 #include "tests/sim/impl.h"
 
 #define DAY_MS (24LL * 3600 * 1000)
@@ -180,7 +180,8 @@ static void check_absent(sim *s)
 void sim_check_aged(sim *s)
 {
     char found[256] = "";
-    sim_clock_jump(s, 2 * STORE_EXPIRY_EVERY_MS); /* expired entries may have reached inboxes since the last scan */
+    sim_clock_jump(
+        s, 2 * STORE_RETENTION_SCAN_EVERY_MS); /* expired entries may have reached inboxes since the last scan */
     mesh_ms end = sim_now(s) + GONE_MS;
     while (any_expired(s, found, sizeof found) && sim_now(s) < end) {
         sim_run(s, LOOK_MS);

@@ -5,7 +5,7 @@
 
 #include "store/kv/kv.h"
 #include "store/replica/fetch.h"
-#include "store/replica/retain.h"
+#include "store/replica/log_retention.h"
 #include "store/replica/transfer.h"
 
 #define BIG 12000   /* size of a text written before the transfer */

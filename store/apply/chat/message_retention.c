@@ -1,5 +1,5 @@
-/* Handles expire: deletes chat entries, inbox rows and copies that are past their retention period. store/expiry.c
- * finds them on the leader. */
+/* Handles expire: deletes chat entries, inbox rows and copies that are past their retention period.
+ * store/retention_scan.c finds them on the leader. */
 #include "store/apply/chat/message_retention.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Message retention: deletes messages from disk once they are older than `store.keep_days`, or than their chat's own
  * shorter retention period.
  *
- * The leader finds expired data (store/expiry.h) and writes Expire to the log. The time also comes from the log
+ * The leader finds expired data (store/retention_scan.h) and writes Expire to the log. The time also comes from the log
  * (store/apply/common/retention_clock.h), so all replicas delete the same rows. Each log entry deletes one batch, and
  * the leader repeats until nothing is left.
  *
@@ -35,9 +35,10 @@
 #define STORE_KEEP_DAYS_MAX 36500                        /* a chat's period of this length or more means no limit */
 #define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
 #define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
-#define STORE_MESSAGE_RETENTION_REACTIONS 20000 /* a batch ends with the message that reaches this many reaction rows  \
-                                                 */
-#define STORE_MESSAGE_RETENTION_INBOX 2000      /* inbox rows deleted per log entry */
+#define STORE_MESSAGE_RETENTION_REACTIONS                                                                              \
+    20000                                  /* a batch ends with the message that reaches this many reaction rows       \
+                                            */
+#define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
 
 /* Sets the chat's retention period, with a grace period if it is shorter. The caller saves the chat. */
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "mesh/rand.h"
-#include "store/expiry.h"
+#include "store/retention_scan.h"
 
 #define MESSAGES 10000
 #define AT_ONCE 200
@@ -122,7 +122,7 @@ TEST(expired_messages_free_disk_space)
     }
     for (unsigned day = 0; day < 2; day++) {
         t->now.wall += DAY_MS;
-        advance(t, STORE_EXPIRY_FIRST_MS);
+        advance(t, STORE_RETENTION_SCAN_FIRST_MS);
     }
     const uint64_t gone = messages - 1; /* the last entry is kept without its text */
     size_t leader = trio_leader(t);

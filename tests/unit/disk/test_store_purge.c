@@ -12,9 +12,9 @@
 #include "mesh/clock.h"
 #include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
-#include "store/expiry.h"
 #include "store/kv/kv_log.h"
 #include "store/purge.h"
+#include "store/retention_scan.h"
 
 #define LONG_TEXT 60000
 #define CANARY "kzqvxwjpfbymgcuhdnr" /* no repeated letters, so compression leaves it intact */
@@ -175,7 +175,7 @@ TEST(idle_store_purges_within_the_deadline)
     begin(&k, "store.forget_s", "12");
     send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
     send_text(&k, (char[]){ "m2" }, (char[]){ "this stays" }, 10);
-    advance(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* after this, the leader logs the time only once an hour */
+    advance(k.t, STORE_RETENTION_SCAN_FIRST_MS + 1000); /* after this, the leader logs the time only once an hour */
     uint64_t last = trio_stat(k.t, 0, STORE_M_LAST);
     advance(k.t, FORGET_S * 1000);
     for (size_t i = 0; i < TRIO; i++) { /* with nothing to purge, nothing is written */
@@ -263,7 +263,7 @@ TEST(text_deleted_during_a_purge_is_purged_in_time)
         begin(&k, "store.forget_s", "12");
         send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
         send_text(&k, (char[]){ "m2" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
-        advance(k.t, STORE_EXPIRY_FIRST_MS + 1000); /* the next periodic entry is an hour away */
+        advance(k.t, STORE_RETENTION_SCAN_FIRST_MS + 1000); /* the next periodic entry is an hour away */
         change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
         while (!has_renewed(k.t)) {
             advance(k.t, 1);

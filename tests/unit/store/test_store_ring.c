@@ -1,5 +1,5 @@
 /* Tests router leases and the ring that shard 0 builds from them. */
-#include "tests/fixtures/mesh/ring.h"
+#include "tests/fixtures/store/ring.h"
 #include "tests/fixtures/store/store.h"
 
 TEST(ring_is_pushed_when_it_changes)

@@ -1,7 +1,7 @@
 
 /* Tests the outbox: delivery to inboxes, retries with backoff, gap filling and ring changes. */
-#include "tests/fixtures/mesh/ring.h"
 #include "tests/fixtures/store/delivery.h"
+#include "tests/fixtures/store/ring.h"
 #include "tests/fixtures/store/store.h"
 
 TEST(entry_reaches_every_members_inbox)

@@ -1,6 +1,6 @@
 /* Tests the outbox after a restart, a crash or a lost link, its in-flight limit, and reloading deliveries from rows. */
-#include "tests/fixtures/mesh/ring.h"
 #include "tests/fixtures/store/delivery.h"
+#include "tests/fixtures/store/ring.h"
 #include "tests/fixtures/store/store.h"
 
 static size_t packed_size(const fixture_seen *seen)

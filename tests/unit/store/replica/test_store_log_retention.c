@@ -2,7 +2,7 @@
 #include "mesh/alloc.h"
 #include "store/apply/model/metrics.h"
 #include "store/core.h"
-#include "store/replica/retain.h"
+#include "store/replica/log_retention.h"
 #include "store/replica/transfer.h"
 #include "tests/fixtures/fixture.h"
 #include "tests/sim/kv_mem.h"
@@ -12,7 +12,7 @@ enum { S1, S2, S3, ELSEWHERE, ROUTER, OPERATOR, NODES };
 
 typedef struct world {
     mesh_conf *conf;
-    store_retain *hold;
+    store_log_retention *hold;
     mesh_out *out;
     mesh_time now;
     uint64_t up[NODES];
@@ -40,7 +40,7 @@ static world *world_new(void)
 {
     world *w = mesh_alloc(sizeof *w);
     w->conf = conf_new();
-    w->hold = store_retain_new(w->conf, S1);
+    w->hold = store_log_retention_new(w->conf, S1);
     w->out = mesh_out_new(NODES);
     w->now = (mesh_time){ 1000, 0 };
     w->arena = mesh_arena_new();
@@ -52,7 +52,7 @@ static world *world_new(void)
 
 static void world_destroy(world *w)
 {
-    store_retain_destroy(&w->hold);
+    store_log_retention_destroy(&w->hold);
     mesh_out_destroy(&w->out);
     mesh_arena_destroy(&w->arena);
     mesh_conf_destroy(&w->conf);
@@ -87,24 +87,25 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
 {
     const unsigned all = 1u << S2 | 1u << S3;
     world *w = world_new();
-    assert_int_equal(store_retain_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
+    assert_int_equal(store_log_retention_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
     assert_int_equal(hold_recipients(w, 0), 0); /* there is no earlier hold to release */
-    assert_int_equal(store_retain_send(w->hold, 7, false, w->up, w->now, w->out), w->now.mono + STORE_RETAIN_SEND_MS);
+    assert_int_equal(store_log_retention_send(w->hold, 7, false, w->up, w->now, w->out),
+                     w->now.mono + STORE_LOG_RETENTION_SEND_MS);
     assert_int_equal(hold_recipients(w, 7), all);
-    w->now.mono += STORE_RETAIN_SEND_MS - 1;
-    assert_int_equal(store_retain_send(w->hold, 8, false, w->up, w->now, w->out), w->now.mono + 1);
+    w->now.mono += STORE_LOG_RETENTION_SEND_MS - 1;
+    assert_int_equal(store_log_retention_send(w->hold, 8, false, w->up, w->now, w->out), w->now.mono + 1);
     assert_int_equal(hold_recipients(w, 8), 0); /* normal progress waits for the next interval */
-    (void)store_retain_send(w->hold, 100, true, w->up, w->now, w->out);
+    (void)store_log_retention_send(w->hold, 100, true, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 100), all); /* a snapshot is announced immediately */
-    w->now.mono += STORE_RETAIN_SEND_MS;
+    w->now.mono += STORE_LOG_RETENTION_SEND_MS;
     w->up[S2] = 0;
-    (void)store_retain_send(w->hold, 100, true, w->up, w->now, w->out);
+    (void)store_log_retention_send(w->hold, 100, true, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 100), 1u << S3);
     w->up[S2] = 2;
-    assert_int_equal(store_retain_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
+    assert_int_equal(store_log_retention_send(w->hold, 0, false, w->up, w->now, w->out), MESH_NEVER);
     assert_int_equal(hold_recipients(w, 0), all);
-    w->now.mono += 10 * STORE_RETAIN_SEND_MS;
-    (void)store_retain_send(w->hold, 0, false, w->up, w->now, w->out);
+    w->now.mono += 10 * STORE_LOG_RETENTION_SEND_MS;
+    (void)store_log_retention_send(w->hold, 0, false, w->up, w->now, w->out);
     assert_int_equal(hold_recipients(w, 0), 0); /* the release is sent once, since holds also expire */
     world_destroy(w);
 }
@@ -116,14 +117,14 @@ static mesh_err receive_hold(world *w, mesh_peer from, uint32_t shard, uint64_t 
     Mesh__StateHold msg = MESH__STATE_HOLD__INIT;
     msg.shard = shard;
     msg.index = index;
-    return store_retain_receive(w->hold, from, &msg, first, w->now);
+    return store_log_retention_receive(w->hold, from, &msg, first, w->now);
 }
 
 /* Returns the lowest index of all active holds. */
 static uint64_t lowest(world *w, uint64_t first)
 {
-    uint64_t words[MESH_REPLICAS_MAX], least = STORE_RETAIN_NONE;
-    size_t n = store_retain_indexes(w->hold, first, w->now, words);
+    uint64_t words[MESH_REPLICAS_MAX], least = STORE_LOG_RETENTION_NONE;
+    size_t n = store_log_retention_indexes(w->hold, first, w->now, words);
     for (size_t i = 0; i < n; i++) {
         least = words[i] < least ? words[i] : least;
     }
@@ -133,7 +134,7 @@ static uint64_t lowest(world *w, uint64_t first)
 TEST(hold_expires_unless_renewed)
 {
     world *w = world_new();
-    assert_int_equal(lowest(w, 0), STORE_RETAIN_NONE);
+    assert_int_equal(lowest(w, 0), STORE_LOG_RETENTION_NONE);
     assert_int_equal(receive_hold(w, S2, SHARD, 50, 10), MESH_OK);
     assert_int_equal(receive_hold(w, S3, SHARD, 70, 10), MESH_OK);
     assert_int_equal(lowest(w, 10), 50);
@@ -143,7 +144,7 @@ TEST(hold_expires_unless_renewed)
     w->now.mono++;
     assert_int_equal(lowest(w, 10), 71);
     assert_int_equal(receive_hold(w, S3, SHARD, 0, 10), MESH_OK); /* the replica has caught up */
-    assert_int_equal(lowest(w, 10), STORE_RETAIN_NONE);
+    assert_int_equal(lowest(w, 10), STORE_LOG_RETENTION_NONE);
     world_destroy(w);
 }
 
@@ -155,7 +156,7 @@ TEST(trimmed_index_cannot_be_held)
     assert_int_equal(receive_hold(w, S2, SHARD, 5, 100),
                      MESH_OK); /* restarted on its old rows, but it will still need 100 */
     assert_int_equal(lowest(w, 100), 100);
-    assert_int_equal(lowest(w, 101), STORE_RETAIN_NONE); /* trimmed despite the hold */
+    assert_int_equal(lowest(w, 101), STORE_LOG_RETENTION_NONE); /* trimmed despite the hold */
     assert_int_equal(receive_hold(w, S3, SHARD, 99, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
     world_destroy(w);
@@ -170,17 +171,17 @@ TEST(invalid_holds_are_rejected)
     assert_int_equal(receive_hold(w, OPERATOR, SHARD, 50, 0), MESH_MALFORMED);
     assert_int_equal(receive_hold(w, S1, SHARD, 50, 0), MESH_MALFORMED);
     assert_int_equal(receive_hold(w, S2, 0, 50, 0), MESH_MALFORMED);
-    assert_int_equal(receive_hold(w, S2, SHARD, STORE_RETAIN_NONE, 0), MESH_MALFORMED);
-    assert_int_equal(lowest(w, 0), STORE_RETAIN_NONE);
+    assert_int_equal(receive_hold(w, S2, SHARD, STORE_LOG_RETENTION_NONE, 0), MESH_MALFORMED);
+    assert_int_equal(lowest(w, 0), STORE_LOG_RETENTION_NONE);
     world_destroy(w);
 }
 
 TEST(holds_are_limited_by_bytes_and_entries)
 {
-    assert_true(store_retain_fits(1000, STORE_RETAIN_ENTRIES, 1000));
-    assert_false(store_retain_fits(1001, STORE_RETAIN_ENTRIES, 1000));
-    assert_false(store_retain_fits(1000, STORE_RETAIN_ENTRIES + 1, 1000));
-    assert_false(store_retain_fits(1, 1, 0)); /* store.log_hold_mib=0 */
+    assert_true(store_log_retention_fits(1000, STORE_LOG_RETENTION_ENTRIES, 1000));
+    assert_false(store_log_retention_fits(1001, STORE_LOG_RETENTION_ENTRIES, 1000));
+    assert_false(store_log_retention_fits(1000, STORE_LOG_RETENTION_ENTRIES + 1, 1000));
+    assert_false(store_log_retention_fits(1, 1, 0)); /* store.log_hold_mib=0 */
 }
 
 /* The same through a store core, which only counts the invalid messages. */
