@@ -108,7 +108,7 @@ test('the example bot replies, also to messages sent while it was stopped', asyn
   const start = () => run(join(dir, 'bot'), [url], { cwd: dir, env: { ...env, TOKEN: token('bot') }, stdio: 'ignore' });
   const ask = (text) => use('ask', url, token('ann'), text);
   let bot = start();
-  const cursor = () => existsSync(join(dir, 'bot.state')) && readFileSync(join(dir, 'bot.state'), 'utf8');
+  const cursor = () => (existsSync(join(dir, 'bot.state')) ? readFileSync(join(dir, 'bot.state'), 'utf8') : '');
   await until('the bot has saved a cursor', () => /^(?!0{16})\w/.test(cursor()));
   assert.equal(await ask('one'), 'You said that?');
   bot.kill('SIGTERM');
