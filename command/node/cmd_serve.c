@@ -149,8 +149,8 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, co
         print_banner(dir, &edge, program);
         await_stop();
     }
+    int code = up || (started == n && mesh_loop_stopping()) ? 0 : 1; /* a signal may interrupt the self-check */
     mesh_loop_stop_all();
-    int code = up ? 0 : 1;
     for (size_t i = 0; i < started; i++) {
         pthread_join(threads[i].thread, NULL);
         code = threads[i].code ? threads[i].code : code;

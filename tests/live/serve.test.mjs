@@ -159,3 +159,8 @@ test('no descriptor is closed twice by the startup probe or at shutdown', async 
   assert.deepEqual(await ended, { code: 0, signal: null });
   assertNoDoubleClose(trace);
 });
+
+test('SIGTERM during the startup self-check is a clean exit', async () => {
+  const starting = await startServer({ ready: ({ log }) => log.includes('event=edge_started') });
+  assert.deepEqual(await starting.stop(), { code: 0, signal: null }, starting.log);
+});

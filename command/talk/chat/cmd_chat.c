@@ -379,7 +379,7 @@ static bool report_outcome(const shell *sh, bool interactive)
         cmd_args_fail("%zu requests received no response", waiting);
     }
     if (refused > 0) {
-        cmd_args_fail("%u lines were rejected", refused);
+        cmd_args_fail("%u %s rejected", refused, refused == 1 ? "line was" : "lines were");
     }
     return !sh->failed && unsent == 0 && waiting == 0 && refused == 0 &&
            client_session_state(sh->session) != CLIENT_STOPPED && (!sh->eof || sh->ended);
