@@ -14,8 +14,8 @@ typedef struct backend {
     atomic_uint_fast64_t events, calls;
 } backend;
 
-/* Starts the backend, or exits on failure. With `dead`, it accepts connections but never responds, which is the worst
- * case for its callers. */
+/* Starts the backend, or exits on failure. If `dead` is set, the backend accepts connections but never responds, which
+ * is the worst case for a webhook sender. */
 void backend_start(backend *b, bool dead);
 void backend_stop(backend *b);
 

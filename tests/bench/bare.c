@@ -38,7 +38,7 @@ typedef struct driver {
     char *is_dirty;
     mesh_buf out;
     uint64_t delivered, last_us, longest_us;
-    uint64_t next_us; /* when the next message is due, with conf->per_s */
+    uint64_t next_us; /* at a fixed rate: when the next message is due */
     uint32_t turn;    /* selects the pair that sends next */
     int epoll;
 } driver;

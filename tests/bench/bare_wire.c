@@ -7,8 +7,9 @@
 
 #include "tests/bench/bare.h"
 
-/* Record sizes in bytes, measured from parley's encodings for a 64-byte body. parley needs no APPEND when the chat and
- * the inboxes share a shard, so its size is chosen to make the bytes written to the database equal. */
+/* Record sizes in bytes, measured from parley's encodings for a 64-byte body. BARE_APPEND is an exception, because
+ * parley sends no APPEND when the chat and the inboxes share a shard. Its size is chosen so that the baseline writes as
+ * many bytes to the database as parley does. */
 static const uint32_t sizes[BARE_KINDS] = {
     [BARE_SEND] = 119,      [BARE_SENT] = 105,      [BARE_MESSAGE] = 184, [BARE_ACK] = 16,
     [BARE_MESH_SEND] = 252, [BARE_MESH_SENT] = 132, [BARE_DELIVER] = 258, [BARE_APPEND] = 28,

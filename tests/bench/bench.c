@@ -46,8 +46,8 @@ static const struct {
 };
 #define FIGURES (sizeof figures / sizeof *figures)
 
-/* Returns true if the comma-separated list selects this benchmark. NULL selects all. A list item also matches if it
- * only starts with the benchmark's name, so result names work too. */
+/* Returns true if the comma-separated list selects this benchmark. A NULL list selects all benchmarks. An item matches
+ * if it starts with the benchmark's name, so the name of a result also selects its benchmark. */
 static bool is_wanted(const char *list, const char *figure)
 {
     size_t size = strlen(figure);

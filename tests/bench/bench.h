@@ -23,8 +23,8 @@ typedef struct bench_options {
 typedef struct cluster_plan {
     unsigned edges, routers, shards, replicas, push;
     uint16_t hook_port;   /* port of the event webhook on 127.0.0.1; 0 for none */
-    uint16_t before_port; /* port of the moderation webhook; 0 for none. Excludes hook_port */
-    bool api_key;         /* create api.key in the cluster directory, with the permissions send and as */
+    uint16_t before_port; /* moderation webhook port; 0 for none. Do not combine with hook_port */
+    bool api_key;         /* create api.key in the cluster directory, with the permissions `send` and `as` */
 } cluster_plan;
 
 typedef struct cluster_node {
@@ -66,8 +66,8 @@ typedef struct cluster_progress { /* initialize with {0} */
     uint64_t commit[BENCH_NODES]; /* by shard: the leader's commit index at the last check */
 } cluster_progress;
 
-/* Returns true if the cluster matches its config (command/operator/view.h), and every store has the newest ring and has
- * applied everything that its leader had committed at the previous call. */
+/* Returns true if the cluster matches its config (command/operator/view.h) and every store is up to date. A store is up
+ * to date if it has the newest ring and has applied everything that its leader had committed at the previous call. */
 bool cluster_is_healthy(const cluster *c, cluster_progress *progress);
 
 typedef struct cluster_store_counts {

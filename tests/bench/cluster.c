@@ -197,7 +197,7 @@ void cluster_start_stores(cluster *c, const bench_options *options, const cluste
 {
     *c = (cluster){ .options = options, .port = free_port(), .plan = *plan };
     init(c);
-    /* Lift the rate limits and quotas, which would otherwise be what is measured. */
+    /* Lift the rate limits and quotas, so that they do not cap the measured throughput. */
     setenv("PARLEY_EDGE_RATE", "1000000", 1);
     setenv("PARLEY_EDGE_BURST", "1000000", 1);
     setenv("PARLEY_EDGE_NEW_CHATS", "0", 1);
@@ -237,7 +237,7 @@ void cluster_stop(cluster *c)
         for (unsigned i = 0; i < c->n; i++) {
             if (strcmp(c->nodes[i].role, order[r]) == 0 && c->nodes[i].pid > 0) {
                 int status;
-                kill(c->nodes[i].pid, r == 0 ? SIGKILL : SIGTERM); /* an edge would wait for its clients to drain */
+                kill(c->nodes[i].pid, r == 0 ? SIGKILL : SIGTERM); /* on SIGTERM, an edge would drain its clients */
                 waitpid(c->nodes[i].pid, &status, 0);
             }
         }

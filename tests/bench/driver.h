@@ -45,7 +45,7 @@ typedef struct driver_handler { /* every callback may be NULL */
     void (*sent)(void *arg, driver_conn *c, uint64_t id, const Client__Sent *sent);
     void (*done)(void *arg, driver_conn *c);
     void (*message)(void *arg, driver_conn *c, const Client__Message *message, uint64_t now_us);
-    /* Called for an error response. If it is NULL, errors are printed and the 21st ends the run. */
+    /* Called for an error response. If this callback is NULL, errors are printed, and the 21st error ends the run. */
     void (*fault)(void *arg, driver_conn *c, uint64_t id, const Client__Error *error);
     bool (*turn)(void *arg, uint64_t now_us); /* called after each batch of events; false stops the run */
 } driver_handler;

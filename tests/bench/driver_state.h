@@ -42,6 +42,6 @@ void driver_tls_close(driver_conn *c);
 void driver_tls_end(driver *d);
 ssize_t driver_tls_send(driver_conn *c); /* TLS equivalents of send(c->out) and recv */
 ssize_t driver_tls_recv(driver_conn *c, void *to, size_t size);
-bool driver_tls_is_full(const driver_conn *c); /* true if output waits for the socket, not for the handshake */
+bool driver_tls_is_full(const driver_conn *c); /* true if output is blocked by a full socket, not the handshake */
 
 #endif

@@ -71,8 +71,8 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     }
 }
 
-/* Retries a message later if the edge rejected it as busy. That requires a window of 1, so that no later message can
- * have overtaken it. */
+/* Schedules a retry of a message that the edge rejected as busy. Retries require a window of 1, because otherwise a
+ * later message could overtake the rejected one. */
 static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error *error)
 {
     (void)id;

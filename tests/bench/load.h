@@ -36,11 +36,11 @@ typedef struct load {
     bool by_answer;   /* the window advances on the ack instead of the delivery */
     uint64_t arrived, last_us, longest_us;
     mesh_rand rand;
-    /* fixed rate */
+    /* state for sending at a fixed rate */
     uint64_t begin_us, paced;
     double per_s;
     load_times arrivals, answers;
-    /* Ends the run by returning true. May be NULL. */
+    /* Optional callback. The run ends when it returns true. */
     bool (*done)(void *arg);
     void *done_arg;
 } load;

@@ -13,7 +13,7 @@
 #define PER_S 300        /* rate of the timed messages */
 #define PER_S_QUICK 100  /* low enough for a busy machine */
 #define AT_ONCE 16       /* concurrent logins */
-#define PEOPLE_PER_S 2.0 /* accounts per second of the run, to stay below EDGE_LOGIN_TRIES each */
+#define PEOPLE_PER_S 2.0 /* accounts created per second of run time, so that none exceeds EDGE_LOGIN_TRIES */
 
 typedef struct logins {
     web *w;

@@ -17,18 +17,18 @@
 #define FIRST_PER_S 4000.0  /* first rate in the search for the peak */
 #define STEP 1.25           /* rate increase per step */
 #define WORSE_MAX 2         /* the search ends after this many steps without a gain */
-#define STEP_OF_FLOOD 3     /* duration of the overload divided by that of a step */
+#define STEP_OF_FLOOD 3     /* the overload lasts this many times as long as a search step */
 #define REST_S 2            /* pause after each step */
 #define IN_TIME_US 1000000u /* a slower ack counts as late */
 #define SLOW_US 250000u     /* during recovery, at half the peak, a slower ack is abnormal */
-#define CALM_US 1000000u    /* this long without an abnormal response counts as recovered */
+#define CALM_US 1000000u    /* time without an abnormal response that counts as recovery */
 #define AFTER_S 15          /* duration of the recovery phase */
 
 typedef struct flood {
     driver *d;
     uint64_t begin_us, sent, in_time, late, busy, unavailable, other;
     uint64_t odd_us;  /* time of the last abnormal response */
-    uint64_t calm_us; /* start of the first normal period of CALM_US; 0 if none yet */
+    uint64_t calm_us; /* start of the first CALM_US without an abnormal response; 0 if none yet */
     double per_s;
 } flood;
 

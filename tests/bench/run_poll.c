@@ -12,7 +12,7 @@
 #define ROUNDS 3
 #define READERS 1000
 #define IN_FLIGHT 200   /* messages in flight at saturation */
-#define WRITERS 100     /* the driver's first clients; each sends to READERS / WRITERS of each kind */
+#define WRITERS 100     /* senders (the driver's first clients); each has READERS / WRITERS recipients per transport */
 #define PER_S 1000      /* rate of the timed messages */
 #define PER_S_QUICK 300 /* low enough for a busy machine */
 #define TIMES_MAX 65536
@@ -23,7 +23,7 @@ typedef struct stage {
     driver *d;
     polls *p;
     int way;      /* transport of the current recipients */
-    double per_s; /* 0 sends a new message whenever one arrives */
+    double per_s; /* send rate; with 0, each delivery triggers the next message */
     bool over;
     unsigned next;     /* the next recipient */
     unsigned refused;  /* messages rejected as busy */

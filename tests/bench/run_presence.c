@@ -10,7 +10,7 @@
 #include "tests/bench/crowd.h"
 
 #define USERS 1000000    /* total population, from which watched users are drawn */
-#define SESSIONS 50000   /* per edge */
+#define SESSIONS 50000   /* sessions per edge */
 #define OF_ROUTER 125000 /* users per router; presence/permit.h caches permissions for 30 watches each */
 #define COME_PER_MS 20
 #define SETTLE_MS 120000

@@ -72,7 +72,8 @@ static void put_send(alone *a)
     a->waiting++;
 }
 
-/* All inboxes are on the leader's shard, so they were written together with the message. */
+/* Confirms a delivery. All inboxes are on the leader's shard, so the store has already written them together with the
+ * message. */
 static void on_deliver(alone *a, mesh_peer from, const Mesh__Deliver *deliver)
 {
     Mesh__Delivered done = MESH__DELIVERED__INIT;
@@ -132,7 +133,8 @@ static void on_down(void *arg, mesh_peer peer, mesh_time now)
     (void)now;
 }
 
-/* Keeps the window full through the warm-up and the measurement, then waits for the remaining acks. */
+/* Keeps the window of in-flight messages full during the warm-up and the measurement, then waits for the remaining
+ * acks. */
 static void drive(alone *a, mesh_ms now, mesh_ms seconds_ms)
 {
     if (a->begun == 0) {

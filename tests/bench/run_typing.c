@@ -13,7 +13,7 @@
 #define SAY_US 3000000  /* each user starts or stops typing once per interval */
 #define PER_S 300       /* rate of the timed messages */
 #define PER_S_QUICK 100 /* low enough for a busy machine */
-#define ASKS 100        /* first messages in flight */
+#define ASKS 100        /* maximum requests in flight while the chats are created */
 
 typedef struct typists {
     driver *d;

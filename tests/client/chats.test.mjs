@@ -150,7 +150,7 @@ test('the outbox sends one item per chat at a time and merges last-write-wins va
       .join();
   };
   put('send', { to: 'bob', body: 'a' });
-  put('send', { chat: 'd:bob', body: 'b' }); // the same chat
+  put('send', { chat: 'd:bob', body: 'b' }); // the same chat as `to: 'bob'`
   put('send', { to: 'cat', body: 'c' });
   put('read', { chat: 'g', seq: 5 });
   assert.equal(put('read', { chat: 'g', seq: 3 }), '4');

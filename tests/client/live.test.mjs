@@ -86,7 +86,7 @@ test('presence arrives promptly after many rapid watch() calls', async () => {
   await lee.send({ to: 'kim', body: 'hi' });
   for (let i = 0; i < 60; i++) {
     kim.watch([`user${i}`]);
-    await sleep(20); // the pace of scrolling
+    await sleep(20); // as if scrolling through a list
   }
   const rested = performance.now();
   kim.watch(['lee']);
@@ -388,7 +388,7 @@ test('no message is lost, duplicated or reordered across server crashes and clie
   };
   for (const user of users) {
     const client = await open(user);
-    await until('the client is live', () => client.connection.live); // earlier messages would not be emitted as events
+    await until('the client is live', () => client.connection.live); // messages before that emit no events
   }
   let isOver = false;
   const talks = users.map(async (user, i) => {

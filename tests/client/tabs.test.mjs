@@ -134,7 +134,7 @@ both('two tabs share one connection, and closing the leader hands it over', asyn
   const waiting = two.evaluate(() => Promise.all([1, 2, 3].map((n) => client.send({ to: peer, body: `moving ${n}` }))));
   await one.close();
   await waiting;
-  await until('the other tab has a connection', () => two.sockets === 1); // the first tab may have sent everything
+  await until('the other tab has a connection', () => two.sockets === 1); // the sends may all have used the first tab
   await bob.send({ to: ann, body: 'still there?' });
   await until('the other tab receives the message', async () => (await told(two)).includes('still there?'));
   assert.deepEqual(await told(two), [...all, 'moving 1', 'moving 2', 'moving 3', 'still there?']);

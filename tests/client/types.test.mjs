@@ -24,7 +24,7 @@ test('protocol.d.ts has every field that the server sends', () => {
       [...body.matchAll(/(\w+)\??:/g)].map(([, field]) => field),
     ]),
   );
-  const ofRequest = { ChatRules: ['chat', 'clientMsgId'] }; // request-only fields of a type that messages use too
+  const ofRequest = { ChatRules: ['chat', 'clientMsgId'] }; // message fields that are used only in requests
   let n = 0;
   for (const [, name, body] of plain(read('proto/client.proto')).matchAll(/^message (\w+) \{([^}]*)\}/gm)) {
     const fields = types.get(name);
@@ -52,7 +52,8 @@ test('the errors of the README are those of the protocol and of index.d.ts', () 
   const [, table] = /### Errors\n([\s\S]*?)\n## /.exec(read('web/client/README.md'));
   const [, ofServer] = /\n## Errors\n([\s\S]*?)\n## /.exec(read('docs/reference/errors.md'));
   const [, type] = /type ErrorName =([^;]*);/.exec(read('web/client/index.d.ts'));
-  const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync']; // what a client would do wrong, or takes care of
+  // errors that the SDK prevents or handles itself
+  const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync'];
   const told = rows(table);
   assert.deepEqual(
     [...told.keys()],

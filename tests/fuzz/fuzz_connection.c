@@ -27,10 +27,10 @@ enum {
 };
 
 #define PROXY_ADDRESS 0xc0000201u /* 192.0.2.1; only a label, the transport is a socket pair */
-#define BODY_MAX 20000u           /* more than one read */
+#define BODY_MAX 20000u           /* large enough to need several reads */
 #define FILE_ID "6b2c36af9098423e2de53e654019f91f"
 #define IDLE_TURNS 20
-#define LATER_MS 100000 /* beyond all socket deadlines */
+#define LATER_MS 100000 /* later than every socket timeout */
 
 typedef struct trace {
     mesh_buf requests;  /* requests passed to the handler */
@@ -237,7 +237,7 @@ static void run(mesh_slice stream, size_t piece_max, trace *out)
     (void)shutdown(fd, SHUT_WR);
     for (unsigned idle = 0; edge.open;) {
         assert(idle < 1000);                                     /* no input may leak a socket */
-        bool transfers = edge_media_conns_count(edge.files) > 0; /* they run in other threads */
+        bool transfers = edge_media_conns_count(edge.files) > 0; /* file transfers run in other threads */
         bool answered = turn(fd, transfers ? UV_RUN_ONCE : UV_RUN_NOWAIT, idle > IDLE_TURNS ? LATER_MS : 0);
         idle = answered || transfers ? 0 : idle + 1;
         if (idle > IDLE_TURNS && edge.caller != 0) { /* an unanswered request has no deadline here */
@@ -266,7 +266,8 @@ static void expand_links(mesh_slice input, mesh_buf *out)
     mesh_buf_put(out, at, (size_t)(end - at));
 }
 
-/* After a static file the edge closes the connection if the next request has already arrived. */
+/* Returns true if a static file was served. After such a response, the edge closes the connection if the next request
+ * has already arrived, so the result depends on timing. */
 static bool depends_on_timing(const trace *t)
 {
     return t->responses.size > 0 && memmem(t->responses.data, t->responses.size, "\r\nETag: ", 8) != NULL;
@@ -275,8 +276,8 @@ static bool depends_on_timing(const trace *t)
 size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t max) __attribute__((weak)); /* absent in the replay build */
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed);
 
-/* Parsers tend to disagree on line endings, which random mutations rarely hit. So one in eight removes a CR or an LF.
- */
+/* Parsers tend to disagree on line endings, which random mutations rarely change. One mutation in eight therefore
+ * removes a CR or an LF. */
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed)
 {
     mesh_rand rand = { seed };

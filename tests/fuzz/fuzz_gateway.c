@@ -1,4 +1,5 @@
-/* Raw HTTP responses of push gateways (APNs, FCM, Web Push) and of Google's access token endpoint. */
+/* Fuzzes the handling of raw HTTP responses from push gateways (APNs, FCM, Web Push) and from Google's access token
+ * endpoint. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

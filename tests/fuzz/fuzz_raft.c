@@ -1,11 +1,12 @@
 /* Fuzzes one Raft replica of a group of three.
  *
- * First byte: bit 0 starts it as a joiner with an empty log; bit 3 restarts it with the first chunk as its stored row
- * of confirmed indexes.
+ * The first byte of the input holds flags. Bit 0 starts the replica as a new member with an empty log. Bit 3 restarts
+ * it with the first chunk as its stored row of confirmed indexes.
  *
  * The first byte of each chunk selects an event: time passes, the disk syncs, an entry is submitted, the log is
- * trimmed, leadership is transferred, or a peer reports confirmed indexes. From 7 on, the rest of the chunk is a Raft
- * message, whose sender, receiver and term are adjusted so that they alone do not get it rejected. */
+ * trimmed, leadership is transferred, or a peer reports confirmed indexes. If that byte is 7 or more, the rest of the
+ * chunk is a Raft message. Its sender, receiver and term are adjusted so that the replica does not reject it because of
+ * these fields. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* S3 ListObjectsV2 responses, and the cleanup decisions that are derived from the object names. */
+/* Fuzzes the parser of S3 ListObjectsV2 responses, and the cleanup decisions that are derived from the object names. */
 #include <assert.h>
 #include <string.h>
 

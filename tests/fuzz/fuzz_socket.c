@@ -25,7 +25,7 @@ enum {
 
 #define LONG 10000u
 #define LONG_AFTER_HELLO 600000u
-#define LATER_MS 100000 /* beyond all deadlines of sockets */
+#define LATER_MS 100000 /* later than every socket timeout */
 
 static const char key[] = "0123456789abcdef0123456789abcdef";
 

@@ -1,5 +1,9 @@
-/* Fuzzes snapshot transfer. The first byte of each chunk selects: 0 rows to write, 1 a message to the sender, 2 a raw
- * message to the receiver, 3 the same with corrected checksums and correlation ID, 4 a time step. */
+/* Fuzzes snapshot transfer. The first byte of each chunk selects the action:
+ *   0  write rows
+ *   1  pass a message to the snapshot's sender
+ *   2  pass an unmodified message to the receiver
+ *   3  pass a message to the receiver, with corrected checksums and correlation ID
+ *   4  advance the clock */
 #include <stdlib.h>
 #include <string.h>
 

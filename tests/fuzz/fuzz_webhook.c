@@ -1,4 +1,5 @@
-/* Raw HTTP responses to event webhooks, of which only the status counts, and to the moderation webhook. */
+/* Fuzzes the handling of raw HTTP responses from event webhooks and from the moderation webhook. For an event webhook,
+ * only the status code matters. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

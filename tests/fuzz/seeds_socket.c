@@ -72,7 +72,7 @@ static void put_links(const char *dir, mesh_buf *out)
     mesh_buf_fini(&frame);
 }
 
-/* Log entries for a group of a thousand members and a megabyte of text that was committed without validation. */
+/* Writes log entries that create a group of a thousand members and send a megabyte of text that was never validated. */
 static void put_large(const char *dir, mesh_buf *out)
 {
     static uint8_t body[] = { 0xfe, 0xff, 0xff, 'x', 0xff };

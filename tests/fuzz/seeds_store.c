@@ -78,7 +78,8 @@ void seeds_replicas(mesh_buf *out)
     seeds_put_buf(out);
 }
 
-/* This store joins a group. It is notified first that it has no vote, and then that its data is unfit. */
+/* The fuzzed store joins a group. A peer reports first that the store has no vote, and then that the store's data is
+ * unfit for use. */
 void seeds_followers(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -134,7 +135,7 @@ static void put_confirmed_row(mesh_buf *out, size_t n, uint64_t *ids)
 void seeds_confirmed(const char *dir, mesh_buf *out)
 {
     seeds_begin(dir, "raft");
-    seeds_skip_to(50); /* the lower numbers were found by fuzzing */
+    seeds_skip_to(50); /* files 00 to 49 are reserved for inputs found by fuzzing */
     put_confirmed_row(out, 3, (uint64_t[]){ 1, 2, 3 });
     put_confirmed_row(out, 4, (uint64_t[]){ 2, 9, 3, 8 });
     put_confirmed_row(out, 4, (uint64_t[]){ 2, 3, 2, 2 });

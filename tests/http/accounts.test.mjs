@@ -221,7 +221,7 @@ test('invalid account requests are rejected', async () => {
 test('login is rate limited after failed attempts', async () => {
   const began = performance.now();
   const responses = await Promise.all(Array.from({ length: 14 }, (_, i) => login('guessed', `guess number ${i}`)));
-  const more = Math.floor((performance.now() - began) / 10000); // refills, one per EDGE_LOGIN_TRY_S
+  const more = Math.floor((performance.now() - began) / 10000); // attempts regained, one per EDGE_LOGIN_TRY_S
   const limited = responses.filter((a) => a.name === 'rate_limited');
   assert.ok(limited.length <= 4 && limited.length >= 4 - more, `${limited.length} of 14`);
   for (const { after_ms } of limited) assert.ok(after_ms > 0 && after_ms <= 10000, `${after_ms}`);

@@ -118,7 +118,7 @@ test('the size of a request body is limited', async () => {
   assert.equal((await post('ann', 'send', ' '.repeat(1280 * 1024 + 1))).status, 413);
   const anonymous = await request(port, '/v1/send', { method: 'POST', body: ' '.repeat(8193) });
   assert.equal(anonymous.status, 413);
-  assert.equal(anonymous.headers.connection, 'close'); // or the rest of the body would be parsed as a request
+  assert.equal(anonymous.headers.connection, 'close'); // otherwise the rest of the body would be parsed as a request
   const curl = execFileSync(
     'curl',
     [

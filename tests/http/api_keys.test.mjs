@@ -63,7 +63,7 @@ test('a backend sends and reads messages on behalf of users', async () => {
   );
   await callOk(keys.all, 'read', { as: 'bob', chat, seq });
   assert.equal((await callOk(keys.reader, 'chats', undefined, '?as=ann')).chats[0].peer, 'bob');
-  // cyd's membership counts, not the key
+  // Access depends on cyd's membership, not on the key.
   assert.equal((await call(keys.reader, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`)).status, 404);
 });
 

@@ -41,7 +41,8 @@ function hasLaterSeq(value, chat, limit, inChat = false) {
   );
 }
 
-// All cells of one credential on one transport. Failures are collected, so one run reports every wrong cell.
+// One column of the matrix: all requests with one credential on one transport. Failures are collected, so that one run
+// reports every wrong cell.
 class Column {
   failures = [];
 
@@ -52,8 +53,9 @@ class Column {
     if (transport.refresh) this.#planRefresh();
   }
 
-  // The session starts with other permissions than the new token has, so the responses show which token applied.
-  // If the edge itself rejects the new token, the session continues with the old one. A revoked token closes it.
+  // Plans a token refresh. The session starts with a token whose permissions differ from those of the new token, so the
+  // responses show which token is in effect. If the edge itself rejects the new token, the session continues with the
+  // old one. If the new token is revoked, the session is closed.
   #planRefresh() {
     const { credential } = this;
     this.initialClaims = credential.readOnly || credential.revoked ? {} : { rights: 'read_only' };
@@ -107,7 +109,7 @@ class Column {
     this.#checkResponse(row, request, frame);
     if (!(frame.type === 'error' ? STATUS[frame.name] : [200])?.includes(status))
       this.#fail(row.name, `status ${status} for ${brief(frame)}`);
-    // The export of another user is not limited by the membership of this one.
+    // user.export returns another user's data, which the caller's own membership does not limit.
     if (frame.type !== 'user.export' || this.credential.foreign) this.#checkLeaks(row.name, frame);
   }
 
@@ -117,7 +119,8 @@ class Column {
     const sessionToken = effective === credential ? tokens.token : tokens.initialToken;
     const requests = batch.map((row, i) => ({ id: AUTH_ID + 1 + i, ...this.#request(row, sessionToken) }));
     const { frames, closed } = await transport.exchange(server, tokens, requests);
-    // Before a revoked token ends the session, the initial token still receives its own inbox.
+    // Skip pushed frames: until the revoked token closes the session, the initial token may still receive its own
+    // inbox.
     const checked = transport.refresh && credential.revoked ? frames.filter(({ id }) => id) : frames;
     for (const frame of checked) this.#checkLeaks(batch[frame.id - AUTH_ID - 1]?.name ?? `pushed ${frame.type}`, frame);
 
@@ -149,7 +152,8 @@ class Column {
     this.fixture.stored = now;
   }
 
-  // The allowed requests of a non-member or removed member must not copy anything into what that user can read later.
+  // Checks that the allowed requests of a non-member or removed member copied no secret into data that this user can
+  // read.
   async #checkOwnView() {
     const { state, chats, ownHistory } = await this.fixture.snapshot();
     this.#checkLeaks('after the allowed requests', { state, chats, ownHistory });
@@ -178,7 +182,8 @@ class Column {
   async run() {
     const { fixture, transport, credential } = this;
     const isPost = !transport.session && !transport.get;
-    // Hashing is slow, so only these columns get a password. An API key needs none, but a first one revokes no token.
+    // Hashing is slow, so only these columns set a password. An API key needs no password, but an audited key must
+    // replace an existing one, because setting a user's first password revokes no token.
     if (isPost && !credential.rejected && (!credential.permissions || credential.audited)) await fixture.setPassword();
     fixture.stored ??= await fixture.snapshot();
     if (transport.receiveOnly) return this.#receive().then(() => true);

@@ -75,7 +75,8 @@ test('the connection share of a tenant is based on the file descriptor limit', a
 test('tenant limits are reloaded on SIGHUP and do not affect other tenants', async (t) => {
   const own = await startServer({ settings: { CLUSTER_TENANTS: 'default acme' } });
   t.after(() => own.stop());
-  // A new store counts quotas only once its log records the feature level, which the startup self-check triggers.
+  // A new store enforces quotas only after its log has recorded the feature level. The startup self-check causes that
+  // write, so wait for it.
   await own.logged(/event=session_ended .*parley-probe/);
   const conf = join(own.data, 'cluster.conf');
   const plain = readFileSync(conf, 'utf8');

@@ -247,7 +247,8 @@ test('a large upload neither delays other requests nor is buffered in memory', a
   );
   assert.ok(most - start < 64, `memory grew by ${most - start} MiB`);
   const all = performance.now() - beginning;
-  assert.ok(slowest < Math.max(1000, all / 2), `a ping took ${slowest} of ${all} ms`); // and did not wait for the file
+  // pings did not wait for the file
+  assert.ok(slowest < Math.max(1000, all / 2), `a ping took ${slowest} of ${all} ms`);
   console.log(
     `# 256 MiB during ${pings} pings, the slowest ${slowest.toFixed(0)} ms; ${(most - start).toFixed(0)} MiB more memory`,
   );

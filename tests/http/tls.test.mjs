@@ -236,7 +236,8 @@ test('a third-party WebSocket client works over TLS, even when it reads slowly',
   const { chat } = JSON.parse(curl('/v1/send', '-d', JSON.stringify({ to: 'ann', client_msg_id: 'late', body: 'x' })));
   session.socket.pause();
   for (let i = 0; i < 8; i++) session.send({ type: 'history', id: 10 + i, chat, limit: 50 });
-  // Once a later request on another connection is served, the responses above are waiting for the paused client.
+  // Wait for a later request on another connection. By then, the edge has queued the responses above for the paused
+  // client.
   const other = await connect('other');
   other.send({ type: 'history', id: 2, chat, limit: 50 });
   assert.equal((await other.response(2)).type, 'page');

@@ -16,7 +16,7 @@ import { tlsServer } from '../lib/tls.mjs';
 const createSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
 const first = createSecret();
 let cluster, backend, untrusted, ann, bob, examplePort;
-let undelivered; // reported after 10 s, so it is sent before the first test
+let undelivered; // a message that is reported after 10 s, so it is sent before the first test
 
 class Backend {
   secret = first;
@@ -89,7 +89,7 @@ const expectTexts = (chat, texts) =>
     () => cluster.tails(),
   ).then(() => assert.deepEqual(backend.texts(chat), texts));
 const hooksStatus = () => execFileSync(cluster.binary, ['hooks', '--data', cluster.data], { encoding: 'utf8' });
-// Polls `parley hooks`, because the store learns of a delivery slightly after the backend.
+// Polls `parley hooks`, because the store records a delivery slightly after the backend receives it.
 const expectStatus = (line) => until(`parley hooks prints ${line}`, () => line.test(hooksStatus()), 60000, hooksStatus);
 
 before(async () => {
@@ -201,8 +201,8 @@ test('a rejected event is retried and does not delay other chats', async () => {
   await expectStatus(/^app .*last error .* ago: answered 500$/m);
 });
 
-// This webhook has had no listener so far, which must not have delayed the other webhooks.
-// The test runs early because the retry backoff of that webhook keeps doubling.
+// This webhook's receiver has not been running so far, and that must not have delayed the other webhooks. The test runs
+// early because the retry backoff of this webhook keeps doubling.
 test('the receiver in the webhooks guide works and receives missed events', async () => {
   const dir = join(cluster.data, 'example');
   const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];

@@ -132,7 +132,7 @@ export class Node {
     const env = { PARLEY_CLUSTER_HASH_KEY: '0'.repeat(32), ...environment(settings) };
     this.process = spawn(program, { env, stdio: ['pipe', 'pipe', 'pipe'] });
     this.process.stderr.on('data', (text) => (this.log += text));
-    // the log is complete by then
+    // The log is complete when this promise resolves.
     this.ended = new Promise((done) => this.process.on('close', (code, signal) => done(code ?? signal)));
     createInterface(this.process.stdout).on('line', (line) => {
       const found = JSON.parse(line);

@@ -214,8 +214,8 @@ static bool better_disk(plan *p)
     return true;
 }
 
-/* Picks a store and returns true if its data may be damaged. The guarantees hold only while a minority of a shard is
- * damaged, and not while a store is out of the group or still empty after a restore. */
+/* Picks a store and returns true if a fault may damage its data. Only a minority of a shard may be damaged at a time.
+ * No damage is allowed while a store of the shard is out of the Raft group or still empty after a restore. */
 static bool may_corrupt(plan *p, char store[32])
 {
     any_store(p, store);
@@ -249,7 +249,7 @@ static bool copy_disks(plan *p)
     return p->replicas >= 3;
 }
 
-/* Restores an old disk image when the other replicas can tell that it is stale; they must then detect it
+/* Restores an old disk image. If the other replicas can tell that the image is stale, the store must be quarantined
  * (tests/sim/stale.c). */
 static bool old_disk(plan *p)
 {

@@ -12,7 +12,7 @@ typedef struct plan {
     sim *s;
     unsigned edges, routers, shards, replicas, pushes, users, devices;
     sim_client *client[USERS_MAX * DEVICES_MAX + 1];
-    bool late_came; /* the user who receives messages before having a device has connected (in many runs never) */
+    bool late_came; /* the user who starts without a device has connected; stays false in many runs */
     unsigned rough; /* faults per thousand steps */
     unsigned texts;
     bool keeps;                   /* messages expire after a day; see run_retention_phase */
@@ -25,7 +25,7 @@ unsigned plan_pick(plan *p, unsigned below);
 
 /* ---- use.c ---- */
 sim_client *plan_client(plan *p); /* a random client */
-/* a random chat that `c` has an entry of, or NULL */
+/* Returns a random chat from which `c` has received an entry, or NULL. */
 const char *plan_chat(plan *p, const sim_client *c, uint64_t *seq_p);
 void plan_send(plan *p);
 void plan_use(plan *p); /* performs one random user action */

@@ -60,7 +60,7 @@
 #define TRACE_LINES 120
 #define TWICE_EVERY 25
 #define ASKS_MAX 64
-#define RESTORE_ONE_IN 12 /* runs */
+#define RESTORE_ONE_IN 12 /* one run in this many restores a backup */
 
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;

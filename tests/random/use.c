@@ -281,7 +281,8 @@ static void act_state(plan *p)
     }
 }
 
-/* Blocks, reports and message requests. Blocks and absences are kept short so that messages keep flowing. */
+/* Blocks a user, reports a message or changes message requests. Blocks and absences from a chat are kept short, so that
+ * messages keep flowing. */
 static void act_people(plan *p)
 {
     sim_client *c = plan_client(p);

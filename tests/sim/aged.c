@@ -35,7 +35,7 @@ void sim_age(sim *s, unsigned days)
     for (sim_client *c = s->clients; c; c = c->next) {
         c->resync_fine = true; /* entries that the device has not received may have expired */
     }
-    for (unsigned i = 0; i < days; i++) { /* the retention clock would not trust a larger jump */
+    for (unsigned i = 0; i < days; i++) { /* one day at a time; the retention clock distrusts larger jumps */
         sim_clock_jump(s, DAY_MS);
         if (!SIM_WAIT(s, GONE_MS, calendars_follow(s))) {
             sim_violation(s, "the clock advanced by a day, but the retention clock of a shard did not follow");
@@ -67,7 +67,7 @@ static place place_of(mesh_slice key)
 {
     place at = { (char)key.data[0], (const char *)key.data + STORE_KEY_SLOT, 0 };
     size_t size = STORE_KEY_SLOT + strnlen(at.id, key.size - STORE_KEY_SLOT) + 1;
-    bool last = at.table == 't'; /* the thread precedes the number in this table */
+    bool last = at.table == 't'; /* in table 't', the number follows the thread */
     at.number = key.size >= size + 8 ? mesh_get_u64be(last ? key.data + key.size - 8 : key.data + size) : 0;
     return at;
 }

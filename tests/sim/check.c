@@ -239,8 +239,8 @@ static void check_devices_of(check *k, const check_chat *chat, const check_view 
 
 /* ---- inboxes and devices ---- */
 
-/* A restore replaces the inbox, so only messages sent after the reader's first hello to the restored cluster must be in
- * it. */
+/* Checks an inbox after a restore, which replaced it. Only messages sent after the reader's first hello to the restored
+ * cluster are required. */
 static void check_since(check *k, size_t u)
 {
     const sim_client *c = k->reader[u];

@@ -24,8 +24,9 @@ typedef struct check_chat {
     Client__Role role[SIM_CHECK_USERS + 1]; /* role at the end of the run; groups only */
     bool direct;
     size_t people[2], n_people; /* users of a direct chat; a chat with oneself has one user, stored twice */
-    /* Set if the user may have blocked the other user of this direct chat, or left it, for some time. No entry records
-     * when, so `entitled` is taken from the user's history and only checked against known bounds. */
+    /* Set if the user may have been absent from this direct chat, by leaving it or by blocking the other user. No entry
+     * records such an absence, so `entitled` is taken from the user's history and is only checked against known
+     * bounds. */
     bool unsure[SIM_CHECK_USERS + 1];
     check_view *views;
     size_t n_views;

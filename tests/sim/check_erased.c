@@ -78,9 +78,10 @@ static bool is_gone(check *k, const sim_op *op)
     return gone && !has_former_member(chat) && !may_remain(k, op);
 }
 
-/* Skips table 'x': its copies for inboxes may remain after all members have moved to other shards. */
+/* The tables to search. Table 'x' is skipped: it holds copies of texts for inboxes, and they may remain after all
+ * members have moved to other shards. */
 #define TABLES "abcdefghijklmnopqrstuvwyz"
-/* also skips inboxes, which former members on other shards may keep */
+/* The same tables without inboxes, where former members on other shards may keep a text. */
 #define TABLES_OF_CHATS "abcdefghjklmnopqrstuvwyz"
 
 /* Returns the table of a row that contains the text, or NULL if no row does. */
@@ -152,8 +153,8 @@ static const store_core *running(const sim_node *node)
     return store && store->cons ? store : NULL;
 }
 
-/* A deleted text leaves the rows immediately and the Raft log after a delay. Texts deleted during the wait are not
- * checked, because a store also expires old messages on its own. */
+/* A deleted text is removed from the rows immediately, and from the Raft log after a delay. Only deletions before this
+ * call are checked, because a store may expire more messages during the wait. */
 void sim_check_logs(sim *s, mesh_ms ms)
 {
     uint64_t *forgot = mesh_alloc(s->n_nodes * sizeof *forgot);

@@ -14,9 +14,11 @@ bool sim_check_named(const Client__Message *m, const char *user)
     return false;
 }
 
-/* Returns the user's unread count: the countable entries after the read marker, the user's own last entry and the
- * user's last join. Messages sent while the user was away from a direct chat are not unread. *least_p is the count if
- * the user rejoined at the end of the chat and left again, which no entry records. */
+/* Returns the user's unread count: the number of countable entries after the latest of the read marker, the user's own
+ * last entry and the user's last join. Messages sent while the user was away from a direct chat are not unread.
+ *
+ * A user may also have rejoined after the last entry and left again, which no entry records. *least_p receives the
+ * count for that case. */
 static uint64_t unread(const check *k, const check_chat *chat, size_t u, uint64_t read_seq, uint64_t *least_p)
 {
     const char *user = k->users[u];
@@ -73,8 +75,8 @@ static bool was_edited_after(const check_chat *chat, uint64_t seq, uint64_t afte
     return i < chat->n;
 }
 
-/* A mention that an edit adds to an old message may or may not be counted if the user has written since that
- * message. */
+/* Checks the mention count against a range. An edit can add a mention to an old message. If the user has written since
+ * that message, the mention may or may not be counted. */
 static void check_mentions(check *k, const check_chat *chat, size_t u, uint64_t counted)
 {
     const check_view *view = sim_check_view(chat, u);

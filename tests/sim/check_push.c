@@ -13,7 +13,7 @@
 
 #define NOTIFIED_MS 80000 /* a job whose response was lost is retried within this time */
 #define SURE_MS 15000     /* a message read this long before a notification must not be counted in it */
-#define DEATHS_MAX 2      /* after more push node crashes, the store may have deferred a job for a day */
+#define DEATHS_MAX 2      /* with more push node crashes than this, the store may defer a job for a day */
 
 static bool is_of(const sim_op *op, Client__Request__BodyCase kind, const char *user)
 {

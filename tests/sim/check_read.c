@@ -49,7 +49,8 @@ static bool all_live(const check *k)
     return true;
 }
 
-/* Connects a reader device for each user. A reader has existed from the start unless the user never had a client. */
+/* Connects a reader (the checker's device) for each user. Readers are created with a user's first client, so only users
+ * who never had a client need a new one. */
 static bool read_inboxes(check *k)
 {
     for (sim_client *c = k->s->clients; c; c = c->next) {
@@ -185,7 +186,8 @@ static void put_together(check *k, check_chat *chat, const Client__Message *m, c
 }
 
 /* Returns true if the chat is in the chat list of a user who connected late. If `chat` is NULL, adds all listed chats
- * to the model instead, because a chat with oneself is in no other inbox. */
+ * to the model instead. The list is the only way to find such a user's chat with themselves, which is in no other
+ * inbox. */
 static bool is_listed(check *k, size_t user, const char *chat)
 {
     for (uint64_t before = 0;;) {

@@ -17,7 +17,7 @@ typedef struct model {
     uint64_t since[SIM_CHECK_USERS + 1]; /* seq of the entry that added each user */
     Client__ChatRules rules;
     size_t heir;       /* the new owner after the owner left */
-    uint64_t left_seq; /* the entry in which the owner left */
+    uint64_t left_seq; /* seq of the entry in which the owner left */
 } model;
 
 static bool may(Client__Role role, Client__Role least)

@@ -1,6 +1,6 @@
 /* Computes a device's view of each message by applying all later changes that the device received. check.c compares the
- * result with history. A device that was offline and received some messages in their changed form must end up with the
- * same chat as a device that saw every change. */
+ * result with history. A device that was offline receives some messages with their changes already applied. It must end
+ * up with the same chat as a device that saw every change. */
 #include "tests/sim/check.h"
 
 #include <inttypes.h>
@@ -64,7 +64,7 @@ static folded fold(const sim_client *c, const char *chat, uint64_t seq)
         if (strcmp(m->chat, chat) != 0) {
             continue;
         }
-        if (m->seq == seq) { /* may repeat if the device lost it; its later changes are then redelivered too */
+        if (m->seq == seq) { /* a lost entry is redelivered, followed by its changes */
             f.message = m;
             f.body = m->body;
             f.edited_ms = m->edited_ms;

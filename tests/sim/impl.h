@@ -46,7 +46,7 @@ typedef struct sim_node {
     unsigned disk_times;
     bool holding; /* a background flush of queued rows is scheduled */
     bool disk_held, disk_full, disk_broken;
-    bool disk_old;   /* runs on a stale image that was neither detected nor brought up to date */
+    bool disk_old;   /* runs on a stale disk image that is not yet detected or up to date */
     bool disk_broke; /* the disk failed since this boot, even if it was repaired before the process noticed */
     mesh_out *out;
     mesh_out *hints;           /* routers only */

@@ -257,8 +257,8 @@ bool sim_disk_has_pending(const sim_disk *disk)
            (last_synced(disk) > disk->open->logged || last_wanted(disk) > 0);
 }
 
-/* Keeps a random prefix of the queued batches and rolls back the rest. Raft log batches keep a prefix that is at least
- * as long and includes everything up to `logged`. */
+/* Keeps a random prefix of the queued batches and rolls back the rest. A longer prefix of the Raft log batches may
+ * survive, and it always includes those up to the ticket `logged`. */
 static void lose_tail(sim_disk *disk, mesh_rand *rand, uint64_t logged)
 {
     uint64_t n = 0, known = 0;

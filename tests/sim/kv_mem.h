@@ -14,8 +14,8 @@
 
 typedef struct sim_disk sim_disk;
 
-/* Creates an empty disk. No other disk may use `path`. The seed affects only the shape of the trees and what a failed
- * disk keeps. */
+/* Creates an empty disk. No other disk may use `path`. The seed affects only the internal tree layout and which queued
+ * writes survive a disk failure. */
 sim_disk *sim_disk_new(const char *path, uint64_t seed);
 void sim_disk_destroy(sim_disk **disk_p); /* the disk must have no open handle */
 
@@ -34,7 +34,7 @@ bool sim_disk_has_pending(const sim_disk *disk);
  * nothing and its writes are discarded. */
 void sim_disk_crash(sim_disk *disk, mesh_rand *rand);
 /* Makes flushes fail with `err` until sim_disk_fail(disk, MESH_OK) is called and the database is reopened. Writes to an
- * incoming database fail too. With MESH_CORRUPT, so do reads from a view. */
+ * incoming database fail too. If `err` is MESH_CORRUPT, reads from a view also fail. */
 void sim_disk_fail(sim_disk *disk, mesh_err err);
 /* Makes the next store_kv_switch crash after n of its steps (move out, move in, delete). The call returns MESH_IO, and
  * the next open finds the intermediate state. */
@@ -49,7 +49,7 @@ bool sim_disk_is_flipped(const sim_disk *disk);
  * requires that no handle is open; it returns false if no image was saved. */
 void sim_disk_keep(sim_disk *disk);
 bool sim_disk_put_back(sim_disk *disk);
-unsigned sim_disk_quarantines(const sim_disk *disk); /* a count; the data is discarded and there is no limit */
+unsigned sim_disk_quarantines(const sim_disk *disk); /* number of quarantines; each discards the data */
 /* Makes opens fail with `err` until it is reset to MESH_OK. */
 void sim_disk_refuse(sim_disk *disk, mesh_err err);
 void sim_disk_set_free(sim_disk *disk, uint64_t bytes); /* sets the result of store_kv_free_bytes (default 1 TiB) */

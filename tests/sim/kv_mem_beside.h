@@ -144,7 +144,7 @@ mesh_err store_kv_incoming_put(store_kv_incoming *in, mesh_slice rows, mesh_slic
         return MESH_MALFORMED;
     }
     while (store_kv_rows_next(&rest, &key, &value) == MESH_OK) {
-        /* reserved for the note in the LevelDB implementation */
+        /* The LevelDB implementation reserves this key for the progress note of store_kv_incoming_put. */
         if (key.size == 2 && memcmp(key.data, "\0I", 2) == 0) {
             return MESH_MALFORMED;
         }

@@ -115,7 +115,7 @@ static void store_failed(sim_node *n)
         die_of_disk(n, "a write failed");
         return;
     }
-    bool read_it = store_kv_error(n->kv) == MESH_CORRUPT; /* the row may have been overwritten since */
+    bool read_it = store_kv_error(n->kv) == MESH_CORRUPT; /* the corrupt row may be overwritten by now */
     bool flipped = err == MESH_CORRUPT && s->conf.replicas > 1 && (read_it || sim_disk_is_flipped(n->disk));
     if (err != MESH_NO_SPACE && !flipped) {
         sim_violation(s, "%s failed: %s", n->name, mesh_err_name(err));

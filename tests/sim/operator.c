@@ -1,6 +1,7 @@
-/* A simulated operator that changes Raft group membership and transfers leadership as `parley cluster` does. It polls
- * the status of the stores and sends a command to the leader, every AGAIN_MS until the change is complete. Commands
- * travel over ordinary links and can be cut off, lost, duplicated or delayed. Status polls cannot. */
+/* A simulated operator that changes Raft group membership and transfers leadership as `parley cluster` does. Every
+ * AGAIN_MS until the change is complete, it polls the status of the stores and sends a command to the leader. Commands
+ * travel over ordinary links and can be cut off, lost, duplicated or delayed. Status polls bypass the network and
+ * always succeed. */
 #include "tests/sim/impl.h"
 
 #include <assert.h>
@@ -19,7 +20,7 @@ typedef struct job { /* at most one per shard */
     sim_node *store;  /* NULL to transfer leadership to the most up-to-date replica */
     sim_node *before; /* the previous leader */
     mesh_ms until;    /* deadline of the current state */
-    uint64_t change;  /* the leader's last index when the change was first seen; it is final once that is committed */
+    uint64_t change;  /* the leader's last index when the change first appeared; committing it ends the change */
     mesh_ms stay_out;
     bool wipe;
 } job;
@@ -136,7 +137,7 @@ static void hand_over(sim *s, job *j, sim_node *leader)
     }
 }
 
-/* Returns true once the leader has committed what its log held at the first call. */
+/* Returns true once the leader has committed all entries that were in its log at the first call. */
 static bool is_committed(sim *s, job *j, sim_node *leader)
 {
     mesh_stats *stats = store_core_stats(leader->store);

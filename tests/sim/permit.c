@@ -10,8 +10,8 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 
-#define LATE_MS 300          /* an update sent before an ack may arrive this long after it */
-#define OTHERS_LATE_MS 15000 /* maximum delay of a change made by another user or device */
+#define LATE_MS 300          /* a presence update sent before a change was acked may arrive this much later */
+#define OTHERS_LATE_MS 15000 /* maximum delay until a change to the watcher's own settings applies */
 #define MINUTE_MS 60000
 
 /* ---- rows ---- */
@@ -140,7 +140,8 @@ static bool may_hide(const Client__Request *request)
     }
 }
 
-/* Returns true if such a request by the user is pending or has just completed, so that an event may predate it. */
+/* Returns true if a may_hide request of the user is pending or completed within the last `late` ms. A presence event
+ * may then predate the change. */
 static bool just_changed(sim *s, const char *user, mesh_ms late)
 {
     for (const sim_op *op = s->ops; op; op = op->next_all) {

@@ -180,7 +180,7 @@ const char *sim_violations(const sim *s)
     if (!s->complaints.size) {
         return "";
     }
-    mesh_buf *b = (mesh_buf *)&s->complaints; /* only appends the terminating NUL */
+    mesh_buf *b = (mesh_buf *)&s->complaints; /* casts away const to append the NUL */
     *mesh_buf_grow(b, 1) = 0;
     b->size--;
     return (const char *)b->data;

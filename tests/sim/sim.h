@@ -38,8 +38,9 @@ typedef struct sim sim;
 typedef struct sim_client sim_client;
 
 typedef struct sim_conf {
-    unsigned edges, routers;           /* edge1.., router1.. */
-    unsigned shards, replicas;         /* 0 means 1; named store1.. by shard: with 2 x 3, shard 1 is store4 to store6 */
+    unsigned edges, routers; /* edge1.., router1.. */
+    /* 0 means 1; stores are numbered by shard: with 2 x 3, shard 1 is store4 to store6 */
+    unsigned shards, replicas;
     unsigned log_trail_kib;            /* 0 = the default */
     unsigned copy_mib_s, log_hold_mib; /* 0 = the default */
     unsigned keep_days;                /* store.keep_days */
@@ -49,7 +50,7 @@ typedef struct sim_conf {
     bool trace;             /* record a readable trace (slow); the hash is always computed */
     bool echo;              /* also print the trace as it is recorded */
     bool warm_later;        /* sim_new returns without waiting for the ring */
-    bool no_readers;        /* omit the checker's devices, which prevent inbox trimming; rules out sim_check */
+    bool no_readers;        /* omit the checker's devices, so inboxes can be trimmed; sim_check is then unusable */
     unsigned pushes;        /* simulated push nodes push1..; see sim_notifications */
     bool hook;              /* configure an event webhook, called by the push nodes; see sim_hook_find */
     unsigned undelivered_s; /* the webhook also reports messages undelivered for this long; 0 disables that */
@@ -93,7 +94,8 @@ void sim_heal(sim *s, const char *a, const char *b);
 void sim_heal_all(sim *s);
 bool sim_linked(sim *s, const char *a, const char *b); /* up on both sides */
 /* Drops the next n messages of this kind (a Mesh__Msg body case) from `from` (NULL for any sender) to `node`. A real
- * link never does this; it produces states that only other faults could cause. sim_lose_none cancels it. */
+ * link never drops single messages. Tests use this as a shortcut to states that would otherwise need other faults.
+ * sim_lose_none cancels it. */
 void sim_lose(sim *s, const char *node, const char *from, int kind, unsigned n);
 void sim_lose_none(sim *s);
 /* Moves the wall clock of all nodes and clients forward or back. Monotonic time is not affected. */
@@ -123,9 +125,11 @@ void sim_disk_wipe_at(sim *s, const char *store); /* gives a stopped store an em
 bool sim_disk_flip_at(sim *s, const char *store, bool at_open);
 void sim_disk_keep_at(sim *s, const char *store);  /* saves an image of the disk */
 bool sim_disk_stale_at(sim *s, const char *store); /* restores that image on a stopped store; false if there is none */
-/* Restarts the store on its saved disk image. If all other replicas are running and know that the store's log was
- * longer, the stale disk must be detected and quarantined. Otherwise it returns false without restarting, unless all
- * replicas are in sync. */
+/* Restarts the store on its saved disk image. This requires one of two conditions:
+ * - All other replicas are running and know that the store's log was longer. The stale disk must then be quarantined.
+ * - All replicas are in sync.
+ *
+ * If neither holds, returns false without restarting the store. */
 bool sim_disk_old_at(sim *s, const char *store);
 /* Returns how many replicas of this store's shard have intact data: not corrupt, not stale, and not still recovering
  * from a quarantine. */
@@ -227,7 +231,7 @@ struct sim_client { /* tests may read all fields, but write only the settings */
     mesh_ms ack_ms;                  /* maximum delay before an ack; 0 acks immediately */
     bool polls;                      /* uses long polling (POST /v1/poll) instead of a WebSocket */
     bool plain;                      /* a legacy client that requests no features */
-    bool resync_fine;                /* a resync despite a cursor is not a violation */
+    bool resync_fine;                /* allow a resync even if the client sent a cursor */
     Client__Activity activity;       /* changed by sim_activity */
     Client__Activity hello_activity; /* the activity sent in the last hello */
     /* client state */
@@ -346,11 +350,11 @@ const char *sim_saw(sim_client *c);
  * no leader or the user's slot is being moved. */
 enum { SIM_MAY_ONLINE = 1, SIM_MAY_LAST_SEEN = 2, SIM_MAY_UNSURE = 4 };
 unsigned sim_may(sim *s, const char *user, const char *watcher);
-bool sim_hides_last_seen(sim *s, const char *user);     /* if so, the user must not see it for others */
+bool sim_hides_last_seen(sim *s, const char *user);     /* such a user must not see others' last seen */
 uint64_t sim_invisible_since(sim *s, const char *user); /* wall time, or 0 if the user is not invisible */
-/* Reports a violation if the client received presence that it may not see. Call it for each user in each presence
- * frame. `online` is set if the frame shows anything but offline without a status. last_seen_ms is 0 if it is
- * absent. */
+/* Reports a violation if the client received presence that it is not allowed to see. Call it for each user in each
+ * presence frame. Set `online` if the frame shows a status or any state other than offline. last_seen_ms is 0 if the
+ * frame has no last-seen time. */
 void sim_check_presence(sim_client *c, const char *user, bool online, uint64_t last_seen_ms);
 
 /* ---- push notifications ----
@@ -366,8 +370,8 @@ size_t sim_notifications(const sim *s, const sim_notification **rings_p);  /* al
 unsigned sim_notified(const sim *s, const char *user, const char *device); /* number of notifications */
 const sim_notification *sim_last_notification(const sim *s, const char *user,
                                               const char *device); /* NULL if there is none */
-/* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. until_ms is the wall time for
- * PUSH_HELD. */
+/* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. For PUSH_HELD, until_ms is the wall time
+ * at which the hold ends. */
 void sim_push_verdict(sim *s, Mesh__PushVerdict verdict, const char *reason, uint64_t until_ms);
 void sim_push_slow(sim *s, mesh_ms ring_ms, mesh_ms answer_ms); /* maximum delays; MESH_NEVER skips the step */
 void sim_push_poison(sim *s, const char *user); /* jobs for this user crash the push node; NULL turns this off */

@@ -1,6 +1,6 @@
 /* A simulated client that validates everything it receives. It uses the real codec and keeps every entry. It
- * immediately reports a gap or duplicate in its inbox sequence, an entry that differs from an earlier copy, an
- * unexpected resync, and a response to an unknown request. */
+ * immediately reports these violations: a gap or duplicate in its inbox sequence, an entry that differs from an earlier
+ * copy, an unexpected resync, and a response to an unknown request. */
 #include "tests/sim/impl.h"
 
 #include "edge/codec/codec.h"
@@ -245,7 +245,7 @@ void sim_client_cut(sim_client *c, uint16_t code)
     sim_trace(c->s, "%s: closed by %s with %u", c->name, c->edge, code);
     sim_client_offline(c);
     c->close_code = code;
-    if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) { /* its own earlier connections have lower attempt numbers */
+    if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) { /* an earlier hello cannot replace a later one */
         sim_violation(c->s, "%s was closed as replaced, but no other client uses its device ID", c->name);
     }
     c->replaced += code == EDGE_CLOSE_REPLACED;

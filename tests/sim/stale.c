@@ -1,5 +1,5 @@
-/* Restarts a store on an old image of its disk. store/replica/group.h guarantees that the store detects this as soon as
- * it is contacted by a replica that knows that its log was longer. */
+/* Restarts a store on an old image of its disk. store/replica/group.h guarantees that the store detects the stale image
+ * as soon as it is contacted by a replica that has seen it confirm a longer log. */
 #include "store/core_state.h"
 #include "tests/sim/impl.h"
 

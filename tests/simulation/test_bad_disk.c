@@ -223,7 +223,7 @@ TEST(shard_does_not_bootstrap_after_all_replicas_lose_their_data)
         assert_null(sim_leader(s, 0));
         assert_int_equal(op->state, OP_WAITING);
         sim_kill(s, "store1");
-        sim_start(s, "store1"); /* it still remembers that the shard had data */
+        sim_start(s, "store1"); /* store1 must remember that the shard had data */
         sim_run(s, 20000);
         assert_null(sim_leader(s, 0));
         assert_int_equal(sim_disk_sound(s, "store1"), wiped);
@@ -296,7 +296,7 @@ TEST(leader_low_on_space_hands_over_to_a_replica_with_space)
         leader_of(s, leader);
         follower_of(s, follower);
         sim_space_at(s, follower, false);
-        sim_run(s, 100); /* lets the leader learn of it */
+        sim_run(s, 100); /* lets the leader learn of the shortage */
         sim_space_at(s, leader, false);
         scenario_acked(s, sim_send(ann, "bob", "somebody else has room"), 8000);
         leader_of(s, now);

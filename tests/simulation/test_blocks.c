@@ -42,7 +42,7 @@ TEST(block_stops_messages_typing_and_receipts)
         sim_client *laptop = scenario_connect(s, pairs[i][0], "laptop", "edge2");
         sim_client *bob = scenario_connect(s, pairs[i][1], "phone", "edge2");
         sim_client *bot = sim_client_new(s, pairs[i][1], "bot");
-        bot->plain = true; /* does not subscribe to the state that holds the user's blocks */
+        bot->plain = true; /* does not subscribe to per-user state, which includes blocks */
         sim_hello(bot, "edge1");
         WITHIN(s, 1000, sim_live(bot));
         const char *chat = first_words(s, ann, bob->user);

@@ -6,7 +6,7 @@
 
 static void expect_limited(sim *s, sim_op *op)
 {
-    op->keep = false; /* otherwise the client would retry it a day later */
+    op->keep = false; /* otherwise the client would retry the request a day later */
     WITHIN(s, 5000, op->code == FAULT_RATE_LIMITED);
     assert_int_equal(op->answer->error->retry, CLIENT__RETRY__RETRY_SAME);
     assert_in_range(op->answer->error->after_ms, 23 * 3600 * 1000, 24 * 3600 * 1000);

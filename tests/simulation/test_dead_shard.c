@@ -88,7 +88,8 @@ static const Client__Summary *listed(Client__Summary *const *chats, size_t n, co
     return NULL;
 }
 
-/* Checks that the list has the chat, and that it lacks the details from the chat's shard if that is unavailable. */
+/* Checks that the chat is in the list. If the chat's shard is unavailable, its summary must have no name and no last
+ * message. */
 static void expect_listed(Client__Summary *const *chats, size_t n, const char *chat, bool unavailable)
 {
     const Client__Summary *summary = listed(chats, n, chat);
@@ -158,7 +159,8 @@ TEST(other_shards_keep_serving_messages_and_new_devices)
     }
 }
 
-/* Users of the unavailable shard cannot connect, but get no incorrect response. The ring cannot change. */
+/* While shard 0 is unavailable, the ring cannot change. The users of that shard cannot connect, but they get no
+ * incorrect response. */
 TEST(crashed_router_stays_in_the_ring_until_shard_0_recovers)
 {
     for (uint64_t seed = 0; seed < 3; seed++) {

@@ -171,7 +171,7 @@ TEST(deposed_router_is_fenced_off)
     other->sticky = true;
     sim_hello(other, "edge2");
     sim_run(s, 3000);
-    assert_false(sim_live(other)); /* the deposed router cannot attach it */
+    assert_false(sim_live(other)); /* the deposed router cannot attach the laptop */
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     scenario_acked(s, sim_send(ann, bob_id, "hi"), 1000);
     WITHIN(s, 12000, bob->n_got == 1);
@@ -267,13 +267,13 @@ TEST(paused_router_is_treated_as_crashed)
     WITHIN(s, 5000, !sim_ring_has(s, "edge1", "router1"));
     scenario_acked(s, op, 6000);
     WITHIN(s, 10000, bob->n_got == 1);
-    sim_run(s, 8000); /* it resumes and learns that it was removed */
+    sim_run(s, 8000); /* the router resumes and learns that it was removed */
     scenario_acked(s, sim_send(ann, bob_id, "again"), 3000);
     WITHIN(s, 3000, bob->n_got == 2);
     scenario_end(&s);
 }
 
-/* A router that receives nothing from the store is useless, even though its own messages arrive. */
+/* A router that receives nothing from the store cannot serve users, even though its own messages reach the store. */
 TEST(router_with_a_one_way_partition_leaves_the_ring)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {

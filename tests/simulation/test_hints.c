@@ -120,7 +120,7 @@ TEST(removed_member_gets_no_hints)
     sim_run(r.s, 2000);
     assert_string_equal(sim_saw(r.cyd), "");
     assert_string_equal(sim_saw(r.bob), "");
-    scenario_acked(r.s, sim_add(r.ann, r.chat, "cyd"), 500); /* he rejoins and still has the chat open */
+    scenario_acked(r.s, sim_add(r.ann, r.chat, "cyd"), 500); /* cyd rejoins with the chat still open */
     sim_typing(r.ann, r.chat, true);
     EXPECT_EVENT(r.s, 1000, r.cyd, r.ann_types);
     scenario_end(&r.s);
@@ -156,7 +156,7 @@ TEST(read_count_reaches_devices_with_the_chat_open)
              (unsigned long long)seq);
     sim_run(r.s, 1000);
     const char *heard = sim_saw(r.ann);
-    assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]); /* one or two ticks */
+    assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]); /* one update or two */
     sim_client *laptop = scenario_connect(r.s, "ann", "laptop", "edge1");
     sim_focus(laptop, r.chat, true); /* a device that opens the chat later gets the count too */
     EXPECT_EVENT(r.s, 1000, laptop, want[0]);

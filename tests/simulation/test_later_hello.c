@@ -1,4 +1,4 @@
-/* Of two hellos from one device the later one wins, even if the earlier one's attach is still in flight to the
+/* If one device sends two hellos, the later one wins, even if the attach of the earlier one is still in flight to the
  * store. */
 #include "edge/core/core.h"
 #include "scenario.h"
@@ -77,9 +77,9 @@ TEST(attach_delayed_across_a_leader_change_does_not_replace_a_later_hello)
     scenario_end(&s);
 }
 
-/* A router is paused while the phone sends two hellos, and then receives both attaches at once. The hellos are not
- * numbered, and the second socket was open for longer before its hello, so their ages suggest the wrong order. `slow`
- * delays the first edge's link, so that the first hello arrives last. */
+/* A router is paused while the phone sends two hellos, and then receives both attaches at once. The hellos carry no
+ * attempt number. The second socket was open for longer before its hello, so the ages of the sockets suggest the wrong
+ * order. `slow` delays the first edge's link, so that the first hello arrives last. */
 static void two_hellos_wait_in_a_paused_router(unsigned slow, mesh_ms jump, uint64_t seed)
 {
     sim *s = scenario_new(2, 1, seed);

@@ -112,7 +112,8 @@ TEST(deposed_leader_serves_no_stale_reads)
         scenario_leader(s, 0, old);
         sim_pause(s, old, 1900); /* shorter than the link timeout */
         scenario_acked(s, sim_send(ann, "bob", "two"), 1850);
-        assert_int_equal(scenario_store_metric(s, old, "parley_store_leader"), 1); /* its own outdated view */
+        /* it still considers itself the leader */
+        assert_int_equal(scenario_store_metric(s, old, "parley_store_leader"), 1);
         const Mesh__Msg *answer = ask_history(s, old, chat, arena);
         assert_true(answer == NULL || answer->body_case == MESH__MSG__BODY_FAULT);
         sim_run(s, 2000);

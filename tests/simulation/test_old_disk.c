@@ -94,7 +94,7 @@ TEST(stale_disk_is_detected_while_the_leader_is_down)
         put_back(&t);
         WITHIN(t.s, 2000, sim_disk_quarantines_at(t.s, t.old) == 1);
         sim_run(t.s, 5000);
-        assert_null(sim_leader(t.s, 0)); /* one of three replicas cannot know what was acked */
+        assert_null(sim_leader(t.s, 0)); /* one replica out of three is not a quorum */
         sim_start(t.s, t.lead);
         trio_end(&t);
     }

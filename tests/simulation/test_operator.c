@@ -66,8 +66,8 @@ TEST(leadership_is_transferred_to_the_named_store)
     sim_destroy(&s);
 }
 
-/* A store's links stay up while it is closed for lack of space, so its peers do not announce themselves again. As the
- * leader it must still be able to add stores. */
+/* A store's links stay up while its database is closed for lack of space, so its peers do not announce themselves again
+ * after it reopens. If it then becomes the leader, it must still be able to add stores. */
 TEST(leader_can_add_stores_after_reopening_its_database)
 {
     sim *s = three();

@@ -91,7 +91,7 @@ TEST(overloaded_store_acks_promptly_or_rejects)
 
 #define EDGES 4
 #define CROWD 24
-#define WORK_MS 10 /* per node message (100 a second); a chat message needs several */
+#define WORK_MS 10 /* processing time per message between nodes; a chat message needs several */
 
 /* The leader and a router have a backlog of several seconds. Both routers still renew their leases, and the followers
  * still receive heartbeats. */

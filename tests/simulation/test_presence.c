@@ -73,11 +73,12 @@ TEST(presence_goes_from_online_to_away_to_offline)
     WITHIN(c.s, 1500, sim_shows(c.bob, "ann")->state == ONLINE);
     sim_run(c.s, 5000);
     assert_int_equal(sim_shows(dan, "ann")->state, OFFLINE);
-    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* he gets no update at all */
+    assert_int_equal(sim_shows(dan, "ann")->times, 1); /* only the initial state, no update */
     scenario_end(&c.s);
 }
 
-/* bob watches both users before they first write to him, and does not subscribe again. He wrote to ann first. */
+/* bob watches ann and cyd before either has written to him, and does not subscribe again. His chat with ann already
+ * exists, because he wrote to her first. */
 TEST(first_message_makes_its_sender_visible_to_a_watcher)
 {
     for (unsigned shards = 1; shards <= 2; shards++) {

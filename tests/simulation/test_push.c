@@ -39,7 +39,7 @@ TEST(offline_device_is_notified_once_per_message)
     sim_run(s, NOTIFY_MS);
     assert_int_equal(sim_notified(s, "bob", "phone"), 2);
     ring = sim_last_notification(s, "bob", "phone");
-    assert_int_equal(ring->messages, 2); /* cumulative, because a phone that was off gets only the last one */
+    assert_int_equal(ring->messages, 2); /* cumulative: a phone that was off gets only the last notification */
     assert_int_equal(ring->chats, 1);
     assert_int_equal(ring->unseen, 1);
     scenario_end(&s);

@@ -39,8 +39,8 @@ static void inject_fault(sim *s, const fault *f)
     sim_start(s, node);
 }
 
-/* bob's phone must be notified, while cat has read her message on the laptop. The fault occurs `at` ms after the
- * messages. */
+/* Injects the fault `at` ms after bob and cat are each sent a message. bob's phone must be notified. cat reads her
+ * message on the laptop. */
 static void run_with_fault(const fault *f, mesh_ms at, uint64_t seed)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .replicas = 3, .pushes = 2, .seed = seed });
@@ -48,7 +48,7 @@ static void run_with_fault(const fault *f, mesh_ms at, uint64_t seed)
     offline_phone(s, "bob", "bob-1");
     offline_phone(s, "cat", "cat-1");
     sim_client *laptop = scenario_connect(s, "cat", "laptop", "edge1");
-    sim_run(s, 4000); /* the routers have known their ring for a while */
+    sim_run(s, 4000); /* lets the routers' ring become stable */
     sim_send(ann, "bob", "hi");
     const char *chat = scenario_acked(s, sim_send(ann, "cat", "hi"), 1000)->chat;
     sim_op *read = sim_read(laptop, chat, 1);

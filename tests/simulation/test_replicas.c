@@ -73,7 +73,7 @@ TEST(leader_that_cannot_reach_its_followers_is_replaced)
         char store[32];
         snprintf(store, sizeof store, "store%u", i);
         if (strcmp(store, old) != 0) {
-            sim_cut_one(s, old, store); /* it still receives from them */
+            sim_cut_one(s, old, store); /* the old leader can receive, but not send */
         }
     }
     sim_op *op = sim_send(ann, "bob", "while it is alone");
@@ -103,7 +103,7 @@ TEST(read_waits_for_a_newer_commit)
     sim_disk_hold_at(s, others[1], true);
     sim_op *write = sim_send(ann, "bob", "received by all, and on one disk");
     sim_run(s, 30);
-    sim_cut_one(s, leader, others[0]); /* it still receives from them */
+    sim_cut_one(s, leader, others[0]); /* the leader can receive, but not send */
     sim_cut_one(s, leader, others[1]);
     sim_op *read = sim_history(ann, sim_chat(first), 0, 0, true, 10);
     sim_run(s, 30);

@@ -84,7 +84,7 @@ TEST(delivery_pauses_without_acks_and_resumes_with_them)
     scenario_end(&s);
 }
 
-/* The messages exceed the send queue. The rest waits at the router until the queue has space. */
+/* The messages overflow the edge's send queue. The remaining ones wait at the router until the queue has space. */
 TEST(stalled_reader_eventually_receives_everything)
 {
     sim *s = scenario_new(1, 1, 25);

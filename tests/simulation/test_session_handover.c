@@ -1,5 +1,5 @@
-/* A router drops its sessions and then owns their users again, before their edge has seen a ring without that
- * router. */
+/* A router leaves the ring, drops its sessions and rejoins. The edge of those sessions misses the intermediate ring, so
+ * it sees no change of owner. */
 #include "scenario.h"
 
 #include "edge/session/core_state.h"

@@ -52,7 +52,8 @@ TEST(unavailable_shard_affects_only_its_own_data)
     scenario_end(&s);
 }
 
-/* An inbox references a long text if the chat is on the same shard, and needs a copy otherwise. */
+/* If a chat and an inbox are on the same shard, the inbox holds only a reference to a long text. Otherwise it needs a
+ * copy. */
 TEST(offline_users_receive_long_texts_from_any_shard)
 {
     static char text[3000];
@@ -78,7 +79,8 @@ TEST(offline_users_receive_long_texts_from_any_shard)
     scenario_end(&s);
 }
 
-/* The store's links stay up while its disk is full, so no new connection sends it the ring. */
+/* The store's links stay up while its disk is full. After reopening, it must learn the ring without the help of a new
+ * connection. */
 TEST(reopened_store_learns_the_ring)
 {
     sim *s = shards_new(2, 1, 930);

@@ -140,7 +140,8 @@ TEST(offline_user_moves_without_a_resync)
     scenario_end(&s);
 }
 
-/* When a chat and an inbox share a shard, only the chat stores a long text. That must change when either one moves. */
+/* When a chat and an inbox share a shard, only the chat stores a long text. When either one moves, the inbox needs its
+ * own copy. */
 TEST(long_texts_stay_readable_when_chat_or_user_moves)
 {
     static char text[3000];
@@ -173,8 +174,8 @@ TEST(long_texts_stay_readable_when_chat_or_user_moves)
     }
 }
 
-/* An inbox references a text that was long on arrival. The reference must resolve even if the text was later shortened
- * or deleted. */
+/* An inbox holds a reference to a text that was long when it was sent. The reference must resolve even if the text was
+ * later shortened or deleted. */
 TEST(edited_or_deleted_long_texts_stay_readable_when_the_chat_moves)
 {
     static char text[3000];
@@ -220,7 +221,8 @@ TEST(slots_can_move_back_and_forth_repeatedly)
     scenario_end(&s);
 }
 
-/* The recipients' routers receive no deliveries from the chat's store, so the outbox must move with the chat. */
+/* All deliveries from the chat's store to the routers are lost, so the outbox is not empty and must move with the
+ * chat. */
 TEST(pending_deliveries_move_with_the_slot)
 {
     sim *s = move_new(2, 1, 2, 1060);
@@ -266,8 +268,8 @@ TEST(text_deleted_during_a_slot_move_is_removed_from_inboxes)
     scenario_end(&s);
 }
 
-/* The slot needs several chunks, so the destination has some of them when a leader crashes. The same happens on the way
- * back. */
+/* The slot is transferred in several chunks, and a leader crashes when the destination has only some of them. The test
+ * repeats this while moving the slot back. */
 TEST(multi_chunk_slot_move_survives_a_leader_crash)
 {
     static char text[60000];

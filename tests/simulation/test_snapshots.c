@@ -98,7 +98,8 @@ static unsigned long long sum(sim *s, const char *but, const char *name)
     return all;
 }
 
-/* The receiver knows only one source, which then loses its disk. Without a snapshot there is no quorum. */
+/* The receiver can reach only one source, which loses its disk during the transfer. The shard then has no quorum until
+ * the receiver gets a snapshot from the third replica. */
 TEST(snapshot_can_come_from_a_replica_that_connects_later)
 {
     char behind[32], leader[32], other[32];
@@ -196,7 +197,7 @@ TEST(new_replica_needs_only_one_snapshot)
     }
 }
 
-/* The transfer takes longer than the grace period that began with it. */
+/* The transfer takes longer than STORE_TRANSFER_GRACE_MS. */
 TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
 {
     char behind[32];
@@ -216,8 +217,8 @@ TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
 
 #define DEATHS 24
 
-/* The next leader normally retains the log too. If it has not started to yet, a second snapshot is needed; that may
- * happen in at most one run of six. */
+/* The next leader normally retains the log for the receiver too. If it has not started to do so, a second snapshot is
+ * needed. The test allows that in at most one run of six. */
 TEST(leader_crash_during_a_snapshot_rarely_needs_a_second_one)
 {
     unsigned switches = 0;

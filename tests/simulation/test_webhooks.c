@@ -59,7 +59,7 @@ TEST(failing_backend_is_retried_with_backoff_and_misses_nothing)
     }
     send_acked(s, ann, "cat", "and you?");
     sim_run(s, 3600 * 1000);
-    assert_true(sim_hook_calls(s) < 60); /* in one hour, because of the backoff */
+    assert_true(sim_hook_calls(s) < 60); /* backoff limits the calls in this hour */
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_owed"), 2);
     assert_true(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms") > 3500 * 1000);
     sim_hook_refuse(s, 0);
@@ -152,7 +152,8 @@ static sim *new_watching(unsigned replicas, uint64_t seed)
                                .seed = seed });
 }
 
-/* bob has never connected, so the backend gets one event (to send an email, for example). cat receives everything. */
+/* bob has never connected, so the backend gets one undelivered event for him (to send an email, for example). cat
+ * receives her messages and causes no such event. */
 TEST(undelivered_event_is_sent_once_per_absence)
 {
     sim *s = new_watching(1, 911);

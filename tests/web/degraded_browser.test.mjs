@@ -10,7 +10,7 @@ import { base, browser, bubble, launching, login, say, startChat, token, until }
 const online = (page) => page.locator('#state', { hasText: 'online' }).waitFor();
 
 test('a failed script load causes one reload, and then shows an error', async () => {
-  // The service worker would load the app from its cache if the server is slow.
+  // Block the service worker, which would load the app from its cache if the server is slow.
   const context = await browser.newContext({ serviceWorkers: 'block' });
   const page = await context.newPage();
   const address = `${base}/#token=${token('ann', 'Ann')}`;
@@ -60,7 +60,7 @@ test('with storage blocked, the app works and warns about data loss', async () =
   await page.locator('#not-kept', { hasText: 'This browser blocks site storage.' }).waitFor();
   await startChat(page, 'bob');
   await say(page, 'hello');
-  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // it may already be delivered
+  await bubble(page, 'hello').locator('.mark:not(.sending)').waitFor(); // accepts sent or delivered
   await bob.page.locator('.chats button', { hasText: 'Ann' }).click();
   await say(bob.page, 'hello, Ann');
   await bubble(page, 'hello, Ann').waitFor();

@@ -121,7 +121,7 @@ test('a reaction preserves the text selection, and the message menu works by key
   await bubble(one, 'at eight?').locator('.more').focus();
   await one.keyboard.press('Enter');
   await one.keyboard.press('ArrowRight');
-  await one.keyboard.press('Enter'); // the second reaction
+  await one.keyboard.press('Enter'); // picks the second reaction in the menu
   await bubble(two, 'at eight?').locator('.reaction', { hasText: '❤️ 1' }).waitFor();
   assert.equal(await two.evaluate(() => String(getSelection())), 'at eight?');
   assert.equal(

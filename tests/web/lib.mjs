@@ -42,7 +42,8 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   page.on('pageerror', (e) => page.problems.push(String(e)));
   const seen = []; // console output, for the timeout message
   const open = new Set();
-  // Chromium aborts its requests when a network interface appears or disappears, which tests/lib/hosts.mjs causes.
+  // Chromium aborts its requests when a network interface appears or disappears. Tests that use tests/lib/hosts.mjs add
+  // and remove interfaces.
   let isCut = false;
   page.on('console', (message) => seen.push(message.text()));
   page.on('request', (request) => open.add(request.url()));

@@ -86,7 +86,7 @@ function modelWith(from, to) {
     const { live } = client.connection;
     const [low, high] = live ? [1, 1000] : [from, to];
     const answer = (messages, hasMore) => ({ messages, hasMore, from: live ? 'server' : 'device' });
-    // Cached by an earlier visit.
+    // The mock serves `around` requests even offline, as if an earlier visit had cached them.
     if (around) return answer(texts(Math.max(1, around - limit / 2), Math.min(1000, around + limit / 2)), true);
     if (after !== undefined && after >= low - 1)
       return answer(texts(after + 1, Math.min(high, after + limit)), after + limit < high);
@@ -330,7 +330,7 @@ test('messages deleted before they were read do not count as unread, even after 
     return unread;
   };
   const unread = open();
-  const chat = { id: 'g', last: text(10), unread: 4 }; // 7 to 10
+  const chat = { id: 'g', last: text(10), unread: 4 }; // seqs 7 to 10 are unread
   const gone = (seq, more) => text(seq, { deleted: true, body: undefined, ...more });
   for (const message of [gone(8), gone(8), gone(3), text(9), gone(9, { sender: 'ann' })]) unread.record(message, chat);
   assert.equal(unread.of(chat), 3);

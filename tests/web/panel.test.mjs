@@ -221,7 +221,7 @@ test('search finds messages in all chats or in one, beyond the loaded range, and
   const small = await login('eva', 'Eva', phone);
   await small.page.click('#find-all');
   await small.page.fill('#find', 'nine');
-  // Found as a last message in the chat list.
+  // The search finds this message because it is the chat's last message in the chat list.
   await small.page.locator('.found', { hasText: 'Dinner is at nine' }).waitFor();
   await small.page.fill('#find', 'crème');
   await small.page.getByText('No results on this device.').waitFor(); // this device has not loaded any history

@@ -51,7 +51,7 @@ async function freeze(page) {
   const session = await page.context().newCDPSession(page);
   await session.send('Debugger.enable');
   const paused = new Promise((done) => session.once('Debugger.paused', done));
-  // Resolves only after the tab resumes, if it freezes before the result is sent.
+  // Not awaited yet: if the tab freezes before it sends the result, this promise resolves only after the tab resumes.
   const scheduled = page.evaluate(() => {
     const timer = setInterval(() => {
       if (window.openTransactions > 0) return;

@@ -95,7 +95,7 @@ test('a chat on an unavailable shard is listed, and loads when the shard is back
   await row.getByText('Temporarily unavailable').waitFor();
   await until('the client retries', () => asked > 0);
   assert.equal(await row.getByText('Temporarily unavailable').count(), 1);
-  await row.click(); // nothing to show yet, and nothing breaks
+  await row.click(); // opening the unavailable chat must not fail
   silent = false;
   await jo.page.locator('.bubble', { hasText: 'first' }).waitFor();
   assert.equal(await row.getByText('Temporarily unavailable').count(), 0);

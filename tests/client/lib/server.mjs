@@ -27,7 +27,8 @@ export class Server {
           for (const line of text.split('\n')) this.take(wire, JSON.parse(line));
         }),
       close: () => {
-        // A dead connection does not deliver the close, so the server keeps it until the next hello.
+        // After the close, the client receives no more events. If the connection is dead, the close never reaches the
+        // server, which keeps the connection until the next hello.
         wire.events = { opened() {}, text() {}, closed() {} };
         if (!wire.isDead) this.later(wire, 0, () => this.forget(wire));
       },
@@ -79,7 +80,7 @@ export class Server {
       });
     const answer = this.answer(wire.user, frame);
     if (type === 'history')
-      // entries may overtake the page
+      // Delay the history page, so that live entries may overtake it.
       return world.set(() => this.say(wire, { ...answer, id }), this.late ?? world.random() * 300);
     this.say(wire, isLost ? { type: 'error', id, code: 402, name: 'unavailable', retry: 'same' } : { ...answer, id });
   }

@@ -3,8 +3,8 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { OTHER_TENANT } from './server.mjs';
 
 export const PASSWORD = 'correct horse';
-export const SECRET = 'secret-text'; // in every text that the credential may see only as a current member
-export const TENANT_SECRET = 'tenant-text'; // in profiles and contacts of the default tenant
+export const SECRET = 'secret-text'; // marks texts that only current members may see
+export const TENANT_SECRET = 'tenant-text'; // marks profiles and contacts of the default tenant
 
 let fixtures = 0;
 
@@ -86,7 +86,8 @@ export class Fixture {
     await this.server.backend('account.password', { as: this.user, new_password: PASSWORD }, { tenant });
   }
 
-  // A token of the user. By default `iat` is slightly in the future, so the token outlives the rows that revoke tokens.
+  // Returns a token for the user. By default `iat` is slightly in the future, so the token stays valid after requests
+  // that revoke the user's earlier tokens.
   token(claims, key) {
     const now = Math.floor(Date.now() / 1000);
     return this.server.sign({ sub: this.user, iat: now + 30, exp: now + 3600, ...claims }, key);
@@ -98,7 +99,7 @@ export class Fixture {
     return (await this.server.post(token, 'ping', {})).status === 200;
   }
 
-  // Everything that a row can change in the default tenant.
+  // Reads all data in the default tenant that a request of the matrix can change.
   async snapshot() {
     const { server, user, peer } = this;
     const read = (type, fields) => server.backend(type, fields, { tolerated: 'no_such_user' }); // after account.delete

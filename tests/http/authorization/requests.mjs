@@ -103,7 +103,8 @@ export const rows = [
 
   // The user's own state
   row('read', 'done', at('early'), OWN_STATE, PAST_MEMBERS),
-  // A removed member gets the same error for a late message as for none, so the error does not reveal the last seq.
+  // A removed member gets the same error for a message sent after the removal as for one that does not exist, so the
+  // error does not reveal the last seq.
   row('read of a late message', 'done', at('late'), OWN_STATE, PAST_MEMBERS, { removed: 'invalid' }),
   row('read beyond the end', 'done', inChat({ seq: 1000 }), OWN_STATE, PAST_MEMBERS, { error: 'invalid' }),
   row('chat.mute', 'done', inChat({ until_ms: Date.UTC(2100, 0, 1) }), OWN_STATE, PAST_MEMBERS),
