@@ -130,7 +130,8 @@ TEST_WITH(activity_state_is_sent_in_hello_and_separately, client_steps_setup, cl
     assert_int_equal(f->requests[0]->hello->state, CLIENT__ACTIVITY__ACTIVITY_AWAY);
     welcome(f);
     take(f);
-    assert_int_equal(f->n_requests, 1); /* only the separate request suppresses push notifications */
+    /* The state is sent again after hello, because only a state request suppresses push notifications. */
+    assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->state->state, CLIENT__ACTIVITY__ACTIVITY_AWAY);
     client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
     client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);

@@ -76,7 +76,7 @@ TEST_WITH(chats_do_not_wait_for_each_other, setup, client_teardown)
     assert_sent(f, "4");
 }
 
-/* The next request may refer to the new chat. */
+/* A request without a chat may create one, and the next request may refer to that chat. */
 TEST_WITH(request_without_a_chat_is_a_barrier, setup, client_teardown)
 {
     fixture *f = *state;
@@ -90,7 +90,7 @@ TEST_WITH(request_without_a_chat_is_a_barrier, setup, client_teardown)
     assert_sent(f, "2");
 }
 
-/* d:x may be the direct chat with bob or with cat. */
+/* The client cannot know whether d:x is the direct chat with bob or the one with cat. */
 TEST_WITH(sends_by_user_and_by_direct_chat_id_stay_in_order, setup, client_teardown)
 {
     fixture *f = *state;
@@ -149,7 +149,7 @@ TEST_WITH(requests_without_a_chat_stay_in_order_on_retry, setup, client_teardown
     assert_sent(f, "0");
 }
 
-/* The server rejects each request that comes too early, and closes the connection after a thousand rejections. */
+/* The server rejects each request that is retried too early. It closes the connection after 1,000 rejections. */
 TEST_WITH(rate_limited_requests_are_retried_one_at_a_time, setup, client_teardown)
 {
     fixture *f = *state;

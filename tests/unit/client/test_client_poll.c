@@ -96,7 +96,7 @@ TEST_WITH(each_poll_has_a_hello_with_the_cursor_and_last_response, setup, teardo
     client_steps_resync(f, ERA, 3);
     client_steps_message(f, 4, "a", 1);
     f->now += CLIENT_ACK_MS;
-    client_session_turn(f->s, f->now); /* the cursor replaces the session's ack */
+    client_session_turn(f->s, f->now); /* queues an ack, which the poll replaces with its cursor */
     pass_output(f);
     next(f);
     assert_int_equal(f->n_requests, 1);
@@ -152,7 +152,7 @@ TEST_WITH(ping_does_not_interrupt_a_poll, setup, teardown)
     f->now += CLIENT_STEP_MS;
     client_session_turn(f->s, f->now);
     assert_int_equal(client_session_state(f->s), CLIENT_READY);
-    assert_true(client_poll_limit(poll) <= f->now); /* but this poll has timed out */
+    assert_true(client_poll_limit(poll) <= f->now); /* the session is alive, but the poll has timed out */
 }
 
 TEST_WITH(lost_poll_is_retried_once, setup, teardown)
@@ -184,7 +184,7 @@ TEST_WITH(duplicate_response_is_ignored, setup, teardown)
     assert_true(answer(f, "s", 2));
 }
 
-/* If a poll is marked as patient, an edge that starts a new session for it waits for events before responding. */
+/* When an edge starts a new session for a poll with the `patient` flag, it waits for events before it responds. */
 TEST_WITH(polls_across_edges_stay_frequent_while_events_arrive, setup, teardown)
 {
     fixture *f = *state;
@@ -193,7 +193,8 @@ TEST_WITH(polls_across_edges_stay_frequent_while_events_arrive, setup, teardown)
     for (uint64_t i = 2; i < 5; i++) {
         f->now = client_poll_due(poll);
         next(f);
-        assert_int_equal(f->requests[0]->hello->patient, i == 2); /* the very first response started a session */
+        /* Only the first of these polls is patient, because the response before it started a session. */
+        assert_int_equal(f->requests[0]->hello->patient, i == 2);
         assert_true(answer_with(f, true, session, i));
     }
     for (int i = 0; i < 20; i++) {

@@ -71,7 +71,7 @@ TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
     take(f);
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_PING);
     pong(f, f->requests[0]->id, 4);
-    assert_int_equal(client_session_state(f->s), CLIENT_READY); /* the entry may be in flight */
+    assert_int_equal(client_session_state(f->s), CLIENT_READY); /* entry 4 may still be in flight */
     f->now += CLIENT_SUSPECT_MS;
     client_session_turn(f->s, f->now);
     take(f);
@@ -236,7 +236,7 @@ TEST_WITH(session_continues_on_a_replacement_connection, client_steps_setup, cli
     assert_int_equal(f->requests[0]->id, id);
 }
 
-/* This happens when a poll reaches another edge. */
+/* A second welcome arrives when a poll reaches another edge. */
 TEST_WITH(second_welcome_resends_pending_requests, client_steps_setup, client_teardown)
 {
     fixture *f = *state;

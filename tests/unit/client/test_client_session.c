@@ -266,12 +266,12 @@ TEST_WITH(in_order_sends_wait_for_each_other, client_steps_setup_in_order, clien
     request.history = &history;
     assert_int_equal(client_session_request(f->s, &request, &third), MESH_OK);
     take(f);
-    assert_int_equal(f->n_requests, 2); /* the first send, and the read, which may overtake */
+    assert_int_equal(f->n_requests, 2); /* the first send, and the history request, which may overtake sends */
     assert_int_equal(f->requests[0]->id, first);
     assert_int_equal(f->requests[1]->id, third);
     client_steps_error(f, first, FAULT_BUSY, CLIENT__RETRY__RETRY_SAME, 100);
     take(f);
-    assert_int_equal(f->n_requests, 0); /* the second does not overtake the delayed first */
+    assert_int_equal(f->n_requests, 0); /* the second send waits for the delayed first one */
     f->now = client_session_turn(f->s, f->now);
     client_session_turn(f->s, f->now);
     take(f);
@@ -295,7 +295,8 @@ TEST_WITH(long_retry_delay_fails_the_request_and_unblocks_others, client_steps_s
     take(f);
     client_steps_error(f, stranger, FAULT_RATE_LIMITED, CLIENT__RETRY__RETRY_SAME, CLIENT_WAIT_MAX_MS);
     take(f);
-    assert_int_equal(f->n_requests, 0); /* a delay of one minute is waited out, in order */
+    /* With a delay of one minute, the client waits and keeps the requests in order. */
+    assert_int_equal(f->n_requests, 0);
     f->now += 2 * CLIENT_WAIT_MAX_MS;
     client_session_turn(f->s, f->now);
     take(f);
@@ -341,7 +342,7 @@ TEST_WITH(output_is_split_at_the_edge_message_limit, client_steps_setup, client_
         mesh_buf_clear(&out);
         messages++;
     }
-    assert_int_equal(messages, 3); /* two sends fit in one message */
+    assert_int_equal(messages, 3); /* two sends fit in one transport message */
     free(body);
     mesh_buf_fini(&out);
 }

@@ -36,7 +36,7 @@ static int teardown(void **state)
 {
     terminal *d = *state;
     talk_chat_destroy(&d->chat);
-    return client_teardown(state); /* the fixture is the first member of the struct */
+    return client_teardown(state); /* `d` starts with the client fixture, so *state points to both */
 }
 
 /* Builds one summary per letter in `chats`, with inbox_seq 90 for a, 89 for b and so on. A '?' before a letter marks

@@ -56,7 +56,7 @@ static void put_node(world *w, size_t i)
         line(w, i, "parley_store_open{node=\"%s\"} 1\nparley_store_term{node=\"%s\"} 3\n", node->name, node->name);
         line(w, i, "parley_store_last_index{node=\"%s\"} 100\n", node->name);
         line(w, i, "parley_store_commit_index{node=\"x\"} 98\nparley_store_applied_index{node=\"x\"} 95\n");
-        line(w, i, "parley_store_done_index{node=\"x\"} 98\n"); /* the last three entries change no rows */
+        line(w, i, "parley_store_done_index{node=\"x\"} 98\n"); /* entries 96 to 98 change no rows */
     }
     w->seen[i] = w->texts[i];
 }
@@ -168,7 +168,8 @@ TEST(ring_is_known_without_a_leader_of_shard_0)
     look(w);
     assert_int_equal(cmd_view_shard(w->view, 0)->leader, MESH_NO_PEER);
     assert_int_equal(cmd_view_shard(w->view, 0)->slots, 4096);
-    assert_non_null(strstr(text_of(w, cmd_view_text), "ring: epoch 8\n")); /* the sum of both samples, 7 and 1 */
+    /* store3 has two epoch samples, 7 and 1, which are added up */
+    assert_non_null(strstr(text_of(w, cmd_view_text), "ring: epoch 8\n"));
     world_destroy(w);
 }
 
@@ -233,7 +234,7 @@ TEST(store_listed_twice_is_reported_once)
 TEST(leader_with_the_higher_term_wins)
 {
     world *w = world_new();
-    line(w, STORE1, "parley_store_term{node=\"store1\"} 1\n"); /* the samples add up to 4 */
+    line(w, STORE1, "parley_store_term{node=\"store1\"} 1\n"); /* adds to the default sample of 3, so the term is 4 */
     put_leader(w, STORE2, voters, all_there);
     put_leader(w, STORE1, voters, all_there);
     look(w);

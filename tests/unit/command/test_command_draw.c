@@ -37,7 +37,7 @@ TEST(cursor_is_positioned_correctly)
     draws("", "abcd", 1, 10, "\r\x1b[J> abcd\x1b[3D");
     draws("", "abcdefghijkl", 1, 10, "\r\x1b[J> abcdefghijkl\x1b[1A\r> a"); /* in the row above */
     assert_int_equal(drawn.row, 0);
-    draws("", FAMILY "!", 4, 10, "\r\x1b[J> " FAMILY "!\r> "); /* never inside an emoji */
+    draws("", FAMILY "!", 4, 10, "\r\x1b[J> " FAMILY "!\r> "); /* the cursor is never placed inside an emoji */
     draws("", FAMILY "!", strlen(FAMILY), 10, "\r\x1b[J> " FAMILY "!\x1b[1D");
 }
 
@@ -48,7 +48,8 @@ TEST(resize_reflows_the_rows)
     drawn = (talk_draw){ 0 };
     talk_draw_put(&drawn, &view, 40, &out);
     assert_int_equal(drawn.row, 1);
-    talk_draw_resized(&drawn, &view, 6); /* 13 columns in three rows, 10 in two */
+    /* At width 6, the line above (13 columns) needs three rows and the input (10 columns) needs two. */
+    talk_draw_resized(&drawn, &view, 6);
     assert_int_equal(drawn.row, 4);
     mesh_buf_fini(&out);
 }

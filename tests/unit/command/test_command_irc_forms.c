@@ -66,7 +66,8 @@ TEST(all_log_formats_give_the_same_entries)
     }
 }
 
-/* Copies the log to `out` with a byte order mark and another line ending, in UTF-16 if high >= 0. Returns the size. */
+/* Copies the log to `out`, adding a byte order mark and replacing the line endings. The copy is in UTF-16 if high >= 0.
+ * Returns its size. */
 static size_t save_as(const char *log, const char *bom, size_t bom_size, const char *end, int high, char *out)
 {
     size_t n = 0;

@@ -101,7 +101,8 @@ TEST(durable_tickets_are_signalled_on_the_eventfd)
     store_kv_close(&kv);
 }
 
-/* Writes count as queued until the loop sees that they are durable, so the writer's speed does not affect this test. */
+/* A write counts as queued until the event loop sees that it is durable. The speed of the writer thread therefore does
+ * not affect this test. */
 TEST(write_queue_reports_full_at_its_limit)
 {
     enum { SIZE = 600 * 1024 };
@@ -122,7 +123,7 @@ TEST(write_queue_reports_full_at_its_limit)
     assert_int_equal(store_kv_wait(kv, last), MESH_OK);
     assert_false(store_kv_full(kv));
     assert_int_equal(store_kv_counted(kv).queued_bytes, 0);
-    assert_int_equal(store_kv_counted(kv).syncs, 2); /* one for the first batch, one for all the others */
+    assert_int_equal(store_kv_counted(kv).syncs, 2); /* one sync for the first batch, and one for all the others */
     kv_steps_expect(kv, "q001", value);
     kv_steps_expect(kv, key, value);
     assert_int_equal(store_kv_wait(kv, kv_steps_put(kv, "after", "it goes on", true)), MESH_OK);

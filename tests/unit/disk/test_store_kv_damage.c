@@ -57,8 +57,8 @@ TEST(flipped_bit_is_reported_with_file_and_offset)
     expect_open_error(path, MESH_CORRUPT, ".log: record checksum mismatch at offset ");
 }
 
-/* Corruption of any byte is detected, including the length of the last record, where it resembles a torn write. Only
- * LevelDB's padding at the end of a block is unchecked. */
+/* Corruption of any byte is detected. That includes the length field of the last record, although damage there
+ * resembles a torn write. Only LevelDB's padding at the end of a block is not checked. */
 TEST(corruption_of_any_log_byte_is_detected)
 {
     const char *path = kv_steps_dir_named("every");

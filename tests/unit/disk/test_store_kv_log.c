@@ -16,7 +16,8 @@ TEST(appended_entries_survive_reopening)
     store_kv *kv = kv_log_steps_new(path);
     (void)kv_log_steps_append(kv, 1, 5, "old");
     uint64_t ticket = kv_log_steps_append(kv, 4, 6, "new"); /* replaces 4 and 5 */
-    kv_log_steps_expect_range(kv, 1, 6);                    /* whether queued or on disk */
+    /* The result is the same whether the entries are queued or on disk. */
+    kv_log_steps_expect_range(kv, 1, 6);
     while (store_kv_logged(kv) < ticket) {
         assert_int_equal(store_kv_error(kv), MESH_OK);
     }

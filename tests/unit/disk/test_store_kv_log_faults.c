@@ -21,10 +21,11 @@ static struct {
     atomic_int syncs_that_fail; /* applies to the log files only */
     atomic_long room;           /* free bytes for the log files; negative for no limit */
     atomic_bool unreadable;     /* reads of the log files fail */
-    atomic_long steps;          /* log writes and syncs of any file until all fail; negative for no limit */
-    mesh_buf in_memory;         /* everything written to FILE_1 */
-    size_t from, to;            /* the range written since the last sync */
-    mesh_buf on_disk;           /* contents of FILE_1 after a power failure */
+    /* Number of log writes and file syncs that succeed before all later ones fail. Negative for no limit. */
+    atomic_long steps;
+    mesh_buf in_memory; /* everything written to FILE_1 */
+    size_t from, to;    /* the range written since the last sync */
+    mesh_buf on_disk;   /* contents of FILE_1 after a power failure */
 } disk = { .room = -1, .steps = -1 };
 
 static bool is_log(int fd)
@@ -174,7 +175,8 @@ static void expect_open_error(const char *path, const char *words)
     }
 }
 
-/* The store then quarantines its data, as after a flipped bit, or refuses to start if it is the only replica. */
+/* After this error, as after a flipped bit, a store quarantines its data. If it is the only replica, it refuses to
+ * start. */
 TEST(unreadable_log_file_is_reported_as_corruption)
 {
     const char *path = kv_steps_dir_named("unreadable");
@@ -218,7 +220,8 @@ TEST(migration_survives_interruption_at_any_step)
         assert_true(store_kv_log_begun(kv));
         store_kv_close(&kv);
     }
-    assert_in_range(steps, 4, 100); /* at least the log frame, its sync, the rows and the new term */
+    /* A migration has at least four steps: the log frame, its sync, the rows and the new term. */
+    assert_in_range(steps, 4, 100);
 }
 
 static int free_disk(void **state)

@@ -146,8 +146,9 @@ static bool dies_at(const char *path, bool quarantine, int n)
     return WIFSIGNALED(status);
 }
 
-/* The previous version opens a directory that has CURRENT, rejects one with only other database files, and treats
- * anything else as a new store. So either CURRENT exists with all its files, or some database file must exist. */
+/* The previous version opens a directory that contains CURRENT. It rejects a directory that has database files but no
+ * CURRENT, and treats any other directory as a new store. To prevent an empty start, either CURRENT must exist with all
+ * its files, or another database file must exist. */
 static void assert_safe_for_previous_version(const char *path)
 {
     assert_int_equal(shell("cd %s && if [ -e CURRENT ]; then [ -e \"$(cat CURRENT)\" ] && [ -e *.raft ]; "
@@ -165,7 +166,7 @@ TEST(switch_survives_a_kill_at_any_step)
         died = dies_at(path, false, n);
         assert_safe_for_previous_version(path);
         char which = which_database(path);
-        /* once the new database wins, it wins at every later step */
+        /* If recovery selects the new database after a kill at one step, it must do so for all later steps. */
         assert_true(which == 'n' || (which == 'o' && news == 0 && died));
         news += which == 'n';
         assert_int_equal(shell(which == 'n' ? "grep -q new %s/*.raft" : "grep -q old %s/*.raft", path), 0);

@@ -107,7 +107,7 @@ TEST(deletion_during_a_purge_is_left_for_the_next_one)
     store_kv_close(&kv);
 }
 
-/* The log continues in a new file. The old file is deleted once the log is trimmed up to the new one. */
+/* The log continues in a new file. The old file is deleted once all of its entries have been trimmed. */
 TEST(purge_removes_deleted_text_from_the_log)
 {
     const char *path = kv_steps_dir_named("log");

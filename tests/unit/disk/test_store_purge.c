@@ -126,7 +126,8 @@ TEST(deleted_text_leaves_all_files_after_enough_writes)
     change(&k, (char[]){ "m3" }, 1, (char[]){ "" });
     char *body = mesh_alloc(LONG_TEXT);
     memset(body, 'x', LONG_TEXT);
-    for (unsigned i = 0; i < KV_LOG_FILE_BYTES / LONG_TEXT + 60; i++) { /* until the text is trimmed from the log */
+    /* Write until the text is trimmed from the log. */
+    for (unsigned i = 0; i < KV_LOG_FILE_BYTES / LONG_TEXT + 60; i++) {
         snprintf(id, sizeof id, "x%u", i);
         send_text(&k, id, body, LONG_TEXT);
     }
@@ -216,7 +217,7 @@ TEST(replica_that_was_down_also_purges)
     for (size_t i = 0; i < TRIO; i++) {
         given += i != down ? trio_stat(k.t, i, STORE_M_COPY_SESSIONS) : 0;
     }
-    assert_int_equal(given, 1); /* it needs a snapshot, because the others have trimmed their logs */
+    assert_int_equal(given, 1); /* The lagging replica needs a snapshot, because the others have trimmed their logs. */
     wait_until_purged(k.t, down);
     end(&k);
 }
@@ -254,8 +255,8 @@ static bool has_renewed(const trio *t)
     return has;
 }
 
-/* A second text is deleted after the followers have chosen the new start of their logs, but before the leader has. It
- * is followed by no further writes or by one message. */
+/* A second text is deleted after the followers have chosen the new start of their logs, but before the leader has done
+ * so. The test runs twice: with no write after the deletion, and with one more message. */
 TEST(text_deleted_during_a_purge_is_purged_in_time)
 {
     for (unsigned more = 0; more < 2; more++) {

@@ -53,7 +53,8 @@ TEST(intact_database_is_salvaged_completely)
     assert_int_equal(found.records, 1 + MESSAGES); /* one for the bootstrap and one per message */
     assert_int_equal(salvage_fixture_salvage(path, "room 1\nroom 40\ndefault/room 7\n"), MESH_OK);
     salvage_fixture_expect_report(
-        "salvaged: 165 rows, 0 missing\n"); /* 41 log entries, 40 rows each in m, i and d, and the rows H, F, A and u */
+        /* 41 log entries, 40 rows in each of the tables m, i and d, and the four rows H, F, A and u */
+        "salvaged: 165 rows, 0 missing\n");
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), MESSAGES);
     assert_int_equal(store_salvage_run(path, salvage_fixture_at_root("to"), NULL, NULL, NULL, stdout), MESH_CONFLICT);
 }
@@ -66,7 +67,7 @@ TEST(torn_last_record_loses_no_earlier_record)
     assert_true(size - from > 100);
     char why[512];
     shell("cp -r %s %s", path, salvage_fixture_at_root("whole"));
-    salvage_fixture_check_untouched = false; /* the other tests check this */
+    salvage_fixture_check_untouched = false; /* the other tests check that the source is unchanged */
     for (uint64_t cut = from; cut < size; cut++) {
         shell("rm -rf %s && cp -r %s %s && truncate -s %llu %s", path, salvage_fixture_at_root("whole"), path,
               (unsigned long long)cut, salvage_fixture_log_file);
@@ -121,8 +122,9 @@ TEST(garbage_in_the_last_record_is_cut_off)
                 salvage_fixture_expect_report("0 missing");
                 salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 4);
                 refused++;
-                /* zeros right after a record are padding, and a length past the end of the file counts as truncation */
             } else {
+                /* The database opened. LevelDB treats zeros right after a record as padding, and a length past the end
+                 * of the file as truncation. */
                 if (found.bad && strstr(found.reason, "truncated") == NULL) {
                     fail_msg("opened, but %s (keep %u, zero %d)", found.reason, keep, zero);
                 }
@@ -189,7 +191,7 @@ TEST(torn_multi_block_record_is_cut_off)
     salvage_fixture_expect_report("0 missing");
     salvage_fixture_expect_messages(salvage_fixture_at_root("to"), 3);
 
-    /* the same gap, followed by a complete record that was acknowledged after the long one */
+    /* Create the same gap, but follow the long record with a complete, acknowledged one. */
     shell("cp %s %s.torn", salvage_fixture_log_file, salvage_fixture_log_file);
     path = salvage_fixture_image(3);
     assert_int_equal(salvage_fixture_open_at(path, &kv, why), MESH_OK);

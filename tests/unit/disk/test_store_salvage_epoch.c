@@ -112,7 +112,7 @@ TEST_WITH(salvage_raises_the_epoch_and_fences_per_shard, setup, teardown)
         shell("rm -rf %s", path);
         store_kv *kv = open_kv(path);
         assert_int_equal(store_salvage_raise_epoch(kv, shard, whole, &raised), MESH_OK);
-        assert_int_equal(raised, 0); /* without a ring there is nothing to raise */
+        assert_int_equal(raised, 0); /* without a ring there is no epoch to raise */
         assert_int_equal(fence_of(kv, 9), 0);
         put_rows(kv);
         assert_int_equal(store_salvage_raise_epoch(kv, shard, whole, &raised), MESH_OK);
@@ -152,7 +152,7 @@ static uint64_t epoch_after_lease(trio *t, uint64_t boot)
     return trio_stat(t, leader, STORE_M_RING_EPOCH);
 }
 
-/* The salvaged data is old. The routers still hold the rings that the group decided on later. */
+/* The salvaged data is old, so the routers hold rings with later epochs than it contains. */
 TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
 {
     char from[160], to[128];
@@ -178,7 +178,8 @@ TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_leader(t) != 2; turn++) {
         trio_turn(t);
     }
-    assert_int_equal(epoch_after_lease(t, 12), copied + STORE_SALVAGE_EPOCHS + 1); /* `lost` was already used */
+    /* The new epoch must exceed `lost`, which was used before the salvage. */
+    assert_int_equal(epoch_after_lease(t, 12), copied + STORE_SALVAGE_EPOCHS + 1);
     trio_start(t, 0);
     trio_start(t, 1);
     trio_settle(t);

@@ -92,7 +92,7 @@ TEST(salvaged_database_gets_a_new_era)
     store_kv *kv = NULL;
     assert_int_equal(salvage_fixture_open_at(salvage_fixture_at_root("empty"), &kv, why), MESH_OK);
     assert_int_not_equal(store_salvage_new_era(salvage_fixture_at_root("empty"), &eras[0], why, sizeof why),
-                         MESH_OK); /* it is still open */
+                         MESH_OK); /* the database is still open */
     store_kv_close(&kv);
     assert_int_equal(store_salvage_new_era(salvage_fixture_at_root("empty"), &eras[0], why, sizeof why),
                      MESH_NOT_FOUND);
@@ -223,7 +223,7 @@ static void rejoin(trio *t, size_t place)
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_leader(t) != place; turn++) {
         trio_turn(t);
     }
-    assert_int_equal(trio_leader(t), place); /* without the other replicas */
+    assert_int_equal(trio_leader(t), place); /* elected without the other replicas */
     assert_int_equal(trio_stat(t, place, STORE_M_VOTERS), 1);
     for (size_t i = 0; i < TRIO; i++) {
         if (i != place) {
@@ -296,8 +296,8 @@ TEST(unproven_entries_are_applied_or_cut_as_requested)
     trio_destroy(t);
 }
 
-/* The database has only the Raft data, as if the machine crashed before writing any row. A later configuration entry
- * proves that earlier entries are committed. */
+/* The database has only the Raft data, as if the machine had crashed before writing any row. A later configuration
+ * entry proves that the entries before it are committed. */
 TEST(salvage_rebuilds_rows_from_the_log)
 {
     trio *t = make_trio();

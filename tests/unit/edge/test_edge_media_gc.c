@@ -77,7 +77,7 @@ static size_t run_scan(world *w, place *p, mesh_time now)
     return w->n_sent;
 }
 
-/* Responds to all requests that only message `stored` exists. With -1, no message exists. */
+/* Responds to all pending requests. Only message `stored` is reported to exist, or none if `stored` is -1. */
 static void respond(world *w, place *p, int stored, mesh_time now)
 {
     for (size_t i = 0; i < w->n_sent; i++) {
@@ -211,7 +211,7 @@ static void unblock(const edge_media_dir *dir)
     }
 }
 
-/* Clients get no ack until their files are marked. */
+/* Clients get no ack for a message until its files are marked as used. */
 EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
 {
     world *w = *state;

@@ -104,7 +104,8 @@ TEST(group_id_is_the_same_for_a_retried_request)
 
 TEST(slots_are_the_top_bits_of_siphash)
 {
-    /* The SipHash-2-4 reference vector for the key 00..0f. Uses the empty message, because the others contain a NUL. */
+    /* The SipHash-2-4 reference vector for the key 00..0f. The test uses the empty message, because the other reference
+     * messages contain a NUL. */
     mesh_hash_key key;
     for (unsigned i = 0; i < sizeof key.bytes; i++) {
         key.bytes[i] = (uint8_t)i;

@@ -15,7 +15,7 @@
 
 /* ---- frames ---- */
 
-/* A packed message of exactly size bytes. */
+/* Packs a message of exactly `size` bytes. */
 static void pack_of(mesh_buf *packed, size_t size)
 {
     uint8_t *body = mesh_alloc(size);

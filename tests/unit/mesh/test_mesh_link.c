@@ -17,7 +17,7 @@ TEST(ten_thousand_messages_arrive_in_order)
 {
     static node edge, router;
     pair(&edge, &router);
-    router.frozen = true; /* so that zmq's pipe fills and frames wait in the link */
+    router.frozen = true; /* fills zmq's pipe, so that frames wait in the link's queue */
     for (uint64_t i = 0; i < 10000; i++) {
         put_deliver(edge.out, ROUTER1, i); /* one frame each */
         mesh_link_send(edge.link, edge.out, now_of(&edge));
@@ -88,7 +88,8 @@ TEST(a_silent_peer_goes_down_and_comes_back)
     static node edge, router;
     pair(&edge, &router);
     edge.frozen = true;
-    put_deliver(edge.out, ROUTER1, 0); /* queued now but sent after the timeout, so never delivered */
+    /* Queued now, but sent only after the link has timed out, so it is never delivered. */
+    put_deliver(edge.out, ROUTER1, 0);
     router.skew += LINK_DEAD_MS;
     TURN_UNTIL(&edge, &router, router.downs == 1);
     put_deliver(router.out, EDGE1, 0); /* dropped, because the edge is down */
@@ -163,7 +164,7 @@ TEST(inproc_needs_no_keys)
     mesh_conf_destroy(&c);
 }
 
-/* Ask the router for its metrics. */
+/* Asks the router for its metrics. */
 static void put_stats(node *n)
 {
     Mesh__Stats stats = MESH__STATS__INIT;

@@ -100,7 +100,7 @@ TEST(control_messages_overtake_queued_frames)
     const mesh_link_list *waiting = &edge.link->peers[ROUTER1].out;
     /* Tick with a fixed time. Otherwise a slow run would queue a ping, which is also a control message. */
     const mesh_time now = now_of(&edge);
-    for (int still = 0; still < 10;) { /* until zmq and tcp are full */
+    for (int still = 0; still < 10;) { /* Send until the zmq and TCP buffers are full. */
         const void *first = waiting->first;
         if (waiting->bytes < 1000000) {
             mesh_out_put(edge.out, ROUTER1, &msg);

@@ -137,7 +137,7 @@ TEST(link_requires_a_common_protocol_version)
     mesh_arena *arena = mesh_arena_new();
     assert_int_equal(mesh_frame_open(&reader, (mesh_slice){ (uint8_t *)answer, (size_t)size }), MESH_OK);
     assert_int_equal(mesh_frame_next(&reader, arena, &msg, NULL), MESH_OK);
-    assert_int_equal(msg->body_case, MESH__MSG__BODY_NODE_HELLO); /* lets the peer detect the mismatch */
+    assert_int_equal(msg->body_case, MESH__MSG__BODY_NODE_HELLO); /* our hello lets the peer detect the mismatch */
     assert_int_equal(msg->node_hello->max_version, LINK_VERSION);
     mesh_arena_destroy(&arena);
     raw_hello_of(s, "edge1", 100, "parley", 0, LINK_VERSION + 1); /* a range that includes our version */
@@ -160,7 +160,7 @@ TEST(malformed_frame_is_counted_and_dropped)
     zmq_send(s, "", 0, 0);
     zmq_send(s, "\1\377\377\377\377", 5, 0);
     zmq_send(s, "\1\2\0\0\0\377\377", 7, 0);
-    raw_deliver(s, "\3\0\0\0ab", 6); /* a valid message, then a truncated one: the whole frame is dropped */
+    raw_deliver(s, "\3\0\0\0ab", 6); /* A valid message followed by a truncated one. The whole frame is dropped. */
     zmq_send(s, "a", 1, ZMQ_SNDMORE);
     zmq_send(s, "b", 1, 0);
     TURN_UNTIL(&router, &nobody, stat_of(router.link, MALFORMED) == 6);
@@ -207,7 +207,7 @@ static void refused_store(mesh_peer from, mesh_peer to)
 
 TEST(only_the_expected_peers_may_dial)
 {
-    refused_store(STORE2, STORE1); /* only the earlier of two stores dials */
+    refused_store(STORE2, STORE1); /* Of two stores, only the one listed first in the configuration may dial. */
     refused_store(STORE3, STORE1);
     refused_store(STORE1, OTHER); /* a store of another shard */
     refused_store(OTHER, STORE3);

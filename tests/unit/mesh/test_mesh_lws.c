@@ -1,4 +1,5 @@
-/* mesh/lws.c: contexts are created and destroyed without harming other threads and without leaks. */
+/* Tests that libwebsockets contexts (mesh/lws.c) are created and destroyed without leaks and without affecting other
+ * threads. */
 #include <dirent.h>
 #include <errno.h>
 #include <libwebsockets.h>

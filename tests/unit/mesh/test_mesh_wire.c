@@ -176,7 +176,7 @@ TEST_WITH(strings_are_utf8_without_nul, arena_setup, arena_teardown)
     REFUSED(mesh__msg__descriptor, "\x2a\x02"
                                    "a\0");
     REFUSED(mesh__msg__descriptor, "\x2a\x03\xed\xa0\x80"); /* surrogate */
-    TAKEN(mesh__send__descriptor, "\x32\x02\xff\x00");      /* a body is bytes */
+    TAKEN(mesh__send__descriptor, "\x32\x02\xff\x00");      /* a body may contain any bytes */
 }
 
 TEST_WITH(duplicate_fields_are_rejected, arena_setup, arena_teardown)
@@ -249,7 +249,8 @@ TEST_WITH(counted_elements_match_the_unpack_limit, arena_setup, arena_teardown)
     MESH_MSG(msg, CHAT_LIST, chat_list, &list);
     for (size_t over = 0; over <= 1; over++) {
         mesh_buf b = { 0 };
-        summary.n_pinned = MESH_WIRE_ELEMENTS - 5 + over; /* 5: the list, the summary, the entry and two mentions */
+        /* The other 5 elements are the list, the summary, the entry and two mentions. */
+        summary.n_pinned = MESH_WIRE_ELEMENTS - 5 + over;
         assert_int_equal(mesh_wire_elements(&msg), MESH_WIRE_ELEMENTS + over);
         mesh_wire_pack(&msg, &b);
         assert_int_equal(unpack(*state, &mesh__msg__descriptor, b.data, b.size), over ? MESH_MALFORMED : MESH_OK);
@@ -293,7 +294,7 @@ TEST_WITH(nesting_depth_is_limited, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     uint8_t bytes[2 * 100];
-    for (unsigned depth = 1; depth <= 60; depth++) { /* depth - 1 messages inside the first */
+    for (unsigned depth = 1; depth <= 60; depth++) { /* The outer message contains depth - 1 nested messages. */
         size_t n = 2 * (depth - 1);
         for (size_t i = 0; i < n; i += 2) {
             bytes[i] = 0x0a;
@@ -401,7 +402,7 @@ TEST_WITH(arena_returns_aligned_zeroed_memory_after_each_reset, arena_setup, are
             }
             memset(p, 0xaa, size);
         }
-        char *big = mesh_arena_alloc_uninit(arena, 8 * 1024 * 1024); /* more than a reset keeps */
+        char *big = mesh_arena_alloc_uninit(arena, 8 * 1024 * 1024); /* more than the arena retains after a reset */
         big[0] = 'x';
         assert_string_equal(mesh_arena_strdup(arena, "text"), "text");
         mesh_arena_reset(arena);
@@ -435,7 +436,7 @@ TEST(out_batches_per_peer_in_start_order)
     mesh_buf_fini(&frame);
     assert_false(mesh_out_take(out, &peer, &frame));
     assert_int_equal(mesh_out_bytes(out), 0);
-    mesh_out_put(out, 1, &msg); /* left over on purpose */
+    mesh_out_put(out, 1, &msg); /* left in the queue, so that destroy must free it */
     mesh_out_destroy(&out);
     assert_null(out);
 }

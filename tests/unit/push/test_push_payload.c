@@ -68,7 +68,8 @@ TEST(preview_requires_server_setting_user_setting_and_plain_text)
     f->entry.content_type = sealed;
     assert_string_equal(make(f, true).body, "New message");
     f->entry.content_type = plain;
-    f->chat.muted_until_ms = UINT64_MAX; /* only the mention notifies, and it may not be the newest message */
+    /* In a muted chat, only a mention causes a notification, and it may not be in the newest message. */
+    f->chat.muted_until_ms = UINT64_MAX;
     f->chat.mentions = 1;
     assert_string_equal(make(f, true).body, "You were mentioned");
     f->chat.muted_until_ms = 0;

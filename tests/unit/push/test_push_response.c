@@ -24,8 +24,8 @@ static const char *word(const json_t *object, const char *name)
     return value ? value : "";
 }
 
-/* Returns the push_transport_error that push/http/http.c reports for a row without a response, or -1 if it handles the
- * case internally and the row is skipped. */
+/* For a row without a response, returns the push_transport_error that push/http/http.c reports. Returns -1 if http.c
+ * handles the case internally, in which case the row is skipped. */
 static int trouble_of(const char *id)
 {
     static const struct {
@@ -82,7 +82,8 @@ static bool has(const json_t *list, const char *name)
 
 static void check_also(const char *id, const json_t *row, const json_t *also, const push_response *meaning)
 {
-    bool any = strcmp(word(row, "provider"), "any") == 0; /* an unknown 400 is treated as our own error */
+    /* Rows for any provider skip the PUSH_OUR_FAULT check, because an unknown 400 always sets that flag. */
+    bool any = strcmp(word(row, "provider"), "any") == 0;
     bool token = has(also, "new_provider_token") || (has(also, "new_access_token") && meaning->outcome == PUSH_RETRY);
     if (!any && has(also, "our_fault") != !!(meaning->also & PUSH_OUR_FAULT)) {
         fail_msg("%s: unexpected value of PUSH_OUR_FAULT", id);
@@ -107,10 +108,12 @@ static void check(const json_t *row, const push_response_context *facts, const p
     const json_t *given = json_object_get(row, "given");
     const json_t *wait = json_object_get(must, "wait_s");
     if (number(given, "number_sent", 0) != number(given, "number_now", 0)) {
-        assert_true(meaning->gone); /* applies to the registration that was used; the store keeps the newer one */
+        /* `gone` applies to the registration that the job used. The store keeps the newer one. */
+        assert_true(meaning->gone);
         return;
     }
-    if (facts->credentials && meaning->outcome != PUSH_KEEP) { /* these rows describe the waiting jobs instead */
+    /* For access token requests, the row's outcome describes the waiting jobs and not the response itself. */
+    if (facts->credentials && meaning->outcome != PUSH_KEEP) {
         assert_int_equal(meaning->outcome, strcmp(id, "oauth-down") == 0 ? PUSH_RETRY : PUSH_ACCEPTED);
         return;
     }
@@ -208,7 +211,7 @@ TEST(shortened_ttl_is_reported)
     push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201, kept for 60 s");
-    reply.ttl = "86399"; /* a second has passed */
+    reply.ttl = "86399"; /* one second less than the requested TTL is not reported */
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201");
 }
@@ -227,7 +230,8 @@ TEST(service_error_text_is_truncated_and_sanitized)
     assert_true(strlen(meaning.reason) <= PUSH_REASON_MAX);
 }
 
-/* libcurl passes on statuses of more than three digits, and a client chooses its own Web Push server. */
+/* libcurl accepts status codes of more than three digits. A client can provoke one, because it chooses its own Web Push
+ * server. */
 TEST(status_above_999_ends_the_notification)
 {
     const push_response_context cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };

@@ -37,7 +37,8 @@ TEST(offsets_match_the_c_library)
         assert_ptr_equal(push_zones_get(zones, names[i]), zone);
         setenv("TZ", names[i], 1);
         tzset();
-        for (time_t at = 0; at < 4000000000; at += 40009) { /* 1970 to 2096: transitions, then the rule */
+        /* From 1970 to 2096, which covers both the transition table and the rule for later years. */
+        for (time_t at = 0; at < 4000000000; at += 40009) {
             struct tm tm;
             localtime_r(&at, &tm);
             if (push_zone_offset(zone, at) != tm.tm_gmtoff) {

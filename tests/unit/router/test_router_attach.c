@@ -95,7 +95,8 @@ TEST_WITH(later_hello_cancels_an_earlier_attach, setup, router_teardown)
     hello(f, EDGE2, 2, 0);
     const Mesh__Replaced *replaced = router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced;
     assert_int_equal(replaced->session, 1);
-    assert_int_equal(replaced->code, FAULT_BUSY); /* not final: the later hello's token may be revoked */
+    /* The error is retryable, because the later hello's token may turn out to be revoked. */
+    assert_int_equal(replaced->code, FAULT_BUSY);
     change_store(f);
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 2);
 }
@@ -110,7 +111,7 @@ TEST_WITH(sockets_of_similar_age_must_attach_again, setup, router_teardown)
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_REPLACED)->replaced->code, FAULT_BUSY);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     router_advance(f, 100);
-    hello(f, EDGE2, 2, 400); /* consistent: the socket opened 300 ms before its first attach arrived */
+    hello(f, EDGE2, 2, 400); /* This age agrees with the first attach, which reported 300 ms and arrived 100 ms ago. */
     Mesh__Attached accepted = MESH__ATTACHED__INIT;
     MESH_MSG(response, ATTACHED, attached, &accepted);
     response.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;

@@ -1,6 +1,6 @@
-/* Tests the quota checks for a new chat. If members are stored on other shards, the router first asks their stores
- * whether they are below the per-user chat limit. If daily quotas apply, the creator's store counts the request before
- * that. */
+/* Tests the quota checks for a new chat. If members are stored on other shards, the router asks their stores whether
+ * they are below the per-user chat limit. If daily quotas apply, the creator's store counts the request before that
+ * check. */
 #include "tests/fixtures/router/shards.h"
 
 /* ann creates a group on her own shard 0, with one member on shard 1 and two on shard 2. */
@@ -227,7 +227,7 @@ TEST_WITH(exhausted_daily_quota_fails_the_request, shards_fixture_setup, router_
     assert_int_equal(answer->fault->day, MESH__SPEND_KIND__SPEND_PEOPLE);
 }
 
-/* The router adds the original's attachments to a forward, which can take it beyond MESH_WIRE_ELEMENTS. */
+/* The router adds the original's attachments to a forwarded message, which can then exceed MESH_WIRE_ELEMENTS. */
 TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -250,7 +250,7 @@ TEST_WITH(an_oversized_forward_is_rejected, shards_fixture_setup, router_teardow
     entry.seq = 1;
     entry.kind = MESH__ENTRY_KIND__ENTRY_TEXT;
     entry.attachments = mesh_arena_alloc(f->arena, MESH_WIRE_ELEMENTS * sizeof *entry.attachments);
-    while (entry.n_attachments < MESH_WIRE_ELEMENTS - 2) { /* the page and the entry count, too */
+    while (entry.n_attachments < MESH_WIRE_ELEMENTS - 2) { /* The page and the entry are the other two elements. */
         entry.attachments[entry.n_attachments++] = &file;
     }
     Mesh__Page page = MESH__PAGE__INIT;

@@ -329,7 +329,7 @@ static Mesh__Summary **list_with_entries(fixture *f, Mesh__Entry *first, Mesh__E
     return list->chats;
 }
 
-/* Each entry fits in a page, but both do not, so the second is truncated to a preview. */
+/* Either entry alone fits in a page, but not both together. The second is therefore truncated to a preview. */
 TEST_WITH(chat_list_is_limited_in_bytes, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -404,7 +404,8 @@ TEST_WITH(stalled_shard_leaves_inflight_capacity_for_the_others, shards_fixture_
     expect_list(router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->chats, 2, chats, "?n");
     send_reads(f, chats[1], sure - 1);
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
-    list_of(f, TTL_MS, 0, chats, 2); /* the first step uses the last entry, so the second step is rejected */
+    /* The first step of the request takes the last in-flight entry, so the second step is rejected. */
+    list_of(f, TTL_MS, 0, chats, 2);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     assert_int_equal(metric_of(f, "parley_router_busy_total"), 3);
 }
@@ -436,7 +437,7 @@ static void respond_full_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask
     router_feed(f, store, &msg);
 }
 
-/* The responses of the first two shards have more than MESH_WIRE_ELEMENTS together. */
+/* Together, the responses of the first two shards have more than MESH_WIRE_ELEMENTS elements. */
 TEST_WITH(pins_and_mentions_count_towards_the_element_limit, shards_fixture_setup, router_teardown)
 {
     enum { CHATS = 99 };

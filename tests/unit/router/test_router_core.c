@@ -342,12 +342,13 @@ TEST_WITH(socket_age_decides_if_attempts_are_equal_or_absent, steps_setup, route
     hello(f, EDGE1, 3, 0, 0, 0);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_REPLACED)->replaced->session, 2);
-    /* the current session has no attempt number and may be even older */
+    /* The current session has no attempt number, so socket ages decide. Its socket may be even older than this one. */
     hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0);
     expect_fault(f, EDGE2, 504, FAULT_BUSY);
     hello(f, EDGE1, 3, 0, 100, 3);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
-    hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0); /* both have now reported their age twice */
+    /* Both sockets have now reported their age twice, so the router trusts the ages. */
+    hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0);
     expect_fault(f, EDGE2, 504, FAULT_REPLACED);
 }
 

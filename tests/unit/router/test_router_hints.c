@@ -231,7 +231,8 @@ TEST_WITH(typing_is_hidden_while_a_message_request_is_pending, steps_setup, rout
     router_feed(f, STORE1, &answer);
     hints(f, ROUTER_HINTS_MS);
     send_typing(f, EDGE2, 2, "default/bob", false);
-    assert_int_equal(membership_checks(f, 0), 1); /* he may have accepted the request by now */
+    /* The router checks again, because bob may have accepted the message request by now. */
+    assert_int_equal(membership_checks(f, 0), 1);
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
     hints(f, ROUTER_HINTS_MS);
     assert_int_equal(typing_updates(f, EDGE1, &typing), 0);
@@ -349,7 +350,7 @@ TEST_WITH(ticks_get_longer_when_the_loop_is_late, steps_setup, router_teardown)
     fixture *f = *state;
     open_chat(f, EDGE1, 1, "default/ann", 2);
     mesh_ms shortest = ROUTER_HINTS_MS;
-    for (int late = 1; late >= 0; late--) { /* first overloaded, then idle */
+    for (int late = 1; late >= 0; late--) { /* The router is overloaded in the first round and idle in the second. */
         for (int i = 0; i < 8; i++) {
             send_typing(f, EDGE1, 1, "default/ann", false);
             send_typing(f, EDGE1, 1, "default/ann", true);
@@ -381,7 +382,7 @@ TEST_WITH(hints_that_do_not_fit_go_in_the_next_frame, steps_setup, router_teardo
     size_t told = 0;
     hints(f, 2 * ROUTER_HINTS_MS);
     assert_true(f->n_sent >= 2);
-    for (size_t i = 0; i < f->n_sent; i++) { /* each frame has passed the limits of mesh/wire.h */
+    for (size_t i = 0; i < f->n_sent; i++) { /* each frame was decoded, so it is within the limits of mesh/wire.h */
         told += f->sent[i].msg->hints->n_typing > 0 ? f->sent[i].msg->hints->typing[0]->n_to : 0;
     }
     assert_int_equal(told, SESSIONS);

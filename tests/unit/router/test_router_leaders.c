@@ -46,9 +46,9 @@ TEST_WITH(leader_hint_is_followed_if_usable, retry_fixture_table_setup, retry_fi
     router_leaders_up(f->leaders, S3);
     router_leaders_refused(f->leaders, S2, S1, at(0));
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
-    router_leaders_refused(f->leaders, S1, S1, at(0)); /* the hint points to the sender */
+    router_leaders_refused(f->leaders, S1, S1, at(0)); /* the leader hint names the store that sent it */
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
-    router_leaders_refused(f->leaders, S2, LONE, at(0)); /* the hint points to another shard */
+    router_leaders_refused(f->leaders, S2, LONE, at(0)); /* the leader hint names a store of another shard */
     assert_int_equal(router_leaders_target(f->leaders, 0), S3);
     router_leaders_refused(f->leaders, S3, MESH_NO_PEER, at(0)); /* round robin */
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
@@ -62,9 +62,9 @@ TEST_WITH(shard_is_full_when_a_majority_of_its_disks_are_full, retry_fixture_tab
     all_up(f);
     router_leaders_up(f->leaders, LONE);
     assert_false(router_leaders_full(f->leaders, S1, true));
-    assert_false(router_leaders_full(f->leaders, S1, true)); /* the same store counts once */
+    assert_false(router_leaders_full(f->leaders, S1, true)); /* repeated reports from one store count once */
     assert_true(router_leaders_full(f->leaders, S3, true));
-    assert_true(router_leaders_full(f->leaders, S2, false)); /* S2 has free space but is no majority */
+    assert_true(router_leaders_full(f->leaders, S2, false)); /* S2 has free space, but a majority is still full */
     assert_true(router_leaders_full(f->leaders, LONE, true));
     assert_int_equal(router_leaders_leading(f->leaders, S3, 5), MESH_OK); /* space was freed */
     assert_false(router_leaders_full(f->leaders, S2, false));
@@ -204,7 +204,8 @@ TEST_WITH(a_store_with_an_old_ring_gets_the_new_one, retry_fixture_setup, router
     up(f, LONE);
     retry_fixture_set_ring(f, S1, 7, 0);
     retry_fixture_set_ring(f, LONE, 6, 0);
-    retry_fixture_set_ring(f, LONE, 6, 0); /* no rate limit here: it may have reopened again */
+    /* Replies are not rate limited, because the store may have reopened its database again. */
+    retry_fixture_set_ring(f, LONE, 6, 0);
     assert_int_equal(router_only(f, LONE, MESH__MSG__BODY_RING)->ring->epoch, 7);
     retry_fixture_set_ring(f, LONE, 7, 0);
     retry_fixture_expect_none(f, MESH__MSG__BODY_RING);
@@ -215,7 +216,7 @@ TEST_WITH(leader_announcement_of_an_old_term_is_ignored, retry_fixture_setup, ro
     fixture *f = *state;
     retry_fixture_announce_leader(f, S2, 0, 5);
     retry_fixture_announce_leader(f, S1, 0, 4);
-    retry_fixture_announce_leader(f, S3, 7, 9); /* not its shard */
+    retry_fixture_announce_leader(f, S3, 7, 9); /* S3 is not in shard 7 */
     assert_true(retry_fixture_metric(f, "parley_router_malformed_total{node=\"router1\"} 1\n"));
     retry_fixture_send_text(f, 42, 0, 10);
     retry_fixture_expect_send(f, S2);

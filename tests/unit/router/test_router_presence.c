@@ -166,7 +166,7 @@ TEST_WITH(user_goes_from_online_to_away_to_offline, steps_setup, router_teardown
     assert_int_equal(t.people, 1);
     assert_int_equal(t.last.state, OFFLINE);
     assert_int_equal(t.last.last_seen_ms, left - left % MINUTE);
-    assert_int_equal(t.last.since_ms, 0); /* it would reveal the last seen time */
+    assert_int_equal(t.last.since_ms, 0); /* since_ms would reveal the last seen time */
 }
 
 TEST_WITH(quick_reconnect_is_invisible_to_watchers, steps_setup, router_teardown)
@@ -380,7 +380,7 @@ TEST_WITH(invisible_user_keeps_the_earlier_last_seen_time, steps_setup, router_t
     assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.last_seen_ms, 600000);
 }
 
-/* The updates exceed the frames of one tick, so the rest is sent in later ticks. */
+/* The updates do not fit in the frames of one tick, so the rest is sent in later ticks. */
 TEST_WITH(mass_disconnect_is_spread_over_several_ticks, steps_setup, router_teardown)
 {
     enum { PEOPLE = ROUTER_HINTS_FRAMES * ROUTER_HINTS_ELEMENTS + 5000 };

@@ -90,7 +90,7 @@ TEST_WITH(request_survives_a_leader_crash, retry_fixture_setup, router_teardown)
     router_core_up(f->core, S3, 6, f->now, f->out); /* S3 restarted without a down event */
     router_advance(f, ROUTER_BACKOFF_MAX_MS);
     assert_int_equal(count(f, MESH__MSG__BODY_SEND), 2);
-    size_t first = 0; /* leases go first */
+    size_t first = 0; /* skip the lease requests, which are sent first */
     while (f->sent[first].msg->body_case != MESH__MSG__BODY_SEND) {
         first++;
     }
@@ -112,9 +112,10 @@ TEST_WITH(request_moves_on_from_an_unresponsive_store, retry_fixture_setup, rout
     retry_fixture_refuse(f, S2, corr, "s1"); /* S2 still considers S1 the leader */
     router_advance(f, 2 * FIRST_PAUSE);
     corr = expect_retry(f, S1, corr);
-    retry_fixture_announce_leader(f, S3, 0, 2); /* the router does not wait for earlier attempts */
+    /* The router retries at once, without waiting for the pending attempt. */
+    retry_fixture_announce_leader(f, S3, 0, 2);
     corr = expect_retry(f, S3, corr);
-    retry_fixture_refuse(f, S1, corr, "s3"); /* late */
+    retry_fixture_refuse(f, S1, corr, "s3"); /* a late response to an earlier attempt */
     assert_int_equal(f->n_sent, 0);
     router_advance(f, 100);
     retry_fixture_expect_none(f, MESH__MSG__BODY_SEND);
@@ -213,7 +214,8 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
-    const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9; /* the shared half, plus an eighth of the reserved half */
+    /* the shared half of the limit, plus an eighth of the reserved half */
+    const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9;
     uint64_t n = 0;
     uint64_t first = 0;
     for (;; n++) {
@@ -232,8 +234,8 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
     retry_fixture_expect_send(f, S1);
 }
 
-/* Rejects the last request to S1 and asserts that S2 receives it unchanged. Then makes S1 the leader again and returns
- * the correlation ID of the attempt that it receives. */
+/* Rejects the last request to S1 and asserts that S2 receives it unchanged. Then makes S1 the leader again. Returns the
+ * correlation ID of the new attempt at S1. */
 static uint64_t expect_resend(fixture *f, Mesh__Msg__BodyCase kind, uint64_t term)
 {
     mesh_buf first = { 0 };

@@ -1,7 +1,7 @@
 /* Tests how router sessions handle stale inbox pages and ring changes, and which nodes receive the ring. */
 #include "tests/fixtures/router/router.h"
 
-enum { EDGE1, ROUTER1, STORE1, STORE2 }; /* of shard 0 and shard 1 */
+enum { EDGE1, ROUTER1, STORE1, STORE2 }; /* STORE1 is in shard 0 and STORE2 in shard 1 */
 #define BOOT 77
 #define SESSION 1
 #define USER "default/bob"
@@ -161,13 +161,13 @@ TEST_WITH(store_with_an_old_epoch_is_sent_the_ring, setup, router_teardown)
 {
     fixture *f = *state;
     set_ring(f, true);
-    assert_int_equal(count(f, MESH__MSG__BODY_RING), 2); /* the edge, and the store of the other shard */
+    assert_int_equal(count(f, MESH__MSG__BODY_RING), 2); /* sent to the edge and to the store of the other shard */
     assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch), 0);
     assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch + 1), 0);
     assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch - 1), 1);
     f->now.mono += ROUTER_RING_RESEND_MS - 1;
     assert_int_equal(rings_sent_after_message(f, STORE2, f->epoch - 1),
-                     0); /* the store may still be committing the ring */
+                     0); /* not resent yet: the store may still be committing the ring */
     f->now.mono += 1;
     assert_int_equal(rings_sent_after_message(f, STORE2, 0), 1);
     assert_int_equal(rings_sent_after_message(f, STORE1, f->epoch - 1), 0); /* shard 0 creates the rings */

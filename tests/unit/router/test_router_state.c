@@ -70,8 +70,8 @@ TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* the user has no sessions */
 }
 
-/* Runs one round of session heads. Returns the session's state head, and counts in *unsure how often the edge is told
- * to read the state. */
+/* Runs one round of session heads and returns the session's state head. *unsure counts how often the router tells the
+ * edge to read the state. */
 static uint64_t round_of_heads(fixture *f, uint64_t session, unsigned *unsure)
 {
     uint64_t head = 0;

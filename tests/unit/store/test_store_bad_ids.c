@@ -1,4 +1,5 @@
-/* IDs from other nodes that a store cannot use: too long for a key, or of another tenant. */
+/* Tests IDs from other nodes that a store cannot use, because they are too long for a key or belong to another
+ * tenant. */
 #include "tests/fixtures/store/blocks.h"
 
 static char *overlong_id(harness *r)

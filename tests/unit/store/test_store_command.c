@@ -91,9 +91,10 @@ TEST(removed_store_stays_out_until_it_is_added)
     assert_int_equal(store_consensus_voters(leader(g)->cons), 2);
     assert_int_equal(store_group_remove(leader(g)->cons, out->name, g->now), MESH_OK); /* already removed */
 
-    /* it does not know that it was removed */
+    /* The replica does not know that it was removed. */
     announce_and_lead(g, conf, out->self, out->id, MESH__REPLICA_STATE__REPLICA_MEMBER);
-    announce_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_JOINING); /* it lost its disk */
+    /* The replica lost its disk and returns with a new Raft ID. */
+    announce_and_lead(g, conf, out->self, 4711, MESH__REPLICA_STATE__REPLICA_JOINING);
     (void)role_of(leader(g), 4711, &there);
     assert_false(there);
 
@@ -176,7 +177,7 @@ TEST(feature_level_is_the_lowest_of_the_voters)
     assert_int_equal(store_group_level(stores, lead->cons), 0); /* no peer has reported its level */
     for (size_t i = 0; i < 3; i++) {
         msg.raft_id = g->r[i].id;
-        msg.level = STORE_GROUP_LEVEL + (uint32_t)i; /* a later version does not raise the level */
+        msg.level = STORE_GROUP_LEVEL + (uint32_t)i; /* peers of a later version do not raise the group's level */
         if (i != lead->self) {
             store_group_up(stores, (mesh_peer)i);
             assert_int_equal(store_group_receive(stores, (mesh_peer)i, &msg), MESH_OK);

@@ -154,7 +154,7 @@ TEST(sends_are_batched_while_a_write_is_in_flight)
     assert_true(store_core_quiet(r->core));
     assert_int_equal(fixture_rows(r, "m"), 100);
     assert_int_equal(mesh_stats_get(store_core_stats(r->core), STORE_M_ENTRIES) - entries,
-                     5); /* four entries with one send, and one with 96 */
+                     5); /* four log entries with one send each, and one with 96 sends */
     fixture_destroy(r);
 }
 

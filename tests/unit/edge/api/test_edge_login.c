@@ -241,7 +241,7 @@ EDGE_TEST(login_is_unsupported_if_accounts_are_off)
     expect_reply(w, 2, 401, "no token");
 }
 
-/* Sends a request with an API key, and responds as the store that the user is registered or not (`came`). */
+/* Sends a request with an API key and responds as the store. `came` says whether the user is registered. */
 static void by_key(world *w, uint64_t caller, const char *type, const char *body, bool came)
 {
     edge_api_keys keys = { .n = 1 };

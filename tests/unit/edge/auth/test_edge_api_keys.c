@@ -44,7 +44,7 @@ TEST(only_the_whole_key_is_found)
     for (size_t n = 0; n < strlen(one); n++) {
         assert_null(edge_api_keys_find(&keys, (mesh_slice){ (const uint8_t *)one, n }));
     }
-    memcpy(one + 7, "two", 3); /* the other key's name */
+    memcpy(one + 7, "two", 3); /* give the first key the name of the second */
     assert_null(edge_api_keys_find(&keys, slice(one)));
     edge_api_key key = named("a-name-of-thirty-two-bytes------", EDGE_RIGHT_READ);
     edge_api_key_generate(&key, longest);
@@ -131,11 +131,11 @@ TEST(permissions_are_parsed_and_printed)
     edge_permissions_print(rights, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal((char *)out.data, EDGE_PERMISSIONS_ALL);
-    assert_true(out.size <= 64 + 1); /* must fit in its column of the key file */
+    assert_true(out.size <= 64 + 1); /* the output must fit in its column of the key file */
     mesh_buf_fini(&out);
 }
 
-/* Read requests, which allow GET, need a read permission. Write requests need a stronger one. */
+/* Read requests, which may be sent with GET, need a read permission. Write requests need a stronger permission. */
 TEST(request_class_matches_its_permission)
 {
     const ProtobufCMessageDescriptor *requests = &client__request__descriptor;

@@ -1,4 +1,4 @@
-/* The table of request types must agree with proto/client.proto. */
+/* Tests that the table of request types agrees with proto/client.proto. */
 #include <stdio.h>
 #include <string.h>
 
@@ -53,7 +53,7 @@ TEST(openapi_columns_name_existing_fields)
             assert_non_null(
                 protobuf_c_message_descriptor_get_field_by_name(&client__event__descriptor, type->response));
             assert_true(type->summary[0] != '\0');
-            assert_null(strpbrk(type->summary, "\"\\\n")); /* it is not escaped for JSON */
+            assert_null(strpbrk(type->summary, "\"\\\n")); /* the summary is written to JSON without escaping */
         }
     }
 }

@@ -137,7 +137,7 @@ TEST(json_depth_and_size_are_limited)
     uint64_t id;
     char detail[96];
     mesh_buf b = { 0 };
-    /* The frame itself is one level, so x may add at most 31. */
+    /* The frame itself is one nesting level, so the field x may add at most 31 levels. */
     for (int depth = 30; depth <= 33; depth++) {
         mesh_buf_clear(&b);
         mesh_buf_puts(&b, "{\"type\":\"ping\",\"s\":\"[[[[{{{{\\\"[[\",\"x\":");
@@ -220,7 +220,8 @@ TEST(malformed_protobuf_is_rejected)
                      MESH_AGAIN);
 }
 
-/* Truncates valid frames and flips bits. Any result is acceptable if the return value and error code agree. */
+/* Truncates valid frames and flips bits in them. The reader may accept or reject each frame, but its return value must
+ * agree with the error code. */
 TEST(corrupted_frames_are_handled_safely)
 {
     mesh_rand r = { 99 };

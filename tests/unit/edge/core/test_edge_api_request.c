@@ -343,7 +343,8 @@ EDGE_TEST(http_requests_count_against_the_user_rate_limit)
     assert_int_equal(count_limited(w, 600, "", w->token), 101);
 }
 
-/* The app may message all its users, so only the tenant limit applies. A request with `as` has that user's limit. */
+/* An app may message all its users, so only the tenant's rate limit applies to it. A request with `as` is subject to
+ * the rate limit of that user. */
 EDGE_TEST(app_user_is_exempt_from_the_user_rate_limit)
 {
     world *w = *state;

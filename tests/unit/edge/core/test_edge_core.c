@@ -51,7 +51,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
              (unsigned long long)id);
     assert_string_equal(read_output(w, id), want);
     assert_mesh_idle(w);
-    /* The next entry is head + 1. The client may ack head itself, because the resync started it there. */
+    /* The next entry is head + 1. The client may ack head itself, because the resync set its cursor there. */
     live(w, ROUTER1, &id, 1, 11, "hi");
     message_text(want, 11, "hi");
     assert_string_equal(read_output(w, id), want);
@@ -63,7 +63,7 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
 EDGE_TEST(replay_ends_with_live)
 {
     world *w = *state;
-    edge_session_id id = open_socket(w, EDGE_JSON, w->token); /* the token comes with the socket */
+    edge_session_id id = open_socket(w, EDGE_JSON, w->token); /* the token is part of the WebSocket upgrade */
     send_json(w, id, "{\"type\":\"hello\",\"device\":\"phone\",\"cursor\":{\"era\":\"" ERA_TEXT "\",\"inbox_seq\":7}}");
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(ask->attach->has_cursor && ask->attach->era == ERA && ask->attach->after == 7 && ask->attach->fresh);
@@ -342,7 +342,8 @@ EDGE_TEST(message_size_limit_is_raised_after_hello)
     assert_error(w, id, 0, FAULT_MALFORMED);
     assert_int_equal(edge_core_input_max(w->core, id), EDGE_HELLO_FRAME_MAX);
     send_json(w, id, "{\"type\":\"hello\",\"device\":\"x\"}");
-    assert_int_equal(edge_core_input_max(w->core, id), EDGE_FRAME_MAX); /* for requests that directly follow hello */
+    /* The limit is raised at once, because requests may directly follow hello. */
+    assert_int_equal(edge_core_input_max(w->core, id), EDGE_FRAME_MAX);
     edge_collect(w);
     id = login(w);
     assert_int_equal(edge_core_input_max(w->core, id), EDGE_FRAME_MAX);

@@ -133,7 +133,7 @@ EDGE_TEST(received_but_unstored_entries_are_not_resent)
     assert_int_equal(reply(w, 3, &has), 200);
     assert_true(output_has(w, "\"pong\"") && !output_has(w, "\"welcome\"") && !output_has(w, "\"inbox_seq\":11"));
     edge_turn(w);
-    assert_mesh_idle(w); /* they are not acknowledged either */
+    assert_mesh_idle(w); /* entries that the client has not stored are not acknowledged */
     has.held = 12;       /* the client received entry 12 in an earlier session */
     poll_on(w, 4, &has, "{\"type\":\"ping\",\"id\":6}");
     assert_int_equal(reply(w, 4, &has), 200);
@@ -179,7 +179,7 @@ EDGE_TEST(poll_and_idle_session_time_out)
     advance_clock(w, 1500);
     assert_int_equal(reply(w, 0, NULL), 0);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    size_t n = edge_collect(w); /* includes attaches, because the test sends no heads */
+    size_t n = edge_collect(w); /* also has repeated attaches, because the test sends no session heads */
     assert_int_equal(w->sent[n - 1].msg->body_case, MESH__MSG__BODY_DETACH);
 }
 
@@ -252,7 +252,8 @@ EDGE_TEST(polls_count_against_the_frame_rate_limit)
     assert_int_equal(edge_metric(w, "parley_edge_limited_total{node=\"edge1\"}"), limited + 1);
 }
 
-/* If each poll reaches another edge and returned right after welcome, the client would never receive any events. */
+/* If every poll reached a different edge and returned right after welcome, the client would never receive any
+ * events. */
 EDGE_TEST(patient_poll_waits_for_events_after_welcome)
 {
     world *w = *state;
@@ -278,7 +279,7 @@ EDGE_TEST(patient_poll_waits_for_events_after_welcome)
         assert_true(output_has(w, "\"welcome\"") && output_has(w, "\"live\""));
         assert_true(output_has(w, "\"pong\"") == (caller == 2) && output_has(w, "\"inbox_seq\":11") == (caller == 3));
         edge_turn(w);
-        edge_collect(w); /* acks */
+        edge_collect(w); /* discard the acks */
     }
 }
 

@@ -284,7 +284,7 @@ EDGE_TEST(messages_include_the_confirmed_profile_name)
     assert_string_equal(msg->profile->name, "\xc3\x84nn");
     uint64_t corr = msg->corr;
     send_json(w, id, "{\"type\":\"send\",\"id\":2,\"to\":\"bob\",\"client_msg_id\":\"m\",\"body\":\"x\"}");
-    /* not before the store confirms it */
+    /* The new name is not used until the store confirms it. */
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->user_name, "");
     done(w, corr);
     assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":1}\n");
@@ -345,7 +345,7 @@ EDGE_TEST(protobuf_requests_work_like_json)
     mesh_buf_fini(&frame);
     assert_int_equal(edge_collect(w), 2);
     uint64_t corr = w->sent[0].msg->corr;
-    read_output(w, id); /* the error about the last byte */
+    read_output(w, id); /* discard the error for the trailing byte */
     sent(w, corr, "default/room");
     read_output(w, id);
     mesh_arena *arena = mesh_arena_new();

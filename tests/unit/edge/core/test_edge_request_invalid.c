@@ -331,11 +331,12 @@ static mesh_ms flood(world *w, const char *device, unsigned times)
 EDGE_TEST(sustained_flood_is_closed)
 {
     world *w = *state;
-    /* the burst of 500 drains at 4 per step, then violations grow by 3 per step to 1,000 */
+    /* The burst of 500 is used up at 4 tokens per step. Violations then grow by 3 per step until they reach 1,000. */
     assert_in_range(flood(w, "b", 5), 4000, 5000);
     assert_in_range(flood(w, "c", 10), 1500, 2000);
     assert_in_range(flood(w, "d", 100), 100, 200);
-    assert_int_equal(flood(w, "e", 2), 0); /* half are rejected, but violations decay just as fast */
+    /* Half of the frames are rejected, but the violation count decays as fast as it grows. */
+    assert_int_equal(flood(w, "e", 2), 0);
     assert_int_equal(flood(w, "f", 1), 0);
     assert_int_equal(edge_metric(w, "parley_edge_closed_total{node=\"edge1\",reason=\"flood\"}"), 3);
 }

@@ -138,7 +138,7 @@ EDGE_TEST(changes_are_sent_as_state_events)
                                             "\",\"state_seq\":3,\"status\":{\"show\":\"away\"}}\n");
 }
 
-/* This also applies to a client without the `state` feature. */
+/* The edge tracks this setting even for a client without the `state` feature. */
 EDGE_TEST(edge_tracks_whether_the_user_hides_last_seen)
 {
     world *w = *state;

@@ -211,7 +211,7 @@ EDGE_TEST(message_is_forwarded_after_its_file_is_marked)
     assert_mesh_idle(w);
 }
 
-/* Otherwise, if the client did not retry, the stored message would lose its file after a day. */
+/* If the message were stored without the mark and the client did not retry, its file would be deleted after a day. */
 EDGE_TEST(message_is_rejected_if_its_file_cannot_be_marked)
 {
     world *w = *state;
@@ -257,7 +257,8 @@ EDGE_TEST(later_messages_do_not_overtake_an_attachment)
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
 }
 
-/* When the disk stalls, the queue of marks is limited, and a message that does not fit is not forwarded. */
+/* The queue of pending usage marks is limited. If it fills because the disk stalls, further messages are not sent to
+ * the store. */
 EDGE_TEST(pending_marks_are_limited)
 {
     world *w = *state;
@@ -326,7 +327,7 @@ static void respond_with_original(world *w, char *ref)
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-/* Otherwise, after an edge crash without a client retry, the file would be deleted with the original message. */
+/* Otherwise, if the edge crashed and the client did not retry, the file would be deleted with the original message. */
 EDGE_TEST(forward_is_sent_after_its_files_are_marked)
 {
     world *w = *state;
@@ -346,7 +347,8 @@ EDGE_TEST(forward_is_sent_after_its_files_are_marked)
     assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
 }
 
-/* The store decides, because it may have stored the forward while the original still existed. */
+/* The edge lets the store decide: an earlier attempt may have stored the forwarded message while the original still
+ * existed. */
 EDGE_TEST(forward_is_sent_even_if_the_original_is_not_found)
 {
     world *w = *state;

@@ -182,7 +182,7 @@ TEST_WITH(unusable_replacement_texts_do_not_pause_the_hook, setup, world_teardow
     assert_int_equal(edge_metric(w, "parley_edge_before_failing"), 0);
 }
 
-/* While the webhook is failing, only one probe message after each backoff delay waits for it. */
+/* While the webhook is failing, messages bypass it. After each backoff delay, one message is sent to it as a probe. */
 TEST_WITH(failing_webhook_is_bypassed_with_backoff, setup, world_teardown)
 {
     world *w = *state;
@@ -350,7 +350,8 @@ TEST_WITH(group_names_and_avatars_are_moderated_if_configured, setup, world_tear
     send_json(w, id,
               "{\"id\":6,\"type\":\"chat.create\",\"client_msg_id\":\"c\",\"name\":\"rude\",\"members\":[\"bob\"]}");
     assert_string_equal(next_of(w, MESH__MSG__BODY_CHAT_CREATE, &ticket)->chat_create->name, "rude");
-    respond(w, ticket, EDGE_VERDICT_CHANGE, "kind"); /* only messages can be changed, so before_default applies */
+    /* A webhook can change only messages. This verdict is invalid, so before_default applies. */
+    respond(w, ticket, EDGE_VERDICT_CHANGE, "kind");
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE);
 
     /* These requests add no visible content. */

@@ -142,7 +142,8 @@ TEST(every_line_of_a_head_must_end_with_crlf)
     assert_int_equal(edge_http_head_parse(text(good), &head, &size), MESH_OK);
     assert_string_equal(good + size, "{}");
     for (size_t i = 0; i < size; i++) {
-        if (good[i] == '\r' || good[i] == '\n') { /* remove it, with and without a later empty line */
+        /* Remove this byte, and parse the result with and without another empty line. */
+        if (good[i] == '\r' || good[i] == '\n') {
             char bad[sizeof good + 4];
             snprintf(bad, sizeof bad, "%.*s%s\r\n\r\n", (int)i, good, good + i + 1);
             malformed(bad, strlen(bad));
@@ -200,7 +201,7 @@ TEST(origin_is_checked_against_the_host_and_allow_list)
         { "http://chat.example:8080", "", 101 },
         { "HTTPS://Chat.Example:8080", "", 101 },
         { "http://chat.example", "", 101 },       /* the proxy put its own port into Host */
-        { "https://chat.example:8443", "", 101 }, /* or omitted the port */
+        { "https://chat.example:8443", "", 101 }, /* the proxy omitted the port from Host */
         { "http://chat.example:8080.evil", "", 403 },
         { "http://evil/chat.example:8080", "", 403 },
         { "chat.example:8080", "", 403 },

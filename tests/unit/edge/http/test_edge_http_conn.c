@@ -282,7 +282,8 @@ static void expect_answer(int fd, const char *text)
     assert_non_null(strstr(reply, text));
 }
 
-/* The second request starts in the same packet as the first one and waits until that is answered. */
+/* The second request starts in the same packet as the first one. It is not processed until the first one is
+ * answered. */
 TEST_WITH(pipelined_requests_are_answered_in_order, setup, teardown)
 {
     fixture *f = *state;
@@ -355,7 +356,7 @@ TEST_WITH(client_may_disconnect_during_a_long_poll, setup, teardown)
     static const char poll[] = "POST /v1/poll HTTP/1.1\r\nHost: a\r\n\r\n";
     int fd = call(f, poll, sizeof poll - 1);
     turn(f);
-    tick_after(f, 10 * EDGE_HTTP_CONN_REPLY_MS); /* the core controls this timeout */
+    tick_after(f, 10 * EDGE_HTTP_CONN_REPLY_MS); /* does not apply: the core times out long polls */
     assert_true(f->open == 1 && f->n_asked == 1 && f->n_gone == 0);
     close(fd);
     turn(f);

@@ -28,7 +28,8 @@ EDGE_TEST(attach_is_retried_until_it_succeeds)
         assert_true(again->attach->fresh);
         corr = again->corr;
     }
-    const char *told = read_output(w, id); /* only disk_full is reported, because it needs an operator */
+    /* Only disk_full is reported to the client, because an operator must fix it. */
+    const char *told = read_output(w, id);
     assert_non_null(strstr(told, "\"disk_full\""));
     assert_null(strstr(strstr(told, "\"disk_full\"") + 1, "\"error\""));
     fault(w, ROUTER1, first, FAULT_REPLACED); /* a response to an abandoned attempt is ignored */
@@ -167,7 +168,7 @@ EDGE_TEST(replaced_session_is_closed)
     r.session = id;
     r.code = FAULT_REPLACED;
     MESH_MSG(msg, REPLACED, replaced, &r);
-    feed_mesh(w, ROUTER2, &msg); /* not its router */
+    feed_mesh(w, ROUTER2, &msg); /* not the session's router */
     assert_string_equal(read_output(w, id), "");
     feed_mesh(w, ROUTER1, &msg);
     assert_error(w, id, 0, FAULT_REPLACED);
@@ -175,7 +176,7 @@ EDGE_TEST(replaced_session_is_closed)
     edge_core_closed(w->core, id, w->now, w->out);
 
     edge_collect(w);
-    id = login(w); /* also as the response to an attach */
+    id = login(w); /* The same error can also be the response to an attach. */
     edge_core_up(w->core, ROUTER1, 104, w->now, w->out);
     edge_turn(w);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_REPLACED);

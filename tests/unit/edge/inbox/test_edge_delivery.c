@@ -100,15 +100,15 @@ EDGE_TEST(session_heads_reveal_a_lost_last_entry)
     heads(w, ROUTER1, id, 10);
     heads(w, ROUTER1, id, 11);
     edge_turn(w);
-    assert_mesh_idle(w); /* the first time, the entry may be in flight */
+    assert_mesh_idle(w); /* after the first head, entry 11 may still be in flight */
     live(w, ROUTER1, &id, 1, 11, "x");
     heads(w, ROUTER1, id, 12);
     edge_turn(w);
-    assert_mesh_idle(w); /* there was progress */
+    assert_mesh_idle(w); /* an entry arrived since the last head, so the session is not stalled */
     send_json(w, id, "{\"type\":\"ping\",\"id\":3}");
     assert_non_null(
         strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":3,\"inbox_head\":12,\"server_time_ms\":1800000000000}"));
-    heads(w, ROUTER2, id, 12); /* not its router */
+    heads(w, ROUTER2, id, 12); /* not the session's router */
     edge_turn(w);
     assert_mesh_idle(w);
     heads(w, ROUTER1, id, 12);
@@ -139,7 +139,7 @@ EDGE_TEST(session_without_credit_is_not_considered_stuck)
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
 }
 
-/* The router may have dropped the session, and its notification may have been lost. */
+/* The router may have dropped the session, and its message about that may have been lost. */
 EDGE_TEST(session_missing_from_router_heads_reattaches)
 {
     world *w = *state;
@@ -154,7 +154,7 @@ EDGE_TEST(session_missing_from_router_heads_reattaches)
     }
     heads(w, ROUTER1, id + 1, 13);
     advance_clock(w, EDGE_ROUTER_SILENCE_MS - 200);
-    heads(w, ROUTER2, id, 13); /* not its router */
+    heads(w, ROUTER2, id, 13); /* not the session's router */
     assert_mesh_idle(w);
     advance_clock(w, 400);
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
@@ -334,7 +334,7 @@ EDGE_TEST(ready_list_returns_each_session_once)
     live(w, ROUTER1, ids, 3, 12, "y");
     for (int i = 0; i < 3; i++) {
         assert_true(edge_core_next_ready(w->core, &got));
-        assert_true(got == ids[i]); /* once each */
+        assert_true(got == ids[i]); /* each session is returned once */
     }
     assert_false(edge_core_next_ready(w->core, &got));
     uint16_t code;
@@ -346,7 +346,8 @@ EDGE_TEST(ready_list_returns_each_session_once)
     assert_int_equal(edge_core_pending(w->core, ids[1], &code, &reason).size, 10);
     edge_core_wrote(w->core, ids[1], 10, w->now, w->out);
     assert_false(edge_core_next_ready(w->core, &got));
-    live(w, ROUTER1, ids, 3, 13, "z"); /* the other sessions were already handed to the I/O layer */
+    /* The other two sessions were already handed to the I/O layer, so only ids[1] becomes ready. */
+    live(w, ROUTER1, ids, 3, 13, "z");
     assert_true(edge_core_next_ready(w->core, &got) && got == ids[1]);
     assert_false(edge_core_next_ready(w->core, &got));
 }

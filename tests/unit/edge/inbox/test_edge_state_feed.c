@@ -195,7 +195,7 @@ EDGE_TEST(session_heads_reveal_lost_updates)
     assert_mesh_idle(w);
 }
 
-/* Like entries, state stays in the store until the client has read half of its send queue. */
+/* Like inbox entries, state changes are not fetched from the store until the client has read half of its send queue. */
 EDGE_TEST(full_send_queue_delays_state)
 {
     world *w = *state;

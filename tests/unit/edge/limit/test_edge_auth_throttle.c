@@ -5,7 +5,7 @@
 #include "edge/limit/rate_ip.h"
 #include "tests/fixtures/edge/edge.h"
 
-enum { NOBODY, OFFICE, HOME }; /* addresses; NOBODY has no limit */
+enum { NOBODY, OFFICE, HOME }; /* client addresses; NOBODY is exempt from the limits */
 
 /* Sets the per-address rates and resets the throttle. */
 static void set_limits(world *w, const char *hellos, const char *refused, const char *passwords)

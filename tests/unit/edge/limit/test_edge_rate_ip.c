@@ -43,7 +43,7 @@ TEST(address_zero_and_rate_zero_are_unlimited)
 {
     edge_rate_ip *rates = make();
     assert_int_equal(spend(rates, 0, EDGE_ADDRESS_HELLO, START), 100000);
-    assert_int_equal(spend(rates, 7, EDGE_ADDRESS_PASSWORD, START), 100000); /* its rate is 0 */
+    assert_int_equal(spend(rates, 7, EDGE_ADDRESS_PASSWORD, START), 100000); /* the rate for this kind is 0 */
     edge_rate_ip_destroy(&rates);
 }
 

@@ -74,13 +74,14 @@ EDGE_TEST(sessions_of_a_user_share_one_token_bucket)
     unsigned n[2];
     assert_true(send_one(w, ids[1], 0));
     assert_true(send_burst(w, ids[0], 0) > BURST - 5);
-    assert_true(send_one(w, ids[1], 0)); /* the session keeps its own share */
+    assert_true(send_one(w, ids[1], 0)); /* the first session cannot use up this session's share */
     send_burst(w, ids[1], 0);
     advance_clock(w, 10000);
     send_burst(w, ids[0], 0);
     send_burst(w, ids[1], 0);
     send_from_both(w, ids, 20, n);
-    assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE); /* the bucket started below zero */
+    /* The bursts above left the token bucket below zero. */
+    assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE);
     assert_true(n[0] > 20 * RATE / 3 && n[1] > 20 * RATE / 3);
 }
 
@@ -93,7 +94,7 @@ EDGE_TEST(rate_is_divided_among_sessions_on_other_edges)
     Mesh__SessionHeads heads_of = MESH__SESSION_HEADS__INIT;
     target.session = id;
     target.inbox_seq = 10;
-    target.sessions = 4; /* three are at other edges */
+    target.sessions = 4; /* three of the user's sessions are at other edges */
     heads_of.heads = list;
     heads_of.n_heads = 1;
     MESH_MSG(msg, SESSION_HEADS, session_heads, &heads_of);
@@ -263,7 +264,8 @@ EDGE_TEST(login_cost_grows_with_the_backlog)
     assert_in_range(connect_all(*state, 5000), BURST / 120, BURST / 120 + 1);
 }
 
-/* The I/O layer reads the clock once per turn, and again for input that arrives during the turn. */
+/* The I/O layer reads the clock once per turn, and again for input that arrives during the turn. The limiter can
+ * therefore see a time that is earlier than the previous one. */
 TEST(a_limit_accepts_an_earlier_time)
 {
     edge_token_bucket limit;
@@ -272,6 +274,6 @@ TEST(a_limit_accepts_an_earlier_time)
     assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1000, &after_ms));
     assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 999, &after_ms));
     assert_false(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1000,
-                                        &after_ms)); /* no millisecond counts twice */
+                                        &after_ms)); /* no millisecond refills the bucket twice */
     assert_true(edge_token_bucket_take(&limit, 1000, 2, EDGE_TOKEN_BUCKET_REQUEST, 1001, &after_ms));
 }

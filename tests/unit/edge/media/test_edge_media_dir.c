@@ -126,7 +126,8 @@ TEST(unreferenced_file_is_deleted_after_a_day)
     expect_file(p, "cat");
 }
 
-/* In that format, "?" means that a message was sent and "-" that it was rejected. Other lines have a chat and a seq. */
+/* In the earlier format, "?" means that a message was sent and "-" that it was rejected. Other lines have a chat and a
+ * seq. */
 TEST(usage_records_of_earlier_releases_are_honored)
 {
     edge_media_metadata file;
@@ -222,7 +223,7 @@ TEST(file_is_deleted_days_after_its_last_message)
 {
     edge_media_use uses[4];
     place *p = begin();
-    mesh_ms now = mesh_clock_now().wall; /* usage records have the file system's time */
+    mesh_ms now = mesh_clock_now().wall; /* usage records are dated by the file system's real clock */
     now = (now > MADE ? now : MADE) + 48 * HOUR;
     put(p, "cat");
     add_reference(p, "m1");
@@ -265,7 +266,7 @@ TEST(every_due_file_is_eventually_checked)
         assert_int_equal(edge_media_dir_finish(&p->dir, use.id, &part), MESH_OK);
         assert_int_equal(edge_media_usage_add(&p->dir, &use), MESH_OK);
     }
-    for (unsigned i = 0; i < FILES; i += AT_ONCE) { /* all are due again each time */
+    for (unsigned i = 0; i < FILES; i += AT_ONCE) { /* In each round, all files are due for a check again. */
         now += EDGE_MEDIA_CHECK_MS;
         size_t n = due(p, now, uses, AT_ONCE);
         assert_int_equal(n, AT_ONCE);
@@ -323,7 +324,7 @@ TEST(one_incorrect_clock_does_not_affect_retention)
             wrong = edge_media_clock_now(&p->dir, i > 0 ? wrong + HOUR / 2 : 0, now + off);
             assert_true(right == now && wrong == now);
         }
-        /* The correct edge stops. The incorrect clock is trusted only after three days. */
+        /* The edge with the correct clock stops. The incorrect clock is trusted only after three days. */
         for (int i = 0; i < 71; i++, now += HOUR) {
             wrong = edge_media_clock_now(&p->dir, wrong + HOUR, now + off);
             assert_true(wrong >= now && wrong < now + 2 * HOUR);

@@ -23,13 +23,14 @@ TEST(object_names_are_extracted_from_a_listing)
     memset(mesh_buf_grow(&far, EDGE_MEDIA_OBJECT_SIZE), 'x', EDGE_MEDIA_OBJECT_SIZE);
     mesh_buf_puts(&far, "</Key>");
     xml = mesh_buf_slice(&far);
-    assert_true(edge_media_s3_list_next(&xml, name)); /* a foreign name; its prefix is enough to continue after it */
+    /* An overlong name that parley did not create is truncated. The prefix is enough to continue the listing. */
+    assert_true(edge_media_s3_list_next(&xml, name));
     assert_true(strlen(name) > EDGE_MEDIA_OBJECT_SIZE - 8);
     assert_false(edge_media_s3_list_next(&xml, name));
     mesh_buf_fini(&far);
 }
 
-/* With an escaped name, the next page could start before this one, and the listing would never end. */
+/* If a name stayed escaped, the next page could start before the current one, and the listing would never end. */
 TEST(xml_entities_in_names_are_decoded)
 {
     static const char *const names[][2] = {

@@ -74,7 +74,7 @@ EDGE_TEST(typing_goes_to_the_router_and_back)
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);
     assert_string_equal(read_output(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"bob\"]}\n");
     frame.number++;
-    hint(w, ROUTER1, frame, &id, 1, "default/alice", 78); /* her other device */
+    hint(w, ROUTER1, frame, &id, 1, "default/alice", 78); /* alice is typing on another device */
     assert_string_equal(read_output(w, id), "{\"type\":\"typing\",\"chat\":\"room\",\"users\":[\"alice\"]}\n");
     frame.number++;
     hint(w, ROUTER1, frame, &id, 1, "default/alice", id); /* a session does not see its own typing */
@@ -132,7 +132,8 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
     assert_int_equal(edge_metric(w, "parley_edge_hints_missed_total"), 1);
     frame.number = 9;
-    hint(w, ROUTER1, frame, NULL, 0, NULL, 0); /* a second refocus is delayed */
+    /* after another lost frame, the edge waits before it repeats the focus */
+    hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS - 1);
     assert_mesh_idle(w);
     advance_clock(w, 1);

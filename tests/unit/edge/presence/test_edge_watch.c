@@ -106,7 +106,7 @@ EDGE_TEST(watch_subscribes_and_delivers_permitted_updates)
     hint(w, (frame){ .number = 4, .user = "default/cyd", .state = ONLINE }); /* alice has no permission for cyd */
     assert_string_equal(read_output(w, id), "");
     advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
-    assert_left(w, "default/cyd", 0); /* no watcher on this edge has any */
+    assert_left(w, "default/cyd", 0); /* no watcher on this edge has a permission for cyd */
 }
 
 EDGE_TEST(new_watch_list_replaces_the_old_one)
@@ -182,7 +182,7 @@ EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
         set_watch_list(w, ids[i], "\"bob\"");
         read_output(w, ids[i]);
     }
-    for (uint64_t i = 0; i < 3; i++) { /* each has different permissions */
+    for (uint64_t i = 0; i < 3; i++) { /* each watcher has different permissions */
         hint(w, (frame){ i + 1, i == 0 ? "default/bob" : NULL, ONLINE, 60000, ids[i], 1,
                          (const char *[]){ ALL, "\x02", NOBODY }[i], NULL });
     }
@@ -196,12 +196,13 @@ EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
     edge_core_closed(w->core, ids[0], w->now, w->out);
     advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
     assert_int_equal(edge_collect(w), 2);
-    const Mesh__Watch *watch = w->sent[1].msg->watch; /* the others may not see that he is online */
+    const Mesh__Watch *watch = w->sent[1].msg->watch; /* the remaining watchers may not see that he is online */
     assert_int_equal(watch->left.len, 1);
     assert_int_equal(watch->left.data[0], PRESENCE_MAY_LAST_SEEN);
 }
 
-/* After a visibility change, the router confirms one client first. Its updates must not reach the other client yet. */
+/* After a visibility change, the router confirms the permissions of one client first. The presence updates that follow
+ * must not reach the other client yet. */
 EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
 {
     world *w = *state;
@@ -221,7 +222,7 @@ EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
     assert_string_equal(read_output(w, ids[1]), "");
     hint(w, (frame){ .number = 5, .session = ids[1], .list = 1, .may = ALL });
     assert_non_null(strstr(read_output(w, ids[1]), "\"away\""));
-    /* The same applies if the frame with `again` was lost. */
+    /* The edge also subscribes again if the frame with the `again` flag was lost. */
     edge_collect(w);
     hint(w, (frame){ .number = 7, .user = "default/bob", .state = ONLINE });
     advance_clock(w, EDGE_WATCH_TICK_MS);
@@ -402,7 +403,8 @@ EDGE_TEST(watched_user_needs_at_most_64_bytes)
     assert_true(each > 16 && each <= 64);
 }
 
-/* After a lost frame, all clients subscribe again within a second, a limited number per tick. */
+/* After a lost frame, all clients subscribe again within a second. Each tick sends a limited number of
+ * subscriptions. */
 EDGE_TEST(resubscription_after_a_lost_frame_is_paced)
 {
     world *w = *state;

@@ -1,4 +1,4 @@
-/* Requests wait until the user's store has accepted the session's token. */
+/* Tests that requests wait until the user's store has accepted the session's token. */
 #include "edge/inbox/attach.h"
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"

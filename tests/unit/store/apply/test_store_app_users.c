@@ -80,7 +80,8 @@ TEST(app_user_has_no_chat_limit)
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);
-    assert_false(app_of(r)->asleep); /* loading a placeholder user would read all its chats */
+    /* The app must not be a placeholder user, because loading one reads all its chats. */
+    assert_false(app_of(r)->asleep);
     ASSERT_FAULT(fixture_send(r, "app", fixture_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_KIND(send_with_app(r, "app", "bob"), SENT);

@@ -142,7 +142,8 @@ TEST(chat_cache_evicts_beyond_its_member_limit)
 {
     enum { EACH = 1000, CHATS = STORE_CHATS_MEMBERS_MAX / EACH };
     cache c = cache_new();
-    for (unsigned i = 0; i < CHATS; i++) { /* each chat counts as its members plus 2: exactly the limit */
+    /* Each chat counts as its number of members plus 2. These chats fill the cache exactly. */
+    for (unsigned i = 0; i < CHATS; i++) {
         add_chat(&c, i, EACH - 2);
     }
     save_chat(&c, 0);
@@ -295,10 +296,11 @@ TEST(row_cache_evicts_beyond_its_limit)
     assert_true(is_hot(fsm->rows, STORE_ROWS_HOT - 1, false));
     assert_true(is_hot(fsm->rows, 0, false)); /* just used, so 1 is now the oldest */
     put_hot(fsm->rows, STORE_ROWS_HOT);
-    assert_true(is_hot(fsm->rows, 1, false)); /* no eviction during an entry; now 2 is the oldest */
+    /* Rows are not evicted until the log entry ends. Row 2 is now the oldest. */
+    assert_true(is_hot(fsm->rows, 1, false));
     assert_true(store_rows_commit(fsm->rows) > 0);
-    assert_false(is_hot(fsm->rows, 2, false)); /* read from disk without caching */
-    assert_false(is_hot(fsm->rows, 2, true));  /* cached, exceeding the limit until the entry ends */
+    assert_false(is_hot(fsm->rows, 2, false)); /* 2 was evicted; this read does not cache it */
+    assert_false(is_hot(fsm->rows, 2, true));  /* caches 2, exceeding the limit until the entry ends */
     assert_true(is_hot(fsm->rows, 0, false));
     assert_true(is_hot(fsm->rows, 1, false));
     assert_true(is_hot(fsm->rows, 3, false));

@@ -230,7 +230,7 @@ TEST(own_message_clears_the_unread_count)
     assert_int_equal(head(r, "bob", chat)->unread, 2);
     fixture_send_direct(r, "bob", "ann", "three"); /* not in bob's inbox yet, so his own_count is still 0 */
     assert_int_equal(head(r, "bob", chat)->unread, 0);
-    /* her own messages are tracked by her inbox, which is empty here */
+    /* Her own messages count as unread here, because only her inbox tracks them and it is empty. */
     assert_int_equal(head(r, "ann", chat)->unread, 3);
     fixture_destroy(r);
 }
@@ -335,7 +335,7 @@ TEST(chats_per_user_are_limited)
     harness *r = fixture_ready();
     fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* "bobs" and g1 make up the rest */
+    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* The chats "bobs" and g1 bring bob to the limit. */
         char chat[16];
         snprintf(chat, sizeof chat, "x%u", i);
         append(r, chat, 1, "bob");

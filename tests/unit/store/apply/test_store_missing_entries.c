@@ -75,7 +75,7 @@ TEST(inbox_row_of_a_missing_entry_has_no_body)
     harness *r = with_messages(&chat);
     assert_int_equal(fixture_inbox(r, "bob", 0, 10)->entries[1]->entry->body.len, strlen(long_text));
     change_entry(r, chat, 2, NULL);
-    uint64_t before = missing_count(r); /* the outbox has already looked it up */
+    uint64_t before = missing_count(r); /* may be nonzero: the outbox also looks up the entry */
     Mesh__InboxPage *page = fixture_inbox(r, "bob", 0, 10);
     assert_int_equal(page->n_entries, 3);
     const Mesh__Entry *entry = page->entries[1]->entry;
@@ -217,7 +217,7 @@ TEST(pending_deliveries_skip_a_missing_entry)
     fixture_destroy(r);
 }
 
-/* The same for an outbox row that a new leader finds. */
+/* An entry can also be missing for an outbox row that a new leader finds. */
 TEST(outbox_row_of_a_missing_entry_is_completed)
 {
     const char *chat;
@@ -260,7 +260,8 @@ TEST(slot_moves_without_a_missing_body)
     fixture_destroy(r);
 }
 
-/* The same requests, but the row exists and cannot be decoded, so this disk cannot be trusted. */
+/* Sends the same requests as the tests above, but the row exists and cannot be decoded. The store can therefore no
+ * longer trust its disk. */
 TEST(unreadable_entry_stops_the_store)
 {
     for (int i = 0; i < 4; i++) {

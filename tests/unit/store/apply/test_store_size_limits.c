@@ -208,7 +208,8 @@ TEST(member_rows_per_chat_are_limited)
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "4", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
     ASSERT_KIND(fixture_edit(r, "ann", "g1", "5", MESH__EDIT_OP__EDIT_REMOVE, "dan"), SENT);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "6", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
-    ASSERT_KIND(fixture_edit(r, "ann", "g1", "7", MESH__EDIT_OP__EDIT_ADD, "dan f00007"), SENT); /* no new rows */
+    /* former members reuse their rows */
+    ASSERT_KIND(fixture_edit(r, "ann", "g1", "7", MESH__EDIT_OP__EDIT_ADD, "dan f00007"), SENT);
     ASSERT_KIND(fixture_post_text(r, "f00007", "g1", "here again"), SENT);
     fixture_close(r); /* a chat at the limit can be loaded */
     fixture_open(r);
@@ -273,7 +274,7 @@ TEST(log_entry_is_closed_at_its_size_limit)
     store_batch_destroy(&gather);
 }
 
-/* A replica that applied them all in one turn would be unresponsive for too long. */
+/* If a replica applied all large entries in one turn, it would be unresponsive for too long. */
 TEST(only_one_large_entry_is_applied_per_turn)
 {
     enum { SIZE = 200000, N = 4 };

@@ -124,7 +124,8 @@ TEST(leaving_slot_rejects_requests)
     fixture_destroy(r);
 }
 
-/* The destination shard may have voters that do not support store/apply/model/placeholder_user.h. */
+/* The destination shard may have voters of an older version that does not support placeholder users
+ * (store/apply/model/placeholder_user.h). */
 TEST(placeholder_user_gets_full_rows_before_a_move)
 {
     harness *r = sharded();
@@ -290,8 +291,8 @@ TEST(incoming_slot_keeps_its_order_and_era)
     fixture_destroy(r);
 }
 
-/* An entry's rows are not readable until the entry ends, so an append in the same entry as the last part is
- * rejected. */
+/* The rows that a log entry writes are not readable until that entry ends. An append is therefore rejected if it shares
+ * a log entry with the last part of an incoming slot. */
 TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
 {
     harness *r = sharded();
@@ -335,7 +336,7 @@ TEST(arrived_slot_is_announced_until_the_map_has_it)
         assert_true(set->map_set->slot == slot && set->map_set->shard == 0 && set->map_set->move == 3);
     }
     fixture_clear_seen(r);
-    fixture_lease(r, FIXTURE_R2, 22, false); /* a new ring without the move triggers it at once */
+    fixture_lease(r, FIXTURE_R2, 22, false); /* A new ring that lacks the move triggers an announcement at once. */
     fixture_run(r);
     fixture_sleep(r, 100);
     assert_non_null(last_sent(r, MESH__MSG__BODY_MAP_SET));

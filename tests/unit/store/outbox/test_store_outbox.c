@@ -151,7 +151,7 @@ TEST(gap_is_filled_before_the_delivery_is_retried)
 {
     harness *r = fixture_ready_remote();
     relay y = { 0 };
-    for (int i = 0; i < 300; i++) { /* more than one round of gap filling sends */
+    for (int i = 0; i < 300; i++) { /* Send more entries than one round of gap filling covers. */
         fixture_send_direct(r, "ann", "bob", "hi");
     }
     confirm_without_appending(r, &y);
@@ -209,7 +209,7 @@ TEST(pending_entries_are_not_resent_as_gap_fills)
     size_t sent = delivery_count(r);
     delivery_relay_for(r, &y, 900);
     assert_in_range(delivery_count(r) - sent, 20, 20 * 6); /* retries back off */
-    delivery_relay_for(r, &y, 400); /* the lost ones are retried, and each success triggers the next */
+    delivery_relay_for(r, &y, 400); /* The lost deliveries are retried, and each success triggers the next retry. */
     assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "bob", 320);
     owed_assert_whole(r, "ann", 320);
@@ -324,7 +324,8 @@ TEST(ring_change_does_not_resend_unmoved_deliveries)
         sprintf(names + strlen(names), "u%03d ", i);
     }
     fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL);
-    fixture_send_direct(r, "ann", "ann", "a note"); /* a delivery to one user moves completely or not at all */
+    /* A delivery with a single recipient cannot be split between routers. */
+    fixture_send_direct(r, "ann", "ann", "a note");
     fixture_send_direct(r, "u000", "u000", "another");
     fixture_send_direct(r, "u001", "u001", "another");
     fixture_send_direct(r, "u002", "u002", "another");
@@ -344,11 +345,12 @@ TEST(ring_change_does_not_resend_unmoved_deliveries)
         group += r->seen[i].to == FIXTURE_R1 ? 1 : 0;
     }
     assert_true(moved > 0);
-    assert_int_equal(again, 0); /* these messages were already in flight */
-    assert_int_equal(group, 0); /* nor is the group's delivery, although some of its users moved */
+    assert_int_equal(again, 0); /* deliveries already in flight to router1 are not resent */
+    assert_int_equal(group, 0); /* neither is the group's delivery, although some of its users moved */
     y.deaf[FIXTURE_R1] = false;
     y.at = 0;
-    delivery_relay_for(r, &y, 200); /* confirmations of the earlier sends cover the users that stayed */
+    /* Router1 now confirms the original deliveries, which cover the users that did not move. */
+    delivery_relay_for(r, &y, 200);
     assert_int_equal(delivery_pending(r), 0);
     owed_assert_whole(r, "u199", 1);
     fixture_destroy(r);

@@ -97,7 +97,7 @@ TEST(in_flight_deliveries_are_limited)
     post_destroy(p);
 }
 
-/* Each step is one round trip. A route that kept sending only probes would need hundreds of them. */
+/* Each step is one round trip. A route that kept sending only probes would need hundreds of steps. */
 TEST(recovered_route_returns_to_full_speed)
 {
     const unsigned n = 3000;
@@ -260,7 +260,7 @@ TEST(deferred_deliveries_survive_a_restart)
     post_destroy(p);
 }
 
-/* A row with the maximum number of items for one log entry is more than one turn loads. */
+/* An outbox row with the maximum number of items for one log entry is too large to load in one turn. */
 TEST(large_outbox_row_is_loaded_in_batches)
 {
     static Store__OutboxItem items[STORE_ENTRY_OUTBOX_ITEMS];
@@ -304,7 +304,7 @@ TEST(large_outbox_row_is_loaded_in_batches)
     post_destroy(p);
 }
 
-/* This limits the duration of a turn. */
+/* Limiting the loaded items limits the duration of a turn. */
 TEST(outbox_items_loaded_per_turn_are_limited)
 {
     enum { LOAD_ITEMS = 1024, N = 3000 };
@@ -342,7 +342,7 @@ TEST(no_rows_are_loaded_while_the_backlog_is_full)
     post_work(p);
     fixture_close(r);
     fixture_open(r);
-    while (!r->core->ready) { /* until it is leader, before it loads any row */
+    while (!r->core->ready) { /* Run until the store is the leader but has not loaded any outbox row. */
         r->core->outbox->n_waiting = STORE_OUTBOX_BACKLOG_MAX;
         fixture_turn(r);
         (void)sim_disk_flush(r->disk);

@@ -30,7 +30,7 @@ TEST(unresponsive_router_delays_only_its_own_users)
     uint64_t aside = post_metric(p, STORE_M_OUTBOX_ASIDE);
     assert_in_range(aside, 1000, 5000);
     assert_int_equal(backlog_to(p, 1), 3000 - p->confirmed[1]);
-    /* for local inboxes, a chat's last entry covers the others */
+    /* For local inboxes, delivering a chat's last entry also covers its earlier entries. */
     assert_in_range(backlog_to(p, 0), 1, 3000 - p->confirmed[0]);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), backlog_to(p, 0) + backlog_to(p, 1));
     unsigned before[2] = { p->sent[0], p->sent[1] };
@@ -120,13 +120,15 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
     post_remote_messages(p, 400);
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE) > 2300);
     move(p, who);
-    assert_int_equal(post_run_due_turns(p), 1); /* the rescan of his candidates has one batch left after move() */
+    /* After move(), one batch of the backlog remains to be scanned for the moved user's deliveries. */
+    assert_int_equal(post_run_due_turns(p), 1);
     post_work(p);
     assert_int_equal(p->confirmed[0], p->said[USERS + who]);
     post_assert_whole(p, p->there[who], p->said[USERS + who]);
     post_pass(p, 3000);
     assert_int_equal(backlog_to(p, 0), 0);
-    assert_int_equal(backlog_to(p, 1), 2400); /* still includes his, which the old route drops when it loads them */
+    /* The count still includes the moved user's deliveries. The old route drops them when it loads them. */
+    assert_int_equal(backlog_to(p, 1), 2400);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), 2400);
     assert_in_range(post_metric(p, STORE_M_OUTBOX_WINDOW), 1, STORE_OUTBOX_PROBES);
     p->by_shard[1] = WORKS;
@@ -146,8 +148,8 @@ static void send_to(post *p, const unsigned *users, size_t n_users, unsigned n)
     }
 }
 
-/* When users change router, their backlog is merged in order into that of the new route, so no entry finds a gap. The
- * backlog is not scanned while the route is failing. */
+/* When users change router, their backlog is merged in order into the backlog of the new route, so that no delivery
+ * finds a gap in an inbox. The backlog is not scanned while the route is failing. */
 TEST(backlog_keeps_its_order_when_users_change_router)
 {
     unsigned users[USERS];

@@ -179,7 +179,7 @@ TEST(changed_preferences_end_a_deferral)
     fixture_destroy(r);
 }
 
-/* This also works on a leader that has not loaded the group, because it reads only the name. */
+/* The name is included even if the leader has not loaded the group, because the leader then reads only the name. */
 TEST(job_includes_the_group_name)
 {
     harness *r = fixture_with_phone();
@@ -253,7 +253,8 @@ TEST(previews_work_for_messages_stored_by_reference)
     fixture_destroy(r);
 }
 
-/* Users open their devices many times a day. That is logged only if it changes which notifications are sent. */
+/* Users open their devices many times a day. Such activity is written to the log only if it changes which notifications
+ * are sent. */
 TEST(active_ack_is_logged_only_if_it_affects_push)
 {
     harness *r = fixture_with_phone();
@@ -322,7 +323,7 @@ TEST(revocation_removes_push_registrations)
     fixture_destroy(r);
 }
 
-/* The result applies to the old push token. The new one has not been notified yet and is kept. */
+/* The result applies to the old push token. The new token has not received a notification yet and is kept. */
 TEST(result_for_an_old_token_does_not_affect_a_new_one)
 {
     harness *r = fixture_with_phone();

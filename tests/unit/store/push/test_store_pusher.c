@@ -79,7 +79,8 @@ TEST(briefly_deferred_job_is_rebuilt)
     fixture_destroy(r);
 }
 
-/* Three push nodes crash while they have the job, so it is suspected, run in isolation and then suspended. */
+/* Three push nodes crash while they have the job. The store first suspects the job, then runs it in isolation, and
+ * finally suspends it. */
 TEST(job_that_crashes_push_nodes_is_suspended)
 {
     harness *r = fixture_with_phone();
@@ -108,7 +109,7 @@ TEST(job_that_crashes_push_nodes_is_suspended)
     fixture_push_result(r, to, cats, SENT, 0);
     fixture_send_direct(r, "ann", "cat", "are you there?");
     fixture_wait_job(r, SOON, &to);
-    assert_int_not_equal(to, killed); /* that node runs the isolated job */
+    assert_int_not_equal(to, killed); /* the restarted node is reserved for the isolated job */
     fixture_push_result(r, to, fixture_job(r, NULL), SENT, 0);
 
     fixture_push_down(r, killed);

@@ -151,7 +151,7 @@ TEST(restart_replays_unapplied_entries)
     owner_close(&o);
     o.quiet = false;
     owner_open(&o);
-    assert_int_equal(o.handed, 10); /* replayed, and no longer flagged as its own */
+    assert_int_equal(o.handed, 10); /* The entries are replayed and are no longer flagged as this replica's own. */
     assert_int_equal(o.own, 0);
     assert_int_equal(o.applied, 11);
     submit(&o, "y");

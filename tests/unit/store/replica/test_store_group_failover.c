@@ -71,7 +71,7 @@ TEST(uncommitted_tail_is_replaced)
         lost[i] = submit(old, 50);
     }
     assert_int_equal(store_consensus_uncommitted(old->cons), 3);
-    run(g, 20); /* until they are on its own disk */
+    run(g, 20); /* until the entries are on the old leader's disk */
     uint64_t last = store_consensus_last_index(old->cons);
     while (leader(g) == NULL || leader(g) == old) {
         tick(g);
@@ -89,8 +89,8 @@ TEST(uncommitted_tail_is_replaced)
     group_destroy(g);
 }
 
-/* The leader sends an entry and loses leadership. The next leader commits it, so it is not flagged as the old leader's
- * own. */
+/* The leader sends an entry and loses leadership. The next leader commits the entry, so the old leader does not flag it
+ * as its own. */
 TEST(entry_committed_by_the_next_leader_is_not_acked)
 {
     group *g = group_new(3, 8);
@@ -248,9 +248,9 @@ TEST(failed_snapshot_is_requested_again)
     group_destroy(g);
 }
 
-/* A replica can have a higher term but a shorter log than the others, if it started an election for a leadership
- * transfer and its messages were lost. The Raft core's response to a pre-vote of an earlier term omits the higher term,
- * so the electable replica would otherwise never learn it. */
+/* A replica can have a higher term but a shorter log than the others. This happens if it started an election for a
+ * leadership transfer and its messages were lost. When the Raft core responds to a pre-vote of an earlier term, it
+ * omits the higher term. Without extra handling, the only electable replica would never learn that term. */
 TEST(election_succeeds_if_the_shorter_log_has_a_higher_term)
 {
     group *g = group_new(3, 21);

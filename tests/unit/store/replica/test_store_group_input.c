@@ -269,7 +269,8 @@ TEST(messages_that_contradict_known_state_are_rejected)
     m.index = 5;
     m.rejected = 5;
     BAD(s.lead, m);
-    m.rejected = store_consensus_match(s.lead->cons, s.third->id); /* stale: this index was confirmed since */
+    /* A stale rejection: the follower has confirmed this index since. */
+    m.rejected = store_consensus_match(s.lead->cons, s.third->id);
     LATE(s.lead, m);
     m.index_term = 1;
     BAD(s.lead, m);
@@ -279,7 +280,7 @@ TEST(messages_that_contradict_known_state_are_rejected)
     LATE(s.lead, m); /* the receiver is not a candidate */
     m.to = s.follower->id;
     LATE(s.follower, m);
-    s.follower->cons->snapshot_ticket = 99; /* a trim is being written */
+    s.follower->cons->snapshot_ticket = 99; /* simulate a log trim that is still being written */
     m = s.from_lead;
     m.kind = MESH__RAFT_KIND__RAFT_INSTALL;
     m.index = store_consensus_last_index(s.follower->cons) + 10;

@@ -56,7 +56,8 @@ static void add_voter(group *g, replica *r)
     n = members(leader(g), list);
     list[n - 1].role = STORE_VOTER;
     change(g, list, n);
-    uint64_t commit = store_consensus_commit(leader(g)->cons); /* the change itself, which is not applied */
+    /* The last committed entry is the membership change, which is not applied to the state machine. */
+    uint64_t commit = store_consensus_commit(leader(g)->cons);
     assert_true(leader(g)->applied < commit);
     assert_int_equal(store_consensus_done(leader(g)->cons), commit);
 }

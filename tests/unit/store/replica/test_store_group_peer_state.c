@@ -86,7 +86,7 @@ TEST(log_ending_before_the_confirmed_index_is_rejected)
     stale_destroy(s.f);
 }
 
-/* No valid version writes such a row, and it would leave too few places for new members. */
+/* No version of parley writes such a row. Accepting it would leave too few entries for new members. */
 TEST(confirmed_row_with_a_duplicate_or_zero_id_is_rejected)
 {
     uint64_t other = 4711, wrong[] = { other, 0 }, indexes[] = { 1, 1 };
@@ -141,7 +141,7 @@ TEST(invalid_confirmed_list_is_rejected)
     stale_destroy(f);
 }
 
-/* Fills the configuration repeatedly. The entries of removed members must be reused for new ones. */
+/* Fills the Raft configuration repeatedly. New members must reuse the confirmed-index entries of removed members. */
 TEST(removed_members_free_their_confirmed_entries)
 {
     stale_group *f = stale_new(2);
@@ -188,7 +188,7 @@ TEST(spare_requests_no_votes)
         assert_int_equal(store_group_remove(leader(f->g)->cons, f->g->r[out].name, f->g->now), MESH_OK);
         stale_run(f, 500);
         memset(f->votes, 0, sizeof f->votes);
-        stale_run(f, 5000); /* it gets no heartbeats, so it would start an election */
+        stale_run(f, 5000); /* The spare gets no heartbeats, so a voter in its place would start an election. */
         assert_int_equal(f->votes[out], 0);
         stale_stop(f, out);
         stale_start(f, out);
@@ -232,7 +232,7 @@ static size_t capture_send_log(store_group *told, mesh_ms from, mesh_ms to, mesh
 
 TEST(empty_store_logs_which_peers_it_waits_for)
 {
-    stale_group *f = stale_new(1); /* only for its config */
+    stale_group *f = stale_new(1); /* the fixture is used only for its configuration */
     store_group *told = store_group_new(f->conf, 0, false);
     Mesh__Replica word = MESH__REPLICA__INIT;
     char text[4096];

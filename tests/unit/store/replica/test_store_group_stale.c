@@ -26,7 +26,7 @@ TEST(stale_replica_is_detected_under_a_new_leader)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {
         scene s = scene_new(seed);
-        stale_stop(s.f, s.old); /* the next leader never gets a confirmation from it */
+        stale_stop(s.f, s.old); /* the next leader never gets a confirmation from the stale replica */
         mesh_err err = store_consensus_transfer(s.f->g->r[s.lead].cons, s.f->g->r[s.other].id, s.f->g->now);
         assert_int_equal(err, MESH_OK);
         while (leader(s.f->g) == NULL || leader(s.f->g)->self != s.other) {
@@ -34,7 +34,7 @@ TEST(stale_replica_is_detected_under_a_new_leader)
         }
         assert_int_equal(store_consensus_match(s.f->g->r[s.other].cons, s.f->g->r[s.old].id), 0);
         if (seed % 3 == 1) {
-            stale_cut(s.f, s.old, s.lead, true); /* only the new leader can detect it */
+            stale_cut(s.f, s.old, s.lead, true); /* only the new leader can detect the stale replica */
         } else if (seed % 3 == 2) {
             stale_cut(s.f, s.old, s.other, true);
         }
@@ -53,7 +53,7 @@ TEST(stale_replica_is_detected_after_a_full_restart)
             stale_stop(s.f, i);
         }
         start_old(&s);
-        stale_run(s.f, (mesh_ms)(seed * 200)); /* it runs alone for a while */
+        stale_run(s.f, (mesh_ms)(seed * 200)); /* the stale replica runs alone for a while */
         stale_start(s.f, s.lead);
         stale_start(s.f, s.other);
         assert_detected(&s, 1000);
@@ -71,7 +71,7 @@ TEST(stale_replica_is_detected_while_the_leader_is_down)
         stale_stop(s.f, s.lead);
         stale_stop(s.f, s.old);
         if (seed % 2) {
-            stale_stop(s.f, s.other); /* it must also remember the indexes after a restart */
+            stale_stop(s.f, s.other); /* The other follower must remember the confirmed indexes after a restart. */
             stale_start(s.f, s.other);
         }
         start_old(&s);
@@ -106,7 +106,7 @@ TEST(stale_former_leader_is_detected)
 }
 
 /* A partitioned replica and the stale replica both lack acknowledged entries, and together they form a majority. They
- * connect to each other shortly before the stale one connects to the leader that has the entries. */
+ * connect to each other shortly before the stale replica connects to the leader, which has those entries. */
 TEST(two_outdated_replicas_do_not_elect_each_other)
 {
     for (uint64_t seed = 1; seed <= 12; seed++) {

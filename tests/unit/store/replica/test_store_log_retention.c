@@ -61,7 +61,7 @@ static void world_destroy(world *w)
 
 /* ---- sending ---- */
 
-/* Asserts that each outgoing message holds `index`. Returns a bitmask of the recipients. */
+/* Asserts that each outgoing message requests a hold at `index`. Returns a bitmask of the recipients. */
 static unsigned hold_recipients(world *w, uint64_t index)
 {
     unsigned peers = 0;
@@ -96,7 +96,7 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
     assert_int_equal(store_log_retention_send(w->hold, 8, false, w->up, w->now, w->out), w->now.mono + 1);
     assert_int_equal(hold_recipients(w, 8), 0); /* normal progress waits for the next interval */
     (void)store_log_retention_send(w->hold, 100, true, w->up, w->now, w->out);
-    assert_int_equal(hold_recipients(w, 100), all); /* a snapshot is announced immediately */
+    assert_int_equal(hold_recipients(w, 100), all); /* the index of a new snapshot is announced immediately */
     w->now.mono += STORE_LOG_RETENTION_SEND_MS;
     w->up[S2] = 0;
     (void)store_log_retention_send(w->hold, 100, true, w->up, w->now, w->out);
@@ -154,9 +154,9 @@ TEST(trimmed_index_cannot_be_held)
     assert_int_equal(receive_hold(w, S2, SHARD, 100, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
     assert_int_equal(receive_hold(w, S2, SHARD, 5, 100),
-                     MESH_OK); /* restarted on its old rows, but it will still need 100 */
+                     MESH_OK); /* S2 restarts at index 5, which is already trimmed, so its hold at 100 remains. */
     assert_int_equal(lowest(w, 100), 100);
-    assert_int_equal(lowest(w, 101), STORE_LOG_RETENTION_NONE); /* trimmed despite the hold */
+    assert_int_equal(lowest(w, 101), STORE_LOG_RETENTION_NONE); /* index 100 was trimmed despite the hold */
     assert_int_equal(receive_hold(w, S3, SHARD, 99, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
     world_destroy(w);
@@ -184,7 +184,7 @@ TEST(holds_are_limited_by_bytes_and_entries)
     assert_false(store_log_retention_fits(1, 1, 0)); /* store.log_hold_mib=0 */
 }
 
-/* The same through a store core, which only counts the invalid messages. */
+/* Sends the same invalid holds through a store core, which counts them and takes no other action. */
 TEST(core_counts_invalid_holds)
 {
     char why[256];

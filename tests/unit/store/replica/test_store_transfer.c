@@ -28,7 +28,7 @@ TEST(snapshot_is_transferred_completely)
     }
     sim_disk_flush(server->disk);
     assert_int_equal(snapshot_run_fetch(w, 1, 1000), MESH_OK);
-    snapshot_run_for(w, 20); /* the sender learns that it is done and retains the log for a while */
+    snapshot_run_for(w, 20); /* The sender learns that the transfer is done, and retains its log for a while. */
     assert_int_equal(store_transfer_oldest(server->transfer), WANTED);
     assert_true(server->next <= w->now.mono + STORE_TRANSFER_GRACE_MS);
     snapshot_run_for(w, STORE_TRANSFER_GRACE_MS);
@@ -187,7 +187,7 @@ TEST(receivers_beyond_the_session_limit_wait)
     for (size_t i = 1; i <= 3; i++) {
         assert_int_equal(snapshot_run_fetch(w, i, 10000), MESH_OK);
     }
-    assert_true(store_transfer_counted(w->nodes[0].transfer).refused > 0); /* one had to wait */
+    assert_true(store_transfer_counted(w->nodes[0].transfer).refused > 0); /* one receiver had to wait */
     assert_int_equal(store_transfer_counted(w->nodes[0].transfer).sessions, 3);
     assert_int_equal(w->most_per_turn, 1);
     for (size_t i = 1; i <= 3; i++) {

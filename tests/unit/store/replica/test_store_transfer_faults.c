@@ -54,10 +54,10 @@ TEST(fetch_skips_unusable_peers)
     net *w = snapshot_net_new(10, 4);
     mesh_peer peers[] = { 0, 1, 2, 3 };
     store_kv_batch *batch = store_kv_batch_new();
-    snapshot_put_applied(&w->nodes[0], batch, WANTED - 1); /* behind */
+    snapshot_put_applied(&w->nodes[0], batch, WANTED - 1); /* peer 0 is behind the wanted index */
     assert_int_equal(store_kv_wait(w->nodes[0].kv, store_kv_write(w->nodes[0].kv, batch, true)), MESH_OK);
     store_kv_batch_destroy(&batch);
-    sim_disk_fail(w->nodes[1].disk, MESH_CORRUPT); /* cannot be read */
+    sim_disk_fail(w->nodes[1].disk, MESH_CORRUPT); /* peer 1 cannot read its disk */
     w->spoiler = 2;
     snapshot_fetch_begin(w, 4, peers, 4);
     assert_int_equal(snapshot_run_fetch(w, 4, 5000), MESH_OK);
@@ -162,11 +162,11 @@ TEST(invalid_snapshot_requests_are_rejected)
     net *w = snapshot_net_new(13, 1);
     const char *cluster = mesh_conf_str(w->conf, "cluster.name");
     uint64_t s = 0, other = 0;
-    ask(w, 5, 1, cluster, 0, 1); /* a router */
+    ask(w, 5, 1, cluster, 0, 1); /* the request comes from a router */
     assert_int_equal(answer(w, &s), FAULT_DENIED);
     ask(w, 1, 1, "elsewhere", 0, 1);
     assert_int_equal(answer(w, &s), FAULT_DENIED);
-    ask(w, 0, 1, cluster, 0, 1); /* itself */
+    ask(w, 0, 1, cluster, 0, 1); /* the request comes from the sender itself */
     assert_int_equal(answer(w, &s), FAULT_DENIED);
     ask(w, 1, 1, cluster, 77, 2);
     assert_int_equal(answer(w, &s), FAULT_NOT_FOUND);
@@ -211,7 +211,7 @@ TEST(invalid_snapshot_requests_are_rejected)
 typedef struct bad_chunk {
     const char *what, *first, *second; /* keys with a capital letter are consensus rows */
     bool lead;                         /* the chunk starts with the applied row */
-    bool sum, digest;                  /* corrupt this field */
+    bool sum, digest;                  /* set to corrupt the chunk's checksum or digest */
 } bad_chunk;
 
 static void row_named(mesh_buf *rows, const char *name, mesh_slice value)

@@ -66,7 +66,7 @@ TEST(webhook_gets_only_its_subscribed_events)
     fixture_destroy(r);
 }
 
-/* This saves the backend a follow-up request. */
+/* Including them saves the backend a follow-up request. */
 TEST(job_includes_the_members_and_the_reacted_message)
 {
     harness *r = fixture_with_webhook("changed reported");
@@ -147,7 +147,7 @@ TEST(read_events_are_coalesced_per_user)
     fixture_destroy(r);
 }
 
-/* The row advances while the job with the older position is in flight. */
+/* A new read advances the queued row while the job with the older read position is in flight. */
 TEST(read_during_a_job_causes_another_event)
 {
     harness *r = fixture_with_webhook("read");
@@ -218,7 +218,8 @@ static const Mesh__Msg *wait_long(harness *r)
     return fixture_wait_webhook_job(r, 0);
 }
 
-/* By now each chat's backoff is as long as the webhook's. The first success ends all of them. */
+/* After many failures, each chat's backoff is as long as that of the whole webhook. The first success ends all these
+ * backoffs. */
 TEST(success_ends_the_backoff_of_all_chats)
 {
     harness *r = fixture_with_webhook("message");
@@ -253,7 +254,8 @@ TEST(failing_chat_backs_off_without_blocking_others)
     fixture_destroy(r);
 }
 
-/* The webhook accepts other chats and counts as healthy, but the operator must be able to find the failing one. */
+/* The webhook accepts the events of other chats and counts as healthy. The operator must still be able to find the
+ * failing chat. */
 TEST(status_reports_the_failing_chat_and_since_when)
 {
     harness *r = fixture_with_webhook("message");

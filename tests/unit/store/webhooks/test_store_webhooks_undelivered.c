@@ -53,7 +53,7 @@ TEST(undelivered_message_is_reported_once)
     fixture_respond_webhook(r, job, true, "");
     fixture_post_text(r, "bob", "g1", "three");
     fixture_sleep(r, 3 * MISSED_S * 1000);
-    assert_null(fixture_find_webhook_job(r)); /* not reported again until they return */
+    assert_null(fixture_find_webhook_job(r)); /* these users are not reported again until they are active */
     ASSERT_KIND(fixture_read(r, "cat", "default/g1", 4), DONE);
     fixture_post_text(r, "ann", "g1", "four");
     job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
@@ -82,7 +82,8 @@ TEST(app_user_causes_no_undelivered_event)
     harness *r = with_undelivered();
     ASSERT_KIND(send_with_app(r, "ann", "shop"), SENT); /* a new chat */
     fixture_send_direct(r, "ann", "shop", "hello?");
-    fixture_send_direct(r, "bob", "shop", "hi"); /* not flagged as an app's chat until the app's next message */
+    /* Without the app flag, the chat is not marked as an app's chat until the app's next message. */
+    fixture_send_direct(r, "bob", "shop", "hi");
     ASSERT_KIND(send_with_app(r, "shop", "bob"), SENT);
     const Mesh__Msg *job = fixture_wait_webhook_job(r, 2 * MISSED_S * 1000);
     assert_int_equal(job->hook_job->n_news, 1);
@@ -107,7 +108,7 @@ TEST(later_message_is_checked_at_its_own_deadline)
     assert_int_equal(job->hook_job->news[0]->seq, 2);
     fixture_respond_webhook(r, job, true, "");
     fixture_sleep(r, 2000);
-    assert_int_equal(fixture_rows(r, "H"), 1); /* the row recording that bob was reported */
+    assert_int_equal(fixture_rows(r, "H"), 1); /* the row that records the event for bob */
     fixture_destroy(r);
 }
 

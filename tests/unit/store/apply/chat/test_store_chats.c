@@ -74,7 +74,7 @@ TEST(group_is_limited_to_1000_members)
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "e", MESH__EDIT_OP__EDIT_ADD, "bob"), FAULT_TOO_MANY_MEMBERS);
     assert_int_equal(fixture_edit(r, "ann", "g1", "f", MESH__EDIT_OP__EDIT_REMOVE, "u0000")->sent->seq, 2);
     assert_int_equal(fixture_edit(r, "ann", "g1", "g", MESH__EDIT_OP__EDIT_ADD, "bob")->sent->seq, 3);
-    /* the inbox entry has the full user list without storing it in each row */
+    /* The inbox returns the entry with its full user list, although inbox rows do not store the list. */
     Mesh__Page *page = fixture_history(r, "ann", "g1", (Mesh__History)MESH__HISTORY__INIT)->page;
     Mesh__Entry *created = page->entries[0];
     ASSERT_KIND(fixture_append(r, created, 0, "ann"), APPENDED);
@@ -405,7 +405,7 @@ TEST(summaries_include_only_the_users_own_chats)
     assert_int_equal(list->n_chats, 1);
     Mesh__Summary *s = list->chats[0];
     assert_string_equal(s->chat, "default/g1");
-    assert_int_equal(s->last->seq, 6); /* the removal */
+    assert_int_equal(s->last->seq, 6); /* the last visible entry is the removal */
     assert_int_equal(s->last->kind, MESH__ENTRY_KIND__ENTRY_REMOVED);
     assert_int_equal(s->role, MESH__ROLE__ROLE_NONE);
     assert_int_equal(s->unread, 1); /* the message sent during the membership */

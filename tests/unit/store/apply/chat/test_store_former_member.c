@@ -1,4 +1,4 @@
-/* Responses to a former member do not depend on what happened in the chat after the membership ended. */
+/* Tests that responses to a former member do not depend on what happened in the chat after the membership ended. */
 #include "tests/fixtures/store/blocks.h"
 #include "tests/fixtures/store/edits.h"
 
@@ -54,7 +54,8 @@ TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
         Mesh__Change hide = change_of(r, "bob", "g", HIDE, seq);
         hide.client_msg_id = fixture_id(r);
         ASSERT_FAULT(change_request(r, &hide), FAULT_NOT_FOUND);
-        hide.op = MESH__CHANGE_OP__CHANGE_PIN; /* a dedupe row would make this a conflict */
+        /* If the hide had written a deduplication row, reusing its ID would be a conflict. */
+        hide.op = MESH__CHANGE_OP__CHANGE_PIN;
         ASSERT_FAULT(change_request(r, &hide), FAULT_DENIED);
     }
 }

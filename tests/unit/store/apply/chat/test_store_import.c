@@ -85,7 +85,7 @@ TEST(batch_import_keeps_the_order)
         sends[i].past_ms = LONG_AGO + i;
         list[i] = &sends[i];
     }
-    ASSERT_KIND(ask(r, &sends[1]), SENT); /* imported singly beforehand */
+    ASSERT_KIND(ask(r, &sends[1]), SENT); /* this message is also imported on its own first */
     char *user = sends[2].user;
     sends[2].user = fixture_qualify(r, "cat"); /* not a member */
     Mesh__Msg *refused = ask_many(r, list, 4);
@@ -136,7 +136,8 @@ TEST(invalid_import_changes_nothing)
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m1", "text");
     send.past_ms = LONG_AGO;
-    ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID); /* an older release would ignore past_ms and store it */
+    /* an older release would ignore past_ms and store the message */
+    ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID);
     send.n_mentions = 1;
     send.mentions = &bob;
     ASSERT_FAULT(ask(r, &send), FAULT_INVALID);

@@ -263,8 +263,8 @@ TEST(group_can_have_its_own_retention_period)
     fixture_destroy(r);
 }
 
-/* Adding users to a group with a short retention period must not shorten the retention of their inboxes after they
- * leave. */
+/* If users are added to a group with a short retention period, that period must stop applying to their inboxes after
+ * they leave. */
 TEST(group_retention_stops_affecting_an_inbox_after_its_messages_expire)
 {
     Mesh__Rules rules = MESH__RULES__INIT;

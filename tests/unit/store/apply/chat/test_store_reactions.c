@@ -279,7 +279,7 @@ TEST(group_rules_set_the_permissions)
     ASSERT_FAULT(fixture_edit(r, "bob", "g", "e3", MESH__EDIT_OP__EDIT_RENAME, "ours"), FAULT_DENIED);
     ASSERT_FAULT(fixture_post_text(r, "bob", "g", "may I?"), FAULT_DENIED);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "no"), SENT);
-    /* an admin can neither make a permission owner-only nor change one that is */
+    /* An admin cannot restrict a permission to the owner, or change a permission that is already restricted. */
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.rename = MESH__ROLE__ROLE_OWNER;

@@ -9,7 +9,7 @@ TEST(receipts_go_from_sent_to_delivered_to_read)
     fixture_hello(r, "bob", "phone", 0, UINT64_MAX);
     fixture_hello(r, "bob", "laptop", 0, UINT64_MAX);
     fixture_send_direct(r, "ann", "bob", "one");
-    size_t owed = fixture_rows(r, "o"); /* the message itself */
+    size_t owed = fixture_rows(r, "o"); /* the outbox row of the message itself */
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_delivered_seq, 0);
 
     ASSERT_KIND(fixture_ack_delivered(r, "bob", "phone", 1), DONE);
@@ -67,8 +67,8 @@ TEST(group_receipt_requires_all_other_members)
     assert_int_equal(fixture_chat_state(r, "ann", room)->others_delivered_seq, 3);
     ASSERT_KIND(fixture_read(r, "cat", room, 2), DONE);
     assert_int_equal(fixture_chat_state(r, "ann", room)->others_read_seq, 2);
-    assert_int_equal(fixture_chat_state(r, "bob", room)->others_read_seq, 0); /* ann has not read it */
-    assert_int_equal(fixture_chat_state(r, "cat", room)->others_read_seq, 0); /* she wrote nothing */
+    assert_int_equal(fixture_chat_state(r, "bob", room)->others_read_seq, 0); /* ann has not read bob's message */
+    assert_int_equal(fixture_chat_state(r, "cat", room)->others_read_seq, 0); /* cat has sent no message */
     ASSERT_KIND(fixture_read(r, "ann", room, 3), DONE);
     ASSERT_KIND(fixture_read(r, "cat", room, 3), DONE);
     assert_int_equal(fixture_chat_state(r, "bob", room)->others_read_seq, 3);

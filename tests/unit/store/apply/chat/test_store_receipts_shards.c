@@ -74,7 +74,7 @@ TEST(delayed_receipt_does_not_clear_marked_as_unread)
     fixture_send_direct(c.chats, c.ann, c.bob, "one");
     pair_settle(c.p);
     ASSERT_KIND(fixture_read(c.chats, c.bob, c.chat, 1), DONE);
-    c.bobs->now.wall += 5000; /* only this store's clock */
+    c.bobs->now.wall += 5000; /* advances only the clock of bob's store */
     ASSERT_KIND(fixture_set(c.bobs, c.bob, MESH__STATE_OP__STATE_UNREAD, c.chat, 1), DONE);
     pair_settle(c.p);
     assert_int_equal(fixture_chat_state(c.bobs, c.bob, c.chat)->read_seq, 1);
@@ -157,8 +157,8 @@ TEST(state_feed_and_receipts_move_with_their_slot)
     pair_destroy(c.p);
 }
 
-/* The notice that the chat is a message request can arrive after the delivery receipt. The sender must still see no
- * receipt. */
+/* The notice that marks the chat as a message request can arrive after the delivery receipt. Even then, the sender must
+ * not see a receipt. */
 TEST(message_request_shows_no_receipt_if_its_notice_is_late)
 {
     cast c = cast_new();
@@ -189,7 +189,7 @@ TEST(message_request_shows_no_receipt_if_its_notice_is_late)
     pair_destroy(c.p);
 }
 
-/* A router reports a gap for a notice, and a notice has the wrong recipient. Neither has any effect. */
+/* Covers a router that reports a gap for a notice, and a notice with the wrong recipient. Neither has any effect. */
 TEST(invalid_notices_change_nothing)
 {
     cast c = cast_new();

@@ -40,7 +40,7 @@ TEST(forward_clock_jump_is_not_trusted)
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
     (void)fixture_send_direct(r, "ann", "bob", "what year is it?");
-    fixture_keep_days(r, "7"); /* the next leader does not trust it either */
+    fixture_keep_days(r, "7"); /* The next leader does not trust the clock jump either. */
     fixture_pass_hours(r, 24);
     assert_true(ahead(r) > 29 * DAY_MS);
     assert_int_equal(fixture_rows(r, "m"), 3);
@@ -204,7 +204,7 @@ TEST(both_users_can_set_the_retention_of_a_direct_chat)
     fixture_destroy(r);
 }
 
-/* Eve's messages may be bob's only evidence. */
+/* Eve's messages may be bob's only evidence of abuse, so she must not be able to make them expire. */
 TEST(blocked_user_cannot_expire_messages)
 {
     harness *r = fixture_with_users("eve bob", NULL);

@@ -86,7 +86,7 @@ TEST(password_change_revokes_all_tokens)
     fixture_destroy(r);
 }
 
-/* The revocation still applies, because a token can be stolen before its first use. */
+/* Revoking the tokens of an unknown user still takes effect, because a token can be stolen before its first use. */
 TEST(revocation_reports_an_unknown_user)
 {
     const Mesh__Revoke all = MESH__REVOKE__INIT;
@@ -110,7 +110,8 @@ static Mesh__Msg *put(harness *r, const char *user, const char *hash)
     return fixture_call(r, &msg);
 }
 
-/* This also works for token users and deleted accounts, because the backend is trusted to identify them. */
+/* A password can also be set for users who log in with tokens and for deleted accounts. The backend is trusted to
+ * identify them. */
 TEST(backend_can_set_the_first_password)
 {
     harness *r = fixture_with_users("ann", NULL);
@@ -350,7 +351,8 @@ TEST(retried_request_counts_once_towards_the_quota)
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 8), FAULT_RATE_LIMITED);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 40, 9), DONE);
-    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* counted before the quota ran out */
+    /* A retry succeeds, because request 7 was counted before the quota ran out. */
+    ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE);
     fixture_sleep(r, STORE_QUOTA_PERIOD_MS);
     ASSERT_KIND(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 60, 7), DONE); /* counts again on the next day */
     ASSERT_FAULT(spend_once(r, MESH__SPEND_KIND__SPEND_PEOPLE, 41, 9), FAULT_RATE_LIMITED);

@@ -153,7 +153,8 @@ TEST(attach_from_an_older_log_keeps_its_old_meaning)
     fixture_destroy(r);
 }
 
-/* The old leader's version writes nothing for these fields, and all replicas must have the same rows. */
+/* A leader of the older version ignores these fields. Newer replicas must ignore them too, so that all have the same
+ * rows. */
 TEST(fields_unknown_to_an_older_leader_change_no_row)
 {
     harness *r = fixture_ready();
@@ -216,8 +217,8 @@ TEST(applied_row_records_the_required_feature_level)
     fixture_destroy(r);
 }
 
-/* A slot move can bring a row with a session to a shard that has a voter of the previous version, which drops that
- * field. */
+/* A slot move can bring a device row with a session field to a shard that has a voter of the previous version. That
+ * voter drops the field. */
 TEST(session_is_not_stored_below_its_feature_level)
 {
     harness *r = fixture_ready();

@@ -197,13 +197,14 @@ TEST(attach_without_an_attempt_number_is_accepted)
     harness *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     assert_int_equal(generation_of(r, 0, 0), 2);
-    ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED); /* rejected by generation, as the row has no attempt number now */
+    /* The row no longer has an attempt number, so the outdated generation causes the rejection. */
+    ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 3, 0), 3);
     fixture_destroy(r);
 }
 
-/* The device lost its state and its clock was set back. It is accepted after a minute without activity from the
- * device. */
+/* The device lost its state and its clock was set back, so its attempt number is lower. The attach is accepted once the
+ * device has been inactive for a minute. */
 TEST(lower_attempt_is_accepted_after_a_minute)
 {
     harness *r = fixture_ready();
@@ -242,7 +243,7 @@ TEST(least_recently_used_device_is_evicted)
         ASSERT_KIND(fixture_hello(r, "bob", device, 0, UINT64_MAX), ATTACHED);
     }
     assert_int_equal(fixture_rows(r, "v"), STORE_DEVICES_MAX);
-    ASSERT_FAULT(fixture_ack(r, "bob", "dev05", 0), FAULT_NOT_FOUND); /* the first one */
+    ASSERT_FAULT(fixture_ack(r, "bob", "dev05", 0), FAULT_NOT_FOUND); /* the device that attached first was evicted */
     ASSERT_KIND(fixture_ack(r, "bob", "dev06", 0), DONE);
     fixture_destroy(r);
 }
@@ -285,7 +286,8 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
     }
     fixture_ack(r, "bob", "phone", 500);
     assert_int_equal(fixture_rows(r, "i"), 600);
-    Mesh__Attach again = MESH__ATTACH__INIT; /* 400 forwarded but only 130 acked, so the cursor is 130 */
+    /* The device was sent 400 entries but acknowledged only 130, so its cursor is 130. */
+    Mesh__Attach again = MESH__ATTACH__INIT;
     again.has_cursor = true;
     again.era = era;
     again.generation = 1;

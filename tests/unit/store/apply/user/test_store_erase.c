@@ -113,7 +113,7 @@ TEST(erasure_removes_everything_the_user_wrote)
     pair_destroy(c.p);
 }
 
-/* Needs several batches, and the last one contains a text of ann's. Other users' texts are kept. */
+/* The erasure needs several batches, and the last batch contains one of ann's texts. Other users' texts are kept. */
 TEST(erasure_runs_in_batches)
 {
     cast c = cast_new();
@@ -124,7 +124,7 @@ TEST(erasure_runs_in_batches)
     }
     ASSERT_KIND(fixture_post_text(r, c.ann, c.group[0], CANARY), SENT);
     pair_settle(c.p);
-    assert_int_equal(change_count_rows_with(r, "of bob's"), 22); /* in the chat, and in ann's inbox */
+    assert_int_equal(change_count_rows_with(r, "of bob's"), 22); /* 11 texts, each in the chat and in ann's inbox */
     (void)erase(c.p->shards[0], c.ann, false);
     assert_true(find(&c, CANARY) > 0);
     pair_settle(c.p);

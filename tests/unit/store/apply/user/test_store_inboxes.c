@@ -198,7 +198,8 @@ TEST(inbox_writes_per_log_entry_are_limited)
     fixture_clear_seen(r);
     fixture_run(r);
     assert_int_equal(stat_of(r, STORE_M_ENTRIES), entries + 1);
-    assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT); /* the chat's first entry had its own log entry */
+    /* The + 1 is the chat's first entry, which an earlier log entry wrote. */
+    assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT);
 
     /* Later messages wait for the earlier ones, which the outbox delivers in order. */
     fixture_post_text(r, "m000", "crowd", "later");

@@ -90,7 +90,7 @@ static unsigned count_notifications(harness *r, const char *user)
     return n;
 }
 
-/* The blocked user's router does not see the block request, so it is notified until it confirms. */
+/* The blocked user's router does not see the block request, so the store notifies that router until it confirms. */
 TEST(blocked_users_router_is_notified_until_it_confirms)
 {
     harness *r = fixture_with_users("ann bob", NULL);
@@ -138,7 +138,8 @@ TEST(user_can_choose_the_audience)
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "1 0 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "2 1 0");
-    /* online status for dan only; an exception to `known` never admits an unknown user */
+    /* Only dan may see the online status. He is also an exception to KNOWN for the last seen time, but such an
+     * exception can only exclude a user. */
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 2 1");
     ASSERT_KIND(fixture_block_and_deliver(r, "ann", "dan", true), DONE);
@@ -198,7 +199,7 @@ TEST(all_denied_responses_are_identical)
     fixture_destroy(r);
 }
 
-/* This keeps the response time from revealing why presence is hidden. */
+/* Equal disk reads keep the response time from revealing why presence is hidden. */
 TEST(all_denied_lookups_need_the_same_disk_reads)
 {
     harness *r = fixture_with_users("eve stranger blocker hidden", NULL);
