@@ -32,8 +32,8 @@ void store_batch_destroy(store_batch **batch_p);
 /* Adds a packed message to the newest open entry, or to a new entry if that one is full. */
 void store_batch_put(store_batch *batch, store_waiter waiter, mesh_slice packed);
 size_t store_batch_bytes(const store_batch *batch); /* size of the unsubmitted messages */
-bool store_batch_waits(const store_batch *batch);   /* there is an open entry */
-bool store_batch_empty(const store_batch *batch);   /* there is neither an open nor a submitted entry */
+bool store_batch_waits(const store_batch *batch);   /* true if there is an open entry */
+bool store_batch_empty(const store_batch *batch);   /* true if there is no open or submitted entry */
 
 /* Removes timed-out messages from the oldest open entry. If that empties the entry, drops it and continues with the
  * next one. Returns the number of messages removed. */

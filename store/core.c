@@ -26,7 +26,7 @@
 #include "store/apply/slot.h"
 #include "store/core_state.h"
 
-#define TRIM_EVERY 64         /* attempt log compaction each time this many more entries become removable */
+#define TRIM_EVERY 64         /* try to compact the log whenever this many more entries can be removed */
 #define HANDOVER_EVERY_MS 500 /* retry interval of the leadership transfer during shutdown */
 
 /* ---- links ---- */
@@ -89,9 +89,9 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* With a short trail, waiting a second for the regular flush is too long. Another replica, possibly the next
-     * leader, would have compacted further by then, and a replica that fetched a snapshot from this one would need a
-     * second snapshot from that one. */
+    /* Flush early if the log already exceeds its trail (the bytes retained for lagging replicas). The regular flush can
+     * take a second, and other replicas would compact their logs further meanwhile. A replica that fetched a snapshot
+     * from this one would then need a second snapshot if one of the others became the leader. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_want(core->kv, core->sample_ticket);
     }

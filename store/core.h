@@ -5,10 +5,10 @@
  * The replicas of a shard form a Raft group (store/consensus/consensus.h, store/replica/group.h). The leader serves
  * requests as described below. Followers apply the same log and redirect routers to the leader.
  *
- * Writes (STORE_KIND_WRITE in store/apply/validate.c, and the store's internal messages) are batched as they arrive.
- * The batch of a turn becomes one log entry: a timestamp and a mesh frame of the packed messages. When the entry
- * commits, its messages are applied in order and each gets a response. Applying is deterministic: it depends only on
- * the entry and the rows, so a replay after a crash produces the same rows.
+ * Writes (STORE_KIND_WRITE in store/apply/message_types.c, and the store's internal messages) are batched as they
+ * arrive. The batch of a turn becomes one log entry: a timestamp and a mesh frame of the packed messages. When the
+ * entry commits, its messages are applied in order and each gets a response. Applying is deterministic: it depends only
+ * on the entry and the rows, so a replay after a crash produces the same rows.
  *
  * Reads (STORE_KIND_READ) are served once this replica has confirmed that it is still the leader; see store/leader.c.
  *
@@ -28,8 +28,8 @@
 #include "mesh/stats.h"
 #include "store/kv/kv.h"
 
-#define STORE_READS_MAX (4u * 1024 * 1024) /* limit on the bytes of waiting reads (store/leader.c); then FAULT_BUSY */
-#define STORE_MSG_MAX (1000u * 1024)       /* maximum message from a router; with its frame it fits in a log entry */
+#define STORE_READS_MAX (4u * 1024 * 1024) /* maximum bytes of waiting reads; further reads get FAULT_BUSY */
+#define STORE_MSG_MAX (1000u * 1024)       /* maximum size of a router's message, so that it fits in a log entry */
 #define STORE_SPACE_HANDOVER_MS 10000      /* minimum interval between leadership transfers due to low disk space */
 
 typedef struct store_core store_core;
@@ -48,7 +48,7 @@ typedef struct store_core_conf {
 typedef enum store_verdict {
     STORE_CONTINUE,
     STORE_REOPEN,       /* destroy the core, close the kv, and reopen both */
-    STORE_REOPEN_LATER, /* the same after a delay: the disk could not store a snapshot */
+    STORE_REOPEN_LATER, /* reopen after a delay, because the disk could not store a snapshot */
     STORE_SWITCH,       /* reopen, with store_kv_switch in between: a fetched snapshot is complete */
     STORE_QUARANTINE    /* reopen, with store_kv_quarantine in between: a peer has shown that the data is stale */
 } store_verdict;
@@ -69,12 +69,12 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
 /* Ends a turn: submits the batch, applies committed entries, retries deliveries and expires leases. Returns the next
  * deadline. */
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out);
-bool store_core_follows(const store_core *core);          /* this replica is the leader or knows the leader */
+bool store_core_follows(const store_core *core);          /* true if this replica is or knows the leader */
 store_verdict store_core_verdict(const store_core *core); /* check it after each turn */
-bool store_core_votes(const store_core *core);            /* this replica is a voter, so it is no longer lost */
+bool store_core_votes(const store_core *core);            /* true if this replica is a voter */
 /* Rejects all waiting requests with FAULT_NOT_LEADER. Call it before destroying the core. */
 void store_core_refuse_all(store_core *core, mesh_out *out);
-void store_core_leave(store_core *core);                  /* the process is stopping: transfers leadership */
+void store_core_leave(store_core *core);                  /* transfers leadership before the process stops */
 void store_core_set_space(store_core *core, bool enough); /* enough: free space is above the watermark */
 mesh_err store_core_error(const store_core *core);        /* MESH_OK, or the error that stopped the core */
 /* Returns true if the process can stop: no write or read is pending and no leadership transfer remains. */

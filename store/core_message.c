@@ -95,8 +95,8 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
 }
 
 /* Returns the message in the form in which it is logged. Features of newer versions are enabled only if all voters
- * support them. If all voters support attach_once, an attach is converted to that idempotent form. An attach also
- * records the voters' feature level, which activates that level. */
+ * support them. For example, an attach is converted to the idempotent attach_once. An attach also records the voters'
+ * feature level, which activates that level. */
 static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     Mesh__Msg form = *msg;
@@ -169,8 +169,9 @@ static void on_write(store_core *core, mesh_peer from, const Mesh__Msg *msg, mes
     }
 }
 
-/* Returns true if the message carries an epoch that is implausibly far ahead of the ring. An attach would store it as
- * the fence of the user's slot, and no legitimate router could serve that user again. */
+/* Returns true if the message carries an epoch that is implausibly far ahead of the ring. An attach would store that
+ * epoch as the fence (the lowest accepted epoch) of the user's slot, and no legitimate router could serve that user
+ * again. */
 static bool is_leap(const store_core *core, const Mesh__Msg *msg)
 {
     const mesh_ring *ring = core->fsm->ring;
@@ -180,8 +181,8 @@ static bool is_leap(const store_core *core, const Mesh__Msg *msg)
 }
 
 /* Drops a request addressed to an earlier leader's term. The router resends its pending requests as soon as it learns
- * of the current leader. It was notified when this replica became ready, and is notified again here in case that was
- * lost. The notification is rate limited, because there may be thousands of such requests. */
+ * of the current leader. The router was notified when this replica became ready, and is notified again here in case
+ * that message was lost. The notification is rate limited, because there may be thousands of such requests. */
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);
@@ -228,7 +229,7 @@ static void from_push(store_core *core, mesh_peer from, const Mesh__Msg *msg)
         mesh_stats_add(core->stats, STORE_M_BAD_MESSAGES, 1);
     } else if (core->leads && core->ready) {
         hook ? store_core_webhooks_response(core, from, msg) : store_core_push_results(core, from, msg);
-    } /* otherwise the next leader reassigns the job */
+    } /* a replica that is not the leader drops the result; the next leader reassigns the job */
 }
 
 static mesh_err on_replica(store_core *core, mesh_peer from, const Mesh__Replica *msg)

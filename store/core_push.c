@@ -38,7 +38,7 @@ mesh_ms store_core_push_turn(store_core *core)
     if (store_pusher_suspend_next(core->pusher, core->now, core->arena, &log)) {
         log_fates(core, &log);
     }
-    /* A notification must be recorded or it would be sent again, so send none while writes are not possible. */
+    /* A sent notification that is not recorded would be sent again, so send none while writes are not possible. */
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }

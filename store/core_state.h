@@ -44,7 +44,7 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_log_retention *retain;
-    bool retain_dropped;         /* another replica's log hold exceeds the limit */
+    bool retain_dropped;         /* a lagging replica needs more log than may be retained */
     store_transfer_counts given; /* snapshot counters already added to the stats */
     store_fetch_counts taken;
     store_verdict verdict;
@@ -68,7 +68,7 @@ struct store_core {
     bool opening_sent;   /* the leader's first entry is in the batch or in the log */
     bool ready;          /* that entry is applied, so requests can be served */
     bool ring_pending;   /* a RingSet is in the log but not applied yet */
-    mesh_ms done_since;  /* since when a delivered outbox row has awaited deletion; MESH_NEVER if none */
+    mesh_ms done_since;  /* when a delivered outbox row became deletable; MESH_NEVER if none */
     store_batch *batch;
     store_outbox *outbox;
     store_slot_move *slot_move;

@@ -42,7 +42,7 @@ mesh_ms store_core_webhooks_turn(store_core *core)
 {
     mesh_slice packed;
     log_hooks(core);
-    /* A delivery must be recorded or it would be sent again, so send none while writes are not possible. */
+    /* A delivery that is not recorded would be sent again, so send none while writes are not possible. */
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }

@@ -266,7 +266,7 @@ static void applied_own(store_core *core, uint64_t index)
     } else {
         store_outbox_enqueue(core->outbox, index, core->now, core->out);
     }
-    store_core_watchers(core, MESH_NO_PEER); /* inboxes are written after all responses, and may add notifications */
+    store_core_watchers(core, MESH_NO_PEER); /* inbox appends may have added visibility changes */
     store_core_send_state_updates(core);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
@@ -394,16 +394,17 @@ static void log_done(store_core *core)
     core->done_since = store_outbox_done(core->outbox) > 0 ? core->now.mono : MESH_NEVER;
 }
 
-/* Drops requests that timed out in the batch, and returns true if there is still an entry to submit. Such a request
- * would cost a commit although its sender is no longer waiting. It is not stored, so it can be retried safely. */
+/* Drops requests that timed out while in the batch, and returns true if there is still an entry to submit. Committing
+ * them would be wasted work, because their senders are no longer waiting. A dropped request is not stored, so it can be
+ * retried safely. */
 static bool has_open_entry(store_core *core)
 {
     mesh_stats_add(core->stats, STORE_M_GIVEN_UP, store_batch_expire(core->batch, core->now.mono));
     return store_batch_waits(core->batch);
 }
 
-/* Returns true if another entry can be submitted. Committed entries that are not applied yet also count, or they would
- * accumulate. */
+/* Returns true if another entry can be submitted. Entries that are committed but not applied yet also count toward the
+ * limit, or they would accumulate. */
 static bool can_submit(const store_core *core)
 {
     uint64_t open = store_consensus_last_index(core->cons) - store_consensus_done(core->cons);
@@ -422,7 +423,7 @@ static void submit(store_core *core)
         uint64_t index;
         mesh_slice payload = store_batch_submit(core->batch, core->now.wall);
         if (store_consensus_submit(core->cons, payload, core->now, &index) != MESH_OK) {
-            store_batch_recall(core->batch); /* leadership is being transferred; these are rejected when it ends */
+            store_batch_recall(core->batch); /* leadership is being transferred; the requests fail afterwards */
             break;
         }
         stamp_reads(core, index);

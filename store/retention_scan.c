@@ -12,7 +12,7 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
-/* Attempts for an Expire that has no effect, which happens when other messages in the same log entry prevent it. */
+/* Maximum consecutive attempts at an ineffective Expire. Other messages in the same log entry can block an Expire. */
 #define TRIES 3
 
 static const char tables[] = "chx"; /* chats, users, copies; in the order of Mesh__ExpireWhat */
@@ -20,7 +20,7 @@ static const char tables[] = "chx"; /* chats, users, copies; in the order of Mes
 struct store_retention_scan {
     store_fsm *fsm;
     uint32_t keep_days; /* the setting store.keep_days */
-    size_t table;       /* index into `tables`; at its terminator, the scan is idle until `due` */
+    size_t table;       /* index into `tables`; past the last one, the scan is idle until `due` */
     mesh_ms due;        /* start of the next scan, in wall time so that time spent suspended counts */
     mesh_ms look;       /* time of the next scan step */
     mesh_ms ticked;     /* time of the last tick; initially the start of the leadership */
@@ -70,8 +70,8 @@ typedef struct found {
     mesh_arena *arena;
     uint64_t now_ms;
     char id[MESH_QID_MAX + 1];
-    uint64_t first; /* sequence number of its oldest row */
-    bool read;      /* that row was read */
+    uint64_t first; /* sequence number of the oldest row of this chat or inbox */
+    bool read;      /* the oldest row was read */
 } found;
 
 static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor *desc, mesh_slice value)
@@ -84,8 +84,8 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
     return row;
 }
 
-/* Returns true if the first row at or after `from` was stored before `before`. If that row is the last one and has no
- * content left to delete, it does not count. `from` must be a key that ends in a number. */
+/* Returns true if the first row with a key at or after `from` is older than the time `before`. If that row is the last
+ * one and has no content left to delete, it does not count. `from` must be a key that ends in a number. */
 static bool is_expired(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
@@ -174,7 +174,7 @@ static void seek(const store_retention_scan *e, store_kv_iter *it)
     }
 }
 
-/* Returns true if an Expire is worth logging, that is, unless the last TRIES attempts had no effect. */
+/* Returns true if an Expire should be logged. Returns false if the last TRIES attempts had no effect. */
 static bool should_log(store_retention_scan *e, const found *f)
 {
     e->tries = e->again && e->first == f->first ? e->tries + 1 : 0;
@@ -187,7 +187,7 @@ static bool should_log(store_retention_scan *e, const found *f)
 static bool scan(store_retention_scan *e, found *f, bool *end)
 {
     size_t looks = 0, rows = 0;
-    bool due = false; /* also clears `again` if the expired row was the last one */
+    bool due = false;
     const char table = tables[e->table];
     store_kv_iter *it = store_kv_iter_new(e->fsm->kv, (mesh_slice){ (const uint8_t *)&table, 1 });
     seek(e, it);

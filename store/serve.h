@@ -6,7 +6,7 @@
 #include "mesh/conf/conf.h"
 
 #define STORE_GRACE_MS 500  /* grace period after the stop signal, so that routers can finish their requests */
-#define STORE_STOP_MS 10000 /* then the shutdown timeout; only unacknowledged writes can be lost */
+#define STORE_STOP_MS 10000 /* shutdown timeout after the grace period; only unacknowledged writes can be lost */
 /* Replaces STORE_GRACE_MS in `parley serve`, where the routers need the store while they drain. */
 #define STORE_WAIT_ROUTERS_MS 29300
 

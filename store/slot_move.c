@@ -11,7 +11,7 @@
 #include "store/apply/model/slot.h"
 #include "store/apply/slot.h"
 
-#define MAP_WAIT_MS 1000    /* resend an acknowledged MapSet if the new ring has not arrived by then */
+#define MAP_WAIT_MS 1000    /* how long to wait for the new ring before resending an acknowledged MapSet */
 #define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */
 
 struct store_slot_move {
@@ -27,7 +27,7 @@ struct store_slot_move {
     uint64_t next_corr;
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
-    bool logging;  /* a message for this shard's log is not applied yet */
+    bool logging;  /* a message was added to this shard's log and is not applied yet */
     bool owed;     /* table 'w' may have pending deliveries to move into the outbox */
     /* checking received slots against the map */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
@@ -246,7 +246,7 @@ static void repeat_maps(store_slot_move *slot_move, const uint64_t *up, mesh_out
 
 static mesh_ms turn_maps(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out)
 {
-    bool first = slot_move->map_due == MESH_NEVER; /* do not send yet: the updated map may be in flight */
+    bool first = slot_move->map_due == MESH_NEVER; /* skip the first check: a new map may be in flight */
     uint64_t epoch = mesh_ring_epoch(slot_move->fsm->ring);
     if (first || now.mono >= slot_move->map_due || epoch != slot_move->map_epoch) {
         slot_move->map_epoch = epoch;

@@ -51,7 +51,7 @@ static void begin(store_core *core)
         store_consensus_install_put(core->cons, core->kv, batch);
         mesh_err err = store_kv_wait(core->kv, store_kv_write(core->kv, batch, true));
         store_kv_batch_destroy(&batch);
-        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_CONTINUE; /* store_core_error reports an error */
+        core->verdict = err == MESH_OK ? STORE_REOPEN : STORE_CONTINUE; /* on failure, see store_core_error */
         return;
     }
     if (core->path == NULL) {
@@ -99,8 +99,8 @@ static uint64_t needed_log(const store_core *core, bool *copies_p)
         *copies_p = true;
         return manifest.index; /* the snapshot is installed at this index, even if its rows are newer */
     }
-    /* Do not check this replica's membership: a snapshot may predate it, so its configuration proves nothing. The other
-     * stores check that the sender belongs to the shard. */
+    /* Do not check whether this replica is a member. Its configuration may come from a snapshot that was taken before
+     * it joined. The other stores check that the sender belongs to the shard. */
     bool none = core->cons == NULL || store_consensus_follows(core->cons);
     return none ? 0 : store_consensus_last_index(core->cons);
 }

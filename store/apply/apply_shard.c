@@ -36,7 +36,7 @@ void store_apply_ring_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     ring.n_map = set->n_map > 0 ? set->n_map : before->n_map;
     ring.map = set->n_map > 0 ? set->map : before->map;
     if (mesh_ring_set(fsm->ring, &ring) != MESH_OK) {
-        return; /* no leader creates such a map; every replica keeps its current ring */
+        return; /* the map is invalid, so every replica keeps its current ring */
     }
     store_key key;
     store_key_ring(&key);

@@ -13,8 +13,8 @@
 #include "store/apply/user/inbox_rewrite.h"
 #include "store/kv/kv_rows.h"
 
-/* Bytes of long entries that one SlotGone copies. Danger: this value affects how log entries are applied. To change it,
- * follow rule 6 in proto/README.md. */
+/* Maximum bytes of long entries that one SlotGone copies. Danger: this value affects how log entries are applied. To
+ * change it, follow rule 6 in proto/README.md. */
 #define GONE_BYTES (256u * 1024)
 
 /* ---- source shard ---- */
@@ -58,8 +58,8 @@ static bool may_be_referenced(store_fsm *fsm, mesh_slice value)
         return false;
     }
     const Mesh__Entry *entry = (const Mesh__Entry *)message;
-    bool was_long = entry->deleted || entry->edited_seq > 0; /* it may have been long when delivered */
-    /* An edit carries the full text. */
+    bool was_long = entry->deleted || entry->edited_seq > 0; /* the original text may have been long */
+    /* An ENTRY_EDITED is delivered with the message's full text, so it may be long too. */
     return entry->shared || was_long || entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
 }
 

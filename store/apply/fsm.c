@@ -200,7 +200,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         return fsm->error;
     }
     if (fsm->needs_purge) {
-        /* Older versions do not write this field, and the row must be identical on all replicas. */
+        /* Older versions do not write `forgot`, and the applied row must be identical on all replicas. It therefore
+         * stays 0 until every voter supports it. */
         fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_needs_purge(fsm->rows);
     }

@@ -131,7 +131,8 @@ static const store_message_type types[] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_report_done, .keyed = true,
         .validate = store_validate_report_done, .level = STORE_GROUP_LEVEL_CONVERSATION, .from_operator = true },
 
-    /* Writes to a user. An append is not keyed: its users are in several slots, and the handler checks each one. */
+    /* Writes to a user. An append does not set `keyed`, because its users are in several slots. Its handler checks each
+     * slot. */
     [MESH__MSG__BODY_APPEND] = {
         .kind = STORE_KIND_WRITE, .apply = store_apply_append, .validate = store_validate_append,
         .body_level = append_level },

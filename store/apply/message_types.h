@@ -20,7 +20,7 @@ typedef struct store_message_type {
     store_fsm_reader *read;                       /* set for STORE_KIND_READ only */
     store_field_validator *validate;              /* NULL if stores do not accept the type */
     store_content_validator *content;             /* NULL if the type has no user content */
-    uint32_t (*body_level)(const Mesh__Msg *msg); /* the level that fields of the body need; may be NULL */
+    uint32_t (*body_level)(const Mesh__Msg *msg); /* returns the level that the body's fields require; may be NULL */
     /* Returns true if the write must be rejected while the outbox backlog is full. NULL means never. */
     bool (*uses_outbox)(const Mesh__Msg *msg);
     uint32_t level;     /* the STORE_GROUP_LEVEL that introduced the type; 0 if every version knows it */

@@ -26,9 +26,10 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
     }
 }
 
-/* Applies the queued notices whose recipient is on this shard. Three kinds still go through the outbox: the
- * continuation of a scan or erasure, which must wait for a later log entry; a notice that has overtaken the entries it
- * refers to; and a block, which must pass through the blocked user's router. */
+/* Applies the queued notices whose recipient is on this shard. Three kinds still go through the outbox:
+ * - the continuation of a scan or erasure, which must wait for a later log entry
+ * - a notice that has arrived before the entries it refers to
+ * - a block, which must pass through the blocked user's router */
 static void apply_local(store_fsm *fsm)
 {
     size_t kept = 0;

@@ -223,12 +223,12 @@ static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, me
         }
         if (err == MESH_NOT_FOUND) {
             store_entry_log_missing(fsm, entry->chat, entry->seq);
-            entry->body_elsewhere = false; /* the new shard will not have it either */
+            entry->body_elsewhere = false; /* send the row without a body */
         } else if (err != MESH_OK) {
             return MESH_CORRUPT;
         }
     }
-    if (entry->chat[0] != '\0') { /* buffer for an expanded row */
+    if (entry->chat[0] != '\0') { /* only inbox rows contain the chat ID */
         entry->shared = entry->noted = false;
         entry->before = before;
     }

@@ -12,8 +12,8 @@
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"
 
-/* Danger: these bounds determine which log entries take effect. They are wider than those in mesh/msg/content_check.h
- * because existing logs contain entries from before the store enforced those. */
+/* Danger: these bounds determine which log entries take effect. They are wider than the limits in
+ * mesh/msg/content_check.h, because existing logs contain entries from before the store enforced those limits. */
 #define NAME_MAX_BYTES 1024 /* a name of 128 code points needs at most 512 */
 #define TYPE_MAX_BYTES 256
 #define REF_MAX_BYTES 4096
@@ -145,7 +145,7 @@ static bool check_claim(const Mesh__Marks *m, const char *to)
            (m->claim->user[0] == '\0' || mesh_qid_valid(m->claim->user)) && mesh_id_valid(m->claim->device);
 }
 
-/* `user` determines the recipient. If it is set, the notice goes to a chat. Otherwise it goes to a user, and may
+/* Validates an erasure notice. If `user` is set, the notice goes to a chat. Otherwise it goes to a user, and may
  * identify a chat. */
 static bool check_erasing(const Mesh__Marks *m, const char *to)
 {

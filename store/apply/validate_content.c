@@ -101,7 +101,8 @@ mesh_fault store_validate_content_send_more(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
 {
-    /* A forwarded message is allowed only if moderation rejected it, because its text is not available here. */
+    /* A moderated request may forward a message only if moderation refused it, because the original text is not
+     * available here. */
     return msg->send->past_ms == 0 && (msg->send->refused || msg->send->forwarded == NULL) ? send_content(msg->send)
                                                                                            : FAULT_INVALID;
 }

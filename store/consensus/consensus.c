@@ -14,8 +14,8 @@
 #include "mesh/num.h"
 #include "store/consensus/consensus_priv.h"
 
-#define TRIM_ENTRIES 4096  /* compact when more entries than this, or more bytes than the trail, can be removed */
-#define TRIM_AT_ONCE 16384 /* entries deleted per write; other writes wait behind it */
+#define TRIM_ENTRIES 4096  /* compact once more than this many entries, or `trail` bytes, can be removed */
+#define TRIM_AT_ONCE 16384 /* maximum entries deleted per write, because other writes must wait */
 
 /* ---- running ---- */
 
@@ -92,10 +92,11 @@ static void report_trimmed(store_consensus *cons, mesh_time now)
     assert(err == MESH_OK || consensus_failed(cons));
 }
 
-/* Returns when the core needs its next timeout event, which may be in the past.
+/* Returns the time at which the core needs its next timeout event. That time may be in the past.
  *
- * On a leader, the core also counts members to which it sends nothing, so it would request timeouts continuously and
- * then treat slow followers as unreachable. A leader therefore gets at most one timeout per heartbeat interval. */
+ * On a leader, the core's deadline also includes members to which it sends nothing. It would therefore request timeouts
+ * continuously and then treat slow followers as unreachable. To prevent this, a leader gets at most one timeout per
+ * heartbeat interval. */
 static mesh_ms due(const store_consensus *cons)
 {
     bool leads = store_consensus_leader(cons);
@@ -162,9 +163,9 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
     cons->snapshot_ticket = store_kv_write(cons->kv, cons->batch, true);
 }
 
-/* Limits applied so that the last n entries stay above the snapshot index. The core accepts only one snapshot per
- * index, so every compaction needs a higher index than the previous one. An idle store writes no new entries, and
- * without this reserve it could not purge deleted text from the log. */
+/* Returns `applied`, lowered if necessary so that the last n entries stay above the snapshot index. The core accepts
+ * only one snapshot per index, so every compaction needs a higher index than the previous one. An idle store writes no
+ * new entries, and without this reserve it could not purge deleted text from the log. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));

@@ -129,7 +129,7 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
 typedef enum store_role { STORE_FOLLOWER, STORE_CANDIDATE, STORE_LEADER, STORE_NEEDS_SNAPSHOT } store_role;
 
 store_role store_consensus_role(const store_consensus *cons);
-bool store_consensus_leader(const store_consensus *cons); /* role is STORE_LEADER */
+bool store_consensus_leader(const store_consensus *cons); /* true if the role is STORE_LEADER */
 /* Returns true if this replica is the leader and has delivered all entries of earlier leaders, so the owner's rows are
  * up to date. For tests. */
 bool store_consensus_ready(const store_consensus *cons);
@@ -142,7 +142,7 @@ uint64_t store_consensus_leadership(const store_consensus *cons);
 const char *store_consensus_leader_address(const store_consensus *cons);
 uint64_t store_consensus_id(const store_consensus *cons); /* this replica's Raft ID */
 unsigned store_consensus_voters(const store_consensus *cons);
-bool store_consensus_is_behind(const store_consensus *cons); /* committed entries are waiting to be delivered */
+bool store_consensus_is_behind(const store_consensus *cons); /* true if committed entries await delivery */
 /* Returns the number of log entries that are not known to be committed. */
 unsigned store_consensus_uncommitted(const store_consensus *cons);
 uint64_t store_consensus_term(const store_consensus *cons);
@@ -179,7 +179,7 @@ typedef struct store_confirmed {
     uint64_t raft_id, index;
 } store_confirmed;
 
-uint64_t store_consensus_confirmed(const store_consensus *cons, uint64_t raft_id); /* 0: unknown */
+uint64_t store_consensus_confirmed(const store_consensus *cons, uint64_t raft_id); /* returns 0 if unknown */
 size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirmed list[STORE_MEMBERS_MAX]);
 /* Records a confirmed index reported by another replica. It is ignored if it is not higher than the known one or if
  * raft_id is not a member. */
@@ -261,7 +261,7 @@ void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index,
  * could determine it exactly. */
 typedef struct store_raft_summary {
     uint64_t raft_id, term; /* term is the highest term that the replica has seen */
-    uint64_t last;          /* its last index, in the log or applied */
+    uint64_t last;          /* the higher of its last log index and its applied index */
     /* entries up to here are committed; those after it, up to last, may or may not be */
     uint64_t proven;
     unsigned voters;                  /* voters in the last configuration of the log; 0 if there is none */

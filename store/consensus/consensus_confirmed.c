@@ -57,7 +57,7 @@ static store_confirmed *add(store_consensus *cons)
             cons->confirmed[kept++] = cons->confirmed[i];
         }
     }
-    assert(kept < STORE_MEMBERS_MAX); /* the new one is a member, too, and not in the list yet */
+    assert(kept < STORE_MEMBERS_MAX); /* the replica being added is a member but is not listed yet */
     cons->n_confirmed = kept + 1;
     return &cons->confirmed[kept];
 }

@@ -78,8 +78,8 @@ static void notes_cut_tail(consensus_notes *notes, uint64_t from)
     }
 }
 
-/* Drops the notes before `first`. With cover, each note applies until the next one, so the last dropped note is kept
- * and moved to `first`. */
+/* Drops the notes before `first`. `cover` means that each note applies until the next one. In that case the last
+ * dropped note is kept and moved to `first`. */
 static void notes_cut_head(consensus_notes *notes, uint64_t first, bool cover)
 {
     size_t n = 0;

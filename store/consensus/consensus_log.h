@@ -23,7 +23,7 @@ typedef struct consensus_hard {
 } consensus_hard;
 
 typedef struct consensus_snapshot {
-    uint64_t index, term, conf_index; /* index 0 = none */
+    uint64_t index, term, conf_index; /* index is 0 if there is no snapshot */
     mesh_buf conf;
 } consensus_snapshot;
 
@@ -35,8 +35,8 @@ typedef struct consensus_entry {
 
 typedef struct consensus_note { /* metadata about the entry at index */
     uint64_t index;
-    uint64_t value; /* terms and changes: the entry's term; marks: consensus_log.bytes before the entry */
-    mesh_buf bytes; /* changes: the configuration */
+    uint64_t value; /* in `terms` and `changes`: the term; in `marks`: consensus_log.bytes before the entry */
+    mesh_buf bytes; /* used in `changes`: the encoded configuration */
 } consensus_note;
 
 typedef struct consensus_notes {
@@ -48,7 +48,7 @@ typedef struct consensus_log {
     uint64_t first, last;                  /* indexes; the log is empty when last = first - 1 */
     uint64_t bytes;                        /* total size of the entries loaded or appended; never decreases */
     uint64_t trail;                        /* bytes to keep */
-    consensus_notes terms, changes, marks; /* the first entry of each term; configurations; marks of the size */
+    consensus_notes terms, changes, marks; /* notes for term starts, configurations and log size */
 } consensus_log;
 
 typedef struct consensus_cut {
@@ -69,7 +69,7 @@ void consensus_snapshot_put(store_kv_batch *batch, const consensus_snapshot *sna
 void consensus_ahead_put(store_kv_batch *batch, bool ahead);
 MESH_MUST mesh_err consensus_ahead_get(store_kv *kv, bool *ahead_p); /* Errors: as store_kv_get */
 
-bool consensus_log_is_empty(store_kv *kv);                     /* there are neither entries nor a snapshot */
+bool consensus_log_is_empty(store_kv *kv);                     /* true if there are no entries and no snapshot */
 void consensus_log_clear(store_kv *kv, store_kv_batch *batch); /* deletes all entries */
 /* Scans all entries and reads the snapshot metadata. Errors: MESH_CORRUPT if the log has a gap, a decreasing term or an
  * unreadable row; MESH_IO. */

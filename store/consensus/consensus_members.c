@@ -308,7 +308,7 @@ mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_
     }
     cons->caught_up = 0;
     if (store_consensus_match(cons, raft_id) == raft_last_index(&cons->raft)) {
-        cons->caught_up = raft_id; /* the core would wait for it to acknowledge a new entry */
+        cons->caught_up = raft_id; /* already caught up; the core would wait for a new entry */
         return MESH_OK;
     }
     struct raft_event event = { .type = RAFT_CATCH_UP };

@@ -8,7 +8,7 @@
  *   consensus_receive.c    incoming messages, validated before they reach the core
  *   consensus_members.c    membership changes, leadership transfer and snapshot requests
  *   consensus_confirmed.c  the confirmed index of each replica
- *   consensus_recovery.c      founding a group on existing rows; inspecting a stopped replica
+ *   consensus_recovery.c   founding a group on existing rows; inspecting a stopped replica
  *   consensus_log.c        the rows on disk
  *   consensus_cache.c      the cache of recent entries */
 #ifndef STORE_CONSENSUS_PRIV_H

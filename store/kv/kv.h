@@ -31,8 +31,8 @@
 
 /* queued bytes above which store_kv_full tells callers to stop writing */
 #define STORE_KV_QUEUE_MAX (64u * 1024 * 1024)
-#define STORE_KV_HOLD_BYTES (24u * 1024 * 1024) /* rows written without sync are flushed at this size ... */
-#define STORE_KV_HOLD_MS 1000                   /* ... or after this delay */
+#define STORE_KV_HOLD_BYTES (24u * 1024 * 1024) /* buffered bytes that trigger a flush of unsynced rows */
+#define STORE_KV_HOLD_MS 1000                   /* maximum delay before unsynced rows are flushed */
 
 #define STORE_KV_IN_USE "is open in another process" /* appears in `why` if the database is locked */
 
@@ -170,7 +170,7 @@ typedef struct store_kv_incoming store_kv_incoming;
  * MESH_IO, MESH_NO_SPACE. */
 MESH_MUST mesh_err store_kv_incoming_open(const char *path, const store_kv_options *options, store_kv_incoming **in_p,
                                           char *why, size_t why_size);
-void store_kv_incoming_close(store_kv_incoming **in_p); /* its rows stay on disk */
+void store_kv_incoming_close(store_kv_incoming **in_p); /* keeps the rows on disk */
 /* Adds rows in the format of store/kv/kv_rows.h. The keys must be ascending and greater than all existing keys. note is
  * the caller's progress record; it replaces the previous note and is written atomically with the rows. Errors:
  * MESH_MALFORMED if the rows are invalid (nothing is written); MESH_IO, MESH_NO_SPACE or MESH_CORRUPT, after which the

@@ -217,8 +217,8 @@ typedef struct table_file { /* a manifest's record of an SSTable */
 } table_file;
 
 typedef struct manifest {
-    uint64_t log_number; /* 0: unknown */
-    mesh_buf tables;     /* table_file */
+    uint64_t log_number; /* 0 if unknown */
+    mesh_buf tables;     /* an array of table_file */
 } manifest;
 
 static void note_table(manifest *m, uint64_t number, uint64_t size)

@@ -11,7 +11,7 @@
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
-enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES }; /* the newest first */
+enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES }; /* ordered from newest to oldest */
 
 struct store_kv_iter {
     store_kv *kv;

@@ -18,8 +18,8 @@ typedef struct kv_database { /* an open LevelDB database and the objects that sh
     leveldb_options_t *options;
     leveldb_cache_t *cache;
     leveldb_filterpolicy_t *bloom;
-    leveldb_readoptions_t *read;   /* checksums verified */
-    leveldb_writeoptions_t *write; /* synced */
+    leveldb_readoptions_t *read;   /* verifies checksums */
+    leveldb_writeoptions_t *write; /* syncs every write */
 } kv_database;
 
 typedef struct kv_pending { /* one queued batch */
@@ -78,13 +78,13 @@ struct store_kv {
     uint64_t log_file;     /* first log file still needed; 0 if entries are LevelDB rows (kv_log_begin.c) */
     bool new_file;         /* the next entry goes into a new file */
     kv_slots purge_slots;  /* slots with deleted text to purge (kv_purge.c) */
-    uint64_t forgot;       /* last ticket that deleted such text */
+    uint64_t forgot;       /* last ticket whose batch deleted text */
     kv_pending *entries;   /* log batches not yet known to be synced, oldest first */
     kv_pending *entries_last;
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
     unsigned iterators, views;
-    uint64_t viewed, merge_viewed; /* number of views ever created: now, and when the purge started */
+    uint64_t viewed, merge_viewed; /* total views created: the current count, and the count when the purge started */
     uint64_t merge_ms;             /* time budget of the purge */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */

@@ -33,7 +33,7 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-#define KV_LOG_FILE_BYTES (16u * 1024 * 1024) /* a file of this size is full */
+#define KV_LOG_FILE_BYTES (16u * 1024 * 1024) /* size at which writing continues in the next file */
 
 typedef struct kv_log kv_log;
 typedef struct kv_log_places kv_log_places;

@@ -155,8 +155,8 @@ static bool read_at(int fd, uint8_t *to, size_t size, off_t at)
     return true;
 }
 
-/* Classifies a failed read. Unless the process ran out of a resource (descriptors, memory), the file is damaged and is
- * marked as unreadable for the next open. */
+/* Returns the error code for a failed read. Unless the process ran out of descriptors or memory, the file is considered
+ * damaged and is marked as unreadable for the next open. */
 static mesh_err cannot_read(const char *path)
 {
     if (errno != EIO && errno != ENOENT && errno != 0) {

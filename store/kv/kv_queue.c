@@ -247,7 +247,7 @@ mesh_err store_kv_wait(store_kv *kv, uint64_t ticket)
 
 /* The effect of a batch on the Raft log. New entries replace all existing entries from the first new index onward. */
 typedef struct log_change {
-    uint64_t put, gone, gone_last; /* first index written; first and last index deleted; 0 if none */
+    uint64_t put, gone, gone_last; /* first index written, and range of indexes deleted; 0 if none */
     size_t entries;                /* number of entries written */
     bool rows;                     /* the batch also has rows that are not log entries */
 } log_change;
@@ -394,7 +394,7 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
     batch->rows = rows;
     batch->count = 0;
     if (c.entries > 0 || (cut && !front)) {
-        assert(!c.rows); /* such rows would become durable later than the entries */
+        assert(!c.rows); /* other rows would become durable later than the log change */
         put_entries(kv, p, &c);
     } else {
         put_rows(kv, p);
@@ -405,7 +405,7 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
         }
     }
     if (clear) {
-        (void)!store_kv_wait(kv, p->ticket); /* must precede new entries; see store_kv_error for errors */
+        (void)!store_kv_wait(kv, p->ticket); /* must be durable before new entries; store_kv_error reports errors */
     }
     return kv->next_ticket - 1;
 }

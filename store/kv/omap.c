@@ -11,7 +11,7 @@
 #include "mesh/rand.h"
 
 #define SLAB_NODES 256
-#define SERIES 1024 /* size of the cache of last nodes per key series; a power of two */
+#define SERIES 1024 /* cells in the cache of each key series' last node (see omap.h); a power of two */
 #define NUMBER 8    /* bytes at the end of a key that differ within a series */
 
 typedef struct slab {
@@ -22,7 +22,7 @@ typedef struct slab {
 struct store_omap {
     store_omap_node *root;
     store_omap_node *free; /* free list, linked through `right` */
-    slab *slabs, *slab;    /* all slabs; the slab to allocate from when the free list is empty */
+    slab *slabs, *slab;    /* the list of all slabs, and the one to allocate from when the free list is empty */
     size_t used;           /* nodes allocated from that slab */
     size_t count;
     mesh_rand rand;

@@ -19,7 +19,7 @@ typedef struct store_omap store_omap;
 
 typedef struct store_omap_node {
     mesh_slice key; /* borrowed; may be replaced by a copy of the same bytes */
-    /* owned by the caller; the map does not read these fields */
+    /* the caller sets the next four fields; the map does not read them */
     mesh_slice value; /* borrowed */
     uint64_t tag;
     bool gone;  /* tombstone: hides older rows with this key */

@@ -292,7 +292,7 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->split = store_split_new(fsm->ring, ob->n_routers, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_look = MESH_NEVER;
-    ob->last_number = (uint32_t)(fsm->applied << 12); /* avoids matching responses to an earlier leader */
+    ob->last_number = (uint32_t)(fsm->applied << 12); /* so that responses to an earlier leader never match */
     ob->arena = mesh_arena_new();
     ob->row_arena = mesh_arena_new();
     return ob;

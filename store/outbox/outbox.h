@@ -26,7 +26,7 @@
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 
-/* With this many pending items, sends get FAULT_BUSY. It also limits the IDs queued in memory. */
+/* Once this many items are pending, sends fail with FAULT_BUSY. This also bounds the number of IDs queued in memory. */
 #define STORE_OUTBOX_BACKLOG_MAX 1000000
 #define STORE_OUTBOX_FLIGHT_MAX (8u * 1024 * 1024) /* delivery bytes in flight per router */
 #define STORE_OUTBOX_OPEN_MAX 16384                /* window: unacknowledged deliveries per route */

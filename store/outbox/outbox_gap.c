@@ -14,7 +14,7 @@ typedef struct lagging {
     const store_member *member;
     Mesh__Recipient *recipient; /* this user in the delivery's share */
     uint64_t have;              /* the last seq in this user's inbox once the entries sent so far have arrived */
-    uint64_t next;              /* seq this user needs next; UINT64_MAX: none */
+    uint64_t next;              /* the seq that this user needs next; UINT64_MAX if none */
 } lagging;
 
 static uint64_t next_of(const store_member *member, uint64_t have)

@@ -85,7 +85,8 @@ static uint64_t take_first(store_outbox *ob, route *r)
     return id;
 }
 
-/* Merges ids into the route's queue and drops duplicates. ids must be ascending and held. */
+/* Merges ids into the route's queue and drops duplicates. ids must be ascending, and the caller must hold each of their
+ * items (store_outbox_hold). */
 static void join(store_outbox *ob, size_t which, const uint64_t *ids, size_t n)
 {
     route *r = &ob->routes[which];

@@ -97,8 +97,9 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* Omit the era if a router with a newer ring has attached users here. That router must learn of new inbox heads.
-     * Only an append ensures this, because the fence rejects it when it comes from the outdated owner. */
+    /* Omit the era if a router with a newer ring has attached users here, because that router must learn of the new
+     * inbox heads. Without the era, the receiving router must send an append. The fence rejects that append if the
+     * router no longer owns the slot. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -136,7 +137,7 @@ void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now,
     if (share != NULL) {
         store_outbox_put(ob, d, share, entry, now, out);
     } else {
-        store_outbox_confirm(ob, d); /* its users have it or have moved, or the entry is gone */
+        store_outbox_confirm(ob, d); /* no recipient is left on this route, or the entry no longer exists */
     }
 }
 

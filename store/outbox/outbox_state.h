@@ -89,7 +89,7 @@ struct store_outbox {
 
 store_outbox_row *store_outbox_row_new(store_outbox *ob, uint64_t index, size_t n);
 store_outbox_row *store_outbox_row_of(store_outbox *ob, uint64_t id);
-void store_outbox_row_read(store_outbox *ob, store_outbox_row *row); /* all of its items have been assigned to routes */
+void store_outbox_row_read(store_outbox *ob, store_outbox_row *row); /* call once its items are all routed */
 void store_outbox_hold(store_outbox_row *row, uint64_t id);          /* the item is pending on one more route */
 void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
@@ -126,12 +126,12 @@ const store_share *store_outbox_again(store_outbox *ob, const Store__OutboxItem 
 
 /* ---- outbox_route.c: queues and flow control ---- */
 
-mesh_peer store_outbox_router_of(const store_outbox *ob, size_t route); /* MESH_NO_PEER: none */
+mesh_peer store_outbox_router_of(const store_outbox *ob, size_t route); /* MESH_NO_PEER if none */
 /* creates the route if needed; may reallocate ob->routes */
 void store_outbox_route_make(store_outbox *ob, size_t route);
 bool store_outbox_reachable(const store_outbox *ob, size_t route);
 bool store_outbox_may_send(const store_outbox *ob, size_t route);
-void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id); /* queues id, which must be held and the highest */
+void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id); /* queues a held id above all queued ones */
 /* Moves all but the oldest `kept` open deliveries back to the route's queue. */
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);

@@ -144,8 +144,8 @@ static void take_back(store_pusher *p, push_user *user)
     node->alone = false;
 }
 
-/* Returns true if this delivery result must be logged. late means that the job has been reassigned, so only
- * irreversible results still count. */
+/* Returns true if this delivery result must be logged. `late` means that the job has been reassigned, in which case
+ * only irreversible results are logged. */
 static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
 {
     switch (fate->verdict) {

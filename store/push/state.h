@@ -11,20 +11,21 @@ typedef enum push_state { PUSH_WAITS, PUSH_READY, PUSH_OUT, PUSH_LOGGED } push_s
 
 typedef struct push_user {
     push_state state;
-    size_t place;                /* 1-based heap position; 0 if not in the heap */
-    mesh_ms due;                 /* WAITS: end of the wait; OUT: response timeout */
-    mesh_ms since;               /* WAITS: when the message arrived; READY: when the user became due */
-    mesh_peer node;              /* OUT: the node that has the job */
-    uint64_t corr;               /* OUT: correlation ID of the job */
-    size_t devices;              /* OUT: number of devices in the job */
-    mesh_ms held;                /* LOGGED: when deferred devices may be notified; MESH_NEVER if none */
-    unsigned crashes;            /* number of push nodes that went down with this job */
-    mesh_peer blamed;            /* the last of them; MESH_NO_PEER if none, or if only its link failed */
-    bool again;                  /* OUT, LOGGED: another message has arrived */
-    bool looked;                 /* OUT: set by store_read_push_job */
-    bool test;                   /* WAITS, READY: the next job is an operator's test notification */
-    bool unasked;                /* WAITS: in `asks`, because the router has not been queried yet */
-    TAILQ_ENTRY(push_user) link; /* list: `asks` if unasked; READY: `ready`, `alone` or `aside`; OUT: the node's */
+    size_t place;     /* 1-based heap position; 0 if not in the heap */
+    mesh_ms due;      /* WAITS: end of the wait; OUT: response timeout */
+    mesh_ms since;    /* WAITS: when the message arrived; READY: when the user became due */
+    mesh_peer node;   /* OUT: the node that has the job */
+    uint64_t corr;    /* OUT: correlation ID of the job */
+    size_t devices;   /* OUT: number of devices in the job */
+    mesh_ms held;     /* LOGGED: when deferred devices may be notified; MESH_NEVER if none */
+    unsigned crashes; /* number of push nodes that went down with this job */
+    mesh_peer blamed; /* the last such node; MESH_NO_PEER if none, or if only its link failed */
+    bool again;       /* OUT, LOGGED: another message has arrived */
+    bool looked;      /* OUT: set by store_read_push_job */
+    bool test;        /* WAITS, READY: the next job is an operator's test notification */
+    bool unasked;     /* WAITS: in `asks`, because the router has not been queried yet */
+    /* in `asks` if unasked; if READY, in `ready`, `alone` or `aside`; if OUT, in the node's list */
+    TAILQ_ENTRY(push_user) link;
     char id[];
 } push_user;
 TAILQ_HEAD(push_list, push_user);

@@ -23,7 +23,7 @@
 typedef struct store_restore_counts {
     uint64_t rows; /* total over all shards */
     uint64_t back; /* inbox positions rewound */
-    uint64_t left; /* those among them that removed a chat from a member's list */
+    uint64_t left; /* rewinds that removed a chat from a member's list */
     uint64_t owed; /* entries added to the outbox again */
 } store_restore_counts;
 

@@ -30,7 +30,7 @@ typedef struct repairer {
     /* first pass: the current user */
     mesh_buf user;
     uint64_t left;            /* chats removed from this user's list */
-    uint32_t answered, asked; /* those among them in each standing (store/apply/user/blocks.h) */
+    uint32_t answered, asked; /* the removed chats by standing (store/apply/user/blocks.h) */
     /* second pass: the current chat */
     mesh_buf chat;
     uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
@@ -118,8 +118,7 @@ static mesh_err each_row(repairer *m, char table, const ProtobufCMessageDescript
         if (size == 0 || KEY_HEAD + size + 1 >= key.size ||
             mesh_wire_unpack(desc, store_kv_iter_value(it), m->arena, &row) != MESH_OK) {
             err = MESH_CORRUPT;
-        } else if (mesh_ring_shard_of(m->ring, id) ==
-                   m->at) { /* otherwise the slot has moved away and its rows are still being deleted */
+        } else if (mesh_ring_shard_of(m->ring, id) == m->at) { /* skip leftover rows of a slot that has moved away */
             err = fn(m, id, id + size + 1, row);
         }
     }

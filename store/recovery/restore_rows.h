@@ -20,7 +20,8 @@ typedef struct restore {
     size_t why_size;
 } restore;
 
-const char *restore_first_store(const mesh_conf *conf, size_t shard); /* its name; NULL if the shard has no store */
+/* returns the node name; NULL if the shard has no store */
+const char *restore_first_store(const mesh_conf *conf, size_t shard);
 /* Writes "<of>: <what>" to r->why. Returns err. */
 mesh_err restore_refuse(restore *r, mesh_err err, const char *what, const char *of);
 

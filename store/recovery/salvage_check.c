@@ -20,7 +20,7 @@
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
 
-#define MISSING_PER_GAP_MAX 10000 /* report lines per gap; further missing entries are only counted */
+#define MISSING_PER_GAP_MAX 10000 /* maximum report lines per gap; further missing entries are only counted */
 
 typedef struct checker {
     store_kv *kv;
@@ -28,7 +28,7 @@ typedef struct checker {
     FILE *report;
     mesh_arena *arena;
     mesh_table *reported;    /* the report lines already written */
-    mesh_table *chats;       /* `noted` by ID, for every chat with a row or an entry in this shard */
+    mesh_table *chats;       /* maps the ID of each chat with a row or an entry here to its `noted` struct */
     bool moving[MESH_SLOTS]; /* slots in migration, some of whose rows are on another shard */
     salvage_totals *totals;
     char *why;

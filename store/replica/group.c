@@ -160,7 +160,7 @@ static void change(store_consensus *cons, const store_replica_role *list, size_t
     mesh_err err = store_consensus_change(cons, list, n, now);
     if (err == MESH_OK) {
         mesh_log(MESH_INFO, "membership", "%s=%s", what, who);
-    } /* otherwise a later turn retries; only one change runs at a time */
+    } /* on failure, a later turn retries; only one change runs at a time */
 }
 
 static bool is_of(const store_replica_role *member, const char *node)
@@ -180,8 +180,8 @@ static store_replica_role *find_member(store_replica_role *list, size_t n, const
     return NULL;
 }
 
-/* Returns true if an operator removed the node. A spare alone does not prove this, because an old replica is also a
- * spare while it is being replaced. In that case the node also has a voter. */
+/* Returns true if an operator removed the node, which leaves it with a spare and no voter. A spare alone does not prove
+ * this, because an old replica is also a spare while a new voter on the same node replaces it. */
 static bool is_removed(store_replica_role *list, size_t n, const char *node)
 {
     return find_member(list, n, node, STORE_SPARE) != NULL && find_member(list, n, node, STORE_VOTER) == NULL;
@@ -207,8 +207,8 @@ static bool remove_standby(store_consensus *cons, const char *node, mesh_time no
     return standby != NULL;
 }
 
-/* Performs the next step toward making replica `id` of this node a voter. Returns false if it already is one, or if it
- * is not a member and should not be added. */
+/* Performs the next step toward making replica `id` of this node a voter. Returns false if the replica is already a
+ * voter, or if it is not a member and should not be added. */
 static bool advance_join(store_consensus *cons, const char *node, uint64_t id, bool joining, mesh_time now)
 {
     char address[STORE_GROUP_ADDRESS];

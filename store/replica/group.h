@@ -58,7 +58,7 @@
  *   - If a store is down at the very first start, the shard waits for it, because it might have data.
  *   - A replica with the data of a removed Raft ID gets no responses. store_group_is_former reports this state.
  *   - The leader tells a spare that it has no vote. The spare requests no votes until a leader sends it entries
- * again. */
+ *     again. */
 #ifndef STORE_GROUP_H
 #define STORE_GROUP_H
 

@@ -88,8 +88,9 @@ static bool is_awaited(const store_group *group, const replica *r)
     return !r->known && group->ran_ms < r->up_at + STORE_GROUP_VOTE_WAIT_MS;
 }
 
-/* Sends the status to all peers if `all` is set. Otherwise sends it to peers that need it and, if `due` is set, to
- * peers whose own status is awaited. Returns true if any status is still awaited. */
+/* Sends this replica's status to all peers if `all` is set. Otherwise sends it only to the peers that need it and, if
+ * `due` is set, to the peers that have not sent their own status yet. Returns true if this replica is still waiting for
+ * any peer's status. */
 static bool send_to_peers(store_group *group, const store_consensus *cons, bool all, bool due, mesh_out *out)
 {
     bool awaits = false;

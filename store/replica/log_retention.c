@@ -1,5 +1,5 @@
-/* Sends this replica's log hold to the other stores and tracks theirs. store/snapshot.c uses the holds to limit log
- * compaction. */
+/* Sends this replica's log hold (the index after which it still needs entries) to the other stores, and tracks their
+ * holds. store/snapshot.c uses the holds to limit log compaction. */
 #include "store/replica/log_retention.h"
 
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 #include "store/replica/transfer.h"
 
 typedef struct need { /* the hold of one other store */
-    uint64_t index;   /* 0: none */
+    uint64_t index;   /* 0 if there is no hold */
     mesh_ms until;
 } need;
 

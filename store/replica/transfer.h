@@ -34,7 +34,7 @@
 /* How long the log is retained after a completed transfer, because the receiver still needs the entries after the
  * snapshot. */
 #define STORE_TRANSFER_GRACE_MS 30000
-#define STORE_TRANSFER_RATE_MIN (256u * 1024) /* lower rates are raised to this, or receivers would time out */
+#define STORE_TRANSFER_RATE_MIN (256u * 1024) /* minimum rate; at lower rates, receivers would time out */
 #define STORE_TRANSFER_NONE UINT64_MAX        /* no receiver needs the log */
 #define STORE_TRANSFER_SUM 32                 /* size of a checksum and of the digest (BLAKE2b) */
 
@@ -48,7 +48,7 @@ typedef struct store_transfer_conf {
 } store_transfer_conf;
 
 typedef struct store_transfer_counts {
-    uint64_t sessions;      /* opened */
+    uint64_t sessions;      /* sessions opened */
     uint64_t chunks, again; /* chunks sent, and how many of them were retransmissions */
     uint64_t bytes;         /* row bytes sent */
     uint64_t refused, bad;  /* requests rejected with a fault; malformed requests dropped */

@@ -72,7 +72,7 @@ void store_webhooks_add(store_webhooks *h, hook_queue *q, const char *id)
 {
     (void)h;
     if (mesh_table_get(q->chats, mesh_table_str(id)) != NULL) {
-        return; /* its rows are checked again before it is dropped */
+        return; /* already queued; its rows are read again before it is dropped */
     }
     if (mesh_table_size(q->chats) >= STORE_WEBHOOKS_CHATS) {
         q->rescan = true;
@@ -218,7 +218,7 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
 }
 
 /* Returns true if this failure counts against the webhook as a whole. Repeated rejections of one chat say nothing about
- * the other chats. While the webhook is paused, jobs sent before the pause do not count, but the probe after it
+ * the other chats. While the webhook is paused, failures of jobs sent before the pause do not count, but a failed probe
  * does. */
 static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {

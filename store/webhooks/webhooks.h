@@ -37,7 +37,7 @@
 #define STORE_WEBHOOKS_UNDELIVERED_SCANS 20 /* scans for undelivered messages per `undelivered` period */
 #define STORE_WEBHOOKS_TIMEOUT_MS 60000     /* job timeout; the push node's own request times out after 20 s */
 #define STORE_WEBHOOKS_FAILURES 3
-#define STORE_WEBHOOKS_BACKOFF_MS 1000 /* backoff after the first failure; doubles up to the next value */
+#define STORE_WEBHOOKS_BACKOFF_MS 1000 /* initial backoff; doubles up to STORE_WEBHOOKS_BACKOFF_MAX_MS */
 #define STORE_WEBHOOKS_BACKOFF_MAX_MS (5 * 60 * 1000)
 #define STORE_WEBHOOKS_DEAD_MS (3LL * 24 * 3600 * 1000)
 #define STORE_WEBHOOKS_DEAD_BACKOFF_MS (3600 * 1000)

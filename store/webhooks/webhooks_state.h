@@ -32,7 +32,7 @@ typedef struct hook_queue {                     /* the state of one webhook */
     mesh_table *chats;                          /* owns the chats, keyed by ID */
     struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
     size_t n_out;
-    unsigned failures;       /* consecutive failures of different chats, or without any response */
+    unsigned failures;       /* consecutive failures: rejections of different chats, or missing responses */
     mesh_ms paused_until;    /* monotonic time */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
     mesh_ms ok_at, error_at; /* wall time; 0 if none during this leadership */
@@ -50,7 +50,7 @@ struct store_webhooks {
     size_t turn; /* round-robin position among the push nodes */
     hook_queue queues[MESH_HOOKS_MAX];
     /* webhooks_scan.c: cleanup of removed webhooks */
-    bool cleans, cleaned; /* cleaned: this scan found rows, so another must verify that all are deleted */
+    bool cleans, cleaned; /* `cleaned` means that this scan found rows, so another scan must follow */
     mesh_buf clean_after;
     mesh_buf gone; /* a packed Msg to log */
     /* webhooks_undelivered.c */

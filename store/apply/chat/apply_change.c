@@ -122,7 +122,8 @@ static mesh_fault erase(store_fsm *fsm, change *c)
 }
 
 /* Deletes the message for this user only. All members receive the entry, because devices rely on gapless seqs, but the
- * edge reveals it only to this user. A former member receives no entries, so none is created for one. */
+ * edge reveals it only to this user. If the user is a former member, no entry is created, because former members
+ * receive none. */
 static mesh_fault hide(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;

@@ -224,7 +224,7 @@ static bool may_edit(const edit *e)
         return store_permissions_may(e->chat, e->by, STORE_RENAME);
     case MESH__EDIT_OP__EDIT_LEAVE:
     case MESH__EDIT_OP__EDIT_DECLINE:
-    case MESH__EDIT_OP__EDIT_ROLE: /* apply_rules.c checks these two */
+    case MESH__EDIT_OP__EDIT_ROLE: /* apply_rules.c checks role and rule changes */
     case MESH__EDIT_OP__EDIT_RULES:
         return true;
     default:
@@ -319,8 +319,8 @@ static void announce_owner(store_fsm *fsm, const edit *e, store_member *successo
     store_entry_append(fsm, e->chat, entry);
 }
 
-/* Applies the changes to members, name and avatar. Spans start or end at the entry's seq. check_edit has ruled out all
- * failures. */
+/* Applies the changes to members, name and avatar. Membership spans start or end at the entry's seq. This cannot fail
+ * after check_edit has passed. */
 static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *entry)
 {
     bool add = e->request->op == MESH__EDIT_OP__EDIT_ADD;
@@ -429,8 +429,8 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
     entry->users = e.users;
     entry->n_users = e.n_users;
-    /* The entry carries the chat's name. A new member may not see any other entry with the name, and a removed member
-     * must not see a later name. */
+    /* The entry carries the chat's current name. For a new member, it may be the only visible entry with the name. For
+     * a removed member, it preserves the name at the time of removal, because later names must stay hidden. */
     entry->name =
         request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e.chat->name);
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {

@@ -99,7 +99,8 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         reject(fsm, send, fault, answer);
         return;
     }
-    /* Imports must precede all live messages. They then have count 0, so none is unread or triggers a notification. */
+    /* Imports must precede all live messages. Imported messages therefore have a `count` of 0, so they are never unread
+     * and trigger no notifications. */
     if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);

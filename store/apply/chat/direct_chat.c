@@ -20,8 +20,8 @@ static bool is_direct(const store_chat *chat)
     return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
 }
 
-/* Like store_chat_member, but also finds a record without spans. Returns NULL if the user has no record in this
- * chat. */
+/* Like store_chat_member, but also finds a user who has a record without ever having been a member. Returns NULL if the
+ * user has no record in this chat. */
 static store_member *find(const store_chat *chat, const char *user)
 {
     for (size_t i = 0; i < chat->n_members; i++) {
@@ -42,7 +42,8 @@ static void go_away(store_chat *chat, store_member *member)
     member->n_spans -= last->from > last->to ? 1 : 0; /* drop the span if no entry was added during it */
 }
 
-/* Merges the two oldest spans if the member is at the limit. The member can then read the entries between them. */
+/* Merges the member's two oldest spans if the member has reached the span limit. The member can then also read the
+ * entries between those spans. */
 static void merge_oldest_spans(store_member *member)
 {
     if (member->n_spans >= STORE_SPANS_MAX) {

@@ -27,7 +27,8 @@ void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh
 /* Returns true if the member has left this direct chat or blocks the peer. */
 bool store_direct_chat_is_away(const store_chat *chat, const store_member *member);
 
-/* Returns true if others see the member in the member list. A member who is away from a direct chat is still listed. */
+/* Returns true if others see the member in the member list. A member who has left a direct chat or blocks the peer is
+ * still listed. */
 bool store_direct_chat_is_listed(const store_chat *chat, const store_member *member);
 
 #endif

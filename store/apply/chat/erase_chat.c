@@ -1,5 +1,5 @@
-/* Deletes an erased user's content from a chat. A notice from the user's shard starts the work, and notices from the
- * chat to itself continue it in batches. */
+/* Deletes an erased user's content from a chat. A notice from the user's shard starts the work. After each batch, the
+ * chat sends itself a notice to continue. */
 #include "store/apply/chat/erase_chat.h"
 
 #include <stdio.h>

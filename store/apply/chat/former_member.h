@@ -6,14 +6,15 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* True if msg is a former member's deletion "for me" of an entry after the membership ended. The leader rejects it
- * without logging it. Applying it would write a dedupe row only if the message exists, and a later request with the
- * same client_msg_id would reveal that. Call only between log entries. */
+/* Returns true if msg is a former member's request to delete "for me" an entry that was created after the membership
+ * ended. The leader rejects such a request without logging it. If it were applied, it would write a dedupe row only if
+ * the message exists, and a later request with the same client_msg_id would reveal whether it does. Call only between
+ * log entries. */
 bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg);
 
-/* The ack of a request that changes nothing names the chat's last entry, and so does the ack of its retry. If the user
- * was not a member at that entry, this replaces it with the last entry before it that the user received. The ID and
- * time are 0 if that entry has expired or if there is none. */
+/* Hides the chat's head from a former member. The ack of a request that changes nothing, or of its retry, refers to the
+ * chat's last entry. If the user was not a member at that entry, the ack is changed to refer to the last earlier entry
+ * that the user received. The ack's ID and time are 0 if that entry has expired or does not exist. */
 void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
 
 #endif

@@ -59,8 +59,8 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
 
-/* Returns true if the current log entry has changed earlier messages of the chat. Iterators do not see its rows yet, so
- * they would be left behind. */
+/* Returns true if the current log entry has changed or replied to a message of the chat. Iterators cannot see the rows
+ * of the current log entry yet, so deleting expired messages now would leave those rows behind. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
     for (size_t i = 0; i < fsm->n_owed; i++) {

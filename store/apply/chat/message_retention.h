@@ -32,12 +32,11 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_KEEP_DAYS_MAX 36500                        /* a chat's period of this length or more means no limit */
+#define STORE_KEEP_DAYS_MAX 36500                        /* a chat period of at least this many days means no limit */
 #define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
 #define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
-#define STORE_MESSAGE_RETENTION_REACTIONS                                                                              \
-    20000                                  /* a batch ends with the message that reaches this many reaction rows       \
-                                            */
+/* Reaction rows deleted per log entry. The message that reaches this limit is still deleted completely. */
+#define STORE_MESSAGE_RETENTION_REACTIONS 20000
 #define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
 
 /* Sets the chat's retention period, with a grace period if it is shorter. The caller saves the chat. */

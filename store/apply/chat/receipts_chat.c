@@ -13,7 +13,8 @@
 
 /* ---- lowest positions ---- */
 
-/* Returns true if the member sends no receipts: not a current member, or the chat is an unanswered message request. */
+/* Returns true if the member sends no receipts, either because the membership has ended or because the chat is an
+ * unanswered message request. */
 static bool is_silent(const store_member *member)
 {
     return member == NULL || !store_member_present(member) || member->request % 2 == 1;
@@ -111,9 +112,10 @@ static void widen(rise *r, uint64_t before, uint64_t after)
     }
 }
 
-/* Widens `r` to the seqs whose receipts changed. For most authors, the minimum over the other members equals the
- * overall minimum. For the only member at the lowest position, it is the second lowest. `from` and `to` are the
- * positions of the member who moved, who gets no receipt for that. */
+/* Widens `r` to include the seqs whose receipts changed. An author's receipt is the lowest position among the other
+ * members. That is the overall lowest position, unless the author is the only member there, in which case it is the
+ * second lowest. `from` and `to` are the old and new position of the member who moved. A member's own move does not
+ * change that member's receipts. */
 static void find_rise(rise *r, const store_lowest *before, const store_lowest *after, uint64_t from, uint64_t to)
 {
     widen(r, before->first, after->first);

@@ -7,8 +7,8 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
-/* Loads a report row, or an empty one. The row with seq 0, which no message has, counts the chat's reported
- * messages. */
+/* Loads a report row, or returns an empty one if it does not exist. No message has seq 0, so that row holds the number
+ * of reported messages in the chat. */
 static mesh_err load(store_fsm *fsm, const char *chat, uint64_t seq, Mesh__ReportItem **item_p)
 {
     store_key key;

@@ -9,9 +9,9 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-/* Reported messages kept per chat. Reports of further messages succeed but are not stored. */
+/* Maximum reported messages kept per chat. Reports of further messages succeed but are not stored. */
 #define STORE_REPORTS_CHAT 100
-#define STORE_REPORTS_MESSAGE 20 /* reporters whose reasons are kept per message */
+#define STORE_REPORTS_MESSAGE 20 /* maximum reporters whose reasons are kept per message */
 
 /* Returns a page of reports after ask->after, in key order, for the operator. */
 void store_reports_read(store_fsm *fsm, mesh_arena *arena, const Mesh__ReportsRead *ask, Mesh__Msg *answer);

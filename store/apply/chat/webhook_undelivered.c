@@ -54,8 +54,8 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
 }
 
 /* Returns the seq up to which the member has received all messages from others, or UINT64_MAX if the member is never
- * reported. As with push notifications, that includes unanswered message requests. It also includes application users,
- * which have no device. */
+ * reported. Members are not reported for an unanswered message request, which sends no push notifications either.
+ * Application users are never reported, because they have no device. */
 static uint64_t received_upto(const store_chat *chat, const store_member *member)
 {
     if (!store_member_present(member) || member->request % 2 == 1 || member->app ||

@@ -77,7 +77,7 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
     const Store__DedupeRow *old = (const Store__DedupeRow *)row;
     Mesh__Entry *entry;
     if (store_retention_rules_is_expired(fsm, chat, old->seq)) {
-        return false; /* stale dedupe row: a no-op request has no entry to expire with */
+        return false; /* the dedupe row of a no-op request can outlive the entry that it refers to */
     }
     if (old->hash != hash) {
         mesh_stats_add(fsm->stats, STORE_M_CONFLICTS, 1);
@@ -240,7 +240,7 @@ void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry 
     store_key key;
     Mesh__Quote quote;
     Mesh__Entry row = store_entry_resolve_row(entry, &quote);
-    row.chat = none; /* the key already contains it */
+    row.chat = none; /* the row's key already contains the chat ID */
     store_key_entry(&key, chat->slot, chat->id, entry->seq);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);
 }

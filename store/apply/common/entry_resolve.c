@@ -244,6 +244,6 @@ mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry
 void store_entry_resolve_hide_edit_time(Mesh__Entry *entry, uint64_t end)
 {
     if (entry->edited_seq > end) {
-        entry->edited_ms = entry->ts_ms; /* not 0: clients still mark the message, whose text is withheld, as edited */
+        entry->edited_ms = entry->ts_ms; /* nonzero, so that clients still show the message as edited */
     }
 }

@@ -14,8 +14,8 @@
 #define STORE_QUOTE_BYTES 200
 
 /* Resolves the references of an entry that was read from its row and has its chat ID set. If the referenced message is
- * not stored here, a quote has no text and an edit gets `off`, so that the client fetches the message. Errors:
- * MESH_CORRUPT. */
+ * not stored here, a quote is left without text, and an edit has its `off` flag set so that the client fetches the
+ * message. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 /* Returns the entry in its stored form, without resolved references. The result may point to *quote, which the caller
  * provides. */
@@ -25,11 +25,12 @@ Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote
 void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto);
 /* Prepares an entry for a member who left after entry `end`: removes later edits, reactions and the reply count. */
 void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end);
-/* Withholds later edits from an entry that this user's inbox references. A user who has left the chat never gets their
- * text, and a member whose inbox has not reached the edit yet gets the text with the edit. Errors: MESH_CORRUPT. */
+/* Withholds later edits from an entry that this user's inbox references. A user who has left the chat never receives
+ * the edited text. A member whose inbox does not have the edit yet receives the text when the edit arrives. Errors:
+ * MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry);
 /* Prepares an entry for delivery to all its recipients. If any of them left before a later edit, the edited text is
- * withheld. The others receive it with the edit. */
+ * withheld from all of them. The remaining members receive that text when the edit is delivered. */
 void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 /* Creates a quote of the message in its current state. If `closed` is set, the quote has no text. */
@@ -38,8 +39,8 @@ Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of,
 Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);
 /* Returns true if `copy` is the message `now`, an edit of it, or a reply to it. */
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now);
-/* Updates such a copy with the message's current text, or marks it as deleted. The copy borrows from `now` and
- * arena. */
+/* Updates a copy for which store_entry_resolve_concerns is true: sets the message's current text, or marks it as
+ * deleted. The copy borrows from `now` and arena. */
 void store_entry_resolve_update_copy(mesh_arena *arena, Mesh__Entry *copy, const Mesh__Entry *now);
 
 /* If the message was edited after entry `end`, replaces the time of the edit with the time of the message. */

@@ -6,7 +6,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
-#define STORE_NAMED_USERS 50 /* names included per entry; clients find the rest in the member list */
+#define STORE_NAMED_USERS 50 /* maximum names per entry; clients find the rest in the member list */
 
 /* Returns a user's display name, or an empty string if there is none or the user is on another shard. Borrows from
  * arena. */

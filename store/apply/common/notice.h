@@ -11,16 +11,19 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_RECEIPTS_AUTHORS 256 /* messages searched for their authors; for more, all members are notified */
-/* The notice budget of one log entry: messages read plus notices applied, and bytes of notices queued. Once either is
- * used up, requests that would create notices fail with FAULT_BUSY, and notices from other shards are retried. */
+/* Maximum messages searched for authors to notify. Beyond this, all members are notified. */
+#define STORE_RECEIPTS_AUTHORS 256
+/* The notice budget of one log entry. The first limit counts messages read plus notices applied, and the second counts
+ * bytes of notices queued. Once either is reached, requests that would create notices fail with FAULT_BUSY, and notices
+ * from other shards are retried. */
 #define STORE_NOTICE_WORK 20000
 #define STORE_NOTICE_BYTES (256u * 1024)
 #define STORE_NOTICES_PER_ITEM 1000 /* notices per outbox item */
-#define STORE_RECEIPTS_INBOX 1024   /* inbox entries read for one ack; for more, the user's chats are scanned instead */
-#define STORE_SCAN_CHATS 100        /* chats notified per scan step */
-#define STORE_SCAN_ROWS 2000        /* chats examined per scan step */
-#define STORE_MENTIONS_MAX 100      /* unread mentions counted per user and chat; later ones are ignored */
+/* Maximum inbox entries read for one ack. Beyond this, the user's chats are scanned instead. */
+#define STORE_RECEIPTS_INBOX 1024
+#define STORE_SCAN_CHATS 100   /* chats notified per scan step */
+#define STORE_SCAN_ROWS 2000   /* chats examined per scan step */
+#define STORE_MENTIONS_MAX 100 /* maximum unread mentions counted per user and chat */
 
 /* Returns true if the current log entry has used up its notice budget. */
 bool store_notice_budget_spent(const store_fsm *fsm);

@@ -7,7 +7,7 @@
  *   overnight.
  * - Ahead by more: not trusted, and the retention clock advances only by the leaders' running time. If the difference
  *   persists for STORE_RETENTION_CLOCK_DISTRUST_MS of running time, the stamp is trusted, on the assumption that the
- * hosts were off for longer.
+ *   hosts were off for longer.
  * - Backward: trusted, because that only keeps messages longer.
  *
  * The retention clock is stored in the applied row, so it survives leader changes and all replicas delete the same

@@ -16,8 +16,8 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uin
     return now_ms < keep_from_ms ? keep_was : keep_days;
 }
 
-/* A block suspends a pending rule (keep_from_ms is UINT64_MAX) in the chat only. Inboxes hold mere copies, so they
- * apply the rule after the usual grace period. */
+/* A block suspends a pending retention rule (keep_from_ms is UINT64_MAX), but only in the chat itself. Inboxes hold
+ * only copies, so they apply the rule after the usual grace period. */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);
@@ -51,7 +51,8 @@ bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat_id, uint6
     return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
 }
 
-/* An entry that changes a message refers to one that has expired, so it becomes a tombstone too. */
+/* An entry that changes a message (ENTRY_EDITED and later kinds) also counts as content. The message that it refers to
+ * has expired, so the entry must become a tombstone too. */
 bool store_retention_rules_has_content(const Mesh__Entry *row)
 {
     return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;

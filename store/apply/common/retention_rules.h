@@ -16,8 +16,8 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uin
 /* Copies the chat's retention rule into a new entry, for the inboxes (store/apply/user/inbox_retention.h). */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry);
 
-/* Returns the time before which stored entries have expired, or 0 if none have. The shorter of the two periods applies,
- * and a period of 0 means no limit. */
+/* Returns the cutoff time: entries stored before it have expired. Returns 0 if nothing expires. The shorter of the two
+ * periods applies, and a period of 0 means no limit. */
 uint64_t store_retention_rules_cutoff(uint64_t now_ms, uint32_t keep_days, uint32_t own_days);
 /* Returns the time at which the entry was stored. */
 uint64_t store_retention_rules_stored_ms(const Mesh__Entry *entry);

@@ -31,7 +31,7 @@
 struct store_fsm;
 
 typedef struct store_state_item {
-    struct store_state_item *next; /* user ID */
+    struct store_state_item *next; /* the next item of the same user */
     Mesh__StateItem row;           /* state_seq is 0 if the row does not exist yet */
     bool changed;                  /* set this after changing `row` */
     char *name;
@@ -42,7 +42,7 @@ typedef struct store_state {
     struct store_state *next;
     store_user *user; /* valid only until the end of the log entry */
     char *id;         /* user ID */
-    uint64_t before;  /* the head before this log entry */
+    uint64_t before;  /* the feed's last state_seq before this log entry */
     uint64_t head;
     store_state_item *items;
 } store_state;

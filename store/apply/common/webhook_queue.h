@@ -19,11 +19,11 @@
 
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_WEBHOOK_QUEUE_EVENTS 100          /* events per job */
+#define STORE_WEBHOOK_QUEUE_EVENTS 100          /* maximum events per job */
 #define STORE_WEBHOOK_QUEUE_BYTES (256u * 1024) /* bytes of entries per job; a larger entry is sent alone */
-#define STORE_WEBHOOK_QUEUE_SCAN 1000           /* entries examined per job */
+#define STORE_WEBHOOK_QUEUE_SCAN 1000           /* maximum entries examined per job */
 #define STORE_WEBHOOK_QUEUE_MEMBERS 50          /* a job lists the members of chats up to this size */
-/* Rows deleted by one HookDone. Danger: this value affects how log entries are applied. */
+/* Maximum rows deleted by one HookDone. Danger: this value affects how log entries are applied. */
 #define STORE_WEBHOOK_QUEUE_DELETE_ROWS 1000
 
 /* Kinds of bookkeeping rows for store/apply/chat/webhook_undelivered.c. They are not events, and sort after all values

@@ -250,7 +250,7 @@ uint64_t store_member_end(const store_member *member, uint64_t head)
 {
     for (size_t i = member->n_spans; i-- > 0;) {
         const store_span *span = &member->spans[i];
-        if (span->from <= head) { /* otherwise no entry was added since the member returned */
+        if (span->from <= head) { /* skips a span that has no entries yet */
             return span->to == 0 ? head : span->to;
         }
     }

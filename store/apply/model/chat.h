@@ -16,14 +16,14 @@
 /* Danger: these two limits and MESH_GROUP_MAX affect how log entries are applied. A release with other values would
  * produce different rows from the same log, and one with lower values would treat valid rows as corrupt. To change one,
  * follow rule 6 in proto/README.md. */
-#define STORE_SPANS_MAX 64          /* times a user may be added to one chat, then FAULT_INVALID */
-#define STORE_MEMBER_ROWS_MAX 20000 /* current and former members per chat, then FAULT_TOO_MANY_MEMBERS */
+#define STORE_SPANS_MAX 64          /* times a user may be added to one chat; more fail with FAULT_INVALID */
+#define STORE_MEMBER_ROWS_MAX 20000 /* maximum current plus former members per chat (FAULT_TOO_MANY_MEMBERS) */
 
-#define STORE_CHATS_MAX 20000          /* chats in the cache */
-#define STORE_CHATS_MEMBERS_MAX 500000 /* members of all cached chats; each chat adds two */
+#define STORE_CHATS_MAX 20000          /* maximum chats in the cache */
+#define STORE_CHATS_MEMBERS_MAX 500000 /* maximum members of all cached chats, plus two per chat as overhead */
 
-/* Pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries are
- * applied. To change it, follow rule 6 in proto/README.md. */
+/* Maximum pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries
+ * are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_PINNED_MAX 50
 
 typedef enum store_action { STORE_ADD, STORE_RENAME, STORE_PIN, STORE_POST, STORE_ACTIONS } store_action;
@@ -77,7 +77,7 @@ typedef struct store_chat {
     uint32_t keep_was; /* the retention period that applies until keep_from_ms */
     uint64_t keep_from_ms;
     uint64_t gone;        /* entries up to this seq have expired; the last entry is always kept */
-    uint64_t gone_count;  /* number of countable messages that have expired */
+    uint64_t gone_count;  /* the message `count` of the last expired entry */
     uint64_t picture_seq; /* the entry that set the group's avatar; 0 if there is none */
     char *picture;        /* file ref of the avatar; NULL if there is none */
     /* The last message and its author (NULL if the author is not a member). If no message was stored since the chat was

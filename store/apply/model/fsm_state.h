@@ -16,8 +16,8 @@
  * - A readable row references an entry that is missing. All replicas have the same rows, so the entry is missing on all
  *   of them. Danger: quarantining the data in this case would take down one replica after another. Instead,
  *   store_entry_log_missing counts the problem and logs it once, and processing continues. A request that needs the
- * entry fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and deliveries omit the entry. The
- * outcome depends only on the rows, so it is the same on every replica. */
+ *   entry fails with FAULT_UNAVAILABLE, an inbox row has no body, and lists, pages and deliveries omit the entry. The
+ *   outcome depends only on the rows, so it is the same on every replica. */
 #ifndef STORE_FSM_STATE_H
 #define STORE_FSM_STATE_H
 
@@ -39,21 +39,22 @@
 #define STORE_PAGE_ELEMENTS 4096 /* as counted by mesh/wire.c; receivers accept MESH_WIRE_ELEMENTS */
 
 #define STORE_STAMP_SIZE 8
-#define STORE_ENTRY_OPS 4000 /* messages per log entry, including those inside a send_many */
-#define STORE_SEND_MANY 200  /* messages per send_many */
-/* Chat entries that one log entry can pass to the outbox. They form one row, and MESH_WIRE_ELEMENTS allows no more. */
+#define STORE_ENTRY_OPS 4000 /* maximum messages per log entry, including those inside a send_many */
+#define STORE_SEND_MANY 200  /* maximum messages per send_many */
+/* Maximum chat entries that one log entry can pass to the outbox. They are stored in one row, whose size is limited by
+ * MESH_WIRE_ELEMENTS. */
 #define STORE_ENTRY_OUTBOX_ITEMS (STORE_ENTRY_OPS + STORE_SLOT_OUTBOX_ITEMS)
-/* How many of those may be the second chat entry of a message. For example, an owner who leaves creates a second entry
- * that announces the new owner. Beyond this limit the announcement is omitted. Danger: this value affects how log
- * entries are applied. */
+/* Maximum extra chat entries per log entry, for requests that create two. For example, an owner who leaves creates a
+ * second entry that announces the new owner. Beyond this limit the announcement is omitted. Danger: this value affects
+ * how log entries are applied. */
 #define STORE_ENTRY_EXTRA_ITEMS 48
 /* Additional outbox items that carry notices. The limits in store/apply/common/notice.h bound their number. */
 #define STORE_ENTRY_NOTICE_ITEMS 64
-/* The log entry that creates a chat entry also appends it to this shard's inboxes (store_apply_inboxes), up to this
- * total number of member rows, including former members. The outbox delivers the rest. Danger: this value affects how
- * log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* A log entry appends the chat entries that it creates directly to this shard's inboxes (store_apply_inboxes). This
+ * limits the member rows, including former members, that it processes for that. The outbox delivers the rest. Danger:
+ * this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_ENTRY_APPENDS_MAX 4096
-#define STORE_ROWS_HOT 200000 /* rows cached across log entries: inbox positions per user and chat */
+#define STORE_ROWS_HOT 200000 /* maximum rows in the hot cache, which holds inbox positions per user and chat */
 
 /* A chat entry created by the current log entry, which the outbox must deliver to the chat's members. */
 typedef struct store_pending_entry {
@@ -86,7 +87,8 @@ typedef struct store_fsm {
     mesh_stats *stats;
     uint32_t shard;
     const char *durable; /* durability reported in responses: "disk" or "quorum" */
-    /* Always store_notice_dispatch. Lets the lower folders apply a notice without depending on the higher ones. */
+    /* Always points to store_notice_dispatch. Modules in the subfolders of store/apply/ call it through this pointer to
+     * avoid a circular dependency. */
     void (*apply_notice)(struct store_fsm *fsm, const Mesh__Marks *marks);
     /* Cached rows. */
     store_rows *rows;
@@ -112,7 +114,7 @@ typedef struct store_fsm {
     bool known;                     /* the current message may only add registered users to a chat */
     const Mesh__Begin *begin;       /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for an exhausted daily quota, or NULL */
-    char **fault_users;             /* users that the router must check first, or an unknown user */
+    char **fault_users;             /* users for the router to check first, or the unregistered user */
     size_t n_fault_users;
     mesh_slot slot;   /* slot of the current message's key */
     uint64_t read_ms; /* wall-clock time of the read request being served; handlers must use `stamp` */

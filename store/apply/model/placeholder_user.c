@@ -62,7 +62,7 @@ void store_placeholder_user_wake(store_user *user, store_rows *rows)
     if (user->head == 0) {
         return;
     }
-    /* The last inbox row defines the head, so one must exist. It is empty, and no cursor can request it. */
+    /* The last inbox row defines the inbox head, so one row must exist. It is empty, and no device ever reads it. */
     Mesh__Entry last = MESH__ENTRY__INIT;
     store_key key;
     store_key_inbox(&key, user->slot, user->id, user->head);
@@ -79,7 +79,7 @@ mesh_err store_placeholder_user_wake_slot(store_users *users, store_kv *kv, mesh
     store_kv_iter *it = store_kv_iter_new(kv, store_key_slice(&prefix));
     mesh_err err = MESH_OK;
     for (store_kv_iter_first(it); err == MESH_OK && store_kv_iter_valid(it); store_kv_iter_next(it)) {
-        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix); /* user, NUL, chat */
+        mesh_slice rest = store_key_rest(store_kv_iter_key(it), &prefix); /* the key contains user, NUL, chat */
         size_t size = strnlen((const char *)rest.data, rest.size);
         store_user *user;
         if (size != strlen(id) || memcmp(id, rest.data, size) != 0) {

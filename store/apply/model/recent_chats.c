@@ -27,7 +27,7 @@ struct store_recent {
     place *places; /* sorted by inbox_seq */
     size_t n, cap;
     size_t chats; /* number of non-empty elements */
-    bool part;    /* the user has more chats than the list holds */
+    bool part;    /* the list holds only some of the user's chats */
     mesh_buf ids; /* NUL-terminated chat IDs */
 };
 
@@ -167,7 +167,7 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
         return;
     }
     if (!has && recent->chats >= 2 * STORE_RECENT_LIST_MAX) {
-        store_recent_drop(recent_p); /* an application user keeps gaining chats, and its list is not being read */
+        store_recent_drop(recent_p); /* bounds the list of an application user who keeps gaining chats */
         return;
     }
     if (!has) {

@@ -12,7 +12,7 @@
 /* Maximum chats per list. The limits in store/apply/model/user.h keep regular users below it, even with chats that were
  * in flight when a limit was reached. An application user may have more, and then gets a partial list. */
 #define STORE_RECENT_LIST_MAX 17000
-#define STORE_RECENT_KEEP_MIN 100 /* shorter lists are cheap to rebuild, so they are not kept */
+#define STORE_RECENT_KEEP_MIN 100 /* minimum length of a cached list; shorter ones are cheap to rebuild */
 /* Maximum chats in all lists together. The least recently read list is evicted first. */
 #define STORE_RECENT_CHATS_MAX 500000
 

@@ -22,7 +22,7 @@ MESH_MUST mesh_err store_rows_get(store_rows *rows, const store_key *key, bool h
 
 /* How long a written row stays readable from memory. */
 typedef enum store_row_use {
-    STORE_ROW_ONLY,  /* not at all; it is readable once the batch is committed */
+    STORE_ROW_ONLY,  /* not cached; readable once the batch is committed */
     STORE_ROW_ENTRY, /* for later messages of this log entry */
     STORE_ROW_HOT    /* for later log entries as well */
 } store_row_use;

@@ -380,7 +380,7 @@ void store_user_unregister(store_user *user, store_device *device, store_rows *r
 static void drop_device(store_user *user, size_t i, store_rows *rows)
 {
     store_key key;
-    if (user->devices[i].seen_ms > user->seen_ms) { /* this row may hold the only record of that time */
+    if (user->devices[i].seen_ms > user->seen_ms) { /* preserve the last seen time when the row is deleted */
         user->seen_ms = user->devices[i].seen_ms;
         store_user_save(user, rows);
     }

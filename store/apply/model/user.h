@@ -10,33 +10,34 @@
 /* Danger: these limits affect how log entries are applied. A release with other values would produce different rows
  * from the same log, and one with a lower STORE_DEVICES_MAX would treat valid rows as corrupt. To change one, follow
  * rule 6 in proto/README.md. */
-#define STORE_DEVICES_MAX 20 /* per user; adding another deletes the least recently used */
-/* Chats that a user has created or answered and has not left. Creating another fails with FAULT_TOO_MANY_CHATS. Before
- * STORE_GROUP_LEVEL_CONVERSATION, all chats count toward this limit. */
+#define STORE_DEVICES_MAX 20 /* maximum per user; adding another deletes the least recently used */
+/* Maximum chats that a user has created or answered and has not left. Creating another fails with FAULT_TOO_MANY_CHATS.
+ * Before STORE_GROUP_LEVEL_CONVERSATION, all chats count toward this limit. */
 #define STORE_USER_CHATS_MAX 10000
-/* Chats that others have added a user to, and that the user has neither answered nor left. Adding the user to another
- * fails with FAULT_TOO_MANY_CHATS. */
+/* Maximum unanswered chats per user: chats that others have added the user to, and that the user has neither answered
+ * nor left. Adding the user to another fails with FAULT_TOO_MANY_CHATS. */
 #define STORE_USER_ASKED_MAX 5000
 /* At this number of unanswered chats, the user cannot be added to more groups. It is lower than STORE_USER_ASKED_MAX so
  * that group invitations cannot crowd out direct messages. */
 #define STORE_USER_INVITED_MAX 4000
 #define STORE_USER_RULES 4          /* retention rules tracked per inbox; see store/apply/user/inbox_retention.h */
-#define STORE_USER_BLOCKS_MAX 10000 /* users that one user has ever blocked, then FAULT_INVALID */
+#define STORE_USER_BLOCKS_MAX 10000 /* maximum users ever blocked by one user; more fail with FAULT_INVALID */
 /* Limits on current contacts, and on current plus removed ones. Removed contacts are kept so that devices learn of the
  * removal. Exceeding either limit fails with FAULT_INVALID. */
 #define STORE_USER_CONTACTS_MAX 10000
 #define STORE_USER_CONTACTS_EVER 20000
 #define STORE_INBOX_KEEP_MS (30LL * 24 * 3600 * 1000) /* older inbox rows are deleted */
-#define STORE_INBOX_INLINE 512                        /* longer bodies are read from the chat on delivery */
+/* maximum body size in an inbox row; longer ones are read from the chat */
+#define STORE_INBOX_INLINE 512
 /* A long entry from another shard that goes to at least this many inboxes is stored once and referenced by them. */
 #define STORE_COPY_USERS 8
 
-#define STORE_USERS_MAX 100000 /* users in the cache */
+#define STORE_USERS_MAX 100000 /* maximum users in the cache */
 
 /* A device's push notification registration; see store/apply/user/push.h. */
 typedef struct store_push {
     uint64_t number;        /* identifies the registration */
-    uint64_t first;         /* first number in the unbroken series of registrations with this target */
+    uint64_t first;         /* `number` of the first consecutive registration with this target */
     uint64_t notified_upto; /* inbox_seq up to which notifications are handled */
     uint64_t rang_ms, held_until_ms;
     uint32_t unseen;   /* notifications sent since the user last looked */
@@ -65,7 +66,7 @@ typedef struct store_revoked {
 
 /* Danger: these values are stored on disk. */
 typedef enum store_standing {
-    STORE_STANDING_OLD = 0, /* the row predates standings and counts toward no limit */
+    STORE_STANDING_OLD = 0, /* the row predates this field and counts toward no limit */
     STORE_STANDING_ASKED = 1,
     STORE_STANDING_ANSWERED = 2,
     STORE_STANDING_LEFT = 3

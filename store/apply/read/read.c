@@ -1,5 +1,5 @@
-/* Serves members, heads (chat list summaries) and inbox_read on the leader. A page ends at whichever limit it reaches
- * first: rows, bytes or elements. */
+/* Serves the read requests `members`, `heads` (chat list summaries) and `inbox_read` on the leader. A page ends at
+ * whichever limit it reaches first: rows, bytes or elements. */
 #include "store/apply/read/read.h"
 
 #include <stdlib.h>
@@ -219,7 +219,7 @@ static mesh_err fill_entry(store_fsm *fsm, mesh_arena *arena, const char *user, 
         err = store_entry_resolve_inbox(fsm, arena, user, whole);
     } else if (err == MESH_NOT_FOUND) {
         store_entry_log_missing(fsm, (*entry_p)->chat, (*entry_p)->seq);
-        (*entry_p)->body_elsewhere = false; /* send it without a body, or the reader could never get past it */
+        (*entry_p)->body_elsewhere = false; /* omit the body so that the reader can continue */
         (*entry_p)->deleted =
             (*entry_p)->deleted || store_retention_rules_is_expired(fsm, (*entry_p)->chat, (*entry_p)->seq);
         err = MESH_OK;

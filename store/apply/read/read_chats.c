@@ -22,8 +22,8 @@ static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row
     }
 }
 
-/* Adds the chats of the last NEWEST inbox entries. Afterwards the list has every chat whose last entry is above
- * *from. */
+/* Adds the chats of the last NEWEST inbox entries. Afterwards the list contains every chat whose last entry has an
+ * inbox_seq above *from. */
 static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user, uint64_t *from)
 {
     store_key key;
@@ -54,7 +54,7 @@ static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user,
     return err;
 }
 
-/* Adds the chats whose last entry is at most `upto`, in ID order, until the list is full. */
+/* Adds the chats whose last entry has an inbox_seq of at most `upto`, in ID order, until the list is full. */
 static mesh_err load_rows(store_fsm *fsm, mesh_arena *arena, store_user *user, uint64_t upto)
 {
     store_key prefix;
@@ -97,7 +97,7 @@ static mesh_err load_recent(store_fsm *fsm, mesh_arena *arena, store_user *user)
     return err;
 }
 
-/* Fills in the fields that only the user's row for the chat has. Returns false if the row is unreadable. */
+/* Fills in the fields that come from the user's row for the chat. Returns false if the row is unreadable. */
 static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, Mesh__HeadAsk *chat)
 {
     Store__UserChatRow row;

@@ -120,8 +120,8 @@ static uint64_t visible_upto(const view *v, uint64_t seq)
     }
 }
 
-/* Skips a missing entry, which should never occur in a chat. Returns the next visible seq that exists, or 0 if there is
- * none. */
+/* Skips a missing entry. Entries are missing only if the data is damaged. Returns the next visible seq that exists, or
+ * 0 if there is none. */
 static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, bool up)
 {
     store_key key;

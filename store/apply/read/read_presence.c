@@ -14,7 +14,7 @@
 
 typedef struct relation {
     bool blocked; /* either user blocks the other */
-    bool contact; /* user ID */
+    bool contact; /* the watcher is one of the user's contacts */
     bool wrote;   /* the user has written to the watcher */
 } relation;
 

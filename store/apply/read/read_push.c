@@ -110,7 +110,7 @@ mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Like store_read_push_is_deleted, but looks up only the newest STORE_PUSH_REFERENCED referenced entries. */
+/* Like store_read_push_is_deleted, but reads at most STORE_PUSH_REFERENCED referenced entries per job, newest first. */
 static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     *gone_p = false;
@@ -157,8 +157,8 @@ static uint64_t notified_all(const store_user *user)
     return upto;
 }
 
-/* Collects the unseen inbox entries, newest first. Entries that were already notified are read only if a newer message
- * needs a notification. */
+/* Collects the unseen inbox entries, newest first. Entries that an earlier notification covered are read only if a
+ * newer message needs a notification. */
 static mesh_err read_inbox(builder *m)
 {
     uint64_t seen = store_push_seen_upto(m->user);
@@ -204,7 +204,7 @@ static void count_messages(builder *m, sums *all)
         bool mention = is_mention(w, g->seq);
         w->chat->messages++;
         w->chat->mentions += mention ? 1 : 0;
-        /* Messages that arrived while the chat was muted do not notify after the mute ends. */
+        /* A message that arrived while the chat was muted triggers no notification, even after the mute ends. */
         if (mention || w->chat->muted_until_ms <= g->ts_ms) {
             w->newest = mesh_max(w->newest, g->inbox_seq);
             all->newest = mesh_max(all->newest, g->inbox_seq);

@@ -1,5 +1,5 @@
-/* Serves state_read, a page of a user's state feed, and who, a page of the per-member delivery and read receipts of a
- * message. */
+/* Serves two read requests: `state_read` returns a page of a user's state feed, and `who` returns a page of a message's
+ * per-member delivery and read receipts. */
 #include <string.h>
 
 #include "mesh/num.h"

@@ -61,9 +61,9 @@ mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_us
 
 /* ---- users without a device ---- */
 
-/* Returns true if there is any sign of the user's own activity. Users can be active without a device and without being
- * added: their messages were imported, or they used HTTP while accounts were disabled. Being sent a message does not
- * count. Neither do revoked tokens, because an operator may have mistyped the ID. */
+/* Returns true if there is any sign of the user's own activity. A user can be active without a device and without being
+ * registered by the application: their messages were imported, or they used HTTP while accounts were disabled. Being
+ * sent a message does not count. Neither do revoked tokens, because an operator may have mistyped the ID. */
 static bool has_activity(store_fsm *fsm, const store_user *user)
 {
     store_key key;

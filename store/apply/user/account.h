@@ -35,7 +35,7 @@ MESH_MUST mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, boo
 store_fsm_reader store_account_read;
 /* Serves card_ask: returns a user's public profile. */
 store_fsm_reader store_account_read_profile;
-/* Serves cards: returns the profiles of those listed users who are registered. */
+/* Serves `cards`: returns the profiles of the requested users, omitting those who are not registered. */
 store_fsm_reader store_account_read_profiles;
 /* Applies the password change or account deletion that a revocation may carry. Errors: FAULT_CONFLICT if the password
  * has changed in the meantime; FAULT_NOT_FOUND if there is no account; FAULT_UNAVAILABLE if a row is unreadable (see

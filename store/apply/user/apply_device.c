@@ -19,8 +19,9 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
-/* Attempt numbers are compared for this long after a device's last use, which matches how long an edge keeps an idle
- * socket. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* How long after a device's last use its connection attempt numbers are still compared. It matches how long an edge
+ * keeps an idle socket. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
+ * proto/README.md. */
 #define ATTEMPT_MS 60000
 
 /* Loads the user, and the user's devices if `devices` is set. If a row is unreadable, fills in `answer` and returns
@@ -149,8 +150,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     store_placeholder_user_wake(user, fsm->rows);
-    /* A leader running an older version logs fields that it does not know, exactly as newer routers sent them. Its
-     * replicas ignore those fields, so this version must ignore them too until the level is reached. */
+    /* An older leader logs requests from newer routers unchanged, including fields that it does not know. Older
+     * replicas ignore those fields, so this version must ignore them too until all voters support this level. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
@@ -241,7 +242,7 @@ void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_revoked_tokens_add(user, msg->revoke, fsm->stamp);
     if (msg->revoke->device[0] != '\0' || msg->revoke->jti[0] == '\0') {
         store_push_unregister(fsm, user, msg->revoke->device);
-    } /* a token ID does not identify a device */
+    } /* revoking a single token by its ID leaves push registrations unchanged */
     store_placeholder_user_wake(user, fsm->rows);
     store_user_save(user, fsm->rows);
     store_entry_respond_done(fsm->arena, answer);
@@ -300,8 +301,8 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             device->seen_ms = fsm->stamp;
         }
         if (fsm->level < STORE_GROUP_LEVEL_ATTACH_ONCE) {
-            /* The session may have arrived with a slot from another shard. A voter running the previous version does
-             * not know this field and would write the row without it, so clear it on every replica. */
+            /* `session` may be set if the slot came from another shard. A voter running the previous version does not
+             * know this field and would write the row without it, so clear it on every replica. */
             device->session = 0;
         }
         store_user_save_device(user, device, fsm->rows);

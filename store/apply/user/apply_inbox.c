@@ -174,11 +174,11 @@ static bool keep_copy(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes)
     store_key key;
     mesh_slice old;
     mesh_buf packed = { 0 };
-    copy.chat = none; /* as in the chat's own row */
+    copy.chat = none; /* the key contains the chat ID */
     copy.before = 0;
     mesh_wire_pack(&copy, &packed);
     store_key_copied(&key, mesh_id_slot(fsm->hash_key, entry->chat), entry->chat, entry->seq);
-    /* An edit calls this once per inbox. */
+    /* An edit calls this function once per inbox, so skip the write if the copy is unchanged. */
     bool same = store_rows_get(fsm->rows, &key, false, &old) == MESH_OK && old.size == packed.size &&
                 memcmp(old.data, packed.data, old.size) == 0;
     if (!same) {
@@ -301,7 +301,7 @@ static mesh_err append_unless_fenced(store_fsm *fsm, const Mesh__Entry *entry, c
         return err;
     }
     result->era = fsm->eras[user->slot];
-    if (!store_fsm_owns(fsm, user->slot)) { /* the sender's map differs; it retries with the next one */
+    if (!store_fsm_owns(fsm, user->slot)) { /* the sender's slot map differs; it will retry */
         result->state = MESH__APPEND_STATE__APPEND_REFUSED;
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;

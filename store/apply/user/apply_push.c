@@ -150,7 +150,7 @@ static void send_claim(store_fsm *fsm, const store_user *user, const store_devic
     store_notice_send(fsm, &marks);
 }
 
-/* Notifies a registration that it has lost its token. */
+/* Notifies the token's previous device that another registration has claimed the token. */
 static void notify_displaced(store_fsm *fsm, char *user, char *device, uint64_t number)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -377,7 +377,8 @@ static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
     }
 }
 
-/* Records a clearing push. It is not retried, whether or not it reached the device. */
+/* Records a silent push that clears a device's notification. It is never retried, even if it did not reach the
+ * device. */
 static void apply_clear(store_push *push, const Mesh__PushFates *fates)
 {
     push->unseen = 0;
@@ -395,7 +396,7 @@ static bool apply_result(store_fsm *fsm, store_user *user, store_device *device,
         return false;
     }
     if (is_outdated(push, fate)) {
-        store_push_schedule(fsm, user); /* it went to another token, so this device still needs the notification */
+        store_push_schedule(fsm, user); /* the job used an earlier token, so notify the device again */
         return fate->verdict == MESH__PUSH_VERDICT__PUSH_SENT;
     }
     if (push->number == fate->number && fate->refused) {

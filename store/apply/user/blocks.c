@@ -20,9 +20,10 @@ static bool is_odd(uint32_t number)
     return number % 2 == 1;
 }
 
-/* ---- standings ---- */
+/* ---- standings: whether a chat is asked, answered or left (see blocks.h) ---- */
 
-/* Rows that predate standings have no `wrote` flag. In them, only messages advanced own_count. */
+/* Rows written before the `standing` field existed have no `wrote` flag. In those rows only messages advanced
+ * own_count, so it shows whether the user has written. */
 bool store_blocks_has_written(const Store__UserChatRow *position)
 {
     return position->wrote || (position->standing == STORE_STANDING_OLD && position->own_count > 0);
@@ -48,8 +49,8 @@ static void set_standing(store_fsm *fsm, store_user *user, Store__UserChatRow *p
     }
 }
 
-/* Notifies the chat of the request state. The notice is deferred because the chat's entry may still be being appended
- * to other inboxes. */
+/* Notifies the chat of the message request's state. The notice is deferred because the chat's entry may not have been
+ * appended to all inboxes yet. */
 static void notify_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t request)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -91,7 +92,7 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
     store_key key;
     mesh_qid chat;
     if (strncmp(user->id, person, strcspn(user->id, "/") + 1) != 0) {
-        return true; /* the entry is untrusted, and users of different tenants have no direct chat */
+        return true; /* users of different tenants have no direct chat */
     }
     mesh_id_direct(user->id, person, &chat);
     store_key_user_chat(&key, user->slot, user->id, chat.s);
@@ -260,7 +261,7 @@ void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name
 {
     bool tells = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (tells) {
-        /* A name from before this counter existed has version 1. */
+        /* A name that was set before the `named` counter existed counts as version 1. */
         user->named += user->named == 0 && user->name[0] != '\0' ? 2 : 1;
     }
     store_user_rename(user, name);

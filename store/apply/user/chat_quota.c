@@ -21,7 +21,7 @@ static mesh_fault check_user(store_fsm *fsm, mesh_arena *arena, const char *id, 
 {
     store_user *user;
     bool own = strcmp(id, by) == 0;
-    bool came = true; /* the requester has a valid token, so it is registered */
+    bool came = true; /* the requester has a valid token and so counts as registered */
     mesh_err err = store_users_get(fsm->users, id, &user);
     if (err == MESH_OK && known && !own) {
         err = store_account_is_registered(fsm, arena, user, &came);

@@ -9,9 +9,9 @@
  * - FAULT_TOO_MANY_CHATS: one of the users is at the limit.
  * - FAULT_NO_SUCH_USER: fsm->known is set and a user is not registered. fsm->fault_users holds that user.
  * - FAULT_RATE_LIMITED: `by` has used up a daily quota (fsm->begin). fsm->quota_fault holds the error with the retry
- * time.
+ *   time.
  * - FAULT_ASK_ROOM: a user is on another shard, which the router must query first (router/chat_quota.h).
- * fsm->fault_users lists the users to check.
+ *   fsm->fault_users lists the users to check.
  * - FAULT_UNAVAILABLE: a row is unreadable; see fsm->error. */
 mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group);
 

@@ -24,7 +24,7 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_ERASE_CHATS 50                 /* chats notified at a time */
+#define STORE_ERASE_CHATS 50                 /* maximum chats notified at a time */
 #define STORE_ERASE_CONTACTS 500             /* contacts deleted per log entry */
 #define STORE_ERASE_INBOX 2000               /* inbox rows deleted per log entry */
 #define STORE_ERASE_ROWS 1000                /* chat entries examined per log entry */

@@ -77,8 +77,8 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* A rule is recorded until the end of the day, so that the user's row is not written for every message. An hour is
- * added because the clocks of other shards may be ahead. */
+/* A rule is recorded as applying until the end of the day, so that the user's row is not written for every message. An
+ * hour is added because the clocks of other shards may be ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;
@@ -86,7 +86,7 @@ bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Ent
     if (days == 0) {
         return false;
     }
-    for (size_t i = 0; i < user->n_rules; i++) { /* check whether one of today's rules covers it */
+    for (size_t i = 0; i < user->n_rules; i++) { /* look for a rule that already covers this entry */
         if (user->rule_days[i] <= days && user->rule_until_ms[i] >= until &&
             user->rule_from_ms[i] <= entry->keep_from_ms &&
             (user->rule_days[i] == days || user->n_rules == STORE_USER_RULES)) {

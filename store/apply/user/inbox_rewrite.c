@@ -36,7 +36,7 @@ static mesh_err rewrite_copy(store_inbox_rewrite *w, uint64_t seq)
     copy->seq = seq;
     if (store_entry_resolve_concerns(copy, &w->now)) {
         store_entry_resolve_update_copy(fsm->arena, copy, &w->now);
-        copy->chat = none; /* as in the chat's own row */
+        copy->chat = none; /* the key contains the chat ID */
         store_rows_pack(fsm->rows, &key, copy, STORE_ROW_ENTRY);
     }
     return MESH_OK;

@@ -37,7 +37,8 @@
  * log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_SEEN_STEP_MS 60000
 
-/* A change in a user's presence visibility that the user's router has not seen as a request. */
+/* A change in a user's presence visibility that did not pass through the user's router as a request. The router must be
+ * notified of it. */
 typedef struct store_presence_update {
     struct store_presence_update *next;
     char *user;
@@ -58,8 +59,9 @@ void store_presence_notify_router(store_fsm *fsm, const char *user, bool more);
 /* ---- last seen (last_seen.c) ---- */
 /* Returns true unless the user was invisible at that time. */
 bool store_presence_visible(const store_user *user, uint64_t ms);
-/* Returns true if the user was erased and has not attached a device since. A late report from a router then dates from
- * before the erasure, and must not expose a user who was hidden at the time. The devices must be loaded. */
+/* Returns true if the user was erased and has not attached a device since. In that case, a late offline report from a
+ * router dates from before the erasure, and must not expose a user who was hidden at the time. The devices must be
+ * loaded. */
 bool store_presence_erased(const store_user *user);
 /* Records that the user was online at that time. Writes the user's row only if the time falls in a later minute than
  * the stored one. */

@@ -29,7 +29,7 @@
 
 /* Danger: like the limits in store/apply/model/user.h, these affect how log entries are applied. */
 #define STORE_PUSH_LOG_MAX 100
-#define STORE_PUSH_ENTRIES 500 /* newest inbox entries examined per job; acks do not trim them before that */
+#define STORE_PUSH_ENTRIES 500 /* newest inbox entries examined per job; kept until notified, even if acked */
 
 #define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
 #define STORE_PUSH_BEHIND 100                /* entries by which notified_upto may lag when there is nothing to send */

@@ -152,7 +152,7 @@ static uint64_t message_of(const Mesh__Entry *entry)
     return is_change(entry) ? entry->ref_seq : entry->seq;
 }
 
-/* If the user hides read receipts, reports that immediately to a chat that is new to the user. */
+/* Tells a chat that is new to the user that the user hides read receipts, if that setting is on. */
 static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char *chat)
 {
     const store_state_item *item = user->asleep ? NULL : store_state_feed_settings(fsm, user);
@@ -161,7 +161,7 @@ static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char 
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.hide = item->row.settings->hide;
-        store_notice_enqueue(fsm, &marks); /* deferred: the entry may still be being appended to other inboxes */
+        store_notice_enqueue(fsm, &marks); /* deferred until the entry is appended to all inboxes */
     }
 }
 

@@ -16,7 +16,8 @@ void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t fr
 void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
                                   Store__UserChatRow *position);
 
-/* Writes the number of unread mentions to the state feed, which a placeholder user did not have. */
+/* Writes the number of unread mentions to the state feed. This is needed for former placeholder users, who had no state
+ * feed. */
 void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *chat,
                                   const Store__UserChatRow *position);
 
