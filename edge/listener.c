@@ -99,7 +99,8 @@ static void stop_listening(edge_listener *l, int max_replies)
     }
     uv_poll_stop(l->poll);
     shutdown(l->fd, SHUT_RD);
-    int rc = bind(l->fd, (struct sockaddr *)&l->self, l->self_size); /* shutdown releases an ephemeral port */
+    /* bind again, because shutdown releases an ephemeral port */
+    int rc = bind(l->fd, (struct sockaddr *)&l->self, l->self_size);
     (void)rc;
 }
 
@@ -237,7 +238,7 @@ mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_
 
 static void free_poll(uv_handle_t *handle)
 {
-    free(handle); /* the handle is an allocation of its own */
+    free(handle); /* the handle was allocated separately */
 }
 
 void edge_listener_stop(edge_listener *l)

@@ -13,7 +13,7 @@
 #include "edge/http/http_conn.h"
 
 #define EDGE_LISTENER_BACKLOG 4096
-#define EDGE_LISTENER_BUDGET 256 /* accepts per event, so that new sockets cannot starve existing ones */
+#define EDGE_LISTENER_BUDGET 256 /* maximum accepts per event, so that new sockets cannot starve existing ones */
 
 typedef struct edge_listener edge_listener;
 

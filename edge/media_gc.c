@@ -70,8 +70,8 @@ static void mark(uv_work_t *request)
     }
 }
 
-/* Queues the file's references after `last`; the messages up to `last` no longer exist. Returns true if it queued any.
- * Sets *is_clear to false if they are unreadable or do not fit in the batch. */
+/* Queues the file's references that follow `last`. Call this when the messages up to `last` no longer exist. Returns
+ * true if it queued any. Sets *is_clear to false if the references are unreadable or do not fit in the batch. */
 static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_clear)
 {
     edge_media_metadata file;
@@ -88,8 +88,8 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
     return *is_clear && file.n_uses > 0;
 }
 
-/* Applies the stores' responses. A file with a missing response is checked again later, unless another response shows
- * that it is in use. */
+/* Applies the stores' responses. If a response for a file is missing, the file is checked again later, unless another
+ * response shows that it is in use. */
 static void settle(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;

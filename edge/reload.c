@@ -24,7 +24,7 @@ struct edge_reload {
     edge_jwks_fetch *fetch;  /* NULL if edge.token_jwks_url is not set */
     mesh_buf fetched;        /* the last valid JWK Set that was fetched */
     mesh_file_stamp api_file;
-    bool api_changed; /* the last check found the API key file changed */
+    bool api_changed; /* the API key file had changed at the last check */
     mesh_ms check_at;
 };
 

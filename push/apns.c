@@ -38,7 +38,8 @@ static mesh_err refresh(push_apns *apns, mesh_time now)
     return err;
 }
 
-/* libjwt would also sign with a damaged key or one on another curve, and would prompt for a passphrase. */
+/* Returns true for an intact P-256 private key. libjwt does not check this: it would sign with a damaged key or one on
+ * another curve, and would prompt for a passphrase. */
 static bool is_p256_key(mesh_slice pem)
 {
     push_pair *pair = NULL;
@@ -127,7 +128,8 @@ const char *push_apns_request(push_apns *apns, const push_order *order, mesh_tim
     push_request_header(request, "authorization: bearer %s", apns->token);
     push_request_header(request, "apns-topic: %.*s", (int)size, app);
     push_request_header(request, "apns-push-type: %s", order->note.silent ? "background" : "alert");
-    push_request_header(request, "apns-priority: %d", order->note.silent ? 5 : 10); /* background pushes require 5 */
+    /* APNs requires priority 5 for background pushes */
+    push_request_header(request, "apns-priority: %d", order->note.silent ? 5 : 10);
     push_request_header(request, "apns-expiration: %lld", (long long)(now.wall + order->note.ttl) / 1000);
     push_request_header(request, "apns-collapse-id: %s", order->note.tag);
     push_request_header(request, "content-type: application/json");

@@ -48,7 +48,7 @@ static const char *credential_error(const trial *t, const push_reply *reply, pus
     const push_response_context facts = { .platform = t->platform,
                                           .credentials = t->access,
                                           .accepted_lately =
-                                              true, /* so that an invalid device token is blamed on the device */
+                                              true, /* classifies a rejected device token as a device error */
                                           .ttl = 1,
                                           .wall = mesh_clock_now().wall };
     push_response_read(reply, &facts, meaning);

@@ -73,8 +73,8 @@ static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *o
     core->n_jobs--;
 }
 
-/* Records a device's result, and responds to the store if it was the job's last. `until` is the wall-clock retry time
- * for HELD. */
+/* Records a device's result, and responds to the store once all devices of the job have one. `until` is the wall-clock
+ * retry time for PUSH_HELD. */
 static void settle(push_core *core, push_notification *notification, Mesh__PushVerdict verdict, const char *reason,
                    mesh_ms until, mesh_time now, mesh_out *out)
 {
@@ -183,7 +183,8 @@ void push_core_down(push_core *core, mesh_peer store)
 
 /* ---- requests ---- */
 
-/* Orders an FCM access token when one is due. All queued notifications share it. */
+/* Fills in an order that requests an FCM access token, if a new token is due. All queued notifications share that
+ * token. */
 static bool order_access(push_lane *lane, mesh_time now, push_order *order)
 {
     if (lane->sender.platform != FCM || lane->fetching || !lane->first || now.mono < lane->fetch_at) {
@@ -320,7 +321,7 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
     }
     push_sender_record(&lane->sender, &meaning, now.mono);
     if ((meaning.also & PUSH_NEW_TOKEN) && reply->token_at >= lane->access_came_at) {
-        lane->access_ends_at = 0; /* discard the token, since no newer one has arrived */
+        lane->access_ends_at = 0; /* discard the rejected token; no newer one has arrived */
         lane->fetch_at = 0;
     }
     settle_answered(core, notification, &meaning, now, out);

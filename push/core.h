@@ -16,9 +16,11 @@
 #include "push/response.h"
 #include "push/sender.h"
 
-#define PUSH_JOBS_MAX 10000                  /* open jobs from all stores; further jobs are deferred immediately */
-#define PUSH_DEVICES_MAX 64                  /* devices per job */
-#define PUSH_STALE_MS 5000                   /* maximum queue time; the store then resubmits with fresh content */
+/* maximum open jobs from all stores; further jobs are deferred immediately */
+#define PUSH_JOBS_MAX 10000
+#define PUSH_DEVICES_MAX 64 /* devices per job */
+/* maximum time in the queue; the store then resubmits the job with fresh content */
+#define PUSH_STALE_MS 5000
 #define PUSH_BUSY_MS 1000                    /* retry delay for a notification that was deferred by overload */
 #define PUSH_JITTER_MS 30000                 /* minimum jitter window for retries after a service pause */
 #define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum jitter window; it grows to a quarter of the outage */
@@ -50,7 +52,7 @@ void push_core_destroy(push_core **core_p);
 /* Accepts a job from a store. msg must be a PushJob. */
 void push_core_job(push_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                    mesh_out *out);
-void push_core_down(push_core *core, mesh_peer store); /* the store disconnected and will resubmit its jobs */
+void push_core_down(push_core *core, mesh_peer store); /* call when a store disconnects; it will resubmit its jobs */
 
 /* Gets the next request that may be sent now, or returns false. The caller must complete each order exactly once, with
  * push_core_answered or push_core_request_failed. */
@@ -63,7 +65,7 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
 /* Completes an order for which no request could be built. */
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 
-/* Returns stale notifications, and those for paused services, to their stores. Returns the next deadline. */
+/* Hands stale notifications, and those for paused services, back to their stores. Returns the next deadline. */
 mesh_ms push_core_turn(push_core *core, mesh_time now, mesh_out *out);
 /* Starts shutdown: all notifications that are not in flight are returned to their stores. */
 void push_core_stop(push_core *core);

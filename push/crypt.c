@@ -65,10 +65,10 @@ mesh_err push_crypt_pair_load(const uint8_t secret[PUSH_SECRET], const uint8_t p
     return MESH_OK;
 }
 
-/* NULL if pem has no private key, or if its private and public parts do not match. */
+/* Reads a private key from PEM. Returns NULL if there is none, or if its private and public parts do not match. */
 static EVP_PKEY *read_private_key(mesh_slice pem)
 {
-    static char no_passphrase[] = ""; /* without one, OpenSSL prompts on the terminal */
+    static char no_passphrase[] = ""; /* without a passphrase, OpenSSL prompts on the terminal */
     BIO *file = BIO_new_mem_buf(pem.data, (int)pem.size);
     EVP_PKEY *key = file ? PEM_read_bio_PrivateKey(file, NULL, NULL, no_passphrase) : NULL;
     EVP_PKEY_CTX *context = key ? EVP_PKEY_CTX_new_from_pkey(NULL, key, NULL) : NULL;

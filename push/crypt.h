@@ -19,7 +19,8 @@
 typedef struct evp_pkey_st push_pair; /* a key pair */
 
 push_pair *push_crypt_pair_new(void); /* generates a random key pair */
-/* Load a key pair from raw bytes or from PEM. Return MESH_MALFORMED if the input is not a P-256 key pair. */
+/* These functions load a key pair from raw bytes or from PEM. They return MESH_MALFORMED if the input is not a P-256
+ * key pair. */
 MESH_MUST mesh_err push_crypt_pair_load(const uint8_t secret[PUSH_SECRET], const uint8_t point[PUSH_POINT],
                                         push_pair **pair_p);
 MESH_MUST mesh_err push_crypt_pair_read(mesh_slice pem, push_pair **pair_p);

@@ -92,7 +92,7 @@ void push_gateway_destroy(push_gateway **gateway_p)
 {
     push_gateway *gateway = *gateway_p;
     if (gateway) {
-        push_http_destroy(&gateway->http); /* before the core, because it holds the core's tickets */
+        push_http_destroy(&gateway->http); /* destroy the HTTP client first, because it holds the core's tickets */
         push_core_destroy(&gateway->core);
         push_apns_destroy(&gateway->apns);
         push_fcm_destroy(&gateway->fcm);

@@ -31,8 +31,8 @@ typedef struct push_json_account { /* a Firebase service account; free it with p
 MESH_MUST mesh_err push_json_read_account(mesh_slice file, push_json_account *account); /* Errors: MESH_MALFORMED. */
 void push_json_account_fini(push_json_account *account);
 
-/* Append the payload for APNs, FCM HTTP v1 or Web Push (service workers and UnifiedPush apps). For FCM, `token` is the
- * device's registration token, and `dry` requests validation without delivery. */
+/* These functions append the payload for APNs, FCM HTTP v1 or Web Push (service workers and UnifiedPush apps). For FCM,
+ * `token` is the device's registration token, and `dry` requests validation without delivery. */
 void push_json_apns(const push_payload *note, mesh_buf *out);
 void push_json_fcm(const push_payload *note, const char *token, bool dry, mesh_buf *out);
 void push_json_web(const push_payload *note, mesh_buf *out);

@@ -19,8 +19,8 @@ typedef enum kind {
     OVER,
     OURS,          /* permanent failure caused by our request */
     GONE,          /* the registration is no longer valid */
-    MAYBE_GONE,    /* invalid registration or misconfiguration; removed only if others are accepted */
-    REFUSED,       /* rejects this device if others are accepted; otherwise treated as CONFIG */
+    MAYBE_GONE,    /* invalid registration or our misconfiguration; GONE only if other devices succeed */
+    REFUSED,       /* a rejection of this device if other devices succeed; otherwise treated as CONFIG */
     CONFIG,        /* configuration error that affects all devices */
     DEVICE_CONFIG, /* configuration error that affects devices of this kind */
     EXPIRED,       /* our auth token has expired */
@@ -173,7 +173,7 @@ static void report_short_ttl(const push_reply *reply, const push_response_contex
     }
 }
 
-/* Reports clock skew as the reason if the Date header shows enough of it to explain rejected tokens. */
+/* Reports clock skew as the reason, if the Date header shows a skew large enough to explain rejected tokens. */
 static void report_clock_skew(const push_reply *reply, const push_response_context *facts, push_response *meaning)
 {
     mesh_ms date = read_date(reply->date);
@@ -268,7 +268,8 @@ void push_response_read(const push_reply *reply, const push_response_context *fa
         meaning->also |= PUSH_OUR_FAULT;
         break;
     case GONE:
-        /* APNs reports when the token became invalid. A later registration makes it valid again. */
+        /* APNs reports when the device token became invalid. If the device has registered again since then, keep the
+         * registration. */
         meaning->gone = body.timestamp == 0 || facts->registered_ms <= body.timestamp;
         if (!meaning->gone) {
             set_wait(meaning, 0, 60 * SECOND);

@@ -17,9 +17,10 @@
 #define PUSH_REASON_MAX 64                          /* maximum length of a result reason */
 #define PUSH_REFUSALS_MAX 10                        /* consecutive rejections before a registration is removed */
 #define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000) /* minimum period that those rejections must span */
-#define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)        /* APNs: expiry of a younger token indicates clock skew */
-#define PUSH_ACCESS_YOUNG_MS (60 * 1000)            /* the same threshold for Google's access tokens */
-#define PUSH_CLOCK_MS (5 * 60 * 1000)               /* larger clock skew is reported as the cause */
+/* APNs: if a token younger than this is reported as expired, the clock is skewed */
+#define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)
+#define PUSH_ACCESS_YOUNG_MS (60 * 1000) /* the same threshold for Google's access tokens */
+#define PUSH_CLOCK_MS (5 * 60 * 1000)    /* clock skew above this is reported as the cause of a failure */
 
 typedef struct push_response_context { /* context needed to classify a response */
     Mesh__PushPlatform platform;

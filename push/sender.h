@@ -14,7 +14,7 @@
 #include "push/response.h"
 
 #define PUSH_SENDER_NAME_MAX 160 /* maximum length of an origin */
-#define PUSH_SENDERS_MAX 512     /* beyond this, the least recently used idle sender is evicted */
+#define PUSH_SENDERS_MAX 512     /* maximum senders; beyond it, the least recently used idle one is evicted */
 #define PUSH_WINDOW_MAX 500      /* maximum window for APNs, the APNs sandbox and FCM */
 #define PUSH_WEB_WINDOW_MAX 64   /* maximum window for a Web Push origin */
 #define PUSH_PAUSE_MS (3 * 60 * 1000)
@@ -32,7 +32,7 @@ typedef struct push_sender {
     mesh_ms down_at;         /* start of the current outage, or 0 */
     mesh_ms accepted_at;     /* last accepted notification, or MESH_NEVER */
     mesh_ms used_at;         /* last request or response */
-    mesh_ms renewed_at;      /* older connections get no new requests; 0 allows all */
+    mesh_ms renewed_at;      /* connections opened before this time get no new requests; 0 allows all */
 } push_sender;
 
 void push_sender_init(push_sender *sender, const char *name, Mesh__PushPlatform platform, mesh_ms now);

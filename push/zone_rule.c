@@ -37,7 +37,8 @@ static int weekday_of(int64_t days) /* 0 is Sunday */
     return (int)(((days + 4) % 7 + 7) % 7);
 }
 
-static int month_start(int64_t year, int month) /* days before the month (1 to 12); 13 gives the year's length */
+/* days in the year before this month (1 to 12); 13 gives the year's length */
+static int month_start(int64_t year, int month)
 {
     static const int starts[] = { 0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365 };
     return starts[month - 1] + (month > 2 && is_leap(year));

@@ -7,8 +7,8 @@
 #include "edge/codec/json.h"
 #include "edge/session/session.h"
 
-/* Returns the API key that s, in EDGE_HELLO, has presented. If it is unknown, responds with an error and returns
- * NULL. */
+/* Returns the API key that s has presented; s must be in state EDGE_HELLO. If the key is unknown, responds with an
+ * error and returns NULL. */
 const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* Binds s to the user that the request acts as, and moves it to EDGE_SINGLE_REQUEST. If that is not allowed, responds
  * with an error and returns false. */

@@ -13,7 +13,7 @@
 #include "mesh/alloc.h"
 #include "mesh/msg/content_check.h"
 
-/* Qualifies a user ID. If it is invalid, responds with an error and returns NULL. */
+/* Prefixes a user ID with the tenant. If the ID is invalid, responds with an error and returns NULL. */
 static char *qualify_user(const edge_ctx *ctx, const char *user)
 {
     char *qid = edge_upstream_qualify(ctx, user);

@@ -8,6 +8,7 @@
 /* Delay between revoking a user's tokens and erasing their data, so that messages in flight are stored first. */
 #define EDGE_ERASE_QUIET_MS 2000
 
-void edge_api_users_due(const mesh_turn *turn, edge_core *core, edge_session *s); /* called at s->web->erase_at */
+/* Starts the scheduled erasure. Called at s->web->erase_at. */
+void edge_api_users_due(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

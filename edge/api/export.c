@@ -43,7 +43,7 @@ static bool read_place(const char *text, place *at)
 /* ---- the page ---- */
 
 struct edge_export_page {
-    uint64_t id; /* of the client's request */
+    uint64_t id; /* ID of the client's request */
     mesh_arena *arena;
     Client__Exported page;
     size_t capacity; /* capacity of page.messages */
@@ -112,8 +112,8 @@ static bool is_full(const struct edge_export_page *e, const place *next)
 
 static edge_on_response on_response;
 
-/* Sends the read for position `at`. Returns false if a read after the first cannot be sent because the router is down
- * or the shard is overloaded. */
+/* Sends the store read for position `at`. If `first` is false, returns false when the router is down or the shard is
+ * overloaded. */
 static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at, bool first)
 {
     static char none[] = "";

@@ -17,7 +17,7 @@
 
 #define EDGE_EXPORT_MS 3000
 #define EDGE_EXPORT_MESSAGES 200       /* soft limit: a page can exceed it by one store response */
-#define EDGE_EXPORT_BYTES (64u * 1024) /* soft limit as well */
+#define EDGE_EXPORT_BYTES (64u * 1024) /* soft limit, like EDGE_EXPORT_MESSAGES */
 
 void edge_export_drop(edge_session *s); /* discards the page being built, if any */
 

@@ -27,7 +27,8 @@ static Client__Send send_of(const Client__OldMessage *old)
     return send;
 }
 
-/* Validates old and fills in `to`. Returns NULL on success; otherwise returns the error message and sets *fault. */
+/* Validates the imported message `old` and converts it into `to`. Returns NULL on success; otherwise returns the error
+ * message and sets *fault. */
 static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMessage *old, Mesh__Send *to,
                            mesh_fault *fault)
 {

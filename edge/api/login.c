@@ -1,5 +1,5 @@
-/* Handlers for account requests: validates them, applies the rate limits, and queries the user's store.
- * edge/api/login_result.c continues with the response. */
+/* Handlers for account requests. They validate the request, apply the rate limits and query the user's store.
+ * edge/api/login_result.c handles the store's response. */
 #include "edge/api/login_priv.h"
 
 #include <sodium.h>
@@ -69,8 +69,8 @@ static bool is_http_request(const edge_session *s)
     return s->web != NULL && !s->web->long_poll;
 }
 
-/* Account requests work only as single HTTP requests, and only if `enabled`. Otherwise this responds with an error and
- * returns false. */
+/* Checks that the account request is a single HTTP request and that `enabled` is true. If not, responds with an error
+ * and returns false. */
 static bool check_available(const edge_ctx *ctx, bool enabled)
 {
     if (!is_http_request(ctx->session)) {
@@ -108,7 +108,7 @@ static bool reject_if_overloaded(const edge_ctx *ctx)
     return true;
 }
 
-/* Rate-limits password attempts per user against guessing. Returns true if the request was rejected. */
+/* Rate-limits password attempts per user, to slow down guessing. Returns true if the request was rejected. */
 static bool reject_if_throttled(const edge_ctx *ctx)
 {
     uint32_t after_ms;
@@ -122,8 +122,8 @@ static bool reject_if_throttled(const edge_ctx *ctx)
     return true;
 }
 
-/* Rejects a password for the user of an API key. Otherwise a caller that forgot `as` would create a login with access
- * to everything that the backend can read. */
+/* Rejects an attempt to set a password for an API key's own user. Otherwise a backend that forgot `as` would create an
+ * account that can read everything that the backend can. */
 static bool reject_app_user(const edge_ctx *ctx)
 {
     bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
@@ -289,7 +289,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     Mesh__CodeUse use = MESH__CODE_USE__INIT;
     use.user = s->user;
     use.token = &token;
-    /* A request for another device is not a retry: its token would escape a logout of the first device. */
+    /* Include the device in the request ID, so that reusing the code for another device does not count as a retry. That
+     * device's token would survive a logout of the first device. */
     char request[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;
@@ -317,7 +318,7 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
 static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
 {
     if (strncmp(s->jti, EDGE_LOGIN_CODE_JTI, strlen(EDGE_LOGIN_CODE_JTI)) == 0) {
-        return 0; /* a retried exchange of the code issues the same jti with a later exp */
+        return 0; /* Keep it forever: retrying the code exchange issues the same jti with a later exp. */
     }
     return (uint64_t)(s->web->token_ends_ms + core->token_rules.skew_s * 1000);
 }

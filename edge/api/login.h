@@ -24,7 +24,7 @@
 #define EDGE_LOGIN_MAX 64    /* concurrent password requests; further ones get FAULT_BUSY */
 #define EDGE_LOGIN_TRIES 10  /* burst of password attempts per user */
 #define EDGE_LOGIN_TRY_S 10  /* after the burst, seconds per attempt; faster ones get FAULT_RATE_LIMITED */
-#define EDGE_LOGIN_ROWS 4096 /* attempt buckets; users whose IDs hash alike share one */
+#define EDGE_LOGIN_ROWS 4096 /* rate limit buckets; users whose IDs have the same hash share a bucket */
 #define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* lifetime of an issued token */
 
 typedef struct edge_logins { /* one per core */
@@ -37,7 +37,8 @@ typedef struct edge_logins { /* one per core */
 void edge_login_init(edge_core *core, mesh_time now);
 void edge_login_fini(edge_core *core);
 
-#define EDGE_LOGIN_CODE_MS 3600000 /* a store keeps a used code this long after expiry, for clock skew */
+/* how long a store remembers a used code after it expires, to allow for clock skew */
+#define EDGE_LOGIN_CODE_MS 3600000
 
 void edge_login_drop(edge_core *core, edge_session *s); /* called when the session is freed */
 

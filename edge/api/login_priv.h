@@ -16,8 +16,8 @@ struct edge_login_request { /* state of one account request */
     bool typed_id_queried;         /* the store was also queried for typed_id */
     char hash[EDGE_PASSWORD_HASH];
     bool exists;      /* the account exists */
-    bool resets;      /* the backend sent the request without the old password */
-    bool job_started; /* core->logins->n is decremented by the job, not by edge_login_drop */
+    bool resets;      /* the backend is resetting the password without the old one */
+    bool job_started; /* if true, the job decrements core->logins->n; otherwise edge_login_drop does */
     mesh_ms revoked_ms;
     edge_jwt_claims code; /* claims of the one-time code being exchanged */
 };
@@ -26,7 +26,7 @@ struct edge_login_request { /* state of one account request */
 /* Writes a hash of two strings as 32 hex digits. All edges compute the same value. */
 void edge_login_digest(const char *first, const char *second, char out[EDGE_LOGIN_DIGEST]);
 
-/* Continues a request with the response of the user's store. An edge_on_response. */
+/* The edge_on_response callback that continues an account request when the user's store responds. */
 bool edge_login_on_response(const edge_ctx *ctx, const Mesh__Msg *answer, mesh_slice saved);
 /* Sends msg to the user's store. edge_login_on_response gets the response. */
 void edge_login_send(const edge_ctx *ctx, const char *user, Mesh__Msg *msg, Mesh__Msg__BodyCase answer);

@@ -40,8 +40,9 @@ static void put_job(edge_core *core, edge_session *s)
     TAILQ_INSERT_TAIL(&core->logins->jobs, job, next);
 }
 
-/* The first query uses the lower-case ID. If the client typed capitals, a second query always uses the ID as typed: an
- * older account may have capitals, and the response time must not reveal whether it exists. */
+/* Handles the result of an account query. The first query uses the lower-case ID. If the client typed capitals, a
+ * second query uses the ID as typed, because older accounts may have capitals. That query is always sent, so that the
+ * response time does not reveal which account exists. */
 static void on_account(const edge_ctx *ctx, const Mesh__Account *account)
 {
     edge_session *s = ctx->session;
@@ -75,8 +76,8 @@ edge_password_job *edge_login_next(edge_core *core)
 
 /* ---- results ---- */
 
-/* A token never grants more than its code. It has the code's iat, so later revocations of the user or device apply to
- * it. Its jti is derived from the code's, so a retried exchange does not undo a logout. */
+/* Restricts a token to what its one-time code grants. The token gets the code's iat, so later revocations of the user
+ * or device apply to it. Its jti is derived from the code's jti, so retrying the exchange does not undo a logout. */
 static void inherit_from_code(edge_jwt_claims *claims, const edge_jwt_claims *code)
 {
     char digest[EDGE_LOGIN_DIGEST];
@@ -188,9 +189,9 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
         } else if (!job->good || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
-            refuse(&ctx); /* the account may be older than the API key */
+            refuse(&ctx); /* the ID is reserved for an API key, even if the account existed first */
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
-                   /* reserved even before the key's first request */
+                   /* An API key's user ID is reserved even before the key's first request. */
                    edge_api_keys_have_user(&core->api_keys, s->user, true)) {
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists) {

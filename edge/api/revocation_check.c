@@ -19,8 +19,8 @@ struct edge_held_request { /* a saved request; `bytes` holds its name, query and
     uint8_t bytes[];
 };
 
-/* Sets the display name for messages. The stored name overrides the token's, which may be outdated, but not
- * `as_name`. */
+/* Sets the sender name for the request's messages. `as_name` takes precedence, then the name from the store, then the
+ * name in the token, which may be outdated. */
 static void take_name(edge_session *s, const char *name)
 {
     bool as_name = s->by_key && s->name != NULL;

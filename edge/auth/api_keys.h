@@ -18,7 +18,7 @@
 
 #define EDGE_API_KEYS_MAX 100
 #define EDGE_API_KEYS_BYTES_MAX 65536 /* maximum file size */
-#define EDGE_API_KEY_NAME_MAX 32      /* bytes; a key name has the same syntax as a tenant name */
+#define EDGE_API_KEY_NAME_MAX 32      /* maximum bytes in a key name, which has the same syntax as a tenant name */
 #define EDGE_API_KEY_MAX (7 + EDGE_API_KEY_NAME_MAX + 1 + 64)
 #define EDGE_API_KEY_HASH 32 /* bytes */
 
@@ -34,8 +34,8 @@ typedef struct edge_api_key {
 typedef struct edge_api_keys { /* zero-initialized means empty */
     edge_api_key all[EDGE_API_KEYS_MAX];
     size_t n;
-    /* Users of revoked keys, oldest first. They still own the chats that those keys created. In the file each is a line
-     * "#reserved TENANT/USER", which older versions read as a comment. */
+    /* The users of revoked keys, oldest first. They stay reserved because they still own the chats that those keys
+     * created. The file has a line "#reserved TENANT/USER" for each, which older versions read as a comment. */
     mesh_qid reserved[EDGE_API_KEYS_MAX];
     size_t n_reserved;
 } edge_api_keys;
@@ -47,7 +47,7 @@ const edge_api_key *edge_api_keys_find(const edge_api_keys *keys, mesh_slice tex
 const edge_api_key *edge_api_keys_named(const edge_api_keys *keys, const char *name); /* NULL if not found */
 /* Returns true if qid is the default user of any key. With any_case, user IDs are compared case-insensitively. */
 bool edge_api_keys_have_user(const edge_api_keys *keys, const char *qid, bool any_case);
-/* Whether this is the user of a current or a revoked key. */
+/* Returns true if the given user is the default user of a current or revoked key. */
 bool edge_api_keys_reserve_user(const edge_api_keys *keys, const char *qid);
 /* Removes `key`, which is one of `keys`, and keeps its user reserved. If EDGE_API_KEYS_MAX users are reserved already,
  * the oldest is released. */

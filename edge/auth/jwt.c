@@ -12,7 +12,8 @@
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 
-#define SECONDS_MAX 1e12 /* the year 33658; larger values are milliseconds by mistake and would never expire */
+/* the year 33658; a larger value was given in milliseconds by mistake and would never expire */
+#define SECONDS_MAX 1e12
 
 static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
     [EDGE_JWT_ABSENT] = { FAULT_UNAUTHORIZED, "absent",
@@ -166,7 +167,8 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* A provider's secret can also look like a token.key, but providers identify themselves in iss. */
+    /* An identity provider's secret can also look like a token.key. Its tokens differ from ours in having an iss
+     * claim. */
     *ours = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
             (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {
@@ -245,7 +247,7 @@ static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, cha
     allowed += strspn(allowed, " ");
     bool any = allowed[0] == '\0' || strcmp(allowed, "*") == 0;
     size_t n = strcspn(allowed, " ");
-    char only[MESH_TENANT_MAX + 2]; /* one spare byte, so that a name that is too long stays invalid */
+    char only[MESH_TENANT_MAX + 2]; /* one spare byte, so that truncation cannot make an overlong name valid */
     (void)snprintf(only, sizeof only, "%.*s", (int)n, allowed);
     bool single = !any && allowed[n + strspn(allowed + n, " ")] == '\0';
     const char *tenant = claim != NULL ? json_string_value(claim) : single ? only : "default";
@@ -299,7 +301,8 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
                                        const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
     bool ours = provider == NULL;
-    /* Any secret in a local set may be a previous token.key, so the claims that restrict our tokens apply to it. */
+    /* Any HS256 key in a local JWK Set may be a previous token.key. Its tokens therefore honor the same restricting
+     * claims as our own tokens. */
     bool restricts = ours || (provider->secret && provider->set.local);
     const char *user = json_string_value(json_object_get(claims, ours ? "sub" : rules->user_claim));
     const char *name = json_string_value(json_object_get(claims, ours ? "name" : rules->name_claim));

@@ -17,9 +17,9 @@
 #include "mesh/msg/content_check.h"
 
 #define EDGE_JWT_MAX 4096                         /* maximum token size in bytes */
-#define EDGE_JWT_KEY_MIN EDGE_JWT_KEYS_SECRET_MIN /* bytes in token.key, excluding trailing whitespace */
+#define EDGE_JWT_KEY_MIN EDGE_JWT_KEYS_SECRET_MIN /* minimum bytes in token.key, excluding trailing whitespace */
 #define EDGE_NAME_MAX (4 * MESH_USER_NAME_MAX)
-#define EDGE_JWT_ONCE "once" /* crit value of one-time codes, so that other verifiers reject them */
+#define EDGE_JWT_ONCE "once" /* `crit` header value of one-time codes; makes other verifiers reject them */
 
 typedef struct edge_jwt_claims {
     char user[MESH_ID_MAX + 1];       /* a valid user ID without the tenant */
@@ -29,7 +29,7 @@ typedef struct edge_jwt_claims {
     mesh_ms issued_ms;                /* iat; 0 if absent, invalid or in the future */
     char jti[MESH_JTI_MAX + 1];       /* token ID; empty if absent or too long */
     bool ours;                        /* signed by the application itself, not with a key from a JWK Set */
-    bool app;                         /* the claim `app` is true; only set if `ours` is */
+    bool app;                         /* the token has the claim `app` set to true, and `ours` is true */
     unsigned rights;                  /* permission bits (edge/auth/permissions.h) */
     char device[MESH_ID_MAX + 1];     /* the only device that may use the token; empty for any */
 } edge_jwt_claims;

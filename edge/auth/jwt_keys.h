@@ -13,8 +13,8 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-#define EDGE_JWT_KEYS_MAX 24        /* bounds the work for a token without kid; a token.key counts as 4 keys */
-#define EDGE_JWT_KEYS_SECRET_MIN 32 /* bytes of an HS256 key (RFC 7518, 3.2) */
+#define EDGE_JWT_KEYS_MAX 24        /* limits the keys tried for a token without a kid; a token.key counts as 4 keys */
+#define EDGE_JWT_KEYS_SECRET_MIN 32 /* minimum bytes in an HS256 key (RFC 7518, 3.2) */
 #define EDGE_JWT_KEYS_RSA_MIN 2048  /* bits (RFC 7518, 3.3) */
 #define EDGE_JWT_KEYS_RSA_MAX 8192
 #define EDGE_JWT_KEYS_KID_MAX 255 /* bytes */
@@ -42,15 +42,17 @@ MESH_MUST mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice se
 
 /* Where the keys of a JWK Set came from, and the restrictions on the tokens that they sign. */
 typedef struct edge_jwt_keys_set {
-    bool local;                  /* read from the operator's file, not fetched from a provider */
-    const char *tenants;         /* space separated; empty or "*": all */
-    bool audience_required;      /* false: only aud is checked, and only if the token has it */
-    const char *audience_claims; /* space separated, in order of precedence */
+    bool local;             /* read from the operator's file, not fetched from a provider */
+    const char *tenants;    /* tenants that the keys may sign for, space separated; empty or "*" allows all */
+    bool audience_required; /* if false, only the aud claim is checked, and it may be absent */
+    /* names of the claims that may hold the audience, space separated, in order of precedence */
+    const char *audience_claims;
 } edge_jwt_keys_set;
 
 /* Assigns all keys from index `first` on to `set`. The strings are borrowed and must outlive `keys`. */
 void edge_jwt_keys_assign(edge_jwt_keys *keys, size_t first, edge_jwt_keys_set set);
-/* Whether a local set has a key that looks like a previous token.key: see edge_jwt_keys_signer.like_token_key. */
+/* Returns true if a local JWK Set has a key that looks like a previous token.key; see
+ * edge_jwt_keys_signer.like_token_key. */
 bool edge_jwt_keys_have_token_key_in_set(const edge_jwt_keys *keys);
 
 /* Returns the current token.key, with which this server signs tokens. The slice is borrowed, and empty if there is
@@ -65,7 +67,7 @@ typedef enum edge_jwt_keys_verdict {
     EDGE_JWT_KEYS_NOT_SIGNED    /* no candidate key verifies the signature */
 } edge_jwt_keys_verdict;
 
-typedef struct edge_jwt_keys_signer { /* describes the key of a set that verified a signature */
+typedef struct edge_jwt_keys_signer { /* describes the JWK Set key that verified a signature */
     edge_jwt_keys_set set;
     bool secret; /* HS256 */
     /* The key is in a local set, has no kid, and consists of 64 hex digits like a generated token.key. Before

@@ -8,7 +8,8 @@
 
 bool edge_p256_is_point(mesh_slice bytes)
 {
-    /* OpenSSL would also accept the compressed and hybrid forms, and the point at infinity. */
+    /* Require the uncompressed form. OpenSSL would also accept the compressed and hybrid forms, and the point at
+     * infinity. */
     if (bytes.size != EDGE_P256_POINT || bytes.data[0] != POINT_CONVERSION_UNCOMPRESSED) {
         return false;
     }
@@ -18,6 +19,6 @@ bool edge_p256_is_point(mesh_slice bytes)
     bool valid = EC_POINT_oct2point(group, point, bytes.data, bytes.size, NULL) == 1; /* checks the curve equation */
     EC_POINT_free(point);
     EC_GROUP_free(group);
-    ERR_clear_error(); /* TLS connections on this thread would take a leftover error for their own */
+    ERR_clear_error(); /* TLS code on this thread would misread a leftover error as its own */
     return valid;
 }

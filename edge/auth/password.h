@@ -20,7 +20,7 @@ typedef struct edge_password_job {
     uint64_t session;              /* the session that waits for the result */
     char *password;                /* password to verify against `hash`; NULL skips verification */
     char hash[EDGE_PASSWORD_HASH]; /* the stored hash */
-    char *fresh;                   /* new password to hash unless verification fails, or NULL */
+    char *fresh;                   /* new password to hash, or NULL; not hashed if verification fails */
     /* Results. */
     bool good;
     bool starved; /* the job failed because memory ran out */

@@ -13,13 +13,13 @@ typedef enum edge_right {
     EDGE_RIGHT_READ = 1 << 0,   /* read chats, history and members */
     EDGE_RIGHT_SEND = 1 << 1,   /* send and change messages */
     EDGE_RIGHT_MANAGE = 1 << 2, /* change chats, members, rules and the user's public profile */
-    EDGE_RIGHT_OWN = 1 << 3,    /* change private state: receipts, drafts, settings; for keys, part of `manage` */
+    EDGE_RIGHT_OWN = 1 << 3,    /* change private state (receipts, drafts, settings); API keys get it with `manage` */
     EDGE_RIGHT_IMPORT = 1 << 5, /* API keys only: import messages with their original timestamps */
     EDGE_RIGHT_AS = 1 << 4,     /* API keys only: act as any user of the tenant */
     EDGE_RIGHT_USERS = 1 << 6,  /* API keys only: create users and revoke their tokens */
     EDGE_RIGHT_EXPORT = 1 << 7, /* API keys only: export a user's data */
     EDGE_RIGHT_ERASE = 1 << 8,  /* API keys only: erase a user's data */
-    EDGE_RIGHT_ACCOUNT = 1 << 9 /* change the password, log out, delete the account; for keys, part of `users` */
+    EDGE_RIGHT_ACCOUNT = 1 << 9 /* change the password, log out, delete the account; API keys get it with `users` */
 } edge_right;
 
 #define EDGE_PERMISSIONS_ALL "read,send,manage,import,as,users,export,erase"

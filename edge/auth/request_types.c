@@ -24,7 +24,7 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     }
     unsigned rights = request->send->ts_ms != 0 ? EDGE_RIGHT_IMPORT : permission;
     if (request->send->forward != NULL) {
-        rights |= EDGE_RIGHT_READ; /* the caller chooses who receives the copy */
+        rights |= EDGE_RIGHT_READ; /* a forward lets the caller read the source message */
     }
     return (edge_right)rights;
 }

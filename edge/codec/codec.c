@@ -234,7 +234,7 @@ void edge_codec_push_put(edge_codec_push *push, edge_codec_kind kind, uint64_t i
         mesh_buf_put(out, "}\n", 2);
         return;
     }
-    /* Protobuf allows any field order, so inbox_seq follows the bytes that all sessions share. */
+    /* Protobuf allows any field order, so append the session's inbox_seq after the bytes that all sessions share. */
     if (encoded->size == 0) {
         mesh_wire_pack(push->message, encoded);
     }

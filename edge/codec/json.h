@@ -8,7 +8,7 @@
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
-#define EDGE_JSON_ELEMENTS 8192 /* commas and opening brackets per frame; bounds the parser's memory */
+#define EDGE_JSON_ELEMENTS 8192 /* maximum commas and opening brackets per frame; bounds the parser's memory */
 #define EDGE_JSON_CALL_ID 1
 #define EDGE_JSON_INT_MAX ((UINT64_C(1) << 53) - 1)
 

@@ -146,8 +146,8 @@ static bool is_default(const ProtobufCFieldDescriptor *field, const void *at)
     }
 }
 
-/* Some fields of chats, members and settings are written even when they are 0, because clients branch on them or
- * display them directly. They are omitted for an unavailable chat, where their values are unknown. */
+/* Returns true for the fields of chats, members and settings that are written even when they are 0, because clients
+ * test or display them directly. An unavailable chat omits them, because their values are unknown. */
 static bool is_always_there(const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field)
 {
     static const char *const names[] = { "kind", "unread", "read_seq", "role", "to", "show" };

@@ -12,7 +12,7 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
                            uint32_t *after_ms)
 {
     assert(rate > 0 && burst > 0);
-    /* A turn's timestamp can be earlier than that of input handled during the turn. */
+    /* Time can step back: the turn's timestamp may be earlier than that of input that was already handled. */
     now = now > limit->at ? now : limit->at;
     /* `rate` requests per second equals `rate` thousandths per millisecond. */
     int64_t full = burst * 1000;

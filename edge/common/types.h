@@ -4,24 +4,25 @@
 
 #include <stdint.h>
 
-/* Maximum size of one WebSocket message. It fits MESH_TEXT_MAX code points in their longest JSON form, 12 bytes each
- * (\ud83d\ude00), and 10 attachments. */
+/* Maximum size of one WebSocket message. It leaves room for 10 attachments and for MESH_TEXT_MAX code points in their
+ * longest JSON form, which is a 12-byte escaped surrogate pair. */
 #define EDGE_FRAME_MAX (1280u * 1024)
-/* The same limit before hello. It is small because the client is unauthenticated; a token has at most 4 KiB. */
+/* Maximum size of one WebSocket message before hello. It is small because the client is unauthenticated; a token has at
+ * most 4 KiB. */
 #define EDGE_HELLO_FRAME_MAX (8u * 1024)
 #define EDGE_FRAMES_PER_MESSAGE 256 /* frames in one WebSocket message */
 /* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries and reads them from the store again
  * once half of the queue is written. Responses may fill the queue up to EDGE_SENDQ_HARD_MAX. */
 #define EDGE_SENDQ_MAX (1024u * 1024)
 #define EDGE_HELLO_MS 10000      /* time for a new client to send hello */
-#define EDGE_REQUESTS_MAX 128    /* requests in flight per session; further ones get FAULT_BUSY */
+#define EDGE_REQUESTS_MAX 128    /* maximum requests in flight per session; further ones get FAULT_BUSY */
 #define EDGE_ATTACH_PER_TURN 256 /* limits the rate of re-attaches after a ring change */
 #define EDGE_DRAIN_EACH_MS 250   /* longest interval between two `reconnect` events while draining */
 #define EDGE_PAGE_MAX 200        /* items in one page of a list */
 #define EDGE_CHATS_MAX 100       /* chats in one page of `chats` */
 #define EDGE_IMPORT_MAX 200      /* messages in one `chat.import` request */
 #define EDGE_REASON_MAX 500      /* code points in the reason of a `report` request */
-/* Total size of the requests that wait for a token revocation check; further ones get FAULT_BUSY. */
+/* Maximum total size of the requests that wait for a token revocation check. Further requests get FAULT_BUSY. */
 #define EDGE_REVOCATION_CHECK_HELD_MAX (64u * 1024 * 1024)
 
 typedef enum edge_codec_kind { EDGE_JSON, EDGE_PROTOBUF } edge_codec_kind;

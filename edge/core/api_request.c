@@ -70,7 +70,7 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
     }
     edge_http_session_await(core, s, 0);
     if (s->web->long_poll && s->state != EDGE_HELLO) {
-        s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* treat it like a lost response */
+        s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* keep the session, as if the response had been lost */
         edge_session_schedule(core, s);
     } else {
         edge_core_closed(core, s->id, now, out);
@@ -110,7 +110,7 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
     return request;
 }
 
-/* Like parse, for a user token: `as` may name only the token's own user. */
+/* Like parse, but for a request with a user token, where `as` may name only the token's own user. */
 static const Client__Request *parse_own(const mesh_turn *turn, edge_core *core, edge_session *s,
                                         const edge_api_request *call)
 {
@@ -187,7 +187,7 @@ static bool is_name(const edge_api_request *call, const char *name)
     return call->name.size == strlen(name) && memcmp(call->name.data, name, call->name.size) == 0;
 }
 
-/* Handles a request that needs no token. Returns false if this one needs a token. */
+/* Handles the request if it needs no token. Returns false if it needs one. */
 static bool take_public(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
     if (!edge_request_types_is_public(call->name, call->get)) {

@@ -31,7 +31,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-/* out is NULL for entry points that send nothing to the mesh: rejecting input and draining. */
+/* `out` is NULL for the entry points that send nothing to the mesh: those that reject input or start draining. */
 static mesh_turn turn_of(const edge_core *core, mesh_time now, mesh_out *out)
 {
     return (mesh_turn){ now, out, core->arena };

@@ -38,7 +38,8 @@ void edge_core_set_limits(edge_core *core, const mesh_conf *limits);
 /* Replaces the token verification keys and takes ownership of them. Open sessions continue until their tokens
  * expire. */
 void edge_core_set_keys(edge_core *core, edge_jwt_keys **keys_p);
-void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys); /* replaces them with a copy of keys */
+/* replaces the API keys with a copy of `keys` */
+void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys);
 
 /* ---- client connections ---- */
 /* Creates the session for a new WebSocket. token is from the second subprotocol entry, or NULL. Returns MESH_FULL if
@@ -57,8 +58,9 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
 void edge_core_closed(edge_core *core, edge_session_id session, mesh_time now, mesh_out *out);
 /* Records that the client was alive at time `at`, which may be in the past. Any received byte counts. */
 void edge_core_pong(edge_core *core, edge_session_id session, mesh_time at);
-/* Returns true, once per check, if a session from edge_core_next_ready has been silent for a heartbeat interval. The
- * I/O layer should then check for recent traffic or ping the client. */
+/* Returns true if a session from edge_core_next_ready needs a liveness check, because it has been silent for a
+ * heartbeat interval. Each check is reported once. The I/O layer should then look for recent traffic or ping the
+ * client. */
 bool edge_core_take_silent(edge_core *core, edge_session_id session);
 
 /* Gets the next session, round robin, that has data to write or must be closed. Returns false if there is none. After

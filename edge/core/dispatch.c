@@ -68,7 +68,7 @@ static void dispatch_frame(const mesh_turn *turn, edge_core *core, edge_session 
     mesh_arena_reset(turn->arena);
     edge_codec_open(&reader, s->codec, frame);
     mesh_err err = edge_codec_request(&reader, turn->arena, &request, &id, &fault, detail, sizeof detail);
-    assert(err == MESH_OK); /* only frames that were parsed before are held */
+    assert(err == MESH_OK); /* a frame is held only after it has parsed successfully */
     edge_dispatch(turn, core, s, request);
 }
 

@@ -7,7 +7,7 @@
 /* Checks the session's state, the request's ID and the permissions, and then calls the handler. If a check fails, the
  * client gets an error and nothing changes. */
 void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
-/* Calls the handler without these checks, for HTTP requests that need no token. */
+/* Calls the handler without the checks of edge_dispatch. Used for HTTP requests that need no token. */
 void edge_dispatch_to_handler(const edge_ctx *ctx, const Client__Request *request);
 /* Called after a successful attach. If that attach carried the session's current token, runs the requests that waited
  * for it (edge/session/auth_gate.h). Resets turn->arena. */

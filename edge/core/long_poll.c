@@ -38,7 +38,7 @@ void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_s
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_POLLED;
     event.polled = &polled;
-    if (!web->sse) { /* server-sent events carry this in their event ID */
+    if (!web->sse) { /* server-sent events carry the same data in their event ID */
         edge_session_put(turn, core, s, &event);
     }
     web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq };

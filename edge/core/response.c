@@ -200,7 +200,7 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
     }
 }
 
-/* Responds to a revocation that succeeded for a user who has never been registered. */
+/* Responds with `done` to a successful revocation, and reports that the user was never registered. */
 static void put_unregistered_done(const edge_ctx *ctx)
 {
     Client__Done done = CLIENT__DONE__INIT;
@@ -267,7 +267,7 @@ static void cancel_unsent(const mesh_turn *turn, edge_core *core, edge_request *
     edge_session_unanswered(turn, core, s, id);
 }
 
-/* Removes r and acts on its response msg, whose packed size is size. */
+/* Removes the pending request r and handles its response msg. `size` is the encoded size of msg. */
 static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg, size_t size)
 {
     const edge_ctx ctx = { turn, core, r->session, r->client_id };
@@ -308,7 +308,7 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    const bool was_unsent = r->unsent; /* if so, msg is the source of a forwarded message */
+    const bool was_unsent = r->unsent; /* if true, msg holds the source message that r forwards */
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->answer)) ||
         (attach && !fault && msg->attached->session != s->id)) {
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);

@@ -1,8 +1,9 @@
 /* Keeps ordinary users from acting as the user of an API key.
  *
- * That user (`app` by default) owns every chat that the backend creates, and users often choose their own IDs. A token
- * from an identity provider can never act as it. With edge.token_require_app_claim, only tokens and one-time codes with
- * the claim `app` can, and the ID stays reserved after the key is revoked. */
+ * That user (`app` by default) owns every chat that the backend creates. Users often choose their own IDs, so one of
+ * them could choose this ID. A token from an identity provider can therefore never act as that user. With
+ * edge.token_require_app_claim, our own tokens and one-time codes can do so only if they have the claim `app`, and the
+ * ID stays reserved after the key is revoked. */
 #ifndef EDGE_APP_USER_H
 #define EDGE_APP_USER_H
 
@@ -10,7 +11,7 @@
 #include "edge/auth/jwt.h"
 #include "edge/common/types.h"
 
-/* Whether only credentials with the claim app may act as `user`, a qualified ID. */
+/* Returns true if only credentials with the claim `app` may act as `user`, which is a qualified ID. */
 bool edge_app_user_needs_claim(const edge_core *core, const char *user);
 /* Whether a verified token or one-time code with these claims may act as `user`. */
 bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims);

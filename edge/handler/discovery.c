@@ -10,7 +10,7 @@
 #include "mesh/fault.h"
 #include "mesh/num.h"
 
-#define FULL 1000 /* thousandths */
+#define FULL 1000 /* 100% load, in thousandths */
 
 void edge_discovery_init(edge_core *core, mesh_time now)
 {
@@ -82,7 +82,7 @@ void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__Edg
     for (size_t i = 0; i < states->n_edges && core->discovery->by_peer != NULL; i++) {
         const Mesh__EdgeState *state = states->edges[i];
         mesh_peer peer = mesh_conf_find(core->conf, state->node);
-        if (peer != MESH_NO_PEER) { /* otherwise the routers have a newer configuration */
+        if (peer != MESH_NO_PEER) { /* the node is unknown if the routers have a newer configuration */
             core->discovery->by_peer[peer] =
                 (edge_discovery_load){ .used = state->used, .closed = state->closed, .heard_at = turn->now.mono };
         }

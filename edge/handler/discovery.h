@@ -11,10 +11,10 @@
 #define EDGE_DISCOVERY_MS 5000
 #define EDGE_DISCOVERY_OLD_MS 20000 /* an edge without a report for this long is not listed */
 #define EDGE_DISCOVERY_MAX 8        /* edges in one response */
-#define EDGE_DISCOVERY_NEAR 100     /* load jitter in thousandths; spreads clients */
+#define EDGE_DISCOVERY_NEAR 100     /* jitter added to the load, in thousandths, to spread clients over edges */
 
 typedef struct edge_discovery_load { /* last reported state of an edge */
-    uint32_t used;                   /* sockets in use, in thousandths */
+    uint32_t used;                   /* fraction of the sockets in use, in thousandths */
     bool closed;
     mesh_ms heard_at;
 } edge_discovery_load;

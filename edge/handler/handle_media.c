@@ -102,7 +102,7 @@ static void charge_upload(const edge_ctx *ctx, const Client__Request *request)
         put_upload(ctx, request->upload);
         return;
     }
-    if (request->upload->size > limit) { /* retrying on another day would not help */
+    if (request->upload->size > limit) { /* the file exceeds the whole daily quota, so a retry would never succeed */
         edge_upstream_invalid(ctx, "size: exceeds the daily upload quota");
         return;
     }
@@ -244,7 +244,8 @@ const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *c
 
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
-    /* Send the request even if the source is unreadable: it may be a retry of a stored forward (router/forward.c). */
+    /* Send the forward even if its source is unreadable, because it may be a retry of a forward that is already stored
+     * (router/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
                      (msg->fault->code == FAULT_NOT_FOUND || msg->fault->code == FAULT_DENIED);
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {

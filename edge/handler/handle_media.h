@@ -19,12 +19,13 @@
 #include "edge/upstream/attachments.h"
 #include "edge/upstream/pending.h"
 
-/* Checks that this user may attach the files of `send` in this chat; both IDs are qualified. Returns the error message
- * for the client, or NULL if so. */
+/* Checks that this user may attach the files of `send` in this chat; both IDs are qualified. Returns NULL on success,
+ * or the error message for the client. */
 const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
                                        const Client__Send *send);
-/* Handles msg, the result of reading the message that r forwards, and queues its attachments to be marked. Sets r->peer
- * to the router for r, or to MESH_NO_PEER if that is down. Returns false if the read failed, which fails r too. */
+/* Handles msg, which holds the source message that r forwards, and queues that message's attachments to be marked as in
+ * use. Sets r->peer to the router for r, or to MESH_NO_PEER if that router is down. Returns false if the source could
+ * not be read; r then fails too. */
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
 
 /* ---- for the I/O layer ---- */

@@ -6,7 +6,7 @@
 #include "mesh/fault.h"
 
 #define EDGE_PAGE_DEFAULT 50                /* page size for chats and messages if `limit` is 0 */
-#define EDGE_MESSAGE_TS_MIN_MS 100000000000 /* March 1973; a smaller ts_ms must be in seconds by mistake */
+#define EDGE_MESSAGE_TS_MIN_MS 100000000000 /* March 1973; a smaller ts_ms was given in seconds by mistake */
 #define EDGE_MESSAGE_TS_SKEW_MS 5000        /* clock skew allowed for ts_ms; the store makes the exact check */
 
 /* Validates `send` and copies its content to `to`. The caller has set to->user and to->chat; a NULL chat means that the

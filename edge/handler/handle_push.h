@@ -16,7 +16,7 @@
 const char *edge_handle_push_settings(const mesh_turn *turn, const edge_core *core, const Client__PushSettings *from,
                                       Mesh__PushWishes *to);
 
-/* Both also accept the empty string. */
+/* The time zone and locale checks both accept the empty string. */
 bool edge_handle_is_zone(const edge_core *core, const char *zone);
 bool edge_handle_is_locale(const char *locale);
 

@@ -134,8 +134,9 @@ void edge_handle_card_set(const edge_ctx *ctx, const Client__CardSet *card)
     edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_DONE);
 }
 
-/* Charges n lookups to the user's daily quota, because a lookup can reveal whether a user exists, and then calls next.
- * An identical request is charged only once: it reveals nothing new, and is often a retry after a timeout. */
+/* Charges n lookups to the user's daily quota and then calls `next`. Lookups have a quota because they can reveal
+ * whether a user exists. A repeated identical request is not charged again: it reveals nothing new, and is often a
+ * retry after a timeout. */
 static void charge_lookups(const edge_ctx *ctx, const Client__Request *request, size_t n, edge_on_response *next)
 {
     Mesh__Spend to = MESH__SPEND__INIT;
@@ -171,7 +172,8 @@ static bool on_card_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response
 void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 {
     const char *user = edge_upstream_qualify(ctx, card->user);
-    bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0; /* otherwise every ID has a profile */
+    /* only then does a lookup reveal whether a user exists */
+    bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
     if (user == NULL) {
         edge_upstream_invalid(ctx, "user: must be a valid ID");
     } else if (!tells || ctx->session->by_key || strcmp(user, ctx->session->user) == 0) {
@@ -186,7 +188,8 @@ void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 
 static edge_on_response on_cards_read;
 
-/* all->rest lists the users not queried yet. Queries the shard of the first one for all of them that it stores. */
+/* Queries one shard for profiles. all->rest lists the users that have not been queried yet. The query goes to the shard
+ * of the first user, and covers all listed users on that shard. */
 static void ask_shard(const edge_ctx *ctx, const Mesh__Cards *all)
 {
     uint32_t shard = mesh_ring_shard_of(ctx->core->ring, all->rest[0]);

@@ -29,8 +29,8 @@ typedef struct login { /* the result of verifying a token */
     mesh_ms until;
 } login;
 
-/* Verifies a token for s. device is the session's device, or NULL for a single HTTP request, which has none to
- * match. */
+/* Verifies a token for s. `device` is the session's device. It is NULL for a single HTTP request, which has no
+ * device. */
 static edge_jwt_reason verify_token(const edge_core *core, const edge_session *s, const char *device, const char *token,
                                     mesh_time now, login *out)
 {
@@ -83,14 +83,15 @@ static void set_claims(edge_session *s, const login *in)
     s->token_device = in->claims.device[0] == '\0' ? NULL : mesh_strdup(in->claims.device);
 }
 
-/* Whether the store would decide the same for this token as for the session's. */
+/* Returns true if this token has the same iat and jti as the session's token, so that the same revocations apply to
+ * both. */
 static bool is_same_token(const edge_session *s, const login *in)
 {
     return s->issued_ms == in->claims.issued_ms && strcmp(s->jti != NULL ? s->jti : "", in->claims.jti) == 0;
 }
 
-/* Switches s to this token. Unless the store has already accepted it, requests wait until it has. refresh_id is the
- * request to answer then; 0 means none. */
+/* Switches s to this token. If the store has not accepted the token yet, the session's requests are held until it does.
+ * refresh_id is the `refresh` request to respond to at that point, or 0 for none. */
 static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, const login *in, uint64_t refresh_id)
 {
     bool same = s->state != EDGE_HELLO && is_same_token(s, in);
@@ -182,8 +183,8 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
     edge_session_schedule(ctx->core, s);
 }
 
-/* Responds once the store has accepted the token. An invalid token changes nothing; a revoked one closes the
- * session. */
+/* Handles `refresh`, and responds once the store has accepted the new token. An invalid token changes nothing; a
+ * revoked one closes the session. */
 void edge_hello_refresh(const edge_ctx *ctx, const Client__Refresh *refresh)
 {
     login in;
@@ -220,7 +221,7 @@ bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, c
         return false;
     }
     if (s->gate != NULL && (!is_same_token(s, &in) || s->rights != in.claims.rights)) {
-        return false; /* the held requests must not run with another token than their own */
+        return false; /* held requests must run with the token that they were sent with */
     }
     use_token(turn, core, s, &in, 0);
     s->web->unverified = s->gate != NULL && s->attached_once;

@@ -20,16 +20,16 @@
 
 struct edge_held_message {
     edge_session *session;
-    uint64_t id;      /* of the client's request */
+    uint64_t id;      /* ID of the client's request */
     mesh_buf msg;     /* the encoded mesh message */
-    uint64_t ticket;  /* 0 once there is a verdict */
-    mesh_ms deadline; /* for the verdict */
-    bool called;      /* passed to the I/O layer */
+    uint64_t ticket;  /* identifies the webhook call; 0 once there is a verdict */
+    mesh_ms deadline; /* when the wait for the verdict times out */
+    bool called;      /* the message has been passed to the I/O layer */
     edge_verdict_kind kind;
     char *text;                                /* see edge_verdict */
-    TAILQ_ENTRY(edge_held_message) of_session; /* always */
-    TAILQ_ENTRY(edge_held_message) asked;      /* while there is no verdict */
-    TAILQ_ENTRY(edge_held_message) call;       /* until passed to the I/O layer */
+    TAILQ_ENTRY(edge_held_message) of_session; /* always linked */
+    TAILQ_ENTRY(edge_held_message) asked;      /* linked while there is no verdict */
+    TAILQ_ENTRY(edge_held_message) call;       /* linked until passed to the I/O layer */
 };
 
 void edge_moderation_init(edge_core *core)
@@ -113,7 +113,7 @@ static void fail(edge_core *core, const char *why, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
     if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        return; /* failures of calls from before the backoff do not extend it */
+        return; /* calls that started before the backoff do not extend it when they fail */
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
         mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s", b->hook->name, why,
@@ -152,8 +152,9 @@ static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Sends a rejected request to the store, which only checks whether an earlier attempt was stored. send_judged can thus
- * represent any request type here, provided that its hash is the one that the store computes for that type. */
+/* Sends a rejected request to the store as send_judged. The store only checks whether an earlier attempt was stored.
+ * This therefore works for any request type, provided that `send` has the hash that the store computes for that
+ * type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -309,12 +310,12 @@ static Mesh__Msg *unpack(const edge_held_message *held, mesh_arena *arena)
 {
     ProtobufCMessage *message = NULL;
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, mesh_buf_slice(&held->msg), arena, &message);
-    assert(err == MESH_OK); /* this file encoded it */
+    assert(err == MESH_OK); /* this module encoded the message itself */
     return (Mesh__Msg *)message;
 }
 
-/* Sends the held messages of s in order, up to the first without a verdict. An error may close s, which drops the
- * rest. */
+/* Sends the held messages of s in order, and stops at the first one without a verdict. An error may close s, which
+ * drops the remaining messages. */
 static void release(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_held_message *held;
@@ -345,7 +346,7 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
     b->n++;
     b->bytes += held->msg.size;
     mesh_stats_set(ctx->core->stats, EDGE_METRIC_BEFORE_WAITING, b->n);
-    if (!asks) { /* the circuit breaker is open: only wait for the session's earlier messages */
+    if (!asks) { /* the circuit breaker is open, so the message waits only for the session's earlier messages */
         settle(ctx->core, held, EDGE_VERDICT_NONE, "");
     }
 }
@@ -427,7 +428,8 @@ void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_ver
     mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;
     settle(core, held, taken.kind, taken.text);
     if (unusable) {
-        /* A user can provoke this by forwarding a censored text, so it must not open the circuit breaker. */
+        /* A user can cause this error by forwarding a text that the webhook changes, so it must not open the circuit
+         * breaker. */
         report_error(core, taken.text, now);
     } else if (taken.kind == EDGE_VERDICT_NONE) {
         fail(core, taken.text, now);

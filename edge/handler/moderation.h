@@ -23,8 +23,8 @@
 
 #include "edge/session/ctx.h"
 
-#define EDGE_MODERATION_MAX 1000                  /* held messages in total; further ones get FAULT_BUSY */
-#define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* limit on their total size */
+#define EDGE_MODERATION_MAX 1000                  /* maximum held messages; further ones get FAULT_BUSY */
+#define EDGE_MODERATION_BYTES (64u * 1024 * 1024) /* maximum total size of the held messages */
 #define EDGE_MODERATION_FAILURES 5
 #define EDGE_MODERATION_BACKOFF_MS 1000 /* first backoff delay; doubles with each failure */
 #define EDGE_MODERATION_BACKOFF_MAX_MS 30000
@@ -38,7 +38,7 @@ typedef struct edge_moderation {         /* one per core */
     const struct mesh_hook_conf *hook;   /* NULL if moderation is disabled */
     mesh_table *tickets;                 /* messages without a verdict, by ticket */
     struct edge_held_message_list asked; /* the same messages, by deadline */
-    struct edge_held_message_list calls; /* those not yet passed to the I/O layer */
+    struct edge_held_message_list calls; /* the messages not yet passed to the I/O layer */
     uint64_t last_ticket;
     size_t n, bytes;   /* number and size of held messages */
     unsigned failures; /* consecutive failures */

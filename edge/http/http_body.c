@@ -5,8 +5,8 @@
 
 #include "mesh/num.h"
 
-/* Checks that CR and LF occur only as a pair from body->framing up to end. llhttp 8.1 accepts some bare ones, and a
- * proxy could then disagree with it on where the request ends. */
+/* Checks that the bytes from body->framing up to `end` contain no bare CR or LF. llhttp 8.1 accepts some, so it could
+ * disagree with a proxy about where the request ends. */
 static bool check_framing(edge_http_body *body, const char *end)
 {
     for (; body->framing < end; body->framing++) {

@@ -15,7 +15,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-#define LINGER_READS 16 /* reads of 4 KiB per event */
+#define LINGER_READS 16 /* maximum reads per event, of 4 KiB each */
 
 static const mesh_stat_info STAT_INFOS[EDGE_HTTP_STATS] = {
     [EDGE_HTTP_STAT_CONNS] = { "parley_edge_callers",
@@ -314,7 +314,7 @@ static void read_proxy_header(edge_http_conn *c, mesh_slice bytes)
 }
 
 /* Warns once about an untrusted proxy on the same host. Loopback addresses are exempt from per-address limits, so none
- * of its clients would be limited. */
+ * of that proxy's clients would be limited. */
 static void warn_of_proxy(edge_http_conn *c, const edge_http_head *head)
 {
     if (!c->set->warned && !c->trusted && head->n_forwarded_for > 0 && edge_conn_limit_loopback(c->address)) {

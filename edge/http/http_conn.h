@@ -27,10 +27,11 @@
 #define EDGE_HTTP_CONN_HEAD_MS 10000
 #define EDGE_HTTP_CONN_BODY_MS 30000
 #define EDGE_HTTP_CONN_REPLY_MS 30000
-#define EDGE_HTTP_CONN_IDLE_MS 65000 /* keep-alive timeout; proxies must time out first, at 60 s */
+/* keep-alive timeout; longer than the usual 60 s of proxies, so that they close first */
+#define EDGE_HTTP_CONN_IDLE_MS 65000
 #define EDGE_HTTP_CONN_LINGER_MS 2000
 #define EDGE_HTTP_CONN_SCAN_MS 500                  /* interval between timeout checks */
-#define EDGE_HTTP_CONN_HELD_MAX (16u * 1024 * 1024) /* bytes of incomplete heads */
+#define EDGE_HTTP_CONN_HELD_MAX (16u * 1024 * 1024) /* maximum total bytes of incomplete heads */
 
 #define EDGE_HTTP_CONN_BODIES_MAX (64u * 1024 * 1024)
 
@@ -39,9 +40,9 @@ typedef struct edge_http_conns edge_http_conns;
 typedef struct edge_http_conn_handler {
     /* Creates a session for a valid WebSocket upgrade. MESH_FULL results in a 503 response. */
     mesh_err (*open)(void *arg, const edge_http_head *head, edge_session_id *session_p);
-    /* Takes ownership of the session's socket. The callee returns `address` to the listener when it closes fd.
-     * `request` is a minimal handshake followed by any data that the client sent after its own; it is valid during the
-     * call only. */
+    /* Takes ownership of the session's socket. When the callee closes fd, it must release `address` to the listener.
+     * `request` is a minimal handshake, followed by any data that the client sent after its handshake. It is valid
+     * during the call only. */
     void (*adopt)(void *arg, edge_session_id session, edge_codec_kind kind, int fd, edge_conn_limit *address,
                   mesh_slice request);
     /* Takes ownership of the socket of a file upload or download, like adopt. `request` holds all bytes received so far

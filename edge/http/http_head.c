@@ -195,8 +195,8 @@ static mesh_err take_header(reading *r)
 
 /* ---- llhttp callbacks, which return 0 to continue ---- */
 
-/* Stores a header name or value. llhttp gets the whole head at once, so a second span can only come from a folded line,
- * which is rejected. */
+/* Stores a header name or value. llhttp gets the whole head at once, so it reports one in two parts only for a folded
+ * line. Such a line is rejected. */
 static int take_span(mesh_slice *to, const char *at, size_t size)
 {
     if (to->size > 0) {

@@ -34,11 +34,12 @@ typedef struct transfer {
     TAILQ_ENTRY(transfer) ready; /* linked while is_queued */
     edge_conn_limit *address;
     edge_http_media_io m;
-    edge_media_end end;                     /* result of the last I/O step */
-    bool is_queued, is_working, is_waiting; /* waiting for a thread; running in one; waiting for the socket */
-    bool reserves_space;                    /* an upload that has reserved disk space, or is about to */
-    mesh_ms deadline;                       /* applies while is_waiting, and in LINGER */
-    mesh_buf request;                       /* `head` points into this buffer */
+    edge_media_end end; /* result of the last I/O step */
+    /* the transfer waits for a thread, runs in a thread, or waits for the socket */
+    bool is_queued, is_working, is_waiting;
+    bool reserves_space; /* an upload that has reserved disk space, or is about to */
+    mesh_ms deadline;    /* applies while is_waiting, and in LINGER */
+    mesh_buf request;    /* `head` points into this buffer */
     edge_http_head head;
 } transfer;
 

@@ -38,7 +38,8 @@ void edge_media_conns_destroy(edge_media_conns **conns_p);
 
 /* Takes ownership of fd, which must be nonblocking. `request` holds the head and any bytes after it, and is copied. */
 void edge_media_conns_add(edge_media_conns *conns, int fd, edge_conn_limit *address, mesh_slice request);
-size_t edge_media_conns_count(const edge_media_conns *conns); /* conns may be NULL here and below */
+/* This function and the following ones accept NULL for conns. */
+size_t edge_media_conns_count(const edge_media_conns *conns);
 mesh_ms edge_media_conns_tick(edge_media_conns *conns, mesh_ms now);
 void edge_media_conns_print_stats(edge_media_conns *conns, const char *node, mesh_buf *out);
 

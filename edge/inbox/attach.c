@@ -105,7 +105,8 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* A router treats a repeated attach as the pending one, which may carry the previous token. */
+    /* While an earlier attach is pending, the router treats this one as a repeat, so the store may check only the
+     * previous token. In that case token_new stays set. */
     s->token_new = s->token_new && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
@@ -276,11 +277,11 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         return;
     }
     if (fault == FAULT_DISK_FULL && !s->attached_once && !s->disk_full_sent) {
-        s->disk_full_sent = true; /* explain the delay once; `welcome` follows when there is disk space */
+        s->disk_full_sent = true; /* report the delay only once; `welcome` follows when there is disk space */
         edge_session_error(turn, core, s, s->hello_id, FAULT_DISK_FULL, NULL);
     }
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACH_RETRIES, 1);
-    if (fault == FAULT_NONE) { /* timed out, so EDGE_ATTACH_MS have already passed */
+    if (fault == FAULT_NONE) { /* a timeout has already waited EDGE_ATTACH_MS, so retry at once */
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         return;
     }
@@ -325,7 +326,7 @@ void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
             continue;
         }
         s->router = MESH_NO_PEER;
-        /* A starved session attaches again too: a revocation reaches only the sessions that a router knows. */
+        /* Re-attach starved sessions too, because a revocation reaches only the sessions that a router knows about. */
         if (s->attach_state == EDGE_ATTACH_SENT || s->attach_state == EDGE_ATTACH_DONE ||
             s->attach_state == EDGE_ATTACH_STARVED) {
             retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);

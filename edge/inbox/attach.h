@@ -10,8 +10,8 @@
 
 #define EDGE_ATTACH_RETRY_MS 100 /* first retry delay; doubles up to EDGE_ATTACH_MS */
 #define EDGE_ROUTER_WAIT_MS 500  /* retry delay while no router is up */
-/* Maximum unacknowledged entries; equals ROUTER_CREDIT and is sent in `welcome`. A session at this limit does not count
- * as stuck. */
+/* Maximum unacknowledged entries per session. It equals ROUTER_CREDIT and is sent in `welcome`. Delivery pauses at this
+ * limit, so the edge does not treat missing entries as a gap. */
 #define EDGE_CREDIT 256
 
 void edge_attach_again(edge_core *core, edge_session *s); /* queues an attach, unless one is queued or in flight */
@@ -31,7 +31,8 @@ void edge_attach_turn(const mesh_turn *turn, edge_core *core); /* sends the queu
 
 /* Changes attach_state; no other code does. Cancels the queue entry or pending request of the previous state. */
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
-/* If s has a new token, attaches again so that the store checks it. An attach in progress does that when it ends. */
+/* If s has a new token, attaches again so that the store checks it. If an attach is in progress, the new one follows
+ * when it ends. */
 void edge_attach_check_token(edge_core *core, edge_session *s);
 /* Called when the user's store reports that the token was revoked. Sends the error and closes s. */
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);

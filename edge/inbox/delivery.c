@@ -74,7 +74,7 @@ void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from,
         if (s->head <= s->forwarded || s->forwarded - s->acked >= EDGE_CREDIT) {
             s->stuck_at = 0;
         } else if (s->stuck_at != s->forwarded + 1) {
-            s->stuck_at = s->forwarded + 1; /* wait one more round: the entry may be in flight */
+            s->stuck_at = s->forwarded + 1; /* wait for the next SessionHeads, because the entry may be in flight */
         } else {
             mesh_stats_add(core->stats, EDGE_METRIC_STUCK, 1);
             edge_attach_again(core, s);
@@ -107,7 +107,7 @@ void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
         s->ack_queued = false;
         if (s->router == MESH_NO_PEER ||
             (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_STARVED)) {
-            continue; /* the next attach carries the ack, and queues it again on success */
+            continue; /* the next attach carries the ack, and a successful attach queues the ack again */
         }
         Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
         ack.user = s->user;

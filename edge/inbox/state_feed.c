@@ -143,12 +143,12 @@ void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *
     bool outdated = s->state_read == EDGE_STATE_READ_STALE;
     s->state_read = EDGE_STATE_READ_NONE;
     if (outdated) {
-        read_next_page(turn, core, s); /* the page starts at a state_seq that the client no longer has */
+        read_next_page(turn, core, s); /* the client's state was reset after this page was requested */
         return;
     }
     uint64_t upto = page->has_more && page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     if (page->era != s->era || upto <= s->state_seq) {
-        return; /* nothing new; the next SessionHeads reveals anything missing */
+        return; /* nothing new; the next SessionHeads will reveal any missed update */
     }
     apply_to_session(core, s, page->items, page->n_items);
     forward(turn, core, s, page->items, page->n_items, upto, page->has_more);

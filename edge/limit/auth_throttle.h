@@ -11,7 +11,8 @@
 
 #define EDGE_AUTH_THROTTLE_JITTER_MS 10000
 #define EDGE_AUTH_THROTTLE_KNOWN 65536 /* cached valid tokens, 8 bytes each */
-#define EDGE_AUTH_THROTTLE_SIGNUP 5    /* cost of a sign-up, in logins; higher because the account is permanent */
+/* a sign-up costs as much as this many logins, because the account is permanent */
+#define EDGE_AUTH_THROTTLE_SIGNUP 5
 
 void edge_auth_throttle_init(edge_core *core);
 void edge_auth_throttle_fini(edge_core *core);
@@ -19,8 +20,8 @@ void edge_auth_throttle_set_limits(edge_core *core); /* applies core->limits; pa
 
 /* Counts a hello. Over the limit, responds with an error and returns false. */
 bool edge_auth_throttle_hello(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
-/* Returns whether the token, which may be NULL, may be verified. Only unauthenticated sessions are limited. Over the
- * limit, responds with an error and returns false. */
+/* Returns whether the rate limit allows this token to be verified; `token` may be NULL. Only unauthenticated sessions
+ * are limited. Over the limit, responds with an error and returns false. */
 bool edge_auth_throttle_token(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, const char *token);
 /* Like edge_auth_throttle_token, for a request that has no session yet. Sends no response. */
 bool edge_auth_throttle_allows(const edge_core *core, uint64_t address, const char *token, mesh_time now);

@@ -7,9 +7,9 @@
 
 /* Returns the 24-hour quota of the session's user; 0 means unlimited. */
 uint64_t edge_daily_quota_limit(const edge_session *s, mesh_tenant_limit limit);
-/* Adds quota information to msg, which sends a message, creates a chat or adds members. `chat` and `people` select
- * whether the mesh charges the quotas for new chats and for invitations. Users of API keys are listed in msg, because
- * they are exempt from the per-user chat limit. */
+/* Adds quota information to msg, which sends a message, creates a chat or adds members. If `chat` is true, the mesh
+ * charges the quota for new chats; if `people` is true, it charges the quota for invitations. The users of API keys are
+ * also listed in msg, because they are exempt from the per-user chat limit. */
 void edge_daily_quota_begin(const mesh_turn *turn, const edge_core *core, const edge_session *s, bool chat, bool people,
                             Mesh__Msg *msg);
 /* If the fault reports an exhausted quota, counts it in the metrics and returns the error message for the client,

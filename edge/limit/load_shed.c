@@ -11,8 +11,8 @@
 typedef struct shard {
     size_t open;
     size_t served; /* responses in the current window, which began at `since` */
-    /* Responses in the previous window. The value at most halves per window, so that a leader failover does not make
-     * the shard look slow. */
+    /* Responses in the previous window. The value drops by at most half per window, so that a leader failover does not
+     * make the shard look slow. */
     size_t served_before;
     mesh_ms since;
     mesh_ms heard_at; /* time of the last response, or of the first request after being idle */

@@ -16,7 +16,7 @@
 #include "mesh/clock.h"
 
 #define EDGE_LOAD_SHED_MS 300   /* target for the maximum queueing delay */
-#define EDGE_LOAD_SHED_SLOW 250 /* ms; a slower response indicates queueing */
+#define EDGE_LOAD_SHED_SLOW 250 /* a response slower than this many ms indicates queueing */
 #define EDGE_LOAD_SHED_MIN 128  /* requests in flight per shard that are always allowed */
 #define EDGE_BUSY_MS 500        /* mean retry delay for FAULT_BUSY, with 50% jitter */
 
@@ -26,7 +26,8 @@ edge_load_shed *edge_load_shed_new(size_t shards);
 void edge_load_shed_destroy(edge_load_shed **shed_p);
 /* Counts a new request to the shard. Returns false, without counting it, if the shard is overloaded. */
 bool edge_load_shed_open(edge_load_shed *shed, uint32_t shard, mesh_ms now);
-void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, mesh_ms now); /* counts it regardless of the limit */
+/* counts a request regardless of the limit */
+void edge_load_shed_add(edge_load_shed *shed, uint32_t shard, mesh_ms now);
 /* Records that the shard has processed a request sent at `asked`, successfully or not. */
 void edge_load_shed_served(edge_load_shed *shed, uint32_t shard, mesh_ms asked, mesh_ms now);
 void edge_load_shed_close(edge_load_shed *shed, uint32_t shard); /* a request has ended, served or not */

@@ -11,7 +11,7 @@
 
 typedef struct row {
     uint64_t address;                  /* 0: unused row */
-    int64_t until[EDGE_ADDRESS_KINDS]; /* when each bucket is full again */
+    int64_t until[EDGE_ADDRESS_KINDS]; /* the time at which each bucket will be full again */
 } row;
 
 struct edge_rate_ip {
@@ -60,7 +60,7 @@ static int64_t free_at(const row *r)
     return last;
 }
 
-/* Returns the row of the address. If it has none, evicts the row whose buckets are full again soonest. */
+/* Returns the row of the address. If there is none, evicts the row whose buckets will be full again soonest. */
 static row *take(edge_rate_ip *rates, uint64_t address)
 {
     row *ways = &rates->rows[first_way(address)];

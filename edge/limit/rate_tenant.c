@@ -58,7 +58,8 @@ static int64_t burst(const edge_rate_tenant *t)
     return t->limits[MESH_TENANT_RATE] * EDGE_RATE_TENANT_BURST_S;
 }
 
-/* Entries are never evicted, because only configured tenants get here. */
+/* Returns the tenant's entry, creating it if necessary. Entries are never evicted, because only configured tenants have
+ * one. */
 static edge_rate_tenant *find_or_add(const mesh_turn *turn, edge_core *core, const char *user)
 {
     char name[MESH_TENANT_MAX + 1] = "";

@@ -78,7 +78,7 @@ static edge_rate_user *rate_of(const mesh_turn *turn, edge_core *core, edge_sess
         TAILQ_REMOVE(&core->idle_user_rates, a, idle);
     }
     a->sessions++;
-    s->rate_share = a->limit; /* a new session must not add a fresh burst */
+    s->rate_share = a->limit; /* opening a new session must not give the user another burst */
     s->rate_share.level = s->rate_share.level > 0 ? s->rate_share.level / a->sessions : 0;
     return s->user_rate = a;
 }

@@ -20,13 +20,14 @@
 #include "edge/session/session.h"
 
 /* Each of these amounts costs as much as one message. */
-#define EDGE_COST_BYTES 4096       /* request bytes, after the first 4096 */
+#define EDGE_COST_BYTES 4096       /* request bytes beyond the first 4096 */
 #define EDGE_COST_USERS 10         /* members added or removed, or users looked up */
 #define EDGE_COST_IMPORTED 10      /* messages in one import */
 #define EDGE_COST_READ_BYTES 16384 /* response bytes */
 #define EDGE_COST_ROWS 50          /* rows of a page, or recipients of a message after the first 50 */
 
-#define EDGE_COST_CHAT_ROWS 5 /* rows per listed chat, whose chat, member and entry rows are stored apart */
+#define EDGE_COST_CHAT_ROWS 5 /* rows charged per listed chat; its chat, member and entry rows are stored separately   \
+                               */
 #define EDGE_COST_LOGIN 20    /* cost of a login, in messages; its backlog is charged like a page */
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */

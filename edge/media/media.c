@@ -21,7 +21,7 @@ struct edge_media {
     uint64_t size_max;
     const char *types; /* borrowed from the config */
     bool in_bucket;
-    bool write_once; /* media.s3_write_once, with a bucket */
+    bool write_once; /* media.s3_write_once is set and the backend is a bucket */
     edge_media_dir dir;
     edge_media_s3 s3;
     edge_media_bucket *bucket;

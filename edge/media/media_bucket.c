@@ -124,8 +124,8 @@ static bool list_file(edge_media_bucket *b, const char *id, edge_media_call *cal
     return file->id[0] != '\0';
 }
 
-/* Deletes the file's objects whose suffix starts with `note`; an empty `note` deletes the file and all its markers.
- * `listing` holds the listing of this file, in which the file itself comes first. */
+/* Deletes the file's objects whose suffix starts with `note`. An empty `note` deletes the file and all its markers.
+ * `listing` lists the file's objects, starting with the file itself. */
 static bool drop_all(edge_media_bucket *b, edge_media_call *listing, const char *id, const char *note)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE] = "";
@@ -178,7 +178,8 @@ bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used
     edge_media_metadata file;
     char name[EDGE_MEDIA_OBJECT_SIZE];
     bool deleted = false;
-    bool known = list_file(b, id, &call, &file) && file.is_there; /* otherwise another edge is deleting it */
+    /* if the file is missing, another edge is deleting it */
+    bool known = list_file(b, id, &call, &file) && file.is_there;
     edge_media_found found = known ? edge_media_retention_decide(file.gone, is_used, wall) : EDGE_MEDIA_UNCHANGED;
     if (found == EDGE_MEDIA_FORGET_GONE) {
         (void)drop_all(b, &call, id, ".gone.");
@@ -242,8 +243,8 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
     return true;
 }
 
-/* Processes one page of the listing. The last file may continue on the next page, so the cursor stays before it, unless
- * that file alone fills the page. Returns false if the sweep should stop. */
+/* Processes one page of the listing. The last file's objects may continue on the next page, so the cursor stays before
+ * that file, unless it fills the whole page. Returns false if the sweep should stop. */
 static bool scan_page(sweep *s, mesh_slice xml)
 {
     edge_media_metadata file = { 0 };

@@ -34,9 +34,9 @@ bool edge_media_bucket_is_cleaned(const edge_media_bucket *bucket);
 void edge_media_bucket_mark(edge_media_bucket *bucket, const edge_media_named *named, size_t n, mesh_err *errs);
 /* Reads the file's references that follow `last`. Sets file->is_unclear if the request fails. */
 void edge_media_bucket_read(edge_media_bucket *bucket, const edge_media_use *last, edge_media_metadata *file);
-/* Resumes the scan and collects up to `max` references to check. It adds all references that it read for a file, or
- * none. Returns their number. Sets *deleted to the number of deleted files, and *status to the HTTP status of the last
- * failed request, or 200. */
+/* Resumes the scan, collects up to `max` references to check, and returns their number. The references that it reads
+ * for one file are added either all or not at all. Sets *deleted to the number of deleted files, and *status to the
+ * HTTP status of the last failed request, or to 200. */
 size_t edge_media_bucket_sweep(edge_media_bucket *bucket, mesh_ms wall, edge_media_use *uses, size_t max,
                                size_t *deleted, long *status);
 /* Like edge_media_usage_settle, for a file from the last sweep. */

@@ -31,8 +31,8 @@ typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize
     char id[EDGE_MEDIA_ID + 1];
     bool is_there;
     bool is_unclear; /* some metadata is unreadable */
-    int open;        /* legacy records: messages marked as sent and not marked as rejected */
-    mesh_ms gone;    /* when all its messages were found missing (wall clock), or 0 */
+    int open;        /* legacy records: the number of messages marked as sent but not as rejected */
+    mesh_ms gone;    /* when all of the file's messages were found missing (wall clock), or 0 */
     size_t n_uses;   /* number of references read; the file may have more */
     edge_media_use uses[EDGE_MEDIA_USES];
 } edge_media_metadata;

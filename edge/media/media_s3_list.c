@@ -47,7 +47,7 @@ static size_t decode(const char *text, size_t size, char **to)
     return (size_t)(end + 1 - number);
 }
 
-/* The last name is the cursor for the next page, so the names of unrelated objects must be decoded exactly too. */
+/* Decodes the names of unrelated objects exactly too, because the last name is the cursor for the next page. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     static const char begin[] = "<Key>", end[] = "</Key>";
@@ -134,8 +134,8 @@ static const char *after(const char *text, const char *word)
     return strncmp(text, word, n) == 0 ? text + n : NULL;
 }
 
-/* Checks for one of our suffixes. Other applications also use hashes as names, such as
- * "d41d8cd98f00b204e9800998ecf8427e.png". */
+/* Returns true for a suffix that parley uses. The suffix matters because other applications also name objects with hex
+ * digits, such as "d41d8cd98f00b204e9800998ecf8427e.png". */
 static bool is_end(const char *end)
 {
     return *end == '\0' || after(end, ".sent.") != NULL || after(end, ".refused.") != NULL ||

@@ -29,7 +29,7 @@ typedef struct edge_media_s3_request {
     unsigned seconds; /* lifetime of the URL, at most 7 days */
     const char *type; /* PUT: required Content-Type, with `size` as Content-Length; NULL for GET */
     uint64_t size;
-    bool write_once;     /* PUT with a type: the client must also send `If-None-Match: *` */
+    bool write_once;     /* for a PUT with `type` set: the client must also send `If-None-Match: *` */
     const char *as_type; /* GET: overrides Content-Type in the response; NULL for the default */
     const char *as_disposition;
     const char *list;       /* GET on the bucket: prefix to list; NULL for other requests */

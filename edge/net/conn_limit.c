@@ -13,7 +13,8 @@
 #include "mesh/table.h"
 
 struct edge_conn_limit {
-    char name[INET6_ADDRSTRLEN + 1]; /* a trusted IPv6 proxy is '=' plus its full address: its /64 is not trusted */
+    /* for a trusted IPv6 proxy, '=' and the full address, since the rest of its /64 is untrusted */
+    char name[INET6_ADDRSTRLEN + 1];
     bool loopback;
     bool trusted;
     size_t sockets;

@@ -17,7 +17,7 @@
 #include "mesh/log.h"
 #include "mesh/stats.h"
 
-#define HANDSHAKE_ROUNDS_MAX 16 /* each moves up to 17 KiB, and clients accept chains of up to 100 KiB */
+#define HANDSHAKE_ROUNDS_MAX 16 /* a round moves up to 17 KiB, and clients accept chains of up to 100 KiB */
 
 enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
 
@@ -161,8 +161,8 @@ static mesh_err read_key(SSL_CTX *context, const char *path, edge_tls_problem *p
                            : "the file must contain a complete PEM private key without a passphrase");
 }
 
-/* Runs a handshake in memory. Loading compares only the public keys, so it accepts a damaged private key, and also key
- * types that no enabled cipher suite can use. */
+/* Tests the certificate and key with an in-memory handshake. Loading alone compares only the public keys, so it accepts
+ * a damaged private key, or a key type that no enabled cipher suite can use. */
 static bool completes_handshake(SSL_CTX *context)
 {
     SSL_CTX *client_context = SSL_CTX_new(TLS_client_method());

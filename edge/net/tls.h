@@ -46,8 +46,9 @@ void edge_tls_destroy(edge_tls **tls_p);
  * descriptors run out; the caller then still owns fd. */
 MESH_MUST mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p);
 
-/* Reloads the certificate for new connections; existing connections are not affected. Keeps the old certificate, and
- * logs why, if the new one is unusable, or is outside its validity period while the old one is still valid. */
+/* Reloads the certificate for new connections; existing connections are not affected. If the new certificate is
+ * unusable, this keeps the old one and logs the reason. It does the same if the new one is outside its validity period
+ * while the old one is still valid. */
 void edge_tls_reload(edge_tls *tls);
 /* Reloads the certificate if its files changed. Returns the next deadline. */
 mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now);

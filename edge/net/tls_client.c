@@ -15,7 +15,8 @@
 
 /* ---- socket and TLS I/O ---- */
 
-enum { NOTHING = 0, END = -1 }; /* I/O results other than a byte count: would block; EOF or error */
+/* I/O results other than a byte count: NOTHING if the call would block, END on EOF or an error. */
+enum { NOTHING = 0, END = -1 };
 
 static int read_plain(int fd, uint8_t *to)
 {

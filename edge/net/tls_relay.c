@@ -264,8 +264,8 @@ void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, int plain, unsi
     e->outside.entry = e->inside.entry = e;
     e->inside.inside = true;
     atomic_fetch_add(&r->open, 1);
-    /* The order matters. The socket pair has no events yet, but the client's socket is writable and fires immediately.
-     * The relay thread therefore first sees the entry after the second call, when setup is complete. */
+    /* Register the socket pair first, because it has no events yet. The client's socket is writable and fires
+     * immediately, so it must come last. The relay thread then sees the entry only when its setup is complete. */
     struct epoll_event inside = { .events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = &e->inside };
     struct epoll_event outside = { .events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = &e->outside };
     if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, plain, &inside) != 0 ||

@@ -14,7 +14,8 @@ static const side SIDES[] = {
 
 typedef void frame_fn(edge_json_schemas *to, const side *by, const ProtobufCFieldDescriptor *frame, mesh_buf *out);
 
-/* Calls put for each frame type of this side, separated by commas. Unless `first`, a comma also precedes them. */
+/* Calls `put` for each frame type that this side sends, and separates the results with commas. If `first` is false, it
+ * also writes a leading comma. */
 static void put_frames(edge_json_schemas *to, const side *by, bool first, frame_fn *put, mesh_buf *out)
 {
     for (unsigned i = 0; i < by->frames->n_fields; i++) {

@@ -36,8 +36,8 @@ static bool has_word(const char *words, const char *word)
     return true;
 }
 
-/* Appends the required fields. They are not in the message's own schema, because responses share that schema and omit
- * empty fields. */
+/* Appends the list of required fields. The message's own schema cannot list them, because responses use the same schema
+ * and omit empty fields. */
 static void put_needs(const char *needs, mesh_buf *out)
 {
     if (needs[0] == '\0') {

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-/* Whether webhook events include this field of the `message` frame. They omit inbox positions, fields that the payload
- * has once at the top level, and counts that can be derived from other events. */
+/* Returns true if webhook events include this field of the `message` frame. Events omit inbox positions, fields that
+ * are already at the top level of the payload, and counts that can be derived from other events. */
 static bool is_event_field(const char *name)
 {
     static const char *const others[] = { "chat", "kind", "chat_kind", "inbox_seq", "era", "replies" };

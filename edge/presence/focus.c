@@ -136,7 +136,7 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
         return;
     }
     edge_focus *f = edge_focus_find(ctx->session, chat);
-    if (f != NULL) { /* renew it: the user may have become a member since */
+    if (f != NULL) { /* renew the subscription, because the user may have become a member since */
         end(ctx->core, f);
     }
     if (!focus->off) {
@@ -165,7 +165,8 @@ void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
     edge_ctx_done(ctx);
 }
 
-/* The message itself ends the typing indicator at the router. This only keeps a queued `typing` from restarting it. */
+/* The sent message already ends the typing indicator at the router. Clearing the flag here keeps a queued `typing` from
+ * restarting the indicator. */
 void edge_focus_sent(const edge_session *s, const char *chat)
 {
     edge_focus *f = edge_focus_find(s, chat);

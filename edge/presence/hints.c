@@ -52,7 +52,7 @@ static void deliver_batch(const mesh_turn *turn, edge_core *core)
     }
 }
 
-/* Queues the list of typing users. It omits this session's own typing, but not that of the user's other devices. */
+/* Queues the list of users who are typing. The session's own user is listed only when typing on another device. */
 static void put_typing(const mesh_turn *turn, edge_core *core, edge_focus *f, const Mesh__TypingNow *now)
 {
     Client__TypingNow typing = CLIENT__TYPING_NOW__INIT;

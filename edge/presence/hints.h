@@ -11,9 +11,10 @@
 #include "edge/session/session.h"
 
 #define EDGE_HINTS_SILENT_MS 5000       /* silence timeout; doubles each time that it expires */
-#define EDGE_HINTS_SILENT_MAX_MS 300000 /* its maximum; a router may be unable to send hints at all */
-#define EDGE_HINTS_IDLE_MS 12000        /* timeout with only presence subscriptions, whose frames come every 5 s */
-#define EDGE_HINTS_RESUBSCRIBE_MS 2000  /* minimum interval between resubscriptions at a router */
+#define EDGE_HINTS_SILENT_MAX_MS 300000 /* maximum silence timeout, for a router that cannot send hints at all */
+/* silence timeout if there are only presence subscriptions (one frame every 5 s) */
+#define EDGE_HINTS_IDLE_MS 12000
+#define EDGE_HINTS_RESUBSCRIBE_MS 2000 /* minimum interval between resubscriptions at a router */
 
 void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time now);
 void edge_hints_down(const mesh_turn *turn, edge_core *core, mesh_peer router);

@@ -109,7 +109,7 @@ void edge_watch_request_permissions(edge_core *core, edge_subscription *sub)
     edge_watch_queue(core, edge_watch_of(sub));
 }
 
-/* Frees a watch list. Its users stay in the index until their routers have been sent the downgrade. */
+/* Frees a watch list. Its users stay in the index until the edge has sent their downgrades to the routers. */
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->subscribe_queued) {
@@ -135,7 +135,8 @@ void edge_watch_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* Whether the list that is being built already contains the user. If so, it holds the user's newest subscription. */
+/* Returns true if the list that is being built already contains the user. In that case the user's newest subscription
+ * is in this list. */
 static bool is_in(const edge_core *core, const edge_watch *watch, const edge_watched_user *person)
 {
     const edge_subscription *newest = edge_watch_newest(core, person);

@@ -23,8 +23,8 @@
 #define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* users in one batch of downgrades */
 #define EDGE_WATCH_LISTS (1u << 24)      /* maximum number of lists on one edge (asserted) */
 
-/* Identifies a subscription by the index of its list and its position in that list; 0 means none. There are millions of
- * subscriptions, and this is half the size of a pointer. */
+/* Identifies a subscription by the index of its list and its position in that list; 0 means none. It is half the size
+ * of a pointer, which matters with millions of subscriptions. */
 typedef uint32_t edge_subscription_number;
 
 typedef struct edge_watched_user { /* a user with subscribers on this edge */
@@ -49,8 +49,8 @@ typedef struct edge_status_message {
 typedef struct edge_subscription { /* one session's subscription to one user */
     edge_watched_user *person;
     edge_subscription_number older, newer; /* other subscriptions to the same user */
-    uint16_t known_round;                  /* slot round in which the router reported `may`; 0: none */
-    uint16_t requested_round;              /* slot round in which `may` was requested */
+    uint16_t known_round;                  /* round (see edge_watch_slot) in which the router reported `may`; 0: none */
+    uint16_t requested_round;              /* round in which `may` was requested */
     uint8_t position;                      /* position in the watch list */
     uint8_t may;                           /* PRESENCE_MAY_* bits: what the subscriber may see */
     bool delivered;                        /* the client has received the current value */
@@ -59,16 +59,16 @@ typedef struct edge_subscription { /* one session's subscription to one user */
 
 typedef struct edge_watch { /* the watch list of one session */
     edge_session *session;
-    TAILQ_ENTRY(edge_watch) subscribe_queue; /* while subscribe_queued */
-    TAILQ_ENTRY(edge_watch) notify_queue;    /* while notify_queued */
-    uint32_t number;                         /* counts the session's lists, from 1 */
+    TAILQ_ENTRY(edge_watch) subscribe_queue; /* linked while subscribe_queued is true */
+    TAILQ_ENTRY(edge_watch) notify_queue;    /* linked while notify_queued is true */
+    uint32_t number;                         /* sequence number among the session's lists, from 1 */
     uint32_t at;                             /* index in edge_watches.lists */
     uint16_t n;
     bool subscribe_queued, notify_queued;
     bool again; /* also request presence that the router has already sent */
     bool slow;  /* updates are deferred because the send queue is too long */
     uint8_t times;
-    mesh_ms period; /* start of the rate limit period that `times` counts lists in */
+    mesh_ms period; /* start of the current rate limit period; `times` counts its lists */
     edge_subscription subs[];
 } edge_watch;
 
@@ -116,13 +116,15 @@ edge_watch *edge_watch_of(edge_subscription *sub);
 bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub);
 /* Requests the subscriber's permissions from the router. */
 void edge_watch_request_permissions(edge_core *core, edge_subscription *sub);
-/* Schedules a downgrade if the user has no subscribers, or if they may see less than the router assumes. */
+/* Schedules a downgrade if the user has no subscribers, or if the subscribers are allowed to see less than the router
+ * assumes. */
 void edge_watch_check(edge_core *core, edge_watched_user *person);
 
 /* ---- subscriber index and status messages: edge/presence/watch_index.c ---- */
 /* Assigns the list's index; call before adding subscriptions. */
 void edge_watch_assign_index(edge_core *core, edge_watch *watch);
-void edge_watch_free_index(edge_core *core, edge_watch *watch); /* frees the index; call after removing them */
+/* Frees the list's index; call after removing its subscriptions. */
+void edge_watch_free_index(edge_core *core, edge_watch *watch);
 /* Returns the newest subscription to a user, or NULL. */
 edge_subscription *edge_watch_newest(const edge_core *core, const edge_watched_user *person);
 /* Returns the next older subscription to the same user, or NULL. */
@@ -136,13 +138,13 @@ void edge_watch_set_status(edge_core *core, edge_watched_user *person, const cha
 
 /* ---- messages to routers ---- */
 void edge_watch_queue(edge_core *core, edge_watch *watch); /* queues the list to be sent to routers */
-void edge_watch_owners(edge_core *core);                   /* after a ring or link change */
-/* A frame was lost: invalidates the router's permissions. */
+void edge_watch_owners(edge_core *core);                   /* call after a ring or link change */
+/* Invalidates the permissions that this router has reported. Called when one of its frames was lost. */
 void edge_watch_missed(edge_core *core, mesh_peer router);
 void edge_watch_resubscribe(edge_core *core);                  /* resubscribes wherever permissions are invalid */
 bool edge_watch_uses(const edge_core *core, mesh_peer router); /* whether this router owns a watched user */
 bool edge_watch_is_used(const edge_core *core);                /* whether any user is watched */
-/* Unsubscribes from a user whose presence the router sent although no session here watches them. */
+/* Unsubscribes from a user that no session here watches, after the router has sent that user's presence anyway. */
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id);
 mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 

@@ -73,7 +73,8 @@ void edge_watch_check(edge_core *core, edge_watched_user *person)
     all->downgrades[all->n_downgrades++] = person;
 }
 
-/* Returns the router's open batch of unsubscriptions (if `nobody`) or of lowered permissions. */
+/* Returns the batch that is being built for the router: its unsubscriptions if `nobody` is true, otherwise its lowered
+ * permissions. */
 static watch_batch *batch_of(const mesh_turn *turn, watch_batch **open, mesh_peer router, bool nobody)
 {
     watch_batch **at = &open[2u * router + nobody];
@@ -123,7 +124,7 @@ static void flush_downgrades(const mesh_turn *turn, edge_core *core)
             send_downgrades(turn, core, (mesh_peer)(i / 2), i % 2 != 0, open[i]);
         }
     }
-    for (size_t i = 0; i < n; i++) { /* free them only now, because the batches pointed to their IDs */
+    for (size_t i = 0; i < n; i++) { /* free the users only now, because the batches pointed to their IDs */
         if (all->downgrades[i]->newest == 0) {
             edge_watch_remove(core, all->downgrades[i]);
         }
@@ -157,7 +158,8 @@ static mesh_peer router_to_query(const edge_core *core, const edge_subscription 
     return sub->known_round != slot->round && sub->requested_round != slot->round ? slot->router : MESH_NO_PEER;
 }
 
-/* Sends each router the users of the list that it owns. Users without a router are sent when one comes up. */
+/* Subscribes to each user in the list at the router that owns that user. If that router is down, the subscription is
+ * sent when a router comes up. */
 static void subscribe(const mesh_turn *turn, edge_core *core, edge_watch *watch)
 {
     watch_batch *batch = mesh_arena_alloc(turn->arena, sizeof *batch);

@@ -140,8 +140,8 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->rules = entry->rules != NULL ? rules(arena, entry->rules) : NULL;
 }
 
-/* Converts a change to a placeholder entry without a kind, so that seq and inbox_seq have no gaps for a client that
- * does not get the change. */
+/* Converts a change (such as an edit) to a placeholder entry without a kind. A client that does not get the change thus
+ * sees no gap in seq or inbox_seq. */
 static void put_placeholder(const Mesh__Entry *entry, Client__Message *out)
 {
     out->chat = edge_client_event_bare(entry->chat);
@@ -173,7 +173,7 @@ void edge_client_event_message(mesh_arena *arena, const Mesh__Entry *from, edge_
     out->sender_name = entry->sender_name;
     out->client_msg_id = entry->client_msg_id;
     out->content_type = entry->content_type;
-    /* `off` means that some member is not allowed to see the edited message. */
+    /* Omit the text if `off` is set, which means that some member is not allowed to see the edited message. */
     good.body.len = entry->off ? 0 : entry->body.len;
     out->body = text(arena, good.body);
     out->n_attachments = entry->n_attachments;

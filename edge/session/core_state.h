@@ -64,7 +64,7 @@ struct edge_core {
     edge_hint_source *hint_sources;             /* state of each router's hint stream, by peer */
     uint64_t last_corr;
     bool draining;
-    void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_session_cleanup_closed */
+    void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* set to edge_session_cleanup_closed */
     struct edge_token_cache_entry *token_cache;                                /* edge/session/token_cache.h */
     /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
     size_t held_bytes;

@@ -10,12 +10,12 @@
 
 typedef struct edge_hint_source {
     uint64_t boot;          /* boot ID of the router; 0 while its link is down */
-    uint64_t number, epoch; /* of the last frame; number is 0 before the first */
+    uint64_t number, epoch; /* number and ring epoch of the last frame; number is 0 before the first */
     mesh_ms heard_at;       /* time of the last frame or silence check */
     mesh_ms frame_at;
     mesh_ms silent_ms;
     mesh_ms resubscribe_at;  /* when to resend the subscriptions; MESH_NEVER if not needed */
-    mesh_ms resubscribed_at; /* when they were last resent */
+    mesh_ms resubscribed_at; /* when the subscriptions were last resent */
 } edge_hint_source;
 
 /* Returns an array indexed by peer. The caller frees it. */

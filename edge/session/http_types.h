@@ -29,7 +29,7 @@ typedef struct edge_reply {
     unsigned status;   /* HTTP status */
     uint32_t after_ms; /* delay for Retry-After; 0 omits the header */
     const char *type;  /* Content-Type of the body */
-    mesh_buf body;     /* the receiver frees it; one frame, or any number for a long poll */
+    mesh_buf body;     /* one frame, or any number for a long poll; the receiver frees it */
 } edge_reply;
 
 typedef struct edge_poll_cursor { /* the client's cursor after one response */
@@ -44,7 +44,7 @@ typedef struct edge_http_session {
     uint64_t caller;             /* the request that waits for a response; 0: none */
     unsigned status;             /* HTTP status of the last error since the last response; 0: none */
     uint32_t after_ms;           /* retry delay of that error */
-    mesh_ms until;               /* poll: when the open poll times out or, if there is none, the session */
+    mesh_ms until;               /* poll: when the open poll times out; between polls, when the session ends */
     uint64_t attempt;            /* poll: attempt number of the last hello */
     uint64_t n_responses;        /* poll: responses sent so far */
     edge_poll_cursor cursors[2]; /* poll: cursors after the last two responses; the last is at n_responses & 1 */
@@ -53,7 +53,7 @@ typedef struct edge_http_session {
     bool sse;                    /* poll: responses are server-sent events */
     bool patient;                /* poll: defer `welcome` until there is another event */
     bool unverified;       /* poll: the store has not accepted the open poll's token yet, so the poll gets no events */
-    size_t deferred_bytes; /* poll: queued bytes that alone do not trigger a response; see `patient` */
+    size_t deferred_bytes; /* poll: queued bytes that do not trigger a response on their own; see `patient` */
     mesh_ms token_ends_ms; /* single request: expiry of the token, wall time */
     struct edge_held_request *held;      /* saved request: edge/api/revocation_check.h */
     struct edge_api_audit_record *audit; /* audit record of a request with an API key: edge/api/api_audit.h */

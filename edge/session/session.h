@@ -1,13 +1,13 @@
 /* A client session: its state machine, the events queued for it, and closing it.
  *
- *  HELLO      The connection is open but unauthenticated.
- *  ASKING     A single authenticated HTTP request (edge/core/api_request.h). The session has no device or inbox, and
- *             ends with the response.
- *  ATTACHING  The token is valid, and the first attach is in progress.
- *  REPLAYING  `welcome` was sent, and the backlog of the inbox is being delivered.
- *  LIVE       The client has caught up with the inbox head reported by the attach, and `live` was sent.
- *  DRAINING   `reconnect` was sent. Delivery continues.
- *  CLOSED     Input is ignored. The close code is sent after the queued events.
+ *  HELLO           The connection is open but unauthenticated.
+ *  SINGLE_REQUEST  A single authenticated HTTP request (edge/core/api_request.h). The session has no device or inbox,
+ *                  and ends with the response.
+ *  ATTACHING       The token is valid, and the first attach is in progress.
+ *  REPLAYING       `welcome` was sent, and the backlog of the inbox is being delivered.
+ *  LIVE            The client has caught up with the inbox head reported by the attach, and `live` was sent.
+ *  DRAINING        `reconnect` was sent. Delivery continues.
+ *  CLOSED          Input is ignored. The close code is sent after the queued events.
  *
  * The attach has its own state machine: WAIT -> QUEUED -> SENT -> DONE. WAIT ends at attach_at, when a router comes up,
  * or when the ring changes. A QUEUED attach is sent in this turn or a later one. From DONE, the session attaches again
@@ -30,8 +30,8 @@
 /* Hard limit of the send queue: EDGE_SENDQ_MAX plus the largest page in JSON. Only a client that sends requests without
  * reading the responses can exceed it, and is then closed as slow. */
 #define EDGE_SENDQ_HARD_MAX (EDGE_SENDQ_MAX + 4096u * 1024)
-/* Burst of rate-limited frames that a session may cause, refilled at edge.rate. Beyond it, the session is closed as a
- * flood. */
+/* Number of rate-limited frames that a session may send in a burst. The allowance refills at edge.rate. A session that
+ * exceeds it is closed for flooding. */
 #define EDGE_LIMITED_MAX 1000
 #define EDGE_CLOSE_MS 30000 /* time to flush the queue of a closed session */
 #define EDGE_PINGS_PER_HEARTBEAT 3
@@ -58,8 +58,8 @@ typedef enum edge_attach_state {
     EDGE_ATTACH_STARVED
 } edge_attach_state;
 
-/* Whether a read of the user's state is in flight. STALE means that it is, but started from a position that the client
- * no longer has, so its result will be discarded. */
+/* Whether a read of the user's state is in flight. STALE means that the read in flight started from a position that the
+ * client no longer has, so its result will be discarded. */
 typedef enum edge_state_read { EDGE_STATE_READ_NONE, EDGE_STATE_READ_SENT, EDGE_STATE_READ_STALE } edge_state_read;
 
 /* IDLE: nothing to write. READY: in the core's ready list. TAKEN: passed to the I/O layer, but not written yet. */
@@ -95,16 +95,16 @@ TAILQ_HEAD(edge_session_list, edge_session);
 struct edge_session {
     edge_session_id id;               /* key in core->sessions */
     TAILQ_ENTRY(edge_session) all;    /* in order of creation */
-    TAILQ_ENTRY(edge_session) ready;  /* while ready_state is READY */
-    TAILQ_ENTRY(edge_session) wheel;  /* always, in the timer wheel bucket `bucket` */
-    TAILQ_ENTRY(edge_session) attach; /* while attach_state is QUEUED */
-    TAILQ_ENTRY(edge_session) ack;    /* while ack_queued */
+    TAILQ_ENTRY(edge_session) ready;  /* linked while ready_state is READY */
+    TAILQ_ENTRY(edge_session) wheel;  /* always linked, in the timer wheel bucket `bucket` */
+    TAILQ_ENTRY(edge_session) attach; /* linked while attach_state is QUEUED */
+    TAILQ_ENTRY(edge_session) ack;    /* linked while ack_queued is true */
     TAILQ_HEAD(, edge_focus) focuses; /* oldest first */
     unsigned n_focuses;
     struct edge_watch *watch; /* presence subscriptions; NULL before the first `watch` */
     edge_activity activity;
     struct edge_request_list requests;
-    unsigned n_requests; /* including postponed ones */
+    unsigned n_requests; /* pending requests, including postponed ones */
     unsigned n_unsent;   /* requests that wait for attachments to be marked: edge/handler/handle_media.h */
     /* messages that wait for the moderation webhook, oldest first */
     TAILQ_HEAD(, edge_held_message) held;
@@ -126,15 +126,15 @@ struct edge_session {
     uint16_t close_code;
 
     uint64_t address;   /* client address (edge_conn_limit_key); 0 exempts it from per-IP limits */
-    char *token;        /* from the handshake; freed at hello */
+    char *token;        /* token from the handshake; freed at hello */
     char *user;         /* qualified ID; NULL before hello */
     char *device;       /* unqualified ID */
     char *name;         /* display name, or NULL */
     char *jti;          /* ID of the token, or NULL */
     char *token_device; /* device that the token is bound to; NULL: any */
     mesh_ms issued_ms;
-    edge_auth_gate *gate; /* set until the user's store has accepted the token */
-    bool token_new;       /* no attach is certain to carry this token to the store yet: attach again */
+    edge_auth_gate *gate; /* non-NULL until the user's store has accepted the token */
+    bool token_new;       /* another attach is needed, because the store may not have received this token */
     bool attach_pending;  /* an attach was sent since the last one that succeeded */
     uint64_t hello_id;
     uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
@@ -182,13 +182,13 @@ struct edge_session {
 };
 
 edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now);
-/* Returns how long a client may be silent before it is closed. The edge checks its liveness after one heartbeat
- * interval, and then EDGE_PINGS_PER_HEARTBEAT times per interval. */
+/* Returns how long a client may be silent before its session is closed. The edge checks the client's liveness after one
+ * heartbeat interval, and then EDGE_PINGS_PER_HEARTBEAT times per interval. */
 mesh_ms edge_session_silence(const edge_core *core);
 size_t edge_session_count(const edge_core *core);
 edge_session *edge_session_find(const edge_core *core, edge_session_id id); /* NULL if there is none */
-/* Looks up a session that router `from` has mentioned, and updates router_seen_at. Returns NULL, and counts a stray, if
- * the session is not attached to that router. */
+/* Looks up a session that a message from router `from` refers to, and updates router_seen_at. If the session is not
+ * attached to that router, counts the message as stray and returns NULL. */
 edge_session *edge_session_find_attached(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id);
 
 /* ---- state ---- */
@@ -197,10 +197,10 @@ void edge_session_move(edge_session *s, edge_state to);
 /* Schedules the timeout check of s for its next deadline. Call this after any change that can make a deadline
  * earlier. */
 void edge_session_schedule(edge_core *core, edge_session *s);
-void edge_session_queue_ack(edge_core *core, edge_session *s); /* no effect if already sent or queued */
+void edge_session_queue_ack(edge_core *core, edge_session *s); /* no effect if the ack is already sent or queued */
 /* Returns whether the client has explicitly reported that the user is active. Delivered messages then count as seen,
- * and need no push notification on other devices. A client that never reports its state counts as active for presence,
- * but not here. */
+ * and need no push notification on other devices. For a client that never reports its state this returns false,
+ * although presence treats that client as active. */
 bool edge_session_is_active(const edge_session *s);
 
 /* ---- sending events ---- */

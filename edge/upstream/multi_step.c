@@ -31,6 +31,6 @@ const Client__Request *edge_multi_step_request(const edge_ctx *ctx, mesh_slice s
 {
     ProtobufCMessage *message = NULL;
     mesh_err err = mesh_wire_unpack(&client__request__descriptor, saved, ctx->turn->arena, &message);
-    assert(err == MESH_OK); /* this file encoded it */
+    assert(err == MESH_OK); /* this module encoded the request itself */
     return (const Client__Request *)message;
 }

@@ -10,8 +10,8 @@
 /* Sends msg like edge_upstream, and calls next with the response. */
 void edge_multi_step_start(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
                            Mesh__Msg__BodyCase answer, edge_on_response *next);
-/* The same for a later step that is not charged to the rate limit again. Returns false, without responding to the
- * client, if the router is down or the shard is overloaded. */
+/* Like edge_multi_step_start, for a later step, which is not charged to the rate limit. Returns false, without
+ * responding to the client, if the router is down or the shard is overloaded. */
 bool edge_multi_step_continue(const edge_ctx *ctx, const Client__Request *request, Mesh__Msg *msg, const char *key,
                               Mesh__Msg__BodyCase answer, edge_on_response *next);
 /* For the callback: decodes the client's request from saved. The result is allocated in the turn's arena. */

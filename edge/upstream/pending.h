@@ -18,7 +18,7 @@ struct edge_request {
     edge_session *session;
     uint64_t client_id;
     uint64_t trace;
-    Mesh__Msg__BodyCase answer; /* expected response type, unless it is a fault */
+    Mesh__Msg__BodyCase answer; /* expected type of a successful response */
     mesh_peer peer;
     uint32_t shard; /* shard of the key when the request was sent */
     mesh_ms sent_at, deadline;
@@ -28,8 +28,8 @@ struct edge_request {
     /* Attachments that are not marked yet, plus 1 while the source of a forward is being read. See
      * edge/handler/handle_media.h. */
     unsigned n_unmarked;
-    bool unsent;    /* waits until its files, or those of an earlier request, are marked */
-    bool postponed; /* waits for the send queue to drain; only in the session's list */
+    bool unsent;    /* waits until its attachments, or those of an earlier request, are marked as in use */
+    bool postponed; /* waits for the send queue to drain; linked only in the session's list */
     bool resumed;   /* a postponed read that is now in flight */
     bool uncharged; /* the response does not count towards the user's rate limit */
     TAILQ_ENTRY(edge_request) age;
@@ -48,7 +48,8 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r); /* decodes r->packed */
 /* Sends the unsent requests of s in order, stopping at the first one whose files are not marked yet. */
 void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *s);
-void edge_pending_postpone(edge_core *core, edge_request *r); /* drops a read's response; it is resent later */
+/* drops the response to a read; the read is resent later */
+void edge_pending_postpone(edge_core *core, edge_request *r);
 /* Sends a postponed read. Returns false if its router is down. */
 bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r);
 edge_request *edge_pending_find(const edge_core *core, uint64_t corr);

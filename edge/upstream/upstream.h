@@ -6,7 +6,7 @@
 #include "edge/session/ctx.h"
 #include "edge/upstream/pending.h"
 
-/* Spells out the symust be a valid ID: 1 to 64 characters from A-Z a-z 0-9 _ . : -ydress sees why it fails. */
+/* Spells out the syntax, so that a developer who passes an email address sees why it fails. */
 #define EDGE_INVALID_ID "must be a valid ID: 1 to 64 characters of A-Z a-z 0-9 _ . : -"
 
 /* Returns id qualified with the session's tenant, in the turn's arena, or NULL if id is invalid. */

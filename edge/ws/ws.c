@@ -9,7 +9,7 @@
 #include "mesh/fault.h"
 #include "mesh/log.h"
 
-#define RX_BUFFER 1024 /* bytes per connection; most of the memory of an idle connection */
+#define RX_BUFFER 1024 /* receive buffer per connection; accounts for most of an idle connection's memory */
 #define TX_PACKET 65536
 
 static const mesh_stat_info STAT_INFOS[EDGE_WS_STATS] = {

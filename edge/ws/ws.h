@@ -20,8 +20,8 @@
 #include "edge/core/core.h"
 #include "edge/net/conn_limit.h"
 
-#define EDGE_WS_PIECE (64u * 1024) /* fits in one lws send, including the frame header */
-#define EDGE_WS_PIECES_PER_TURN 8  /* per session */
+#define EDGE_WS_PIECE (64u * 1024) /* maximum fragment size; fits in one lws send, including the frame header */
+#define EDGE_WS_PIECES_PER_TURN 8  /* maximum fragments per session and turn */
 #define EDGE_WS_CLOSE_MS 5000      /* timeout for the closing handshake */
 #define EDGE_WS_CHECK_MS 1000      /* how often blocked sockets are checked */
 #define EDGE_WS_KILLS_PER_TURN 256

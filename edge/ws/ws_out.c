@@ -26,7 +26,8 @@ void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* Adds s to the list of closing sockets, which is sorted by close_at. Set `first` if close_at is the current time. */
+/* Adds s to the list of closing sockets, which is sorted by close_at. Pass `first` as true if close_at is the current
+ * time, so that s goes to the front. */
 static void wait_for_close(edge_ws *ws, edge_ws_socket *s, mesh_ms close_at, bool first)
 {
     s->closing = 1;
@@ -220,7 +221,8 @@ void edge_ws_flush(edge_ws *ws, mesh_time now)
             edge_core_closed(ws->conf.core, id, now, ws->conf.out);
             continue;
         }
-        if (s->turn == ws->turn) { /* full round done; the remaining sessions are waiting for their sockets */
+        /* every session has had its turn; the remaining ones are waiting for their sockets */
+        if (s->turn == ws->turn) {
             break;
         }
         s->turn = ws->turn;

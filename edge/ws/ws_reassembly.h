@@ -9,7 +9,8 @@
 #include "mesh/err.h"
 
 #define EDGE_WS_REASSEMBLY_MAX (64u * 1024 * 1024) /* bytes for all partial messages of one edge */
-#define EDGE_WS_REASSEMBLY_AHEAD 65536u /* maximum preallocation for declared bytes, which may never arrive */
+/* maximum preallocation for bytes that a frame header declares, which may never arrive */
+#define EDGE_WS_REASSEMBLY_AHEAD 65536u
 
 typedef struct edge_ws_reassembly { /* zero-initialized means empty */
     uint8_t *bytes;

@@ -366,7 +366,8 @@ void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_b
     finish(root, out);
 }
 
-/* The offset after the JSON string that starts at `at`; more than text.size if the string does not end. */
+/* Returns the offset after the JSON string that starts at `at`. The result exceeds text.size if the string is
+ * unterminated. */
 static size_t skip_string(mesh_slice text, size_t at)
 {
     for (at++; at < text.size && text.data[at] != '"'; at++) {
@@ -375,9 +376,11 @@ static size_t skip_string(mesh_slice text, size_t at)
     return at + 1;
 }
 
-/* The reason of a non-empty top-level `refuse` string, or NULL. This does not parse the other fields, because jansson
- * rejects a whole document for one duplicate key, huge number, NaN, NUL or unpaired surrogate. A backend that echoes
- * part of the message would otherwise let the sender cancel the rejection. */
+/* Returns the reason from a non-empty top-level `refuse` string, or NULL if there is none.
+ *
+ * This scans the text instead of parsing it, because jansson rejects a whole document for one duplicate key, huge
+ * number, NaN, NUL or unpaired surrogate. If the backend echoes part of the message, a sender could otherwise make the
+ * response unparsable and so bypass the rejection. */
 static char *find_rejection(mesh_slice text)
 {
     static const char key[] = "\"refuse\"";
@@ -402,7 +405,8 @@ static char *find_rejection(mesh_slice text)
     return NULL;
 }
 
-/* A missing field, null and "" all mean absent. False: the field is neither a string nor null. */
+/* Reads an optional string field. A missing field, null and "" all count as absent. Returns false if the field is
+ * neither a string nor null. */
 static bool read_field(const json_t *root, const char *name, char **text_p)
 {
     const json_t *value = json_object_get(root, name);

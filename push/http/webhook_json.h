@@ -11,13 +11,13 @@ void push_webhook_json(const Mesh__HookJob *job, mesh_buf *out); /* appends the 
 /* Appends the request body of the moderation webhook. `msg` is a send, change, chat_edit or chat_create. */
 void push_webhook_json_moderation(const char *hook, const Mesh__Msg *msg, mesh_buf *out);
 
-typedef struct push_webhook_verdict { /* the caller frees body and refuse; both NULL allows the message */
+typedef struct push_webhook_verdict { /* the caller frees body and refuse; if both are NULL, the message is allowed */
     char *body;                       /* replacement text */
     char *refuse;                     /* rejection reason, which may be empty */
-    const char *invalid;              /* static: why the response was not understood */
+    const char *invalid;              /* static string that says why the response is invalid */
 } push_webhook_verdict;
-/* Parses the backend's response. null and "" mean absent, and a rejection wins over every other field.
- * Errors: MESH_MALFORMED; then only verdict->invalid is set. */
+/* Parses the backend's response. null and "" count as absent, and a rejection overrides every other field. Returns
+ * MESH_MALFORMED if the response is invalid; only verdict->invalid is set in that case. */
 MESH_MUST mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict);
 
 #endif

@@ -2,7 +2,7 @@
 
 import { t } from './texts.js';
 
-const MAX_ATTEMPTS = 6; // attempts at a request while the server is overloaded or rate limiting
+const MAX_ATTEMPTS = 6; // maximum attempts at a request that is rate-limited or finds the server overloaded
 const RETRY_MS = 2000; // retry delay if the error has no after_ms
 const RETRYABLE = new Set(['busy', 'rate_limited', 'unavailable']);
 

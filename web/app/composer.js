@@ -52,7 +52,8 @@ function save(chat) {
 const saveRestored = () =>
   void (model.client.connection.live && model.drafts.takeRestored((id) => model.client.chat(id)).forEach(save));
 
-// Writes unsaved drafts to localStorage. A page that is unloading has no time to upload them, so the next one does.
+// Writes unsaved drafts to localStorage. A page that is unloading has no time to upload them, so they are uploaded
+// after the next page load.
 function keepDrafts() {
   const { client, drafts } = model;
   for (const chat of drafts.saving) {
@@ -74,7 +75,7 @@ export function startDrafts() {
     keepDrafts();
   });
   addEventListener('pageshow', () => (isOver = false)); // restored from the back/forward cache, with its timers
-  // A hidden page may never become visible again.
+  // Save when the page is hidden, because it may never become visible again.
   document.addEventListener(
     'visibilitychange',
     () => document.hidden && !isOver && [...saveTimers.keys()].forEach(save),

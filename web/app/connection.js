@@ -6,7 +6,7 @@ import { t } from './texts.js';
 import { errorMessage } from './format.js';
 
 const ANSWER_MS = 5000;
-const LEAVING_MS = 3000; // if the page is still open by then, the user cancelled the navigation
+const LEAVING_MS = 3000; // a page still open after this time means the navigation was cancelled
 const FULL = 503;
 const TOO_MANY = 429; // per-IP rate limit
 

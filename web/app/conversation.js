@@ -18,7 +18,7 @@ import { presenceText, textOf } from './format.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 const NEAR_WINDOWS = 1.5; // load the next page within this many viewport heights of either end
-const TYPING_NAMES = 2; // with more users typing, only their number is shown
+const TYPING_NAMES = 2; // if more users than this are typing, only their number is shown
 
 // ---- read receipts ----
 

@@ -1,7 +1,8 @@
-// Per-chat drafts, synced across the user's devices through the client. A remote draft never overwrites text that is
-// being typed: the local text wins until the client has stored it, and the client never reverts to an older draft of
-// its own. Drafts that are too long for the server, or that were unsaved when the page closed, are kept in
-// localStorage. composer.js decides when to save.
+// Per-chat drafts, synced across the user's devices through the client. composer.js decides when to save them.
+//
+// A remote draft never overwrites text that is being typed. The local text takes precedence until the client has stored
+// it, and the client never reverts to one of its own older drafts. Drafts that are too long for the server, or that
+// were unsaved when the page closed, are kept in localStorage.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */

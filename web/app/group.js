@@ -19,7 +19,7 @@ import { senderLabel, presenceText, textOf, formatTimestamp } from './format.js'
 /** @typedef {import('../client/index.js').Chat} Chat */
 /** @typedef {import('../client/index.js').Role} Role */
 
-const MANY = 20; // from this many members on, a search box is shown
+const MANY = 20; // groups with at least this many members get a search box
 const FIND_PAGES = 10; // maximum pages of members to load for a search
 
 const at = (/** @type {Event} */ e) => /** @type {Element} */ (e.currentTarget);

@@ -10,7 +10,7 @@ import { senderLabel, describe, formatTimestamp } from './format.js';
 
 let showsArchived = false;
 let focused = ''; // the chat that has keyboard focus
-let stop = ''; // the list's only tab stop: the focused chat, else the open one, else the first
+let stop = ''; // the list's only Tab stop: the focused chat, or else the open chat, or else the first
 const isMuted = (/** @type {Chat} */ chat) => chat.mutedUntilMs > Date.now();
 
 /** @param {Chat} chat */

@@ -84,7 +84,7 @@ export function userOf(token) {
 }
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 
-let used = ''; // the token that this tab last gave to the client; one tab supplies it for all
+let used = ''; // the token that this tab last gave to the client, which all tabs share
 
 /** @param {Login} login */
 const clientOf = ({ user, token }) =>

@@ -47,7 +47,9 @@ export class Model {
   place = '';
   isFollowed = true; // the newest message is visible
   isMoving = false; // the messages at the scroll target are loading
-  /** Returns the first visible message and how many px of it are scrolled off. Set by scroll.js. */
+  /**
+   * Returns the first visible message and how many pixels of it are scrolled out of view. scroll.js sets this function.
+   */
   inView = () => ({ seq: 0, px: 0 });
   /**
    * Chat ID -> saved scroll position, for chats that the user left while not at the end.
@@ -218,7 +220,8 @@ export class Model {
   }
   /** @type {{of: unknown[], names: Set<string>}} */
   #shared = { of: [], names: new Set() };
-  // Lowercased names shared by several users in the chat list. Titles add the ID to these, to prevent impersonation.
+  // The lowercased names that several users in the chat list share. A title with such a name also shows the user ID, to
+  // prevent impersonation.
   get #namesakes() {
     const of = [this.client.chats, this.names.version];
     if (of.some((one, i) => one !== this.#shared.of[i])) {
@@ -281,7 +284,7 @@ export class Model {
     if (at) return void (await this.goTo(at));
     const isNew = this.seen < Infinity;
     this.isMoving = true;
-    // A chat that is marked as unread opens at the end, because only there is it marked as read.
+    // A chat that is marked as unread opens at the end, because a chat is marked as read only when its end is visible.
     const left = isNew || chat?.markedUnread ? undefined : this.left.get(this.openId);
     const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : left?.seq;
     await this.#load(around ? { around, limit: 4 * PAGE } : {});
@@ -357,8 +360,8 @@ export class Model {
     if (isLoaded && !atEnd && last && !this.isEndMissing) await this.#load({ after: last });
   }
 
-  // Loads a last message that the chat list knows of but that never arrived as an event, for example after a shard
-  // outage.
+  // Loads the chat's last message if the chat list has it but no `message` event delivered it, for example after a
+  // shard outage.
   #catchUp() {
     const seq = this.chat?.last?.seq ?? 0;
     const { isLoaded, isLoading, atEnd, last } = this.timeline;

@@ -28,7 +28,8 @@ const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 
 const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
 const hasWebPush = () => Boolean(key && 'PushManager' in globalThis);
 /**
- * Returns true if the menu should offer notifications. On plain HTTP it does, in order to explain that they need HTTPS.
+ * Returns true if the menu should offer notifications. This includes plain HTTP pages, so that the menu can explain
+ * that notifications need HTTPS.
  */
 export const offersNotifications = () => canNotify() || !isSecureContext;
 const isMine = () => readRegistration()?.user === model.me;

@@ -48,7 +48,7 @@ function updateWatched() {
 
 let due = 0;
 let looked = 0;
-/** Schedules an update of the watched users after the render, at most once per LOOK_MS. */
+/** Schedules an update of the watched users after the render, at most once per WATCH_INTERVAL_MS. */
 function scheduleUpdate() {
   if (due) return;
   const wait = Math.max(0, looked + WATCH_INTERVAL_MS - performance.now());

@@ -8,7 +8,7 @@ import { t } from './texts.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 const OFFERED = [0, 1, 7, 30, 90, 365]; // retention periods in days; 0 means the server's default
-const NO_RULE = 36500; // the keepDays value that clears the chat's own period
+const NO_RULE = 36500; // the keepDays value that resets a chat to the default retention period
 
 /** @param {Chat} chat */
 export const canSetRetention = ({ kind, role, request }) =>

@@ -81,7 +81,7 @@ function goToPlace(box) {
   } else if (place === 'left') {
     box.scrollTop = line.offsetTop - box.offsetTop + px;
   } else if (place === 'new') {
-    line.scrollIntoView({ block: 'start' }); // lands below the sticky date label
+    line.scrollIntoView({ block: 'start' }); // the row ends up below the sticky date label
   } else {
     line.scrollIntoView({ block: 'center' });
     line.animate(

@@ -31,7 +31,7 @@ let older = { isBusy: false, before: 0, beforeMs: 0, hasMore: true };
 const scope = () => (isHere ? model.openId : '');
 const wanted = () => `${limit} ${scope()} ${words.trim()}`;
 
-// Searches the last message of each chat. On a new device these are the only messages available.
+// Searches the last message of each chat. On a new device, no other messages are stored yet.
 const lastOnes = () =>
   model.client.chats.flatMap(({ id, last }) => {
     const isFound =

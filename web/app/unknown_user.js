@@ -1,5 +1,6 @@
 // Handles user IDs that may be typos. For an unknown ID the chat still opens, and a warning above the composer suggests
-// similar users. If the server says that the user does not exist, a placeholder chat is shown that cannot send.
+// similar users. If the server reports that the user does not exist, the app shows a placeholder chat in which nothing
+// can be sent.
 import { moveDraft } from './composer.js';
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
@@ -67,7 +68,7 @@ export function unknownUserWarning(words, users, choose) {
 async function turnFrom(chat, user) {
   await openDirectChat(user);
   const right = model.client.directWith(user);
-  // `chat` is a snapshot from before the wait, and lacks a draft that was saved since then.
+  // `chat` is a snapshot from before the `await`, so it lacks any draft that was saved since then.
   if (right) moveDraft(model.client.chat(chat.id) ?? chat, right);
   await model.client.leave(chat.id);
 }

@@ -70,7 +70,7 @@ export class Unread {
       return 0;
     }
     const gone = new Set(this.#deleted[id]);
-    // After a long time offline, only the chat list has this deletion.
+    // After a long time offline, the deletion may appear only in the chat list.
     if (last && this.#isDeleted(last)) gone.add(last.count ?? 0);
     return Math.max(0, unread - [...gone].filter((count) => count > seenIn(chat)).length);
   }

@@ -79,7 +79,7 @@ export class BaseClient {
   /** @type {import('./internal.js').Screen} */
   #screen = { activity: isPage() ? activityOfPage() : 'inactive', open: [], watch: [] };
   /**
-   * Rows saved from a failed storage. If set, the client continues in memory with them.
+   * Rows recovered from a storage that has failed. If set, the client continues in memory, starting with these rows.
    * @type {import('./internal.js').Put[] | null}
    */
   #rescued = null;

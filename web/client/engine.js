@@ -24,7 +24,7 @@ import { Mutations } from './mutations.js';
  */
 
 const QUERY_TIMEOUT_MS = 30000; // timeout of a query
-const LOCAL_MS = 5000; // while connecting, history falls back to local data after this time
+const LOCAL_MS = 5000; // while connecting, history requests fall back to local data after this time
 const FLUSH_MS = 5000; // how long close() waits for pending mutations
 // How long close() waits for a running listener. It is short because the listener may itself be waiting for close().
 const LISTENER_MS = 500;
@@ -65,7 +65,7 @@ export class Engine {
   #isClosed = false;
   #isBroken = false;
   #isErased = false;
-  // Consecutive failed connection attempts. From ALL_TRANSPORTS_TRIED on, the server counts as unreachable.
+  // Consecutive failed connection attempts. Once this reaches ALL_TRANSPORTS_TRIED, the server counts as unreachable.
   #failures = 0;
   #cancelWait = () => {}; // ends the wait in finish()
 
@@ -149,8 +149,8 @@ export class Engine {
     ];
   }
 
-  // True if message delivery must stop because closing would interrupt an async listener. Synchronous listeners receive
-  // messages until the end.
+  // True if message delivery must stop, because closing the client would interrupt an async listener. Synchronous
+  // listeners keep receiving messages until the client has closed.
   get #isDeliveryStopped() {
     return this.#isEnding && this.#hasAsyncListener;
   }
@@ -259,7 +259,10 @@ export class Engine {
     this.#answer(key, frame);
   }
 
-  /** Detects whether another tab took over while this one was frozen. In that case this empty write fails. */
+  /**
+   * Detects whether another tab took over while this one was frozen, by attempting an empty write. The write fails
+   * after a takeover.
+   */
   check() {
     return this.#persist({});
   }
@@ -268,7 +271,8 @@ export class Engine {
   async #connected(state, error, waitMs = 0) {
     if (error?.name === 'replaced') {
       await this.check();
-      // Another tab has taken over. Otherwise, another program is using a copy of this device's storage.
+      // A failed check means that another tab has taken over. If the check succeeds, another program is using a copy
+      // of this device's storage.
       if (this.#isBroken) return;
     }
     if (state !== 'online') this.#hints.lost();
@@ -382,7 +386,7 @@ export class Engine {
    */
   async #emitMessages(entries) {
     let moved = Promise.resolve();
-    // The position of the previous message, which must not be redelivered if this one fails.
+    // The cursor after the previous message. If this message fails, the previous one must not be redelivered.
     let before = /** @type {import('./internal.js').Cursor} */ (this.#cursor);
     for (const entry of entries) {
       if (this.#isDeliveryStopped || this.#isClosed) return false;
@@ -420,7 +424,7 @@ export class Engine {
       await this.#persist({ put: [['k/failed', place]] });
     }
     errors.forEach(report);
-    // By then the program has exited, unless it handles uncaught errors.
+    // After this wait the program has exited, unless it handles uncaught errors.
     await new Promise((done) => this.#options.clock.set(() => done(undefined), 0));
   }
 

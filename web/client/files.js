@@ -14,7 +14,8 @@ const STALLED_MS = 60000; // an upload without progress for this long is aborted
 const BACKOFF_BASE_MS = 500;
 const BACKOFF_CAP_MS = 10000;
 
-// Statuses from here on mean that the file or the URL is invalid, except for 5xx and RETRYABLE, which are retried.
+// A status of 400 or above means that the file or the URL is invalid. The exceptions are 5xx and the statuses in
+// RETRYABLE, which are retried.
 const CLIENT_ERROR = 400;
 const RETRYABLE = new Set([408, 409, 425, 429]);
 const DENIED = 403; // the signed URL has expired

@@ -9,7 +9,7 @@ import { Search } from './search.js';
  * @typedef {import('./index.js').HistoryOptions} Options
  */
 
-const PAGES_MAX = 5; // server pages fetched for one result page, if most entries are edits or reactions
+const PAGES_MAX = 5; // maximum server pages per result page, which matters if most entries are edits
 const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
 const SEARCH_PAGE = 200; // messages per scanned page
 

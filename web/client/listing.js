@@ -7,7 +7,7 @@ const BACKOFF_CAP_MS = 60000;
 
 export class Listing {
   #options;
-  #rest = 0; // the inbox_seq before which the next page starts; 0 if the list is complete
+  #rest = 0; // pagination cursor: the next page starts before this inbox_seq; 0 if the list is complete
   #isRunning = false;
 
   /** @param {import('./internal.js').ListingOptions} options */

@@ -15,11 +15,11 @@ import { Outbox } from './outbox.js';
  * @typedef {import('./internal.js').Promised} Promised
  */
 
-const OUTBOX_MAX = 10000; // pending mutations
+const OUTBOX_MAX = 10000; // maximum pending mutations
 const REFUSED_MAX = 1000; // rejected messages kept for the user to correct; the oldest are dropped
 const TEXT_MAX = 100000; // code points
 const DRAFT_MAX = 4000;
-const THROTTLE_ABOVE = 100; // longer outboxes throttle `pending` events, which carry the whole list
+const THROTTLE_ABOVE = 100; // above this outbox size, `pending` events are throttled, because each has the whole list
 const THROTTLE_MS = 100; // interval between throttled `pending` events
 const SOON_MS = 5000; // close() does not wait for a mutation with a longer retry delay
 
@@ -165,7 +165,8 @@ export class Mutations {
     this.#scheduleSend();
   }
 
-  // Batches the `pending` event and the sending for a burst of mutations, because both scan the whole outbox.
+  // Schedules one `pending` event and one send for a whole burst of mutations, because each of the two scans the entire
+  // outbox.
   #scheduleSend() {
     if (this.#isSendScheduled) return;
     this.#isSendScheduled = true;

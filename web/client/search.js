@@ -5,7 +5,7 @@
 // scripts without spaces between words, a query matches anywhere.
 
 const BLOCK = 1000; // messages per string
-const FEW = 30; // with fewer candidates, further words are checked per message instead of per block
+const FEW = 30; // below this many candidates, further words are checked per message instead of per block
 const END = '\0';
 const CHARACTER = /.\p{M}*/suy; // one character with its combining marks
 const INSIDE = /[\p{L}\p{N}]/u;

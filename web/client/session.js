@@ -19,7 +19,7 @@ import { Requests } from './requests.js';
  * @typedef {'closed' | 'token' | 'opening' | 'greeting' | 'online' | 'waiting'} Phase
  */
 
-// Browsers hide the reason from scripts. In Node, the actual reason is reported instead.
+// The fallback reason for a failed connection. Browsers hide the actual reason from scripts; Node reports it.
 const NO_REASON = 'cannot connect to the server; see the browser console for the reason';
 const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
@@ -30,9 +30,10 @@ const ACK_MS = 50;
 const REFRESH_MS = 60000; // a token is refreshed this long before it expires
 // Heartbeat: after `quiet` ms without data the client sends a ping. After `answer` ms more, the connection counts as
 // dead.
-const HEARTBEAT_ACTIVE = { quiet: 3000, answer: 5000 }; // active user: within 10 s, allowing for late timers
+// detects a dead connection within 10 s, allowing for late timers
+const HEARTBEAT_ACTIVE = { quiet: 3000, answer: 5000 };
 const HEARTBEAT_IDLE = { quiet: 15000, answer: 10000 }; // 30 s
-const SLOW = 2; // on a slow network, a pong may take this many times as long as `welcome` did
+const SLOW = 2; // a pong may take this many times as long as `welcome` did, for slow networks
 
 /** @type {Record<Phase, Phase[]>} */
 const MOVES = {

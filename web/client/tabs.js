@@ -15,8 +15,9 @@ const TICK_MS = 1000; // visible tabs drive the engine's timers, which browsers 
 const PAUSE_MS = 100;
 const sleep = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
 const LEADER_TIMEOUT_MS = 6000; // a tab takes over if the leader is silent for this long
-// Two engines overlap briefly during a handover. The other engine has already persisted these events and they will not
-// be repeated, so they must be passed on. The next snapshot covers all other events.
+// Events that are passed on even if they come from another engine. Two engines overlap briefly during a handover. The
+// other engine has already persisted these events, so it will not repeat them. The next snapshot covers all other
+// events.
 const FORWARDED = new Set(['message', 'changed']);
 
 /** Runs an engine that is not shared, as in Node. */
@@ -143,7 +144,7 @@ export class SharedEngine {
   start() {
     const begun = new Promise((/** @type {Resolve} */ done) => (this.#begun = done));
     this.#ready = begun;
-    // Not set earlier, because the page's previous client may still have been closing.
+    // The handler is set only now, because until now the page's previous client may still have been closing.
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const stays = new Promise((/** @type {Resolve} */ done) => (this.#leave = done));
     const stay = () => {

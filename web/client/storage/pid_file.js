@@ -4,11 +4,11 @@
 import { readFile, readlink, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { hostname, uptime } from 'node:os';
 
-const WAIT_MS = 10000; // time for the current owner to exit
+const WAIT_MS = 10000; // how long to wait for the current owner to exit
 const POLL_MS = 50;
 const BEAT_MS = 2000; // interval at which the owner touches the lock file
 const SILENT_MS = 9000; // without a heartbeat for this long, the owner counts as dead
-const BLANK_MAX = 20; // a lock file that names no owner in this many checks is stale
+const BLANK_MAX = 20; // a lock file that still names no owner after this many checks is stale
 
 // Identifies the host and PID namespace in which process IDs are comparable.
 const pidNamespace = async () => `${hostname()} ${await readlink('/proc/self/ns/pid').catch(() => '')}`;

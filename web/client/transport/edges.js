@@ -16,7 +16,8 @@ export function withEdges(open, region, fetcher = (...args) => fetch(...args)) {
   /** @type {string[]} */
   let known = [];
   /**
-   * Edges that sent nothing on the last attempt. The server may not know that this client cannot reach them.
+   * Edges that sent nothing on the last attempt. The client tracks them itself, because the server may not know that
+   * they are unreachable from here.
    * @type {Set<string>}
    */
   const silent = new Set();

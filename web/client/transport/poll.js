@@ -9,11 +9,11 @@
 // `ack`. The field `last` then tells the server which entries have arrived, so that it does not resend them. An older
 // edge starts a new session and resends them anyway; the session ignores the duplicates.
 
-const ARRIVED_MS = 300; // minimum age of a waiting request before a new one replaces it, so that they arrive in order
+const ARRIVED_MS = 300; // a waiting request is replaced only after this time, so that requests arrive in order
 const AGAIN_MS = 100; // delay between requests that may return the same entries again
-// Delays for the case that each request reaches a different edge and starts a new session there. With `patient`, the
-// edge holds the response until it has more to deliver. An older edge responds at once with only GREETING frames, and
-// the delay then grows linearly.
+// Delays that apply when each request reaches a different edge and starts a new session there. With `patient`, the edge
+// holds the response until it has more to deliver. An older edge responds at once with only GREETING frames; the delay
+// between requests then grows linearly.
 const ELSEWHERE_MS = 250;
 const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;
@@ -79,7 +79,8 @@ class Poll {
       this.#stored = frame.inbox_seq;
       this.#hello.cursor.inbox_seq = frame.inbox_seq;
     } else if (frame.type === 'ping' && this.#stored < this.#entry) {
-      // Polling is paused for a slow listener and the server is not at fault, so answer the ping locally.
+      // Polling is paused for a slow listener, so the server cannot respond. Answer the ping locally to avoid a
+      // heartbeat timeout.
       return queueMicrotask(() => this.isClosed || this.#events.text('{"type":"pong"}'));
     } else {
       if (frame.type === 'refresh') this.#token = frame.token;
@@ -112,8 +113,8 @@ class Poll {
   }
 
   async #request() {
-    // After a `welcome`, the session resends all unanswered requests. They are part of this request, so the server may
-    // hold back another `welcome`.
+    // After a `welcome`, the session resends all unanswered frames. This poll carries them, so the server may defer its
+    // next `welcome`.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
