@@ -4,7 +4,7 @@
  *              resulting mesh request and sends it to a router.
  *  Responses:  core/response.c finds the pending request and calls its on_response callback, or converts the
  *              response to a client event. session/session.c queues the event.
- *  Delivery:   core/core_mesh.c passes pushed entries to inbox/delivery.c, and hints to presence/hints.c.
+ *  Delivery:   core/core_mesh.c passes pushed entries to inbox/delivery.c, and hints to edge/presence/hints.c.
  *  Timers:     session/timer_wheel.c finds the sessions that are due, and core/session_timeout.c handles them. */
 #ifndef EDGE_CORE_STATE_H
 #define EDGE_CORE_STATE_H

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { chromium } from 'playwright-core';
 import { until } from '../lib/cluster.mjs';
+import { countTransactions, freeze } from '../lib/freeze.mjs';
 import { Real } from './lib/real.mjs';
 
 const PLAIN = 'chat.test'; // resolved only by the browser
@@ -311,17 +312,16 @@ both('each tab runs its own engine if the browser blocks storage', async ({ bob,
 const kept = { 'in IndexedDB': 'undefined', 'in a custom storage': `(${openOwn})` };
 for (const [where, storage] of Object.entries(kept))
   both(`a visible tab takes over from a frozen leader, with data ${where}`, async ({ context, ann, bob, openTab }) => {
+    await context.addInitScript(countTransactions);
     const one = await openTab({ storage });
     const two = await openTab({ storage });
-    const session = await context.newCDPSession(one);
-    await session.send('Debugger.enable');
-    await session.send('Debugger.pause'); // freezes the tab, as phones do with background tabs
+    const resume = await freeze(one);
     await two.bringToFront();
     const sent = two.evaluate(() => client.send({ to: peer, body: 'awake' }));
     await until('the other tab takes over', () => two.sockets > 0);
     await sent;
     assert.equal(two.sockets, 1);
-    await session.send('Debugger.disable');
+    await resume();
     await bob.send({ to: ann, body: 'good morning' });
     for (const page of [one, two])
       await until('both tabs receive the message', async () => (await told(page)).includes('good morning'));

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';
+import { countTransactions, freeze } from '../lib/freeze.mjs';
 import { environment, web, webKey } from '../push/lib.mjs';
 import { base, bodies, bubble, choose, launching, login, openChat, pick, say, startChat, token } from './lib.mjs';
 
@@ -31,37 +32,6 @@ async function openTab(context, user = '') {
   await page.locator('#state', { hasText: 'online' }).waitFor();
   assert.equal(await page.evaluate(() => isSecureContext), false);
   return page;
-}
-
-// Runs in the page. Keeps the number of unfinished IndexedDB transactions in window.openTransactions.
-function countTransactions() {
-  const { transaction } = IDBDatabase.prototype;
-  window.openTransactions = 0;
-  IDBDatabase.prototype.transaction = function (...args) {
-    const started = transaction.apply(this, args);
-    window.openTransactions++;
-    for (const type of ['complete', 'abort']) started.addEventListener(type, () => window.openTransactions--);
-    return started;
-  };
-}
-
-// Freezes a tab, as a phone does in the background, and returns a function that resumes it. The tab stops between
-// IndexedDB transactions, because an unfinished transaction would lock all other tabs out of the database.
-async function freeze(page) {
-  const session = await page.context().newCDPSession(page);
-  await session.send('Debugger.enable');
-  const paused = new Promise((done) => session.once('Debugger.paused', done));
-  // Not awaited yet: if the tab freezes before it sends the result, this promise resolves only after the tab resumes.
-  const scheduled = page.evaluate(() => {
-    const timer = setInterval(() => {
-      if (window.openTransactions > 0) return;
-      clearInterval(timer);
-      // biome-ignore lint/suspicious/noDebugger: this statement freezes the tab
-      debugger;
-    }, 20);
-  });
-  await paused;
-  return () => Promise.all([session.send('Debugger.disable'), scheduled]);
 }
 
 test('tabs share one connection that fails over between them, keeping drafts and sending each message once', async () => {
