@@ -1,5 +1,5 @@
-/* Builds the HTTP request head for connections without TLS. With TLS, libwebsockets builds the head, and only the token
- * check here is used. */
+/* Builds the HTTP request head for connections without TLS. Connections with TLS use only client_ask_token, because
+ * libwebsockets builds their request head. */
 #include "client/ask.h"
 
 #include <string.h>

@@ -7,8 +7,8 @@
 
 #define CLIENT_ASK_TOKEN_MAX 4096 /* longest token that an edge accepts, in bytes */
 
-/* Returns the token for the `Authorization` header, or "" if it is too long or contains invalid characters. This
- * prevents header injection; the server then reports a missing token. */
+/* Returns the token for the `Authorization` header. To prevent header injection, returns "" if the token is too long or
+ * contains invalid characters. The server then reports a missing token. */
 const char *client_ask_token(const char *token);
 /* Appends the head of a POST to url->path with a Content-Length of `body`. */
 void client_ask_head(const client_url *url, const char *token, size_t body, mesh_buf *out);

@@ -1,4 +1,4 @@
-/* Counts failed WebSockets and schedules the trials for returning from long polling. */
+/* Counts failed WebSocket connections, and schedules the attempts to switch from long polling back to WebSocket. */
 #include "client/fallback.h"
 
 #include "mesh/backoff.h"

@@ -1,12 +1,14 @@
 /* Decides between WebSocket and long polling, based on the outcome of earlier connections. Does no I/O.
  *
  * WebSocket is preferred, but some networks block it. The client falls back to long polling after two WebSockets in a
- * row received nothing, or after one received nothing for CLIENT_FALLBACK_SLOW_MS. While polling, it tries a WebSocket
- * in parallel, with exponential backoff from CLIENT_FALLBACK_AGAIN_MS, and switches back once data has passed in both
- * directions. If polling receives nothing either, WebSocket blocking is not the cause, and the two transports
- * alternate.
+ * row received nothing, or after one received nothing for CLIENT_FALLBACK_SLOW_MS. A failure to reach the server at all
+ * does not count.
  *
- * A failure to reach the server at all does not count against WebSocket. */
+ * While polling, the client opens trial WebSockets, with exponential backoff starting at CLIENT_FALLBACK_AGAIN_MS. It
+ * switches back once a trial has carried data in both directions.
+ *
+ * If polling receives nothing either, the problem is not specific to WebSocket, so the client alternates between the
+ * two transports. */
 #ifndef CLIENT_FALLBACK_H
 #define CLIENT_FALLBACK_H
 

@@ -6,8 +6,8 @@
 #include "client/session_priv.h"
 #include "mesh/alloc.h"
 
-/* Sends a request without an ID, which gets no response. If it is lost, it is either resent on reconnect or no longer
- * relevant. */
+/* Sends a request without an ID, so the server does not respond. Losing such a request is harmless: it is either resent
+ * after the reconnect or no longer relevant. */
 static void put(client_session *s, Client__Request *request)
 {
     if (s->state != CLIENT_READY) {
@@ -87,8 +87,8 @@ static void forget_watched(client_session *s)
     s->watched = NULL;
 }
 
-/* Queues a watch request. It has a response, so it goes through the request queue. Only the latest list matters, so any
- * earlier pending watch request is cancelled. */
+/* Sends the watch list. Unlike other hints, a watch request gets a response, so it goes through the request queue. Only
+ * the latest list matters, so any earlier pending watch request is cancelled. */
 static void put_watch(client_session *s)
 {
     Client__Watch watch = CLIENT__WATCH__INIT;
@@ -99,7 +99,7 @@ static void put_watch(client_session *s)
     request.watch = &watch;
     client_requests_remove(&s->requests, s->watch_id);
     mesh_err err = client_session_request(s, &request, &s->watch_id);
-    s->watch_id = err == MESH_OK ? s->watch_id : 0; /* on failure, the next list or connection retries */
+    s->watch_id = err == MESH_OK ? s->watch_id : 0; /* on failure, the next list change or reconnect retries */
 }
 
 void client_session_watch(client_session *s, const char *const *users, size_t n)
@@ -154,7 +154,7 @@ void client_session_activity(client_session *s, Client__Activity activity)
 
 void client_session_open_again(client_session *s)
 {
-    if (s->activity_said) { /* the activity in `hello` does not suppress push notifications */
+    if (s->activity_said) { /* only a `state` request, not `hello`, can suppress push notifications */
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {

@@ -13,11 +13,11 @@
 typedef struct client_http_response {
     mesh_buf body;
     unsigned status; /* 0 until the head is complete */
-    bool has_frames; /* the body is parley.v1.protobuf; otherwise an intermediary responded */
+    bool has_frames; /* the body is parley.v1.protobuf; false if a proxy responded instead */
     bool keeps;      /* the connection can be reused (keep-alive) */
     bool complete;
     bool too_big;
-    struct llhttp__internal_s *parser; /* points back to this struct, which must not move until complete */
+    struct llhttp__internal_s *parser; /* points back to this struct, so do not move it while parsing */
     char name[CLIENT_HTTP_RESPONSE_WORD];
     char value[CLIENT_HTTP_RESPONSE_WORD];
 } client_http_response;

@@ -12,7 +12,7 @@
 
 static client_lane lane(client_lane_kind kind, const char *id)
 {
-    static const mesh_hash_key key; /* a zero key is safe: collisions would only affect the caller's own chats */
+    static const mesh_hash_key key; /* a zero hash key is safe: collisions affect only the caller's own chats */
     uint64_t hash = mesh_id_hash(&key, id) ^ (kind == CLIENT_LANE_USER);
     return (client_lane){ .kind = kind, .key = hash ? hash : 1 };
 }

@@ -13,14 +13,14 @@ typedef enum client_lane_kind {
     CLIENT_LANE_NONE,   /* read-only request; unordered */
     CLIENT_LANE_ALL,    /* has no chat or creates one; ordered relative to all lanes */
     CLIENT_LANE_GROUP,  /* ordered within its group chat */
-    CLIENT_LANE_DIRECT, /* ordered within its chat, and after any CLIENT_LANE_USER, which may be the same chat */
-    CLIENT_LANE_USER    /* addressed to a user; ordered per user, and after any CLIENT_LANE_DIRECT */
+    CLIENT_LANE_DIRECT, /* ordered within its direct chat; also waits for any CLIENT_LANE_USER request */
+    CLIENT_LANE_USER    /* ordered per recipient; also waits for any CLIENT_LANE_DIRECT request */
 } client_lane_kind;
 
 typedef struct client_lane {
     client_lane_kind kind;
-    /* The server reported it as unavailable, so it blocks only requests for the same chat or user. In this case a
-     * message addressed to a user and one addressed to the direct chat may be reordered. */
+    /* The request failed as unavailable. It then blocks only requests for the same chat or user, so a message addressed
+     * to a user and one addressed to that user's direct chat may be reordered. */
     bool stuck;
     bool limited; /* rate limited; blocks all later requests, which would also be rejected */
     uint64_t key; /* hash of the chat or user; the same for all CLIENT_LANE_ALL */
@@ -28,7 +28,7 @@ typedef struct client_lane {
 
 client_lane client_lane_of(const Client__Request *request);
 
-/* The set of lanes occupied by the requests scanned so far, which are entered oldest first. Zero-initialise. */
+/* The lanes occupied by the requests scanned so far. Enter requests oldest first. Zero-initialise the struct. */
 typedef struct client_lanes {
     uint64_t *keys; /* open-addressing hash table; 0 marks a free slot */
     size_t room;    /* capacity of `keys`, a power of two */

@@ -11,7 +11,7 @@ struct client_poll {
     mesh_buf hello; /* the session's packed hello; empty until it is queued */
     char *token;
     uint64_t attempt;
-    char *session; /* server session of the last response; NULL if none */
+    char *session; /* ID of the server session that sent the last response; NULL if none */
     uint64_t answer;
     mesh_buf queue; /* frames for the next poll */
     mesh_buf sent;  /* frames of the last poll */
@@ -23,7 +23,7 @@ struct client_poll {
     mesh_ms sent_at;
     mesh_ms next_at;
     unsigned begun; /* consecutive responses that started a new server session */
-    unsigned empty; /* consecutive such responses that contained nothing else */
+    unsigned empty; /* consecutive responses that started a session but had no other events */
 };
 
 client_poll *client_poll_new(void)
@@ -66,7 +66,7 @@ static void queue_frame(client_poll *p, mesh_slice frame, const Client__Request 
         mesh_wire_pack(request, &p->hello);
         return;
     case CLIENT__REQUEST__BODY_ACK:
-        return; /* implied by the cursor of the next poll */
+        return; /* acks are omitted: the next poll's cursor implies them */
     case CLIENT__REQUEST__BODY_PING:
         p->pinged = true;
         return;
@@ -126,7 +126,7 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     ProtobufCMessage *message;
     mesh_arena_reset(arena);
     if (mesh_wire_unpack(&client__request__descriptor, mesh_buf_slice(&p->hello), arena, &message) != MESH_OK) {
-        return; /* unreachable: this module packed it */
+        return; /* unreachable: this module packed the hello itself */
     }
     Client__Request *request = (Client__Request *)message;
     Client__Cursor cursor = CLIENT__CURSOR__INIT;
@@ -141,7 +141,7 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     hello->attempt = p->attempt;
     hello->cursor = at.known ? &cursor : NULL;
     hello->last = p->session ? &last : NULL;
-    hello->patient = p->begun > 0; /* the session resends its pending requests after each `welcome` */
+    hello->patient = p->begun > 0; /* see client/poll.h on polls that reach different edges */
     client_frame_put(body, request);
 }
 

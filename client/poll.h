@@ -4,17 +4,18 @@
  * Each poll starts with the session's hello and current cursor. The cursor acknowledges the received entries, so the
  * session's acks are omitted.
  *
- * One poll is in flight at a time. If it contains a request, its response comes promptly, and new frames wait for it.
- * If it only waits for events, new frames go out in a replacement poll as soon as the old one must have reached the
- * server (CLIENT_POLL_ARRIVED_MS). The old poll is abandoned, and the server resends any events from its response.
+ * One poll is in flight at a time. If that poll contains a request, the server responds promptly, so new frames wait
+ * for the response. If the poll only waits for events, a new poll with the new frames replaces it. The client first
+ * allows CLIENT_POLL_ARRIVED_MS for the old poll to reach the server. The server resends any events that were in the
+ * abandoned response.
  *
  * The session's pings are omitted too: the server responds to each poll within 25 s and detects lost entries from the
  * cursor. A poll with no response for CLIENT_POLL_LIMIT_MS means that the connection is dead.
  *
- * If each poll reaches a different edge, each starts a new server session. The client then sets `hello.patient`, so
- * that the server holds the response until it has more than the welcome. Such polls are expensive, so they are
- * CLIENT_POLL_ELSEWHERE_MS apart. Edges of earlier releases respond at once with only the welcome; the delay then grows
- * up to CLIENT_POLL_PAUSE_MAX_MS. */
+ * A poll that reaches a different edge starts a new server session. The client then sets `hello.patient`, which lets
+ * the server hold its response until there are events besides the welcome. Starting a session is expensive, so such
+ * polls are CLIENT_POLL_ELSEWHERE_MS apart. Edges of earlier releases respond at once with only the welcome; the delay
+ * then grows up to CLIENT_POLL_PAUSE_MAX_MS. */
 #ifndef CLIENT_POLL_H
 #define CLIENT_POLL_H
 
@@ -48,8 +49,9 @@ const char *client_poll_token(const client_poll *p); /* for the `Authorization` 
 /* Handles a response with status 200. Returns true if the frames must be passed to the session, or false if the
  * response is a duplicate. */
 bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, mesh_ms now);
-/* Handles a poll that got no response, or one from an intermediary. Proxies cut long requests and edges crash, so its
- * frames are retried once. Returns false if the previous poll was lost as well. */
+/* Handles a poll that got no response, or a response from a proxy. Such losses are normal, because proxies cut long
+ * requests and edges crash, so the poll's frames are retried once. Returns false if the previous poll was lost as
+ * well. */
 bool client_poll_lost(client_poll *p, mesh_ms now);
 /* Maps the HTTP status of a rejected poll to the equivalent WebSocket close code. Returns 0 if there is none and the
  * client should retry later. */

@@ -60,7 +60,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     probe *p = arg;
     if (!p->session) {
-        return MESH_NEVER; /* the loop is only opening or closing handles */
+        return MESH_NEVER; /* no session exists during startup and shutdown */
     }
     bool stopped = client_session_state(p->session) == CLIENT_STOPPED;
     if (through(p) || stopped || now.mono >= p->until || mesh_loop_stopping()) {

@@ -214,8 +214,8 @@ void client_session_connecting(client_session *s, mesh_ms now)
     client_session_move(s, CLIENT_CONNECTING);
 }
 
-/* Numbers the next hello from the clock, but always above the previous one. If a device has two connections, the server
- * keeps the one with the higher number. */
+/* Assigns the attempt number of the next hello. The number follows the clock and always exceeds the previous one. If a
+ * device has two connections, the server keeps the one with the higher number. */
 static void count_hello(client_session *s, mesh_ms now)
 {
     if (s->attempt_base > 0) {
@@ -227,7 +227,7 @@ static void count_hello(client_session *s, mesh_ms now)
 void client_session_opened(client_session *s, mesh_ms now)
 {
     if (s->state == CLIENT_READY) {
-        forget_connection(s); /* replaced by the new connection */
+        forget_connection(s); /* the new connection replaces the old one */
     } else if (s->state != CLIENT_CONNECTING) {
         return; /* the session has abandoned this attempt and will request a close */
     }
@@ -271,8 +271,8 @@ static void closed(client_session *s, uint32_t close_code, const char *cause, me
         } else {
             snprintf(why, sizeof why, "%s", cause ? cause : silent);
         }
-        /* After 43xx the token was rejected, and the owner must set a new one. After 40xx and 1009 a retry would fail
-         * again. */
+        /* Stop reconnecting. Close codes 43xx mean that the token was rejected, so the owner must set a new one. After
+         * 40xx and 1009, a retry would fail again. */
         if (close_code / 100 == 40 || close_code / 100 == 43 || close_code == 1009) {
             s->stop_code = s->stop_code ? s->stop_code : close_code;
         }

@@ -34,7 +34,7 @@
 #define CLIENT_BACKOFF_CAP_MS 10000
 #define CLIENT_ACK_MS 50
 #define CLIENT_ACK_ENTRIES 32
-#define CLIENT_STEP_MS 10000     /* timeout for connecting, for welcome, and for any input while waiting */
+#define CLIENT_STEP_MS 10000     /* timeout for connecting, for the welcome, and for silence after a request */
 #define CLIENT_ANSWER_MS 30000   /* response timeout; the session then reconnects and retries */
 #define CLIENT_SUSPECT_MS 5000   /* delay before rechecking an inbox head that is ahead of the cursor */
 #define CLIENT_WAIT_MAX_MS 60000 /* an error with a longer after_ms is final and goes to the owner */
@@ -94,8 +94,8 @@ typedef struct client_session_conf {
     /* NULL-terminated list for `hello.features`, or NULL for none. Borrowed for the session's lifetime. */
     const char *const *features;
     client_cursor cursor; /* position to resume from */
-    uint64_t attempt;     /* base for hello numbers, to which elapsed ms are added; 0 disables them */
-    uint64_t seed;        /* for jitter and client_msg_ids; must differ between a user's sessions */
+    uint64_t attempt;     /* added to the elapsed ms to form `hello.attempt`; 0 sends no number */
+    uint64_t seed;        /* seeds jitter and client_msg_ids; must differ between a user's sessions */
     bool in_order;        /* send the requests that modify a chat one at a time (client/lane.h) */
     /* Send acks only from client_session_turn, never while processing input. The owner can then delay acks by
      * postponing the turn until it has processed every message. */
@@ -145,16 +145,17 @@ void client_session_watch(client_session *s, const char *const *users, size_t n)
 void client_session_activity(client_session *s, Client__Activity activity);
 /* Generates a unique client_msg_id. */
 void client_session_msg_id(client_session *s, char out[33]);
-/* Derives subsequent client_msg_ids from `about`, the device and a counter. A program that repeats its work after a
- * crash then generates the same IDs, and the server executes each request once. Pass "" to return to random IDs. */
+/* Makes subsequent client_msg_ids deterministic, by deriving them from `about`, the device ID and a counter. `about`
+ * identifies the work being done. A program that repeats that work after a crash then generates the same IDs, so the
+ * server executes each request once. Pass "" to return to random IDs. */
 void client_session_about(client_session *s, const char *about);
 /* Replaces the token. An open connection is refreshed in place, and a stopped session reconnects. */
 void client_session_set_token(client_session *s, const char *token);
 void client_session_stop(client_session *s, mesh_ms now); /* closes without reconnecting */
 client_state client_session_state(const client_session *s);
 client_cursor client_session_cursor(const client_session *s);
-/* Returns the number of the last hello, or 0 if there was none. During the `state` callback for CLIENT_HELLO, it is the
- * number of the hello about to be sent. */
+/* Returns the attempt number of the last hello, or 0 if there was none. During the `state` callback for CLIENT_HELLO,
+ * returns the number of the hello about to be sent. */
 uint64_t client_session_attempt(const client_session *s);
 size_t client_session_waiting(const client_session *s); /* number of pending requests */
 /* Returns the lowest pending request ID that is >= from, or UINT64_MAX if there is none. */
@@ -174,7 +175,7 @@ void client_session_on_work(client_session *s, void (*work)(void *arg), void *ar
 /* Runs the timers. Returns the latest time for the next call, or MESH_NEVER if none is needed. */
 mesh_ms client_session_turn(client_session *s, mesh_ms now);
 client_want client_session_want(const client_session *s, mesh_ms now);
-/* Call after starting to connect on CLIENT_WANT_CONNECT. */
+/* Call once the transport has started to connect in response to CLIENT_WANT_CONNECT. */
 void client_session_connecting(client_session *s, mesh_ms now);
 /* Call when the connection is open; the session sends its hello. In READY, the new connection replaces the previous
  * one. */

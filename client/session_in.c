@@ -156,8 +156,9 @@ static void on_state(client_session *s, const Client__StateChanges *changes)
     }
 }
 
-/* Detects the loss of the newest entry. If the inbox head is ahead of the cursor once, the entries may be in flight. If
- * it is ahead again and the cursor has not moved, an entry was lost. */
+/* Detects the loss of the newest inbox entry. The first time that the inbox head is ahead of the cursor, the entries
+ * may still be in flight. If the head is still ahead at the next check and the cursor has not moved, an entry was
+ * lost. */
 static void check_inbox_head(client_session *s, uint64_t head, mesh_ms now)
 {
     if (!s->cursor.known || head <= s->cursor.inbox_seq) {

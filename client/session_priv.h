@@ -58,7 +58,7 @@ struct client_session {
     mesh_ms heartbeat;
     mesh_ms last_in;
     mesh_ms last_out;
-    mesh_ms ask_at;       /* send time of the first request since last_in; MESH_NEVER if none */
+    mesh_ms ask_at;       /* when the first request after last_in was sent; MESH_NEVER if none */
     mesh_ms ack_at;       /* when the next ack is due; MESH_NEVER if none */
     mesh_ms ping_at;      /* time of an early ping to check the inbox head; MESH_NEVER if none */
     mesh_ms reconnect_at; /* time of a reconnect that the server requested; MESH_NEVER if none */

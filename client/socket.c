@@ -19,7 +19,7 @@ struct client_conn {
     client_session *session;
     client_transport *transport;
     client_conn *next; /* link in `marked` or `parked` */
-    bool listed;       /* is in one of those lists */
+    bool listed;       /* true while in `marked` or `parked` */
     bool shaking;      /* handshake in progress; counted in cs->shaking */
     bool dead;         /* closed by the owner; freed when its timer handle closes */
     mesh_ms armed;     /* when the timer fires; MESH_NEVER if stopped */
@@ -132,7 +132,8 @@ static void on_timer(uv_timer_t *timer)
     mark(conn);
 }
 
-/* Only ever moves the timer earlier. If it fires too early, the turn finds nothing to do and rearms it. */
+/* Sets the connection's timer, but never postpones it. If the timer fires too early, the turn finds nothing to do and
+ * sets it again. */
 static void arm(client_conn *conn, mesh_ms next, mesh_ms now)
 {
     if (next < conn->armed) {

@@ -17,7 +17,7 @@
 #include "mesh/num.h"
 
 struct client_transport {
-    client_transport_conf conf; /* use the copies of url and local below */
+    client_transport_conf conf; /* conf.url and conf.local are borrowed; use the copies below */
     client_url url;
     client_url poll_url;
     char local[46];
@@ -54,8 +54,8 @@ static void release_connection(client_transport *t)
     t->connecting = t->open = t->trial_good = false;
 }
 
-/* Ends the connection. `through` is true if the peer had accepted it; an unreachable server does not count against
- * WebSocket. */
+/* Ends the connection and records the outcome for client/fallback.c. `through` is true if the peer had accepted the
+ * connection. Only such a failure can indicate that WebSocket is blocked. */
 static void end_connection(client_transport *t, bool through, mesh_ms now)
 {
     if (t->poll || through) {
@@ -260,7 +260,7 @@ static void on_opened(void *arg, client_wire *wire)
 static void on_came(void *arg, client_wire *wire, mesh_slice message)
 {
     client_transport *t = arg;
-    if (wire == t->wire) { /* ignore the trial, on which no hello was sent */
+    if (wire == t->wire) { /* ignore data on the trial WebSocket, which has sent no hello */
         t->heard = true;
         client_session_input(t->conf.session, message, t->conf.arena, now_ms());
         changed(t);

@@ -19,7 +19,7 @@ typedef struct client_transport_conf {
     mesh_buf *tx;               /* scratch buffer for building polls; transports may share it */
     const client_url *url;      /* copied */
     const char *local;          /* source address, or NULL for any; copied */
-    void (*changed)(void *arg); /* requests a turn, which must not run inside this call */
+    void (*changed)(void *arg); /* called to request a turn; must not run that turn directly */
     void *arg;
 } client_transport_conf;
 
@@ -27,7 +27,7 @@ client_transport *client_transport_new(const client_transport_conf *conf);
 void client_transport_destroy(client_transport **t_p); /* disconnects without notifying the session */
 const client_wire_handler *client_transport_handler(void);
 
-/* Carry out the result of client_session_want, and notify the session. */
+/* These perform the action that client_session_want returned, and report the outcome to the session. */
 void client_transport_connect(client_transport *t, mesh_ms now);
 void client_transport_close(client_transport *t, mesh_ms now);
 /* Sends the session's pending output. Returns the latest time for the next call. */

@@ -21,7 +21,7 @@
 #include "mesh/lws.h"
 #include "mesh/num.h"
 
-#define GUEST_FILES 16 /* descriptors for a single embedded session, of any numeric value */
+#define GUEST_FILES 16 /* descriptor count (not highest value) for one session in another program */
 #define PIECE 16384    /* size of a body chunk, and maximum size of a head */
 #define PROTOCOL "parley.v1.protobuf"
 
@@ -29,7 +29,7 @@ struct client_wire {
     client_wires *wires;
     void *arg;
     struct lws *wsi;
-    bool opening; /* inside lws_client_connect_via_info, whose caller reports failures */
+    bool opening; /* true during lws_client_connect_via_info, whose caller reports failures */
     bool through;
     bool pings;
     client_wire_closing closing;
@@ -344,7 +344,8 @@ static int on_body(client_wire *wire, mesh_slice piece)
 
 /* ---- libwebsockets ---- */
 
-/* Checks whether a callback shows activity on a connection. A dropped connection is closed at once in that case. */
+/* Returns true if the callback shows that its connection is still active. on_lws uses it to close connections whose
+ * wire was already dropped. */
 static bool is_alive(enum lws_callback_reasons reason)
 {
     return reason == LWS_CALLBACK_CLIENT_ESTABLISHED || reason == LWS_CALLBACK_CLIENT_RECEIVE ||
@@ -471,7 +472,7 @@ void client_wires_destroy(client_wires **wires_p)
     }
     mesh_lws_close(&wires->lws);
     client_tls_destroy(&wires->tls);
-    lws_set_log_level(0, NULL); /* the setting is process-wide, and an edge may run in this process */
+    lws_set_log_level(0, NULL); /* the log level is process-wide, and an edge may run in this process */
     mesh_buf_fini(&wires->tx);
     free(wires);
     *wires_p = NULL;

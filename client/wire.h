@@ -2,8 +2,10 @@
  * send and when.
  *
  * Without TLS, HTTP requests reuse one raw libwebsockets connection, and llhttp parses the responses
- * (client/http_response.h). With TLS, each request opens a new connection with the libwebsockets HTTP client, because
- * version 4.1.6 (Debian 12) leaks a libuv handle whenever it reuses a connection and has no TLS for raw ones. libcurl
+ * (client/http_response.h).
+ *
+ * With TLS, each request opens a new connection with the libwebsockets HTTP client. Version 4.1.6 (Debian 12) does not
+ * support TLS on raw connections, and its HTTP client leaks a libuv handle whenever it reuses a connection. libcurl
  * could reuse connections, but would add about 30 libraries to every program that links libparley.
  *
  * All calls must come from the loop's thread. */
@@ -34,9 +36,10 @@ typedef struct client_wire_handler {
     void (*opened)(void *arg, client_wire *wire);                   /* the WebSocket is open */
     void (*came)(void *arg, client_wire *wire, mesh_slice message); /* a complete message arrived */
     void (*ponged)(void *arg, client_wire *wire);                   /* response to client_wire_ping */
-    void (*writable)(void *arg, client_wire *wire);                 /* after client_wire_begin returned NULL */
+    void (*writable)(void *arg, client_wire *wire);                 /* after client_wire_begin has returned NULL */
     void (*answered)(void *arg, client_wire *wire, const client_http_response *answer); /* HTTP response */
-    void (*closed)(void *arg, client_wire *wire, const client_wire_closing *closing);   /* the wire is freed next */
+    /* the wire is freed afterwards */
+    void (*closed)(void *arg, client_wire *wire, const client_wire_closing *closing);
 } client_wire_handler;
 
 /* `loop` and `handler` are borrowed. See client_socket_new for `files`. Returns MESH_IO if libwebsockets cannot be

@@ -6,7 +6,7 @@
 
 #include "client/session.h"
 
-#define LIBPARLEY_CURSOR_SIZE 81 /* includes the NUL; fixed, so that each write replaces the previous one */
+#define LIBPARLEY_CURSOR_SIZE 81 /* includes the NUL; a fixed size lets each write overwrite the last */
 
 typedef struct libparley_cursor {
     client_cursor cursor;
@@ -20,6 +20,6 @@ bool libparley_cursor_parse(const char *text, libparley_cursor *out);
 /* Opens or creates the state file and reads its cursor. An empty file leaves *out unchanged. Returns the descriptor, or
  * -1 with errno set; errno is 0 if the file is not a state file. */
 int libparley_cursor_open(const char *path, libparley_cursor *out);
-bool libparley_cursor_write(int fd, const libparley_cursor *place); /* false sets errno */
+bool libparley_cursor_write(int fd, const libparley_cursor *place); /* on failure, returns false and sets errno */
 
 #endif

@@ -29,7 +29,8 @@ void libparley_error(parley *p, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    /* put_own packs this into a protobuf string, which must be valid UTF-8. A path or a truncated text may not be. */
+    /* put_own sends this text in a protobuf string, which must be valid UTF-8. Repair it, because a path or a truncated
+     * text may be invalid. */
     size_t size = strlen(text);
     p->error[mesh_utf8_repair((const uint8_t *)text, size, size, (uint8_t *)p->error)] = '\0';
 }
@@ -281,8 +282,8 @@ void parley_close(parley *p)
 
 /* ---- events ---- */
 
-/* Writes the position to the state file. commit_position() treats a failure as fatal: the next start would miss
- * nothing, but would receive many duplicates. */
+/* Writes the position to the state file. commit_position() treats a write error as fatal, because a stale position
+ * would cause many duplicates at the next start. */
 static void save(parley *p)
 {
     char now[LIBPARLEY_CURSOR_SIZE];
@@ -386,7 +387,7 @@ static void on_limit(uv_timer_t *limit)
 static void run(parley *p, int timeout_ms)
 {
     if (timeout_ms == 0) {
-        /* One iteration may leave work for the next without making a descriptor readable. */
+        /* Run several iterations, because one may leave work for the next without making a descriptor readable. */
         for (int i = 0; i < ROUNDS_MAX && !p->head && !p->woken; i++) {
             uv_run(&p->loop, UV_RUN_NOWAIT);
             if (uv_backend_timeout(&p->loop) != 0) {

@@ -46,10 +46,10 @@ typedef enum parley_type {
     /* Connection changes. The library reconnects automatically, except after PARLEY_ENDED. */
     PARLEY_ONLINE = 1,  /* connected; user and user_name identify you */
     PARLEY_OFFLINE = 2, /* text is the reason; reported once, however many retries fail */
-    PARLEY_ENDED = 3,   /* final; text and code are the reason. If the token was rejected, call parley_set_token */
+    PARLEY_ENDED = 3,   /* no more retries; see text and code. If the token was rejected, call parley_set_token */
 
     /* Chat events, each delivered once and in order. They set chat, seq, user and time_ms. */
-    PARLEY_MESSAGE = 10, /* text ("" if since deleted or only attachments); `ref` is the message it replies to */
+    PARLEY_MESSAGE = 10, /* text is "" if deleted or only attachments; `ref` is the message it replies to */
     PARLEY_EDITED = 11,  /* message `ref` was changed to text */
     PARLEY_DELETED = 12, /* message `ref` was deleted */
     PARLEY_REACTED = 13, /* the reaction text was added to message `ref`, or removed if `off` is set */
@@ -62,11 +62,11 @@ typedef enum parley_type {
     PARLEY_RULED = 20,   /* a member's role or the permissions of roles changed; see `frame` */
 
     /* Responses. Each request gets exactly one of these, with its ID in `request`. */
-    PARLEY_DONE = 30,    /* success; a sent message is stored as `seq` of `chat`; `more` means another page exists */
-    PARLEY_REFUSED = 31, /* text and code are the reason; a retry would fail, at least until any time given in text */
+    PARLEY_DONE = 30,    /* success; `chat` and `seq` identify a sent message; `more` means another page exists */
+    PARLEY_REFUSED = 31, /* failure; see text and code. A retry fails too, unless text gives a time to wait */
 
     /* Results of parley_chats and parley_history, delivered before their PARLEY_DONE. */
-    PARLEY_CHAT = 40, /* chat; text is its name, seq its last message; user and user_name are a direct chat's peer */
+    PARLEY_CHAT = 40, /* a chat: text is its name, seq its last message, user and user_name the direct chat's peer */
     PARLEY_PAST = 41, /* a history entry; `past` is its type, from PARLEY_MESSAGE to PARLEY_RULED */
 
     /* The device cannot resume from its last position, because it is new or was offline for more than 30 days. The
@@ -117,8 +117,10 @@ typedef struct parley_options { /* only url and token are required; the rest may
 
 /* Creates a handle. Never returns NULL: invalid options are reported as PARLEY_ENDED, like any other failure. */
 parley *parley_open(const parley_options *options);
-/* Closes the handle and discards pending requests. With `state`, the next start redelivers the messages that you were
- * handling when you made those requests. Without it, first wait for the responses that matter. p may be NULL. */
+/* Closes the handle and discards pending requests. p may be NULL.
+ *
+ * If the `state` option is set, the next start redelivers the messages that you were handling when you made those
+ * requests. Otherwise, wait for the responses that matter before closing. */
 void parley_close(parley *p);
 /* Returns a description of the last error, or "" if there was none. It is valid until the next call with p. */
 const char *parley_error(const parley *p);

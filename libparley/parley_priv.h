@@ -17,7 +17,7 @@ typedef struct libparley_item { /* a queued event */
     struct libparley_item *next;
     parley_type type;
     libparley_cursor place; /* inbox position after this event */
-    uint64_t number;        /* its record number in the state file; 0 if it came from the server */
+    uint64_t number;        /* record number in the state file; 0 if the event came from the server */
     size_t size;
     uint8_t frame[]; /* a packed Client__Event */
 } libparley_item;
@@ -38,7 +38,7 @@ struct parley {
     parley_event event;
     libparley_cursor place; /* position after the last event returned to the program */
     uint64_t asked;         /* newest request ID when the current event was returned */
-    libparley_list pending; /* events with pending requests, oldest first; they hold back `kept` */
+    libparley_list pending; /* events with pending requests, oldest first; `kept` cannot pass them */
     libparley_list filed;   /* messages saved in the state file */
     uint64_t filed_number;  /* highest record number in the state file */
     uv_timer_t late_timer;  /* rechecks the oldest event with pending requests */

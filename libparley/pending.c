@@ -214,7 +214,7 @@ static void add_pending(parley *p, uint64_t newest)
     append(&p->pending, entry);
 }
 
-/* Lets the position move past the oldest pending message if it is late, saving it to the state file first. Returns
+/* If the oldest pending message is late, saves it to the state file so that the position can move past it. Returns
  * false if the position must keep waiting. */
 static bool skip_late(parley *p)
 {

@@ -17,7 +17,7 @@
 
 #include "libparley/cursor.h"
 
-#define LIBPARLEY_HELD 128             /* unacknowledged entries before a late message is saved; half of 256 */
+#define LIBPARLEY_HELD 128             /* unacknowledged entries at which late messages are saved; half of 256 */
 #define LIBPARLEY_LATE_MS 30000        /* a message counts as late after being pending this long */
 #define LIBPARLEY_LATE_MAX (16u << 20) /* file size limit; when reached, the position waits for responses */
 
@@ -29,7 +29,7 @@ typedef struct libparley_pending {
     uint64_t first, last;        /* ID range of the requests made while handling the event */
     uint64_t since;              /* when it became pending, in loop time (ms) */
     uint64_t number;             /* its record number in the state file; 0 if none */
-    libparley_cursor place;      /* position after it and after any following events without requests */
+    libparley_cursor place;      /* position after this event and any following ones without requests */
     struct libparley_item *item; /* the message; NULL for other events, or once it is in the file */
 } libparley_pending;
 

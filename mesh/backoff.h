@@ -4,7 +4,8 @@
 
 #include "mesh/num.h"
 
-/* Returns `first` doubled `doublings` times, but at most `max`. No count overflows. Delays must not be negative. */
+/* Returns `first` doubled `doublings` times, but at most `max`. The result does not overflow, however large `doublings`
+ * is. Delays must not be negative. */
 static inline mesh_ms mesh_backoff(mesh_ms first, mesh_ms max, size_t doublings)
 {
     size_t shift = mesh_min(doublings, 62);

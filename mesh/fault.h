@@ -47,7 +47,7 @@ typedef enum mesh_fault {
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* the request's ring epoch is outdated */
     FAULT_NOT_LEADER = 501,
-    FAULT_ASK_ROOM = 502 /* nothing was done; first check the users' chat limits on other shards */
+    FAULT_ASK_ROOM = 502 /* nothing was changed; the router must check chat limits on other shards */
 } mesh_fault;
 
 /* Detail of NOT_LEADER from a store that closed its database because its disk is full. */

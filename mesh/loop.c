@@ -22,7 +22,7 @@
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 
-typedef struct watch { /* on the heap, because libuv uses the handle until its close callback */
+typedef struct watch { /* heap-allocated, because libuv uses the handle until its close callback */
     uv_poll_t poll;
     int fd;
     struct watch *next;
@@ -66,7 +66,7 @@ static void on_signal(int signum)
     int saved = errno;
     atomic_store(&stop.stopping, true);
     ssize_t n = write(stop.pipe[1], "", 1);
-    (void)n; /* a full pipe wakes the loops as well */
+    (void)n; /* if the pipe is full, the loops are woken anyway */
     errno = saved;
 }
 

@@ -9,8 +9,8 @@
 /* Later releases changed how the event pipe is closed, so the workaround must not be applied to them. */
 #define CLOSES_PIPE_TWICE (LWS_LIBRARY_VERSION_NUMBER < 4002000)
 
-/* Only the first context that uses TLS runs the process-wide TLS initialization. A vhost enables TLS by its own
- * options, whatever those of its context are. */
+/* Creates the context. Only the first context that uses TLS runs the process-wide TLS initialization. Later contexts
+ * still get TLS, because a vhost enables it through its own options. */
 static struct lws_context *create_context(struct lws_context_creation_info info)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -66,8 +66,9 @@ mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_
 }
 
 /* Marks the descriptor of wsi as closed. libwebsockets has a getter for that field but no setter, and the layout of
- * struct lws is private. So each int that equals the descriptor is changed, and restored unless the getter shows the
- * change. The search ends at the field, and therefore stays inside the struct. */
+ * struct lws is private. This function therefore searches for the field: it overwrites each int that equals the
+ * descriptor, and restores it if the getter's result does not change. The search stops at the field, so it never leaves
+ * the struct. */
 static void forget_descriptor(struct lws *wsi)
 {
     const int fd = lws_get_socket_fd(wsi);
@@ -92,9 +93,10 @@ void mesh_lws_close(mesh_lws *lws)
     if (lws->context == NULL) {
         return;
     }
-    /* On a foreign loop the first call starts closing the handles, the loop finishes that, and the second call frees
-     * the context. The first call closes the event pipe (unless it is descriptor 0), but leaves the number in its wsi,
-     * where the close callback would find it. */
+    /* On a loop that libwebsockets does not own, lws_context_destroy must be called twice. The first call starts
+     * closing the handles, and the second frees the context once the loop has closed them. The first call also closes
+     * the event pipe (unless it is descriptor 0) but leaves the descriptor in its wsi, so the close callback would
+     * close it again. */
     lws_context_destroy(lws->context);
     if (CLOSES_PIPE_TWICE && lws->event_pipe != NULL && lws_get_socket_fd(lws->event_pipe) > 0) {
         forget_descriptor(lws->event_pipe);

@@ -23,8 +23,9 @@ typedef struct mesh_lws {
     struct lws *event_pipe;      /* private */
 } mesh_lws;
 
-/* Creates a context with one vhost. loop is borrowed. info needs neither the loop nor the options for libuv and
- * explicit vhosts, and must not request a listening port. Errors: MESH_IO if libwebsockets fails to start. */
+/* Creates a context with one vhost. loop is borrowed. This function adds the loop and the options for libuv and
+ * explicit vhosts to `info`, which must not request a listening port. Errors: MESH_IO if libwebsockets fails to
+ * start. */
 MESH_MUST mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_creation_info *info);
 
 /* Closes all connections and frees the context. Runs the loop, so it must not be called from a callback of the loop.

@@ -1,10 +1,12 @@
 /* Origin checks: decides which web pages may connect by comparing their Origin header (RFC 6454, section 7) with the
  * request's host and with the setting edge.origins.
  *
- * Entries of edge.origins are separated by spaces or commas. An entry can be copied from the address bar:
- * https://app.example, with an optional port. Matching ignores the path and letter case. An entry without a scheme
- * matches both schemes, and one without a scheme and port also matches all ports. The entry *.app.example matches all
- * subdomains, * matches every page, and null matches pages without an origin. */
+ * Entries of edge.origins are separated by spaces or commas. Matching ignores the path and letter case, so an entry can
+ * be copied from the address bar.
+ * - https://app.example matches that origin, and may include a port.
+ * - An entry without a scheme matches both http and https. If it also has no port, it matches all ports.
+ * - *.app.example matches all subdomains, and * matches every page.
+ * - null matches pages without an origin. */
 #ifndef MESH_ORIGIN_H
 #define MESH_ORIGIN_H
 

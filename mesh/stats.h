@@ -1,5 +1,5 @@
-/* Metrics of one node, printed in Prometheus text format. An object belongs to one thread. The parameter i is an index
- * into infos, for which the owner defines an enum. */
+/* Metrics of one node, printed in Prometheus text format. Each mesh_stats object belongs to one thread. The parameter
+ * `i` selects a metric by its index in `infos`; the owner defines an enum for these indexes. */
 #ifndef MESH_STATS_H
 #define MESH_STATS_H
 

@@ -6,9 +6,11 @@
  * get, put, remove and touch are O(1) on average; a put that doubles the table is O(items); first, next and take are
  * O(1). The table never shrinks, and uses MESH_TABLE_BYTES per item of capacity.
  *
- * Clients choose IDs and could pick ones that collide (hash flooding), so the hash is SipHash-2-4 with a key that they
- * do not know. czmq's zhashx is not used because it has no such key, and one accidental long chain can make it grow to
- * hundreds of megabytes. Iteration order does not depend on the hash key, so runs are reproducible. */
+ * Clients choose IDs and could pick ones that collide (hash flooding), so the hash is SipHash-2-4 with a secret key.
+ * Iteration order does not depend on that key, so runs are reproducible.
+ *
+ * czmq's zhashx is not used because its hash has no secret key, and one accidental long chain can make it grow to
+ * hundreds of megabytes. */
 #ifndef MESH_TABLE_H
 #define MESH_TABLE_H
 

@@ -186,7 +186,7 @@ static bool walk_field(walk *w, const ProtobufCFieldDescriptor *field, unsigned 
     if (wire_type != expected) {
         return false;
     }
-    /* walk_long counts submessages */
+    /* Submessages are counted in walk_long instead. */
     if (repeated && field->type != PROTOBUF_C_TYPE_MESSAGE && ++w->elements > MESH_WIRE_ELEMENTS) {
         return false;
     }

@@ -20,7 +20,7 @@
 
 #define MESH_WIRE_DEPTH 8                /* maximum nesting depth */
 #define MESH_WIRE_ELEMENTS 8192          /* total submessages, repeated elements and unknown fields per message */
-#define MESH_FRAME_SOFT_MAX (256 * 1024) /* no more messages are added to a frame of this size */
+#define MESH_FRAME_SOFT_MAX (256 * 1024) /* a frame that reaches this size gets no more messages */
 #define MESH_MSG_MAX (1024 * 1024)       /* maximum size of a packed Msg */
 #define MESH_FRAME_MAX (4 * 1024 * 1024) /* a larger frame is malformed */
 

@@ -28,7 +28,7 @@ struct presence_core {
     presence_index *users;
     struct user_list changes;
     struct left_list left;
-    mesh_ms known_at[MESH_SLOTS]; /* from this time, no session means offline; MESH_NEVER if the slot is not owned */
+    mesh_ms known_at[MESH_SLOTS]; /* per slot: when its grace period ends; MESH_NEVER if the slot is not owned */
     mesh_ms called_at;
     mesh_ms tick; /* wheel position; all earlier buckets are empty */
     size_t timed;
@@ -142,7 +142,7 @@ static void update_state(presence_core *core, presence_user *user, mesh_ms now)
     } else if (user->fact == PRESENCE_OPEN) {
         set_state(core, user, PRESENCE_AWAY, now);
     } else if (user->state == PRESENCE_OFFLINE) {
-        return; /* stays offline, even during a new grace period of the slot */
+        return; /* an offline user stays offline, even if the slot's grace period restarts */
     } else if (offline_at(core, user) > now) {
         due = offline_at(core, user);
     } else {
@@ -177,7 +177,7 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
 void presence_core_release(presence_core *core, presence_user *user)
 {
     bool owned = presence_core_owns(core, user);
-    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE; /* or still in the grace period */
+    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE; /* connected or in the grace period */
     if (user->watched != NULL || user->left || (owned && here)) {
         return;
     }

@@ -34,11 +34,11 @@ typedef enum presence_fact { PRESENCE_GONE, PRESENCE_OPEN, PRESENCE_ACTIVE } pre
 typedef struct presence_user {
     presence_item item; /* entry in the index by ID */
     union {
-        LIST_ENTRY(presence_user) timer;    /* while `timed` */
-        TAILQ_ENTRY(presence_user) leaving; /* while `left`; an offline user needs no timer */
+        LIST_ENTRY(presence_user) timer;    /* link in the timer wheel, while `timed` */
+        TAILQ_ENTRY(presence_user) leaving; /* link in the offline queue, while `left`; no timer runs then */
     };
-    TAILQ_ENTRY(presence_user) change; /* while `changed` */
-    struct router_watched *watched;    /* the router's watcher state; NULL if unwatched, so the user may be freed */
+    TAILQ_ENTRY(presence_user) change; /* link in the change queue, while `changed` */
+    struct router_watched *watched;    /* watcher state; NULL if unwatched, so the user may be freed */
     mesh_ms active_at;                 /* last activity; PRESENCE_LONG_AGO if none since connecting */
     mesh_ms gone_at;                   /* time at which the fact became GONE */
     mesh_ms since;                     /* time of the last state change */
@@ -60,7 +60,7 @@ void presence_core_destroy(presence_core **core_p); /* no user may still be watc
 
 /* ---- facts ---- */
 /* Sets the fact for a user. Repeating a fact changes nothing. For OPEN, `at` is the time at which a session was last
- * active, or PRESENCE_LONG_AGO. For GONE, it is the time of the last sign of life from the last session. */
+ * active, or PRESENCE_LONG_AGO. For GONE, `at` is the last time that any session was known to be alive. */
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now);
 /* Applies a ring change: the caller now owns the slots for which `own` is true. Users in other slots become unknown and
  * should be released. Call presence_core_sweep on all users soon afterwards. */
@@ -70,8 +70,10 @@ bool presence_core_owns(const presence_core *core, const presence_user *user);
 /* ---- users ---- */
 presence_user *presence_core_find(const presence_core *core, const char *id);       /* NULL if offline or unknown */
 presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms now); /* adds the user if missing */
-/* Frees a user who is no longer needed, and otherwise does nothing. The user must be offline, unknown or in a slot that
- * is not owned, have no watchers, and not be queued for presence_core_take_left. */
+/* Frees the user if all of these hold, and otherwise does nothing:
+ * - The user is offline, unknown or in a slot that this core does not own.
+ * - The user has no watchers.
+ * - The user is not queued for presence_core_take_left. */
 void presence_core_release(presence_core *core, presence_user *user);
 size_t presence_core_count(const presence_core *core);
 /* Incremental scan: recomputes the state of a batch of users and calls `visit` for each, which may release the user.
@@ -95,9 +97,9 @@ presence_waiting presence_core_waiting(const presence_core *core); /* whether pr
  * presence_core_queue_urgent. */
 presence_user *presence_core_take(presence_core *core, bool hurried);
 void presence_core_queue_urgent(presence_core *core,
-                                presence_user *user); /* queues the user first, even if unchanged */
-/* Dequeues a user who went offline and may still be offline, once per transition, or returns NULL. Users stay allocated
- * while they are in this queue. */
+                                presence_user *user); /* moves the user to the front, even if unchanged */
+/* Dequeues a user who went offline, or returns NULL. Each transition to offline is returned at most once. A user is not
+ * freed while in this queue. */
 presence_user *presence_core_take_left(presence_core *core);
 void presence_core_requeue(presence_core *core, presence_user *user); /* requeues the user at the end */
 

@@ -1,8 +1,8 @@
 /* Compact index of records by ID, for tables with around a million records.
  *
  * A record begins with a presence_item and holds its ID at a fixed offset. Each item costs 8 bytes in the record and 4
- * to 8 in the index, whereas the general-purpose mesh/table.h costs 44 to 88 and preserves order. The index does not
- * own the records. IDs are hashed with the cluster's key, which clients do not know. */
+ * to 8 bytes in the index. The general-purpose mesh/table.h costs 44 to 88 bytes per item, and also preserves order.
+ * The index does not own the records. IDs are hashed with the cluster's key, which clients do not know. */
 #ifndef PRESENCE_INDEX_H
 #define PRESENCE_INDEX_H
 

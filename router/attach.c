@@ -30,7 +30,8 @@ static unsigned count_sessions(const router_user *user, bool verified, router_se
     return n;
 }
 
-/* A store has accepted the token of s. If the user is at the session limit, s replaces the oldest session. */
+/* Marks s as verified, after a store has accepted its token. If the user is at the session limit, s replaces the oldest
+ * session. */
 static void set_verified(const mesh_turn *turn, router_core *core, router_session *s)
 {
     router_session *oldest;
@@ -75,14 +76,15 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
 /* ---- ordering two connections of the same device ----
  *
  * A device numbers its hellos (`attempt`), and the connection with the higher number is newer. If a hello has no
- * number, the socket ages decide.
+ * number, the router compares the ages of the sockets.
  *
- * Socket ages are imprecise: a socket appears younger by the time its attach spent in transit, and both attaches may
- * have been queued while this router was stalled. The router therefore trusts the ages only if they differ widely or if
- * both edges have reported them twice. Otherwise both sessions must attach again, which their clients do not notice. */
+ * Socket ages are imprecise. A socket appears younger by the time that its attach spent in transit, and both attaches
+ * may have been queued while this router was stalled. The router therefore trusts the ages only if they differ widely
+ * or if both edges have reported them twice. Otherwise it makes both sessions attach again, which their clients do not
+ * notice. */
 
-/* Estimates when the socket was opened. Transit delay makes every estimate too late, so the earliest one among the
- * session's attaches is used. */
+/* Estimates when the socket was opened. Transit delay makes each estimate too late, so this returns the earliest
+ * estimate from all of the session's attaches. */
 static mesh_ms opened_at(const router_core *core, const Mesh__Attach *attach, mesh_time now)
 {
     const router_age *known = &core->ages[attach->session % ROUTER_AGES];
@@ -142,8 +144,8 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
  * attach must not evict a session that the same client opened afterwards. Raises *generation above that of every
  * earlier session.
  *
- * Returns MESH_STALE if a later session exists. Returns MESH_AGAIN if an earlier session is still attaching, or if the
- * token of a later session is not verified yet. */
+ * Returns MESH_STALE if a later session is verified, and MESH_AGAIN if a later session is not verified yet. For a
+ * reattach, also returns MESH_AGAIN if an earlier session is still attaching. */
 static mesh_err check_others(const router_core *core, const Mesh__Attach *attach, mesh_ms at, uint64_t *generation)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -162,9 +164,11 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
     return MESH_OK;
 }
 
-/* Enforces one live session per device. check_others has accepted this session, so all others are older. Live sessions
- * are replaced once this one is attached. Attaching sessions are closed at once, but only with a request to retry,
- * because this session's token may turn out to be revoked. If this session is accepted, their retry is rejected. */
+/* Enforces one live session per device by closing the device's other sessions, which check_others has found to be
+ * older. `attaching` selects which ones:
+ * - true: sessions that are still attaching. They are closed at once with FAULT_BUSY, so that they retry in case the
+ *   new session's token is revoked. If the new session is accepted, their retry is rejected.
+ * - false: all other sessions. They are replaced once the new session is attached. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,
                            uint64_t id, bool attaching)
 {
@@ -188,8 +192,8 @@ static void reject(const mesh_turn *turn, router_core *core, mesh_peer from, con
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
-/* Checks whether this is a retry of an attach that is still pending at the store. If so, the pending response is
- * redirected to the retry. A second request would add load to a slow store and invalidate its first response. */
+/* Returns true if this is a retry of an attach that is still pending at the store, and redirects the pending response
+ * to the retry. Sending a second request would add load to a slow store and invalidate the first response. */
 static bool is_repeated(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
@@ -257,7 +261,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     if (!attach->fresh) {
         set_verified(turn, core, s); /* verified by an earlier attach, possibly at another router */
     }
-    s->state_sure_at = turn->now.mono; /* the state head in the response covers updates lost before now */
+    s->state_sure_at = turn->now.mono; /* the response's state head reveals any earlier lost updates */
     send_to_store(turn, core, s, &forward, from);
 }
 

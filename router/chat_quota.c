@@ -120,9 +120,9 @@ static bool all_valid(const Mesh__Room *room)
     return i == room->n_users;
 }
 
-/* Checks whether the store accepted the check. Stores of the previous release do not know these requests and reject
- * them as malformed. That counts as success, so that an upgrade never blocks users; the shard's limits are not enforced
- * meanwhile. */
+/* Returns true if the store accepted the check. Stores of the previous release do not know these requests and reject
+ * them as malformed. Such a rejection counts as success, so that an upgrade never blocks users. That shard's limits are
+ * not enforced until it is upgraded. */
 static bool is_accepted(const Mesh__Msg *response)
 {
     return response->body_case == MESH__MSG__BODY_DONE ||
@@ -130,8 +130,8 @@ static bool is_accepted(const Mesh__Msg *response)
 }
 
 /* Unpacks the request that the chat's store rejected, and sets *open to the users that the error lists. Returns NULL if
- * the request exceeds the limits of mesh/wire.h, which is possible after router/forward.c has added content from a
- * store. */
+ * the request exceeds the limits of mesh/wire.h. That can happen after router/forward.c has copied a forwarded message
+ * into it. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {

@@ -16,9 +16,9 @@
  * members is flagged so that the store responds with FAULT_ASK_ROOM when needed. */
 Mesh__Msg router_chat_quota_mark(const router_core *core, const Mesh__Msg *msg);
 bool router_chat_quota_is_required(const Mesh__Msg *response);
-/* Advances the check after req received FAULT_ASK_ROOM, or after one of this module's own requests (ROUTER_CHAT_QUOTA)
- * received its response. Returns the request to resend to the chat's store, allocated in the turn's arena. Returns NULL
- * if another check is now in flight or the requester has been sent a response. */
+/* Continues the checks. Call it when req fails with FAULT_ASK_ROOM, and when a ROUTER_CHAT_QUOTA request gets its
+ * response. Once all checks have passed, returns the request to resend to the chat's store, allocated in the turn's
+ * arena. Returns NULL if another check is now in flight or the requester has been sent a response. */
 const Mesh__Msg *router_chat_quota_next(const mesh_turn *turn, router_core *core, const router_request *req,
                                         const Mesh__Msg *response);
 

@@ -2,10 +2,10 @@
  *
  * Step 1: the user's store returns the user's chats (ROUTER_CHATS_ROWS).
  *
- * Step 2: the stores of those chats return each chat's name, last entry and unread count. One request per shard is sent
- * in parallel (ROUTER_CHATS_HEADS). A further request, which is never sent (ROUTER_CHATS_LIST), collects the responses
- * and holds the deadline; the per-shard requests refer to it by from_corr. If a shard misses the deadline, its chats
- * are listed with the data from step 1 and marked unavailable. */
+ * Step 2: the stores of those chats return each chat's name, last entry and unread count. The router sends one request
+ * per shard in parallel (ROUTER_CHATS_HEADS). These requests refer by from_corr to a parent request
+ * (ROUTER_CHATS_LIST), which is never sent. The parent collects the responses and holds the deadline. If a shard misses
+ * the deadline, its chats are listed with the data from step 1 and marked unavailable. */
 #include "router/chats.h"
 
 #include <assert.h>
@@ -334,8 +334,8 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     }
     const Mesh__ChatList *got = response->chat_list;
     Mesh__Heads answered = without(turn->arena, asked->heads, got->elsewhere, got->n_elsewhere);
-    Mesh__Heads again = without(turn->arena, asked->heads, answered.chats,
-                                answered.n_chats); /* their slot has moved; query its new shard */
+    Mesh__Heads again =
+        without(turn->arena, asked->heads, answered.chats, answered.n_chats); /* chats that moved to another shard */
     add_summaries(turn, core, list, &answered, filter_requested(turn, core, &answered, got));
     if (again.n_chats > 0) {
         request_heads(turn, core, list, &again);

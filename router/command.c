@@ -9,7 +9,7 @@
 
 typedef struct command {
     mesh_peer from, edge;
-    uint64_t from_corr, corr; /* the operator's ID and ours; 0 if unused */
+    uint64_t from_corr, corr; /* the operator's correlation ID and the router's; 0 if unused */
 } command;
 
 struct router_command {

@@ -32,10 +32,10 @@
 /* Total bytes of pending requests kept for retries. Further requests fail with FAULT_BUSY. */
 #define ROUTER_HELD_BYTES_MAX (64u * 1024 * 1024)
 #define ROUTER_TRY_MS 1000          /* try another store after this long without any response */
-#define ROUTER_LIST_WAIT_MS 1500    /* chat list timeout, capped at half the requester's time */
+#define ROUTER_LIST_WAIT_MS 1500    /* chat list timeout, capped at half the requester's remaining time */
 #define ROUTER_USER_SESSIONS_MAX 20 /* per user; one more, once verified, replaces the oldest */
-#define ROUTER_AGE_ERROR_MS 3000    /* socket ages closer than this must be reported again */
-#define ROUTER_AGES 4096            /* cached socket ages; an evicted one is requested again */
+#define ROUTER_AGE_ERROR_MS 3000    /* socket ages that differ by less are too imprecise to compare */
+#define ROUTER_AGES 4096            /* size of the socket age cache; an evicted age is requested again */
 #define ROUTER_LIVE_TARGETS 1000    /* sessions per Live message; more are split across messages */
 #define ROUTER_CREDIT 256           /* maximum unacknowledged entries per session */
 #define ROUTER_RING_RESEND_MS 500   /* minimum interval for resending the ring to a stale store */

@@ -11,7 +11,7 @@ static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, co
                       Mesh__Delivered *response)
 {
     if (deliver->item == 0) {
-        return; /* the outbox sent it to fill a gap and expects no response */
+        return; /* this Deliver only filled a gap, so the outbox expects no response */
     }
     response->item = deliver->item;
     response->parcel = deliver->parcel;
@@ -132,8 +132,9 @@ void router_fanout_deliver(const mesh_turn *turn, router_core *core, mesh_peer f
         return;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_DELIVERS, 1);
-    /* Only the router that owns a user knows the user's sessions. If this router appended for a user who has moved, the
-     * sessions would not be sent the entry. The retry causes the store to split the delivery again. */
+    /* Only the router that owns a user knows the user's sessions. If a recipient has moved to another router, appending
+     * here would not deliver the entry to that user's sessions. Request a retry, so that the store splits the delivery
+     * among the current owners. */
     if (!owns_all(core, deliver)) {
         retry_later(turn, core, from, deliver);
         return;

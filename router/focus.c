@@ -75,7 +75,8 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
         (read_by->seq == shown->read_seq && read_by->count == shown->read_count)) {
         return;
     }
-    bool news = read_by->count > 0 || read_by->seq == shown->read_seq; /* clients assume 0 for a new message */
+    /* A count of 0 for a new message is not published, because clients assume it. */
+    bool news = read_by->count > 0 || read_by->seq == shown->read_seq;
     shown->read_seq = read_by->seq;
     shown->read_count = read_by->count;
     if (news) {

@@ -1,8 +1,8 @@
-/* Tracks focuses: which sessions have which chats open. This is soft state that the edges resend.
+/* Tracks focuses. A focus records that one session has one chat open. This is soft state that the edges resend.
  *
  * A focus becomes active only after the store confirms that its user is a member of the chat. The confirmation is valid
- * for ROUTER_FOCUS_VALID_MS. When the router forwards a request that removes members, or by which a member leaves, it
- * suspends their focuses until that request has completed and membership has been checked again. */
+ * for ROUTER_FOCUS_VALID_MS. When the router forwards a request to remove members or to leave a chat, it suspends the
+ * focuses of the affected users. They resume after the request has completed and membership has been checked again. */
 #ifndef ROUTER_FOCUS_H
 #define ROUTER_FOCUS_H
 
@@ -11,7 +11,7 @@
 #include "mesh/table.h"
 #include "router/state.h"
 
-#define ROUTER_FOCUS_MAX 1000000     /* across all sessions; further focuses are ignored */
+#define ROUTER_FOCUS_MAX 1000000     /* limit across all sessions; further focuses are ignored */
 #define ROUTER_FOCUS_CHECKS_MAX 64   /* concurrent membership checks; the rest are queued */
 #define ROUTER_FOCUS_VALID_MS 300000 /* membership is checked again after this time */
 #define ROUTER_FOCUS_PAUSE_MS 1000   /* delay after a membership check fails */
@@ -22,7 +22,7 @@ TAILQ_HEAD(router_focus_list, router_focus);
 TAILQ_HEAD(router_open_chat_list, router_open_chat);
 
 typedef enum router_focus_check_state {
-    ROUTER_FOCUS_NONE,   /* the last check is still valid, or a removal is in flight */
+    ROUTER_FOCUS_NONE,   /* no check is needed yet, or a member removal is in flight */
     ROUTER_FOCUS_QUEUED, /* waiting for a membership check */
     ROUTER_FOCUS_ASKED
 } router_focus_check_state;
@@ -34,14 +34,14 @@ struct router_focus { /* one chat that is open in one session */
     router_open_chat *shown;
     mesh_peer edge;
     bool member; /* result of the last membership check */
-    bool silent; /* unanswered message request: no typing indicators in either direction */
+    bool silent; /* a message request is pending, so typing indicators are not exchanged */
     router_focus_check_state ask;
-    unsigned asked;                  /* ASKED: index into router_focuses.asks */
+    unsigned asked;                  /* while ROUTER_FOCUS_ASKED: index into router_focuses.asks */
     mesh_ms until;                   /* if member: time of the next check */
     mesh_ms typing_until;            /* 0 if not typing */
     uint64_t typing_sent, read_sent; /* versions last sent to the session; 0 if none */
     TAILQ_ENTRY(router_focus) of_chat;
-    TAILQ_ENTRY(router_focus) due;    /* link in `queue` if QUEUED, in `good` if NONE and member */
+    TAILQ_ENTRY(router_focus) due;    /* link in `queue` while queued, or in `good` once confirmed */
     TAILQ_ENTRY(router_focus) typing; /* link while typing, ordered by typing_until */
     char user[];
 };
@@ -104,6 +104,6 @@ void router_focus_drop(router_core *core, router_focus *f);            /* the la
 void router_focus_changed(router_core *core, router_open_chat *shown); /* queues the chat for publishing */
 void router_focus_stop_typing(router_core *core, router_focus *f);
 void router_focus_queue(router_core *core, router_focus *f);   /* queues a membership check */
-void router_focus_suspend(router_core *core, router_focus *f); /* suspends it until the next check */
+void router_focus_suspend(router_core *core, router_focus *f); /* suspends the focus until the next check */
 
 #endif

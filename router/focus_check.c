@@ -90,7 +90,7 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
     TAILQ_INSERT_TAIL(&core->focuses->good, f, due);
     if (!f->member) {
         f->member = true;
-        f->shown->typing_version += f->typing_until != 0; /* it started typing before membership was confirmed */
+        f->shown->typing_version += f->typing_until != 0; /* publish typing that began before the confirmation */
         router_focus_changed(core, f->shown);
     }
     router_focus_read_by(core, list->read_by);

@@ -34,7 +34,8 @@ void router_hints_edge_up(router_core *core, mesh_peer edge);
  * frames of this tick are full. */
 Mesh__Hints *router_hints_frame(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t elements);
 
-void router_hints_skip(router_core *core, mesh_peer edge); /* Skips a frame number, so that the edge resubscribes. */
+/* Skips a frame number. The edge then assumes that a frame was lost and resubscribes. */
+void router_hints_skip(router_core *core, mesh_peer edge);
 
 void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg);
 /* Clears the typing indicator of the message's author. */

@@ -1,9 +1,9 @@
 /* Leader discovery and failover: selects the store of each shard that requests are sent to (the target).
  *
- * The target is known to be the leader once it has sent Leading or a response. If it rejects a request, goes down or is
- * unresponsive, the target changes to the leader it suggested, if that store is up, or else to the next store that is
- * up. Requests to the shard are then delayed with exponential backoff from ROUTER_BACKOFF_MIN_MS to
- * ROUTER_BACKOFF_MAX_MS; a response or a Leading resets the backoff.
+ * The target is known to be the leader once it has sent Leading or a response. The target changes if it rejects a
+ * request, goes down or is unresponsive. The new target is the leader that the old one suggested, if that store is up,
+ * and otherwise the next store that is up. Requests to the shard are then delayed with exponential backoff from
+ * ROUTER_BACKOFF_MIN_MS to ROUTER_BACKOFF_MAX_MS. A response or a Leading resets the backoff.
  *
  * Only events of the current target count, so a burst of rejections from one store changes the target once. A shard's
  * only store is always its target. */

@@ -10,7 +10,7 @@
 #include "router/state_feed.h"
 #include "router/upstream.h"
 
-#define LEASE_CORR 1 /* shared by all lease requests: a ring is accepted from any of them */
+#define LEASE_CORR 1 /* all lease requests share this ID, so any of their responses is accepted */
 #define LEASE_SHARD 0
 
 /* Shard 0 maintains the ring and sends it only to routers. Edges and the stores of other shards receive it from the
@@ -46,9 +46,9 @@ static bool owns(const router_core *core, mesh_slot slot)
     return mesh_ring_router(core->ring, slot) == core->self;
 }
 
-/* Closes the sessions whose slot has moved to another router. Edges normally reattach sessions when they see the ring
- * change. However, an edge may receive this ring together with a later one that moves the slot back, and then sees no
- * change. Each session's edge is therefore notified explicitly, after the ring. */
+/* Closes the sessions whose slot has moved to another router, and notifies their edges after sending them the ring.
+ * Edges normally reattach sessions on their own when they see the ring change. However, an edge sees no change if it
+ * receives this ring together with a later one that moves the slot back. */
 static void close_moved(const mesh_turn *turn, router_core *core)
 {
     bool member = mesh_ring_boot(core->ring, core->self) == core->boot;
@@ -74,7 +74,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
     }
     if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) { /* not newer, which is the usual case */
         if (msg->ring->epoch < mesh_ring_epoch(core->ring)) {
-            router_lease_push(turn, core, from); /* the store opened its database after its link came up */
+            router_lease_push(turn, core, from); /* the store missed the ring while opening its database */
         }
         return;
     }
@@ -92,8 +92,8 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
     router_state_feed_mark_loss_all(core, turn->now);
 }
 
-/* Checks whether the oldest pending lease request is ROUTER_TRY_MS old and the store has sent no response of any kind
- * since. */
+/* Returns true if a lease request has been pending for ROUTER_TRY_MS and the store has sent no response of any kind in
+ * that time. */
 static bool is_silent(const router_core *core, mesh_peer store, mesh_time now)
 {
     return core->lease_to == store && core->lease_since < MESH_NEVER && now.mono - core->lease_since >= ROUTER_TRY_MS &&

@@ -6,7 +6,7 @@
 
 #include "mesh/alloc.h"
 
-#define LOOKS_STEP 8  /* `looks` grows by 16 bytes, the granularity of malloc */
+#define LOOKS_STEP 8  /* `looks` grows by 8 entries (16 bytes), the granularity of malloc */
 #define LOOKS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
 
 static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
@@ -294,7 +294,7 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        router_presence_invalidate(core, user); /* watchers who may see only the last-seen time get it from the store */
+        router_presence_invalidate(core, user); /* the store must supply the new last-seen time */
     }
 }
 
@@ -319,7 +319,7 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_subscription next = presence->now[edge];
     next.run++;
-    /* `run` has wrapped: remove the stale subscriptions before reusing the value */
+    /* `run` has wrapped around. Remove the stale subscriptions before its value is reused. */
     if (next.run == presence->swept[edge].run) {
         while (router_presence_sweep(core)) {
         }

@@ -1,12 +1,12 @@
-/* Presence: sends the online status of watched users to the edges of their watchers. This is soft state: after a loss,
+/* Presence: sends the online status of watched users to the edges of their watchers. This is soft state: if it is lost,
  * sessions attach again and edges resubscribe.
  *
  * presence/core.h decides who is online. This module feeds it session activity and publishes changes in the frames of
  * router/hints.h, every ROUTER_PRESENCE_MS or less often under overload. The initial state for a new subscription goes
  * out with the next frame. router/watch.h handles presence visibility.
  *
- * An edge receives only data that at least one of its clients watches and is permitted to see. It receives nothing
- * about a user
+ * An edge receives only data that at least one of its clients watches and is permitted to see. Updates about a user are
+ * suspended:
  * - from the start of a change to the user's visibility until the edge has resubscribed;
  * - while the user's state is unknown, which is different from offline.
  *
@@ -25,14 +25,14 @@
 #define ROUTER_PRESENCE_SWEEP 4000     /* hash chains scanned per turn after an edge loss or ring change */
 #define ROUTER_LAST_SEEN_PER_S 1000    /* last-seen writes per second across all routers; the rest wait */
 
-typedef struct router_subscription { /* one edge's subscription to a user; dominates memory with many edges */
+typedef struct router_subscription { /* one edge's subscription to a user; packed to save memory */
     uint16_t edge : 8;
     uint16_t run : 4; /* generation of the edge's link; stale if it differs from the current one */
     uint16_t may : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
     uint16_t due : 2; /* pending notifications (ROUTER_DUE_*) */
 } router_subscription;
 #define ROUTER_RUNS 16                             /* `run` wraps around at this value */
-enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* send the state; request a resubscribe */
+enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* NOW: send the state. AGAIN: request a resubscribe. */
 
 typedef struct router_status { /* custom status set by the user */
     Mesh__StatusShow show;
@@ -47,13 +47,13 @@ TAILQ_HEAD(router_status_list, router_status);
 typedef struct router_watched {        /* a user with at least one watcher */
     uint64_t version;                  /* version of the cached permissions (presence/permit.h) */
     struct router_permit_query *query; /* watchers waiting for a permission query; NULL if none */
-    router_status *status;             /* NULL if none is set or has_status is false */
+    router_status *status;             /* NULL if the user has no status or has_status is false */
     uint64_t last_seen_ms;             /* rounded wall-clock time; 0 if unknown */
     uint16_t changing;                 /* visibility changes in flight to the store */
     uint16_t n_looks;
     presence_state told : 2;     /* the state last published or queued for publishing */
     bool has_status : 1;         /* `status` is current; stores send it only if a watcher may see it */
-    bool greeted : 1;            /* visibility may have widened since the user was last online */
+    bool greeted : 1;            /* visibility may have widened; resubscribe once the user is online */
     router_subscription looks[]; /* n_looks entries, plus spare capacity */
 } router_watched;
 
@@ -91,8 +91,8 @@ void router_presence_written(router_core *core, const char *user);
 /* ---- subscriptions: called by router/watch.c ---- */
 /* Returns user->watched, creating it if needed. */
 router_watched *router_presence_watch(router_core *core, presence_user *user);
-/* Subscribes an edge to the user with the permissions `may`. If `tell` is set, the state is sent even if the
- * permissions are not new. */
+/* Subscribes an edge to the user with the permissions `may`. The user's state is sent if the edge gains a permission,
+ * or if `tell` is set. Nothing is sent if `may` is 0. */
 void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell);
 /* Reduces an edge's permissions for the user to `may`. If `nobody` is set, removes the subscription. */
 void router_presence_restrict(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool nobody);

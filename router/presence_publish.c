@@ -103,7 +103,7 @@ static bool publish_user(const mesh_turn *turn, router_core *core, presence_user
         router_presence_notify_all(user);
     }
     if (watched->changing > 0 || !presence_core_owns(core->presence->core, user)) {
-        return true; /* router_presence_invalidate will follow, or another router owns the user */
+        return true; /* nothing to publish during a visibility change, or if the user has moved */
     }
     bool all = true;
     for (unsigned i = 0; i < watched->n_looks; i++) {
@@ -197,7 +197,7 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
-    if (req != NULL) { /* otherwise the store keeps the time of the user's last ack */
+    if (req != NULL) { /* on failure, last seen stays at the time of the user's last ack */
         req->held = (uint8_t *)mesh_strdup(user->id);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);

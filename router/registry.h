@@ -35,14 +35,14 @@ typedef struct router_session {
     uint64_t ack_sent;  /* highest ack sent to the store */
     uint64_t pulling;   /* corr of the pending page read, or 0; other pages are ignored */
     bool ack_in_flight; /* an ack is in flight to the store */
-    bool receipts;      /* the user shares delivery receipts, per the last ack or attach */
+    bool receipts;      /* the user shares delivery receipts, as of the last ack or attach */
     bool active;        /* the client reports that it is in active use */
-    bool looked;        /* it has become active, which the next ack reports to the store */
+    bool looked;        /* the session has become active, which the next ack reports */
     bool verified;      /* a store has accepted its token; until then it affects neither presence nor other sessions */
     bool wants_state;
     Mesh__ActivityState activity;
-    mesh_ms active_at;     /* AWAY: when it was last active; PRESENCE_LONG_AGO if never */
-    bool hides_last_seen;  /* saved while syncing, like `name` */
+    mesh_ms active_at;     /* while away: time of last activity; PRESENCE_LONG_AGO if none */
+    bool hides_last_seen;  /* saved while in ROUTER_SYNCING, like `name` */
     uint64_t state_head;   /* highest known position in the user's state feed */
     mesh_ms state_sure_at; /* state updates before this time were delivered, or the edge will reread them */
     char *name;            /* display name, saved while syncing; NULL otherwise */

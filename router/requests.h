@@ -39,7 +39,7 @@ typedef enum router_request_list {
 typedef struct router_request {
     uint64_t corr; /* assigned by this router */
     router_request_kind kind;
-    uint32_t charged; /* the shard whose quota it uses: its initial shard */
+    uint32_t charged; /* the shard whose budget it uses, which is its initial shard */
     uint32_t shard;
     bool bound; /* pinned to `shard`; otherwise each try goes to the current owner of `slot` */
     mesh_slot slot;
@@ -52,8 +52,9 @@ typedef struct router_request {
     bool has_more;    /* chat list: has_more from step 1 */
     /* Context for the response handler, freed with the request:
      * - APPEND: the packed Deliver.
-     * - FORWARD_READ, ROOM: the packed original request.
-     * - CHATS_ROWS: the user's ID. CHATS_LIST: the partial list.
+     * - FORWARD_READ, CHAT_QUOTA: the packed original request.
+     * - CHATS_ROWS: the user's ID.
+     * - CHATS_LIST: the partial list.
      * - FORWARD: the chat that loses members, or the user whose presence visibility changes. */
     uint8_t *held;
     size_t held_size;

@@ -148,7 +148,7 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            router_upstream_replied(core, from, turn->now); /* skipped for DISK_FULL, which followers send too */
+            router_upstream_replied(core, from, turn->now); /* DISK_FULL does not prove leadership */
         }
         finish(turn, core, req, msg);
     }

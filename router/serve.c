@@ -1,7 +1,8 @@
 /* The router's event loop: passes messages between the link and the core.
  *
- * Graceful shutdown goes from RUN to WAIT (inproc only, until the edges have disconnected), then to LEAVE (until the
- * router is out of the ring and has no pending requests). */
+ * A graceful shutdown has two states after RUN:
+ * - WAIT lasts until the edges have disconnected. It applies only with inproc links.
+ * - LEAVE lasts until the router is out of the ring and has no pending requests. */
 #include "router/serve.h"
 
 #include <inttypes.h>

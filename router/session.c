@@ -138,7 +138,7 @@ void router_session_pull(const mesh_turn *turn, router_core *core, router_sessio
         req->session = s->id;
         s->pulling = req->corr;
         mesh_stats_add(core->stats, ROUTER_STAT_PULLS, 1);
-    } /* otherwise the next append or the next scan in router/inbox_heads.c retries */
+    } /* if the request failed, the next append or inbox head scan retries */
 }
 
 void router_session_pull_user(const mesh_turn *turn, router_core *core, const char *user_qid)

@@ -13,9 +13,10 @@ void router_session_synced(const mesh_turn *turn, router_core *core, router_requ
 /* Removes a resyncing session whose chat list failed. */
 void router_session_not_synced(router_core *core, const router_request *req);
 
-/* Announces that entry inbox_seq is in the user's inbox. If have_entry is set, the user's sessions that expect exactly
- * this entry are added to core->targets; the others only raise their head. n is the current number of targets, and the
- * new number is returned. Call router_session_send before offering another entry or pulling. */
+/* Announces that entry inbox_seq is in the user's inbox. If have_entry is set, sessions that expect exactly this entry
+ * are added to core->targets. The user's other sessions only raise their head. `n` is the current number of targets,
+ * and the result is the new number. Call router_session_send before offering another entry or calling
+ * router_session_pull. */
 size_t router_session_offer(router_core *core, const char *user_qid, uint64_t era, uint64_t inbox_seq, bool have_entry,
                             size_t n);
 void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *entry, uint64_t trace,
@@ -28,8 +29,8 @@ void router_session_pull_user(const mesh_turn *turn, router_core *core,
 void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req,
                          const Mesh__Msg *response);
 
-/* Removes the session and cancels its pending attach, if any. If that attach were retried at a new leader, it could
- * take the device away from a session that the same client has opened since. */
+/* Removes the session and cancels its pending attach, if any. Otherwise a retry of that attach at a new leader could
+ * replace a session that the same client has opened since. */
 void router_session_remove(router_core *core, router_session *s);
 void router_session_release(router_core *core, router_session *s);           /* only removes the session */
 void router_session_drop_attach(router_core *core, const router_session *s); /* only cancels the attach */

@@ -74,7 +74,7 @@ struct router_core {
     router_shard_budget *held_bytes; /* bytes of deliveries that wait for an Append response */
     mesh_ms next_lease;
     mesh_peer lease_to;     /* recipient of the last lease request */
-    mesh_ms lease_since;    /* send time of its oldest pending lease request, or MESH_NEVER */
+    mesh_ms lease_since;    /* when the oldest pending lease request was sent, or MESH_NEVER */
     mesh_ms *state_lost_at; /* by shard: when state updates may have been lost (router/state_feed.h) */
     size_t state_shards;
     mesh_ms next_heads;

@@ -4,8 +4,8 @@
 
 #include "router/session.h"
 
-/* Checks whether the update also applies to sessions that do not subscribe to state. For every session, the edge must
- * know whether its user hides the last-seen time and which users are blocked. */
+/* Returns true if the update must also reach sessions that do not subscribe to state. For every session, the edge must
+ * know whether the user hides their last-seen time and whom the user has blocked. */
 static bool is_for_all(const Mesh__StateNews *news)
 {
     size_t i = 0;

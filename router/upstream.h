@@ -5,10 +5,9 @@
 #include "router/state.h"
 
 /* Records a request to the shard that owns msg->key, and sends it under a new corr as soon as the shard has a leader.
- * The request table owns the result.
+ * The request table owns the result. `from` is the requester, or MESH_NO_PEER for the router's own requests.
  *
- * Returns NULL if the request could not be accepted. `from` has then been sent an error, unless it is MESH_NO_PEER,
- * which marks a request of the router itself. */
+ * Returns NULL if the request could not be accepted. The requester, if any, has then been sent an error. */
 router_request *router_upstream_store(const mesh_turn *turn, router_core *core, router_request_kind kind,
                                       const Mesh__Msg *msg, mesh_peer from);
 /* Like router_upstream_store, but always sends to `shard`, regardless of msg->key. */

@@ -217,7 +217,7 @@ void router_watch_edge_down(router_core *core, mesh_peer edge)
         if (viewer->edge != edge) {
             continue;
         }
-        viewer->edge = MESH_NO_PEER; /* its pairs remain until the store responds */
+        viewer->edge = MESH_NO_PEER; /* the viewer's pairs remain until the store responds */
         if (viewer->ready) {
             TAILQ_REMOVE(&all->ready, viewer, due);
             viewer->ready = false;

@@ -215,8 +215,8 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* A bot that greets users through the HTTP API is never online but may have many watchers. To avoid needless load,
-     * their resubscription is deferred until the user comes online. */
+    /* If the user is offline, defer the watchers' resubscription until the user comes online. This avoids needless load
+     * from a bot that writes through the HTTP API, which is never online but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

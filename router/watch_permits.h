@@ -10,7 +10,7 @@
 
 typedef struct router_viewer router_viewer;
 
-typedef struct router_pair { /* one viewer waiting for its permissions on one user */
+typedef struct router_pair { /* one viewer that waits for its permissions on one watched user */
     TAILQ_ENTRY(router_pair) of_user;
     router_viewer *viewer;
     uint8_t place; /* index of the user in the client's list */
@@ -21,7 +21,7 @@ TAILQ_HEAD(router_pair_list, router_pair);
 
 struct router_viewer { /* a Watch that is not fully resolved */
     TAILQ_ENTRY(router_viewer) all;
-    TAILQ_ENTRY(router_viewer) due; /* link while `ready`: it has results that are not sent yet */
+    TAILQ_ENTRY(router_viewer) due; /* link in the list of viewers with unsent results, while `ready` */
     mesh_peer edge;                 /* MESH_NO_PEER if the edge is down */
     bool ready, again;
     uint32_t number;
@@ -37,7 +37,7 @@ typedef struct router_permit_query {      /* the permission query for one watche
     presence_user *user;                  /* NULL if the response is no longer needed */
     struct router_pair_list pairs;
     uint64_t version; /* router_watched.version when the query was sent */
-    unsigned n_asked; /* number of leading pairs in the query; 0 if none is in flight */
+    unsigned n_asked; /* number of leading pairs that the query in flight covers; 0 if none */
     bool queued;
 } router_permit_query;
 

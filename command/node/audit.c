@@ -14,8 +14,8 @@
 #include "mesh/log.h"
 #include "mesh/os_user.h"
 
-/* Opens the log for appending. If root creates it, the directory's owner becomes its owner so that this user can keep
- * writing to it. Symbolic links are not followed, because that user could have planted one. */
+/* Opens the log for appending. If root creates the file, it is given to the directory's owner, who must be able to
+ * write to it later. Symbolic links are not followed, because that user could have planted one. */
 static int open_file(const char *dir, const char *path)
 {
     const int flags = O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC;

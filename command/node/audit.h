@@ -5,8 +5,8 @@
 
 #include <stdbool.h>
 
-/* Appends one record. Call it with result "asked" before making a change, and abort the change if it fails. Returns
- * false after printing an error. */
+/* Appends one record. Call it with result "asked" before making a change, and abort the change if the record cannot be
+ * written. Returns false after printing an error. */
 bool cmd_audit(const char *dir, const char *action, const char *on, const char *result);
 /* Records the outcome after the change: "done" if status is 0, otherwise "failed". Returns status. */
 int cmd_audit_end(const char *dir, const char *action, const char *on, int status);

@@ -56,8 +56,8 @@ static void print_warning(void *arg, const char *what)
     fprintf(stderr, "parley: warning: %s: %s\n", (const char *)arg, what);
 }
 
-/* Returns 1 if a file that the edges need does not exist. A file that is merely unreadable is accepted, because the
- * edges may run as another user. */
+/* Checks a file that the edges need. Returns 1 if it does not exist, and otherwise 0. A file that is merely unreadable
+ * is accepted, because the edges may run as another user. */
 static size_t check_file(const char *conf_path, const char *setting, const char *path)
 {
     bool gone = path[0] != '\0' && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);

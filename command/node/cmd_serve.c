@@ -23,7 +23,7 @@
 #include "mesh/loop.h"
 
 #define START_MS 30000
-/* Short, because clients have no other edge to reconnect to, so staggering disconnects gains nothing. */
+/* The drain time is short: with no other edge to reconnect to, staggering the disconnects gains nothing. */
 #define DRAIN_MS "1000"
 
 typedef struct role_thread {
@@ -170,8 +170,8 @@ static const char *admin_of(const mesh_conf *conf)
     return "";
 }
 
-/* Defaults media.dir to DIR/media if that directory exists. Data directories created by older versions lack it, so file
- * storage stays disabled there until it is configured. */
+/* Defaults media.dir to DIR/media if that directory exists. Older versions did not create it, so their installations
+ * keep file storage disabled until it is configured. */
 static bool default_media_dir(mesh_conf *conf, const char *dir)
 {
     char *media = cmd_data_path(dir, "media");

@@ -20,9 +20,8 @@
 #include "mesh/link/link.h"
 
 #define TOKEN_KEY_BYTES 32
-#define PORTS_ABOVE                                                                                                    \
-    1000 /* Routers and stores listen on loopback ports starting at the client port plus this offset.                  \
-          */
+/* Routers and stores listen on loopback ports starting at the client port plus this offset. */
+#define PORTS_ABOVE 1000
 
 char *cmd_data_path(const char *dir, const char *name)
 {
@@ -134,7 +133,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
-        /* The built-in defaults of these settings are less strict, for the sake of existing installations. */
+        /* New clusters get these stricter values. The built-in defaults stay lenient for existing installations. */
         mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
                              "    token_audience = \"parley\"\n"
                              "    token_require_app_claim = on\n");

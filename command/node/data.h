@@ -32,10 +32,10 @@ bool cmd_data_exists(const char *dir, const char *name);
  * if cluster.conf already exists, or MESH_IO or another error from mesh_file_write. */
 MESH_MUST mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size);
 
-/* Loads a config, which the caller owns. Warns on stderr about environment variables that look like settings but match
- * none. Returns NULL after printing an error. */
+/* Loads a config, which the caller owns. Warns on stderr about environment variables that look like misspelled
+ * settings. Returns NULL after printing an error. */
 mesh_conf *cmd_data_conf(const char *path);
-mesh_conf *cmd_data_conf_of(const char *dir); /* loads dir/cluster.conf in the same way */
+mesh_conf *cmd_data_conf_of(const char *dir); /* like cmd_data_conf, for dir/cluster.conf */
 
 /* Warns on stderr if the file or directory is accessible to all users on this host. Does not change the mode, because
  * the installation may depend on it. */
@@ -55,9 +55,9 @@ char *cmd_data_code(const char *dir, const char *user, const char *name);
 /* Returns the URL at which local programs reach this config's edge. */
 client_url cmd_data_edge(const mesh_conf *conf);
 
-/* Determines the URL that a client connects to. Uses url if it is not NULL. Otherwise uses the address in
- * dir/cluster.conf, or 127.0.0.1:8080 if that file does not exist, and `port` overrides the port unless it is NULL.
- * Returns false after printing an error. */
+/* Determines the URL that a client connects to. Uses `url` if it is not NULL. Otherwise uses the address in
+ * dir/cluster.conf, or 127.0.0.1:8080 if that file does not exist. A non-NULL `port` overrides the port of that
+ * address. Returns false after printing an error. */
 bool cmd_data_target(const char *url, const char *port, const char *dir, client_url *out);
 
 #endif

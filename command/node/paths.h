@@ -9,10 +9,12 @@ bool cmd_paths_web_dir(char *out, size_t size);
 
 /* Resolves the paths in conf, which was loaded from conf_path. Returns false after printing an error.
  *
- * Relative paths are resolved against the config's directory, so that the directory can be moved or copied. They stay
- * relative to the working directory if they come from an environment variable or, for backward compatibility, if the
- * file exists only there. A missing web app is searched for next to the executable, and a missing token key next to the
- * config. */
+ * Relative paths are resolved against the config's directory, so that the directory can be moved or copied. A path
+ * stays relative to the working directory in two cases: it comes from an environment variable, or the file exists only
+ * there (for backward compatibility).
+ *
+ * If the web app is missing, it is looked up next to the executable. If the token key is missing, it is looked up next
+ * to the config. */
 bool cmd_paths_resolve(mesh_conf *conf, const char *conf_path);
 
 /* Returns word, quoted for the shell if necessary. The caller frees it. */

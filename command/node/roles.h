@@ -13,8 +13,8 @@ bool cmd_roles_set_store_path(mesh_conf *conf, const char *dir);
 /* Opens the admin port at address `at` for a process that runs `nodes` nodes. Returns false and logs the reason if the
  * port cannot be opened.
  *
- * If `at` is empty, only a process with an edge gets an admin port: an ephemeral loopback port to which the edge
- * redirects metrics requests. *admin_p is NULL if the process has no admin port. */
+ * If `at` is empty and the process runs an edge, an ephemeral loopback port is used, and the edge redirects metrics
+ * requests to it. If `at` is empty and there is no edge, no port is opened and *admin_p is NULL. */
 bool cmd_roles_admin(const char *at, size_t nodes, bool edge, mesh_admin **admin_p);
 /* Runs node `self` in the calling thread until it stops. Returns an exit status. */
 int cmd_roles_run(mesh_role role, const mesh_conf *conf, mesh_peer self, mesh_admin *admin);

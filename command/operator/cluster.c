@@ -1,9 +1,9 @@
 /* The `parley cluster` operations on a single node or shard: status, drain, transfer-leader, remove-store and
  * add-store.
  *
- * A node's response only says whether it accepted a command; the metrics show whether the command took effect. Each
- * command is retried until they do or until it times out. If a leader fails in the meantime, the new leader receives
- * the command with little delay. */
+ * A node's response only says whether it accepted a command. Each command is therefore retried until the metrics show
+ * that it took effect, or until it times out. If a leader fails in the meantime, a retry soon reaches the new
+ * leader. */
 #include "command/operator/cluster.h"
 
 #include <inttypes.h>

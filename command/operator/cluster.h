@@ -8,7 +8,7 @@
 
 /* Timeouts */
 #define CMD_CLUSTER_DRAIN_MS 40000   /* for a drained node to exit */
-#define CMD_CLUSTER_TRANSFER_MS 5000 /* for a new leader; the old one resumes if the transfer takes over 2 s */
+#define CMD_CLUSTER_TRANSFER_MS 5000 /* for a new leader; the old leader cancels a transfer after 2 s */
 #define CMD_CLUSTER_CHANGE_MS 20000  /* for a store to be removed from its Raft group */
 #define CMD_CLUSTER_JOIN_MS 600000   /* for an added store to catch up and become a voter */
 #define CMD_CLUSTER_SLOT_MS 120000   /* for a slot to arrive in its new shard */
@@ -35,8 +35,8 @@ int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */
 
-/* Selects the slots to move to a shard. If count is 0, selects all slots from first to last. Otherwise selects count
- * slots, each from the shard that has the most slots at that moment. */
+/* Selects the slots to move to a shard. If `count` is 0, selects the range from `first` to `last`. Otherwise selects
+ * `count` slots, each from the shard that has the most slots at that moment. */
 typedef struct cmd_slots {
     mesh_slot first, last;
     unsigned count;
@@ -45,9 +45,9 @@ int cmd_cluster_move(cmd_cluster *c, uint32_t shard, cmd_slots slots);
 /* Returns the next slot to move, or MESH_SLOTS if none is left. */
 unsigned cmd_cluster_next_slot(const cmd_view *view, uint32_t shard, cmd_slots slots);
 
-/* Performs a rolling restart of all nodes. `command` restarts {node} after it has drained; if it is NULL, a service
- * manager such as systemd must do that. green_ms is how long to wait for the cluster to become healthy after each
- * node. */
+/* Performs a rolling restart of all nodes. `command` is the shell command that restarts a drained node, with {node} for
+ * the node's name. If `command` is NULL, a service manager such as systemd must restart the nodes. green_ms is how long
+ * to wait for the cluster to become healthy after each restart. */
 int cmd_cluster_roll(cmd_cluster *c, const char *command, mesh_ms green_ms);
 
 /* Adds a node to dir/cluster.conf and creates its key in dir/keys. On failure, neither change remains. */

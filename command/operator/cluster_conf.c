@@ -90,8 +90,8 @@ static void hint(void *arg, const char *what)
     printf("to do: %s\n", what);
 }
 
-/* Returns true if the draft config can be loaded. Cluster-wide inconsistencies are only printed, because the stores of
- * a new shard are added one at a time. */
+/* Returns true if the draft config can be loaded. Cluster-wide inconsistencies are printed but accepted, because a new
+ * shard is incomplete until all its stores have been added. */
 static bool check(const char *draft)
 {
     mesh_conf *conf = cmd_data_conf(draft);

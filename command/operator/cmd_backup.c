@@ -34,9 +34,9 @@ typedef struct backup_job {
     const mesh_conf *conf; /* borrowed from op */
     const char *dir;
     mesh_peer only;       /* the store given by --from; MESH_NO_PEER for any */
-    store_backup *backup; /* Only the shards with `there` set are copied. */
+    store_backup *backup; /* The backup's manifest. Only shards whose `there` flag is set are copied. */
     const char *const *texts;
-    cmd_view *view; /* built from texts */
+    cmd_view *view; /* built from the last metrics poll */
     backup_state state;
     mesh_ms until; /* deadline of the next chunk */
     size_t shard;  /* the shard being copied */

@@ -18,7 +18,7 @@
 
 typedef struct hook_line { /* status of one webhook, aggregated over all shards or all edges */
     uint64_t ok_ms, chats, failing_ms, next_ms, error_ms, answer_ms;
-    /* number of chats whose events the backend rejects, and since when the oldest has been waiting */
+    /* number of chats whose events the backend rejects, and when the oldest began to wait */
     uint64_t refused, refused_ms;
     bool known, more;
     char error[WHY_MAX + 1], refused_chat[MESH_QID_MAX + 1];

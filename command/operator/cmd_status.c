@@ -1,8 +1,8 @@
 /* `parley status`: prints one line per node with its key metrics, or dumps all metrics.
  *
- * Metrics are fetched over node links (operator.c), through a router in the case of edges. Edges that no router
- * reported are queried over HTTP. All edges share one port, so a random edge responds. The request is repeated until
- * every edge has responded, up to TRIES_PER_EDGE times per edge. */
+ * Metrics are fetched over node links (operator.c). Routers relay the metrics of edges. If no router reports an edge,
+ * the command queries it over HTTP. All edges share one port, so a random edge responds. The HTTP request is therefore
+ * repeated until every edge has responded, up to TRIES_PER_EDGE times per edge. */
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <netinet/in.h>
@@ -117,7 +117,7 @@ static const char *http_body(const mesh_buf *answer)
     return end ? end + 4 : "";
 }
 
-/* Returns the edge that served these metrics, which may also cover other nodes of the same process. */
+/* Returns the edge that served these metrics. The text may also contain metrics of other nodes in its process. */
 static mesh_peer responding_edge(const mesh_conf *conf, const char *text)
 {
     char name[MESH_NODE_NAME_MAX + 1];

@@ -9,7 +9,7 @@
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
 
-#define CMD_OPERATOR_UP_MS 1500 /* A node that has not responded to the handshake by then is considered down. */
+#define CMD_OPERATOR_UP_MS 1500 /* A node that does not complete the handshake within this time is considered down. */
 #define CMD_OPERATOR_POLL_TIMEOUT_MS 1500 /* timeout of a metrics poll */
 #define CMD_OPERATOR_COMMAND_TIMEOUT_MS 3000
 

@@ -60,8 +60,8 @@ static cmd_member_role role_named(const char *name)
     return strcmp(name, "voter") == 0 ? CMD_VOTER : strcmp(name, "standby") == 0 ? CMD_STANDBY : CMD_REMOVED_MEMBER;
 }
 
-/* Compares member roles. A store that rejoins with fresh data is briefly listed twice, as its old and its new replica;
- * the higher-ranked role wins. */
+/* Returns true if `role` ranks above `than`. A store that rejoins with fresh data is briefly listed twice, as its old
+ * and its new replica. The view shows the higher-ranked role. */
 static bool is_better(cmd_member_role role, cmd_member_role than)
 {
     static const int rank[] = { [CMD_NO_MEMBER] = 0, [CMD_STANDBY] = 1, [CMD_REMOVED_MEMBER] = 2, [CMD_VOTER] = 3 };

@@ -38,7 +38,7 @@ struct mesh_admin {
     pthread_mutex_t lock;
     pthread_cond_t answered;
     size_t n;
-    member members[]; /* `expected` elements */
+    member members[]; /* has `expected` elements */
 };
 
 /* ---- called in the nodes' threads ---- */

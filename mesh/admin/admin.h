@@ -4,8 +4,8 @@
  *   GET /health/live   200 if every node's event loop is responsive
  *   GET /health/ready  200 if every node is ready to serve and none is draining
  *
- * libmicrohttpd runs in its own thread, which queries each node's loop and waits up to ADMIN_ANSWER_MS. This detects
- * stuck nodes and avoids reading a node's state from another thread. */
+ * libmicrohttpd runs in its own thread, which asks each node's loop for a report and waits up to ADMIN_ANSWER_MS. This
+ * detects stuck nodes and avoids reading a node's state from another thread. */
 #ifndef MESH_ADMIN_H
 #define MESH_ADMIN_H
 

@@ -382,8 +382,8 @@ static bool value_valid(const mesh_setting *setting, const char *text, int64_t *
     }
 }
 
-/* Users may also separate list items with commas. Converts them to spaces, the only separator that readers of the value
- * handle. */
+/* Replaces the commas in a list with spaces. Users may write either separator, but the code that reads the value
+ * handles only spaces. */
 static void put_spaces(mesh_setting_type type, char *list)
 {
     if (type != MESH_SETTING_TENANTS && type != MESH_SETTING_RANGES && type != MESH_SETTING_WORDS) {

@@ -41,8 +41,8 @@
 #define MESH_NODE_URL_MAX 200
 #define MESH_HINTS_ENDPOINT_MAX 160
 #define MESH_NO_PEER UINT16_MAX
-#define MESH_REPLICAS_MAX 5    /* stores per shard */
-#define MESH_OPERATOR_LINKS 32 /* concurrent commands of one operator to one node */
+#define MESH_REPLICAS_MAX 5    /* maximum stores per shard */
+#define MESH_OPERATOR_LINKS 32 /* maximum concurrent commands from one operator to one node */
 
 /* Identifies a node by its index in the config's node list; see also mesh_conf_peers. Valid only within this process:
  * messages identify nodes by name. */
@@ -110,7 +110,7 @@ typedef struct mesh_hook_conf {
     char tenant[MESH_TENANT_MAX + 1]; /* only this tenant's chats; empty for all tenants */
 } mesh_hook_conf;
 
-#define MESH_TENANTS_MAX 256 /* tenants with their own limits */
+#define MESH_TENANTS_MAX 256 /* maximum number of tenants with their own limits */
 #define MESH_TENANT_UNSET (-1)
 
 typedef enum mesh_tenant_limit {
@@ -158,18 +158,18 @@ uint32_t mesh_conf_checksum(const mesh_conf *conf);
 
 void mesh_conf_dump(const mesh_conf *conf, FILE *to); /* prints every setting with its value and description */
 
-/* Return the value of a setting. `name` is "section.key" and must be a known setting (asserted). */
+/* These return the value of a setting. `name` is "section.key" and must be a known setting (asserted). */
 int64_t mesh_conf_int(const mesh_conf *conf, const char *name);
 const char *mesh_conf_str(const mesh_conf *conf, const char *name);                     /* borrowed */
-MESH_MUST mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *value); /* MESH_MALFORMED */
+MESH_MUST mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *value); /* MESH_MALFORMED if invalid */
 
 /* Returns true if the config file, the environment or mesh_conf_set has set `name`, even to its default value. */
 bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
 const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf);
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant);
 size_t mesh_conf_nodes(const mesh_conf *conf);
-/* Returns the number of peers that a link can have: the nodes, followed by MESH_OPERATOR_LINKS - 1 extra peers per
- * operator. For an extra peer, mesh_conf_node returns its operator. */
+/* Returns the number of peers that a link can have. The nodes come first. They are followed by MESH_OPERATOR_LINKS - 1
+ * extra peers per operator, for concurrent commands. For an extra peer, mesh_conf_node returns its operator. */
 size_t mesh_conf_peers(const mesh_conf *conf);
 const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* peer < mesh_conf_peers(conf) */
 mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name);           /* MESH_NO_PEER if not found */
@@ -193,7 +193,8 @@ MESH_MUST mesh_err mesh_conf_open_local(mesh_conf *conf, const char *dir);
 const char *mesh_role_name(mesh_role role);
 
 /* ---- per-tenant limits (conf_tenants.c) ---- */
-/* Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid tenant name or value; MESH_FULL. */
+/* Sets one limit of a tenant. Errors: MESH_NOT_FOUND for an unknown key; MESH_MALFORMED for an invalid tenant name or
+ * value; MESH_FULL if there are already MESH_TENANTS_MAX tenants. */
 MESH_MUST mesh_err mesh_conf_set_tenant(mesh_conf *conf, const char *tenant, const char *key, const char *value);
 /* Returns the tenant's own limit, or else the global setting. MESH_TENANT_SOCKETS has no global setting and returns
  * MESH_TENANT_UNSET if unset. */
@@ -207,8 +208,9 @@ const char *mesh_conf_tenant_name(const mesh_conf *conf, size_t i);
  * before_default or both set undelivered. */
 MESH_MUST mesh_err mesh_conf_add_hook(mesh_conf *conf, const mesh_hook_conf *hook);
 size_t mesh_conf_webhooks(const mesh_conf *conf);
-const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i);                 /* NULL past the end */
-MESH_MUST mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path); /* Errors: MESH_MALFORMED. */
+const mesh_hook_conf *mesh_conf_hook(const mesh_conf *conf, size_t i); /* NULL past the end */
+/* Sets the secret file path of webhook i. Errors: MESH_MALFORMED. */
+MESH_MUST mesh_err mesh_conf_hook_secret(mesh_conf *conf, size_t i, const char *path);
 const mesh_hook_conf *mesh_conf_moderation_hook(const mesh_conf *conf); /* the moderation webhook, or NULL */
 /* Parses an event list such as "message joined left". Errors: MESH_MALFORMED if the list is empty or has an unknown
  * event; *events_p is then unchanged. */

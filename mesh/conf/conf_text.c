@@ -9,7 +9,7 @@
 #include "mesh/conf/conf_priv.h"
 
 #define INDENT 4u            /* spaces per level */
-#define LINE_MAX_BYTES 1000u /* zconfig reads past the end of the text after a line over 1,024 bytes */
+#define LINE_MAX_BYTES 1000u /* a line over 1,024 bytes makes zconfig read past the end of the text */
 
 static const char blank[] = " \t";
 

@@ -103,7 +103,7 @@ static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
     watch(hints, s);
 }
 
-/* Returns true if there is work that no fd will signal; see `ready` in link.c. */
+/* Returns true if there is pending work that no file descriptor will signal; see `ready` in link.c. */
 static bool ready(void *arg)
 {
     mesh_hint_socket *hints = arg;
@@ -134,7 +134,7 @@ mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, m
         hints->secure = hints->secure || strncmp(hints->sources[i].node->endpoint, "tcp://", 6) == 0;
     }
     if (hints->secure && mesh_link_auth_own(hints->node, &hints->keys) != MESH_OK) {
-        hints->n = 0; /* the link fails for the same reason and reports it */
+        hints->n = 0; /* disable hints; mesh_link_new will report the same error */
     }
     if (loop != NULL) {
         mesh_loop_watch_ready(loop, ready, hints);
@@ -226,7 +226,7 @@ static void publish(mesh_hint_socket *hints, void *socket, const char *edge, mes
     mesh_stats_add(hints->stats, STAT_BYTES, bytes->size);
     int rc = zmq_msg_init_data(&frame, bytes->data, bytes->size, free_frame, NULL);
     assert(rc == 0);
-    do { /* the second part fits if the first did, because libzmq counts whole messages */
+    do { /* libzmq limits whole messages, so the second part fits if the first did */
         n = zmq_msg_send(&frame, socket, ZMQ_DONTWAIT);
     } while (n < 0 && zmq_errno() == EINTR);
     zmq_msg_close(&frame);

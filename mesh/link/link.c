@@ -149,8 +149,8 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now)
     return link->urgent ? now.mono : next;
 }
 
-/* Returns true if there is work that no fd will signal. A send reads the socket's mailbox and may consume the wake-up
- * for a received frame, so the loop checks here before it sleeps. */
+/* Returns true if there is pending work that no file descriptor will signal. Sending on a ZeroMQ socket can consume the
+ * wake-up for a received frame, so the loop calls this before it sleeps. */
 static bool ready(void *arg)
 {
     mesh_link *link = arg;

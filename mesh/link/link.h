@@ -30,8 +30,8 @@
 #define LINK_PING_MS 500
 #define LINK_DEAD_MS 2000
 #define LINK_QUEUE_MAX (64u * 1024 * 1024) /* send queue limit per peer; exceeding it takes the peer down */
-#define LINK_DRAIN_FRAMES 1024             /* frames read per turn and socket; exceeds what ZeroMQ buffers per peer */
-#define LINK_TURN_MS 100                   /* time per turn for non-control frames; at least one frame is handled */
+#define LINK_DRAIN_FRAMES 1024             /* frames read per turn and socket; more than ZeroMQ buffers per peer */
+#define LINK_TURN_MS 100                   /* time budget per turn for non-control frames; at least one is handled */
 
 /* Limit on bytes received from all peers but not yet handled. Reading pauses at this limit. */
 #define LINK_BACKLOG_MAX (64u * 1024 * 1024)

@@ -1,8 +1,8 @@
-/* Authenticates nodes by their CURVE keys. libzmq consults the ZAP handler (ZeroMQ RFC 27), which runs in its own
- * thread, for every connection. link_receive.c then checks each frame against the node name that the handler returned.
+/* Authenticates nodes by their CURVE keys. For every connection, libzmq consults the ZAP handler (ZeroMQ RFC 27), which
+ * runs in its own thread. link_receive.c then checks each frame against the node name that the handler returned.
  *
- * libzmq accepts every key if a listener lacks the handler, the domain or domain enforcement. Every listener is
- * therefore configured by mesh_link_auth_guard, and setup runs a self-test: it connects with a new random key, and
+ * libzmq accepts every key unless the listener has a ZAP handler, a ZAP domain and domain enforcement. Every listener
+ * is therefore configured by mesh_link_auth_guard. Setup also runs a self-test: it connects with a new random key, and
  * startup fails unless that key is rejected. */
 #include "mesh/link/link_auth.h"
 

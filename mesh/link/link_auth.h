@@ -9,7 +9,7 @@
 
 #define MESH_LINK_KEY_SIZE 41           /* z85 text plus NUL */
 #define MESH_LINK_ZAP_DOMAIN "parley"   /* libzmq consults the ZAP handler only if a domain is set */
-#define MESH_LINK_ZAP_ENFORCE_DOMAIN 93 /* ZMQ_ZAP_ENFORCE_DOMAIN: in every build, but only in draft headers */
+#define MESH_LINK_ZAP_ENFORCE_DOMAIN 93 /* ZMQ_ZAP_ENFORCE_DOMAIN, which only draft headers define */
 
 typedef struct mesh_link_keys { /* z85 */
     char public_key[MESH_LINK_KEY_SIZE];

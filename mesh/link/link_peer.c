@@ -44,7 +44,7 @@ void mesh_link_peer_send(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     assert(rc == 0);
     memcpy(zmq_msg_data(&frame), bytes.data, bytes.size);
     mesh_buf_fini(&bytes);
-    if (peer->state == LINK_HELLO) { /* dropped if it cannot be sent now; the next tick sends another hello */
+    if (peer->state == LINK_HELLO) { /* a hello is never queued, because the next tick sends another */
         if (peer->socket != NULL) {
             (void)mesh_link_sock_send(peer->socket, NULL, &frame);
         }
@@ -182,7 +182,8 @@ static bool is_late(const mesh_link_peer *peer, uint64_t boot, uint64_t number)
 static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *by,
                                     uint64_t boot, uint64_t number, mesh_time now)
 {
-    if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) { /* a retried hello, because our response was slow */
+    /* the dialer repeated its hello because our response was slow */
+    if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) {
         mesh_link_peer_send_hello(link, peer);
         return peer;
     }

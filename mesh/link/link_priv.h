@@ -48,7 +48,7 @@ typedef struct mesh_link_peer {
     bool connected;                     /* dialed peers: the handshake is done, so a hello can be sent */
     bool broken;                        /* the connection is lost; the next tick takes the peer down */
     uint64_t boot;                      /* boot ID from the peer's last hello */
-    uint64_t socket_n;                  /* number in the identity; counts the dialer's sockets to this listener */
+    uint64_t socket_n;                  /* last part of the identity; increases with each new dialing socket */
     char rid[LINK_RID_MAX + 1];         /* the dialer's identity (ZeroMQ routing ID) */
     uint64_t old_boots[LINK_OLD_BOOTS]; /* superseded boot IDs, whose hellos are rejected as late */
     unsigned n_old_boots;

@@ -28,7 +28,8 @@ static void handle_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
             mesh_log(MESH_WARN, "key_refused_by", "peer=%s", peer->node->name);
             break;
         case MESH_LINK_DISCONNECTED:
-            /* Also reported for a failed connect. Frames already received are still read, then the tick redials. */
+            /* This event also reports a failed connect. Frames that were already received are still read, and the next
+             * tick redials. */
             peer->broken = true;
             link->urgent = true;
             break;
@@ -101,9 +102,12 @@ static bool node_message(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     }
 }
 
-/* Returns true for the requests, other than commands, that `parley` subcommands send to a store: `backup` copies its
- * rows, `reports` reads abuse reports, `push why` and `push test` query and send notifications, `hooks` reads the
- * webhook backlog, and `user` exports or erases a user's data. */
+/* Returns true for the requests that `parley` subcommands send to a store, apart from operator commands:
+ * - `backup` copies the store's rows.
+ * - `reports` reads abuse reports.
+ * - `push why` and `push test` query and send notifications.
+ * - `hooks` reads the webhook backlog.
+ * - `user` exports or erases a user's data. */
 static bool is_store_request(const mesh_link *link, const Mesh__Msg *msg)
 {
     switch (msg->body_case) {
@@ -180,9 +184,9 @@ static mesh_slice slice_of(zmq_msg_t *frame)
     return (mesh_slice){ zmq_msg_data(frame), zmq_msg_size(frame) };
 }
 
-/* Returns the node that a connection is authenticated as: the owner of its key. A Unix socket connection counts as the
- * operator, because the socket is in a directory of the user who runs the nodes. Returns NULL for inproc, which no
- * other process can reach. */
+/* Returns the name of the node whose key authenticated the connection. A Unix socket connection counts as the operator,
+ * because only the user who runs the nodes can open the socket. Returns NULL for inproc, which no other process can
+ * reach. */
 static const char *user_of(const mesh_link *link, zmq_msg_t *frame)
 {
     if (link->secure) {

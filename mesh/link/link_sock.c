@@ -312,8 +312,8 @@ mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *fra
         return MESH_LINK_SENT;
     }
     if (zmq_errno() == EAGAIN) {
-        /* Space may have become available. ZeroMQ reports that through the socket's mailbox, which the failed send did
-         * not read. */
+        /* Process the socket's mailbox, which the failed send did not do. ZeroMQ reports there that queue space has
+         * become available. */
         (void)mesh_link_sock_readable(socket);
         if (try_send(socket, rid, frame) >= 0) {
             return MESH_LINK_SENT;

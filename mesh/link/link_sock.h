@@ -29,9 +29,9 @@ void *mesh_link_sock_listen(const char *endpoint, const mesh_link_keys *keys);
  * mesh_link_sock_event. Returns NULL on error, with the reason in zmq_errno. */
 void *mesh_link_sock_dial(const char *endpoint, const char *server_key, const char *rid, uint64_t tries,
                           const mesh_link_keys *keys, void **monitor_p);
-/* Sockets for hint_socket.c. `publish` creates an XPUB in manual mode that queues up to hwm frames per subscriber, and
- * otherwise works like `listen`. `subscribe` creates a SUB for topic, including its NUL, and otherwise works like
- * `dial`. */
+/* Sockets for hint_socket.c. mesh_link_sock_publish is like mesh_link_sock_listen, but creates an XPUB in manual mode
+ * that queues up to hwm frames per subscriber. mesh_link_sock_subscribe is like mesh_link_sock_dial, but creates a SUB
+ * for `topic`, including its terminating NUL. */
 void *mesh_link_sock_publish(const char *endpoint, const mesh_link_keys *keys, int hwm);
 void *mesh_link_sock_subscribe(const char *endpoint, const char *server_key, const char *topic, uint64_t tries,
                                const mesh_link_keys *keys, void **monitor_p);

@@ -8,7 +8,7 @@
 
 #define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
-#define PREVIEW_BYTES 256u   /* bytes kept of a body once the list exceeds a limit above */
+#define PREVIEW_BYTES 256u   /* bytes kept of each body once LIST_BYTES or LIST_ELEMENTS is exceeded */
 #define SUMMARY_BYTES 3072u  /* maximum size of a truncated summary; stores send less */
 #define SUMMARY_ELEMENTS 14u /* maximum elements of a truncated summary, excluding pins */
 #define LIST_PINS 5000u      /* A store lists at most 100 chats, with at most 50 pinned messages each. */

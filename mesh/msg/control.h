@@ -1,14 +1,15 @@
-/* Control messages keep the cluster together: hellos, pings, leases, rings, and Raft and replica status messages. They
- * take priority over all other messages on a link, so that a busy node is not mistaken for a dead one.
+/* Control messages are those that the cluster needs to stay available: hellos, pings, leases, rings, and Raft and
+ * replica status messages. They take priority over all other messages on a link, so that a busy node is not mistaken
+ * for a dead one.
  *
  * The sender (mesh/msg/out.c) packs them into separate frames, which are sent first. The receiver
  * (mesh/link/link_receive.c) handles such frames immediately and queues all others. Order is preserved among control
  * messages, and among the other messages.
  *
  * A message must not overtake one that it depends on. A kind may therefore be a control message only if it is safe to
- * handle before anything sent earlier. That is true of all Raft messages, with or without entries. Replica status is
- * included because Raft messages must not overtake it. Responses (including the rejection of a lease) and `leading` are
- * not included, so that they stay in order with each other. */
+ * handle before anything sent earlier. That is true of all Raft messages, with or without entries. Replica status is a
+ * control message because Raft messages must not overtake it. Responses (including the rejection of a lease) and
+ * `leading` are ordinary messages, so that they stay in order with each other. */
 #ifndef MESH_CONTROL_H
 #define MESH_CONTROL_H
 
@@ -18,7 +19,7 @@
 
 typedef enum mesh_control {
     MESH_CONTROL_NONE,
-    MESH_CONTROL_SOME, /* mixed frame, as sent by an earlier release; nothing may overtake it */
+    MESH_CONTROL_SOME, /* mixes both kinds (earlier releases only); nothing may overtake it */
     MESH_CONTROL_ONLY
 } mesh_control;
 

@@ -15,8 +15,8 @@ mesh_out *mesh_out_new(size_t n_peers); /* peers 0..n_peers-1 are node indexes i
 void mesh_out_destroy(mesh_out **out_p);
 
 /* Queues msg for peer, starting a new frame if the current one has reached MESH_FRAME_SOFT_MAX. A message larger than
- * MESH_MSG_MAX, which no receiver would accept, is logged and dropped as if lost in transit. Cores keep their own
- * messages far below that limit, but they also forward messages from other nodes. */
+ * MESH_MSG_MAX is logged and dropped, because no receiver would accept it. Only a message forwarded from another node
+ * can be that large. */
 void mesh_out_put(mesh_out *out, mesh_peer peer, const Mesh__Msg *msg);
 /* Like mesh_out_put, for a message already packed without corr, ttl_ms and term. These three fields are prepended. */
 void mesh_out_put_kept(mesh_out *out, mesh_peer peer, uint64_t corr, uint32_t ttl_ms, uint64_t term, mesh_slice kept);

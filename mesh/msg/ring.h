@@ -23,8 +23,9 @@ void mesh_ring_destroy(mesh_ring **ring_p);
  * range. */
 MESH_MUST mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from);
 uint64_t mesh_ring_epoch(const mesh_ring *ring);
-/* Returns true if epoch is so far ahead of the ring's that it must come from a faulty node. A node that adopted it
- * would reject all genuine rings afterwards. A ring at epoch 0 has no reference and accepts any epoch. */
+/* Returns true if epoch is so far ahead of the ring's epoch that it must come from a faulty node. A node that adopted
+ * such an epoch would reject all genuine rings afterwards. A ring at epoch 0 has nothing to compare with, so it accepts
+ * any epoch. */
 bool mesh_ring_is_epoch_jump(const mesh_ring *ring, uint64_t epoch);
 #define MESH_RING_EPOCH_JUMP_MAX 100000000 /* a ring change adds 1; salvaging shard 0 adds 1,000,000 */
 /* Fills set with the slot map of a new cluster: one range of equal length per shard, allocated from arena. The map

@@ -61,7 +61,7 @@ void talk_chat_destroy(talk_chat **chat_p)
 void talk_chat_set_session(talk_chat *chat, client_session *session)
 {
     chat->session = session;
-    /* Report a pipe as inactive, so that the user's other devices still get push notifications. */
+    /* A piped client reports itself as inactive, so that the user's other devices still get push notifications. */
     client_session_activity(session,
                             chat->conf.tty ? CLIENT__ACTIVITY__ACTIVITY_ACTIVE : CLIENT__ACTIVITY__ACTIVITY_INACTIVE);
 }
@@ -209,7 +209,7 @@ static void on_message(void *arg, const Client__Message *m)
         snprintf(name, sizeof name, "@%s", m->sender);
         talk_chat_name_room(room, name);
         if (chat->conf.tty && !chat->open[0] && strcmp(chat->open_peer, m->sender) == 0) {
-            talk_chat_set_open(chat, room->id); /* The user had already opened this direct chat before it existed. */
+            talk_chat_set_open(chat, room->id); /* This message creates the direct chat that the user opened. */
         }
     }
     bool own = mesh_table_get(chat->own, mesh_table_str(m->client_msg_id)) && strcmp(m->sender, chat->user) == 0;
@@ -468,8 +468,9 @@ const client_handler *talk_chat_handler(void)
     return &handler;
 }
 
-/* Returns true if this pending request must complete before the next input line is processed. On a terminal, plain text
- * only needs the open chat to be known, but a command may depend on the response. */
+/* Returns true if this pending request must complete before the next input line is processed. `command` is true if that
+ * line is a /command, which may depend on the response. On a terminal, plain text waits only until the open chat is
+ * known. */
 static bool blocks_input(const talk_chat *chat, const talk_pending *ask, bool command)
 {
     if (ask->kind == TALK_PENDING_REFRESH) {

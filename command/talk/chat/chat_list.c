@@ -224,7 +224,7 @@ mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now)
         return MESH_NEVER;
     }
     if (chat->asking_again || client_session_state(chat->session) != CLIENT_READY) {
-        return MESH_NEVER; /* The response or the reconnect triggers the next turn. */
+        return MESH_NEVER; /* No timer is needed: the response or the reconnect triggers a turn. */
     }
     if (chat->again_at == 0) {
         chat->again_ms = mesh_backoff_next(TALK_CHAT_BACKOFF_MS, TALK_CHAT_BACKOFF_MAX_MS, chat->again_ms);

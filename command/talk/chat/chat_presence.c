@@ -58,7 +58,7 @@ bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out)
         return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE && person->last_seen_ms == 0) {
-        return false; /* The server also reports this for users whose presence is hidden. */
+        return false; /* Show nothing: users who hide their presence look the same. */
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE) {
         char when[7];

@@ -92,7 +92,8 @@ struct talk_chat {
     mesh_ms types_at;            /* when the typing indicator was last sent */
     char day[TALK_TERM_DAY];     /* date of the last line displayed */
     uint64_t older;              /* pagination cursor for /more: the oldest seq displayed in the open chat */
-    /* last server time received; wall_at is the local time of receipt, or 0 during that turn */
+    /* wall_ms is the last server time received. wall_at is the local time of receipt, or 0 until the next turn sets
+     * it. */
     uint64_t wall_ms;
     mesh_ms wall_at;
     mesh_ms now;             /* time of the last turn */
@@ -163,7 +164,7 @@ void talk_chat_mentions(const char *text, talk_mentions *out);
 /* Records an entry from the inbox and returns true if it should be displayed now. `own` is true if this client sent
  * it. */
 bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own);
-/* These two do the same bookkeeping for the history page that is displayed when a chat is opened. */
+/* These two track the displayed messages for the history page that is shown when a chat is opened. */
 bool talk_unread_is_on_screen(const talk_chat *chat, const talk_room *room, uint64_t seq);
 void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *page);
 /* Returns the most recently active chat with unread messages whose last inbox_seq is below `before`, or NULL. */
@@ -236,7 +237,7 @@ talk_room *talk_chat_find_room(talk_chat *chat, const char *what);
 void talk_chat_set_open(talk_chat *chat, const char *id); /* an empty ID closes the open chat */
 void talk_chat_open(talk_chat *chat, talk_room *room);    /* also prints the chat's heading */
 /* Handles a failure to open a chat. In a pipe, closes the previous chat so that it does not receive lines meant for the
- * new one. In interactive mode it stays open, because the prompt shows the current chat. */
+ * new one. In interactive mode the previous chat stays open, because the prompt shows where lines will go. */
 void talk_chat_open_failed(talk_chat *chat);
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new);
 void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list);

@@ -87,7 +87,7 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     if (!joins || chat->conf.tty) {
         room->high = mesh_max(room->high, last);
     }
-    /* The page covers the gap, because inbox entries are stored in the history first. */
+    /* The page includes any skipped entries, because an entry is in the history before it reaches an inbox. */
     room->gap_low = room->gap_high = 0;
 }
 

@@ -20,7 +20,8 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 
-/* Size of the state file: era, inbox_seq and the last hello's attempt number. It is updated in a single write. */
+/* Size in bytes of the state file, which holds the era, inbox_seq and the last hello's attempt number. The file is
+ * updated in a single write. */
 #define STATE_SIZE 59
 #define ATTEMPT_MAX ((1ull << 53) - 1)
 #define WAITING_MAX 1000 /* Input is paused while this many requests are pending. */
@@ -318,7 +319,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     shell *sh = arg;
     if (!sh->session) {
-        return MESH_NEVER; /* During startup and shutdown the loop only opens and closes handles. */
+        return MESH_NEVER; /* There is nothing to do during startup and shutdown. */
     }
     bool room = client_session_waiting(sh->session) < WAITING_MAX && !sh->eof && sh->in.size < line_max(sh);
     watch_input(sh, room);

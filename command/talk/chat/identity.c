@@ -1,5 +1,6 @@
 /* Chooses the token and device ID of `parley chat`. Each device ID in use is reserved with a file lock, which the
- * kernel releases however the process exits. The lock file's name is a hash, because `who` may be a secret token. */
+ * kernel releases even if the process crashes. The lock file's name is a hash, because the user may be identified by a
+ * secret token. */
 #include "command/talk/chat/identity.h"
 
 #include <errno.h>

@@ -23,7 +23,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     player *p = arg;
     if (!p->replay) {
-        return MESH_NEVER; /* During startup and shutdown the loop only opens and closes handles. */
+        return MESH_NEVER; /* There is nothing to do during startup and shutdown. */
     }
     mesh_ms next = talk_replay_turn(p->replay, now.mono);
     if (talk_replay_done(p->replay) || mesh_loop_stopping()) {

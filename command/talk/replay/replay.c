@@ -173,7 +173,8 @@ static void create_group(talk_replay *r, talk_replay_group *g)
     free(others);
 }
 
-/* Returns true if the user already has this display name. Otherwise requests the change as soon as that is possible. */
+/* Returns true if the user already has this display name. Otherwise returns false, and requests the change once the
+ * user has no line in flight. */
 static bool named(talk_replay *r, talk_replay_person *p, const char *name)
 {
     if (p->profile_id != 0) {

@@ -1,7 +1,7 @@
 /* Renders the input line of `parley chat` as terminal output. line_editor.c calls it after each change.
  *
- * The width of combined characters varies between terminals. When it is uncertain, the cursor is positioned by
- * rewriting the text that precedes it. */
+ * Terminals disagree on the width of combined characters. If a width is uncertain, this module positions the cursor by
+ * rewriting the text before the cursor. */
 #define _XOPEN_SOURCE 700 /* wcwidth */
 #include "command/talk/term/draw.h"
 

@@ -7,9 +7,8 @@
 
 #include "mesh/buf.h"
 
-#define TALK_DRAW_BREAK                                                                                                \
-    '\v' /* marks a line break in the text; drawn as a symbol, since the input stays on one line                       \
-          */
+/* Marks a line break in the text. It is drawn as a symbol, because the input stays on one line. */
+#define TALK_DRAW_BREAK '\v'
 
 typedef struct talk_view { /* all strings are borrowed; the text and the locale are UTF-8 */
     const char *above;     /* status line; "" for none */

@@ -131,7 +131,7 @@ void talk_line_editor_resized(talk_line_editor *edit)
 
 void talk_line_editor_resumed(talk_line_editor *edit)
 {
-    el_set(edit->el, EL_PREP_TERM, 0); /* Otherwise libedit assumes that the terminal is still in its mode. */
+    el_set(edit->el, EL_PREP_TERM, 0); /* Toggle the mode, or libedit assumes that it is still set. */
     el_set(edit->el, EL_PREP_TERM, 1);
     take_ctrl_c(true);
     edit->drawn = (talk_draw){ 0 };
