@@ -160,7 +160,6 @@ export class Cluster {
 
   // Creates and starts a cluster, and waits until it delivers a message. The caller must call stop().
   static async up(options) {
-    // biome-ignore lint/complexity/noThisInStatic: `this` may be the subclass Hosts
     const c = await this.make(options);
     try {
       for (const name of c.names()) c.start(name);

@@ -89,7 +89,6 @@ export function whyNoHosts() {
 export class Hosts extends Cluster {
   static async make(options) {
     removeNetworks((number) => !alive(number));
-    // biome-ignore lint/complexity/noThisInStatic: Cluster.make() would not create a Hosts
     const c = await super.make(options);
     c.cuts = new Map(); // 'from>to' -> number of active cuts
     c.turn = 0;

@@ -13,7 +13,6 @@ let cluster;
 function screenOf(bytes) {
   const rows = [[]];
   let [row, column] = [0, 0];
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: this parses terminal escape sequences
   const tokens = bytes.matchAll(/\x1b\[([\d;?]*)([A-Za-z])|\x1b[=>]|[\r\n]|[\p{M}\u200c\u200d]|(?<=\u200d)\p{L}|./gsu);
   for (const [token, number, command] of tokens) {
     if (command === 'A') row = Math.max(0, row - (Number(number) || 1));
