@@ -6,9 +6,11 @@
  * get, put, remove and touch are O(1) on average; a put that doubles the table is O(items); first, next and take are
  * O(1). The table never shrinks, and uses MESH_TABLE_BYTES per item of capacity.
  *
- * Clients choose IDs and could pick ones that collide (hash flooding), so the hash is SipHash-2-4 with a key that they
- * do not know. czmq's zhashx is not used because it has no such key, and one accidental long chain can make it grow to
- * hundreds of megabytes. Iteration order does not depend on the hash key, so runs are reproducible. */
+ * Clients choose IDs and could pick ones that collide (hash flooding), so the hash is SipHash-2-4 with a secret key.
+ * Iteration order does not depend on that key, so runs are reproducible.
+ *
+ * czmq's zhashx is not used because its hash has no secret key, and one accidental long chain can make it grow to
+ * hundreds of megabytes. */
 #ifndef MESH_TABLE_H
 #define MESH_TABLE_H
 
@@ -47,7 +49,7 @@ void mesh_table_put(mesh_table *table, mesh_slice key, void *item);
 /* Removes and returns the item with this key, or returns NULL if not found. key may point into the item. */
 void *mesh_table_remove(mesh_table *table, mesh_slice key);
 size_t mesh_table_size(const mesh_table *table);
-size_t mesh_table_room(const mesh_table *table); /* capacity in items; for tests */
+size_t mesh_table_capacity(const mesh_table *table); /* capacity in items; for tests */
 
 /* Iterate over the items from oldest to newest, returning NULL at the end. During an iteration:
  * - any item may be removed, and is then not returned;

@@ -186,7 +186,7 @@ static bool walk_field(walk *w, const ProtobufCFieldDescriptor *field, unsigned 
     if (wire_type != expected) {
         return false;
     }
-    /* walk_long counts submessages */
+    /* Submessages are counted in walk_long instead. */
     if (repeated && field->type != PROTOBUF_C_TYPE_MESSAGE && ++w->elements > MESH_WIRE_ELEMENTS) {
         return false;
     }
@@ -248,7 +248,7 @@ static bool walk_message(walk *w, const ProtobufCMessageDescriptor *desc)
 
 static void *arena_alloc(void *arena, size_t size)
 {
-    return mesh_arena_grab(arena, size);
+    return mesh_arena_alloc_uninit(arena, size);
 }
 
 static void arena_free(void *arena, void *p)

@@ -28,7 +28,7 @@ struct presence_core {
     presence_index *users;
     struct user_list changes;
     struct left_list left;
-    mesh_ms known_at[MESH_SLOTS]; /* from this time, no session means offline; MESH_NEVER if the slot is not owned */
+    mesh_ms known_at[MESH_SLOTS]; /* per slot: when its grace period ends; MESH_NEVER if the slot is not owned */
     mesh_ms called_at;
     mesh_ms tick; /* wheel position; all earlier buckets are empty */
     size_t timed;
@@ -115,7 +115,7 @@ static void set_state(presence_core *core, presence_user *user, presence_state s
     }
     user->state = state;
     user->since = since;
-    presence_core_put_back(core, user);
+    presence_core_requeue(core, user);
 }
 
 /* Returns the time at which a user who is GONE becomes offline. */
@@ -142,7 +142,7 @@ static void update_state(presence_core *core, presence_user *user, mesh_ms now)
     } else if (user->fact == PRESENCE_OPEN) {
         set_state(core, user, PRESENCE_AWAY, now);
     } else if (user->state == PRESENCE_OFFLINE) {
-        return; /* stays offline, even during a new grace period of the slot */
+        return; /* an offline user stays offline, even if the slot's grace period restarts */
     } else if (offline_at(core, user) > now) {
         due = offline_at(core, user);
     } else {
@@ -177,7 +177,7 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
 void presence_core_release(presence_core *core, presence_user *user)
 {
     bool owned = presence_core_owns(core, user);
-    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE; /* or still in the grace period */
+    bool here = user->fact != PRESENCE_GONE || user->state > PRESENCE_OFFLINE; /* connected or in the grace period */
     if (user->watched != NULL || user->left || (owned && here)) {
         return;
     }
@@ -280,7 +280,7 @@ mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now)
 presence_waiting presence_core_waiting(const presence_core *core)
 {
     const presence_user *user = TAILQ_FIRST(&core->changes);
-    return user == NULL ? PRESENCE_NOBODY : user->hurried ? PRESENCE_HURRIED : PRESENCE_SOMEBODY;
+    return user == NULL ? PRESENCE_WAITING_NONE : user->hurried ? PRESENCE_WAITING_URGENT : PRESENCE_WAITING_SOME;
 }
 
 presence_user *presence_core_take(presence_core *core, bool hurried)
@@ -303,7 +303,7 @@ presence_user *presence_core_take_left(presence_core *core)
     return user;
 }
 
-void presence_core_put_back(presence_core *core, presence_user *user)
+void presence_core_requeue(presence_core *core, presence_user *user)
 {
     if (!user->changed) {
         user->changed = true;
@@ -311,7 +311,7 @@ void presence_core_put_back(presence_core *core, presence_user *user)
     }
 }
 
-void presence_core_hurry(presence_core *core, presence_user *user)
+void presence_core_queue_urgent(presence_core *core, presence_user *user)
 {
     if (user->changed) {
         TAILQ_REMOVE(&core->changes, user, change);

@@ -79,13 +79,13 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
 /* Returns the earliest time of the device's next notification. */
 static mesh_ms next_allowed_at(const Mesh__PushDevice *device)
 {
-    return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_RING_MS);
+    return (mesh_ms)device->rang_ms + (device->unseen >= PUSH_IGNORED ? PUSH_IGNORED_MS : PUSH_INTERVAL_MS);
 }
 
 push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                                 const push_zone *zone, mesh_ms ttl, mesh_ms wall)
 {
-    if (job->test || job->clear) { /* an operator is waiting for a test, and a clear is silent */
+    if (job->test || job->clear) { /* never defer these: an operator waits for a test job, and a clear job is silent */
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_SENT, "", 0 };
     }
     if (!count->last) {

@@ -72,8 +72,8 @@ static const mesh_stat_info stat_infos[ROUTER_STATS] = {
     [ROUTER_STAT_FOCUSES] = { "parley_router_focuses", "open chats, summed over all sessions", MESH_GAUGE, NULL },
     [ROUTER_STAT_PRESENCE_USERS] = { "parley_router_presence_users", "users who are online or watched", MESH_GAUGE,
                                      NULL },
-    [ROUTER_STAT_PRESENCE_TOLD] = { "parley_router_presence_told_total", "presence updates sent to edges", MESH_COUNTER,
-                                    NULL },
+    [ROUTER_STAT_PRESENCE_UPDATES] = { "parley_router_presence_told_total", "presence updates sent to edges",
+                                       MESH_COUNTER, NULL },
     [ROUTER_STAT_PRESENCE_TICK] = { "parley_router_presence_tick_ms",
                                     "interval between presence updates; above 1000 when the router is overloaded",
                                     MESH_GAUGE, NULL },
@@ -114,7 +114,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->ring = mesh_ring_new(conf->conf);
     core->leaders = router_leaders_new(conf->conf);
     core->requests = router_requests_new(conf->conf, conf->boot);
-    core->held_bytes = router_quota_new(conf->conf, ROUTER_DELIVER_BYTES_MAX);
+    core->held_bytes = router_shard_budget_new(conf->conf, ROUTER_DELIVER_BYTES_MAX);
     core->ages = mesh_alloc(ROUTER_AGES * sizeof *core->ages);
     core->registry =
         router_registry_new(mesh_conf_hash_key(conf->conf), (size_t)mesh_conf_int(conf->conf, "router.sessions_max"));
@@ -153,7 +153,7 @@ void router_core_destroy(router_core **core_p)
         router_hints_free(&core->hints);
         router_leaders_destroy(&core->leaders);
         router_requests_destroy(&core->requests);
-        router_quota_destroy(&core->held_bytes);
+        router_shard_budget_destroy(&core->held_bytes);
         router_registry_destroy(&core->registry);
         free(core->ages);
         free(core->edges);
@@ -411,7 +411,7 @@ bool router_core_in_ring(const router_core *core)
     return mesh_ring_boot(core->ring, core->self) == core->boot;
 }
 
-bool router_core_quiet(const router_core *core, mesh_time now)
+bool router_core_is_drained(const router_core *core, mesh_time now)
 {
     (void)now;
     return core->leaving && !mesh_ring_has(core->ring, core->self) && router_requests_count(core->requests) == 0;

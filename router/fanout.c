@@ -11,7 +11,7 @@ static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, co
                       Mesh__Delivered *response)
 {
     if (deliver->item == 0) {
-        return; /* the outbox sent it to fill a gap and expects no response */
+        return; /* this Deliver only filled a gap, so the outbox expects no response */
     }
     response->item = deliver->item;
     response->parcel = deliver->parcel;
@@ -59,7 +59,7 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
 /* Frees the Deliver that was saved for an Append, and returns its bytes to the quota. */
 static void drop_held(router_core *core, router_request *req)
 {
-    router_quota_release(core->held_bytes, req->charged, req->held_size);
+    router_shard_budget_release(core->held_bytes, req->charged, req->held_size);
     free(req->held);
     req->held = NULL;
     req->held_size = 0;
@@ -108,13 +108,13 @@ static void send_append(const mesh_turn *turn, router_core *core, mesh_peer from
     ask.trace = msg->trace;
     ask.key = append->users[0]->user; /* all users of a Deliver are on the same shard */
     uint32_t shard = mesh_ring_shard_of(core->ring, ask.key);
-    if (!router_quota_acquire(core->held_bytes, shard, packed.size)) {
+    if (!router_shard_budget_acquire(core->held_bytes, shard, packed.size)) {
         retry_later(turn, core, from, msg->deliver);
         return;
     }
     router_request *req = router_upstream_store(turn, core, ROUTER_APPEND, &ask, MESH_NO_PEER);
     if (!req) {
-        router_quota_release(core->held_bytes, shard, packed.size);
+        router_shard_budget_release(core->held_bytes, shard, packed.size);
         retry_later(turn, core, from, msg->deliver);
         return;
     }
@@ -132,8 +132,9 @@ void router_fanout_deliver(const mesh_turn *turn, router_core *core, mesh_peer f
         return;
     }
     mesh_stats_add(core->stats, ROUTER_STAT_DELIVERS, 1);
-    /* Only the router that owns a user knows the user's sessions. If this router appended for a user who has moved, the
-     * sessions would not be sent the entry. The retry causes the store to split the delivery again. */
+    /* Only the router that owns a user knows the user's sessions. If a recipient has moved to another router, appending
+     * here would not deliver the entry to that user's sessions. Request a retry, so that the store splits the delivery
+     * among the current owners. */
     if (!owns_all(core, deliver)) {
         retry_later(turn, core, from, deliver);
         return;

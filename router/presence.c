@@ -6,7 +6,7 @@
 
 #include "mesh/alloc.h"
 
-#define LOOKS_STEP 8  /* `looks` grows by 16 bytes, the granularity of malloc */
+#define LOOKS_STEP 8  /* `looks` grows by 8 entries (16 bytes), the granularity of malloc */
 #define LOOKS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
 
 static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
@@ -128,7 +128,7 @@ static router_subscription *add_subscription(router_core *core, presence_user *u
     return &watched->looks[watched->n_looks++];
 }
 
-void router_presence_look(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell)
+void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell)
 {
     router_subscription *look = find_subscription(core, user->watched, edge);
     if (look == NULL) {
@@ -137,7 +137,7 @@ void router_presence_look(router_core *core, presence_user *user, mesh_peer edge
     if (may != 0 && (tell || (look->may | may) != look->may)) {
         look->may = (look->may | may) & PRESENCE_MAY_ALL;
         look->due |= ROUTER_DUE_NOW;
-        presence_core_hurry(core->presence->core, user);
+        presence_core_queue_urgent(core->presence->core, user);
     }
 }
 
@@ -175,7 +175,7 @@ void router_presence_invalidate(router_core *core, presence_user *user)
         watched->looks[i].may = 0;
         watched->looks[i].due = ROUTER_DUE_AGAIN;
     }
-    presence_core_hurry(core->presence->core, user);
+    presence_core_queue_urgent(core->presence->core, user);
 }
 
 /* ---- custom status ---- */
@@ -230,7 +230,7 @@ void router_presence_end_statuses(router_core *core)
         presence_user *user = status->user;
         drop_status(core, user->watched);
         router_presence_notify_all(user);
-        presence_core_hurry(core->presence->core, user);
+        presence_core_queue_urgent(core->presence->core, user);
     }
 }
 
@@ -294,7 +294,7 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        router_presence_invalidate(core, user); /* watchers who may see only the last-seen time get it from the store */
+        router_presence_invalidate(core, user); /* the store must supply the new last-seen time */
     }
 }
 
@@ -319,7 +319,7 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_subscription next = presence->now[edge];
     next.run++;
-    /* `run` has wrapped: remove the stale subscriptions before reusing the value */
+    /* `run` has wrapped around. Remove the stale subscriptions before its value is reused. */
     if (next.run == presence->swept[edge].run) {
         while (router_presence_sweep(core)) {
         }
@@ -349,7 +349,7 @@ static void clean(void *arg, presence_user *user)
         }
     }
     if (due != 0 && !user->hurried) {
-        presence_core_hurry(core->presence->core, user);
+        presence_core_queue_urgent(core->presence->core, user);
     }
     router_presence_release_unused(core, user);
 }

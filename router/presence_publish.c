@@ -46,7 +46,7 @@ static Mesh__PersonNow *person_now(const mesh_turn *turn, const router_core *cor
                                    unsigned may)
 {
     const router_watched *watched = user->watched;
-    Mesh__PersonNow *now = mesh_arena_grab(turn->arena, sizeof *now);
+    Mesh__PersonNow *now = mesh_arena_alloc_uninit(turn->arena, sizeof *now);
     mesh__person_now__init(now);
     now->user = mesh_arena_strdup(turn->arena, user->id);
     if ((may & PRESENCE_MAY_ONLINE) != 0) {
@@ -80,7 +80,7 @@ static bool publish_state(const mesh_turn *turn, router_core *core, const presen
     Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1);
     if (frame != NULL) {
         frame->people[frame->n_people++] = person_now(turn, core, user, look->may);
-        mesh_stats_add(core->stats, ROUTER_STAT_PRESENCE_TOLD, 1);
+        mesh_stats_add(core->stats, ROUTER_STAT_PRESENCE_UPDATES, 1);
     }
     return frame != NULL;
 }
@@ -103,7 +103,7 @@ static bool publish_user(const mesh_turn *turn, router_core *core, presence_user
         router_presence_notify_all(user);
     }
     if (watched->changing > 0 || !presence_core_owns(core->presence->core, user)) {
-        return true; /* router_presence_invalidate will follow, or another router owns the user */
+        return true; /* nothing to publish during a visibility change, or if the user has moved */
     }
     bool all = true;
     for (unsigned i = 0; i < watched->n_looks; i++) {
@@ -134,7 +134,7 @@ static void publish_changes(const mesh_turn *turn, router_core *core, bool hurri
         if (user->watched == NULL) {
             presence_core_release(people, user);
         } else if (!publish_user(turn, core, user)) {
-            presence_core_put_back(people, user);
+            presence_core_requeue(people, user);
             if (full == user) {
                 return;
             }
@@ -169,9 +169,9 @@ mesh_ms router_presence_next(const router_core *core)
         return core->now.mono;
     }
     switch (presence_core_waiting(core->presence->core)) {
-    case PRESENCE_NOBODY:
+    case PRESENCE_WAITING_NONE:
         return MESH_NEVER;
-    case PRESENCE_HURRIED:
+    case PRESENCE_WAITING_URGENT:
         return core->now.mono;
     default:
         return core->presence->next_tick;
@@ -197,7 +197,7 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
-    if (req != NULL) { /* otherwise the store keeps the time of the user's last ack */
+    if (req != NULL) { /* on failure, last seen stays at the time of the user's last ack */
         req->held = (uint8_t *)mesh_strdup(user->id);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);

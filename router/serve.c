@@ -1,7 +1,8 @@
 /* The router's event loop: passes messages between the link and the core.
  *
- * Graceful shutdown goes from RUN to WAIT (inproc only, until the edges have disconnected), then to LEAVE (until the
- * router is out of the ring and has no pending requests). */
+ * A graceful shutdown has two states after RUN:
+ * - WAIT lasts until the edges have disconnected. It applies only with inproc links.
+ * - LEAVE lasts until the router is out of the ring and has no pending requests. */
 #include "router/serve.h"
 
 #include <inttypes.h>
@@ -58,13 +59,14 @@ static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_sli
         return;
     }
     if (msg->body_case == MESH__MSG__BODY_OPERATE) {
-        if (router_command_take(s->commands, from, msg, s->out)) {
+        if (router_command_handle(s->commands, from, msg, s->out)) {
             mesh_log(MESH_INFO, "drained_by", "operator=%s", mesh_conf_node(s->conf, from)->name);
             mesh_loop_stop_all();
         }
         return;
     }
-    if (mesh_conf_node(s->conf, from)->role == MESH_EDGE && router_command_answer(s->commands, from, msg, s->out)) {
+    if (mesh_conf_node(s->conf, from)->role == MESH_EDGE &&
+        router_command_relay_response(s->commands, from, msg, s->out)) {
         return;
     }
     router_core_message(s->core, from, msg, packed, now, s->out);
@@ -152,7 +154,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (s->state != SERVE_RUN) {
         next = mesh_earlier(next, s->stop_at);
     }
-    if (s->state == SERVE_LEAVE && (router_core_quiet(s->core, now) || now.mono >= s->stop_at)) {
+    if (s->state == SERVE_LEAVE && (router_core_is_drained(s->core, now) || now.mono >= s->stop_at)) {
         mesh_loop_stop(s->loop);
         next = MESH_NEVER;
     }
@@ -195,7 +197,7 @@ int router_serve_run(const mesh_conf *conf, mesh_peer self, mesh_admin *admin)
         mesh_admin_join(admin, &node);
         mesh_loop_run(s.loop);
         mesh_admin_leave(admin, s.loop);
-        mesh_log(MESH_INFO, "router_stopped", "quiet=%d", router_core_quiet(s.core, mesh_clock_now()));
+        mesh_log(MESH_INFO, "router_stopped", "quiet=%d", router_core_is_drained(s.core, mesh_clock_now()));
     } else {
         mesh_log(MESH_ERROR, "router_not_started", "error=%s", mesh_err_name(err));
     }

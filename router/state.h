@@ -10,9 +10,9 @@
 #include "mesh/num.h"
 #include "router/core.h"
 #include "router/leaders.h"
-#include "router/quota.h"
 #include "router/registry.h"
 #include "router/requests.h"
+#include "router/shard_budget.h"
 
 typedef enum router_stat {
     ROUTER_STAT_FORWARDED,
@@ -39,7 +39,7 @@ typedef enum router_stat {
     ROUTER_STAT_HINTS,
     ROUTER_STAT_FOCUSES,
     ROUTER_STAT_PRESENCE_USERS,
-    ROUTER_STAT_PRESENCE_TOLD,
+    ROUTER_STAT_PRESENCE_UPDATES,
     ROUTER_STAT_PRESENCE_TICK,
     ROUTER_STAT_PERMITS,
     ROUTER_STAT_LAST_SEEN,
@@ -71,10 +71,10 @@ struct router_core {
     mesh_ms ring_at;        /* when the current ring arrived */
     mesh_ms *ring_sent_at;  /* by peer: when the ring was last resent to a stale store */
     bool leaving;
-    router_quota *held_bytes; /* bytes of deliveries that wait for an Append response */
+    router_shard_budget *held_bytes; /* bytes of deliveries that wait for an Append response */
     mesh_ms next_lease;
     mesh_peer lease_to;     /* recipient of the last lease request */
-    mesh_ms lease_since;    /* send time of its oldest pending lease request, or MESH_NEVER */
+    mesh_ms lease_since;    /* when the oldest pending lease request was sent, or MESH_NEVER */
     mesh_ms *state_lost_at; /* by shard: when state updates may have been lost (router/state_feed.h) */
     size_t state_shards;
     mesh_ms next_heads;

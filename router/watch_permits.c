@@ -85,7 +85,7 @@ static bool send_query(const mesh_turn *turn, router_core *core, router_permit_q
     }
     Mesh__Permit permit = MESH__PERMIT__INIT;
     permit.user = query->user->id;
-    permit.watchers = mesh_arena_grab(turn->arena, ROUTER_WATCH_MAX * sizeof *permit.watchers);
+    permit.watchers = mesh_arena_alloc_uninit(turn->arena, ROUTER_WATCH_MAX * sizeof *permit.watchers);
     for (router_pair *p = TAILQ_FIRST(&query->pairs); p != NULL && permit.n_watchers < ROUTER_WATCH_MAX;
          p = TAILQ_NEXT(p, of_user)) {
         permit.watchers[permit.n_watchers++] = p->viewer->name;
@@ -111,7 +111,7 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
         return MESH_NEVER;
     }
     struct router_watches *all = core->presence->watches;
-    while (all->n_asks < ROUTER_WATCH_ASKS && turn->now.mono >= all->pause_until && !TAILQ_EMPTY(&all->queue)) {
+    while (all->n_asks < ROUTER_WATCH_QUERIES_MAX && turn->now.mono >= all->pause_until && !TAILQ_EMPTY(&all->queue)) {
         if (!send_query(turn, core, TAILQ_FIRST(&all->queue))) {
             all->pause_until = turn->now.mono + ROUTER_WATCH_PAUSE_MS;
         }
@@ -215,8 +215,8 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* A bot that greets users through the HTTP API is never online but may have many watchers. To avoid needless load,
-     * their resubscription is deferred until the user comes online. */
+    /* If the user is offline, defer the watchers' resubscription until the user comes online. This avoids needless load
+     * from a bot that writes through the HTTP API, which is never online but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

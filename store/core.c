@@ -26,7 +26,7 @@
 #include "store/apply/slot.h"
 #include "store/core_state.h"
 
-#define TRIM_EVERY 64         /* attempt log compaction each time this many more entries become removable */
+#define TRIM_EVERY 64         /* try to compact the log whenever this many more entries can be removed */
 #define HANDOVER_EVERY_MS 500 /* retry interval of the leadership transfer during shutdown */
 
 /* ---- links ---- */
@@ -37,7 +37,7 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
     uint64_t boot = core->up[peer];
     core->up[peer] = 0;
     store_group_down(core->group, peer);
-    store_leader_forget(core, peer);
+    store_leader_cancel_peer(core, peer);
     if (mesh_conf_node(core->conf, peer)->role == MESH_ROUTER) {
         store_outbox_down(core->outbox, peer);
         store_slot_move_down(core->slot_move, peer);
@@ -89,9 +89,9 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* With a short trail, waiting a second for the regular flush is too long. Another replica, possibly the next
-     * leader, would have compacted further by then, and a replica that fetched a snapshot from this one would need a
-     * second snapshot from that one. */
+    /* Flush early if the log already exceeds its trail (the bytes retained for lagging replicas). The regular flush can
+     * take a second, and other replicas would compact their logs further meanwhile. A replica that fetched a snapshot
+     * from this one would then need a second snapshot if one of the others became the leader. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_want(core->kv, core->sample_ticket);
     }
@@ -208,7 +208,7 @@ static mesh_ms turn_consensus(store_core *core)
 
 mesh_ms store_core_turn(store_core *core, mesh_time now, mesh_out *out)
 {
-    if (store_core_error(core) != MESH_OK || core->verdict != STORE_GO_ON) {
+    if (store_core_error(core) != MESH_OK || core->verdict != STORE_CONTINUE) {
         return MESH_NEVER;
     }
     core->now = now;
@@ -264,7 +264,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->done_since = MESH_NEVER;
     core->reads_end = &core->reads;
     core->group = store_group_new(core->conf, core->self, conf->lost);
-    core->retain = store_retain_new(core->conf, core->self);
+    core->retain = store_log_retention_new(core->conf, core->self);
     core->forget_ms = mesh_conf_int(core->conf, "store.forget_s") * 1000;
     return core;
 }
@@ -286,7 +286,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         uint64_t seed = mesh_rand_next(&core->rand);
         core->pusher = store_pusher_new(core->fsm, seed);
         core->hooks = store_webhooks_new(core->fsm, ~seed);
-        core->expiry = store_expiry_new(core->fsm, now);
+        core->expiry = store_retention_scan_new(core->fsm, now);
         core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring) : NULL;
         err = begin_or_wait(core, why, why_size);
     }
@@ -326,12 +326,12 @@ void store_core_destroy(store_core **core_p)
     }
     store_transfer_destroy(&core->transfer);
     store_group_destroy(&core->group);
-    store_retain_destroy(&core->retain);
+    store_log_retention_destroy(&core->retain);
     store_outbox_destroy(&core->outbox);
     store_slot_move_destroy(&core->slot_move);
     store_pusher_destroy(&core->pusher);
     store_webhooks_destroy(&core->hooks);
-    store_expiry_destroy(&core->expiry);
+    store_retention_scan_destroy(&core->expiry);
     store_leases_destroy(&core->leases);
     store_fsm_destroy(&core->fsm);
     store_batch_destroy(&core->batch);

@@ -25,7 +25,7 @@ static void log_hooks(store_core *core)
     core->hooks_logged = level;
 }
 
-void store_core_hook_answer(store_core *core, mesh_peer from, const Mesh__Msg *msg)
+void store_core_webhooks_response(store_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     store_webhooks_answered(core->hooks, from, msg->corr, msg->hook_answer, core->now);
 }
@@ -42,7 +42,7 @@ mesh_ms store_core_webhooks_turn(store_core *core)
 {
     mesh_slice packed;
     log_hooks(core);
-    /* A delivery must be recorded or it would be sent again, so send none while writes are not possible. */
+    /* A delivery that is not recorded would be sent again, so send none while writes are not possible. */
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }

@@ -32,7 +32,7 @@ void store_leader_log(store_core *core, const Mesh__Msg *msg)
     store_batch_put(core->batch, (store_waiter){ MESH_NO_PEER, 0, MESH_NEVER, 0 }, mesh_buf_slice(&core->scratch));
 }
 
-void store_leader_log_nothing(store_core *core)
+void store_leader_log_noop(store_core *core)
 {
     Mesh__OutboxDone nothing = MESH__OUTBOX_DONE__INIT;
     MESH_MSG(msg, OUTBOX_DONE, outbox_done, &nothing);
@@ -115,9 +115,9 @@ static bool reads_unstamped(const store_core *core)
     return r != NULL;
 }
 
-void store_leader_forget(store_core *core, mesh_peer peer)
+void store_leader_cancel_peer(store_core *core, mesh_peer peer)
 {
-    store_batch_forget(core->batch, peer);
+    store_batch_cancel_peer(core->batch, peer);
     for (store_read_waiting *r = core->reads; r != NULL; r = r->next) {
         r->from = r->from == peer ? MESH_NO_PEER : r->from;
     }
@@ -165,8 +165,8 @@ static void reset(store_core *core)
     core->pusher = store_pusher_new(core->fsm, seed);
     store_webhooks_destroy(&core->hooks);
     core->hooks = store_webhooks_new(core->fsm, ~seed);
-    store_expiry_destroy(&core->expiry);
-    core->expiry = store_expiry_new(core->fsm, core->now);
+    store_retention_scan_destroy(&core->expiry);
+    core->expiry = store_retention_scan_new(core->fsm, core->now);
     if (core->leases != NULL) {
         store_leases_destroy(&core->leases);
         core->leases = store_leases_new(core->conf, core->fsm->ring);
@@ -198,7 +198,7 @@ static void log_opening(store_core *core)
 {
     core->opening_sent = true;
     if (core->fsm->era != 0) {
-        store_leader_log_nothing(core);
+        store_leader_log_noop(core);
         return;
     }
     Mesh__Genesis genesis = MESH__GENESIS__INIT;
@@ -215,7 +215,7 @@ static void become_ready(store_core *core)
     core->ready = true;
     core->error = store_outbox_start(core->outbox);
     store_slot_move_applied(core->slot_move); /* resume a move that an earlier leader started */
-    store_pusher_sweep(core->pusher);
+    store_pusher_scan(core->pusher);
     store_webhooks_scan(core->hooks);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i] != 0 && mesh_conf_node(core->conf, (mesh_peer)i)->role == MESH_ROUTER && core->out != NULL) {
@@ -245,7 +245,7 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
         store_slot_move_applied(core->slot_move);
     }
     if (msg->body_case == MESH__MSG__BODY_EXPIRE || msg->body_case == MESH__MSG__BODY_TICK) {
-        store_expiry_applied(core->expiry);
+        store_retention_scan_applied(core->expiry);
     }
     if (msg->body_case == MESH__MSG__BODY_PUSH_FATES) {
         store_pusher_applied(core->pusher, msg->push_fates, core->now);
@@ -264,14 +264,14 @@ static void applied_own(store_core *core, uint64_t index)
     if (!core->ready) {
         become_ready(core); /* loads the outbox from its rows, including any row of this entry */
     } else {
-        store_outbox_owe(core->outbox, index, core->now, core->out);
+        store_outbox_enqueue(core->outbox, index, core->now, core->out);
     }
-    store_core_watchers(core, MESH_NO_PEER); /* inboxes are written after all responses, and may add notifications */
-    store_core_news(core);
+    store_core_watchers(core, MESH_NO_PEER); /* inbox appends may have added visibility changes */
+    store_core_send_state_updates(core);
     store_pusher_noted(core->pusher, core->now);
     store_webhooks_noted(core->hooks);
     if (core->fsm->slots_changed) {
-        store_pusher_sweep(core->pusher);
+        store_pusher_scan(core->pusher);
         store_webhooks_scan(core->hooks);
         store_outbox_slots(core->outbox);
     }
@@ -366,7 +366,7 @@ static mesh_ms log_expired(store_core *core)
         return MESH_NEVER;
     }
     mesh_arena_reset(core->arena);
-    mesh_ms next = store_expiry_turn(core->expiry, core->now, core->arena, &msg);
+    mesh_ms next = store_retention_scan_turn(core->expiry, core->now, core->arena, &msg);
     if (msg.body_case != MESH__MSG__BODY__NOT_SET) {
         store_leader_log(core, &msg);
     }
@@ -394,16 +394,17 @@ static void log_done(store_core *core)
     core->done_since = store_outbox_done(core->outbox) > 0 ? core->now.mono : MESH_NEVER;
 }
 
-/* Drops requests that timed out in the batch, and returns true if there is still an entry to submit. Such a request
- * would cost a commit although its sender is no longer waiting. It is not stored, so it can be retried safely. */
+/* Drops requests that timed out while in the batch, and returns true if there is still an entry to submit. Committing
+ * them would be wasted work, because their senders are no longer waiting. A dropped request is not stored, so it can be
+ * retried safely. */
 static bool has_open_entry(store_core *core)
 {
     mesh_stats_add(core->stats, STORE_M_GIVEN_UP, store_batch_expire(core->batch, core->now.mono));
     return store_batch_waits(core->batch);
 }
 
-/* Returns true if another entry can be submitted. Committed entries that are not applied yet also count, or they would
- * accumulate. */
+/* Returns true if another entry can be submitted. Entries that are committed but not applied yet also count toward the
+ * limit, or they would accumulate. */
 static bool can_submit(const store_core *core)
 {
     uint64_t open = store_consensus_last_index(core->cons) - store_consensus_done(core->cons);
@@ -416,13 +417,13 @@ static void submit(store_core *core)
         return;
     }
     if (!has_open_entry(core) && reads_unstamped(core)) {
-        store_leader_log_nothing(core);
+        store_leader_log_noop(core);
     }
     while (can_submit(core) && has_open_entry(core)) {
         uint64_t index;
         mesh_slice payload = store_batch_submit(core->batch, core->now.wall);
         if (store_consensus_submit(core->cons, payload, core->now, &index) != MESH_OK) {
-            store_batch_recall(core->batch); /* leadership is being transferred; these are rejected when it ends */
+            store_batch_recall(core->batch); /* leadership is being transferred; the requests fail afterwards */
             break;
         }
         stamp_reads(core, index);

@@ -23,7 +23,7 @@
 #include "mesh/loop.h"
 
 #define START_MS 30000
-/* Short, because clients have no other edge to reconnect to, so staggering disconnects gains nothing. */
+/* The drain time is short: with no other edge to reconnect to, staggering the disconnects gains nothing. */
 #define DRAIN_MS "1000"
 
 typedef struct role_thread {
@@ -149,8 +149,8 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, co
         print_banner(dir, &edge, program);
         await_stop();
     }
+    int code = up || (started == n && mesh_loop_stopping()) ? 0 : 1; /* a signal may interrupt the self-check */
     mesh_loop_stop_all();
-    int code = up ? 0 : 1;
     for (size_t i = 0; i < started; i++) {
         pthread_join(threads[i].thread, NULL);
         code = threads[i].code ? threads[i].code : code;
@@ -170,8 +170,8 @@ static const char *admin_of(const mesh_conf *conf)
     return "";
 }
 
-/* Defaults media.dir to DIR/media if that directory exists. Data directories created by older versions lack it, so file
- * storage stays disabled there until it is configured. */
+/* Defaults media.dir to DIR/media if that directory exists. Older versions did not create it, so their installations
+ * keep file storage disabled until it is configured. */
 static bool default_media_dir(mesh_conf *conf, const char *dir)
 {
     char *media = cmd_data_path(dir, "media");
@@ -194,7 +194,7 @@ static bool make_data(const char *dir, int port)
     bool ok = mesh_conf_set(conf, "edge.port", number) == MESH_OK && port_is_free(conf);
     mesh_conf_destroy(&conf);
     char *media = cmd_data_path(dir, "media");
-    if (ok && (cmd_data_make(&plan, why, sizeof why) != MESH_OK || mesh_file_make_dirs(media) != MESH_OK)) {
+    if (ok && (cmd_data_create(&plan, why, sizeof why) != MESH_OK || mesh_file_make_dirs(media) != MESH_OK)) {
         cmd_args_fail("%s", why[0] != '\0' ? why : strerror(errno));
         ok = false;
     }
@@ -211,7 +211,7 @@ static mesh_conf *prepare(const char *dir, int64_t port)
     mesh_conf *conf = cmd_data_conf_of(dir);
     char number[24];
     snprintf(number, sizeof number, "%lld", (long long)port);
-    bool ok = conf && cmd_roles_place(conf, dir) && default_media_dir(conf, dir) &&
+    bool ok = conf && cmd_roles_set_store_path(conf, dir) && default_media_dir(conf, dir) &&
               mesh_conf_set(conf, "edge.drain_ms", DRAIN_MS) == MESH_OK &&
               /* Do not share the port with another process. */
               mesh_conf_set(conf, "edge.reuse_port", "0") == MESH_OK &&

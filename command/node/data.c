@@ -20,9 +20,8 @@
 #include "mesh/link/link.h"
 
 #define TOKEN_KEY_BYTES 32
-#define PORTS_ABOVE                                                                                                    \
-    1000 /* Routers and stores listen on loopback ports starting at the client port plus this offset.                  \
-          */
+/* Routers and stores listen on loopback ports starting at the client port plus this offset. */
+#define PORTS_ABOVE 1000
 
 char *cmd_data_path(const char *dir, const char *name)
 {
@@ -134,7 +133,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
-        /* The built-in defaults of these settings are less strict, for the sake of existing installations. */
+        /* New clusters get these stricter values. The built-in defaults stay lenient for existing installations. */
         mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
                              "    token_audience = \"parley\"\n"
                              "    token_require_app_claim = on\n");
@@ -148,7 +147,7 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     return err;
 }
 
-mesh_err cmd_data_make(const cmd_data_plan *plan, char *why, size_t why_size)
+mesh_err cmd_data_create(const cmd_data_plan *plan, char *why, size_t why_size)
 {
     char *conf_path = cmd_data_path(plan->dir, "cluster.conf");
     char *keys = cmd_data_path(plan->dir, "keys");
@@ -193,7 +192,7 @@ static void warn(void *arg, const char *what)
 void cmd_data_warn_open(const char *path)
 {
     unsigned mode;
-    if (mesh_file_is_open(path, &mode)) {
+    if (mesh_file_is_world_accessible(path, &mode)) {
         fprintf(stderr, "parley: warning: %s is accessible to all users on this host (mode %04o); run chmod o-rwx %s\n",
                 path, mode, path);
     }

@@ -34,9 +34,9 @@ typedef struct backup_job {
     const mesh_conf *conf; /* borrowed from op */
     const char *dir;
     mesh_peer only;       /* the store given by --from; MESH_NO_PEER for any */
-    store_backup *backup; /* Only the shards with `there` set are copied. */
+    store_backup *backup; /* The backup's manifest. Only shards whose `there` flag is set are copied. */
     const char *const *texts;
-    cmd_view *view; /* built from texts */
+    cmd_view *view; /* built from the last metrics poll */
     backup_state state;
     mesh_ms until; /* deadline of the next chunk */
     size_t shard;  /* the shard being copied */
@@ -140,7 +140,7 @@ static void end_shard(backup_job *c, mesh_err err, mesh_time now)
 static void on_message(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out)
 {
     backup_job *c = arg;
-    if (c->fetch != NULL && store_fetch_takes(c->fetch, msg)) {
+    if (c->fetch != NULL && store_fetch_handles(c->fetch, msg)) {
         store_fetch_message(c->fetch, from, msg, now, out);
     }
 }
@@ -181,7 +181,7 @@ static void wait_for_leaders(backup_job *c)
 {
     mesh_ms end = mesh_clock_now().mono + LEADER_MS;
     for (bool waits = false;; waits = true) {
-        c->texts = cmd_operator_look(c->op);
+        c->texts = cmd_operator_poll(c->op);
         cmd_view_destroy(&c->view);
         c->view = cmd_view_new(c->conf, c->texts);
         if (can_begin(c) || mesh_clock_now().mono >= end || mesh_loop_stopping()) {

@@ -61,14 +61,14 @@ static int run(const char *what, const char *dir, char *user, const char *to)
     Mesh__Revoke all = MESH__REVOKE__INIT;
     bool erases = strcmp(what, "erase") == 0;
     all.user = user;
-    /* Revoking closes the user's sessions, which stores cannot do. */
+    /* Revoke the tokens first to close the user's sessions, which an erasure alone does not do. */
     if (erases && cmd_revoke_tokens(dir, &all) != 0) {
         return 1;
     }
     if (!cmd_cluster_open(&u.cluster, dir)) {
         return 1;
     }
-    cmd_cluster_look(&u.cluster);
+    cmd_cluster_poll(&u.cluster);
     u.corr = (uint64_t)mesh_clock_now().wall << 8;
     int status = erases ? erase(&u, user) : cmd_user_export(&u, user, to);
     cmd_cluster_close(&u.cluster);

@@ -27,7 +27,8 @@ static Client__Send send_of(const Client__OldMessage *old)
     return send;
 }
 
-/* Validates old and fills in `to`. Returns NULL on success; otherwise returns the error message and sets *fault. */
+/* Validates the imported message `old` and converts it into `to`. Returns NULL on success; otherwise returns the error
+ * message and sets *fault. */
 static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMessage *old, Mesh__Send *to,
                            mesh_fault *fault)
 {
@@ -38,7 +39,7 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
     to->chat = chat;
     to->user_name = old->as_name;
     if (to->user == NULL) {
-        return "as: " EDGE_ID_IS;
+        return "as: " EDGE_INVALID_ID;
     }
     if (!own && (ctx->session->rights & EDGE_RIGHT_AS) == 0) {
         *fault = FAULT_DENIED;

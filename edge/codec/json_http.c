@@ -6,6 +6,7 @@
 
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
+#include "mesh/percent.h"
 
 #define TYPE_MAX 31
 #define UNKNOWN "unknown request type; see /v1/openapi.json"
@@ -68,31 +69,11 @@ static mesh_err put_body(mesh_slice body, mesh_buf *out, edge_json_error *error)
 
 /* ---- fields in the query string (application/x-www-form-urlencoded) ---- */
 
-static int hex_value(uint8_t c)
-{
-    return isdigit(c) ? c - '0' : isxdigit(c) ? tolower(c) - 'a' + 10 : -1;
-}
-
 /* Percent-decodes s into arena. Returns NULL for an invalid escape or a NUL. */
 static char *unescape(mesh_slice s, mesh_arena *arena)
 {
     char *text = mesh_arena_alloc(arena, s.size + 1);
-    size_t n = 0;
-    for (size_t i = 0; i < s.size; i++) {
-        int c = s.data[i] == '+' ? ' ' : s.data[i];
-        if (c == '%') {
-            int high = i + 2 < s.size ? hex_value(s.data[i + 1]) : -1;
-            int low = i + 2 < s.size ? hex_value(s.data[i + 2]) : -1;
-            c = high < 0 || low < 0 ? 0 : high * 16 + low;
-            i += 2;
-        }
-        if (c == 0) {
-            return NULL;
-        }
-        text[n++] = (char)c;
-    }
-    text[n] = '\0';
-    return text;
+    return mesh_percent_decode(s, MESH_PERCENT_FORM, text, s.size + 1) ? text : NULL;
 }
 
 /* Appends a query value as JSON of the field's type. */
@@ -163,8 +144,8 @@ static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena,
     return err;
 }
 
-mesh_err edge_json_call(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
-                        Client__Request **request_p, edge_json_as *as, edge_json_error *error)
+mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_slice body, mesh_arena *arena,
+                              Client__Request **request_p, edge_json_as *as, edge_json_error *error)
 {
     char name[TYPE_MAX + 1];
     if (!copy_type(type, name)) {
@@ -188,7 +169,7 @@ mesh_err edge_json_call(mesh_slice type, bool get, mesh_slice query, mesh_slice 
     return err;
 }
 
-const char *edge_json_about(const Client__Request *request)
+const char *edge_json_target_id(const Client__Request *request)
 {
     static const char *const names[] = { "chat", "to", "user" };
     const ProtobufCFieldDescriptor *member =
@@ -210,7 +191,7 @@ const char *edge_json_about(const Client__Request *request)
 }
 
 /* protobuf-c points every absent string field at protobuf_c_empty_string. */
-bool edge_json_names_empty(const char *text)
+bool edge_json_is_explicit_empty(const char *text)
 {
     return text[0] == '\0' && text != protobuf_c_empty_string;
 }

@@ -5,8 +5,8 @@
 
 #include "mesh/num.h"
 
-/* Checks that CR and LF occur only as a pair from body->framing up to end. llhttp 8.1 accepts some bare ones, and a
- * proxy could then disagree with it on where the request ends. */
+/* Checks that the bytes from body->framing up to `end` contain no bare CR or LF. llhttp 8.1 accepts some, so it could
+ * disagree with a proxy about where the request ends. */
 static bool check_framing(edge_http_body *body, const char *end)
 {
     for (; body->framing < end; body->framing++) {
@@ -91,7 +91,7 @@ static mesh_err take_chunks(edge_http_body *body, mesh_slice bytes, size_t *used
     }
 }
 
-mesh_err edge_http_body_take(edge_http_body *body, mesh_slice bytes, size_t *used_p)
+mesh_err edge_http_body_consume(edge_http_body *body, mesh_slice bytes, size_t *used_p)
 {
     if (bytes.size == 0) {
         return MESH_AGAIN;

@@ -18,10 +18,10 @@
 #include "edge/session/http_types.h"
 #include "edge/upstream/pending.h"
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/fault.h"
 #include "mesh/log.h"
 #include "mesh/msg/content_check.h"
-#include "mesh/num.h"
 
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to)
 {
@@ -105,7 +105,8 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* A router treats a repeated attach as the pending one, which may carry the previous token. */
+    /* While an earlier attach is pending, the router treats this one as a repeat, so the store may check only the
+     * previous token. In that case token_new stays set. */
     s->token_new = s->token_new && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
@@ -128,7 +129,7 @@ static void put_rates(const edge_core *core, const edge_session *s, Client__Limi
     limits->rate = (uint32_t)core->rate;
     limits->burst = (uint32_t)core->burst;
     limits->new_chats = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_CHATS);
-    limits->invitations = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_PEOPLE);
+    limits->invitations = (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_INVITATIONS);
     limits->lookups = directory ? (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_LOOKUPS) : 0;
     limits->upload_mib = core->media != NULL ? (uint32_t)edge_daily_quota_limit(s, MESH_TENANT_UPLOADS) : 0;
     limits->requests = EDGE_REQUESTS_MAX;
@@ -276,16 +277,18 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         return;
     }
     if (fault == FAULT_DISK_FULL && !s->attached_once && !s->disk_full_sent) {
-        s->disk_full_sent = true; /* explain the delay once; `welcome` follows when there is disk space */
+        s->disk_full_sent = true; /* report the delay only once; `welcome` follows when there is disk space */
         edge_session_error(turn, core, s, s->hello_id, FAULT_DISK_FULL, NULL);
     }
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACH_RETRIES, 1);
-    if (fault == FAULT_NONE) { /* timed out, so EDGE_ATTACH_MS have already passed */
+    if (fault == FAULT_NONE) { /* a timeout has already waited EDGE_ATTACH_MS, so retry at once */
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         return;
     }
-    mesh_ms pause = EDGE_ATTACH_RETRY_MS << (s->attach_retry < 5 ? s->attach_retry++ : 5);
-    pause = mesh_earlier(pause, EDGE_ATTACH_MS);
+    mesh_ms pause = mesh_backoff(EDGE_ATTACH_RETRY_MS, EDGE_ATTACH_MS, s->attach_retry);
+    if (s->attach_retry < UINT8_MAX) {
+        s->attach_retry++;
+    }
     retry_in(turn, core, s, pause / 2 + (mesh_ms)mesh_rand_below(&core->rand, (uint64_t)pause));
 }
 
@@ -323,7 +326,7 @@ void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
             continue;
         }
         s->router = MESH_NO_PEER;
-        /* A starved session attaches again too: a revocation reaches only the sessions that a router knows. */
+        /* Re-attach starved sessions too, because a revocation reaches only the sessions that a router knows about. */
         if (s->attach_state == EDGE_ATTACH_SENT || s->attach_state == EDGE_ATTACH_DONE ||
             s->attach_state == EDGE_ATTACH_STARVED) {
             retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);

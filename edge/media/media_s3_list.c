@@ -47,7 +47,7 @@ static size_t decode(const char *text, size_t size, char **to)
     return (size_t)(end + 1 - number);
 }
 
-/* The last name is the cursor for the next page, so the names of unrelated objects must be decoded exactly too. */
+/* Decodes the names of unrelated objects exactly too, because the last name is the cursor for the next page. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     static const char begin[] = "<Key>", end[] = "</Key>";
@@ -74,7 +74,7 @@ bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
     return true;
 }
 
-bool edge_media_s3_list_goes_on(mesh_slice xml)
+bool edge_media_s3_list_is_truncated(mesh_slice xml)
 {
     return find(xml, "<IsTruncated>true</IsTruncated>") != NULL;
 }
@@ -135,15 +135,15 @@ static const char *after(const char *text, const char *word)
     return strncmp(text, word, n) == 0 ? text + n : NULL;
 }
 
-/* Checks for one of our suffixes. Other applications also use hashes as names, such as
- * "d41d8cd98f00b204e9800998ecf8427e.png". */
+/* Returns true for a suffix that parley uses. The suffix matters because other applications also name objects with hex
+ * digits, such as "d41d8cd98f00b204e9800998ecf8427e.png". */
 static bool is_end(const char *end)
 {
     return *end == '\0' || after(end, ".sent.") != NULL || after(end, ".refused.") != NULL ||
            after(end, ".named.") != NULL || after(end, ".gone.") != NULL;
 }
 
-bool edge_media_s3_list_add(edge_media_facts *file, const char *name)
+bool edge_media_s3_list_add(edge_media_metadata *file, const char *name)
 {
     char id[EDGE_MEDIA_ID + 1];
     const char *rest;

@@ -17,7 +17,7 @@
 #include "mesh/log.h"
 #include "mesh/stats.h"
 
-#define HANDSHAKE_ROUNDS_MAX 16 /* each moves up to 17 KiB, and clients accept chains of up to 100 KiB */
+#define HANDSHAKE_ROUNDS_MAX 16 /* a round moves up to 17 KiB, and clients accept chains of up to 100 KiB */
 
 enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
 
@@ -161,8 +161,8 @@ static mesh_err read_key(SSL_CTX *context, const char *path, edge_tls_problem *p
                            : "the file must contain a complete PEM private key without a passphrase");
 }
 
-/* Runs a handshake in memory. Loading compares only the public keys, so it accepts a damaged private key, and also key
- * types that no enabled cipher suite can use. */
+/* Tests the certificate and key with an in-memory handshake. Loading alone compares only the public keys, so it accepts
+ * a damaged private key, or a key type that no enabled cipher suite can use. */
 static bool completes_handshake(SSL_CTX *context)
 {
     SSL_CTX *client_context = SSL_CTX_new(TLS_client_method());
@@ -237,7 +237,7 @@ void edge_tls_reload(edge_tls *tls)
 {
     tls->retry_at = MESH_NEVER;
     if (load(tls) != MESH_OK) {
-        tls->retry_at = mesh_clock_now().mono + EDGE_TLS_AGAIN_MS;
+        tls->retry_at = mesh_clock_now().mono + EDGE_TLS_RETRY_MS;
         mesh_log(MESH_ERROR, "tls_certificate_kept", "reason=%s", "see the previous log line");
     }
 }
@@ -248,7 +248,7 @@ mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now)
         if (have_changed(tls) || now >= tls->retry_at) {
             edge_tls_reload(tls);
         }
-        tls->check_at = now + EDGE_TLS_LOOK_MS;
+        tls->check_at = now + EDGE_TLS_CHECK_MS;
     }
     return tls->check_at;
 }

@@ -19,8 +19,8 @@
 
 #define EDGE_TLS_FILES 3          /* descriptors per client: its socket and the socket pair */
 #define EDGE_TLS_SPARE_FILES 2000 /* descriptors reserved for closed connections that are still flushing */
-#define EDGE_TLS_LOOK_MS 10000    /* interval between checks for changed certificate files */
-#define EDGE_TLS_AGAIN_MS 60000   /* retry interval after a failed load, which may have been transient */
+#define EDGE_TLS_CHECK_MS 10000   /* interval between checks for changed certificate files */
+#define EDGE_TLS_RETRY_MS 60000   /* retry interval after a failed load, which may have been transient */
 
 typedef struct edge_tls edge_tls;
 
@@ -46,8 +46,9 @@ void edge_tls_destroy(edge_tls **tls_p);
  * descriptors run out; the caller then still owns fd. */
 MESH_MUST mesh_err edge_tls_accept(edge_tls *tls, int fd, unsigned how, int *plain_p);
 
-/* Reloads the certificate for new connections; existing connections are not affected. Keeps the old certificate, and
- * logs why, if the new one is unusable, or is outside its validity period while the old one is still valid. */
+/* Reloads the certificate for new connections; existing connections are not affected. If the new certificate is
+ * unusable, this keeps the old one and logs the reason. It does the same if the new one is outside its validity period
+ * while the old one is still valid. */
 void edge_tls_reload(edge_tls *tls);
 /* Reloads the certificate if its files changed. Returns the next deadline. */
 mesh_ms edge_tls_tick(edge_tls *tls, mesh_ms now);

@@ -52,7 +52,7 @@ static void deliver_batch(const mesh_turn *turn, edge_core *core)
     }
 }
 
-/* Queues the list of typing users. It omits this session's own typing, but not that of the user's other devices. */
+/* Queues the list of users who are typing. The session's own user is listed only when typing on another device. */
 static void put_typing(const mesh_turn *turn, edge_core *core, edge_focus *f, const Mesh__TypingNow *now)
 {
     Client__TypingNow typing = CLIENT__TYPING_NOW__INIT;
@@ -148,7 +148,7 @@ void edge_hints_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
 static void schedule_resubscribe(const mesh_turn *turn, edge_hint_source *from)
 {
     if (from->resubscribe_at == MESH_NEVER) {
-        from->resubscribe_at = mesh_later(turn->now.mono, from->resubscribed_at + EDGE_HINTS_AGAIN_MS);
+        from->resubscribe_at = mesh_later(turn->now.mono, from->resubscribed_at + EDGE_HINTS_RESUBSCRIBE_MS);
     }
 }
 

@@ -4,7 +4,7 @@
  *              resulting mesh request and sends it to a router.
  *  Responses:  core/response.c finds the pending request and calls its on_response callback, or converts the
  *              response to a client event. session/session.c queues the event.
- *  Delivery:   core/core_mesh.c passes pushed entries to inbox/delivery.c, and hints to presence/hints.c.
+ *  Delivery:   core/core_mesh.c passes pushed entries to inbox/delivery.c, and hints to edge/presence/hints.c.
  *  Timers:     session/timer_wheel.c finds the sessions that are due, and core/session_timeout.c handles them. */
 #ifndef EDGE_CORE_STATE_H
 #define EDGE_CORE_STATE_H
@@ -31,7 +31,7 @@ struct edge_core {
     const struct edge_media *media; /* NULL if file storage is disabled */
     mesh_time media_clock;          /* clock for file timestamps; if wall is 0, the edge's clock is used */
     mesh_buf named;                 /* queue of edge_media_named: attachments to mark as in use */
-    mesh_buf file_use_results;      /* queue of edge_media_told: results of file usage queries */
+    mesh_buf file_use_results;      /* queue of edge_media_use_result: results of file usage queries */
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;
     edge_api_keys api_keys;
@@ -64,13 +64,13 @@ struct edge_core {
     edge_hint_source *hint_sources;             /* state of each router's hint stream, by peer */
     uint64_t last_corr;
     bool draining;
-    void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* edge_session_cleanup_closed */
+    void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* set to edge_session_cleanup_closed */
     struct edge_token_cache_entry *token_cache;                                /* edge/session/token_cache.h */
     /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
     size_t held_bytes;
-    struct edge_logins *logins;               /* password checks in progress: edge/api/login.h */
-    struct edge_moderation *moderation;       /* edge/handler/moderation.h */
-    struct edge_address_rates *address_rates; /* edge/limit/auth_throttle.h */
+    struct edge_logins *logins;         /* password checks in progress: edge/api/login.h */
+    struct edge_moderation *moderation; /* edge/handler/moderation.h */
+    struct edge_rate_ip *address_rates; /* edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
     mesh_table *tenants;              /* edge/limit/rate_tenant.h */
     struct edge_discovery *discovery; /* load of the other edges: edge/handler/discovery.h */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/link/link_sock.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -87,8 +88,7 @@ static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
     const mesh_link_keys *keys = hints->secure ? &hints->keys : NULL;
     bool publish = s->node == hints->node;
     close_source(hints, s);
-    s->retry_at =
-        now.mono + mesh_earlier(MESH_HINT_SOCKET_RETRY_MS << mesh_min(s->tries, 5), MESH_HINT_SOCKET_RETRY_MAX);
+    s->retry_at = now.mono + mesh_backoff(MESH_HINT_SOCKET_RETRY_MS, MESH_HINT_SOCKET_RETRY_MAX, s->tries);
     s->tries++;
     s->socket = publish ? mesh_link_sock_publish(s->endpoint, keys, MESH_HINT_SOCKET_HWM)
                         : mesh_link_sock_subscribe(s->endpoint, s->node->public_key, hints->node->name, s->tries, keys,
@@ -103,7 +103,7 @@ static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
     watch(hints, s);
 }
 
-/* Returns true if there is work that no fd will signal; see `ready` in link.c. */
+/* Returns true if there is pending work that no file descriptor will signal; see `ready` in link.c. */
 static bool ready(void *arg)
 {
     mesh_hint_socket *hints = arg;
@@ -134,7 +134,7 @@ mesh_hint_socket *mesh_hint_socket_new(mesh_loop *loop, const mesh_conf *conf, m
         hints->secure = hints->secure || strncmp(hints->sources[i].node->endpoint, "tcp://", 6) == 0;
     }
     if (hints->secure && mesh_link_auth_own(hints->node, &hints->keys) != MESH_OK) {
-        hints->n = 0; /* the link fails for the same reason and reports it */
+        hints->n = 0; /* disable hints; mesh_link_new will report the same error */
     }
     if (loop != NULL) {
         mesh_loop_watch_ready(loop, ready, hints);
@@ -226,7 +226,7 @@ static void publish(mesh_hint_socket *hints, void *socket, const char *edge, mes
     mesh_stats_add(hints->stats, STAT_BYTES, bytes->size);
     int rc = zmq_msg_init_data(&frame, bytes->data, bytes->size, free_frame, NULL);
     assert(rc == 0);
-    do { /* the second part fits if the first did, because libzmq counts whole messages */
+    do { /* libzmq limits whole messages, so the second part fits if the first did */
         n = zmq_msg_send(&frame, socket, ZMQ_DONTWAIT);
     } while (n < 0 && zmq_errno() == EINTR);
     zmq_msg_close(&frame);

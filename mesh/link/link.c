@@ -149,8 +149,8 @@ mesh_ms mesh_link_tick(mesh_link *link, mesh_time now)
     return link->urgent ? now.mono : next;
 }
 
-/* Returns true if there is work that no fd will signal. A send reads the socket's mailbox and may consume the wake-up
- * for a received frame, so the loop checks here before it sleeps. */
+/* Returns true if there is pending work that no file descriptor will signal. Sending on a ZeroMQ socket can consume the
+ * wake-up for a received frame, so the loop calls this before it sleeps. */
 static bool ready(void *arg)
 {
     mesh_link *link = arg;
@@ -306,6 +306,6 @@ void mesh_link_print_stats(const mesh_link *link, const char *node, mesh_buf *ou
                     "# HELP parley_uptime_seconds Seconds since the node opened its links.\n"
                     "# TYPE parley_uptime_seconds gauge\n"
                     "parley_uptime_seconds{node=\"%s\"} %" PRId64 "\n",
-                    node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_sum(link->conf), node,
+                    node, MESH_VERSION, LINK_VERSION_MIN, LINK_VERSION, mesh_conf_checksum(link->conf), node,
                     mesh_log_lost(), node, (int64_t)link->began.wall, node, (int64_t)(uptime / 1000));
 }

@@ -63,14 +63,14 @@ static void refuse(mesh_link *link, unsigned stat, const char *claimed, const ch
     mesh_log(MESH_WARN, "hello_refused", "claimed=%s key_of=%s reason=%s", claimed, user != NULL ? user : "", reason);
 }
 
-bool mesh_link_hello_versions_meet(const Mesh__NodeHello *hello)
+bool mesh_link_hello_is_compatible(const Mesh__NodeHello *hello)
 {
     return hello->min_version <= LINK_VERSION && hello->max_version >= LINK_VERSION_MIN;
 }
 
 static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHello *hello)
 {
-    if (!mesh_link_hello_versions_meet(hello)) {
+    if (!mesh_link_hello_is_compatible(hello)) {
         char reason[128];
         snprintf(reason, sizeof reason,
                  "the peer supports node protocol versions %" PRIu32 " to %" PRIu32
@@ -86,8 +86,8 @@ static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHell
     return true;
 }
 
-/* Returns the peer for the operator command with this boot ID: the one it used before, or else a free one. Returns NULL
- * if none is free. */
+/* Returns the peer for the operator command with this boot ID. That is the peer that the command used before, or else a
+ * free one. Returns NULL if no peer is free. */
 static mesh_link_peer *operator_peer(mesh_link *link, mesh_link_peer *first, uint64_t boot)
 {
     mesh_link_peer *spare = first->state != LINK_UP ? first : NULL;

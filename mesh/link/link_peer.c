@@ -44,7 +44,7 @@ void mesh_link_peer_send(mesh_link *link, mesh_link_peer *peer, const Mesh__Msg 
     assert(rc == 0);
     memcpy(zmq_msg_data(&frame), bytes.data, bytes.size);
     mesh_buf_fini(&bytes);
-    if (peer->state == LINK_HELLO) { /* dropped if it cannot be sent now; the next tick sends another hello */
+    if (peer->state == LINK_HELLO) { /* a hello is never queued, because the next tick sends another */
         if (peer->socket != NULL) {
             (void)mesh_link_sock_send(peer->socket, NULL, &frame);
         }
@@ -182,7 +182,8 @@ static bool is_late(const mesh_link_peer *peer, uint64_t boot, uint64_t number)
 static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *by,
                                     uint64_t boot, uint64_t number, mesh_time now)
 {
-    if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) { /* a retried hello, because our response was slow */
+    /* the dialer repeated its hello because our response was slow */
+    if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) {
         mesh_link_peer_send_hello(link, peer);
         return peer;
     }
@@ -207,8 +208,8 @@ static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const
     return peer;
 }
 
-mesh_link_peer *mesh_link_peer_take_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
-                                          const Mesh__NodeHello *hello, mesh_time now)
+mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dialed, const char *rid, const char *user,
+                                            const Mesh__NodeHello *hello, mesh_time now)
 {
     if (dialed != NULL) {
         /* If the peer is broken, this response came over a lost connection. The next connection gets a new identity. */
@@ -225,7 +226,7 @@ mesh_link_peer *mesh_link_peer_take_hello(mesh_link *link, mesh_link_peer *diale
     }
     uint64_t number;
     mesh_link_peer *peer = mesh_link_hello_inbound(link, rid, user, hello, &number);
-    if (peer == NULL && !mesh_link_hello_versions_meet(hello)) {
+    if (peer == NULL && !mesh_link_hello_is_compatible(hello)) {
         show_versions(link, rid);
     }
     return peer != NULL ? accept_hello(link, peer, rid, hello->by, hello->boot, number, now) : NULL;

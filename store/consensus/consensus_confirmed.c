@@ -43,7 +43,7 @@ uint64_t store_consensus_learnt(const store_consensus *cons)
     return cons->learnt;
 }
 
-bool store_consensus_forgot(const store_consensus *cons)
+bool store_consensus_lost_entries(const store_consensus *cons)
 {
     return store_consensus_confirmed(cons, cons->raft.id) > store_consensus_last_index(cons);
 }
@@ -57,7 +57,7 @@ static store_confirmed *add(store_consensus *cons)
             cons->confirmed[kept++] = cons->confirmed[i];
         }
     }
-    assert(kept < STORE_MEMBERS_MAX); /* the new one is a member, too, and not in the list yet */
+    assert(kept < STORE_MEMBERS_MAX); /* the replica being added is a member but is not listed yet */
     cons->n_confirmed = kept + 1;
     return &cons->confirmed[kept];
 }
@@ -73,7 +73,7 @@ void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t ind
     cons->learnt++;
 }
 
-void store_consensus_take_stock(store_consensus *cons)
+void store_consensus_update_confirmed(store_consensus *cons)
 {
     if (!store_consensus_leader(cons) || cons->raft.configuration.n < 2) {
         return;

@@ -308,7 +308,7 @@ mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_
     }
     cons->caught_up = 0;
     if (store_consensus_match(cons, raft_id) == raft_last_index(&cons->raft)) {
-        cons->caught_up = raft_id; /* the core would wait for it to acknowledge a new entry */
+        cons->caught_up = raft_id; /* already caught up; the core would wait for a new entry */
         return MESH_OK;
     }
     struct raft_event event = { .type = RAFT_CATCH_UP };
@@ -363,7 +363,7 @@ void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *
     raft_free(buf.base);
 }
 
-bool store_consensus_wants_state(const store_consensus *cons, store_manifest *manifest, const char **leader_address)
+bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest *manifest, const char **leader_address)
 {
     if (cons->wants_state) {
         const consensus_snapshot *w = &cons->wanted;

@@ -11,7 +11,7 @@
 #include "mesh/num.h"
 #include "store/kv/kv_leveldb.h"
 
-enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES }; /* the newest first */
+enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES }; /* ordered from newest to oldest */
 
 struct store_kv_iter {
     store_kv *kv;
@@ -317,7 +317,7 @@ mesh_err store_kv_iter_status(const store_kv_iter *it)
 {
     char *message = NULL;
     leveldb_iter_get_error(it->db, &message);
-    mesh_err err = store_kv_leveldb_take(message);
+    mesh_err err = store_kv_leveldb_error(message);
     err = err == MESH_OK ? it->entry_error : err;
     if (err != MESH_OK) {
         store_kv_fail(it->kv, err);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/backoff.h"
 #include "mesh/num.h"
 #include "store/apply/model/metrics.h"
 #include "store/outbox/outbox_state.h"
@@ -55,12 +56,12 @@ static store_delivery *open_one(store_outbox *ob, size_t route, store_outbox_row
     ob->n_open++;
     if (r->n_open++ == 0) {
         r->since = now.mono;
-        ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_SICK_MS);
+        ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_STALL_MS);
     }
     return d;
 }
 
-void store_outbox_forget(store_outbox *ob, store_delivery *d)
+void store_outbox_close_delivery(store_outbox *ob, store_delivery *d)
 {
     store_outbox_route *r = &ob->routes[d->route];
     clear_in_flight(ob, d);
@@ -77,16 +78,11 @@ void store_outbox_confirm(store_outbox *ob, store_delivery *d)
 {
     store_outbox_route *r = &ob->routes[d->route];
     store_outbox_release(ob, d->row, d->key.item);
-    store_outbox_forget(ob, d);
+    store_outbox_close_delivery(ob, d);
     r->limit = r->n_open == 0 && r->n == 0 ? STORE_OUTBOX_OPEN_MAX : r->limit;
 }
 
 /* ---- sending ---- */
-
-static mesh_ms backoff(mesh_ms wait)
-{
-    return mesh_earlier(2 * wait, WAIT_MAX);
-}
 
 void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *share, Mesh__Entry *entry, mesh_time now,
                       mesh_out *out)
@@ -101,12 +97,13 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* Omit the era if a router with a newer ring has attached users here. That router must learn of new inbox heads.
-     * Only an append ensures this, because the fence rejects it when it comes from the outdated owner. */
+    /* Omit the era if a router with a newer ring has attached users here, because that router must learn of the new
+     * inbox heads. Without the era, the receiving router must send an append. The fence rejects that append if the
+     * router no longer owns the slot. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
-    d->timeout = d->timeout == 0 ? STORE_RESEND_MS : backoff(d->timeout);
+    d->timeout = mesh_backoff_next(STORE_RESEND_MS, WAIT_MAX, d->timeout);
     d->flight = mesh_wire_size(&msg);
     ob->routers[router].flight += d->flight;
     set_gap(ob, d, false);
@@ -140,7 +137,7 @@ void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now,
     if (share != NULL) {
         store_outbox_put(ob, d, share, entry, now, out);
     } else {
-        store_outbox_confirm(ob, d); /* its users have it or have moved, or the entry is gone */
+        store_outbox_confirm(ob, d); /* no recipient is left on this route, or the entry no longer exists */
     }
 }
 
@@ -164,7 +161,7 @@ void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out)
     store_chats_evict(ob->fsm->chats);
 }
 
-void store_outbox_hurry(store_outbox *ob, mesh_time now)
+void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 {
     for (size_t i = 0; i < ob->n_routes; i++) {
         for (store_delivery *d = ob->routes[i].oldest; d != NULL; d = d->after) {
@@ -224,7 +221,7 @@ static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 /* Schedules a retry: soon while attempts make progress, otherwise with exponential backoff. */
 static void retry_later(store_outbox *ob, store_delivery *d, bool further, mesh_time now)
 {
-    d->retry = further || d->retry == 0 ? RETRY_MS : backoff(d->retry);
+    d->retry = further ? RETRY_MS : mesh_backoff_next(RETRY_MS, WAIT_MAX, d->retry);
     d->timeout = STORE_RESEND_MS / 2; /* the router is responsive, so reset the timeout */
     due_at(ob, d, now.mono + d->retry);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/num.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
@@ -29,7 +30,7 @@ typedef struct repairer {
     /* first pass: the current user */
     mesh_buf user;
     uint64_t left;            /* chats removed from this user's list */
-    uint32_t answered, asked; /* those among them in each standing (store/apply/user/blocks.h) */
+    uint32_t answered, asked; /* the removed chats by standing (store/apply/user/blocks.h) */
     /* second pass: the current chat */
     mesh_buf chat;
     uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
@@ -117,8 +118,7 @@ static mesh_err each_row(repairer *m, char table, const ProtobufCMessageDescript
         if (size == 0 || KEY_HEAD + size + 1 >= key.size ||
             mesh_wire_unpack(desc, store_kv_iter_value(it), m->arena, &row) != MESH_OK) {
             err = MESH_CORRUPT;
-        } else if (mesh_ring_shard_of(m->ring, id) ==
-                   m->at) { /* otherwise the slot has moved away and its rows are still being deleted */
+        } else if (mesh_ring_shard_of(m->ring, id) == m->at) { /* skip leftover rows of a slot that has moved away */
             err = fn(m, id, id + size + 1, row);
         }
     }
@@ -290,10 +290,7 @@ static void add_end(repairer *m, uint64_t end)
     if (at > 0 && m->ends[at - 1] == end) {
         return;
     }
-    if (m->n_ends == m->cap_ends) {
-        m->cap_ends = m->cap_ends > 0 ? 2 * m->cap_ends : 16;
-        m->ends = mesh_realloc(m->ends, m->cap_ends * sizeof *m->ends);
-    }
+    MESH_ARRAY_GROW(m->ends, m->n_ends, m->cap_ends, 16);
     memmove(m->ends + at + 1, m->ends + at, (m->n_ends - at) * sizeof *m->ends);
     m->ends[at] = end;
     m->n_ends++;
@@ -345,7 +342,7 @@ static mesh_err repair_shard(repairer *m)
     return err;
 }
 
-mesh_err restore_mend(const mesh_ring *ring, restore_shard *shards, size_t n, store_restore_counts *counts)
+mesh_err restore_repair_shards(const mesh_ring *ring, restore_shard *shards, size_t n, store_restore_counts *counts)
 {
     mesh_err err = MESH_OK;
     repairer *m = mesh_alloc(sizeof *m);

@@ -132,7 +132,8 @@ static mesh_err load_ring(restore *r, size_t i, uint64_t *epoch)
 }
 
 /* Rejects a shard with slots that were moving. If a slot was moving, or moved between the snapshots of two shards, its
- * rows may be in both shards or in neither. Every slot must therefore be at rest in the shard that the map names. */
+ * rows may be in both shards or in neither. Every slot must therefore be stored completely in the shard to which the
+ * map assigns it. */
 static mesh_err check_slots(restore *r, size_t i)
 {
     store_key prefix;
@@ -220,7 +221,7 @@ static mesh_err put_own(restore *r, size_t i, uint64_t epoch)
 
 mesh_err restore_rows_make(restore *r, uint64_t epoch)
 {
-    mesh_err err = restore_mend(r->ring, r->shards, r->n, r->counts);
+    mesh_err err = restore_repair_shards(r->ring, r->shards, r->n, r->counts);
     if (err != MESH_OK) {
         snprintf(r->why, r->why_size, "the rows cannot be read: %s", mesh_err_name(err));
     }

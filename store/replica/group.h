@@ -58,7 +58,7 @@
  *   - If a store is down at the very first start, the shard waits for it, because it might have data.
  *   - A replica with the data of a removed Raft ID gets no responses. store_group_is_former reports this state.
  *   - The leader tells a spare that it has no vote. The spare requests no votes until a leader sends it entries
- * again. */
+ *     again. */
 #ifndef STORE_GROUP_H
 #define STORE_GROUP_H
 
@@ -105,9 +105,9 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
 void store_group_lead(store_group *group, store_consensus *cons, mesh_time now, mesh_out *out);
 /* Call after store_group_receive, in any role. Merges the peer's confirmed indexes, and notifies the peer if its log is
  * missing entries that it had confirmed. */
-void store_group_judge(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
-                       mesh_out *out);
-/* Call after store_group_judge. Returns true if msg proves that this replica's own data is stale and must be
+void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
+                            mesh_out *out);
+/* Call after store_group_check_peer. Returns true if msg proves that this replica's own data is stale and must be
  * quarantined. */
 bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg);
 

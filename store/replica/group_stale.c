@@ -78,7 +78,7 @@ static bool learnt_more(const store_group *group, store_consensus *cons)
     if (cons == NULL || !store_consensus_leader(cons)) {
         return false;
     }
-    store_consensus_take_stock(cons);
+    store_consensus_update_confirmed(cons);
     return store_consensus_learnt(cons) != group->sent_learnt;
 }
 
@@ -88,8 +88,9 @@ static bool is_awaited(const store_group *group, const replica *r)
     return !r->known && group->ran_ms < r->up_at + STORE_GROUP_VOTE_WAIT_MS;
 }
 
-/* Sends the status to all peers if `all` is set. Otherwise sends it to peers that need it and, if `due` is set, to
- * peers whose own status is awaited. Returns true if any status is still awaited. */
+/* Sends this replica's status to all peers if `all` is set. Otherwise sends it only to the peers that need it and, if
+ * `due` is set, to the peers that have not sent their own status yet. Returns true if this replica is still waiting for
+ * any peer's status. */
 static bool send_to_peers(store_group *group, const store_consensus *cons, bool all, bool due, mesh_out *out)
 {
     bool awaits = false;
@@ -174,8 +175,8 @@ static void report_stale(const store_group *group, const store_consensus *cons, 
     }
 }
 
-void store_group_judge(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
-                       mesh_out *out)
+void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer peer, const Mesh__Replica *msg,
+                            mesh_out *out)
 {
     if (cons == NULL) {
         return;
@@ -198,9 +199,9 @@ void store_group_judge(store_group *group, store_consensus *cons, mesh_peer peer
 
 bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg)
 {
-    return cons != NULL &&
-           (store_consensus_forgot(cons) || (msg->unfit != 0 && msg->unfit == store_consensus_id(cons) &&
-                                             msg->term >= store_consensus_term(cons) && !store_consensus_leader(cons)));
+    return cons != NULL && (store_consensus_lost_entries(cons) ||
+                            (msg->unfit != 0 && msg->unfit == store_consensus_id(cons) &&
+                             msg->term >= store_consensus_term(cons) && !store_consensus_leader(cons)));
 }
 
 /* ---- voting ---- */
@@ -292,7 +293,7 @@ static const char *advice(const store_group *group)
 static bool is_silent(const store_group *group, const store_consensus *cons)
 {
     bool nothing =
-        cons == NULL || (store_consensus_last_index(cons) == 0 && store_consensus_role(cons) != STORE_WANTS_STATE);
+        cons == NULL || (store_consensus_last_index(cons) == 0 && store_consensus_role(cons) != STORE_NEEDS_SNAPSHOT);
     return nothing && !store_group_all_lost(group, cons); /* store/core.c logs the all-lost case */
 }
 

@@ -34,7 +34,7 @@
 /* How long the log is retained after a completed transfer, because the receiver still needs the entries after the
  * snapshot. */
 #define STORE_TRANSFER_GRACE_MS 30000
-#define STORE_TRANSFER_RATE_MIN (256u * 1024) /* lower rates are raised to this, or receivers would time out */
+#define STORE_TRANSFER_RATE_MIN (256u * 1024) /* minimum rate; at lower rates, receivers would time out */
 #define STORE_TRANSFER_NONE UINT64_MAX        /* no receiver needs the log */
 #define STORE_TRANSFER_SUM 32                 /* size of a checksum and of the digest (BLAKE2b) */
 
@@ -48,7 +48,7 @@ typedef struct store_transfer_conf {
 } store_transfer_conf;
 
 typedef struct store_transfer_counts {
-    uint64_t sessions;      /* opened */
+    uint64_t sessions;      /* sessions opened */
     uint64_t chunks, again; /* chunks sent, and how many of them were retransmissions */
     uint64_t bytes;         /* row bytes sent */
     uint64_t refused, bad;  /* requests rejected with a fault; malformed requests dropped */
@@ -59,7 +59,7 @@ store_transfer *store_transfer_new(const store_transfer_conf *conf, store_kv *kv
 void store_transfer_destroy(store_transfer **transfer_p);
 
 /* Returns true if msg is for store_transfer_message: a StateAsk or StateDone. */
-bool store_transfer_takes(const Mesh__Msg *msg);
+bool store_transfer_handles(const Mesh__Msg *msg);
 /* Handles such a message. Faults are sent immediately; chunks are sent by store_transfer_turn. msg is not retained. */
 void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh__Msg *msg, mesh_time now,
                             mesh_out *out);

@@ -1,4 +1,4 @@
-/* What several fuzz targets (fuzz_*.c) do with their bytes; libFuzzer calls the targets. */
+/* Helpers shared by the libFuzzer targets (fuzz_*.c). */
 #include "tests/fuzz/fuzz.h"
 
 #include <dirent.h>
@@ -13,14 +13,14 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/num.h"
 
-#define GROWN_MAX (1040u * 1000) /* of a body: with the rest, the message is just small enough */
+#define GROWN_MAX (1040u * 1000) /* largest body that keeps the message below its size limit */
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
     (void)argc;
     (void)argv;
     mesh_log_level(MESH_ERROR);
-    return freopen("/dev/null", "w", stdout) != NULL ? 0 : 1; /* zconfig prints what it does not like */
+    return freopen("/dev/null", "w", stdout) != NULL ? 0 : 1; /* zconfig prints parse errors to stdout */
 }
 
 void fuzz_round_trip(const ProtobufCMessage *message, mesh_arena *arena)
@@ -34,7 +34,7 @@ void fuzz_round_trip(const ProtobufCMessage *message, mesh_arena *arena)
             abort();
         }
     } else if (message->n_unknown_fields == 0) {
-        abort(); /* what we read we must be able to write */
+        abort(); /* a message that was decoded must survive a round trip */
     }
     mesh_buf_fini(&once);
     mesh_buf_fini(&twice);
@@ -102,7 +102,7 @@ static bool grow_body(ProtobufCBinaryData *body, mesh_arena *arena)
     }
     size_t size = mesh_min(16u * (size_t)(body->data[1] | body->data[2] << 8), GROWN_MAX);
     size_t part = body->len - 3;
-    uint8_t *grown = mesh_arena_grab(arena, size + 1);
+    uint8_t *grown = mesh_arena_alloc_uninit(arena, size + 1);
     for (size_t i = 0; i < size; i++) {
         grown[i] = body->data[3 + i % part];
     }
@@ -132,7 +132,7 @@ void fuzz_grow(Mesh__Msg *msg, mesh_slice *packed, mesh_arena *arena)
                  (msg->body_case == MESH__MSG__BODY_CHAT_CREATE && grow_members(msg->chat_create, arena));
     if (grown) {
         size_t size = mesh_wire_size(msg);
-        uint8_t *bytes = mesh_arena_grab(arena, size);
+        uint8_t *bytes = mesh_arena_alloc_uninit(arena, size);
         mesh_wire_pack_to(msg, bytes, size);
         *packed = (mesh_slice){ bytes, size };
     }
@@ -173,7 +173,7 @@ void fuzz_drain(mesh_out *out, mesh_arena *arena)
             err = mesh_frame_next(&reader, arena, &msg, NULL);
         }
         if (err != MESH_AGAIN) {
-            abort(); /* a core has written what nobody can read */
+            abort(); /* the core produced a malformed frame */
         }
         mesh_buf_fini(&frame);
     }

@@ -1,4 +1,5 @@
-/* Manifests of backups. First byte: bit 0, the digest in the last line is put right first. */
+/* Fuzzes the backup manifest parser. If bit 0 of the first byte is set, the digest in the last line is corrected
+ * first. */
 #include <assert.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -10,7 +11,7 @@
 #include "store/recovery/backup.h"
 #include "tests/fuzz/fuzz.h"
 
-static void put_digest_right(mesh_buf *text)
+static void fix_digest(mesh_buf *text)
 {
     uint8_t sum[STORE_BACKUP_DIGEST];
     char hex[2 * STORE_BACKUP_DIGEST + 1];
@@ -31,7 +32,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     mesh_buf text = { 0 };
     mesh_buf_put(&text, data + (size > 0), size - (size > 0));
     if (size > 0 && (data[0] & 1) != 0) {
-        put_digest_right(&text);
+        fix_digest(&text);
     }
     (void)snprintf(path, sizeof path, "%s/manifest", fuzz_dir());
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -43,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     assert(backup->n_shards > 0 && backup->cluster != NULL && backup->hash_key != NULL);
-    store_backup *again = NULL; /* what was read can be written, and is the same then */
+    store_backup *again = NULL; /* a loaded manifest must survive a round trip */
     if (store_backup_save(backup, fuzz_dir(), why, sizeof why) != MESH_OK ||
         store_backup_load(fuzz_dir(), &again, why, sizeof why) != MESH_OK) {
         abort();

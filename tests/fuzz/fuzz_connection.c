@@ -27,13 +27,13 @@ enum {
 };
 
 #define PROXY_ADDRESS 0xc0000201u /* 192.0.2.1; only a label, the transport is a socket pair */
-#define BODY_MAX 20000u           /* more than one read */
+#define BODY_MAX 20000u           /* large enough to need several reads */
 #define FILE_ID "6b2c36af9098423e2de53e654019f91f"
 #define IDLE_TURNS 20
-#define LATER_MS 100000 /* beyond all socket deadlines */
+#define LATER_MS 100000 /* later than every socket timeout */
 
 typedef struct trace {
-    mesh_buf requests;  /* what the handler was given */
+    mesh_buf requests;  /* requests passed to the handler */
     mesh_buf responses; /* what the client received */
 } trace;
 
@@ -52,7 +52,7 @@ static struct {
     mesh_arena *arena;
     uint8_t flags;
     bool open;       /* the edge holds the socket */
-    uint64_t caller; /* of the unanswered request; 0: none */
+    uint64_t caller; /* ID of the pending request; 0 if none */
     trace *trace;
 } edge;
 
@@ -151,7 +151,7 @@ static void start(void)
     edge.core = edge_core_new(&core, mesh_clock_now());
     edge.conf = mesh_conf_new();
     edge_ws_conf ws = { .uv = &edge.uv, .core = edge.core, .out = edge.out, .release = on_release };
-    if (uv_loop_init(&edge.uv) != 0 || mesh_ip_filter_allow("192.0.2.1", &edge.proxies) != MESH_OK ||
+    if (uv_loop_init(&edge.uv) != 0 || mesh_ip_filter_parse("192.0.2.1", &edge.proxies) != MESH_OK ||
         edge_ws_new(&ws, &edge.ws) != MESH_OK || edge_http_static_new("web", &edge.http) != MESH_OK ||
         mesh_conf_set(edge.conf, "media.dir", fuzz_dir()) != MESH_OK || atexit(remove_files) != 0 ||
         mesh_conf_set(edge.conf, "media.free_min_mib", "1") != MESH_OK ||
@@ -237,7 +237,7 @@ static void run(mesh_slice stream, size_t piece_max, trace *out)
     (void)shutdown(fd, SHUT_WR);
     for (unsigned idle = 0; edge.open;) {
         assert(idle < 1000);                                     /* no input may leak a socket */
-        bool transfers = edge_media_conns_count(edge.files) > 0; /* they run in other threads */
+        bool transfers = edge_media_conns_count(edge.files) > 0; /* file transfers run in other threads */
         bool answered = turn(fd, transfers ? UV_RUN_ONCE : UV_RUN_NOWAIT, idle > IDLE_TURNS ? LATER_MS : 0);
         idle = answered || transfers ? 0 : idle + 1;
         if (idle > IDLE_TURNS && edge.caller != 0) { /* an unanswered request has no deadline here */
@@ -266,7 +266,8 @@ static void expand_links(mesh_slice input, mesh_buf *out)
     mesh_buf_put(out, at, (size_t)(end - at));
 }
 
-/* After a static file the edge closes the connection if the next request has already arrived. */
+/* Returns true if a static file was served. After such a response, the edge closes the connection if the next request
+ * has already arrived, so the result depends on timing. */
 static bool depends_on_timing(const trace *t)
 {
     return t->responses.size > 0 && memmem(t->responses.data, t->responses.size, "\r\nETag: ", 8) != NULL;
@@ -275,8 +276,8 @@ static bool depends_on_timing(const trace *t)
 size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t max) __attribute__((weak)); /* absent in the replay build */
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed);
 
-/* Parsers tend to disagree on line endings, which random mutations rarely hit. So one in eight removes a CR or an LF.
- */
+/* Parsers tend to disagree on line endings, which random mutations rarely change. One mutation in eight therefore
+ * removes a CR or an LF. */
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed)
 {
     mesh_rand rand = { seed };

@@ -1,5 +1,5 @@
-/* A connection to the edge's port, up to the core: a request's head, its body in two pieces, and what /v1 makes of it.
- * The user's token is always good: fuzz_token.c is about tokens. */
+/* Fuzzes the HTTP API: parses a request head, reads the body in two pieces and passes the request to the core. The
+ * token is always valid; fuzz_token.c covers tokens. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ static void ask(edge_under_test *e, const edge_http_head *head, mesh_slice body)
 {
     edge_api_request call = { .caller = ++e->caller,
                               .get = head->method == EDGE_GET,
-                              .name = edge_http_head_call(head),
+                              .name = edge_http_head_api_path(head),
                               .query = head->query,
                               .token = { (const uint8_t *)e->token, strlen(e->token) },
                               .last_event = head->last_event,
@@ -41,12 +41,12 @@ static void ask(edge_under_test *e, const edge_http_head *head, mesh_slice body)
     }
 }
 
-/* Returns how much of bytes was the request; 0: no more requests follow. */
+/* Handles one request. Returns its size in bytes, or 0 if no further request can follow. */
 static size_t take_request(edge_under_test *e, mesh_slice bytes)
 {
     edge_http_head head;
     size_t size;
-    if (edge_http_head_parse(bytes, &head, &size) != MESH_OK || edge_http_head_judge(&head, "*") != 100) {
+    if (edge_http_head_parse(bytes, &head, &size) != MESH_OK || edge_http_head_route(&head, "*") != 100) {
         return 0;
     }
     mesh_slice rest = { bytes.data + size, bytes.size - size };
@@ -58,9 +58,9 @@ static size_t take_request(edge_under_test *e, mesh_slice bytes)
     size_t used = 0;
     size_t half = rest.size / 2;
     edge_http_body_open(&body, head.length, EDGE_FRAME_MAX);
-    mesh_err err = edge_http_body_take(&body, (mesh_slice){ rest.data, half }, &used);
+    mesh_err err = edge_http_body_consume(&body, (mesh_slice){ rest.data, half }, &used);
     if (err == MESH_AGAIN) {
-        err = edge_http_body_take(&body, (mesh_slice){ rest.data + half, rest.size - half }, &used);
+        err = edge_http_body_consume(&body, (mesh_slice){ rest.data + half, rest.size - half }, &used);
         used += half;
     }
     if (err == MESH_OK) {

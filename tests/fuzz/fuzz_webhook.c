@@ -1,4 +1,5 @@
-/* Raw HTTP responses to event webhooks, of which only the status counts, and to the moderation webhook. */
+/* Fuzzes the handling of raw HTTP responses from event webhooks and from the moderation webhook. For an event webhook,
+ * only the status code matters. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,10 +14,10 @@
 static void check(const push_reply *reply)
 {
     char why[PUSH_HOOK_WHY + 1];
-    size_t size = strlen(push_hook_why(reply, why));
-    assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY)); /* it is logged, and sent to a store */
+    size_t size = strlen(push_webhook_describe_failure(reply, why));
+    assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY)); /* the text is logged and sent to a store */
 
-    push_hook_verdict verdict = { 0 };
+    push_webhook_verdict verdict = { 0 };
     if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {
         assert(verdict.body == NULL && verdict.refuse == NULL);
         return;

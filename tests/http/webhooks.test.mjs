@@ -1,5 +1,5 @@
-// Hooks in real processes: a backend on loopback that checks signatures with a stock library, and misses nothing though
-// push nodes, the store and the backend itself are killed at every step.
+// Tests webhooks on a real cluster. A local backend verifies signatures with the standardwebhooks library. It must
+// receive every event, even if the push node, the store or the backend itself is killed during delivery.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -13,50 +13,51 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, freePort, run, sleep, until } from '../lib/cluster.mjs';
 import { tlsServer } from '../lib/tls.mjs';
 
-const makeSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
-const first = makeSecret();
-let cluster, backend, sealed, ann, bob, examplePort;
+const createSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
+const first = createSecret();
+let cluster, backend, untrusted, ann, bob, examplePort;
+let undelivered; // a message that is reported after 10 s, so it is sent before the first test
 
 class Backend {
   secret = first;
-  calls = []; // what was taken, in order
-  refused = 0;
-  signatures = {}; // of the last call of a kind
-  answer = async () => 200;
-  asked = []; // all calls before messages
-  questions = []; // of these, the messages
-  verdict = ({ body }) =>
-    body === 'damn' ? { body: `d${this.questions.length}` } : body === 'spam' ? { refuse: 'Be kind.' } : null;
+  calls = []; // accepted event requests, in order
+  badSignatures = 0;
+  signatures = {}; // number of signatures in the last request of each kind
+  respond = async () => 200;
+  moderationCalls = []; // all moderation requests
+  moderated = []; // the message of each moderation request
+  decide = ({ body }) =>
+    body === 'damn' ? { body: `d${this.moderated.length}` } : body === 'spam' ? { refuse: 'Be kind.' } : null;
 
   async listen(port = 0) {
-    this.server = createServer((request, response) => this.#take(request, response));
+    this.server = createServer((request, response) => this.#handle(request, response));
     await new Promise((done) => this.server.listen(port, '127.0.0.1', done));
     this.port = this.server.address().port;
   }
-  async #take(request, response) {
+  async #handle(request, response) {
     const parts = await request.toArray().catch(() => null);
-    if (!parts) return; // the asker went away in the middle
+    if (!parts) return; // the caller disconnected in mid-request
     const body = Buffer.concat(parts).toString();
     let call;
     try {
       call = new Webhook(this.secret).verify(body, request.headers);
     } catch (error) {
-      this.refused++;
+      this.badSignatures++;
       response.writeHead(401).end(error.message);
       return;
     }
     this.signatures[call.before ? 'before' : 'events'] = request.headers['webhook-signature'].split(' ').length;
     if (call.before) {
-      this.asked.push(call);
-      this.questions.push(call.before);
+      this.moderationCalls.push(call);
+      this.moderated.push(call.before);
       if (this.broken) return response.writeHead(500).end();
-      const verdict = this.verdict(call.before);
+      const decision = this.decide(call.before);
       response
-        .writeHead(verdict ? 200 : 204, { 'content-type': 'application/json' })
-        .end(verdict && JSON.stringify(verdict));
+        .writeHead(decision ? 200 : 204, { 'content-type': 'application/json' })
+        .end(decision && JSON.stringify(decision));
       return;
     }
-    const status = await this.answer(call);
+    const status = await this.respond(call);
     if (status === 200) this.calls.push(call);
     response.writeHead(status).end();
   }
@@ -67,7 +68,7 @@ class Backend {
   events(chat) {
     return this.calls.filter((call) => call.chat === chat).flatMap((call) => call.events);
   }
-  // The texts of a chat as a backend should read them: what came again is dropped by its seq.
+  // Returns the message texts of a chat. Duplicates are dropped by seq, as a real backend should do.
   texts(chat) {
     const texts = [];
     let last = 0;
@@ -80,22 +81,23 @@ class Backend {
   }
 }
 
-const told = (chat, texts) =>
+const expectTexts = (chat, texts) =>
   until(
-    `the backend has ${texts}`,
+    `the backend has received ${texts}`,
     () => backend.texts(chat).length >= texts.length,
     60000,
     () => cluster.tails(),
   ).then(() => assert.deepEqual(backend.texts(chat), texts));
-const hooks = () => execFileSync(cluster.binary, ['hooks', '--data', cluster.data], { encoding: 'utf8' });
-const says = (line) => until(`parley hooks says ${line}`, () => line.test(hooks()), 60000, hooks); // the store may know it a little later than the backend
+const hooksStatus = () => execFileSync(cluster.binary, ['hooks', '--data', cluster.data], { encoding: 'utf8' });
+// Polls `parley hooks`, because the store records a delivery slightly after the backend receives it.
+const expectStatus = (line) => until(`parley hooks prints ${line}`, () => line.test(hooksStatus()), 60000, hooksStatus);
 
 before(async () => {
   backend = new Backend();
   await backend.listen();
   cluster = await Cluster.make({ edges: 1, routers: 1, push: 1, env: { all: { PUSH_ALLOW: '127.0.0.0/8' } } });
   examplePort = await freePort(1);
-  sealed = await tlsServer(cluster.data, backend.port); // by an authority that nobody knows
+  untrusted = await tlsServer(cluster.data, backend.port); // its CA is not trusted
   writeFileSync(join(cluster.data, 'hook.key'), `${first}\n`, { mode: 0o600 });
   appendFileSync(
     join(cluster.data, 'cluster.conf'),
@@ -116,7 +118,7 @@ hook
         secret_file = hook.key
         events = message
     sealed
-        url = "https://127.0.0.1:${sealed.address().port}/"
+        url = "https://127.0.0.1:${untrusted.address().port}/"
         secret_file = hook.key
         events = reported
 `,
@@ -126,27 +128,28 @@ hook
   ann = new Client(cluster, 'ann');
   bob = new Client(cluster, 'bob');
   await Promise.all([ann.start(), bob.start()]);
+  undelivered = await ann.send({ to: 'nob' }, 'are you there?');
 });
 
 after(async () => {
   ann?.stop();
   bob?.stop();
   await cluster?.stop();
-  sealed?.close();
+  untrusted?.close();
   await backend?.close();
 });
 
-test('the backend is told who wrote what, who joined, who read and who complained', async () => {
+test('the backend receives events for messages, membership changes, read receipts and reports', async () => {
   const { chat } = await ann.request('chat.create', { client_msg_id: 'c1', name: 'team', members: ['bob'] });
   const { seq } = await ann.send({ chat }, 'hello 🙂');
-  await until('bob has it', () => bob.entries.some((entry) => entry.chat === chat && entry.seq === seq));
+  await until('bob receives the message', () => bob.entries.some((entry) => entry.chat === chat && entry.seq === seq));
   await bob.request('read', { chat, seq });
   await bob.request('report', { chat, seq, reason: 'rude' });
   await bob.request('chat.leave', { chat, client_msg_id: 'l1' });
   const find = (type, kind) => backend.events(chat).find((event) => event.type === type && event.kind === kind);
   const all = [['message', 'created'], ['message', 'text'], ['message', 'left'], ['read'], ['reported']];
   await until(
-    'all events',
+    'all events are delivered',
     () => all.every((one) => find(...one)),
     60000,
     () => JSON.stringify(backend.calls),
@@ -159,11 +162,11 @@ test('the backend is told who wrote what, who joined, who read and who complaine
   assert.equal(find('read').seq, seq);
   assert.equal(find('reported').reason, 'rude');
   assert.equal(backend.calls[0].tenant, 'default');
-  assert.equal(backend.refused, 0);
-  await says(/^app +20\d\d-\S+ \S+Z +\d+\+? +\d+ ms +ok$/m);
+  assert.equal(backend.badSignatures, 0);
+  await expectStatus(/^app +20\d\d-\S+ \S+Z +\d+\+? +\d+ ms +ok$/m);
 });
 
-test('it is told enough to notify people without asking back', async () => {
+test('events contain enough context to notify users without further requests', async () => {
   const { chat, seq } = await ann.send({ to: 'bob' }, 'at 8?');
   await ann.request('message.react', { chat, client_msg_id: 'r1', seq, reaction: '👍' });
   await ann.request('send', { chat, client_msg_id: 'r2', body: 'or 9?', reply_to: seq });
@@ -173,7 +176,7 @@ test('it is told enough to notify people without asking back', async () => {
       backend.events(chat).find(fits),
     );
   await until(
-    'all events',
+    'all events are delivered',
     () => find().every(Boolean),
     60000,
     () => JSON.stringify(backend.events(chat)),
@@ -184,59 +187,206 @@ test('it is told enough to notify people without asking back', async () => {
   assert.deepEqual(find()[0].reactions, [{ reaction: '👍', count: 1 }]);
 });
 
-test('what the backend refuses comes again, and nothing else is held up by it', async () => {
+test('a rejected event is retried and does not delay other chats', async () => {
   const { chat } = await ann.send({ to: 'cat' }, 'one');
-  await told(chat, ['one']);
+  await expectTexts(chat, ['one']);
   let refusals = 0;
-  backend.answer = async (call) => (call.chat === chat && ++refusals ? 500 : 200);
+  backend.respond = async (call) => (call.chat === chat && ++refusals ? 500 : 200);
   await ann.send({ chat }, 'two');
-  await until('it is refused', () => refusals > 0);
+  await until('the backend rejects the event', () => refusals > 0);
   const other = await ann.send({ to: 'dan' }, 'meanwhile');
-  await told(other.chat, ['meanwhile']);
-  backend.answer = async () => 200;
-  await told(chat, ['one', 'two']);
-  await says(/^app .*last error .* ago: answered 500$/m);
+  await expectTexts(other.chat, ['meanwhile']);
+  backend.respond = async () => 200;
+  await expectTexts(chat, ['one', 'two']);
+  await expectStatus(/^app .*last error .* ago: answered 500$/m);
 });
 
-test('parley hooks names a chat that the backend refuses, and what a status may mean', async () => {
+// This webhook's receiver has not been running so far, and that must not have delayed the other webhooks. The test runs
+// early because the retry backoff of this webhook keeps doubling.
+test('the receiver in the webhooks guide works and receives missed events', async () => {
+  const dir = join(cluster.data, 'example');
+  const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
+  mkdirSync(dir);
+  symlinkSync(resolve('tests/http/node_modules'), join(dir, 'node_modules'));
+  writeFileSync(join(dir, 'hook.key'), `${first}\n`);
+  writeFileSync(join(dir, 'example.mjs'), code.replace('listen(8000)', `listen(${examplePort}, '127.0.0.1')`));
+  const child = run(process.execPath, ['example.mjs'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] });
+  let printed = '';
+  child.stdout.on('data', (text) => (printed += text));
+  await until(
+    'the example has received all messages',
+    () => ['ann hello 🙂', 'ann one', 'ann two', 'ann meanwhile'].every((text) => printed.includes(`text ${text}\n`)),
+    60000,
+    () => printed + hooksStatus(),
+  );
+  child.kill();
+  await child.ended;
+});
+
+test('parley hooks shows a chat that the backend rejects, and explains the status', async () => {
   const { chat } = await ann.send({ to: 'lea' }, 'one');
-  await told(chat, ['one']);
-  backend.answer = async (call) => (call.chat === chat ? 401 : 200);
+  await expectTexts(chat, ['one']);
+  backend.respond = async (call) => (call.chat === chat ? 401 : 200);
   await ann.send({ chat }, 'two');
-  await says(
+  await expectStatus(
     new RegExp(
-      `^app .* refuses ${chat} for \\d+ \\w+; last error .* ago: answered 401: does it know the hook's secret\\?$`,
+      `^app .* rejecting ${chat} for \\d+ \\w+; last error .* ago: answered 401: check that the backend has the webhook secret$`,
       'm',
     ),
   );
   const other = await ann.send({ to: 'dan' }, 'again');
-  await until('all others go on', () => backend.texts(other.chat).includes('again'), 60000, hooks);
-  backend.answer = async () => 200;
-  await told(chat, ['one', 'two']);
+  await until('other chats are still delivered', () => backend.texts(other.chat).includes('again'), 60000, hooksStatus);
+  backend.respond = async () => 200;
+  await expectTexts(chat, ['one', 'two']);
 });
 
-test('of a bad certificate it says what is wrong', async () => {
+test('parley hooks shows why a certificate is rejected', async () => {
   const { chat, seq } = await ann.send({ to: 'bob' }, 'rude');
   await bob.request('report', { chat, seq });
-  await says(/^sealed .* fails for .*: no TLS with it: .*certificate/m);
+  await expectStatus(/^sealed .* failing for .*: TLS failed: .*certificate/m);
 });
 
-test('of a backend that is slow it says how slow', async () => {
-  backend.answer = () => sleep(1500).then(() => 200);
-  const slow = () => Number(/^app +\S+ \S+ +\d+\+? +(\d+) ms/m.exec(hooks())?.[1]);
+test('parley hooks shows the latency of a slow backend', async () => {
+  backend.respond = () => sleep(1500).then(() => 200);
+  const slow = () => Number(/^app +\S+ \S+ +\d+\+? +(\d+) ms/m.exec(hooksStatus())?.[1]);
   for (let i = 0; !(slow() >= 100); i++) {
-    assert.ok(i < 20, hooks());
+    assert.ok(i < 20, hooksStatus());
     const { chat, seq } = await ann.send({ to: 'mia' }, `slow ${i}`);
-    await until('it has it', () => backend.events(chat).some((event) => event.seq === seq), 60000, hooks);
+    await until(
+      'the backend receives the message',
+      () => backend.events(chat).some((event) => event.seq === seq),
+      60000,
+      hooksStatus,
+    );
   }
-  backend.answer = async () => 200;
+  backend.respond = async () => 200;
 });
 
-test('it is told of who has not got a message', async () => {
-  const { chat, seq } = await ann.send({ to: 'nob' }, 'are you there?');
+test('the moderation webhook can change or reject a message', async () => {
+  const first = await ann.send({ to: 'kim' }, 'fine');
+  const { chat } = first;
+  const message = backend.moderated.find(({ body }) => body === 'fine');
+  assert.deepEqual([message.kind, message.sender, message.to], ['text', 'ann', 'kim']);
+  const changed = await ann.send({ chat }, 'damn', 'same');
+  const { messages } = await ann.history(chat);
+  assert.match(messages.at(-1).body, /^d\d+$/);
+  const again = await ann.send({ chat }, 'damn', 'same'); // the webhook returns a different text this time
+  assert.deepEqual([again.seq, again.dup], [changed.seq, true]);
+  assert.deepEqual((await ann.history(chat)).messages, messages);
+  await assert.rejects(ann.send({ chat }, 'spam'), (error) => /refused/.test(`${error.name} ${error.message}`));
+  await ann.request('message.edit', { chat, client_msg_id: 'e1', seq: first.seq, body: 'damn' });
+  assert.match((await ann.history(chat)).messages[0].body, /^d\d+$/);
+  await expectStatus(/^moderation +20\d\d-\S+ \S+Z +- +\d+ ms +moderation webhook; ok$/m);
+});
+
+test('parley hooks shows how long the moderation webhook has been failing, and why', async () => {
+  backend.broken = true;
+  for (let i = 0; i < 5; i++) await ann.send({ to: 'kim' }, `unseen ${i}`);
+  await expectStatus(
+    /^moderation .* moderation webhook; failing for \d+ \w+: 1 of 1 edges allow messages; last error .* ago: answered 500$/m,
+  );
+  backend.broken = false;
+  const { length } = backend.moderated;
+  // After each backoff delay, one message probes whether the webhook has recovered.
+  let sent = 0;
+  await until(
+    'messages are moderated again',
+    async () => {
+      await ann.send({ to: 'kim' }, `seen ${sent++}`);
+      await sleep(200); // stay below the rate limit
+      return backend.moderated.length >= length + 2;
+    },
+    60000,
+    hooksStatus,
+  );
+  await expectStatus(/^moderation .* moderation webhook; ok; last error .* ago: answered 500$/m);
+});
+
+test('the moderation webhook also applies to the HTTP API', async () => {
+  const call = (body) =>
+    fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${cluster.token('ann')}` },
+      body: JSON.stringify({ to: 'kim', client_msg_id: `http-${body}`, body }),
+    });
+  assert.equal((await call('damn')).status, 200);
+  const refused = await call('spam');
+  assert.equal(refused.status, 403);
+  const { name, message } = await refused.json();
+  assert.deepEqual([name, message], ['refused', 'Be kind.']);
+});
+
+test('the example bot replies once to an event that is delivered twice', async () => {
+  const key = execFileSync(cluster.binary, ['key', 'make', 'bot', '--rights', 'send', '--data', cluster.data], {
+    encoding: 'utf8',
+    stdio: 'pipe',
+  }).trim();
+  const post = (type, fields) =>
+    fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${key}` },
+      body: JSON.stringify(fields),
+    });
+  await until('the edge accepts the API key', async () => (await post('ping', {})).ok);
+  const sent = [];
+  const api = async (type, fields) => {
+    const response = await until('the request is accepted', async () =>
+      [await post(type, fields)].find(({ status }) => ![429, 503].includes(status)),
+    );
+    sent.push(await response.json());
+  };
+  const [code] = /^async function reply.*?^}/ms.exec(readFileSync('docs/guides/example-backend.md', 'utf8'));
+  const reply = new Function('api', `return ${code}`)(api);
+  backend.respond = async (call) => {
+    if (!call.members?.some(({ user }) => user === 'app')) return 200;
+    await reply(call.chat, call.events);
+    return sent.length < 2 ? 500 : 200;
+  };
+  try {
+    const { chat } = await ann.request('send', { to: 'app', client_msg_id: 'q', body: 'Where is my order?' });
+    await until(
+      'the backend receives the reply of the bot',
+      () => backend.texts(chat).length === 2,
+      60000,
+      () => JSON.stringify(sent),
+    );
+    assert.deepEqual(backend.texts(chat), ['Where is my order?', 'We are looking into it.']);
+    assert.deepEqual(
+      sent.map(({ seq, dup }) => [seq, dup]),
+      [
+        [2, undefined],
+        [2, true],
+      ],
+    );
+  } finally {
+    backend.respond = async () => 200;
+  }
+});
+
+test('a secret is rotated without a restart, and requests carry both signatures meanwhile', async () => {
+  const second = createSecret();
+  writeFileSync(join(cluster.data, 'hook.key'), `${second}\n${first}\n`);
+  const { chat } = await ann.send({ to: 'eve' }, '0');
+  const texts = ['0'];
+  // The secret file is reloaded every 5 s.
+  await until('both kinds of request carry two signatures', async () => {
+    texts.push(String(texts.length));
+    await ann.send({ chat }, texts.at(-1));
+    await expectTexts(chat, texts);
+    await sleep(200); // stay below the rate limit
+    return backend.signatures.events >= 2 && backend.signatures.before >= 2;
+  });
+  backend.secret = second;
+  await ann.send({ chat }, 'new');
+  await expectTexts(chat, [...texts, 'new']);
+  assert.equal(backend.badSignatures, 0);
+});
+
+test('the backend receives an undelivered event for an offline recipient', async () => {
+  const { chat, seq } = undelivered;
   const missed = () => backend.events(chat).filter(({ type }) => type === 'undelivered');
   await until(
-    'it is told',
+    'the undelivered event arrives',
     () => missed().length > 0,
     60000,
     () => JSON.stringify(backend.events(chat)),
@@ -251,187 +401,55 @@ test('it is told of who has not got a message', async () => {
   );
 });
 
-test('it is asked before a message, and may change or refuse it', async () => {
-  const first = await ann.send({ to: 'kim' }, 'fine');
-  const { chat } = first;
-  const asked = backend.questions.find(({ body }) => body === 'fine');
-  assert.deepEqual([asked.kind, asked.sender, asked.to], ['text', 'ann', 'kim']);
-  const changed = await ann.send({ chat }, 'damn', 'same');
-  const { messages } = await ann.history(chat);
-  assert.match(messages.at(-1).body, /^d\d+$/);
-  const again = await ann.send({ chat }, 'damn', 'same'); // the hook says something else this time
-  assert.deepEqual([again.seq, again.dup], [changed.seq, true]);
-  assert.deepEqual((await ann.history(chat)).messages, messages);
-  await assert.rejects(ann.send({ chat }, 'spam'), (error) => /refused/.test(`${error.name} ${error.message}`));
-  await ann.request('message.edit', { chat, client_msg_id: 'e1', seq: first.seq, body: 'damn' });
-  assert.match((await ann.history(chat)).messages[0].body, /^d\d+$/);
-  await says(/^moderation +20\d\d-\S+ \S+Z +- +\d+ ms +asked before messages; ok$/m);
-});
-
-test('when it does not answer, parley hooks says since when, and why', async () => {
-  backend.broken = true;
-  for (let i = 0; i < 5; i++) await ann.send({ to: 'kim' }, `unseen ${i}`);
-  await says(
-    /^moderation .* asked before messages; fails for \d+ \w+: 1 of 1 edges let messages through; last error .* ago: answered 500$/m,
-  );
-  backend.broken = false;
-  const { length } = backend.questions;
-  for (let i = 0; backend.questions.length < length + 2; i++) {
-    // one message after each pause finds out whether it is back
-    assert.ok(i < 300, hooks());
-    await ann.send({ to: 'kim' }, `seen ${i}`);
-    await sleep(200);
-  }
-  await says(/^moderation .* asked before messages; ok; last error .* ago: answered 500$/m);
-});
-
-test('also by the HTTP API', async () => {
-  const call = (body) =>
-    fetch(`http://127.0.0.1:${cluster.port}/v1/send`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${cluster.token('ann')}` },
-      body: JSON.stringify({ to: 'kim', client_msg_id: `http-${body}`, body }),
-    });
-  assert.equal((await call('damn')).status, 200);
-  const refused = await call('spam');
-  assert.equal(refused.status, 403);
-  const { name, message } = await refused.json();
-  assert.deepEqual([name, message], ['refused', 'Be kind.']);
-});
-
-test('all calls are as /v1/openapi.json says', async () => {
+test('all webhook requests match /v1/openapi.json', async () => {
   const document = await (await fetch(`http://127.0.0.1:${cluster.port}/v1/openapi.json`)).json();
   const ajv = new Ajv({ strict: false });
   ajv.addSchema(document, 'api');
   const fits = (name, calls) => {
     const { schema } = document.webhooks[name].post.requestBody.content['application/json'];
     const inner = schema.properties[name].items ?? schema.properties[name];
-    schema.additionalProperties = inner.additionalProperties = false; // later versions may have more fields, and this one has none
+    // The schema allows future fields, but this version must send only documented ones.
+    schema.additionalProperties = inner.additionalProperties = false;
     const check = ajv.compile(JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"api#/')));
     for (const call of calls) assert.ok(check(call), `${JSON.stringify(call)}\n${JSON.stringify(check.errors)}`);
   };
-  assert.ok(backend.calls.length > 5 && backend.asked.length > 5);
+  assert.ok(backend.calls.length > 5 && backend.moderationCalls.length > 5);
   fits('events', backend.calls);
-  fits('before', backend.asked);
+  fits('before', backend.moderationCalls);
 });
 
-// This webhook has had no listener so far, which must not have delayed the other webhooks.
-test('the receiver in the webhooks guide works and receives missed events', async () => {
-  const dir = join(cluster.data, 'example');
-  const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
-  mkdirSync(dir);
-  symlinkSync(resolve('tests/http/node_modules'), join(dir, 'node_modules'));
-  writeFileSync(join(dir, 'hook.key'), `${first}\n`);
-  writeFileSync(join(dir, 'example.mjs'), code.replace('listen(8000)', `listen(${examplePort}, '127.0.0.1')`));
-  const child = run(process.execPath, ['example.mjs'], { cwd: dir, stdio: ['ignore', 'pipe', 'inherit'] });
-  let printed = '';
-  child.stdout.on('data', (text) => (printed += text));
-  await until(
-    'it has all',
-    () => ['ann hello 🙂', 'ann one', 'ann two', 'ann meanwhile'].every((text) => printed.includes(`text ${text}\n`)),
-    60000,
-    () => printed + hooks(),
-  );
-  child.kill();
-  await child.ended;
-});
-
-test('the example bot replies once to an event that is delivered twice', async () => {
-  const key = execFileSync(cluster.binary, ['key', 'make', 'bot', '--rights', 'send', '--data', cluster.data], {
-    encoding: 'utf8',
-    stdio: 'pipe',
-  }).trim();
-  const post = (type, fields) =>
-    fetch(`http://127.0.0.1:${cluster.port}/v1/${type}`, {
-      method: 'POST',
-      headers: { authorization: `Bearer ${key}` },
-      body: JSON.stringify(fields),
-    });
-  await until('the edge knows the key', async () => (await post('ping', {})).ok);
-  const sent = [];
-  const ask = async (type, fields) => {
-    const response = await until('it is taken', async () =>
-      [await post(type, fields)].find(({ status }) => ![429, 503].includes(status)),
-    );
-    sent.push(await response.json());
-  };
-  const [code] = /^async function reply.*?^}/ms.exec(readFileSync('docs/guides/example-backend.md', 'utf8'));
-  const answer = new Function('api', `return ${code}`)(ask);
-  backend.answer = async (call) => {
-    if (!call.members?.some(({ user }) => user === 'app')) return 200;
-    await answer(call.chat, call.events);
-    return sent.length < 2 ? 500 : 200;
-  };
-  try {
-    const { chat } = await ann.request('send', { to: 'app', client_msg_id: 'q', body: 'Where is my order?' });
-    await until(
-      'the backend is told of the answer',
-      () => backend.texts(chat).length === 2,
-      60000,
-      () => JSON.stringify(sent),
-    );
-    assert.deepEqual(backend.texts(chat), ['Where is my order?', 'We are looking into it.']);
-    assert.deepEqual(
-      sent.map(({ seq, dup }) => [seq, dup]),
-      [
-        [2, undefined],
-        [2, true],
-      ],
-    );
-  } finally {
-    backend.answer = async () => 200;
-  }
-});
-
-test('a new secret needs no restart, and for a while both count', async () => {
-  const second = makeSecret();
-  writeFileSync(join(cluster.data, 'hook.key'), `${second}\n${first}\n`);
-  const { chat } = await ann.send({ to: 'eve' }, '0');
-  const texts = ['0'];
-  for (; backend.signatures.events < 2 || backend.signatures.before < 2; await sleep(200)) {
-    // the file is read again after 5 s
-    texts.push(String(texts.length));
-    await ann.send({ chat }, texts.at(-1));
-    await told(chat, texts);
-  }
-  backend.secret = second;
-  await ann.send({ chat }, 'new');
-  await told(chat, [...texts, 'new']);
-  assert.equal(backend.refused, 0);
-});
-
-// What happens after the backend has the call, and before its answer is out
-async function killed(to, what) {
+// Runs `crash` after the backend has received a request but before it responds, and checks that no event is lost.
+async function checkCrashDuringDelivery(to, crash) {
   const { chat } = await ann.send({ to }, 'one');
-  await told(chat, ['one']);
+  await expectTexts(chat, ['one']);
   let done = false;
-  backend.answer = async (call) => {
+  backend.respond = async (call) => {
     if (call.chat !== chat || done) return 200;
     done = true;
-    backend.calls.push(call); // it has taken it, and nobody will know
-    await what();
+    backend.calls.push(call); // processed, but the response will be lost
+    await crash();
     return 200;
   };
   await ann.send({ chat }, 'two');
-  await until('it happened', () => done);
+  await until('the crash is triggered', () => done);
   await ann.send({ chat }, 'three');
-  await told(chat, ['one', 'two', 'three']);
-  backend.answer = async () => 200;
+  await expectTexts(chat, ['one', 'two', 'three']);
+  backend.respond = async () => 200;
 }
 
-test('a push node that is killed with a call', () =>
-  killed('fay', async () => {
+test('no event is lost when the push node is killed during a request', () =>
+  checkCrashDuringDelivery('fay', async () => {
     await cluster.kill('push1');
     cluster.start('push1');
   }));
 
-test('a store that is killed before it knows that the backend has it', () =>
-  killed('gus', async () => {
+test('no event is lost when the store is killed before it records a delivery', () =>
+  checkCrashDuringDelivery('gus', async () => {
     await cluster.kill('store1');
     cluster.start('store1');
   }));
 
-test('a store that is killed while the backend takes a hundred messages', async () => {
+test('no event is lost when the store is killed repeatedly during 100 messages', async () => {
   const { chat } = await ann.send({ to: 'hal' }, '0');
   const texts = ['0'];
   for (let i = 1; i < 100; i++) {
@@ -442,10 +460,10 @@ test('a store that is killed while the backend takes a hundred messages', async 
       cluster.start('store1');
     }
   }
-  await told(chat, texts);
+  await expectTexts(chat, texts);
 });
 
-test('while the backend is gone messages go on, and it gets them all when it is back', async () => {
+test('messaging continues while the backend is down, and the backend catches up afterwards', async () => {
   const { port } = backend;
   await backend.close();
   const { chat } = await ann.send({ to: 'ida' }, '0');
@@ -454,19 +472,19 @@ test('while the backend is gone messages go on, and it gets them all when it is 
     texts.push(String(i));
     await ann.send({ chat }, String(i));
   }
-  await says(/^app .* fails for .*last error .* ago: cannot connect$/m);
+  await expectStatus(/^app .* failing for .*last error .* ago: cannot connect$/m);
   await backend.listen(port);
-  await told(chat, texts);
-  await says(/^app +\S+ \S+ +0 +\d+ m?s +ok;/m);
+  await expectTexts(chat, texts);
+  await expectStatus(/^app +\S+ \S+ +0 +\d+ m?s +ok;/m);
 });
 
-test('an address that is not public is not asked, unless it is allowed', async () => {
+test('a webhook URL with a private address is not called unless push.allow lists it', async () => {
   const { chat } = await ann.send({ to: 'jan' }, 'one');
-  await told(chat, ['one']);
+  await expectTexts(chat, ['one']);
   await cluster.kill('push1');
   cluster.start('push1', { env: { PUSH_ALLOW: '' } });
   const calls = backend.calls.length;
   await ann.send({ chat }, 'two');
-  await says(/^app .* its address is not public: see push.allow$/m);
+  await expectStatus(/^app .* the address is not public: see push.allow$/m);
   assert.equal(backend.calls.length, calls);
 });

@@ -1,5 +1,5 @@
-// monitoring/ with a real Prometheus: it reads a cluster that works, each query of the board and of the alerts gets an answer, and
-// the alerts say nothing until a node is down.
+// Tests the files in monitoring/ with a real Prometheus. Every dashboard and alert query must return data, and no alert
+// may fire until a node is down.
 import assert from 'node:assert/strict';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,10 +9,10 @@ import { Cluster, freePort, run, until } from '../lib/cluster.mjs';
 
 const program = '/usr/bin/prometheus';
 const skip = existsSync(program) ? false : 'Prometheus is not installed: scripts/deps.sh test';
-const people = [];
+const clients = [];
 let cluster, prometheus, url;
 
-// Give each node a port for operators. Returns their addresses.
+// Configures an admin port for each node and returns the addresses.
 async function addAdmins() {
   const conf = join(cluster.data, 'cluster.conf');
   const targets = [];
@@ -48,12 +48,12 @@ async function startPrometheus(targets) {
   url = `http://127.0.0.1:${port}/api/v1`;
 }
 
-const ask = async (path) => {
-  const answer = await (await fetch(`${url}/${path}`)).json();
-  assert.equal(answer.status, 'success', `${path}: ${answer.error}`);
-  return answer.data;
+const get = async (path) => {
+  const response = await (await fetch(`${url}/${path}`)).json();
+  assert.equal(response.status, 'success', `${path}: ${response.error}`);
+  return response.data;
 };
-const query = async (text) => (await ask(`query?query=${encodeURIComponent(text)}`)).result;
+const query = async (text) => (await get(`query?query=${encodeURIComponent(text)}`)).result;
 
 before(async () => {
   if (skip) return;
@@ -63,11 +63,11 @@ before(async () => {
   await cluster.wait();
   await startPrometheus(targets);
   await until(
-    'Prometheus reads every node',
+    'Prometheus scrapes every node',
     async () => {
       const all = await fetch(`${url}/targets`)
-        .then((answer) => answer.json())
-        .catch(() => null); // while it starts it answers in words
+        .then((response) => response.json())
+        .catch(() => null); // Prometheus responds with plain text during startup.
       return (
         all?.data.activeTargets.length === targets.length &&
         all.data.activeTargets.every(({ health }) => health === 'up')
@@ -75,25 +75,25 @@ before(async () => {
     },
     60000,
   );
-  for (const user of ['ann', 'bob', 'cyd']) people.push(new Client(cluster, user));
-  await Promise.all(people.map((person) => person.start()));
-  people.pop().stop();
+  for (const user of ['ann', 'bob', 'cyd']) clients.push(new Client(cluster, user));
+  await Promise.all(clients.map((client) => client.start()));
+  clients.pop().stop();
 });
 
 after(async () => {
-  for (const person of people) person.stop();
+  for (const client of clients) client.stop();
   prometheus?.kill('SIGTERM');
   await prometheus?.ended;
   await cluster?.stop();
 });
 
-// Ask until there is an answer: a rate needs two looks at something that happens.
-async function answered(queries) {
+// Sends messages until each query returns data. A rate needs two scrapes with activity between them.
+async function expectData(queries) {
   for (const [what, text] of queries) {
     await until(
       `${what}: ${text}`,
       async () => {
-        await people[0].send({ to: 'bob' }, 'hello');
+        await clients[0].send({ to: 'bob' }, 'hello');
         return (await query(text)).some(({ value }) => value[1] !== 'NaN');
       },
       60000,
@@ -101,32 +101,32 @@ async function answered(queries) {
   }
 }
 
-test('each panel of the board shows something', { skip }, async () => {
+test('every dashboard panel has data', { skip }, async () => {
   const { panels } = JSON.parse(readFileSync('monitoring/grafana.json', 'utf8'));
   const queries = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr]));
   assert.ok(queries.length > 10);
-  await answered(queries);
+  await expectData(queries);
 });
 
-test('each alert looks at something, and none goes off while all is well', { skip }, async () => {
-  const { groups } = await ask('rules');
+test('every alert query has data, and no alert fires on a healthy cluster', { skip }, async () => {
+  const { groups } = await get('rules');
   const rules = groups.flatMap((group) => group.rules);
   assert.ok(rules.length > 10);
   for (const { name, health, lastError } of rules) assert.notEqual(health, 'err', `${name}: ${lastError}`);
-  // With `bool` a comparison gives 0 or 1 instead of nothing.
-  await answered(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
+  // With `bool`, a comparison returns 0 or 1 instead of an empty result.
+  await expectData(rules.map((rule) => [rule.name, rule.query.replace(/ (==|>|<) /g, ' $1 bool ')]));
   assert.deepEqual(
-    (await ask('alerts')).alerts.map(({ labels }) => labels),
+    (await get('alerts')).alerts.map(({ labels }) => labels),
     [],
   );
 });
 
-test('a node that is down is told', { skip }, async () => {
+test('an alert fires when a node is down', { skip }, async () => {
   await cluster.kill('router2');
   const [alert] = await until(
-    'an alert',
+    'ParleyNodeDown fires',
     async () => {
-      const { alerts } = await ask('alerts');
+      const { alerts } = await get('alerts');
       return (
         alerts.some(({ labels }) => labels.alertname === 'ParleyNodeDown') &&
         alerts.filter(({ labels }) => labels.alertname === 'ParleyNodeDown')
@@ -134,5 +134,5 @@ test('a node that is down is told', { skip }, async () => {
     },
     60000,
   );
-  assert.match(alert.annotations.summary, /^127\.0\.0\.1:\d+ answers no operator$/);
+  assert.match(alert.annotations.summary, /^The admin port of 127\.0\.0\.1:\d+ is unreachable$/);
 });

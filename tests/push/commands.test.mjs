@@ -1,4 +1,4 @@
-// `parley push keys` and `parley push check`, against a gateway of the test.
+// Tests `parley push keys` and `parley push check` against a fake push service.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createECDH, createPrivateKey } from 'node:crypto';
@@ -16,8 +16,8 @@ const badToken = {
   body: { error: { status: 'INVALID_ARGUMENT', details: [{ fieldViolations: [{ field: 'message.token' }] }] } },
 };
 
-async function check(answer, more) {
-  const gateway = await Gateway.open(answer);
+async function check(respond, more) {
+  const gateway = await Gateway.open(respond);
   const found = await run(
     ['push', 'check', '--data', data],
     environment({ ...apns(gateway), ...fcm(gateway), ...web(), ...more }),
@@ -26,35 +26,35 @@ async function check(answer, more) {
   return { ...found, requests: gateway.requests };
 }
 
-test('a new key comes first, and is the one whose public half is printed', () => {
+test('push keys prepends a new key and prints its public key', () => {
   const file = join(dir, 'keys.pem');
-  const prints = () =>
+  const addKey = () =>
     execFileSync(parley, ['push', 'keys', file], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }).trim();
-  const [first, second] = [prints(), prints()];
+  const [first, second] = [addKey(), addKey()];
   assert.equal(statSync(file).mode & 0o777, 0o600);
-  const blocks = readFileSync(file, 'utf8').match(/-----BEGIN PRIVATE KEY-----[^]+?-----END PRIVATE KEY-----/g);
+  const blocks = readFileSync(file, 'utf8').match(/-----BEGIN PRIVATE KEY-----.+?-----END PRIVATE KEY-----/gs);
   const publicOf = (pem) => {
     const pair = createECDH('prime256v1');
     pair.setPrivateKey(createPrivateKey(pem).export({ format: 'jwk' }).d, 'base64url');
     return pair.getPublicKey('base64url');
   };
   assert.deepEqual(blocks.map(publicOf), [second, first]);
-  prints();
-  prints();
+  addKey();
+  addKey();
   const fifth = spawnSync(parley, ['push', 'keys', file], { encoding: 'utf8' });
   assert.equal(fifth.status, 1);
   assert.match(fifth.stderr, /more than 4 keys/);
   assert.equal(spawnSync(parley, ['push', 'keys', join(dir, 'account.json', 'x')]).status, 1);
 });
 
-test('good keys are called good, and only made-up devices are tried', async () => {
-  const answer = ({ path, body }) =>
-    path === '/token'
-      ? access
-      : path.startsWith('/v1/')
-        ? (assert.equal(JSON.parse(body).validate_only, true), badToken)
-        : badDevice;
-  const { code, stdout, requests } = await check(answer, { apns_apps: 'com.example.chat com.example.chat.dev' });
+test('push check accepts valid credentials and uses only dummy devices', async () => {
+  const respond = ({ path, body }) => {
+    if (path === '/token') return access;
+    if (!path.startsWith('/v1/')) return badDevice;
+    assert.equal(JSON.parse(body).validate_only, true);
+    return badToken;
+  };
+  const { code, stdout, requests } = await check(respond, { apns_apps: 'com.example.chat com.example.chat.dev' });
   assert.equal(code, 0, stdout);
   for (const line of [
     'Apple, com.example.chat: good',
@@ -66,7 +66,7 @@ test('good keys are called good, and only made-up devices are tried', async () =
   assert.equal(requests.length, 4);
 });
 
-test('the wrong key, account and contact are named', async () => {
+test('push check reports an invalid key, account and contact', async () => {
   const { code, stdout } = await check(
     ({ path }) =>
       path === '/token'
@@ -80,13 +80,13 @@ test('the wrong key, account and contact are named', async () => {
   assert.match(stdout, /^web push: push.web_contact must/m);
 });
 
-test('a public key that is not the newest is named', async () => {
+test('push check reports a public key that does not match the newest key', async () => {
   const { stdout } = await check(({ path }) => (path === '/token' ? access : badDevice), { web_public_key: 'BOther' });
-  assert.match(stdout, /^web push: push.web_public_key is not that/m);
+  assert.match(stdout, /^web push: push.web_public_key does not match/m);
 });
 
-test('a config without keys is no success', async () => {
+test('push check fails if no credentials are configured', async () => {
   const { code, stderr } = await run(['push', 'check', '--data', data], environment());
   assert.equal(code, 1);
-  assert.match(stderr, /names no key/);
+  assert.match(stderr, /no push credentials/);
 });

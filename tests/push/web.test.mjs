@@ -1,4 +1,5 @@
-// Web push: a whole push service that others wrote checks, decrypts and keeps notifications; jose checks the tokens.
+// Tests web push. A third-party push service (web-push-testing) validates, decrypts and stores the notifications, and
+// jose verifies the VAPID tokens.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import http from 'node:http';
@@ -18,7 +19,7 @@ const publicKey = Buffer.concat([
 const decrypt = ({ body }) =>
   ece.decrypt(body, { version: 'aes128gcm', privateKey: receiverKeys.ecdh, authSecret: receiverKeys.auth });
 
-// The service speaks HTTP only, so the gateway in front of it has TLS.
+// Starts the third-party push service. It supports only plain HTTP, so a gateway in front of it terminates TLS.
 async function openService() {
   const { PushApiModel } = require('web-push-testing/src/PushApiModel.js');
   const Service = require('web-push-testing/src/server.js');
@@ -37,22 +38,25 @@ async function openService() {
       headers: plain,
     });
     request.end(body);
-    const answer = await new Promise((done, fail) => request.on('response', done).on('error', fail));
-    return { status: answer.statusCode, body: Buffer.concat(await answer.toArray()).toString() };
+    const response = await new Promise((done, fail) => request.on('response', done).on('error', fail));
+    return { status: response.statusCode, body: Buffer.concat(await response.toArray()).toString() };
   });
   model.notifyUrl = `${gateway.url}/notify/`;
-  const close = () => (gateway.close(), server.close());
+  const close = () => {
+    gateway.close();
+    server.close();
+  };
   return { model, gateway, close };
 }
 
-test('a push service takes, checks and decrypts what is sent, and a subscription that ended is removed', async () => {
+test('a push service accepts and decrypts a notification, and an expired subscription is removed', async () => {
   const { model, close } = await openService();
   const node = new Node(web());
   const { endpoint, keys, clientHash } = await model.subscribe({
     userVisibleOnly: 'true',
     applicationServerKey: publicKey,
   });
-  // its keys are base64 of base64: the service keeps the plain ones
+  // The returned `keys` are base64-encoded twice, so read the plain ones from the model.
   const device = {
     platform: 'web',
     endpoint,
@@ -61,29 +65,29 @@ test('a push service takes, checks and decrypts what is sent, and a subscription
     p256dh: Buffer.from(model.subscriptions[clientHash].publicKey, 'base64').toString('base64url'),
   };
   assert.ok(keys.auth);
-  assert.equal((await node.ring(device, { badge: 4 })).verdict, 'sent', node.log);
+  assert.equal((await node.notify(device, { badge: 4 })).verdict, 'sent', node.log);
   const [message] = model.getNotifications({ clientHash }).messages;
   assert.equal(JSON.parse(message).body, 'New message');
   assert.equal(JSON.parse(message).badge, 4);
   model.expireSubscription(clientHash);
-  assert.equal((await node.ring(device)).verdict, 'removed');
+  assert.equal((await node.notify(device)).verdict, 'removed');
   assert.equal(await node.stop(), 0, node.log);
   close();
 });
 
-test('headers, tokens and sizes are what the standards say', async () => {
+test('headers, VAPID tokens and payload sizes follow the web push standards', async () => {
   const gateway = await Gateway.open(() => ({ status: 201 }));
   const node = new Node({ ...web(), previews: 1 });
   for (const text of ['short', 'x'.repeat(600)]) {
     const job = { wishes: { previews: true }, chats: [chat({ text, sender_name: 'Bob' })] };
-    assert.equal((await node.ring(subscription(gateway), job)).verdict, 'sent');
+    assert.equal((await node.notify(subscription(gateway), job)).verdict, 'sent');
   }
   const [small, large] = gateway.requests;
   assert.equal(decrypt(small).toString().replace(/\0+$/, ''), decrypt(small).toString());
   assert.deepEqual(JSON.parse(decrypt(small)).body, 'short');
   assert.equal(JSON.parse(decrypt(large)).title, 'Bob');
   assert.ok(small.body.length < 700 && large.body.length < 2200 && small.body.length !== large.body.length);
-  assert.notDeepEqual(small.body.subarray(0, 86), large.body.subarray(0, 86)); // salt and key are new each time
+  assert.notDeepEqual(small.body.subarray(0, 86), large.body.subarray(0, 86)); // fresh salt and key each time
   assert.equal(small.headers['content-encoding'], 'aes128gcm');
   assert.equal(small.headers.urgency, 'high');
   assert.match(small.headers.topic, /^[A-Za-z0-9]{1,32}$/);
@@ -94,33 +98,33 @@ test('headers, tokens and sizes are what the standards say', async () => {
   const { payload } = await jwtVerify(token, await importJWK(jwk, 'ES256'), { audience: gateway.url });
   assert.equal(payload.sub, 'mailto:admin@example.com');
   assert.ok(payload.exp - Date.now() / 1000 <= 86400);
-  const other = await node.ring({ ...subscription(gateway), key: 'BOther' });
+  const other = await node.notify({ ...subscription(gateway), key: 'BOther' });
   assert.equal(other.verdict, 'dropped');
   assert.equal(gateway.requests.length, 2);
   assert.equal(await node.stop(), 0, node.log);
   gateway.close();
 });
 
-test('a push service with HTTP/1.1 will do', async () => {
-  let taken = 0;
+test('a push service that supports only HTTP/1.1 works', async () => {
+  let received = 0;
   const server = https.createServer(localhost, (request, response) => {
-    request.resume().on('end', () => response.writeHead(++taken && 201).end());
+    request.resume().on('end', () => response.writeHead(++received && 201).end());
   });
   await new Promise((done) => server.listen(0, '127.0.0.1', done));
   const node = new Node(web());
   const url = `https://localhost:${server.address().port}`;
-  const fates = await Promise.all(Array.from({ length: 30 }, () => node.ring(subscription({ url }))));
+  const results = await Promise.all(Array.from({ length: 30 }, () => node.notify(subscription({ url }))));
   assert.ok(
-    fates.every(({ verdict }) => verdict === 'sent'),
-    JSON.stringify(fates),
+    results.every(({ verdict }) => verdict === 'sent'),
+    JSON.stringify(results),
   );
-  assert.equal(taken, 30);
+  assert.equal(received, 30);
   assert.equal(await node.stop(), 0, node.log);
   server.closeAllConnections();
   server.close();
 });
 
-test('without previews no text leaves the node, in no request, log line or metric', async () => {
+test('without previews, no request, log line or metric contains message text', async () => {
   const canary = 'canary7391';
   const gateway = await Gateway.open(() => ({ status: 400, body: { reason: 'BadTtl' } }));
   const node = new Node({ ...web(), previews: 0 });
@@ -128,9 +132,9 @@ test('without previews no text leaves the node, in no request, log line or metri
     wishes: { previews: true },
     chats: [chat({ text: canary, name: canary, sender_name: canary, chat: `default/${canary}` })],
   };
-  assert.equal((await node.ring(subscription(gateway), job)).verdict, 'dropped');
+  assert.equal((await node.notify(subscription(gateway), job)).verdict, 'dropped');
   const [request] = gateway.requests;
-  await node.logs(/push_refused/);
+  await node.logged(/push_refused/);
   const seen = decrypt(request).toString() + JSON.stringify(request.headers) + node.log + (await node.stats());
   assert.ok(seen.includes('New message'));
   assert.ok(!seen.includes(canary));

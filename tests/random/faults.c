@@ -1,13 +1,13 @@
-/* tests/random/faults.c: what breaks, at random. Each kind has a weight; one that cannot happen now (nothing to flip,
- * no other replica) happens not at all, and another one is drawn. */
+/* Random fault injection. Each fault type has a weight. If the chosen fault is impossible at the moment (no row to
+ * corrupt, no other replica), another one is drawn. */
 #include "tests/random/plan.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define DRAWS 4       /* before nothing breaks */
-#define EVEN_TRIES 20 /* looks whether all replicas have the same */
+#define DRAWS 4       /* attempts to find a possible fault */
+#define EVEN_TRIES 20 /* attempts to find all replicas in sync */
 
 static void any_node(plan *p, char out[32])
 {
@@ -51,7 +51,7 @@ static uint32_t shard_of(const plan *p, const char *store)
     return (uint32_t)((strtoul(store + strlen("store"), NULL, 10) - 1) / p->replicas);
 }
 
-static void mend_disk(plan *p, const char *store)
+static void repair_disk(plan *p, const char *store)
 {
     sim_disk_hold_at(p->s, store, false);
     sim_space_at(p->s, store, true);
@@ -210,33 +210,34 @@ static bool better_disk(plan *p)
 {
     char store[32];
     any_store(p, store);
-    mend_disk(p, store);
+    repair_disk(p, store);
     return true;
 }
 
-/* Of a shard only a minority is ever bad at a time, and none while a store is out of the group, or has no data yet
- * after a restore: beyond that nothing is promised. */
-static bool may_rot(plan *p, char store[32])
+/* Picks a store and returns true if a fault may damage its data. Only a minority of a shard may be damaged at a time.
+ * No damage is allowed while a store of the shard is out of the Raft group or still empty after a restore. */
+static bool may_corrupt(plan *p, char store[32])
 {
     any_store(p, store);
     uint32_t shard = shard_of(p, store);
-    return p->replicas >= 3 && !sim_operated(p->s, shard) && (!p->restored || sim_whole(p->s, shard)) &&
+    return p->replicas >= 3 && !sim_operation_pending(p->s, shard) &&
+           (!p->restored || sim_fully_replicated(p->s, shard)) &&
            p->replicas - sim_disk_sound(p->s, store) < (p->replicas - 1) / 2;
 }
 
 static bool flip_at_open(plan *p)
 {
     char store[32];
-    return may_rot(p, store) && sim_disk_flip_at(p->s, store, true);
+    return may_corrupt(p, store) && sim_disk_flip_at(p->s, store, true);
 }
 
 static bool flip_in_use(plan *p)
 {
     char store[32];
-    return may_rot(p, store) && sim_disk_flip_at(p->s, store, false);
+    return may_corrupt(p, store) && sim_disk_flip_at(p->s, store, false);
 }
 
-/* All of a shard: which one comes back, and when, is drawn later. */
+/* Saves disk images of all stores of a shard. old_disk later picks one to restore. */
 static bool copy_disks(plan *p)
 {
     char store[32];
@@ -248,25 +249,26 @@ static bool copy_disks(plan *p)
     return p->replicas >= 3;
 }
 
-/* An old copy comes back when the others can know that it is old, and then they must find out (tests/sim/stale.c). */
+/* Restores an old disk image. If the other replicas can tell that the image is stale, the store must be quarantined
+ * (tests/sim/stale.c). */
 static bool old_disk(plan *p)
 {
     char store[32];
-    if (!may_rot(p, store)) {
+    if (!may_corrupt(p, store)) {
         return false;
     }
-    sim_noise_set(p->s, (sim_noise){ 0 }); /* words may be lost, but not for longer than a store waits for them */
+    sim_noise_set(p->s, (sim_noise){ 0 }); /* message loss could delay detection beyond the store's timeout */
     bool done = sim_disk_old_at(p->s, store);
     for (unsigned i = 0; i < EVEN_TRIES && !done; i++) {
         sim_run(p->s, 1 + plan_pick(p, 20));
-        done = !sim_operated(p->s, shard_of(p, store)) && sim_disk_old_at(p->s, store);
+        done = !sim_operation_pending(p->s, shard_of(p, store)) && sim_disk_old_at(p->s, store);
     }
     return done;
 }
 
-/* ---- members ---- */
+/* ---- membership ---- */
 
-/* While all the others have their data: of those who are left no majority may be lost. */
+/* A store may be removed only while all replicas are intact, so that the remaining ones keep a quorum. */
 static bool may_remove(const plan *p, const char *store)
 {
     return p->replicas > 1 && sim_disk_sound(p->s, store) == p->replicas;
@@ -294,12 +296,12 @@ static bool transfer_leader(plan *p)
     return p->replicas > 1 && sim_transfer_leader(p->s, shard, plan_pick(p, 4) ? store : "");
 }
 
-/* ---- all of them ---- */
+/* ---- the fault table ---- */
 
 static const struct {
     const char *name;
     unsigned weight;
-    bool (*make)(plan *p); /* false: it cannot be now */
+    bool (*make)(plan *p); /* returns false if the fault is impossible now */
 } kinds[PLAN_FAULTS] = {
     { "kill", 260, kill_one },
     { "restart", 100, restart },
@@ -358,7 +360,7 @@ void plan_fault(plan *p)
     }
 }
 
-/* Not a fault at all: nobody may notice. Somebody's slot as often as any other one. */
+/* Moves a slot, which clients must not notice. Usually picks the slot of an active user or chat. */
 void plan_move_slot(plan *p)
 {
     unsigned slot = plan_pick(p, 4096);
@@ -373,7 +375,7 @@ void plan_move_slot(plan *p)
     sim_move_slot(p->s, slot, plan_pick(p, p->shards));
 }
 
-/* One thing gets better: a mesh that is dead most of the time shows little. */
+/* Repairs one fault, because a cluster that is mostly down exercises little code. */
 void plan_repair(plan *p)
 {
     char node[32];
@@ -384,6 +386,6 @@ void plan_repair(plan *p)
         sim_heal_all(p->s);
     } else if (plan_pick(p, 3) == 0) {
         any_store(p, node);
-        mend_disk(p, node);
+        repair_disk(p, node);
     }
 }

@@ -1,5 +1,5 @@
-/* tests/sim/call.c: single HTTP requests to an edge, for tests that make some; clients who poll are in poll.c. The
- * answer comes without a network in between. Passwords are compared at once, and a hash is the password itself. */
+/* Single HTTP requests to a simulated edge (long polling is in poll.c). Responses bypass the simulated network.
+ * Password checks complete immediately, and the hash of a password is the password itself. */
 #include "tests/sim/impl.h"
 
 #include "edge/api/login.h"
@@ -48,7 +48,7 @@ void sim_call_work(sim_node *edge, mesh_time now)
     while ((job = edge_login_next(edge->edge))) {
         job->good = !job->password || strcmp(job->password, job->hash) == 0;
         snprintf(job->made, sizeof job->made, "%s", job->fresh ? job->fresh : "");
-        edge_login_worked(edge->edge, &job, now, edge->out);
+        edge_login_job_done(edge->edge, &job, now, edge->out);
     }
 }
 

@@ -1,13 +1,13 @@
-/* tests/sim/kv_mem_iter.h: a part of kv_mem.c, which alone includes it: iterators. */
+/* Iterators of the in-memory database. Included only by kv_mem.c. */
 #ifndef SIM_KV_MEM_ITER_H
 #define SIM_KV_MEM_ITER_H
 
 struct store_kv_iter {
     store_kv *kv;
-    const store_omap_node *node; /* in the prefix, or NULL */
-    uint64_t deletes;            /* of the disk when node was found */
-    bool bad;                    /* it came to the row that is flipped */
-    mesh_buf prefix, key;        /* key: of node, to find the place again when rows went away */
+    const store_omap_node *node; /* the current row, or NULL outside the prefix */
+    uint64_t deletes;            /* the disk's delete count when `node` was found */
+    bool bad;                    /* the iterator reached the corrupt row */
+    mesh_buf prefix, key;        /* `key` is the key of `node`, used to reposition after deletes */
 };
 
 store_kv_iter *store_kv_iter_new(store_kv *kv, mesh_slice prefix)
@@ -45,7 +45,7 @@ static const store_omap *rows_of(const store_kv_iter *it)
     return it->kv->disk != NULL ? it->kv->disk->rows : NULL;
 }
 
-static void stand(store_kv_iter *it, const store_omap_node *node)
+static void move_to(store_kv_iter *it, const store_omap_node *node)
 {
     it->node = node != NULL && has_prefix(it, node->key) ? node : NULL;
     if (it->node != NULL && is_flipped(it->kv->disk, node->key)) {
@@ -64,7 +64,7 @@ void store_kv_iter_seek(store_kv_iter *it, mesh_slice key)
 {
     mesh_slice prefix = mesh_buf_slice(&it->prefix);
     const store_omap *rows = rows_of(it);
-    stand(it, rows == NULL ? NULL : store_omap_lower_bound(rows, store_omap_compare(key, prefix) < 0 ? prefix : key));
+    move_to(it, rows == NULL ? NULL : store_omap_lower_bound(rows, store_omap_compare(key, prefix) < 0 ? prefix : key));
 }
 
 void store_kv_iter_first(store_kv_iter *it)
@@ -92,7 +92,7 @@ void store_kv_iter_last(store_kv_iter *it)
         }
     }
     mesh_buf_fini(&past);
-    stand(it, node);
+    move_to(it, node);
 }
 
 void store_kv_iter_seek_back(store_kv_iter *it, mesh_slice key)
@@ -102,11 +102,11 @@ void store_kv_iter_seek_back(store_kv_iter *it, mesh_slice key)
         store_kv_iter_last(it);
         return;
     }
-    stand(it, rows == NULL ? NULL : store_omap_last_le(rows, key));
+    move_to(it, rows == NULL ? NULL : store_omap_last_le(rows, key));
 }
 
-/* The node under the cursor, or NULL when rows went away since: then the key tells where it was. */
-static const store_omap_node *still(const store_kv_iter *it)
+/* Returns the current node, or NULL if its row was deleted. The caller then repositions by key. */
+static const store_omap_node *current_node(const store_kv_iter *it)
 {
     assert(it->node != NULL);
     if (rows_of(it) == NULL) {
@@ -117,9 +117,9 @@ static const store_omap_node *still(const store_kv_iter *it)
 
 void store_kv_iter_next(store_kv_iter *it)
 {
-    const store_omap_node *node = still(it);
+    const store_omap_node *node = current_node(it);
     if (node != NULL) {
-        stand(it, store_omap_next(node));
+        move_to(it, store_omap_next(node));
     } else {
         store_kv_iter_seek(it, mesh_buf_slice(&it->key));
     }
@@ -127,9 +127,9 @@ void store_kv_iter_next(store_kv_iter *it)
 
 void store_kv_iter_prev(store_kv_iter *it)
 {
-    const store_omap_node *node = still(it);
+    const store_omap_node *node = current_node(it);
     if (node != NULL) {
-        stand(it, store_omap_prev(node));
+        move_to(it, store_omap_prev(node));
     } else {
         store_kv_iter_seek_back(it, mesh_buf_slice(&it->key));
     }
@@ -148,7 +148,7 @@ mesh_slice store_kv_iter_key(const store_kv_iter *it)
 
 mesh_slice store_kv_iter_value(const store_kv_iter *it)
 {
-    const store_omap_node *node = still(it);
+    const store_omap_node *node = current_node(it);
     return node != NULL ? node->value : (mesh_slice){ NULL, 0 };
 }
 

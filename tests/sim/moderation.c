@@ -1,5 +1,5 @@
-/* tests/sim/moderation.c: a backend that edges ask before each message. It changes "damn" into something else each
- * time, refuses "spam", and sometimes says nothing. */
+/* A simulated moderation webhook backend that edges call before each message. It rewrites "damn" to a different text
+ * each time, rejects "spam", and sometimes does not respond. */
 #include "tests/sim/impl.h"
 
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "edge/handler/moderation.h"
 
-#define CALL_MS 80 /* there and back */
+#define CALL_MS 80 /* maximum round-trip time */
 
 typedef struct question {
     sim_node *edge;
@@ -22,7 +22,7 @@ static void answer(sim *s, void *arg, uint64_t boot)
     question *q = arg;
     const edge_verdict verdict = { q->kind, q->text };
     if (q->edge->alive && q->edge->boot == boot) {
-        edge_moderation_answered(q->edge->edge, q->ticket, &verdict, sim_time(s), q->edge->out);
+        edge_moderation_on_verdict(q->edge->edge, q->ticket, &verdict, sim_time(s), q->edge->out);
         sim_node_wake(q->edge, s->now);
     }
     free(q);
@@ -33,7 +33,7 @@ static bool is(ProtobufCBinaryData body, const char *word)
     return body.len == strlen(word) && memcmp(body.data, word, body.len) == 0;
 }
 
-void sim_before_work(sim_node *edge)
+void sim_moderation_work(sim_node *edge)
 {
     sim *s = edge->s;
     uint64_t ticket;
@@ -51,19 +51,19 @@ void sim_before_work(sim_node *edge)
             (void)snprintf(q->text, sizeof q->text, "no spam");
         }
         if (sim_random(s, 100) < s->hook.silent) {
-            free(q); /* the edge must do without */
+            free(q); /* no response: the edge times out */
         } else {
             sim_at(s, s->now + sim_between(s, 0, CALL_MS * 1000), answer, q, edge->boot);
         }
     }
 }
 
-void sim_before_silent(sim *s, unsigned of_100)
+void sim_moderation_silent(sim *s, unsigned of_100)
 {
     s->hook.silent = of_100;
 }
 
-unsigned sim_before_asked(const sim *s)
+unsigned sim_moderation_calls(const sim *s)
 {
     return s->hook.asked;
 }

@@ -1,14 +1,14 @@
-/* A shard of three without its majority: it hurts whom and what it stores, and nobody else. It is shard 0, which also
- * keeps the ring. */
+/* One of three shards loses its quorum. Only the users and chats stored on it are affected, even though it is shard 0,
+ * which also stores the ring. */
 #include "scenario.h"
 
 #include "mesh/id.h"
 
 #define OUTAGE_MS 60000
-#define TALK_MS 250        /* from one word to the next */
-#define LATENCY_MS 300     /* of an ack, and of a delivery: with three replicas and two shards on the way */
-#define WELCOME_MS 3000    /* of a new device: it waits 1.5 s for the chats of the dead shard */
-#define RECOVERED_MS 20000 /* after the stores are there again */
+#define TALK_MS 250        /* interval between messages */
+#define LATENCY_MS 300     /* limit for an ack and a delivery, with three replicas and across two shards */
+#define WELCOME_MS 3000    /* limit for a new device, which waits 1.5 s for the unavailable shard */
+#define RECOVERED_MS 20000 /* limit after the stores have restarted */
 
 static sim *three_by_three(uint64_t seed)
 {
@@ -29,17 +29,17 @@ static bool owned_by(sim *s, const char *id, const char *router)
     return router == NULL || strcmp(sim_owner(s, qid.s), router) == 0;
 }
 
-/* Somebody stored by this shard, whose sessions this router has (NULL: any). */
+/* Connects a user who is stored on `shard` and owned by `router` (NULL for any router). */
 static sim_client *person_at(sim *s, const char *prefix, uint32_t shard, const char *router, const char *edge)
 {
     for (int i = 0; i < 1000; i++) {
         char id[16];
         snprintf(id, sizeof id, "%s%d", prefix, i);
         if (shard_of(s, id) == shard && owned_by(s, id, router)) {
-            return scenario_person(s, id, "phone", edge);
+            return scenario_connect(s, id, "phone", edge);
         }
     }
-    fail_msg("nobody is stored by shard %u", shard);
+    fail_msg("no user is stored by shard %u", shard);
     return NULL;
 }
 
@@ -55,7 +55,7 @@ static const char *group_at(sim *s, sim_client *owner, const char *members, uint
     return NULL;
 }
 
-/* Two of the three of shard 0. */
+/* Kills two of the three replicas of shard 0. */
 static void kill_majority(sim *s)
 {
     sim_kill(s, "store1");
@@ -68,8 +68,8 @@ static void heal(sim *s)
     sim_start(s, "store2");
 }
 
-/* One word, and how long ack and delivery took: as short as ever. */
-static void talk(sim *s, sim_client *from, sim_client *to, const char *chat)
+/* Posts one message and checks that the ack and the delivery have normal latency. */
+static void post_and_check(sim *s, sim_client *from, sim_client *to, const char *chat)
 {
     mesh_ms begun = sim_now(s);
     uint64_t seq = scenario_acked(s, sim_post(from, chat, "a word"), LATENCY_MS)->seq;
@@ -88,7 +88,8 @@ static const Client__Summary *listed(Client__Summary *const *chats, size_t n, co
     return NULL;
 }
 
-/* The list has this chat, with or without what its own shard knows. */
+/* Checks that the chat is in the list. If the chat's shard is unavailable, its summary must have no name and no last
+ * message. */
 static void expect_listed(Client__Summary *const *chats, size_t n, const char *chat, bool unavailable)
 {
     const Client__Summary *summary = listed(chats, n, chat);
@@ -111,7 +112,7 @@ static void list_chats(sim *s, sim_client *c, const char *chat, bool unavailable
     expect_listed(op->answer->chats->chats, op->answer->chats->n_chats, chat, unavailable);
 }
 
-TEST(others_talk_on_and_new_devices_are_welcomed)
+TEST(other_shards_keep_serving_messages_and_new_devices)
 {
     for (uint64_t seed = 0; seed < 3; seed++) {
         sim *s = three_by_three(1700 + seed);
@@ -121,19 +122,19 @@ TEST(others_talk_on_and_new_devices_are_welcomed)
         char members[160];
         snprintf(members, sizeof members, "%s %s", dan->user, hal->user);
         const char *dead = group_at(s, eve, members, 0, NULL);
-        const char *mixed = group_at(s, eve, members, 1, NULL); /* hal's inbox cannot have what is said here */
+        const char *mixed = group_at(s, eve, members, 1, NULL); /* hal's inbox will be unavailable */
         const char *other = group_at(s, eve, dan->user, 2, NULL);
-        talk(s, eve, dan, dead);
-        talk(s, eve, hal, mixed);
-        talk(s, dan, eve, other);
+        post_and_check(s, eve, dan, dead);
+        post_and_check(s, eve, hal, mixed);
+        post_and_check(s, dan, eve, other);
 
         kill_majority(s);
         sim_op *waits = sim_post(dan, dead, "for later");
         size_t had = hal->n_got;
         mesh_ms end = sim_now(s) + OUTAGE_MS;
         while (sim_now(s) < end - OUTAGE_MS / 2) {
-            talk(s, eve, dan, mixed);
-            talk(s, dan, eve, other);
+            post_and_check(s, eve, dan, mixed);
+            post_and_check(s, dan, eve, other);
         }
         sim_client *tablet = sim_client_new(s, eve->user, "tablet");
         sim_hello(tablet, "edge2");
@@ -143,8 +144,8 @@ TEST(others_talk_on_and_new_devices_are_welcomed)
         expect_listed(tablet->resync->chats, tablet->resync->n_chats, other, false);
         list_chats(s, dan, dead, true);
         while (sim_now(s) < end) {
-            talk(s, dan, tablet, mixed);
-            talk(s, eve, dan, other);
+            post_and_check(s, dan, tablet, mixed);
+            post_and_check(s, eve, dan, other);
         }
         assert_int_equal(waits->state, OP_WAITING);
         assert_int_equal(hal->n_got, had);
@@ -158,8 +159,9 @@ TEST(others_talk_on_and_new_devices_are_welcomed)
     }
 }
 
-/* Who is stored by the dead shard cannot come in, and is not told anything wrong; the old ring stays in force. */
-TEST(a_router_that_dies_meanwhile_is_missed_until_it_heals)
+/* While shard 0 is unavailable, the ring cannot change. The users of that shard cannot connect, but they get no
+ * incorrect response. */
+TEST(crashed_router_stays_in_the_ring_until_shard_0_recovers)
 {
     for (uint64_t seed = 0; seed < 3; seed++) {
         sim *s = three_by_three(1720 + seed);
@@ -171,25 +173,25 @@ TEST(a_router_that_dies_meanwhile_is_missed_until_it_heals)
         char members[160];
         snprintf(members, sizeof members, "%s %s", dan->user, fay->user);
         const char *chat = group_at(s, eve, members, 1, "router1");
-        talk(s, eve, dan, chat);
-        talk(s, eve, fay, chat);
+        post_and_check(s, eve, dan, chat);
+        post_and_check(s, eve, fay, chat);
 
         kill_majority(s);
         sim_hello(hal, "edge1");
         for (int i = 0; i < 20; i++) {
-            talk(s, fay, eve, chat);
+            post_and_check(s, fay, eve, chat);
         }
         sim_kill(s, "router2");
         size_t had = fay->n_got;
-        for (int i = 0; i < 60; i++) { /* long after its lease is over */
-            talk(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
+        for (int i = 0; i < 60; i++) { /* until long after its lease has expired */
+            post_and_check(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }
         assert_true(sim_ring_has(s, "edge1", "router2") && sim_ring_has(s, "edge2", "router2"));
         assert_int_equal(fay->n_got, had);
         assert_false(sim_live(hal));
-        sim_start(s, "router2"); /* another life of it: nobody can take that into the ring */
+        sim_start(s, "router2"); /* its new boot ID cannot be added to the ring yet */
         for (int i = 0; i < 20; i++) {
-            talk(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
+            post_and_check(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }
         heal(s);
         WITHIN(s, RECOVERED_MS, fay->n_got == eve->n_got && sim_live(hal));

@@ -1,12 +1,12 @@
-/* Groups: who is in, and who sees what. */
+/* Groups: membership, and which entries each member sees. */
 #include "scenario.h"
 
-TEST(life_of_a_group)
+TEST(group_members_receive_only_entries_from_their_membership)
 {
     sim *s = scenario_new(2, 2, 51);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *cyd = scenario_connect(s, "cyd", "phone", "edge1");
     sim_saw(ann);
     sim_saw(bob);
     sim_saw(cyd);
@@ -42,9 +42,9 @@ TEST(life_of_a_group)
 TEST(removed_member_sees_nothing_after)
 {
     sim *s = scenario_new(2, 2, 52);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge2");
-    sim_client *away = scenario_person(s, "bob", "laptop", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge2");
+    sim_client *away = scenario_connect(s, "bob", "laptop", "edge1");
     const char *g = scenario_acked(s, sim_create(ann, "club", "bob", false), 500)->chat;
     scenario_acked(s, sim_post(ann, g, "all of us"), 500);
     WITHIN(s, 500, bob->n_got == 2 && away->n_got == 2);
@@ -76,18 +76,19 @@ TEST(removed_member_sees_nothing_after)
     }
     sim_run(s, 1000);
     assert_int_equal(bob->n_got, 3);
-    scenario_acked(s, sim_add(ann, g, "bob"), 500); /* and back: what was said meanwhile never comes to the inbox */
+    /* after rejoining, the missed messages do not arrive in the inbox */
+    scenario_acked(s, sim_add(ann, g, "bob"), 500);
     WITHIN(s, 500, bob->n_got == 4 && away->n_got == 4);
     assert_int_equal(bob->got[3].message->seq, 6);
     assert_string_equal(bob->got[3].message->name, "a name that is not his to know");
     scenario_end(&s);
 }
 
-TEST(newcomer_sees_history_by_the_rule)
+TEST(new_member_sees_history_according_to_the_history_rule)
 {
     sim *s = scenario_new(1, 1, 53);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *cyd = scenario_person(s, "cyd", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *cyd = scenario_connect(s, "cyd", "phone", "edge1");
     const char *open = scenario_acked(s, sim_create(ann, "open", "bob", false), 500)->chat;
     const char *closed = scenario_acked(s, sim_create(ann, "closed", "bob", true), 500)->chat;
     scenario_acked(s, sim_post(ann, open, "old"), 500);
@@ -103,11 +104,11 @@ TEST(newcomer_sees_history_by_the_rule)
     scenario_end(&s);
 }
 
-TEST(only_who_may_changes_a_group)
+TEST(group_changes_require_permission)
 {
     sim *s = scenario_new(1, 1, 54);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *g = scenario_acked(s, sim_create(ann, "club", "bob cyd", false), 500)->chat;
     sim_op *asked[] = { sim_remove(bob, g, "cyd"), sim_rename(bob, g, "mine"), sim_add(bob, g, "dan"),
                         sim_remove(bob, g, "ann") };
@@ -115,7 +116,7 @@ TEST(only_who_may_changes_a_group)
         WITHIN(s, 500, asked[i]->state == OP_REFUSED);
         assert_int_equal(asked[i]->code, FAULT_DENIED);
     }
-    scenario_acked(s, sim_leave(ann, g), 500); /* the owner goes: somebody else owns it */
+    scenario_acked(s, sim_leave(ann, g), 500); /* ownership passes to another member */
     scenario_acked(s, sim_post(bob, g, "still working"), 500);
     sim_op *list = sim_members(bob, g);
     WITHIN(s, 500, list->state == OP_DONE);
@@ -127,11 +128,11 @@ TEST(only_who_may_changes_a_group)
     scenario_end(&s);
 }
 
-TEST(create_twice_is_one_group)
+TEST(repeated_create_returns_the_same_group)
 {
     sim *s = scenario_new(2, 2, 55);
-    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *phone = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     sim_op *first = sim_create(phone, "club", "bob", false);
     sim_op *second = sim_again(laptop, first);
     assert_string_equal(scenario_acked(s, first, 500)->chat, scenario_acked(s, second, 500)->chat);
@@ -139,12 +140,12 @@ TEST(create_twice_is_one_group)
     scenario_end(&s);
 }
 
-/* A request that had nothing to do was answered so, and is not done later. */
-TEST(add_of_a_member_twice)
+/* A request that was acked as a no-op must not take effect when it is retried later. */
+TEST(retried_no_op_add_does_not_restore_a_removed_member)
 {
     sim *s = scenario_new(2, 2, 57);
-    sim_client *phone = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *laptop = scenario_person(s, "ann", "laptop", "edge2");
+    sim_client *phone = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *laptop = scenario_connect(s, "ann", "laptop", "edge2");
     const char *g = scenario_acked(s, sim_create(phone, "club", "bob", false), 500)->chat;
     sim_op *add = sim_add(phone, g, "bob");
     assert_true(scenario_acked(s, add, 500)->dup);
@@ -159,7 +160,7 @@ TEST(add_of_a_member_twice)
     scenario_end(&s);
 }
 
-TEST(twenty_talk_at_once)
+TEST(concurrent_posts_reach_all_twenty_members)
 {
     sim *s = scenario_new(2, 2, 56);
     sim_client *c[20];
@@ -167,7 +168,7 @@ TEST(twenty_talk_at_once)
     for (unsigned i = 0; i < 20; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%u", i);
-        c[i] = scenario_person(s, user, "phone", i % 2 ? "edge1" : "edge2");
+        c[i] = scenario_connect(s, user, "phone", i % 2 ? "edge1" : "edge2");
         snprintf(members + strlen(members), sizeof members - strlen(members), "%su%u", i ? " " : "", i);
     }
     const char *g = scenario_acked(s, sim_create(c[0], "crowd", members, false), 500)->chat;

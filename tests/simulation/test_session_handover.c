@@ -1,16 +1,17 @@
-/* A router that gave its sessions up and owns their users again, before their edge saw a ring without it. */
+/* A router leaves the ring, drops its sessions and rejoins. The edge of those sessions misses the intermediate ring, so
+ * it sees no change of owner. */
 #include "scenario.h"
 
 #include "edge/session/core_state.h"
 
 #define LEASE_OVER_MS 4000
 
-/* The router is out of the ring for a while. Of that ring the edge hears nothing, only of the next one. */
+/* Takes the router out of the ring for a while. The edge misses that ring and receives only the next one. */
 static sim *router_gone_and_back(sim_client **ann, sim_client **bob, unsigned lost, uint64_t seed)
 {
     sim *s = scenario_new(1, 1, seed);
-    *ann = scenario_person(s, "ann", "phone", "edge1");
-    *bob = scenario_person(s, "bob", "phone", "edge1");
+    *ann = scenario_connect(s, "ann", "phone", "edge1");
+    *bob = scenario_connect(s, "bob", "phone", "edge1");
     scenario_acked(s, sim_send(*ann, "bob", "before"), 500);
     WITHIN(s, 500, (*bob)->n_got == 1);
     unsigned long long attaches = scenario_edge_metric(s, "edge1", "parley_edge_attaches_total");
@@ -24,7 +25,7 @@ static sim *router_gone_and_back(sim_client **ann, sim_client **bob, unsigned lo
     return s;
 }
 
-TEST(an_edge_that_missed_a_ring_hears_that_its_sessions_are_gone)
+TEST(edge_that_missed_a_ring_is_notified_of_dropped_sessions)
 {
     sim_client *ann, *bob;
     sim *s = router_gone_and_back(&ann, &bob, 0, 41);
@@ -37,7 +38,7 @@ TEST(an_edge_that_missed_a_ring_hears_that_its_sessions_are_gone)
     scenario_end(&s);
 }
 
-TEST(an_edge_that_hears_nothing_of_its_sessions_attaches_them_again)
+TEST(edge_reattaches_sessions_that_the_router_no_longer_reports)
 {
     sim_client *ann, *bob;
     sim *s = router_gone_and_back(&ann, &bob, 100, 42);
@@ -45,7 +46,7 @@ TEST(an_edge_that_hears_nothing_of_its_sessions_attaches_them_again)
     scenario_acked(s, sim_send(ann, "bob", "after"), 1000);
     sim_run(s, 1000);
     assert_int_equal(bob->n_got, 1);
-    WITHIN(s, EDGE_UNHEARD_MS + 1000, bob->n_got == 2 && ann->n_got == 2);
+    WITHIN(s, EDGE_ROUTER_SILENCE_MS + 1000, bob->n_got == 2 && ann->n_got == 2);
     assert_in_range(scenario_edge_metric(s, "edge1", "parley_edge_unheard_total"), 2, 3);
     assert_int_equal(bob->resyncs, 1);
     scenario_end(&s);

@@ -1,7 +1,5 @@
-/* Hooks: the app's backend is told everything it asked for, in order, whatever breaks on the way; and nobody waits for
- * it. The backend of the simulation (tests/sim/webhook.c) complains about each hole, and scenario_end about what never
- * came.
- */
+/* Webhooks: the backend receives every subscribed event in order despite failures, and never delays messages. The
+ * simulated backend (tests/sim/webhook.c) reports gaps, and scenario_end reports events that never arrived. */
 #include "scenario.h"
 
 #include "store/webhooks/webhooks.h"
@@ -17,18 +15,18 @@ static sim *new_mesh(unsigned replicas, unsigned pushes, uint64_t seed)
                                .seed = seed });
 }
 
-static const char *say(sim *s, sim_client *from, const char *to, const char *text)
+static const char *send_acked(sim *s, sim_client *from, const char *to, const char *text)
 {
     return scenario_acked(s, sim_send(from, to, text), 5000)->chat;
 }
 
-TEST(the_backend_is_told_of_a_message)
+TEST(webhook_reports_each_message_once)
 {
     sim *s = new_mesh(1, 1, 901);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    const char *chat = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     WITHIN(s, 500, sim_hook_find(s, chat)->seq == 1);
-    say(s, ann, "bob", "are you there?");
+    send_acked(s, ann, "bob", "are you there?");
     WITHIN(s, 500, sim_hook_find(s, chat)->seq == 2);
     assert_int_equal(sim_hook_repeats(s), 0);
     sim_run(s, 5000);
@@ -37,47 +35,47 @@ TEST(the_backend_is_told_of_a_message)
     scenario_end(&s);
 }
 
-TEST(and_of_who_has_read_it)
+TEST(webhook_reports_read_receipts)
 {
     sim *s = new_mesh(1, 1, 902);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
-    const char *chat = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     WITHIN(s, 1000, bob->n_got == 1);
     sim_read(bob, chat, 1);
     WITHIN(s, 1000, sim_hook_find(s, chat)->reads == 1);
     scenario_end(&s);
 }
 
-/* While it is dead, messages go on, and it costs one row for each chat. */
-TEST(a_dead_backend_holds_up_nobody_and_misses_nothing)
+/* While the backend is down, messages are delivered normally and the backlog costs one row per chat. */
+TEST(failing_backend_is_retried_with_backoff_and_misses_nothing)
 {
     sim *s = new_mesh(1, 1, 903);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_hook_refuse(s, 100);
-    const char *chat = say(s, ann, "bob", "hi");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 200; i++) {
-        say(s, ann, "bob", "hello?");
+        send_acked(s, ann, "bob", "hello?");
     }
-    say(s, ann, "cat", "and you?");
+    send_acked(s, ann, "cat", "and you?");
     sim_run(s, 3600 * 1000);
-    assert_true(sim_hook_calls(s) < 60); /* in an hour: the pauses grow */
+    assert_true(sim_hook_calls(s) < 60); /* backoff limits the calls in this hour */
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_owed"), 2);
     assert_true(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms") > 3500 * 1000);
     sim_hook_refuse(s, 0);
-    WITHIN(s, 2 * STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 201);
+    WITHIN(s, 2 * STORE_WEBHOOKS_BACKOFF_MAX_MS, sim_hook_find(s, chat)->seq == 201);
     WITHIN(s, 1000, scenario_store_metric(s, "store1", "parley_store_hook_owed") == 0);
     assert_int_equal(scenario_store_metric(s, "store1", "parley_store_hook_failing_ms"), 0);
     assert_int_equal(sim_hook_repeats(s), 0);
     scenario_end(&s);
 }
 
-TEST(without_a_push_node_it_waits)
+TEST(webhook_events_wait_for_a_push_node)
 {
     sim *s = new_mesh(1, 1, 904);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_kill(s, "push1");
-    const char *chat = say(s, ann, "bob", "hi");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     sim_run(s, 10000);
     assert_int_equal(sim_hook_find(s, chat)->seq, 0);
     sim_start(s, "push1");
@@ -85,12 +83,12 @@ TEST(without_a_push_node_it_waits)
     scenario_end(&s);
 }
 
-/* Each of them dies again and again, while messages go on: holes would be complained about. */
-static void while_dying(const char *node, unsigned replicas, uint64_t seed)
+/* Crashes a node repeatedly while messages are sent. The backend reports any gap. */
+static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, 2, seed);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    const char *chat = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 30; i++) {
         char leader[32];
         sim_send(ann, "bob", "again");
@@ -102,42 +100,42 @@ static void while_dying(const char *node, unsigned replicas, uint64_t seed)
         sim_start(s, name);
         sim_run(s, (mesh_ms)sim_random(s, 1000));
     }
-    WITHIN(s, STORE_WEBHOOKS_PAUSE_MAX_MS, sim_hook_find(s, chat)->seq == 31);
+    WITHIN(s, STORE_WEBHOOKS_BACKOFF_MAX_MS, sim_hook_find(s, chat)->seq == 31);
     scenario_end(&s);
 }
 
-TEST(push_nodes_that_die_lose_nothing)
+TEST(webhook_events_survive_push_node_crashes)
 {
-    while_dying("push1", 1, 905);
+    run_with_crashes("push1", 1, 905);
 }
 
-TEST(a_store_that_dies_loses_nothing)
+TEST(webhook_events_survive_store_crashes)
 {
-    while_dying("store1", 1, 906);
+    run_with_crashes("store1", 1, 906);
 }
 
-TEST(leaders_that_die_lose_nothing)
+TEST(webhook_events_survive_leader_crashes)
 {
-    while_dying(NULL, 3, 907);
+    run_with_crashes(NULL, 3, 907);
 }
 
-/* What is owed moves with the chat. */
-TEST(a_chat_that_moves_to_another_shard)
+/* The backlog moves with the chat. */
+TEST(webhook_backlog_survives_a_slot_move)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .pushes = 1, .hook = true, .seed = 908 });
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_hook_refuse(s, 100);
-    const char *chat = say(s, ann, "bob", "hi");
+    const char *chat = send_acked(s, ann, "bob", "hi");
     char qid[128];
     (void)snprintf(qid, sizeof qid, "default/%s", chat);
     sim_run(s, 1000);
-    assert_true(sim_hook_calls(s) > 0); /* refused: it is still owed when the chat moves */
+    assert_true(sim_hook_calls(s) > 0); /* the call failed, so the event is still pending */
     uint32_t from = sim_shard(s, qid);
     assert_true(sim_move_slot(s, sim_slot(s, qid), 1 - from));
     WITHIN(s, 10000, sim_shard(s, qid) == 1 - from && !sim_moving(s));
     sim_hook_refuse(s, 0);
     WITHIN(s, 30000, sim_hook_find(s, chat)->seq == 1);
-    say(s, ann, "bob", "are you there?");
+    send_acked(s, ann, "bob", "are you there?");
     WITHIN(s, 30000, sim_hook_find(s, chat)->seq == 2);
     scenario_end(&s);
 }
@@ -154,44 +152,45 @@ static sim *new_watching(unsigned replicas, uint64_t seed)
                                .seed = seed });
 }
 
-/* Bob never came: the app may send him an e-mail, one. Cat has everything. */
-TEST(who_gets_nothing_is_told_of_once)
+/* bob has never connected, so the backend gets one undelivered event for him (to send an email, for example). cat
+ * receives her messages and causes no such event. */
+TEST(undelivered_event_is_sent_once_per_absence)
 {
     sim *s = new_watching(1, 911);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    scenario_person(s, "cat", "phone", "edge1");
-    const char *to_bob = say(s, ann, "bob", "hi");
-    const char *to_cat = say(s, ann, "cat", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    scenario_connect(s, "cat", "phone", "edge1");
+    const char *to_bob = send_acked(s, ann, "bob", "hi");
+    const char *to_cat = send_acked(s, ann, "cat", "hi");
     sim_run(s, 58000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 0);
     WITHIN(s, 8000, sim_hook_find(s, to_bob)->missed == 1);
     for (unsigned i = 0; i < 5; i++) {
-        say(s, ann, "bob", "are you there?");
+        send_acked(s, ann, "bob", "are you there?");
         sim_run(s, 40000);
     }
     sim_run(s, 100000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
     assert_int_equal(sim_hook_find(s, to_cat)->missed, 0);
-    /* He comes, and goes again. */
-    sim_client *bob = scenario_person(s, "bob", "phone", "edge1");
+    /* bob connects, reads and disconnects. */
+    sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     sim_run(s, 2000);
     sim_read(bob, to_bob, 6);
     sim_run(s, 2000);
     sim_bye(bob);
     sim_run(s, 2000);
-    say(s, ann, "bob", "one more");
+    send_acked(s, ann, "bob", "one more");
     sim_run(s, 50000);
     assert_int_equal(sim_hook_find(s, to_bob)->missed, 1);
     WITHIN(s, 20000, sim_hook_find(s, to_bob)->missed == 2);
     scenario_end(&s);
 }
 
-/* The time does not begin anew with another leader, and none of them tells it again. */
-TEST(leaders_that_die_tell_it_once)
+/* A new leader neither restarts the timer nor repeats the event. */
+TEST(undelivered_event_is_sent_once_despite_leader_crashes)
 {
     sim *s = new_watching(3, 912);
-    sim_client *ann = scenario_person(s, "ann", "phone", "edge1");
-    const char *to_bob = say(s, ann, "bob", "hi");
+    sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
+    const char *to_bob = send_acked(s, ann, "bob", "hi");
     for (unsigned i = 0; i < 24; i++) {
         char leader[32];
         scenario_leader(s, 0, leader);

@@ -1,11 +1,11 @@
-// Where only people who have come can be written to (`users = known`), a wrong id gets no message, and the page says so.
+// With `users = known`, only registered users can be messaged. The app rejects a message to any other ID and says why.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bodies, login, startChat } from './lib.mjs';
 
-process.env.PARLEY_CLUSTER_USERS = 'known'; // of the server that lib.mjs starts
+process.env.PARLEY_CLUSTER_USERS = 'known'; // configures the server that lib.mjs starts
 
-test('an id that nobody has: a message is refused in words, and goes to whom one meant', async () => {
+test('a message to a nonexistent user is rejected, and its text moves to the suggested user', async () => {
   const people = await Promise.all([login('ann', 'Ann'), login('zoe', 'Zoe')]);
   const [{ page }] = people;
   const notice = (words) => page.locator('#notice', { hasText: words }).waitFor();
@@ -13,11 +13,11 @@ test('an id that nobody has: a message is refused in words, and goes to whom one
   await page.locator('#chat-title', { hasText: 'Zoe' }).waitFor();
   await startChat(page, 'zeo');
   await page.locator('#chat-title', { hasText: 'zeo' }).waitFor();
-  await page.locator('.doubt', { hasText: 'Nobody has the id zeo. Did you mean …' }).waitFor();
+  await page.locator('.doubt', { hasText: 'User zeo doesn’t exist. Did you mean:' }).waitFor();
   await page.fill('#text', 'hello');
   await page.press('#text', 'Enter');
-  await notice('Nobody has the id zeo.');
-  assert.equal(await page.inputValue('#text'), 'hello', 'nothing is lost');
+  await notice('User zeo doesn’t exist.');
+  assert.equal(await page.inputValue('#text'), 'hello', 'the text is kept');
   await page.reload();
   await page.locator('#chat-title', { hasText: 'zeo' }).waitFor();
   await page.fill('#text', 'hello again');
@@ -29,9 +29,9 @@ test('an id that nobody has: a message is refused in words, and goes to whom one
 
   await page.fill('#new-who', 'zoe gus');
   await page.press('#new-who', 'Enter');
-  await page.locator('#popup .doubt', { hasText: 'Nobody has the id gus.' }).waitFor();
+  await page.locator('#popup .doubt', { hasText: 'User gus doesn’t exist.' }).waitFor();
   await page.press('#popup input', 'Enter');
-  await page.locator('#new-error', { hasText: 'Nobody has the id gus.' }).waitFor();
+  await page.locator('#new-error', { hasText: 'User gus doesn’t exist.' }).waitFor();
   assert.deepEqual(
     people.flatMap((one) => one.page.problems),
     [],

@@ -1,21 +1,17 @@
-// lib.mjs: a `parley serve` and a Chromium for one test file, and people who are logged in to the page. PARLEY names the binary.
-import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { createHmac } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+// Fixtures for the browser tests. Starts one `parley serve` and one Chromium per test file, and provides helpers that
+// log users in and drive the UI. The PARLEY environment variable selects the server binary.
+import { existsSync } from 'node:fs';
 import { after, before } from 'node:test';
 import { chromium } from 'playwright-core';
-import { freePort, until } from '../lib/cluster.mjs';
+import { parley, tempDir, until } from '../lib/cluster.mjs';
+import { startServer } from '../lib/server.mjs';
 
-export { until };
+export { parley, until };
 
-export const parley = process.env.PARLEY ?? 'build/release/parley';
-export const data = mkdtempSync(join(tmpdir(), 'parley-web-'));
+export const data = tempDir('web');
 let server;
 export let browser, base;
-const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages in half the time, and has no notifications
+const SHELL = '/usr/bin/chromium-headless-shell'; // opens pages twice as fast, but has no notifications
 export const launching = {
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
   args: [
@@ -28,26 +24,27 @@ export const launching = {
   ],
 };
 
-/** The server takes connections, and says nothing. */
-export const hang = (isHung) => server.kill(isHung ? 'SIGSTOP' : 'SIGCONT');
+/** Pauses or resumes the server. While it is paused, connections are accepted but get no response. */
+export const hang = (isHung) => server.child.kill(isHung ? 'SIGSTOP' : 'SIGCONT');
 
-/** As `parley token` prints it, without a process for each. */
-export function token(user, name) {
-  const part = (object) => Buffer.from(JSON.stringify(object)).toString('base64url');
-  const text = `${part({ alg: 'HS256', typ: 'JWT' })}.${part({ sub: user, name, exp: Math.floor(Date.now() / 1000) + 3600 })}`;
-  const key = readFileSync(join(data, 'token.key'), 'utf8').trimEnd();
-  return `${text}.${createHmac('sha256', key).update(text).digest('base64url')}`;
-}
+/** Signs a JWT as `parley token` does, without starting a process. */
+export const token = (user, name) => server.token(user, { name });
 
+/**
+ * Logs a user in, in a new browser context, and waits until the app is online. `prepare` runs before the app loads.
+ * The service worker downloads the whole app a second time, so it is blocked unless `options` allows it.
+ */
 export async function login(user, name, options = {}, prepare = async () => {}) {
-  const context = await browser.newContext(options);
+  const context = await browser.newContext({ serviceWorkers: 'block', ...options });
   const page = await context.newPage();
   await prepare(page);
   page.problems = [];
   page.on('pageerror', (e) => page.problems.push(String(e)));
-  const seen = []; // for the complaint
+  const seen = []; // console output, for the timeout message
   const open = new Set();
-  let isCut = false; // Chromium gives up what it loads when a network of the machine comes or goes, as those of live/lib/hosts.mjs do
+  // Chromium aborts its requests when a network interface appears or disappears. Tests that use tests/lib/hosts.mjs add
+  // and remove interfaces.
+  let isCut = false;
   page.on('console', (message) => seen.push(message.text()));
   page.on('request', (request) => open.add(request.url()));
   page.on('requestfinished', (request) => open.delete(request.url()));
@@ -63,12 +60,12 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
       if ((await state.count()) > 0) return true;
       if (isCut) {
         isCut = false;
-        await page.reload().catch((error) => seen.push(error.message)); // or again
+        await page.reload().catch((error) => seen.push(error.message)); // retried if the network changes again
       }
       return false;
     },
     60000,
-    () => [...page.problems, ...seen, 'without an answer:', ...open].join('\n'),
+    () => [...page.problems, ...seen, 'pending requests:', ...open].join('\n'),
   );
   return { context, page };
 }
@@ -76,41 +73,41 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
 export async function startChat(page, who) {
   await page.fill('#new-who', who);
   await page.press('#new-who', 'Enter');
-  if (/[\s,]/.test(who)) await page.press('#popup input', 'Enter'); // the name of a group
+  if (/[\s,]/.test(who)) await page.press('#popup input', 'Enter'); // accept the default group name
   await until('the chat is open', async () => (await page.inputValue('#new-who')) === '');
   await page.locator('#text').waitFor();
 }
 export async function say(page, text) {
   await page.fill('#text', text);
   if (await page.evaluate(() => matchMedia('(pointer: coarse)').matches))
-    await page.tap('#composer [type=submit]'); // Enter begins a line
+    await page.tap('#composer [type=submit]'); // on a phone, Enter inserts a newline
   else await page.press('#text', 'Enter');
 }
-/** Many at once, as if they had been written one after the other; resolves when the server has them, and they have come back from it. */
+/** Sends many messages in order. Resolves once the server has stored them and the last one is in the timeline. */
 export async function sayAll(page, texts) {
   await page.evaluate(async (all) => {
     const { model } = await import('/app/model.js');
     await Promise.all(all.map((body) => model.send(crypto.randomUUID(), { chat: model.openId, body })));
   }, texts);
-  await until('they are here', () =>
+  await until('the last message is in the timeline', () =>
     page.evaluate(
       async (last) => (await import('/app/model.js')).model.timeline.lines.at(-1)?.body === last,
       texts.at(-1),
     ),
   );
 }
-/** Would closing or reloading the page lose something? Then the browser asks. */
-export const asksBeforeItGoes = (page) =>
+/** Returns true if the app would ask for confirmation before the page is closed or reloaded. */
+export const warnsBeforeUnload = (page) =>
   page.evaluate(() => !dispatchEvent(new Event('beforeunload', { cancelable: true })));
-/** "line 1", "line 2" … */
+/** Returns ["line 1", "line 2", ...] for the word "line". */
 export const numbered = (word, count) => Array.from({ length: count }, (_, i) => `${word} ${i + 1}`);
 export const bodies = (page) => page.locator('.bubble .body').allTextContents();
 export const openChat = (page, title) => page.locator('.chats button', { hasText: title }).first().click();
 
-// By its text alone: in the early morning 'note 2' and its time are 'note 203:02'.
+// Finds a bubble by its body alone. With the timestamp included, 'note 2' sent at 03:02 would match 'note 20'.
 export const bubble = (page, text) =>
   page.locator('.bubble', { has: page.locator('.body', { hasText: text }) }).first();
-// Open the menu of the message with this text, and choose these items one after the other.
+// Opens the menu of the message with this text, and clicks the items in order.
 export async function choose(page, text, ...items) {
   await bubble(page, text).hover();
   await bubble(page, text).locator('.more').click();
@@ -120,25 +117,16 @@ export async function chooseForChat(page, item) {
   await page.click('#chat-menu');
   await pick(page, item);
 }
-// In the menu that is open, and in those that open then.
+// Clicks the items in order, in the open menu and its submenus.
 export async function pick(page, ...items) {
   const item = (role, name) => page.locator('#popup').getByRole(role, { name, exact: true });
   for (const name of items) await item('menuitem', name).or(item('menuitemcheckbox', name)).click();
 }
 
 before(async () => {
-  const port = await freePort(0);
-  base = `http://127.0.0.1:${port}`;
-  server = spawn('setpriv', ['--pdeathsig', 'TERM', parley, 'serve', '--data', data, '--port', String(port)], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-  });
-  await until('the page answers', async () => {
-    assert.equal(server.exitCode, null, 'parley serve ended');
-    return fetch(base).then(
-      (r) => r.ok,
-      () => false,
-    );
-  });
+  server = await startServer({ data });
+  server.child.stderr.pipe(process.stderr); // puts the server's log next to a failure in the test output
+  base = server.url;
   browser = await chromium.launch({
     ...launching,
     executablePath: process.env.CHROMIUM ?? (existsSync(SHELL) ? SHELL : launching.executablePath),
@@ -147,8 +135,5 @@ before(async () => {
 
 after(async () => {
   await browser?.close();
-  const ended = new Promise((done) => server?.on('exit', done) ?? done());
-  server?.kill('SIGTERM');
-  await ended;
-  rmSync(data, { recursive: true, force: true });
+  await server?.stop();
 });

@@ -1,25 +1,27 @@
-// Files that people send: chosen for a message beside the box, and uploaded when it is sent. pictures.js makes the small pictures,
-// attachments.js shows what has arrived.
+// Sending files: selection by picker, paste or drag and drop, and upload when the message is sent. Thumbnails are
+// created in pictures.js, and received files are rendered by attachments.js.
 import { html, nothing } from './lit.js';
 import { model } from './model.js';
-import { clean } from './names.js';
-import { pictureOf } from './pictures.js';
-import { isKept } from './storage.js';
-import { $, notice } from './text.js';
+import { sanitizeName } from './names.js';
+import { prepareImage } from './pictures.js';
+import { hasStorage } from './storage.js';
+import { $, showToast } from './text.js';
 import { t } from './texts.js';
-import { problemWords, sizeOf } from './format.js';
+import { errorMessage, formatSize } from './format.js';
 
 /** @typedef {import('../client/index.js').Attachment} Attachment */
 /** @typedef {import('../client/index.js').Pending} Pending */
 /**
- * address: of what is shown. stored: the server has it already, and perhaps its small picture.
- * @typedef {{file: File | null, name: string, size: number, type: string, picture: Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[]}} Chosen
+ * A selected file. `address` is the data URL of its preview. `stored` is set if the file is already uploaded, and holds
+ * its attachment followed by that of its thumbnail, if any.
+ * @typedef {{file: File | null, name: string, size: number, type: string, picture:
+ *   Partial<import('./pictures.js').Picture> | null, address: string, stored?: Attachment[]}} Chosen
  */
 /** @typedef {{item: Pending, files: Chosen[], sent: number, size: number, control: AbortController}} Upload */
 
-const FILES_MAX = 10; // of a message, small pictures included
+const FILES_MAX = 10; // attachments per message, including thumbnails
 
-/** @type {Map<string, Chosen[]>} by chat */
+/** @type {Map<string, Chosen[]>} Selected files by chat ID. */
 const chosen = new Map();
 /** @type {Upload[]} */
 let uploads = [];
@@ -27,73 +29,88 @@ let limits = { fileBytes: 0, fileTypes: '' };
 /** @type {Promise<void> | null} */
 let reading = null;
 
-/** The address of the small picture of a file that was sent from here. @type {Map<string, string>} by ref */
-export const ownPictures = new Map();
+/** @type {Map<string, string>} Ref -> data URL of the preview, for files sent from this tab. */
+export const localPreviews = new Map();
 
-/** Does this server have a place for files? */
-export function takesFiles() {
+/** Returns true if the server has file uploads enabled. */
+export function uploadsEnabled() {
   const { server } = model.client.connection;
-  if (server) limits = { fileBytes: 0, fileTypes: '', ...server.limits }; // offline it is not known
+  if (server) limits = { fileBytes: 0, fileTypes: '', ...server.limits }; // while offline, keep the last known limits
   return limits.fileBytes > 0;
 }
 
 /** @param {string} chat */
 export const filesFor = (chat) => chosen.get(chat) ?? [];
 
-// ---- choosing ----
+// ---- file selection ----
 
 /** @param {string} type */
-const isTaken = (type) =>
+const isAllowedType = (type) =>
   limits.fileTypes
     .split(' ')
     .some((one) => one === '*' || one === type || (one.endsWith('*') && type.startsWith(one.slice(0, -1))));
 const typeOf = (/** @type {File} */ { type }) => type.split(';')[0].toLowerCase() || 'application/octet-stream';
 
-/** @param {File} file @returns {string} '' if it can be sent */
-function wrong(file) {
+/**
+ * Checks the file against the server's limits.
+ * @param {File} file
+ * @returns {string} An error message, or '' if the file can be sent.
+ */
+function validate(file) {
   const kinds = limits.fileTypes
     .split(' ')
     .map((type) => /** @type {Record<string, string>} */ (t.fileKinds)[type] ?? type)
     .join(', ');
-  if (!isTaken(typeOf(file))) return t.fileNotTaken(clean(file.name), kinds);
-  if (file.size > limits.fileBytes) return t.fileTooBig(clean(file.name), sizeOf(file.size), sizeOf(limits.fileBytes));
-  return file.size === 0 ? t.fileEmpty(clean(file.name)) : '';
+  if (!isAllowedType(typeOf(file))) return t.fileNotTaken(sanitizeName(file.name), kinds);
+  if (file.size > limits.fileBytes)
+    return t.fileTooBig(sanitizeName(file.name), formatSize(file.size), formatSize(limits.fileBytes));
+  return file.size === 0 ? t.fileEmpty(sanitizeName(file.name)) : '';
 }
 
-/** What was chosen is being looked at. */
+/** Returns a promise while selected files are still being read, and null otherwise. */
 export const readingFiles = () => reading;
 
-/** @param {string} chat @param {Iterable<File>} files */
-export function choose(chat, files) {
+/**
+ * @param {string} chat
+ * @param {Iterable<File>} files
+ */
+export function addFiles(chat, files) {
   const all = [...files];
   const mine = (reading ?? Promise.resolve())
-    .then(() => take(chat, all))
+    .then(() => readFiles(chat, all))
     .finally(() => {
       if (reading === mine) reading = null;
     });
-  return (reading = mine);
+  reading = mine;
+  return mine;
 }
 
-/** @param {string} chat @param {File[]} all */
-async function take(chat, all) {
-  const problems = all.map(wrong).filter(Boolean);
+/**
+ * @param {string} chat
+ * @param {File[]} all
+ */
+async function readFiles(chat, all) {
+  const problems = all.map(validate).filter(Boolean);
   const room = FILES_MAX - filesFor(chat).length;
-  const good = all.filter((file) => !wrong(file));
+  const good = all.filter((file) => !validate(file));
   if (good.length > room) problems.push(t.filesMax(FILES_MAX));
-  if (problems.length > 0) notice(problems.join(' '));
+  if (problems.length > 0) showToast(problems.join(' '));
   for (const file of good.slice(0, room)) {
-    const picture = await pictureOf(file);
+    const picture = await prepareImage(file);
     const address = picture?.address ?? '';
     chosen.set(chat, [
       ...filesFor(chat),
-      { file, name: clean(file.name), size: file.size, type: typeOf(file), picture, address },
+      { file, name: sanitizeName(file.name), size: file.size, type: typeOf(file), picture, address },
     ]);
     model.changed();
   }
   $('text')?.focus();
 }
-/** @param {string} chat @param {Chosen} one */
-function leaveOut(chat, one) {
+/**
+ * @param {string} chat
+ * @param {Chosen} one
+ */
+function removeFile(chat, one) {
   chosen.set(
     chat,
     filesFor(chat).filter((other) => other !== one),
@@ -102,50 +119,58 @@ function leaveOut(chat, one) {
   $('text')?.focus();
 }
 
-/** @param {{chat: string}} chat what was chosen, above the box */
+/**
+ * Renders the selected files above the composer.
+ * @param {{chat: string}} chat
+ */
 export function chosenFiles({ chat }) {
   const files = filesFor(chat);
   if (files.length === 0) return nothing;
   return html`<ul id="chosen" class="chosen" aria-label=${t.filesToSend}>${files.map(
     (one) => html`<li>
     ${one.address ? html`<img src=${one.address} alt="">` : html`<span class="sign file"></span>`}
-    <span class="name" dir="auto">${one.name}</span> <span class="size">${sizeOf(one.size)}</span>
-    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => leaveOut(chat, one)}>✕</button></li>`,
+    <span class="name" dir="auto">${one.name}</span> <span class="size">${formatSize(one.size)}</span>
+    <button class="quiet" type="button" aria-label=${t.leaveOut(one.name)} @click=${() => removeFile(chat, one)}>✕</button></li>`,
   )}</ul>`;
 }
 
 /** @param {string} chat */
 export function attachButton(chat) {
-  if (!takesFiles()) return nothing;
+  if (!uploadsEnabled()) return nothing;
   const types = limits.fileTypes.split(' ').includes('*') ? nothing : limits.fileTypes.replaceAll(' ', ',');
   const given = (/** @type {Event} */ e) => {
     const input = /** @type {HTMLInputElement} */ (e.target);
-    choose(chat, input.files ?? []).finally(() => (input.value = '')); // the same file may be chosen again
+    addFiles(chat, input.files ?? []).finally(() => (input.value = '')); // lets the user select the same file again
   };
   return html`<button id="attach" class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $('file').click()}><span class="sign clip"></span></button>
     <input id="file" type="file" multiple hidden accept=${types} @change=${given}>`;
 }
 
-// ---- pasted and dropped ----
+// ---- paste and drop ----
 
-/** A text that comes with a picture, as from a table, is meant as text. @param {string} chat @param {ClipboardEvent} e */
-export function pasted(chat, e) {
+/**
+ * Attaches pasted files. If the clipboard also has text, as after copying spreadsheet cells, the text is pasted
+ * instead.
+ * @param {string} chat
+ * @param {ClipboardEvent} e
+ */
+export function onPaste(chat, e) {
   const { files = [], types = [] } = e.clipboardData ?? {};
-  if (files.length === 0 || types.includes('text/plain') || !takesFiles()) return;
+  if (files.length === 0 || types.includes('text/plain') || !uploadsEnabled()) return;
   e.preventDefault();
-  choose(chat, files);
+  addFiles(chat, files);
 }
 
 /** @param {DragEvent} e */
 const hasFiles = (e) => Boolean(e.dataTransfer?.types.includes('Files'));
-const canDrop = () => Boolean($('composer')) && takesFiles();
+const canDrop = () => Boolean($('composer')) && uploadsEnabled();
 /** @param {boolean} on */
 const showDrop = (on) => $('conversation')?.classList.toggle('dropping', on);
 
 export function startFiles() {
   addEventListener('dragover', (e) => {
     if (!hasFiles(e)) return;
-    e.preventDefault(); // a file that was dropped beside it would take the place of the page
+    e.preventDefault(); // otherwise the browser navigates to a file dropped outside the target
     if (e.dataTransfer) e.dataTransfer.dropEffect = canDrop() ? 'copy' : 'none';
     showDrop(canDrop());
   });
@@ -158,31 +183,42 @@ export function startFiles() {
       (item) => item.kind === 'file' && !item.webkitGetAsEntry()?.isDirectory,
     );
     const files = items.map((item) => item.getAsFile()).filter((file) => file !== null);
-    if (canDrop() && files.length > 0) choose(model.openId, files);
+    if (canDrop() && files.length > 0) addFiles(model.openId, files);
   });
   addEventListener('beforeunload', (e) => {
-    const waiting = isKept ? 0 : countSends(model.client.pending);
+    const waiting = hasStorage ? 0 : countSends(model.client.pending);
     const isEditing = [...model.edits.values()].some(({ isChanged }) => isChanged);
     const isChosen = [...chosen.values()].some(({ length }) => length > 0);
-    if (isEditing || isChosen || onlyHere().some(({ id }) => !model.kept.has(id)) || waiting > 0) e.preventDefault();
+    if (isEditing || isChosen || unsavedMessages().some(({ id }) => !model.kept.has(id)) || waiting > 0)
+      e.preventDefault();
   });
 }
 
-// ---- on their way ----
+// ---- uploads ----
 
-/** Messages of all chats that are lost with this tab: the client has not taken them. @returns {Pending[]} */
-const onlyHere = () => [...uploads.map(({ item }) => item), ...model.written];
-/** Messages that are lost when this device forgets them. */
-export const countUnsent = () => onlyHere().length + countSends(model.client.pending);
+/**
+ * Returns the messages of all chats that are not in the client's outbox, and would be lost with this tab.
+ * @returns {Pending[]}
+ */
+const unsavedMessages = () => [...uploads.map(({ item }) => item), ...model.written];
+/** Counts the unsent messages that a logout would discard. */
+export const countUnsent = () => unsavedMessages().length + countSends(model.client.pending);
 /** @param {Pending[]} items */
 export const countSends = (items) => items.filter(({ type }) => type === 'send').length;
 
-/** Messages of the open chat whose files are on their way: they look as those that wait for the server. @returns {Pending[]} */
+/**
+ * Returns the open chat's messages whose files are uploading. They are rendered like pending messages.
+ * @returns {Pending[]}
+ */
 export const uploading = () => uploads.filter(({ item }) => item.fields.chat === model.openId).map(({ item }) => item);
 /** @param {Pending} item */
 export const uploadOf = ({ id }) => uploads.find(({ item }) => item.id === id);
 
-/** Send a message with what was chosen for its chat. @param {string} id @param {import('../client/index.js').NewMessage & {chat: string}} fields */
+/**
+ * Uploads the files selected for the chat, and then sends the message with them.
+ * @param {string} id
+ * @param {import('../client/index.js').NewMessage & {chat: string}} fields
+ */
 export function sendFiles(id, fields) {
   const files = filesFor(fields.chat);
   chosen.delete(fields.chat);
@@ -225,9 +261,9 @@ async function run(upload) {
           onProgress,
         }));
       attachments.push({ ...stored, ...(width && { width, height }) });
-      if (address) ownPictures.set(stored.ref, address);
+      if (address) localPreviews.set(stored.ref, address);
       before += size;
-      if (!(knownSmall || (small && isTaken(small.type))) || room-- <= 0) continue;
+      if (!(knownSmall || (small && isAllowedType(small.type))) || room-- <= 0) continue;
       attachments.push(
         knownSmall ?? {
           ...(await model.client.upload({ chat }, /** @type {Blob} */ (small), { name, signal })),
@@ -238,7 +274,7 @@ async function run(upload) {
   } catch (error) {
     if (signal.aborted) return;
     const { name, message, code } = /** @type {import('../client/index.js').ErrorData} */ (error);
-    upload.item = { ...item, error: { name, message: problemWords({ name, message }), code } };
+    upload.item = { ...item, error: { name, message: errorMessage({ name, message }), code } };
     return model.changed();
   }
   drop(upload);
@@ -250,14 +286,20 @@ function drop(upload) {
   uploads = uploads.filter((one) => one !== upload);
   model.changed();
 }
-/** Its files go back beside the box. @param {Upload} upload */
-export function cancel(upload) {
+/**
+ * Cancels an upload and returns its files to the composer.
+ * @param {Upload} upload
+ */
+export function cancelUpload(upload) {
   upload.control.abort();
   drop(upload);
   chooseAgain(upload.item, upload.files);
 }
-/** The same for a message whose files the server has. @param {Pending} item */
-export function giveBack(item) {
+/**
+ * Returns the already uploaded files of a failed message to the composer.
+ * @param {Pending} item
+ */
+export function restoreFiles(item) {
   /** @type {Chosen[]} */
   const files = [];
   for (const one of /** @type {Attachment[]} */ (item.fields.attachments ?? [])) {
@@ -270,17 +312,20 @@ export function giveBack(item) {
         size,
         type,
         picture: width ? { width, height } : null,
-        address: ownPictures.get(ref) ?? '',
+        address: localPreviews.get(ref) ?? '',
         stored: [one],
       });
   }
   chooseAgain(item, files);
 }
-/** @param {Pending} item @param {Chosen[]} files */
+/**
+ * @param {Pending} item
+ * @param {Chosen[]} files
+ */
 const chooseAgain = ({ fields }, files) =>
   chosen.set(fields.chat, [...files, ...filesFor(fields.chat)].slice(0, FILES_MAX));
 /** @param {Upload} upload */
-export function discard(upload) {
+export function discardUpload(upload) {
   upload.control.abort();
   drop(upload);
 }

@@ -1,19 +1,21 @@
-// A box in which one finds people by a part of their name or by their id, with a list to choose from below it.
+// A combobox that suggests users by partial name or ID.
 import { html, live, nothing } from './lit.js';
 import { model } from './model.js';
-import { findPeople } from './names.js';
+import { findUsers } from './names.js';
 import { avatar } from './text.js';
 import { t } from './texts.js';
+
+/** @typedef {import('./types.js').Callback} Callback */
 
 const OFFERED = 6;
 
 export class PeopleBox {
   text = '';
-  #at = -1; // the one of the list that the cursor keys have chosen
+  #at = -1; // index of the highlighted suggestion; -1 for none
   #isOpen = false;
   #o;
 
-  /** @param {{id: string, list: string, label: string, placeholder: string, title: string, take: (user: string) => void, isLeftOut: (user: string) => boolean}} options */
+  /** @param {import('./types.js').PeopleBoxOptions} options */
   constructor(options) {
     this.#o = options;
   }
@@ -21,7 +23,7 @@ export class PeopleBox {
   get #offered() {
     const text = this.text.trim();
     return this.#isOpen && text
-      ? findPeople(model.names, text)
+      ? findUsers(model.names, text)
           .filter((user) => !this.#o.isLeftOut(user))
           .slice(0, OFFERED)
       : [];
@@ -31,7 +33,10 @@ export class PeopleBox {
     return this.#offered[this.#at];
   }
 
-  /** @param {string} [text] absent: it stays */
+  /**
+   * Closes the suggestion list.
+   * @param {string} [text] The new input value; unchanged if absent.
+   */
   close(text = this.text) {
     this.text = text;
     this.#show(false);
@@ -53,7 +58,7 @@ export class PeopleBox {
     const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
     const n = this.#offered.length;
     if (e.key === 'Escape' && n > 0) {
-      e.stopPropagation(); // what is around it stays
+      e.stopPropagation(); // do not also close the enclosing panel
       this.close();
     }
     if (!step || n === 0) return;
@@ -61,7 +66,7 @@ export class PeopleBox {
     this.#show(true, (Math.max(this.#at, step < 0 ? 0 : -1) + step + n) % n);
   }
 
-  /** @param {() => void} [typed] */
+  /** @param {Callback} [typed] */
   input(typed = () => {}) {
     const { id, list, label, placeholder, title } = this.#o;
     const change = (/** @type {Event} */ e) => {

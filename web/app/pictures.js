@@ -1,14 +1,22 @@
-// Small pictures for the conversation: made here before a picture is sent, so that nobody has to load a large one to see it.
+// Client-side image resizing: thumbnails for sent images, so that recipients need not download the original, and square
+// avatars.
 import { t } from './texts.js';
 
-/** small: absent if the picture is small itself; address: of what is shown here. @typedef {{width: number, height: number, small?: Blob, address: string}} Picture */
+/**
+ * An image to send. `small` is its thumbnail, absent if the image is already small. `address` is the data URL of the
+ * local preview.
+ * @typedef {{width: number, height: number, small?: Blob, address: string}} Picture
+ */
 
-const SIDE = 640; // px of the longer side
-const SMALL_BYTES = 150000; // a picture with less needs no other
-const READ_MAX = 80000000; // bytes; a larger one is only sent
+const SIDE = 640; // longest side of a thumbnail, in px
+const SMALL_BYTES = 150000; // images up to this size get no thumbnail
+const READ_MAX = 80000000; // images over this many bytes are sent without being decoded
 
-/** @param {Blob} blob @returns {Promise<string>} */
-const addressOf = (blob) =>
+/**
+ * @param {Blob} blob
+ * @returns {Promise<string>}
+ */
+const dataUrlOf = (blob) =>
   new Promise((done, fail) => {
     const reader = new FileReader();
     reader.onload = () => done(String(reader.result));
@@ -16,8 +24,13 @@ const addressOf = (blob) =>
     reader.readAsDataURL(blob);
   });
 
-/** A part of it, from its middle, in this size. @param {ImageBitmap} bitmap @param {number[]} part width and height @param {number[]} size */
-function drawn(bitmap, part, size) {
+/**
+ * Crops the center of the bitmap and scales it onto a new canvas.
+ * @param {ImageBitmap} bitmap
+ * @param {number[]} part Width and height of the crop.
+ * @param {number[]} size Width and height of the result.
+ */
+function cropAndScale(bitmap, part, size) {
   const canvas = document.createElement('canvas');
   [canvas.width, canvas.height] = size.map((side) => Math.max(1, Math.round(side)));
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
@@ -36,14 +49,18 @@ function drawn(bitmap, part, size) {
   return canvas;
 }
 
-/** @param {HTMLCanvasElement} canvas @param {number} [quality] @returns {Promise<Blob | null>} */
-async function packed(canvas, quality = 0.8) {
+/**
+ * @param {HTMLCanvasElement} canvas
+ * @param {number} [quality]
+ * @returns {Promise<Blob | null>}
+ */
+async function encode(canvas, quality = 0.8) {
   const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext('2d'));
   const made = (/** @type {string} */ type) =>
     new Promise((/** @type {(blob: Blob | null) => void} */ done) => canvas.toBlob(done, type, quality));
   const webp = await made('image/webp');
   if (webp?.type === 'image/webp') return webp;
-  context.globalCompositeOperation = 'destination-over'; // Safari makes no WebP, and a JPEG has no transparency
+  context.globalCompositeOperation = 'destination-over'; // Safari cannot encode WebP, and JPEG has no transparency
   context.fillStyle = '#fff';
   context.fillRect(0, 0, canvas.width, canvas.height);
   return made('image/jpeg');
@@ -53,20 +70,28 @@ async function packed(canvas, quality = 0.8) {
 function shrink(bitmap) {
   const { width, height } = bitmap;
   const scale = Math.min(1, SIDE / Math.max(width, height));
-  return packed(drawn(bitmap, [width, height], [width * scale, height * scale]));
+  return encode(cropAndScale(bitmap, [width, height], [width * scale, height * scale]));
 }
 
-// ---- pictures of people and groups ----
+// ---- user and group avatars ----
 
-/** One picture that somebody chooses. @returns {Promise<File>} */
-export const askForPicture = () =>
+/**
+ * Opens the file picker for one image.
+ * @returns {Promise<File>}
+ */
+export const pickImage = () =>
   new Promise((done) => {
     const input = Object.assign(document.createElement('input'), { type: 'file', accept: 'image/*' });
     input.onchange = () => input.files?.[0] && done(input.files[0]);
     input.click();
   });
 
-/** @param {File} file @param {(bitmap: ImageBitmap, side: number) => Promise<any>} make side: of the largest square in it */
+/**
+ * Decodes the image and passes it to `make`, with the side of the largest square that fits in it.
+ * @template T
+ * @param {File} file
+ * @param {(bitmap: ImageBitmap, side: number) => Promise<T>} make
+ */
 async function read(file, make) {
   const bitmap = await createImageBitmap(file).catch(() => {
     throw new Error(t.notAPicture);
@@ -76,30 +101,44 @@ async function read(file, make) {
   return made;
 }
 
-/** The square in its middle. @param {File} file @param {number} to px @returns {Promise<Blob>} */
-export const squareOf = (file, to) => read(file, (bitmap, side) => packed(drawn(bitmap, [side, side], [to, to])));
+/**
+ * Returns the center square of the image.
+ * @param {File} file
+ * @param {number} to The side of the result, in px.
+ * @returns {Promise<Blob>}
+ */
+export const cropSquare = (file, to) =>
+  read(file, (bitmap, side) => /** @type {Promise<Blob>} */ (encode(cropAndScale(bitmap, [side, side], [to, to]))));
 
-const TINY = [64, 56, 48, 40, 32, 24]; // px
+const TINY = [64, 56, 48, 40, 32, 24]; // avatar sizes to try, in px
 const TINY_QUALITIES = [0.7, 0.5, 0.3];
-const TINY_MAX = 1024; // characters of an address in the directory
+const TINY_MAX = 1024; // maximum length of an avatar URL in the user directory
 
-/** The same as an address that has all of it. @param {File} file @returns {Promise<string>} */
-export const tinyOf = (file) =>
+/**
+ * Returns the center square as a data URL of at most TINY_MAX characters.
+ * @param {File} file
+ * @returns {Promise<string>}
+ */
+export const avatarDataUrl = (file) =>
   read(file, async (bitmap, side) => {
     for (const to of TINY) {
       for (const quality of TINY_QUALITIES) {
-        const blob = await packed(drawn(bitmap, [side, side], [to, to]), quality);
-        const address = blob ? await addressOf(blob) : '';
+        const blob = await encode(cropAndScale(bitmap, [side, side], [to, to]), quality);
+        const address = blob ? await dataUrlOf(blob) : '';
         if (address && address.length <= TINY_MAX) return address;
       }
     }
     throw new Error(t.notAPicture);
   });
 
-// ---- pictures in messages ----
+// ---- images in messages ----
 
-/** @param {File} file @returns {Promise<Picture | null>} null: it is none that browsers show */
-export async function pictureOf(file) {
+/**
+ * @param {File} file
+ * @returns {Promise<Picture | null>} Null if the file is not an image that the browser can decode, or is too large to
+ *   decode.
+ */
+export async function prepareImage(file) {
   if (!file.type.startsWith('image/') || file.size > READ_MAX) return null;
   const bitmap = await createImageBitmap(file).catch(() => null);
   if (!bitmap) return null;
@@ -107,5 +146,5 @@ export async function pictureOf(file) {
   const small = file.size > SMALL_BYTES ? await shrink(bitmap) : null;
   bitmap.close();
   const shown = small ?? file;
-  return { width, height, ...(small && { small }), address: await addressOf(shown) };
+  return { width, height, ...(small && { small }), address: await dataUrlOf(shown) };
 }

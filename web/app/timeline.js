@@ -1,19 +1,19 @@
-// The part of a chat that is on the screen: its lines in order, without a hole. However long the chat is, only so many are there
-// at a time: who scrolls up gets older ones, and the newest go. Pure: model.js loads the pages.
+// A sliding window over a chat's messages, in order and without gaps. Its size is bounded: loading older messages drops
+// the newest ones, and vice versa. model.js loads the pages. Does not use the DOM.
 
 /** @typedef {import('../client/index.js').Message} Message */
 
-export const PAGE = 50; // lines that are loaded at once
-export const MOST = 300; // lines on the screen
+export const PAGE = 50; // messages per history request
+export const WINDOW_MAX = 300; // size of the window, in messages
 
 export class Timeline {
-  /** @type {Message[]} replaced, never changed in place */
+  /** @type {Message[]} Replaced on every change, never mutated. */
   lines = [];
   isLoaded = false;
-  atStart = false; // of the chat
+  atStart = false; // the window includes the chat's first message
   atEnd = false;
-  /** @type {Map<number, Message>} what came while a page was on its way */
-  #news = new Map();
+  /** @type {Map<number, Message>} New and changed messages that arrived while a page was loading. */
+  #updates = new Map();
   #end = 0;
   isLoading = false;
 
@@ -24,33 +24,46 @@ export class Timeline {
     return this.lines.at(-1)?.seq ?? 0;
   }
 
-  /** A page is asked for. @param {number} end seq of the chat's last line */
-  expect(end) {
+  /**
+   * Marks the start of a history request.
+   * @param {number} end The seq of the chat's last message.
+   */
+  startLoad(end) {
     this.isLoading = true;
     this.#end = end;
-    this.#news.clear();
+    this.#updates.clear();
   }
-  /** No page comes. */
-  giveUp() {
+  /** Marks the history request as failed. */
+  failLoad() {
     this.isLoading = false;
   }
 
-  /** The page replaces everything. @param {Message[]} page @param {boolean} hasOlder */
-  begin(page, hasOlder) {
+  /**
+   * Replaces the window with this page.
+   * @param {Message[]} page
+   * @param {boolean} hasOlder
+   */
+  replace(page, hasOlder) {
     this.#put(page, page.at(-1)?.seq ?? (hasOlder ? 0 : Infinity));
     this.atStart = !hasOlder;
   }
-  /** @param {Message[]} page @param {boolean} hasOlder */
-  takeOlder(page, hasOlder) {
+  /**
+   * @param {Message[]} page
+   * @param {boolean} hasOlder
+   */
+  prependPage(page, hasOlder) {
     const { first, last } = this;
     this.#put([...page.filter(({ seq }) => seq < first), ...this.lines], last);
     this.atStart = !hasOlder;
-    if (this.lines.length <= MOST) return;
-    this.lines = this.lines.slice(0, MOST);
+    if (this.lines.length <= WINDOW_MAX) return;
+    this.lines = this.lines.slice(0, WINDOW_MAX);
     this.atEnd = false;
   }
-  /** @param {Message[]} page @param {boolean} hasNewer */
-  takeNewer(page, hasNewer) {
+  /**
+   * @param {Message[]} page
+   * @param {boolean} hasNewer
+   */
+  appendPage(page, hasNewer) {
     const { last } = this;
     this.#put(
       [...this.lines, ...page.filter(({ seq }) => seq > last)],
@@ -59,37 +72,47 @@ export class Timeline {
     this.#trimStart();
   }
 
-  /** @param {Message[]} lines @param {number} last up to here the page goes; Infinity: there is nothing newer */
+  /**
+   * @param {Message[]} lines
+   * @param {number} last The last seq that the page covers; Infinity if there are no newer messages.
+   */
   #put(lines, last) {
     this.isLoaded = true;
     this.isLoading = false;
     this.atEnd = last >= this.#end;
-    this.lines = lines.map((line) => this.#news.get(line.seq) ?? line);
+    this.lines = lines.map((line) => this.#updates.get(line.seq) ?? line);
     const end = Math.max(this.#end, this.last);
-    if (this.atEnd) this.lines.push(...[...this.#news.values()].filter(({ seq }) => seq > end));
+    if (this.atEnd) this.lines.push(...[...this.#updates.values()].filter(({ seq }) => seq > end));
   }
 
   #trimStart() {
-    if (this.lines.length <= MOST) return;
-    this.lines = this.lines.slice(-MOST);
+    if (this.lines.length <= WINDOW_MAX) return;
+    this.lines = this.lines.slice(-WINDOW_MAX);
     this.atStart = false;
   }
 
-  /** A new line of the chat. @param {Message} message @param {boolean} isFollowed somebody is at the end, and stays there */
+  /**
+   * Appends a new message.
+   * @param {Message} message
+   * @param {boolean} isFollowed True if the list is scrolled to the end.
+   */
   add(message, isFollowed) {
-    if (this.isLoading) this.#news.set(message.seq, message);
+    if (this.isLoading) this.#updates.set(message.seq, message);
     if (!this.atEnd || message.seq <= this.last) return;
-    if (!isFollowed && this.lines.length >= MOST) {
-      this.atEnd = false; // nothing of what one reads goes away
+    if (!isFollowed && this.lines.length >= WINDOW_MAX) {
+      this.atEnd = false; // do not drop messages that the user is reading
       return;
     }
     this.lines = [...this.lines, message];
-    if (this.lines.length > MOST + PAGE) this.#trimStart(); // seldom, and many at once
+    if (this.lines.length > WINDOW_MAX + PAGE) this.#trimStart(); // trim in batches
   }
 
-  /** An older line is like this now. @param {Message} message */
+  /**
+   * Replaces an existing message with its updated version.
+   * @param {Message} message
+   */
   change(message) {
-    if (this.isLoading) this.#news.set(message.seq, message);
+    if (this.isLoading) this.#updates.set(message.seq, message);
     const at = this.lines.findIndex(({ seq }) => seq === message.seq);
     if (at >= 0)
       this.lines = this.lines.with?.(at, message) ?? this.lines.map((line, i) => (i === at ? message : line));

@@ -1,54 +1,65 @@
-// The service worker of the page. It keeps the page's files in the browser, so that the page also opens without a connection, and it
-// shows notifications, also when no page is open: a click on one leads to its chat.
+// The service worker. It caches the app's files so that the app opens offline, and shows notifications even when no tab
+// is open. Clicking a notification opens its chat.
 
-const ANSWER_MS = 500; // a page that shows this user's chats says so within this time
-const PAGE_MS = 5000; // without an answer for so long, the page opens from what is kept
+/** @typedef {{version: string, files: Record<string, string>}} Release */
+/** @typedef {{title?: string, body?: string, tag?: string, chat?: string}} Payload */
 
-// ---- the page's files ----
+const worker = /** @type {ServiceWorkerGlobalScope & {release?: Release}} */ (/** @type {unknown} */ (globalThis));
 
-/** scripts/page.sh sets it: a new release has another version. files: path -> SHA-256. @type {{version: string, files: Record<string, string>}} */
-const { version, files } = globalThis.release ?? { version: '', files: {} };
-const PREFIX = 'parley '; // other applications of this origin have caches, too
-const kept = () => caches.open(PREFIX + version);
+const ANSWER_MS = 500; // timeout for a tab to answer a query from the worker
+const PAGE_MS = 5000; // network timeout before the app is served from the cache
 
-// All or nothing. While a cluster is upgraded, some of them may come from an edge of the release before: then the next try has them.
-async function keep() {
-  const cache = await kept();
+// ---- offline cache ----
+
+// scripts/page.sh prepends the `release` object. It holds a version that changes with every release, and the SHA-256
+// hash of each file.
+const { version, files } = worker.release ?? { version: '', files: {} };
+const PREFIX = 'parley '; // other applications on this origin may have caches too
+const openCache = () => caches.open(PREFIX + version);
+
+// Caches all files or none. During a rolling upgrade an old edge may serve a file that fails the integrity check; the
+// next attempt then fills the cache.
+async function fillCache() {
+  const cache = await openCache();
   await cache.addAll(
     Object.entries(files).map(([file, hash]) => new Request(file, { cache: 'no-cache', integrity: `sha256-${hash}` })),
   );
 }
 
-// The connection may have broken when they were to come.
-const keepMissing = async () => (await (await kept()).match('./')) ?? keep();
+// Fills the cache if an earlier attempt failed.
+const ensureCache = async () => (await (await openCache()).match('./')) ?? fillCache();
 
-async function forgetOthers() {
+async function deleteOldCaches() {
   for (const name of await caches.keys())
     if (name.startsWith(PREFIX) && name !== PREFIX + version) await caches.delete(name);
 }
 
-let isAway = false; // the server, when a page opened last: its other files then come from here, too
+let isServerDown = false; // the server was down at the last navigation, so serve all files from the cache
 
-/** @param {Request} request for the page itself */
+/**
+ * Fetches the app's HTML, falling back to the cache on a timeout, a network error or a 5xx response.
+ * @param {Request} request
+ */
 async function openPage(request) {
+  /** @type {Promise<undefined>} */
   const late = new Promise((done) => setTimeout(done, PAGE_MS));
   const answer = await Promise.race([fetch(request), late]).catch(() => undefined);
-  const page = answer?.status < 500 ? undefined : await (await kept()).match('./');
-  isAway = Boolean(page);
+  const page = answer && answer.status < 500 ? undefined : await (await openCache()).match('./');
+  isServerDown = Boolean(page);
   return page ?? answer ?? fetch(request);
 }
 
 /** @param {FetchEvent} e */
-function answer(e) {
+function onFetch(e) {
   const { request } = e;
   if (request.mode === 'navigate') {
-    if (new URL(request.url).pathname !== new URL(registration.scope).pathname) return;
+    if (new URL(request.url).pathname !== new URL(worker.registration.scope).pathname) return;
     const opening = openPage(request);
     e.respondWith(opening);
-    e.waitUntil(opening.then(() => isAway || keepMissing()).catch(() => {}));
-  } else if (isAway && request.method === 'GET') {
+    e.waitUntil(opening.then(() => (isServerDown ? undefined : ensureCache())).catch(() => {}));
+  } else if (isServerDown && request.method === 'GET') {
     e.respondWith(
-      kept()
+      openCache()
         .then((cache) => cache.match(request))
         .then((file) => file ?? fetch(request)),
     );
@@ -57,14 +68,25 @@ function answer(e) {
 
 // ---- notifications ----
 
-// The text says all that waits, so older notifications go. Each has the name of the chat with the newest message as a hash.
+/**
+ * Shows a push notification. Its text covers all unread messages, so older notifications are closed. `chat` is the hash
+ * of the chat with the newest message.
+ * @param {Payload} payload
+ */
 async function show({ title = 'parley', body, tag, chat }) {
-  for (const old of await registration.getNotifications()) if (old.tag !== tag) old.close();
-  await registration.showNotification(title, { body, tag, renotify: true, data: { chat } });
+  for (const old of await worker.registration.getNotifications()) if (old.tag !== tag) old.close();
+  const options = { body, tag, renotify: true, data: { chat } }; // TypeScript's NotificationOptions lacks `renotify`
+  await worker.registration.showNotification(title, options);
 }
 
-// Is this a page of the user whom the notification is for? {chat}: it then opens the chat. {looks}: and does somebody look at it?
-function asks(page, question) {
+/**
+ * Asks a tab whether it belongs to the notified user. With {chat}, such a tab also opens that chat. With {looks}, it
+ * answers true only if the user is looking at it.
+ * @param {Client} page
+ * @param {{chat: string} | {looks: true}} question
+ * @returns {Promise<boolean>}
+ */
+function queryTab(page, question) {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {
     port1.onmessage = (e) => resolve(e.data);
@@ -73,32 +95,42 @@ function asks(page, question) {
   });
 }
 
-// A page has news, and does not know whether somebody looks at another one. Each page says it; there is one notification for a chat.
+/**
+ * Shows a local notification unless the user is looking at any tab. Every tab reports the same message, so the tag
+ * limits this to one notification per chat.
+ * @param {Payload & {title: string}} payload
+ */
 async function showUnlessSeen({ title, body, chat }) {
-  const looks = (await clients.matchAll({ type: 'window' })).map((page) => asks(page, { looks: true }));
+  const looks = (await worker.clients.matchAll({ type: 'window' })).map((page) => queryTab(page, { looks: true }));
   if (!(await Promise.all(looks)).includes(true))
-    await registration.showNotification(title, { body, tag: chat, data: { chat } });
+    await worker.registration.showNotification(title, { body, tag: chat, data: { chat } });
 }
 
+/**
+ * Opens the chat in an existing tab of the user, or else in a new one.
+ * @param {string} chat
+ */
 async function open(chat) {
-  for (const page of await clients.matchAll({ type: 'window', includeUncontrolled: true })) {
-    if (await asks(page, { chat })) return page.focus();
+  for (const page of await worker.clients.matchAll({ type: 'window', includeUncontrolled: true })) {
+    if (await queryTab(page, { chat })) return page.focus();
   }
-  return clients.openWindow(`./#chat=${chat}`);
+  return worker.clients.openWindow(`./#chat=${chat}`);
 }
 
-addEventListener('install', (e) =>
+worker.addEventListener('install', (e) =>
   e.waitUntil(
-    keep()
-      .catch(() => {})
-      .then(() => skipWaiting()),
+    fillCache()
+      .catch(() => {}) // notifications work even if caching fails
+
+      .then(() => worker.skipWaiting()),
   ),
-); // notifications need no files
-addEventListener('activate', (e) => e.waitUntil(forgetOthers().then(() => clients.claim()))); // also pages that were there before it
-addEventListener('fetch', answer);
-addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));
-addEventListener('push', (e) => e.waitUntil(show(e.data.json())));
-addEventListener('notificationclick', (e) => {
+);
+// Also take over tabs that are already open.
+worker.addEventListener('activate', (e) => e.waitUntil(deleteOldCaches().then(() => worker.clients.claim())));
+worker.addEventListener('fetch', onFetch);
+worker.addEventListener('message', (e) => e.waitUntil(showUnlessSeen(e.data)));
+worker.addEventListener('push', (e) => e.waitUntil(show(/** @type {PushMessageData} */ (e.data).json())));
+worker.addEventListener('notificationclick', (e) => {
   e.notification.close();
   e.waitUntil(open(e.notification.data.chat));
 });

@@ -20,7 +20,8 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 
-/* Size of the state file: era, inbox_seq and the last hello's attempt number. It is updated in a single write. */
+/* Size in bytes of the state file, which holds the era, inbox_seq and the last hello's attempt number. The file is
+ * updated in a single write. */
 #define STATE_SIZE 59
 #define ATTEMPT_MAX ((1ull << 53) - 1)
 #define WAITING_MAX 1000 /* Input is paused while this many requests are pending. */
@@ -227,10 +228,10 @@ static void read_input(shell *sh)
             return;
         }
         char first = talk_line_editor_first(sh->edit);
-        if (talk_line_editor_is_left(sh->edit)) {
-            talk_chat_left(sh->chat);
+        if (talk_line_editor_lost_focus(sh->edit)) {
+            talk_chat_set_away(sh->chat);
         } else {
-            talk_chat_touched(sh->chat, mesh_clock_now().mono);
+            talk_chat_set_active(sh->chat, mesh_clock_now().mono);
         }
         talk_chat_typing(sh->chat, first != '\0' && first != '/', mesh_clock_now().mono);
         return;
@@ -318,7 +319,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     shell *sh = arg;
     if (!sh->session) {
-        return MESH_NEVER; /* During startup and shutdown the loop only opens and closes handles. */
+        return MESH_NEVER; /* There is nothing to do during startup and shutdown. */
     }
     bool room = client_session_waiting(sh->session) < WAITING_MAX && !sh->eof && sh->in.size < line_max(sh);
     watch_input(sh, room);
@@ -379,7 +380,7 @@ static bool report_outcome(const shell *sh, bool interactive)
         cmd_args_fail("%zu requests received no response", waiting);
     }
     if (refused > 0) {
-        cmd_args_fail("%u lines were rejected", refused);
+        cmd_args_fail("%u %s rejected", refused, refused == 1 ? "line was" : "lines were");
     }
     return !sh->failed && unsent == 0 && waiting == 0 && refused == 0 &&
            client_session_state(sh->session) != CLIENT_STOPPED && (!sh->eof || sh->ended);

@@ -23,7 +23,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     player *p = arg;
     if (!p->replay) {
-        return MESH_NEVER; /* During startup and shutdown the loop only opens and closes handles. */
+        return MESH_NEVER; /* There is nothing to do during startup and shutdown. */
     }
     mesh_ms next = talk_replay_turn(p->replay, now.mono);
     if (talk_replay_done(p->replay) || mesh_loop_stopping()) {
@@ -61,8 +61,8 @@ static bool add_file(player *p, const char *path, const char *expect)
 static int report(const talk_replay *replay, mesh_ms took)
 {
     talk_replay_result r = talk_replay_result_get(replay);
-    if (talk_replay_trouble(replay)[0]) {
-        fprintf(stderr, "parley: %s\n", talk_replay_trouble(replay));
+    if (talk_replay_error(replay)[0]) {
+        fprintf(stderr, "parley: %s\n", talk_replay_error(replay));
     }
     if (r.unsent || r.changed) {
         fprintf(stderr, "%llu lines not acknowledged, %llu deliveries with wrong content\n",

@@ -4,11 +4,13 @@
 #include "command/talk/replay/irc_text.h"
 
 #include <errno.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/file.h"
 #include "mesh/table.h"
 #include "mesh/utf8.h"
@@ -46,12 +48,11 @@ mesh_err talk_irc_id(mesh_slice nick, char out[MESH_ID_MAX + 1])
     return MESH_OK;
 }
 
-static int hex(char c)
+/* Decodes the escape at p, such as ".5b". Uppercase digits are rejected, so that each nick has only one ID. */
+static bool read_escape(const char *p, uint8_t *c)
 {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+    return p[0] == '.' && strspn(p + 1, "0123456789abcdef") >= 2 &&
+           sodium_hex2bin(c, 1, p + 1, 2, NULL, NULL, NULL) == 0;
 }
 
 mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1])
@@ -66,12 +67,11 @@ mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1])
             nick[n++] = *p;
             continue;
         }
-        int high = *p == '.' ? hex(p[1]) : -1;
-        int low = high >= 0 ? hex(p[2]) : -1;
-        if (low < 0 || plain((uint8_t)(high << 4 | low))) {
+        uint8_t c;
+        if (!read_escape(p, &c) || plain(c)) {
             return MESH_MALFORMED;
         }
-        nick[n++] = (char)(high << 4 | low);
+        nick[n++] = (char)c;
         p += 2;
     }
     nick[n] = '\0';
@@ -114,10 +114,7 @@ static mesh_err add_user(reader *r, const char *nick, size_t *user_p)
     }
     snprintf(user.nick, sizeof user.nick, "%s", nick);
     talk_irc_log *log = &r->log;
-    if (log->n_users == r->users_cap) {
-        r->users_cap = r->users_cap ? 2 * r->users_cap : 64;
-        log->users = mesh_realloc(log->users, r->users_cap * sizeof *log->users);
-    }
+    MESH_ARRAY_GROW(log->users, log->n_users, r->users_cap, 64);
     *user_p = log->n_users;
     log->users[log->n_users++] = user;
     set_nick(r->first, nick, *user_p);
@@ -179,10 +176,7 @@ static mesh_err add_line(reader *r, const talk_irc_line *line)
         memcpy(entry.text, line->text.data, line->text.size);
         log->lines++;
     }
-    if (log->n_entries == r->entries_cap) {
-        r->entries_cap = r->entries_cap ? 2 * r->entries_cap : 1024;
-        log->entries = mesh_realloc(log->entries, r->entries_cap * sizeof *log->entries);
-    }
+    MESH_ARRAY_GROW(log->entries, log->n_entries, r->entries_cap, 1024);
     log->entries[log->n_entries++] = entry;
     return MESH_OK;
 }

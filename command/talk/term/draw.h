@@ -7,9 +7,8 @@
 
 #include "mesh/buf.h"
 
-#define TALK_DRAW_BREAK                                                                                                \
-    '\v' /* marks a line break in the text; drawn as a symbol, since the input stays on one line                       \
-          */
+/* Marks a line break in the text. It is drawn as a symbol, because the input stays on one line. */
+#define TALK_DRAW_BREAK '\v'
 
 typedef struct talk_view { /* all strings are borrowed; the text and the locale are UTF-8 */
     const char *above;     /* status line; "" for none */
@@ -24,7 +23,7 @@ typedef struct talk_draw { /* state of the screen; zero-initialize it */
 } talk_draw;
 
 /* Erases what was drawn last and moves the cursor to where it began. */
-void talk_draw_wipe(talk_draw *d, mesh_buf *out);
+void talk_draw_erase(talk_draw *d, mesh_buf *out);
 /* Draws the view at the cursor, on a terminal that is `width` columns wide. */
 void talk_draw_put(talk_draw *d, const talk_view *view, int width, mesh_buf *out);
 /* Updates the screen state after the terminal was resized and has reflowed its contents. */
@@ -33,6 +32,6 @@ void talk_draw_resized(talk_draw *d, const talk_view *view, int width);
 void talk_draw_finished(const talk_view *view, int width, mesh_buf *out);
 
 /* Returns true if a new glyph starts at byte `at`, so that no terminal combines it with the preceding character. */
-bool talk_draw_begins(const char *text, size_t size, size_t at);
+bool talk_draw_is_glyph_start(const char *text, size_t size, size_t at);
 
 #endif

@@ -24,7 +24,8 @@ bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg)
     return rejects;
 }
 
-/* The user of a request that can succeed without creating an entry. NULL: the ack names the user's own entry. */
+/* Returns the requesting user if this type of request can succeed without creating an entry. Returns NULL for other
+ * types, whose ack always refers to the user's own entry. */
 static const char *user_of(const Mesh__Msg *msg)
 {
     if (msg->body_case == MESH__MSG__BODY_CHAT_EDIT || msg->body_case == MESH__MSG__BODY_CHAT_EDIT_MORE) {
@@ -50,7 +51,7 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     if (end >= sent->seq) {
         return;
     }
-    bool found = end > chat->gone && store_fsm_entry_row(fsm, fsm->arena, chat->id, end, &entry) == MESH_OK;
+    bool found = end > chat->gone && store_entry_read_row(fsm, fsm->arena, chat->id, end, &entry) == MESH_OK;
     sent->seq = mesh_max(end, 1); /* every chat has an entry 1, and clients expect a seq */
     sent->id = found ? entry->id : 0;
     sent->ts_ms = found ? entry->ts_ms : 0;

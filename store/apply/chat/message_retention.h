@@ -1,12 +1,12 @@
 /* Message retention: deletes messages from disk once they are older than `store.keep_days`, or than their chat's own
  * shorter retention period.
  *
- * The leader finds expired data (store/expiry.h) and writes Expire to the log. The time also comes from the log
+ * The leader finds expired data (store/retention_scan.h) and writes Expire to the log. The time also comes from the log
  * (store/apply/common/retention_clock.h), so all replicas delete the same rows. Each log entry deletes one batch, and
  * the leader repeats until nothing is left.
  *
  * Danger: an owner may mistype a period, and deleted messages cannot be restored. A shorter period therefore takes
- * effect only after STORE_MESSAGE_RETENTION_NOTICE_MS, while a longer one applies immediately. An entry informs the
+ * effect only after STORE_RETENTION_RULES_GRACE_MS, while a longer one applies immediately. An entry informs the
  * members, and the change can be reverted. In a direct chat, either user may set the period. It does not take effect
  * while one blocks the other, so that a blocked user cannot delete messages that the other may need as evidence.
  *
@@ -22,7 +22,7 @@
  *
  * Inbox rows are copies, and expire by the strictest rule among the inbox's chats (store/apply/user/inbox_retention.h).
  * The inbox loses its oldest rows, and a device that was offline for longer resyncs from the chat list. A shard's
- * copies of long entries from other shards expire STORE_MESSAGE_RETENTION_COPIES_DAYS later, when no inbox references
+ * copies of long entries from other shards expire STORE_RETENTION_RULES_COPIES_DAYS later, when no inbox references
  * them any more.
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
@@ -32,11 +32,12 @@
 #include "store/apply/model/fsm_state.h"
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_KEEP_DAYS_MAX 36500                        /* a chat's period of this length or more means no limit */
+#define STORE_KEEP_DAYS_MAX 36500                        /* a chat period of at least this many days means no limit */
 #define STORE_MESSAGE_RETENTION_ROWS 500                 /* entries or copies of one chat deleted per log entry */
 #define STORE_MESSAGE_RETENTION_BYTES (4u * 1024 * 1024) /* bytes of entries deleted per log entry */
-#define STORE_MESSAGE_RETENTION_NOTES 20000 /* a batch ends with the message that reaches this many reaction rows */
-#define STORE_MESSAGE_RETENTION_INBOX 2000  /* inbox rows deleted per log entry */
+/* Reaction rows deleted per log entry. The message that reaches this limit is still deleted completely. */
+#define STORE_MESSAGE_RETENTION_REACTIONS 20000
+#define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
 
 /* Sets the chat's retention period, with a grace period if it is shorter. The caller saves the chat. */
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);

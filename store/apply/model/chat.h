@@ -16,14 +16,14 @@
 /* Danger: these two limits and MESH_GROUP_MAX affect how log entries are applied. A release with other values would
  * produce different rows from the same log, and one with lower values would treat valid rows as corrupt. To change one,
  * follow rule 6 in proto/README.md. */
-#define STORE_SPANS_MAX 64          /* times a user may be added to one chat, then FAULT_INVALID */
-#define STORE_MEMBER_ROWS_MAX 20000 /* current and former members per chat, then FAULT_TOO_MANY_MEMBERS */
+#define STORE_SPANS_MAX 64          /* times a user may be added to one chat; more fail with FAULT_INVALID */
+#define STORE_MEMBER_ROWS_MAX 20000 /* maximum current plus former members per chat (FAULT_TOO_MANY_MEMBERS) */
 
-#define STORE_CHATS_MAX 20000          /* chats in the cache */
-#define STORE_CHATS_MEMBERS_MAX 500000 /* members of all cached chats; each chat adds two */
+#define STORE_CHATS_MAX 20000          /* maximum chats in the cache */
+#define STORE_CHATS_MEMBERS_MAX 500000 /* maximum members of all cached chats, plus two per chat as overhead */
 
-/* Pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries are
- * applied. To change it, follow rule 6 in proto/README.md. */
+/* Maximum pinned messages per chat; pinning more fails with FAULT_INVALID. Danger: this value affects how log entries
+ * are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_PINNED_MAX 50
 
 typedef enum store_action { STORE_ADD, STORE_RENAME, STORE_PIN, STORE_POST, STORE_ACTIONS } store_action;
@@ -77,7 +77,7 @@ typedef struct store_chat {
     uint32_t keep_was; /* the retention period that applies until keep_from_ms */
     uint64_t keep_from_ms;
     uint64_t gone;        /* entries up to this seq have expired; the last entry is always kept */
-    uint64_t gone_count;  /* number of countable messages that have expired */
+    uint64_t gone_count;  /* the message `count` of the last expired entry */
     uint64_t picture_seq; /* the entry that set the group's avatar; 0 if there is none */
     char *picture;        /* file ref of the avatar; NULL if there is none */
     /* The last message and its author (NULL if the author is not a member). If no message was stored since the chat was
@@ -107,11 +107,11 @@ store_chat *store_chats_add(store_chats *chats, const char *id, Mesh__ChatKind k
 /* Shrinks the cache to its limits. Call only between log entries. */
 void store_chats_evict(store_chats *chats);
 /* Evicts everything in a slot. Call only between log entries. */
-void store_chats_forget(store_chats *chats, mesh_slot slot);
+void store_chats_evict_slot(store_chats *chats, mesh_slot slot);
 
 void store_chat_rename(store_chat *chat, const char *name);
 /* Sets the avatar, or removes it if seq is 0. Copies ref. */
-void store_chat_set_picture(store_chat *chat, uint64_t seq, const char *ref);
+void store_chat_set_avatar(store_chat *chat, uint64_t seq, const char *ref);
 void store_chat_save(const store_chat *chat, store_rows *rows);
 void store_chat_save_member(const store_chat *chat, const store_member *member, store_rows *rows);
 
@@ -119,10 +119,10 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
 store_member *store_chat_member(const store_chat *chat, const char *user);
 /* Returns the user's member record, creating it if needed. This includes a user who has only blocked the peer of a
  * direct chat. A new record has no span, so the user is not a member yet. */
-store_member *store_chat_note(store_chat *chat, const char *user);
+store_member *store_chat_ensure_member(store_chat *chat, const char *user);
 void store_member_rename(store_member *member, const char *name);
 /* Returns the index of the first member whose ID sorts after `user`. */
-size_t store_chat_place_after(const store_chat *chat, const char *user);
+size_t store_chat_index_after(const store_chat *chat, const char *user);
 /* Adds or re-adds the user as a member from seq onward. Errors: MESH_FULL if there are too many spans or member
  * rows. */
 MESH_MUST mesh_err store_chat_join(store_chat *chat, const char *user, Mesh__Role role, uint64_t seq,
@@ -150,6 +150,6 @@ uint64_t store_member_next(const store_member *member, uint64_t seq);
 uint64_t store_member_end(const store_member *member, uint64_t head);
 
 /* Returns the member's read position as the user `to` may see it. */
-uint64_t store_read_shown(const store_member *member, const char *to);
+uint64_t store_member_visible_read_seq(const store_member *member, const char *to);
 
 #endif

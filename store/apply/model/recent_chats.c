@@ -11,6 +11,7 @@
 #include <sys/queue.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 
 #define EMPTY UINT32_MAX
 
@@ -26,7 +27,7 @@ struct store_recent {
     place *places; /* sorted by inbox_seq */
     size_t n, cap;
     size_t chats; /* number of non-empty elements */
-    bool part;    /* the user has more chats than the list holds */
+    bool part;    /* the list holds only some of the user's chats */
     mesh_buf ids; /* NUL-terminated chat IDs */
 };
 
@@ -93,10 +94,7 @@ static void append(store_recent *recent, place p)
     if (recent->n == recent->cap && recent->n > 2 * recent->chats) {
         compact(recent);
     }
-    if (recent->n == recent->cap) {
-        recent->cap = recent->cap == 0 ? 64 : 2 * recent->cap;
-        recent->places = mesh_realloc(recent->places, recent->cap * sizeof *recent->places);
-    }
+    MESH_ARRAY_GROW(recent->places, recent->n, recent->cap, 64);
     recent->places[recent->n++] = p;
 }
 
@@ -110,7 +108,7 @@ void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq,
     append(recent, p);
 }
 
-void store_recent_part(store_recent *recent)
+void store_recent_set_partial(store_recent *recent)
 {
     recent->part = true;
 }
@@ -169,7 +167,7 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
         return;
     }
     if (!has && recent->chats >= 2 * STORE_RECENT_LIST_MAX) {
-        store_recent_drop(recent_p); /* an application user keeps gaining chats, and its list is not being read */
+        store_recent_drop(recent_p); /* bounds the list of an application user who keeps gaining chats */
         return;
     }
     if (!has) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/alloc.h"
+#include "mesh/array.h"
 #include "mesh/table.h"
 #include "mesh/wire.h"
 
@@ -107,10 +108,7 @@ static void row_dirty(store_rows *rows, row *r)
         return;
     }
     r->dirty = true;
-    if (rows->n_dirty == rows->cap_dirty) {
-        rows->cap_dirty = rows->cap_dirty == 0 ? 256 : 2 * rows->cap_dirty;
-        rows->dirty = mesh_realloc(rows->dirty, rows->cap_dirty * sizeof *rows->dirty);
-    }
+    MESH_ARRAY_GROW(rows->dirty, rows->n_dirty, rows->cap_dirty, 256);
     rows->dirty[rows->n_dirty++] = r;
 }
 
@@ -153,9 +151,9 @@ void store_rows_delete(store_rows *rows, const store_key *key)
     store_kv_batch_delete(rows->batch, store_key_slice(key));
 }
 
-void store_rows_forgets(store_rows *rows)
+void store_rows_needs_purge(store_rows *rows)
 {
-    store_kv_batch_forgets(rows->batch);
+    store_kv_batch_needs_purge(rows->batch);
 }
 
 uint64_t store_rows_commit(store_rows *rows)
@@ -177,7 +175,7 @@ uint64_t store_rows_commit(store_rows *rows)
     return store_kv_write(rows->kv, rows->batch, false);
 }
 
-void store_rows_forget(store_rows *rows, mesh_slot slot)
+void store_rows_evict_slot(store_rows *rows, mesh_slot slot)
 {
     for (row *r = mesh_table_first(rows->table); r != NULL; r = mesh_table_next(rows->table)) {
         if (r->key_size > STORE_KEY_SLOT && r->key[1] == slot >> 8 && r->key[2] == (slot & 0xff)) {

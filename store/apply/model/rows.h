@@ -22,7 +22,7 @@ MESH_MUST mesh_err store_rows_get(store_rows *rows, const store_key *key, bool h
 
 /* How long a written row stays readable from memory. */
 typedef enum store_row_use {
-    STORE_ROW_ONLY,  /* not at all; it is readable once the batch is committed */
+    STORE_ROW_ONLY,  /* not cached; readable once the batch is committed */
     STORE_ROW_ENTRY, /* for later messages of this log entry */
     STORE_ROW_HOT    /* for later log entries as well */
 } store_row_use;
@@ -32,10 +32,10 @@ void store_rows_put(store_rows *rows, const store_key *key, mesh_slice value, st
 void store_rows_add(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);
 void store_rows_pack(store_rows *rows, const store_key *key, const void *message, store_row_use use);
 void store_rows_delete(store_rows *rows, const store_key *key); /* only for rows written as STORE_ROW_ONLY */
-void store_rows_forgets(store_rows *rows);                      /* see store_kv_batch_forgets */
+void store_rows_needs_purge(store_rows *rows);                  /* see store_kv_batch_needs_purge */
 /* Queues all writes as one batch, without syncing. Returns its ticket, or 0 if nothing was written. */
 uint64_t store_rows_commit(store_rows *rows);
 /* Evicts the hot rows of a slot. Call only between log entries. */
-void store_rows_forget(store_rows *rows, mesh_slot slot);
+void store_rows_evict_slot(store_rows *rows, mesh_slot slot);
 
 #endif

@@ -97,7 +97,7 @@ void store_users_wake(store_users *users, mesh_slot slot, store_rows *rows)
     }
 }
 
-void store_users_forget(store_users *users, mesh_slot slot)
+void store_users_evict_slot(store_users *users, mesh_slot slot)
 {
     for (store_user *user = mesh_table_first(users->table); user != NULL; user = mesh_table_next(users->table)) {
         if (user->slot == slot) {
@@ -380,7 +380,7 @@ void store_user_unregister(store_user *user, store_device *device, store_rows *r
 static void drop_device(store_user *user, size_t i, store_rows *rows)
 {
     store_key key;
-    if (user->devices[i].seen_ms > user->seen_ms) { /* this row may hold the only record of that time */
+    if (user->devices[i].seen_ms > user->seen_ms) { /* preserve the last seen time when the row is deleted */
         user->seen_ms = user->devices[i].seen_ms;
         store_user_save(user, rows);
     }

@@ -77,8 +77,8 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* A rule is recorded until the end of the day, so that the user's row is not written for every message. An hour is
- * added because the clocks of other shards may be ahead. */
+/* A rule is recorded as applying until the end of the day, so that the user's row is not written for every message. An
+ * hour is added because the clocks of other shards may be ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;
@@ -86,7 +86,7 @@ bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Ent
     if (days == 0) {
         return false;
     }
-    for (size_t i = 0; i < user->n_rules; i++) { /* check whether one of today's rules covers it */
+    for (size_t i = 0; i < user->n_rules; i++) { /* look for a rule that already covers this entry */
         if (user->rule_days[i] <= days && user->rule_until_ms[i] >= until &&
             user->rule_from_ms[i] <= entry->keep_from_ms &&
             (user->rule_days[i] == days || user->n_rules == STORE_USER_RULES)) {
@@ -98,13 +98,13 @@ bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Ent
     return true;
 }
 
-uint64_t store_inbox_retention_before(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules)
+uint64_t store_inbox_retention_cutoff(uint64_t now_ms, uint32_t keep_days, store_inbox_retention rules)
 {
-    uint64_t before = keep_days > 0 ? store_message_retention_before(now_ms, keep_days, KEEP_DAYS) : 0;
+    uint64_t before = keep_days > 0 ? store_retention_rules_cutoff(now_ms, keep_days, KEEP_DAYS) : 0;
     for (size_t i = 0; i < rules.n; i++) {
         uint64_t old = rules.from_ms != NULL && now_ms < rules.from_ms[i]
                            ? 0
-                           : store_message_retention_before(now_ms, rules.days[i], KEEP_DAYS);
+                           : store_retention_rules_cutoff(now_ms, rules.days[i], KEEP_DAYS);
         old = old < rules.until_ms[i] ? old : rules.until_ms[i];
         before = before > old ? before : old;
     }

@@ -1,6 +1,6 @@
 // The rows of the authorization matrix: one for each request type in proto/client.proto, plus variants that need other
-// permissions. The expectations come from docs/protocol.md, docs/http-api.md, docs/accounts.md and docs/run.md. Do not
-// derive them from the server's own table.
+// permissions. The expectations come from docs/reference/ and docs/guides/. Do not derive them from the server's own
+// table.
 //
 // A row is row(name, response, fields, ...properties). The first word of the name is the request type, `response` is
 // the type of a successful response, and fields(fixture) returns a request that succeeds for the owner of the chats.
@@ -73,7 +73,7 @@ export const rows = [
   row('pushes', 'pushes', none, READ),
   row('pushes for a late message', 'pushes', at('late'), READ),
   row('card', 'card', (f) => ({ user: f.peer }), READ),
-  row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query cannot hold its list
+  row('cards', 'cards', (f) => ({ users: [f.peer] }), READ, { get: false }), // a query string cannot hold a list
   row('download', 'link', file('early'), READ, PAST_MEMBERS),
   row('download of a late file', 'link', file('late'), READ, AFTER_REMOVAL),
 
@@ -103,7 +103,8 @@ export const rows = [
 
   // The user's own state
   row('read', 'done', at('early'), OWN_STATE, PAST_MEMBERS),
-  // A removed member gets the same error for a late message as for none, so the error does not reveal the last seq.
+  // A removed member gets the same error for a message sent after the removal as for one that does not exist, so the
+  // error does not reveal the last seq.
   row('read of a late message', 'done', at('late'), OWN_STATE, PAST_MEMBERS, { removed: 'invalid' }),
   row('read beyond the end', 'done', inChat({ seq: 1000 }), OWN_STATE, PAST_MEMBERS, { error: 'invalid' }),
   row('chat.mute', 'done', inChat({ until_ms: Date.UTC(2100, 0, 1) }), OWN_STATE, PAST_MEMBERS),
@@ -118,7 +119,7 @@ export const rows = [
   row('contact.remove', 'done', (f) => ({ user: f.member }), OWN_STATE),
   row('audience', 'done', () => ({ online: { to: 'nobody' } }), OWN_STATE),
 
-  // What other users see of the user
+  // The user's public profile
   row('profile', 'done', () => ({ name: 'Renamed' }), MANAGE),
   row('card.set', 'done', () => ({ locale: 'de' }), MANAGE),
   row('status', 'done', () => ({ show: 'busy' }), MANAGE),
@@ -147,7 +148,7 @@ export const rows = [
   }),
   row('message.delete', 'ack', at('own'), SEND, MEMBERS),
   row('chat.leave', 'ack', (f) => ({ chat: f.invitation }), MANAGE, MEMBERS),
-  row('refresh', 'done', (f, sessionToken) => ({ token: sessionToken }), SESSION),
+  row('refresh', 'done', (_f, sessionToken) => ({ token: sessionToken }), SESSION),
 
   // Requests without a credential
   row('about', 'about', none, PUBLIC, { get: true }),

@@ -1,4 +1,4 @@
-/* What the edge does with its files while nobody asks for them: it has their messages looked for. */
+/* Tests garbage collection of files, in which the edge asks the stores whether the referencing messages still exist. */
 #include "edge/media/media_clock.h"
 #include "edge/media_gc.h"
 #include "edge/session/core_state.h"
@@ -44,14 +44,14 @@ static place *begin(world *w)
     return p;
 }
 
-static void name(const place *p, int message)
+static void add_reference(const place *p, int message)
 {
     edge_media_use use = { .id = ID, .chat = { "default/c1" }, .sender = { "default/alice" } };
     snprintf(use.client_msg_id, sizeof use.client_msg_id, "%d", message);
     assert_int_equal(edge_media_usage_add(edge_media_get_dir(p->media), &use), MESH_OK);
 }
 
-/* A file that message 0 names. */
+/* Sets up storage with one file, which message 0 references. */
 static place *begin_with_file(world *w)
 {
     edge_media_part part;
@@ -59,16 +59,16 @@ static place *begin_with_file(world *w)
     const edge_media_dir *dir = edge_media_get_dir(p->media);
     assert_int_equal(edge_media_dir_begin(dir, ID, 0, &part), MESH_OK);
     assert_int_equal(edge_media_dir_finish(dir, ID, &part), MESH_OK);
-    name(p, 0);
+    add_reference(p, 0);
     return p;
 }
 
-/* Turns until the mesh is asked something, or all shelves were swept. */
-static size_t day(world *w, place *p, mesh_time now)
+/* Runs turns until the edge sends a request or has scanned all subdirectories. Returns the number of requests. */
+static size_t run_scan(world *w, place *p, mesh_time now)
 {
     for (int i = 0; i < 2 * EDGE_MEDIA_SHELVES + 2; i++) {
         (void)edge_media_gc_turn(p->keep, now);
-        uv_run(&p->uv, UV_RUN_ONCE); /* the thread ends */
+        uv_run(&p->uv, UV_RUN_ONCE); /* wait for the worker thread */
         if (edge_collect(w) > 0) {
             break;
         }
@@ -77,8 +77,8 @@ static size_t day(world *w, place *p, mesh_time now)
     return w->n_sent;
 }
 
-/* The store answers all that was asked: only this message is stored; -1: none is. */
-static void tell(world *w, place *p, int stored, mesh_time now)
+/* Responds to all pending requests. Only message `stored` is reported to exist, or none if `stored` is -1. */
+static void respond(world *w, place *p, int stored, mesh_time now)
 {
     for (size_t i = 0; i < w->n_sent; i++) {
         const Mesh__Msg *asked = w->sent[i].msg;
@@ -88,7 +88,7 @@ static void tell(world *w, place *p, int stored, mesh_time now)
         word.named = atoi(asked->file_ask->client_msg_id) == stored;
         MESH_MSG(msg, FILE_NAMED, file_named, &word);
         msg.corr = asked->corr;
-        mesh_says(w, ROUTER1, &msg);
+        feed_mesh(w, ROUTER1, &msg);
     }
     (void)edge_media_gc_turn(p->keep, now);
     uv_run(&p->uv, UV_RUN_ONCE);
@@ -105,7 +105,7 @@ static bool is_there(const place *p)
     return found;
 }
 
-EDGE_TEST(a_file_goes_when_its_message_was_gone_for_days)
+EDGE_TEST(file_is_deleted_days_after_its_message)
 {
     world *w = *state;
     place *p = begin_with_file(w);
@@ -114,21 +114,21 @@ EDGE_TEST(a_file_goes_when_its_message_was_gone_for_days)
     bool named[] = { true, false, false, false, false };
     for (size_t i = 0; i < sizeof named / sizeof *named; i++, now.wall += DAY, now.mono += DAY) {
         assert_true(is_there(p));
-        assert_int_equal(day(w, p, now), 1);
-        tell(w, p, named[i] ? 0 : -1, (mesh_time){ now.mono + 1, now.wall });
+        assert_int_equal(run_scan(w, p, now), 1);
+        respond(w, p, named[i] ? 0 : -1, (mesh_time){ now.mono + 1, now.wall });
     }
     assert_false(is_there(p));
-    assert_int_equal(day(w, p, now), 0);
+    assert_int_equal(run_scan(w, p, now), 0);
 }
 
-/* A picture that went round: all are looked for, and it stays as long as one has it. */
-EDGE_TEST(a_file_of_many_messages_goes_with_the_last)
+/* For example, a widely forwarded image. It is kept while any message references it. */
+EDGE_TEST(shared_file_is_deleted_after_its_last_message)
 {
     world *w = *state;
     enum { ALL = 3 * EDGE_MEDIA_USES + 5 };
     place *p = begin_with_file(w);
     for (int i = 1; i < ALL; i++) {
-        name(p, i);
+        add_reference(p, i);
     }
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
     static const int stored[] = { ALL - 1, 100, -1, -1, -1, -1 };
@@ -136,52 +136,52 @@ EDGE_TEST(a_file_of_many_messages_goes_with_the_last)
     for (size_t i = 0; i < sizeof stored / sizeof *stored; i++, now.wall += DAY, now.mono += DAY) {
         assert_true(is_there(p));
         size_t n = 0;
-        for (size_t more = day(w, p, now); more > 0; more = edge_collect(w)) {
+        for (size_t more = run_scan(w, p, now); more > 0; more = edge_collect(w)) {
             n += more;
-            tell(w, p, stored[i], (mesh_time){ now.mono + 1, now.wall });
+            respond(w, p, stored[i], (mesh_time){ now.mono + 1, now.wall });
         }
         assert_int_equal(n, asked[i]);
     }
     assert_false(is_there(p));
 }
 
-/* It leaps ahead by a year, and nobody sets it right for three days. */
-EDGE_TEST(a_clock_that_leaps_deletes_nothing_for_days)
+/* The clock jumps ahead by a year and stays there. */
+EDGE_TEST(clock_jump_deletes_nothing_for_three_days)
 {
     world *w = *state;
     assert_int_equal(mesh_conf_set(w->conf, "media.keep_days", "30"), MESH_OK);
     place *p = begin_with_file(w);
-    mesh_time now = { .mono = w->now.mono + 1, .wall = edge_media_id_made(ID) };
-    assert_int_equal(day(w, p, now), 0);
+    mesh_time now = { .mono = w->now.mono + 1, .wall = edge_media_id_created_at(ID) };
+    assert_int_equal(run_scan(w, p, now), 0);
     for (int i = 0; i < 3; i++) {
         now = (mesh_time){ now.mono + DAY, now.wall + (i == 0 ? 365 : 1) * DAY };
-        if (day(w, p, now) > 0) {
-            tell(w, p, 0, now);
+        if (run_scan(w, p, now) > 0) {
+            respond(w, p, 0, now);
         }
         assert_true(is_there(p));
     }
     now = (mesh_time){ now.mono + 2 * DAY, now.wall + 2 * DAY };
-    assert_int_equal(day(w, p, now), 0);
-    assert_false(is_there(p)); /* the host was off for a year */
+    assert_int_equal(run_scan(w, p, now), 0);
+    assert_false(is_there(p)); /* the jump is now trusted */
 }
 
-/* No shard answers, or the message is in a part of the cluster that is down. */
-EDGE_TEST(without_a_word_a_file_stays)
+/* This happens when the message's shard or the whole cluster is down. */
+EDGE_TEST(file_is_kept_if_the_store_does_not_respond)
 {
     world *w = *state;
     place *p = begin_with_file(w);
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
     for (int i = 0; i < 6; i++, now.wall += DAY, now.mono += DAY) {
-        assert_int_equal(day(w, p, now), 1);
-        (void)edge_media_gc_turn(p->keep, (mesh_time){ now.mono + EDGE_MEDIA_ASK_MS + DAY, now.wall });
+        assert_int_equal(run_scan(w, p, now), 1);
+        (void)edge_media_gc_turn(p->keep, (mesh_time){ now.mono + EDGE_MEDIA_QUERY_MS + DAY, now.wall });
         uv_run(&p->uv, UV_RUN_ONCE);
     }
     assert_true(is_there(p));
     now.wall -= DAY;
-    assert_int_equal(day(w, p, now), 0); /* until the next day others have their turn */
+    assert_int_equal(run_scan(w, p, now), 0); /* the file is not checked again until the next day */
 }
 
-/* Each shelf has a file of which it takes for ever to learn whether it is named: that is a pipe, and nobody writes. */
+/* Stalls the scan: each subdirectory gets a file whose usage record is a FIFO without a writer. */
 static void block(const edge_media_dir *dir)
 {
     for (unsigned shelf = 0; shelf < EDGE_MEDIA_SHELVES; shelf++) {
@@ -211,8 +211,8 @@ static void unblock(const edge_media_dir *dir)
     }
 }
 
-/* Their clients get no ack before that. */
-EDGE_TEST(files_are_marked_while_a_sweep_takes_long)
+/* Clients get no ack for a message until its files are marked as used. */
+EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
 {
     world *w = *state;
     edge_media_named named = { .use = { .id = "00000000000000000000000000000000", .chat = { "default/c1" } } };
@@ -233,8 +233,8 @@ EDGE_TEST(files_are_marked_while_a_sweep_takes_long)
     assert_true(is_marked);
 }
 
-/* A host without a battery for its clock starts in 1970, and shares its files with others. */
-EDGE_TEST(a_clock_that_is_behind_dates_no_file)
+/* A host without a battery-backed clock starts in 1970 and may share its directory with other edges. */
+EDGE_TEST(new_file_uses_the_shared_clock_if_the_local_one_is_behind)
 {
     world *w = *state;
     char ref[EDGE_MEDIA_REF_SIZE], id[EDGE_MEDIA_ID + 1];
@@ -246,10 +246,10 @@ EDGE_TEST(a_clock_that_is_behind_dates_no_file)
     (void)edge_media_gc_turn(p->keep, w->now);
     uv_run(&p->uv, UV_RUN_ONCE);
     w->now.mono += 5000;
-    says(w, alice, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
-    const char *heard = strstr(hears(w, alice), "parley:");
-    assert_non_null(heard);
-    snprintf(ref, sizeof ref, "%s", heard);
+    send_json(w, alice, "{\"id\":5,\"type\":\"upload\",\"to\":\"bob\",\"content_type\":\"image/png\",\"size\":9}");
+    const char *output = strstr(read_output(w, alice), "parley:");
+    assert_non_null(output);
+    snprintf(ref, sizeof ref, "%s", output);
     assert_true(edge_media_ref_id(ref, id));
-    assert_int_equal(edge_media_id_made(id) / 1000, (now + 5000) / 1000);
+    assert_int_equal(edge_media_id_created_at(id) / 1000, (now + 5000) / 1000);
 }

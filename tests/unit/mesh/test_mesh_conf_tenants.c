@@ -1,4 +1,4 @@
-/* mesh/conf/conf_tenants.c: limits of single tenants: read, refused, and as in a dump. */
+/* Tests per-tenant limits in the configuration: parsing, validation and dumping. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
@@ -31,14 +31,14 @@ static void expect_acme(const mesh_conf *conf)
 {
     assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_SOCKETS), 2000);
     assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_CHATS), 0);
-    assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_PEOPLE), 100000);
-    assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_SOCKETS), MESH_TENANT_UNSAID);
+    assert_int_equal(mesh_conf_tenant(conf, "acme", MESH_TENANT_INVITATIONS), 100000);
+    assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_SOCKETS), MESH_TENANT_UNSET);
     assert_int_equal(mesh_conf_tenant(conf, "default", MESH_TENANT_CHATS), 5000);
     assert_string_equal(mesh_conf_tenant_name(conf, 0), "acme");
     assert_null(mesh_conf_tenant_name(conf, 1));
 }
 
-TEST(a_tenant_has_its_own_and_else_those_of_all)
+TEST(tenant_limits_override_the_global_ones)
 {
     mesh_conf *conf = mesh_conf_new(), *again = mesh_conf_new();
     assert_int_equal(load(conf, ACME "        sockets = 2000\n        new_chats = 0\n"), MESH_OK);
@@ -55,34 +55,34 @@ TEST(a_tenant_has_its_own_and_else_those_of_all)
     mesh_conf_destroy(&again);
 }
 
-static void refused(const char *text, const char *reason)
+static void assert_rejected(const char *text, const char *reason)
 {
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(load(conf, text), MESH_MALFORMED);
     if (strstr(why, reason) == NULL) {
-        fail_msg("\"%s\" does not say \"%s\"", why, reason);
+        fail_msg("\"%s\" does not contain \"%s\"", why, reason);
     }
     mesh_conf_destroy(&conf);
 }
 
-TEST(what_is_wrong_is_named)
+TEST(invalid_tenant_limits_are_rejected)
 {
-    refused(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
-    refused(ACME "        sockets = 0\n", "tenant acme: sockets: bad value");
-    refused(ACME "        rate = -1\n", "tenant acme: rate: bad value");
-    refused(ACME "        lookups = 199\n", "tenant acme: lookups: bad value");
-    refused(ACME "        user_mib = 5 MiB\n", "tenant acme: user_mib: bad value");
-    refused(ACME "        rate = 1\n        rate = 2\n", "tenant acme: rate: given twice");
-    refused(ACME "        rate = 1\n    acme\n        rate = 2\n", "tenant acme given twice");
-    refused(KEY "tenant\n    Acme\n        rate = 1\n", "the name is no tenant's");
+    assert_rejected(ACME "        chats = 1\n", "tenant acme: chats: unknown key");
+    assert_rejected(ACME "        sockets = 0\n", "tenant acme: sockets: invalid value");
+    assert_rejected(ACME "        rate = -1\n", "tenant acme: rate: invalid value");
+    assert_rejected(ACME "        lookups = 199\n", "tenant acme: lookups: invalid value");
+    assert_rejected(ACME "        user_mib = 5 MiB\n", "tenant acme: user_mib: invalid value");
+    assert_rejected(ACME "        rate = 1\n        rate = 2\n", "tenant acme: rate: given twice");
+    assert_rejected(ACME "        rate = 1\n    acme\n        rate = 2\n", "tenant acme given twice");
+    assert_rejected(KEY "tenant\n    Acme\n        rate = 1\n", "invalid tenant name");
 }
 
 static void count_problem(void *arg, const char *what)
 {
-    *(unsigned *)arg += strcmp(what, "tenant other: cluster.tenants does not name it") == 0;
+    *(unsigned *)arg += strcmp(what, "tenant other: not listed in cluster.tenants") == 0;
 }
 
-TEST(a_tenant_that_is_none_is_a_problem)
+TEST(limits_for_an_unknown_tenant_are_reported)
 {
     unsigned found = 0;
     mesh_conf *conf = mesh_conf_new();

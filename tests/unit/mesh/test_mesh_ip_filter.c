@@ -1,5 +1,5 @@
-/* Where notifications may be sent when a client has named the host. Addresses are data here: no test connects to them.
- */
+/* Tests the SSRF filter for push endpoints that clients supply. The addresses are only data; no test connects to
+ * them. */
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
@@ -19,10 +19,10 @@ static struct sockaddr_storage parse(const char *text)
 static bool good(const mesh_allow *allow, const char *text)
 {
     struct sockaddr_storage address = parse(text);
-    return mesh_ip_filter_good(allow, (struct sockaddr *)&address);
+    return mesh_ip_filter_permits(allow, (struct sockaddr *)&address);
 }
 
-TEST(only_public_addresses_are_good)
+TEST(only_public_addresses_are_allowed)
 {
     static const char *const no[] = {
         "0.0.0.0",
@@ -70,22 +70,22 @@ TEST(only_public_addresses_are_good)
     const mesh_allow none = { .n = 0 };
     for (size_t i = 0; i < sizeof no / sizeof *no; i++) {
         if (good(&none, no[i])) {
-            fail_msg("%s is let in", no[i]);
+            fail_msg("%s is allowed but must be blocked", no[i]);
         }
     }
     for (size_t i = 0; i < sizeof yes / sizeof *yes; i++) {
         if (!good(&none, yes[i])) {
-            fail_msg("%s is not let in", yes[i]);
+            fail_msg("%s is blocked but must be allowed", yes[i]);
         }
     }
 }
 
-TEST(exceptions_are_ranges)
+TEST(allow_list_accepts_cidr_ranges)
 {
     static const char *const wrong[] = { "host",   "10.0.0.0/33", "10.0.0.0/",   "10.0.0.0/x",
                                          "10.0.0", "::1/129",     "10.0.0.1,::1" };
     mesh_allow allow;
-    assert_int_equal(mesh_ip_filter_allow(" 10.1.0.0/15  127.0.0.1 fd00::/9 ", &allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse(" 10.1.0.0/15  127.0.0.1 fd00::/9 ", &allow), MESH_OK);
     assert_int_equal(allow.n, 3);
     assert_true(good(&allow, "10.0.255.1"));
     assert_true(good(&allow, "10.1.2.3"));
@@ -95,33 +95,33 @@ TEST(exceptions_are_ranges)
     assert_true(good(&allow, "fd7f::1"));
     assert_false(good(&allow, "fd80::1"));
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-        assert_int_equal(mesh_ip_filter_allow(wrong[i], &allow), MESH_MALFORMED);
+        assert_int_equal(mesh_ip_filter_parse(wrong[i], &allow), MESH_MALFORMED);
     }
     char many[8 * (MESH_ALLOW_MAX + 1) + 1] = "";
     for (size_t i = 0; i <= MESH_ALLOW_MAX; i++) {
         strcat(many, "1.2.3.4 ");
     }
-    assert_int_equal(mesh_ip_filter_allow(many, &allow), MESH_FULL);
+    assert_int_equal(mesh_ip_filter_parse(many, &allow), MESH_FULL);
     assert_int_equal(allow.n, 3);
-    assert_int_equal(mesh_ip_filter_allow("", &allow), MESH_OK);
+    assert_int_equal(mesh_ip_filter_parse("", &allow), MESH_OK);
     assert_int_equal(allow.n, 0);
 }
 
-TEST(one_bad_address_makes_a_name_bad)
+TEST(one_blocked_address_blocks_the_host_name)
 {
     struct sockaddr_storage first = parse("8.8.8.8"), second = parse("10.0.0.1");
     struct addrinfo b = { .ai_addr = (struct sockaddr *)&second };
     struct addrinfo a = { .ai_addr = (struct sockaddr *)&first, .ai_next = &b };
     const mesh_allow none = { .n = 0 };
-    assert_false(mesh_ip_filter_all_good(&none, &a));
+    assert_false(mesh_ip_filter_permits_all(&none, &a));
     a.ai_next = NULL;
-    assert_true(mesh_ip_filter_all_good(&none, &a));
+    assert_true(mesh_ip_filter_permits_all(&none, &a));
     b.ai_next = &a;
-    assert_false(mesh_ip_filter_all_good(&none, &b));
-    assert_false(mesh_ip_filter_all_good(&none, NULL));
+    assert_false(mesh_ip_filter_permits_all(&none, &b));
+    assert_false(mesh_ip_filter_permits_all(&none, NULL));
 }
 
-TEST(endpoints_are_sorted_by_origin)
+TEST(push_endpoints_are_validated_and_grouped_by_origin)
 {
     static char good_one[] = "https://Push.Example.NET:8443/a?b=c", long_one[PUSH_ENDPOINT_MAX + 10] = "https://a/";
     static const char *const wrong[] = { "",

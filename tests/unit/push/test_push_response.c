@@ -1,5 +1,5 @@
-/* What answers of push services mean: every row of tests/data/push_answers.json. tests/push/responses.test.mjs sends
- * the same rows through a real HTTP/2 server. */
+/* Tests the interpretation of push service responses, for every row of tests/data/push_answers.json.
+ * tests/push/responses.test.mjs sends the same rows through a real HTTP/2 server. */
 #include <jansson.h>
 #include <time.h>
 
@@ -24,9 +24,8 @@ static const char *word(const json_t *object, const char *name)
     return value ? value : "";
 }
 
-/* What push/http/http.c makes of events that end without an answer; -1: it deals with them itself, and there is no row
- * here.
- */
+/* For a row without a response, returns the push_transport_error that push/http/http.c reports. Returns -1 if http.c
+ * handles the case internally, in which case the row is skipped. */
 static int trouble_of(const char *id)
 {
     static const struct {
@@ -54,10 +53,10 @@ static int trouble_of(const char *id)
     return PUSH_ANSWERED;
 }
 
-static push_facts facts_of(const json_t *row, Mesh__PushPlatform platform)
+static push_response_context facts_of(const json_t *row, Mesh__PushPlatform platform)
 {
     const json_t *given = json_object_get(row, "given");
-    push_facts facts = { .platform = platform, .wall = WALL };
+    push_response_context facts = { .platform = platform, .wall = WALL };
     facts.credentials = strcmp(word(row, "provider"), "google_oauth") == 0;
     facts.accepted_lately = !json_is_false(json_object_get(given, "accepted_lately"));
     facts.token_age = 1000 * number(given, "provider_token_age_s", number(given, "access_token_age_s", 1500));
@@ -81,25 +80,26 @@ static bool has(const json_t *list, const char *name)
     return false;
 }
 
-static void check_also(const char *id, const json_t *row, const json_t *also, const push_meaning *meaning)
+static void check_also(const char *id, const json_t *row, const json_t *also, const push_response *meaning)
 {
-    bool any = strcmp(word(row, "provider"), "any") == 0; /* a 400 that nobody knows is taken for our fault */
+    /* Rows for any provider skip the PUSH_OUR_FAULT check, because an unknown 400 always sets that flag. */
+    bool any = strcmp(word(row, "provider"), "any") == 0;
     bool token = has(also, "new_provider_token") || (has(also, "new_access_token") && meaning->outcome == PUSH_RETRY);
     if (!any && has(also, "our_fault") != !!(meaning->also & PUSH_OUR_FAULT)) {
-        fail_msg("%s: our fault?", id);
+        fail_msg("%s: unexpected value of PUSH_OUR_FAULT", id);
     }
     if (has(also, "config_fault") != !!(meaning->also & PUSH_CONFIG_FAULT)) {
-        fail_msg("%s: a fault of the config?", id);
+        fail_msg("%s: unexpected value of PUSH_CONFIG_FAULT", id);
     }
     if (token != !!(meaning->also & PUSH_NEW_TOKEN)) {
-        fail_msg("%s: a new token?", id);
+        fail_msg("%s: unexpected value of PUSH_NEW_TOKEN", id);
     }
     if (has(also, "new_connection") && !(meaning->also & PUSH_NEW_CONNECTION)) {
-        fail_msg("%s: no new connection", id);
+        fail_msg("%s: PUSH_NEW_CONNECTION is not set", id);
     }
 }
 
-static void check(const json_t *row, const push_facts *facts, const push_meaning *meaning)
+static void check(const json_t *row, const push_response_context *facts, const push_response *meaning)
 {
     static const char *const outcomes[] = { "accepted", "retry", "held", "over" };
     static const char *const courses[] = { "go_on", "slow", "paused" };
@@ -108,10 +108,12 @@ static void check(const json_t *row, const push_facts *facts, const push_meaning
     const json_t *given = json_object_get(row, "given");
     const json_t *wait = json_object_get(must, "wait_s");
     if (number(given, "number_sent", 0) != number(given, "number_now", 0)) {
-        assert_true(meaning->gone); /* of the number that was sent; the store sees that there is a newer one */
+        /* `gone` applies to the registration that the job used. The store keeps the newer one. */
+        assert_true(meaning->gone);
         return;
     }
-    if (facts->credentials && meaning->outcome != PUSH_KEEP) { /* these rows say what becomes of the jobs that wait */
+    /* For access token requests, the row's outcome describes the waiting jobs and not the response itself. */
+    if (facts->credentials && meaning->outcome != PUSH_KEEP) {
         assert_int_equal(meaning->outcome, strcmp(id, "oauth-down") == 0 ? PUSH_RETRY : PUSH_ACCEPTED);
         return;
     }
@@ -135,7 +137,7 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
 {
     const json_t *headers = json_object_get(row, "headers");
     const json_t *body = json_object_get(row, "body");
-    push_facts facts = facts_of(row, platform);
+    push_response_context facts = facts_of(row, platform);
     char *packed =
         json_is_object(body) ? json_dumps(body, 0) : strdup(json_is_string(body) ? json_string_value(body) : "");
     const char *retry_after = word(headers, "retry-after");
@@ -147,11 +149,11 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
         retry_after = date;
     }
     int trouble = trouble_of(word(row, "id"));
-    const push_reply reply = { .trouble = (push_trouble)trouble,
+    const push_reply reply = { .trouble = (push_transport_error)trouble,
                                .status = (int)number(row, "status", 0),
                                .retry_after = retry_after[0] ? retry_after : NULL,
                                .body = text(packed) };
-    push_meaning meaning;
+    push_response meaning;
     if (trouble >= 0) {
         push_response_read(&reply, &facts, &meaning);
         check(row, &facts, &meaning);
@@ -159,7 +161,7 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
     free(packed);
 }
 
-TEST(every_known_answer_means_what_the_file_says)
+TEST(every_known_response_has_the_expected_outcome)
 {
     json_error_t error;
     size_t i;
@@ -175,7 +177,7 @@ TEST(every_known_answer_means_what_the_file_says)
         if (any || strcmp(provider, "apns") == 0) {
             try_row(row, APNS);
         }
-        /* A 403 of Firebase without a code is about all of us, as another row says. */
+        /* A 403 from FCM without an error code affects the whole sender, which another row covers. */
         bool refused = strcmp(word(row, "id"), "any-refused-for-days") == 0;
         if ((any && !refused) || strcmp(provider, "fcm") == 0 || strstr(provider, "oauth")) {
             try_row(row, FCM);
@@ -187,11 +189,11 @@ TEST(every_known_answer_means_what_the_file_says)
     json_decref(file);
 }
 
-TEST(a_wrong_clock_is_named)
+TEST(clock_skew_is_reported)
 {
-    const push_facts facts = { .platform = WEB, .wall = WALL };
+    const push_response_context facts = { .platform = WEB, .wall = WALL };
     push_reply reply = { .status = 403, .date = "Thu, 09 Oct 2025 10:10:00 GMT" };
-    push_meaning meaning;
+    push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "this machine's clock is 60 min behind");
     reply.date = "Thu, 09 Oct 2025 08:10:00 GMT";
@@ -202,43 +204,44 @@ TEST(a_wrong_clock_is_named)
     assert_string_equal(meaning.reason, "403");
 }
 
-TEST(a_shorter_life_is_told)
+TEST(shortened_ttl_is_reported)
 {
-    const push_facts facts = { .platform = WEB, .wall = WALL, .ttl = DAY };
+    const push_response_context facts = { .platform = WEB, .wall = WALL, .ttl = DAY };
     push_reply reply = { .status = 201, .ttl = "60" };
-    push_meaning meaning;
+    push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201, kept for 60 s");
-    reply.ttl = "86399"; /* a second has passed */
+    reply.ttl = "86399"; /* one second less than the requested TTL is not reported */
     push_response_read(&reply, &facts, &meaning);
     assert_string_equal(meaning.reason, "201");
 }
 
-TEST(what_a_service_says_is_cut_and_printable)
+TEST(service_error_text_is_truncated_and_sanitized)
 {
-    const push_facts facts = { .platform = WEB, .wall = WALL, .accepted_lately = true };
+    const push_response_context facts = { .platform = WEB, .wall = WALL, .accepted_lately = true };
     char body[300] = "{\"reason\":\"New\\n\\u001b[31m";
     size_t n = strlen(body);
     memset(body + n, 'x', 200);
     memcpy(body + n + 200, "\"}", 3);
     const push_reply reply = { .status = 400, .body = text(body) };
-    push_meaning meaning;
+    push_response meaning;
     push_response_read(&reply, &facts, &meaning);
     assert_memory_equal(meaning.reason, "400 New[31mxxx", 14);
     assert_true(strlen(meaning.reason) <= PUSH_REASON_MAX);
 }
 
-/* libcurl passes on statuses of more than three digits, and a client chooses its own Web Push server. */
+/* libcurl accepts status codes of more than three digits. A client can provoke one, because it chooses its own Web Push
+ * server. */
 TEST(status_above_999_ends_the_notification)
 {
-    const push_facts cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };
+    const push_response_context cases[] = { { .platform = APNS }, { .platform = FCM }, { .platform = WEB } };
     const push_reply reply = { .status = 1000 };
-    push_meaning meaning;
+    push_response meaning;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         push_response_read(&reply, &cases[i], &meaning);
         assert_int_equal(meaning.outcome, PUSH_OVER);
         assert_false(meaning.gone);
     }
-    push_response_read(&reply, &(push_facts){ .platform = FCM, .credentials = true }, &meaning);
+    push_response_read(&reply, &(push_response_context){ .platform = FCM, .credentials = true }, &meaning);
     assert_int_equal(meaning.outcome, PUSH_KEEP);
 }

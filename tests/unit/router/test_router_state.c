@@ -1,4 +1,4 @@
-/* How news of users' state reach the edges, and what the router does when it may have missed some. */
+/* Tests how updates of per-user state reach the edges, and how the router recovers when it may have missed some. */
 #include "router/state_feed.h"
 #include "tests/fixtures/router/router.h"
 #include "tests/fixtures/router/router_steps.h"
@@ -18,7 +18,7 @@ static void attach(fixture *f, mesh_peer edge, uint64_t session, const char *dev
     MESH_MSG(msg, ATTACH, attach, &body);
     msg.key = body.user;
     msg.corr = 500 + session;
-    say(f, edge, &msg);
+    router_feed(f, edge, &msg);
     Mesh__Attached answer = MESH__ATTACHED__INIT;
     answer.session = session;
     answer.generation = session;
@@ -27,11 +27,11 @@ static void attach(fixture *f, mesh_peer edge, uint64_t session, const char *dev
     answer.state_head = 4;
     MESH_MSG(reply, ATTACHED, attached, &answer);
     reply.corr = router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr;
-    say(f, STORE1, &reply);
+    router_feed(f, STORE1, &reply);
     assert_int_equal(router_only(f, edge, MESH__MSG__BODY_ATTACHED)->attached->state_head, 4);
 }
 
-static void news(fixture *f, const char *user, uint64_t before, uint64_t head)
+static void send_update(fixture *f, const char *user, uint64_t before, uint64_t head)
 {
     Mesh__Settings settings = MESH__SETTINGS__INIT;
     Mesh__StateItem item = MESH__STATE_ITEM__INIT;
@@ -48,17 +48,17 @@ static void news(fixture *f, const char *user, uint64_t before, uint64_t head)
     MESH_MSG(msg, STATE_NEWS, state_news, &body);
     msg.key = body.user;
     msg.epoch = f->epoch;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
-TEST_WITH(news_go_once_to_each_edge, steps_setup, router_teardown)
+TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
     attach(f, EDGE1, 2, "laptop", true);
     attach(f, EDGE1, 3, "old", false);
     attach(f, EDGE2, 4, "tablet", true);
-    news(f, USER, 4, 5);
+    send_update(f, USER, 4, 5);
     assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 2);
     const Mesh__StateNews *one = router_only(f, EDGE1, MESH__MSG__BODY_STATE_NEWS)->state_news;
     assert_int_equal(one->n_sessions, 2);
@@ -66,17 +66,18 @@ TEST_WITH(news_go_once_to_each_edge, steps_setup, router_teardown)
     assert_true(one->before == 4 && one->head == 5 && one->n_items == 1);
     const Mesh__StateNews *two = router_only(f, EDGE2, MESH__MSG__BODY_STATE_NEWS)->state_news;
     assert_true(two->n_sessions == 1 && two->sessions[0] == 4);
-    news(f, "default/cid", 4, 5);
-    assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* nobody is here */
+    send_update(f, "default/cid", 4, 5);
+    assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* the user has no sessions */
 }
 
-/* What a round of heads says of this session: the state's head, and how often the edge is to read on. */
+/* Runs one round of session heads and returns the session's state head. *unsure counts how often the router tells the
+ * edge to read the state. */
 static uint64_t round_of_heads(fixture *f, uint64_t session, unsigned *unsure)
 {
     uint64_t head = 0;
     *unsure = 0;
     for (mesh_ms ms = 0; ms < ROUTER_HEADS_MS; ms += 100) {
-        pass(f, 100);
+        router_advance(f, 100);
         for (size_t i = 0; i < f->n_sent; i++) {
             const Mesh__Msg *msg = f->sent[i].msg;
             for (size_t j = 0; msg->body_case == MESH__MSG__BODY_SESSION_HEADS && j < msg->session_heads->n_heads;
@@ -96,22 +97,23 @@ static void leading(fixture *f, uint64_t term)
     body.term = term;
     MESH_MSG(msg, LEADING, leading, &body);
     msg.epoch = f->epoch;
-    say(f, STORE1, &msg);
+    router_feed(f, STORE1, &msg);
 }
 
-TEST_WITH(heads_carry_the_states_head, steps_setup, router_teardown)
+TEST_WITH(session_heads_include_the_state_head, steps_setup, router_teardown)
 {
     fixture *f = *state;
     unsigned unsure;
     attach(f, EDGE1, 1, "phone", true);
     attach(f, EDGE1, 2, "old", false);
-    news(f, USER, 4, 9);
+    send_update(f, USER, 4, 9);
     assert_int_equal(round_of_heads(f, 1, &unsure), 9);
     assert_int_equal(round_of_heads(f, 2, &unsure), 0);
     assert_int_equal(unsure, 0);
 }
 
-/* How often session 1 is told to read on within two rounds: the first one may come before the stores have settled. */
+/* Counts how often session 1 is told to read its state. Runs two rounds, because the first may come before the stores
+ * have settled. */
 static unsigned two_rounds(fixture *f)
 {
     unsigned one, two;
@@ -120,7 +122,7 @@ static unsigned two_rounds(fixture *f)
     return one + two;
 }
 
-TEST_WITH(edges_read_on_when_news_may_be_lost, steps_setup, router_teardown)
+TEST_WITH(edges_read_the_state_when_updates_may_be_lost, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
@@ -128,7 +130,7 @@ TEST_WITH(edges_read_on_when_news_may_be_lost, steps_setup, router_teardown)
     assert_int_equal(two_rounds(f), 0);
     leading(f, 7);
     assert_int_equal(two_rounds(f), 1);
-    leading(f, 7); /* the same again */
+    leading(f, 7); /* the same term again */
     assert_int_equal(two_rounds(f), 0);
     leading(f, 8);
     assert_int_equal(two_rounds(f), 1);
@@ -139,7 +141,7 @@ TEST_WITH(edges_read_on_when_news_may_be_lost, steps_setup, router_teardown)
     assert_int_equal(two_rounds(f), 1);
 }
 
-TEST_WITH(what_edges_ask_goes_to_the_store, steps_setup, router_teardown)
+TEST_WITH(state_requests_are_forwarded_to_the_store, steps_setup, router_teardown)
 {
     fixture *f = *state;
     Mesh__StateRead read = MESH__STATE_READ__INIT;
@@ -148,31 +150,31 @@ TEST_WITH(what_edges_ask_goes_to_the_store, steps_setup, router_teardown)
     MESH_MSG(msg, STATE_READ, state_read, &read);
     msg.key = read.user;
     msg.corr = 9;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     uint64_t corr = router_only(f, STORE1, MESH__MSG__BODY_STATE_READ)->corr;
     Mesh__StatePage page = MESH__STATE_PAGE__INIT;
     page.head = 5;
     MESH_MSG(answer, STATE_PAGE, state_page, &page);
     answer.corr = corr;
-    say(f, STORE1, &answer);
+    router_feed(f, STORE1, &answer);
     const Mesh__Msg *back = router_only(f, EDGE1, MESH__MSG__BODY_STATE_PAGE);
     assert_true(back->corr == 9 && back->state_page->head == 5);
     Mesh__StateSet set = MESH__STATE_SET__INIT;
     set.user = USER;
     MESH_MSG(change, STATE_SET, state_set, &set);
     change.key = set.user;
-    say(f, EDGE1, &change);
+    router_feed(f, EDGE1, &change);
     router_only(f, STORE1, MESH__MSG__BODY_STATE_SET);
     Mesh__Who who = MESH__WHO__INIT;
     who.chat = "default/g:x";
     MESH_MSG(question, WHO, who, &who);
     question.key = who.chat;
-    say(f, EDGE1, &question);
+    router_feed(f, EDGE1, &question);
     router_only(f, STORE1, MESH__MSG__BODY_WHO);
 }
 
-/* An ack that the router sends by itself says what the device's last one said. */
-TEST_WITH(acks_keep_the_operators_word, steps_setup, router_teardown)
+/* An ack that the router sends to the store keeps the receipts flag of the device's last ack. */
+TEST_WITH(acks_keep_the_receipts_flag, steps_setup, router_teardown)
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", false);
@@ -185,6 +187,6 @@ TEST_WITH(acks_keep_the_operators_word, steps_setup, router_teardown)
     ack.receipts = true;
     MESH_MSG(msg, INBOX_ACK, inbox_ack, &ack);
     msg.key = ack.user;
-    say(f, EDGE1, &msg);
+    router_feed(f, EDGE1, &msg);
     assert_true(router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->receipts);
 }

@@ -1,4 +1,4 @@
-/* API keys and rights: which key a text is, what stands in the file, and what each request needs. */
+/* Tests API keys: key lookup, the key file format, and the permissions that requests need. */
 #include <unistd.h>
 
 #include "edge/auth/api_keys.h"
@@ -37,21 +37,21 @@ TEST(only_the_whole_key_is_found)
     char one[EDGE_API_KEY_MAX + 1], two[EDGE_API_KEY_MAX + 1], longest[EDGE_API_KEY_MAX + 1];
     keys.all[0] = named("one", EDGE_RIGHT_READ);
     keys.all[1] = named("two", EDGE_RIGHT_SEND);
-    edge_api_key_make(&keys.all[0], one);
-    edge_api_key_make(&keys.all[1], two);
+    edge_api_key_generate(&keys.all[0], one);
+    edge_api_key_generate(&keys.all[1], two);
     assert_ptr_equal(edge_api_keys_find(&keys, slice(one)), &keys.all[0]);
     assert_ptr_equal(edge_api_keys_find(&keys, slice(two)), &keys.all[1]);
     for (size_t n = 0; n < strlen(one); n++) {
         assert_null(edge_api_keys_find(&keys, (mesh_slice){ (const uint8_t *)one, n }));
     }
-    memcpy(one + 7, "two", 3); /* the other key's name */
+    memcpy(one + 7, "two", 3); /* give the first key the name of the second */
     assert_null(edge_api_keys_find(&keys, slice(one)));
     edge_api_key key = named("a-name-of-thirty-two-bytes------", EDGE_RIGHT_READ);
-    edge_api_key_make(&key, longest);
+    edge_api_key_generate(&key, longest);
     assert_int_equal(strlen(longest), EDGE_API_KEY_MAX);
 }
 
-TEST(the_file_reads_as_it_was_written)
+TEST(key_file_round_trips)
 {
     edge_api_keys keys = { .n = 2 }, read = { .n = 0 };
     char text[EDGE_API_KEY_MAX + 1];
@@ -59,8 +59,8 @@ TEST(the_file_reads_as_it_was_written)
     assert_true(edge_permissions_parse(EDGE_PERMISSIONS_ALL, &rights));
     keys.all[0] = named("all", rights);
     keys.all[1] = named("reader", EDGE_RIGHT_READ);
-    edge_api_key_make(&keys.all[0], text);
-    edge_api_key_make(&keys.all[1], text);
+    edge_api_key_generate(&keys.all[0], text);
+    edge_api_key_generate(&keys.all[1], text);
     mesh_buf out = { 0 };
     edge_api_keys_print(&keys, &out);
     mesh_buf_put(&out, "", 1);
@@ -73,7 +73,7 @@ TEST(the_file_reads_as_it_was_written)
 
 #define HASH "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
 
-TEST(a_broken_line_changes_nothing)
+TEST(malformed_line_leaves_the_keys_unchanged)
 {
     static const char *const broken[] = {
         "k default app read 2026-01-31 " HASH " more",
@@ -100,7 +100,7 @@ TEST(a_broken_line_changes_nothing)
     }
 }
 
-TEST(too_many_keys_are_refused)
+TEST(too_many_keys_are_rejected)
 {
     edge_api_keys keys = { .n = 0 };
     unsigned line;
@@ -113,7 +113,7 @@ TEST(too_many_keys_are_refused)
     mesh_buf_fini(&text);
 }
 
-TEST(rights_have_words)
+TEST(permissions_are_parsed_and_printed)
 {
     unsigned rights = 0;
     static const char *const wrong[] = { "", ",", "read,", ",read", "read send", "reader", "own" };
@@ -131,12 +131,12 @@ TEST(rights_have_words)
     edge_permissions_print(rights, &out);
     mesh_buf_put(&out, "", 1);
     assert_string_equal((char *)out.data, EDGE_PERMISSIONS_ALL);
-    assert_true(out.size <= 64 + 1); /* a column of the file */
+    assert_true(out.size <= 64 + 1); /* the output must fit in its column of the key file */
     mesh_buf_fini(&out);
 }
 
-/* What may come by GET is what the right to read is for, and nothing that changes something needs less than that. */
-TEST(reading_changes_nothing)
+/* Read requests, which may be sent with GET, need a read permission. Write requests need a stronger permission. */
+TEST(request_class_matches_its_permission)
 {
     const ProtobufCMessageDescriptor *requests = &client__request__descriptor;
     unsigned n = 0;
@@ -149,7 +149,8 @@ TEST(reading_changes_nothing)
         edge_request_class kind = edge_request_types_get(body)->request_class;
         bool of_anybody = body == CLIENT__REQUEST__BODY_PING || body == CLIENT__REQUEST__BODY_ABOUT ||
                           body == CLIENT__REQUEST__BODY_CONNECT;
-        unsigned reads = EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE; /* the last: how far it is */
+        /* ERASE covers the erasure status query */
+        unsigned reads = EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE;
         assert_true(kind != EDGE_REQUEST_READ || (right & reads) != 0 || of_anybody);
         assert_true(kind != EDGE_REQUEST_WRITE || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);
         assert_true(kind != EDGE_REQUEST_WRITE || right != EDGE_RIGHT_NONE);

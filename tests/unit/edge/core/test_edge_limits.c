@@ -1,4 +1,4 @@
-/* What the edge still takes at each limit, and the first that it does not. */
+/* Tests the largest accepted and smallest rejected value of each edge limit. */
 #include "edge/codec/json.h"
 #include "edge/handler/handle_message.h"
 #include "edge/handler/hello.h"
@@ -6,66 +6,66 @@
 
 /* ---- frames ---- */
 
-/* A ping with a member it does not know that makes n elements of the frame: commas, brackets and braces. */
+/* Sends a ping with an unknown field that brings the frame to n elements, counted as commas, brackets and braces. */
 static void ping_of(world *w, edge_session_id id, uint64_t request, size_t n)
 {
     mesh_buf line = { 0 };
     mesh_buf_printf(&line, "{\"type\":\"ping\",\"id\":%llu,\"x\":[0", (unsigned long long)request);
-    for (size_t i = 4; i < n; i++) { /* a brace, two commas and a bracket are there */
+    for (size_t i = 4; i < n; i++) { /* the prefix has a brace, two commas and a bracket */
         mesh_buf_puts(&line, ",0");
     }
     mesh_buf_puts(&line, "]}");
     mesh_buf_put(&line, "", 1);
-    says(w, id, "%s", (char *)line.data);
+    send_json(w, id, "%s", (char *)line.data);
     mesh_buf_fini(&line);
 }
 
-EDGE_TEST(elements_of_a_frame_are_bounded)
+EDGE_TEST(json_elements_per_frame_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
     ping_of(w, id, 1, EDGE_JSON_ELEMENTS);
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"pong\",\"id\":1"));
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":1"));
     ping_of(w, id, 2, EDGE_JSON_ELEMENTS + 1);
     assert_error(w, id, 0, FAULT_MALFORMED);
     assert_int_equal(w->close_code, 0);
     ping_of(w, id, 3, EDGE_JSON_ELEMENTS);
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"pong\",\"id\":3"));
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":3"));
 }
 
 /* ---- hello ---- */
 
 enum { FEATURES = EDGE_HELLO_FEATURES_MAX, WORD = EDGE_HELLO_WORD_MAX };
 
-static void say_hello(world *w, edge_session_id id, unsigned features, int word, int client)
+static void send_hello(world *w, edge_session_id id, unsigned features, int word, int client)
 {
     mesh_buf list = { 0 };
     for (unsigned i = 0; i < features; i++) {
         mesh_buf_printf(&list, "%s\"%0*u\"", i == 0 ? "" : ",", word, i);
     }
     mesh_buf_put(&list, "", 1);
-    says(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\",\"client\":\"%0*u\",\"features\":[%s]}", client, 7u,
-         (char *)list.data);
+    send_json(w, id, "{\"type\":\"hello\",\"id\":1,\"device\":\"phone\",\"client\":\"%0*u\",\"features\":[%s]}", client,
+              7u, (char *)list.data);
     mesh_buf_fini(&list);
 }
 
-EDGE_TEST(words_of_hello_are_bounded)
+EDGE_TEST(hello_strings_and_features_are_limited)
 {
     world *w = *state;
     edge_session_id id = open_socket(w, EDGE_JSON, w->token);
-    say_hello(w, id, FEATURES + 1, WORD, WORD);
+    send_hello(w, id, FEATURES + 1, WORD, WORD);
     assert_error(w, id, 1, FAULT_INVALID);
-    say_hello(w, id, FEATURES, WORD + 1, WORD);
+    send_hello(w, id, FEATURES, WORD + 1, WORD);
     assert_error(w, id, 1, FAULT_INVALID);
-    say_hello(w, id, FEATURES, WORD, WORD + 1);
+    send_hello(w, id, FEATURES, WORD, WORD + 1);
     assert_error(w, id, 1, FAULT_INVALID);
-    quiet(w);
-    say_hello(w, id, FEATURES, WORD, WORD);
+    assert_mesh_idle(w);
+    send_hello(w, id, FEATURES, WORD, WORD);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
-    assert_non_null(strstr(hears(w, id), "{\"type\":\"welcome\",\"id\":1"));
+    assert_non_null(strstr(read_output(w, id), "{\"type\":\"welcome\",\"id\":1"));
 }
 
-/* A token's name of so many characters of four bytes. Returns the bytes of it that were taken. */
+/* Creates a token whose name has this many 4-byte characters. Returns the length in bytes of the accepted name. */
 static size_t name_taken(size_t characters)
 {
     char name[EDGE_NAME_MAX + 5] = "";
@@ -83,34 +83,34 @@ static size_t name_taken(size_t characters)
     return strlen(claims.name);
 }
 
-EDGE_TEST(names_of_tokens_are_bounded)
+EDGE_TEST(name_in_a_token_is_limited)
 {
     assert_int_equal(name_taken(MESH_USER_NAME_MAX), EDGE_NAME_MAX);
-    assert_int_equal(name_taken(MESH_USER_NAME_MAX + 1), 0); /* left out */
+    assert_int_equal(name_taken(MESH_USER_NAME_MAX + 1), 0); /* the name is ignored */
 }
 
 /* ---- lists ---- */
 
-EDGE_TEST(pages_are_bounded)
+EDGE_TEST(page_sizes_are_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
-    says(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
+    send_json(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->history->limit, EDGE_PAGE_MAX);
-    says(w, id, "{\"type\":\"members\",\"id\":2,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
+    send_json(w, id, "{\"type\":\"members\",\"id\":2,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS)->members->limit, EDGE_PAGE_MAX);
-    says(w, id, "{\"type\":\"chats\",\"id\":3,\"limit\":%d}", EDGE_CHATS_MAX);
+    send_json(w, id, "{\"type\":\"chats\",\"id\":3,\"limit\":%d}", EDGE_CHATS_MAX);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHATS)->chats->limit, EDGE_CHATS_MAX);
-    says(w, id, "{\"type\":\"history\",\"id\":4,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
+    send_json(w, id, "{\"type\":\"history\",\"id\":4,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
     assert_error(w, id, 4, FAULT_INVALID);
-    says(w, id, "{\"type\":\"members\",\"id\":5,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
+    send_json(w, id, "{\"type\":\"members\",\"id\":5,\"chat\":\"c\",\"limit\":%d}", EDGE_PAGE_MAX + 1);
     assert_error(w, id, 5, FAULT_INVALID);
-    says(w, id, "{\"type\":\"chats\",\"id\":6,\"limit\":%d}", EDGE_CHATS_MAX + 1);
+    send_json(w, id, "{\"type\":\"chats\",\"id\":6,\"limit\":%d}", EDGE_CHATS_MAX + 1);
     assert_error(w, id, 6, FAULT_INVALID);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-/* n members other than oneself, who is the one more. */
+/* Creates a group with n members in addition to the creator. */
 static void create(world *w, edge_session_id id, unsigned n)
 {
     mesh_buf list = { 0 };
@@ -118,11 +118,11 @@ static void create(world *w, edge_session_id id, unsigned n)
         mesh_buf_printf(&list, "%s\"u%u\"", i == 0 ? "" : ",", i);
     }
     mesh_buf_put(&list, "", 1);
-    says(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"members\":[%s]}", (char *)list.data);
+    send_json(w, id, "{\"type\":\"chat.create\",\"id\":1,\"client_msg_id\":\"m\",\"members\":[%s]}", (char *)list.data);
     mesh_buf_fini(&list);
 }
 
-EDGE_TEST(groups_are_bounded)
+EDGE_TEST(group_size_is_limited)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -130,14 +130,14 @@ EDGE_TEST(groups_are_bounded)
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE)->chat_create->n_members, MESH_GROUP_MAX - 1);
     create(w, id, MESH_GROUP_MAX);
     assert_error(w, id, 1, FAULT_TOO_MANY_MEMBERS);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-/* ---- what waits for the socket, and patience ---- */
+/* ---- send queue and rate limit violations ---- */
 
 enum { PAGE_ENTRIES = 4 };
 
-/* Answer a history request with entries of `size` control characters together: each is six bytes of JSON. */
+/* Responds to a history request with a total of `size` control characters, each of which takes six bytes in JSON. */
 static void answer_page(world *w, uint64_t corr, size_t size)
 {
     uint8_t *body = mesh_alloc(size / PAGE_ENTRIES);
@@ -150,11 +150,11 @@ static void answer_page(world *w, uint64_t corr, size_t size)
     page.entries = entries;
     MESH_MSG(msg, PAGE, page, &page);
     msg.corr = corr;
-    mesh_says(w, ROUTER1, &msg);
+    feed_mesh(w, ROUTER1, &msg);
     free(body);
 }
 
-/* What the socket of id is closed with, if it is; *queued_p: what one whole answer is of what waits for it. */
+/* Returns the session's close code, or 0. Stores the size of its next pending output in *queued_p. */
 static uint16_t closed_with(world *w, edge_session_id id, size_t *queued_p)
 {
     uint16_t code;
@@ -165,8 +165,8 @@ static uint16_t closed_with(world *w, edge_session_id id, size_t *queued_p)
 
 enum { PAGE_SIZE = 256 * 1024, READS = 12 };
 
-/* All at once, and the client takes its answers one by one. */
-EDGE_TEST(who_reads_a_lot_is_served)
+/* The client sends all requests at once and reads the responses one by one. */
+EDGE_TEST(large_reads_are_paced_by_backpressure)
 {
     world *w = *state;
     edge_session_id id = login(w);
@@ -174,7 +174,7 @@ EDGE_TEST(who_reads_a_lot_is_served)
     size_t queued = 0;
     edge_collect(w);
     for (unsigned i = 1; i <= READS; i++) {
-        says(w, id, "{\"type\":\"history\",\"id\":%u,\"chat\":\"room\"}", i);
+        send_json(w, id, "{\"type\":\"history\",\"id\":%u,\"chat\":\"room\"}", i);
     }
     for (unsigned got = 0; got < READS; got++) {
         size_t n = edge_collect(w);
@@ -186,37 +186,38 @@ EDGE_TEST(who_reads_a_lot_is_served)
         assert_in_range(queued, 6 * PAGE_SIZE, 6 * PAGE_SIZE + 1000);
         edge_core_wrote(w->core, id, queued, w->now, w->out);
         assert_int_equal(closed_with(w, id, &queued), 0);
-        assert_int_equal(queued, 0); /* one answer is above the limit: no other was put behind it */
+        assert_int_equal(queued, 0); /* one response exceeds the limit, so no other was queued */
     }
-    assert_int_equal(asked, 2 * READS - 1); /* each but the first was answered once in vain */
-    quiet(w);
-    says(w, id, "{\"type\":\"history\",\"id\":99,\"chat\":\"room\"}"); /* nothing waits: at once, as ever */
+    assert_int_equal(asked, 2 * READS - 1); /* every response but the first was discarded once */
+    assert_mesh_idle(w);
+    /* with an empty queue, a request is forwarded immediately */
+    send_json(w, id, "{\"type\":\"history\",\"id\":99,\"chat\":\"room\"}");
     edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY);
 }
 
-EDGE_TEST(short_answers_are_bounded)
+EDGE_TEST(session_is_closed_when_small_responses_pile_up)
 {
     world *w = *state;
     edge_session_id id = login(w);
     size_t queued = 0;
     unsigned n = 0;
-    for (; closed_with(w, id, &queued) == 0; n++) { /* it sends, and reads nothing */
-        later(w, 10);
-        says(w, id, "{\"type\":\"no\",\"id\":1}");
-        assert_true(n < EDGE_ANSWERS_MAX / 50);
+    for (; closed_with(w, id, &queued) == 0; n++) { /* the client sends but never reads */
+        advance_clock(w, 10);
+        send_json(w, id, "{\"type\":\"no\",\"id\":1}");
+        assert_true(n < EDGE_SENDQ_HARD_MAX / 50);
     }
     assert_int_equal(closed_with(w, id, &queued), 4102);
     assert_int_equal(queued, 0);
 }
 
-EDGE_TEST(patience_is_bounded)
+EDGE_TEST(session_is_closed_after_too_many_rate_limit_errors)
 {
     world *w = *state;
     edge_session_id id = login(w);
     unsigned limited = 0;
     for (unsigned n = 0; n < 100000; n++) {
-        says(w, id, "{\"type\":\"state\",\"id\":1}");
-        limited += strstr(hears(w, id), "rate_limited") != NULL ? 1 : 0;
+        send_json(w, id, "{\"type\":\"state\",\"id\":1}");
+        limited += strstr(read_output(w, id), "rate_limited") != NULL ? 1 : 0;
         if (w->close_code != 0) {
             break;
         }

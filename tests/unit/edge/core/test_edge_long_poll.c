@@ -1,13 +1,13 @@
-/* Sessions that are made of polls: which poll goes on with which session, and how long one waits. */
+/* Tests long polling sessions: how a poll resumes a session, and how long it waits. */
 #include "edge/core/api_request.h"
 #include "edge/core/long_poll.h"
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
 
-typedef struct last { /* what the client has */
+typedef struct last { /* the client's position */
     char session[17];
     uint64_t answer, inbox_seq;
-    uint64_t held; /* not stored yet */
+    uint64_t held; /* received but not stored yet */
 } last;
 
 static void poll(world *w, uint64_t caller, const char *token, const char *frames)
@@ -27,20 +27,21 @@ static void poll_on(world *w, uint64_t caller, const last *has, const char *fram
     poll(w, caller, w->token, body);
 }
 
-/* The next answer, as text, is w->heard; its `polled` goes to has. Returns the status, 0: there is none. */
+/* Reads the next response into w->output and its `polled` event into *has. Returns the HTTP status, or 0 if there is no
+ * response. */
 static unsigned reply(world *w, uint64_t caller, last *has)
 {
     edge_reply r;
     if (!edge_api_request_next(w->core, w->now, w->out, &r)) {
         return 0;
     }
-    mesh_buf_clear(&w->heard);
-    mesh_buf_put(&w->heard, r.body.data, r.body.size);
-    mesh_buf_put(&w->heard, "", 1);
+    mesh_buf_clear(&w->output);
+    mesh_buf_put(&w->output, r.body.data, r.body.size);
+    mesh_buf_put(&w->output, "", 1);
     mesh_buf_fini(&r.body);
     assert_int_equal(r.caller, caller);
     unsigned long long answer;
-    const char *polled = strstr((char *)w->heard.data, "{\"type\":\"polled\"");
+    const char *polled = strstr((char *)w->output.data, "{\"type\":\"polled\"");
     if (has != NULL && polled != NULL) {
         assert_int_equal(
             sscanf(polled, "{\"type\":\"polled\",\"session\":\"%16[^\"]\",\"answer\":%llu}", has->session, &answer), 2);
@@ -49,12 +50,12 @@ static unsigned reply(world *w, uint64_t caller, last *has)
     return r.status;
 }
 
-static bool heard(const world *w, const char *part)
+static bool output_has(const world *w, const char *part)
 {
-    return strstr((const char *)w->heard.data, part) != NULL;
+    return strstr((const char *)w->output.data, part) != NULL;
 }
 
-/* A session with entry 10 forwarded; caller 1 has got the answer. */
+/* Starts a session at inbox entry 10 and reads the response to caller 1. */
 static edge_session_id begin(world *w, last *has)
 {
     poll(w, 1, w->token,
@@ -63,34 +64,34 @@ static edge_session_id begin(world *w, last *has)
     assert_int_equal(reply(w, 1, has), 0);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
     assert_int_equal(reply(w, 1, has), 200);
-    assert_true(heard(w, "\"welcome\"") && heard(w, "\"live\""));
+    assert_true(output_has(w, "\"welcome\"") && output_has(w, "\"live\""));
     has->inbox_seq = 10;
     has->held = 0;
     return strtoull(has->session, NULL, 16);
 }
 
-EDGE_TEST(a_session_goes_on_from_answer_to_answer)
+EDGE_TEST(session_continues_across_polls)
 {
     world *w = *state;
     last has;
     edge_session_id id = begin(w, &has);
     poll_on(w, 2, &has, "{\"type\":\"ping\",\"id\":5}");
     assert_int_equal(reply(w, 2, &has), 200);
-    assert_true(heard(w, "{\"type\":\"pong\",\"id\":5") && has.answer == 2);
+    assert_true(output_has(w, "{\"type\":\"pong\",\"id\":5") && has.answer == 2);
     poll_on(w, 3, &has, "");
     assert_int_equal(reply(w, 3, &has), 0);
     live(w, ROUTER1, &id, 1, 11, "hi");
     assert_int_equal(reply(w, 3, &has), 200);
-    assert_true(heard(w, "\"inbox_seq\":11"));
+    assert_true(output_has(w, "\"inbox_seq\":11"));
     edge_turn(w);
-    quiet(w); /* neither attach nor ack: nothing of it was stored yet */
+    assert_mesh_idle(w); /* no attach, and no ack until the client has stored the entry */
     has.inbox_seq = 11;
     poll_on(w, 4, &has, "");
     edge_turn(w);
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq, 11);
 }
 
-EDGE_TEST(a_lost_answer_is_given_again)
+EDGE_TEST(lost_response_is_resent)
 {
     world *w = *state;
     last has;
@@ -101,14 +102,14 @@ EDGE_TEST(a_lost_answer_is_given_again)
     assert_int_equal(reply(w, 2, &has), 200);
     poll_on(w, 3, &before, "{\"type\":\"ping\",\"id\":6}");
     assert_int_equal(reply(w, 3, &has), 200);
-    assert_true(heard(w, "\"inbox_seq\":11") && !heard(w, "pong") && has.answer == 2);
+    assert_true(output_has(w, "\"inbox_seq\":11") && !output_has(w, "pong") && has.answer == 2);
     has.inbox_seq = 11;
     poll_on(w, 4, &has, "");
     assert_int_equal(reply(w, 4, &has), 200);
-    assert_true(heard(w, "\"pong\""));
+    assert_true(output_has(w, "\"pong\""));
 }
 
-EDGE_TEST(another_cursor_begins_anew)
+EDGE_TEST(different_cursor_starts_a_new_session)
 {
     world *w = *state;
     last has;
@@ -119,7 +120,7 @@ EDGE_TEST(another_cursor_begins_anew)
     assert_true(ask->attach->fresh && ask->attach->after == 9 && ask->attach->attempt == 2);
 }
 
-EDGE_TEST(entries_that_wait_for_their_listener_do_not_come_again)
+EDGE_TEST(received_but_unstored_entries_are_not_resent)
 {
     world *w = *state;
     last has;
@@ -130,19 +131,19 @@ EDGE_TEST(entries_that_wait_for_their_listener_do_not_come_again)
     has.held = 11;
     poll_on(w, 3, &has, "{\"type\":\"ping\",\"id\":5}");
     assert_int_equal(reply(w, 3, &has), 200);
-    assert_true(heard(w, "\"pong\"") && !heard(w, "\"welcome\"") && !heard(w, "\"inbox_seq\":11"));
+    assert_true(output_has(w, "\"pong\"") && !output_has(w, "\"welcome\"") && !output_has(w, "\"inbox_seq\":11"));
     edge_turn(w);
-    quiet(w);      /* they are not acknowledged either */
-    has.held = 12; /* from an earlier session: it has these, too */
+    assert_mesh_idle(w); /* entries that the client has not stored are not acknowledged */
+    has.held = 12;       /* the client received entry 12 in an earlier session */
     poll_on(w, 4, &has, "{\"type\":\"ping\",\"id\":6}");
     assert_int_equal(reply(w, 4, &has), 200);
-    assert_true(heard(w, "\"pong\"") && !heard(w, "\"welcome\""));
+    assert_true(output_has(w, "\"pong\"") && !output_has(w, "\"welcome\""));
     has.held = 10;
     poll_on(w, 5, &has, "");
     assert_int_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->after, 10);
 }
 
-EDGE_TEST(nobody_gets_anothers_answers)
+EDGE_TEST(another_user_cannot_resume_the_session)
 {
     world *w = *state;
     last has;
@@ -157,47 +158,47 @@ EDGE_TEST(nobody_gets_anothers_answers)
     w->token = (char *)"x";
     poll_on(w, 3, &has, "");
     assert_int_equal(reply(w, 3, NULL), 401);
-    assert_false(heard(w, "secret"));
+    assert_false(output_has(w, "secret"));
     w->token = mine;
 }
 
-EDGE_TEST(a_wait_has_an_end_and_so_has_a_pause)
+EDGE_TEST(poll_and_idle_session_time_out)
 {
     world *w = *state;
     last has;
     begin(w, &has);
     poll_on(w, 2, &has, "");
-    later(w, EDGE_LONG_POLL_WAIT_MS - 1000);
+    advance_clock(w, EDGE_LONG_POLL_WAIT_MS - 1000);
     assert_int_equal(reply(w, 2, &has), 0);
-    later(w, 1500);
+    advance_clock(w, 1500);
     assert_int_equal(reply(w, 2, &has), 200);
     assert_true(has.answer == 2);
-    later(w, EDGE_LONG_POLL_GAP_MS - 1000);
+    advance_clock(w, EDGE_LONG_POLL_GAP_MS - 1000);
     edge_collect(w);
     assert_int_equal(edge_core_sessions(w->core), 1);
-    later(w, 1500);
+    advance_clock(w, 1500);
     assert_int_equal(reply(w, 0, NULL), 0);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    size_t n = edge_collect(w); /* attaches, too: the test's router sends no heads */
+    size_t n = edge_collect(w); /* also has repeated attaches, because the test sends no session heads */
     assert_int_equal(w->sent[n - 1].msg->body_case, MESH__MSG__BODY_DETACH);
 }
 
-EDGE_TEST(the_later_poll_counts)
+EDGE_TEST(later_poll_replaces_the_earlier_one)
 {
     world *w = *state;
     last has;
     begin(w, &has);
     poll_on(w, 3, &has, "");
-    poll_on(w, 2, &has, ""); /* was on its way for longer */
+    poll_on(w, 2, &has, ""); /* an older poll that was delayed */
     assert_int_equal(reply(w, 2, NULL), 409);
     poll_on(w, 4, &has, "");
     assert_int_equal(reply(w, 3, NULL), 409);
-    assert_true(heard(w, "\"replaced\""));
+    assert_true(output_has(w, "\"replaced\""));
     assert_int_equal(reply(w, 4, NULL), 0);
-    quiet(w);
+    assert_mesh_idle(w);
 }
 
-EDGE_TEST(a_poll_begins_with_hello)
+EDGE_TEST(poll_must_begin_with_hello)
 {
     world *w = *state;
     static const char *const bad[] = { "", "{\"type\":\"ping\",\"id\":1}", "nonsense" };
@@ -205,33 +206,33 @@ EDGE_TEST(a_poll_begins_with_hello)
     for (uint64_t i = 0; i < 3; i++) {
         poll(w, i + 1, w->token, bad[i]);
         assert_int_equal(reply(w, i + 1, NULL), 400);
-        assert_true(heard(w, names[i]));
+        assert_true(output_has(w, names[i]));
     }
     assert_int_equal(edge_core_sessions(w->core), 0);
 }
 
-EDGE_TEST(a_token_is_good_as_long_as_it_lasts)
+EDGE_TEST(polling_session_ends_when_its_token_expires)
 {
     world *w = *state;
     last has;
     begin(w, &has);
-    for (uint64_t i = 2; i < 400; i++) { /* 20 s each: the token ends after an hour */
+    for (uint64_t i = 2; i < 400; i++) { /* 20 s per round; the token expires after an hour */
         poll_on(w, i, &has, "");
-        later(w, 20000);
+        advance_clock(w, 20000);
         edge_collect(w);
         poll_on(w, ++i, &has, "{\"type\":\"ping\",\"id\":1}");
         (void)reply(w, i - 1, NULL);
         unsigned status = reply(w, i, &has);
         if (status != 200) {
             assert_int_equal(status, 401);
-            assert_true(heard(w, "token_expired"));
+            assert_true(output_has(w, "token_expired"));
             return;
         }
     }
-    fail_msg("the token never ended");
+    fail_msg("the token never expired");
 }
 
-EDGE_TEST(polls_have_the_rate_of_frames)
+EDGE_TEST(polls_count_against_the_frame_rate_limit)
 {
     world *w = *state;
     last has;
@@ -247,12 +248,13 @@ EDGE_TEST(polls_have_the_rate_of_frames)
         status = reply(w, caller++, &has);
     }
     assert_int_equal(status, 429);
-    assert_true(heard(w, "\"rate_limited\"") && heard(w, "\"after_ms\":"));
+    assert_true(output_has(w, "\"rate_limited\"") && output_has(w, "\"after_ms\":"));
     assert_int_equal(edge_metric(w, "parley_edge_limited_total{node=\"edge1\"}"), limited + 1);
 }
 
-/* Each poll goes to another edge. Told at once that a session begins, the client would never hear of more. */
-EDGE_TEST(who_knows_that_sessions_begin_is_told_more_than_that)
+/* If every poll reached a different edge and returned right after welcome, the client would never receive any
+ * events. */
+EDGE_TEST(patient_poll_waits_for_events_after_welcome)
 {
     world *w = *state;
     last has = { .answer = 0 };
@@ -264,20 +266,20 @@ EDGE_TEST(who_knows_that_sessions_begin_is_told_more_than_that)
                  (unsigned long long)caller, caller == 2 ? "{\"type\":\"ping\",\"id\":5}" : "");
         poll(w, caller, w->token, body);
         attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
-        if (caller == 1) { /* there is no news */
-            later(w, EDGE_LONG_POLL_WAIT_MS - 1000);
+        if (caller == 1) { /* no events */
+            advance_clock(w, EDGE_LONG_POLL_WAIT_MS - 1000);
             assert_int_equal(reply(w, caller, &has), 0);
-            later(w, 1000);
+            advance_clock(w, 1000);
         } else if (caller == 3) {
             assert_int_equal(reply(w, caller, &has), 0);
             edge_session_id id = TAILQ_LAST(&w->core->all, edge_session_list)->id;
             live(w, ROUTER1, &id, 1, 11, "hi");
         }
         assert_int_equal(reply(w, caller, &has), 200);
-        assert_true(heard(w, "\"welcome\"") && heard(w, "\"live\""));
-        assert_true(heard(w, "\"pong\"") == (caller == 2) && heard(w, "\"inbox_seq\":11") == (caller == 3));
+        assert_true(output_has(w, "\"welcome\"") && output_has(w, "\"live\""));
+        assert_true(output_has(w, "\"pong\"") == (caller == 2) && output_has(w, "\"inbox_seq\":11") == (caller == 3));
         edge_turn(w);
-        edge_collect(w); /* acks */
+        edge_collect(w); /* discard the acks */
     }
 }
 
@@ -300,7 +302,7 @@ EDGE_TEST(a_poll_with_a_new_token_is_answered_after_the_store_accepts_it)
     poll_with_new_token(w, &has);
     attached(w, ROUTER1, (attached_as){ .head = 11, .after = 11 });
     assert_int_equal(reply(w, 2, &has), 200);
-    assert_true(heard(w, "secret") && heard(w, "\"pong\"") && !heard(w, "welcome"));
+    assert_true(output_has(w, "secret") && output_has(w, "\"pong\"") && !output_has(w, "welcome"));
 }
 
 EDGE_TEST(a_poll_with_a_revoked_token_gets_no_queued_events)
@@ -310,7 +312,7 @@ EDGE_TEST(a_poll_with_a_revoked_token_gets_no_queued_events)
     poll_with_new_token(w, &has);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_UNAUTHORIZED);
     assert_int_equal(reply(w, 2, &has), 401);
-    assert_true(heard(w, "revoked") && !heard(w, "secret") && !heard(w, "pong"));
+    assert_true(output_has(w, "revoked") && !output_has(w, "secret") && !output_has(w, "pong"));
 }
 
 EDGE_TEST(a_poll_whose_token_cannot_be_checked_gets_no_queued_events)
@@ -318,9 +320,9 @@ EDGE_TEST(a_poll_whose_token_cannot_be_checked_gets_no_queued_events)
     world *w = *state;
     last has;
     poll_with_new_token(w, &has);
-    later(w, EDGE_LONG_POLL_WAIT_MS + 1000);
+    advance_clock(w, EDGE_LONG_POLL_WAIT_MS + 1000);
     assert_int_equal(reply(w, 2, &has), 503);
-    assert_false(heard(w, "secret"));
+    assert_false(output_has(w, "secret"));
 }
 
 EDGE_TEST(held_requests_do_not_run_with_the_token_of_a_later_poll)

@@ -1,4 +1,4 @@
-/* Bodies of requests: in any pieces, plain and chunked, up to their limit. */
+/* Tests plain and chunked request bodies: fragmentation, size limit and malformed framing. */
 #include "edge/http/http_body.h"
 #include "edge/http/http_head.h"
 #include "tests/fixtures/fixture.h"
@@ -14,17 +14,17 @@ static void open_body(edge_http_body *body, const char *request, size_t max)
     edge_http_body_open(body, head.length, max);
 }
 
-/* The first n bytes of wire come as one piece, the rest as another. Returns the bytes of wire that were not its own. */
+/* Feeds `wire` in two pieces, split after n bytes. Returns the number of bytes left after the body. */
 static size_t expect_body(const char *head, const char *wire, size_t n, const char *want)
 {
     edge_http_body body;
     size_t used = 0;
     open_body(&body, head, 64);
-    mesh_err err = edge_http_body_take(&body, (mesh_slice){ (const uint8_t *)wire, n }, &used);
+    mesh_err err = edge_http_body_consume(&body, (mesh_slice){ (const uint8_t *)wire, n }, &used);
     size_t before = 0;
     if (err == MESH_AGAIN) {
         before = n;
-        err = edge_http_body_take(&body, text(wire + n), &used);
+        err = edge_http_body_consume(&body, text(wire + n), &used);
     }
     assert_int_equal(err, MESH_OK);
     assert_int_equal(body.bytes.size, strlen(want));
@@ -33,7 +33,7 @@ static size_t expect_body(const char *head, const char *wire, size_t n, const ch
     return strlen(wire) - before - used;
 }
 
-TEST(a_body_comes_in_any_pieces)
+TEST(body_is_reassembled_at_any_split)
 {
     static const char plain[] = "helloGET /";
     static const char chunked[] = "3\r\nhel\r\n2;x=y\r\nlo\r\n0\r\nTrailer: 1\r\n\r\nGET /";
@@ -50,12 +50,12 @@ static mesh_err take(const char *head, const char *wire, size_t max)
     edge_http_body body;
     size_t used;
     open_body(&body, head, max);
-    mesh_err err = edge_http_body_take(&body, text(wire), &used);
+    mesh_err err = edge_http_body_consume(&body, text(wire), &used);
     edge_http_body_close(&body);
     return err;
 }
 
-TEST(a_body_has_a_limit)
+TEST(body_size_is_limited)
 {
     assert_int_equal(take(PLAIN, "hello", 5), MESH_OK);
     assert_int_equal(take(PLAIN, "hello", 4), MESH_TOO_BIG);
@@ -63,7 +63,7 @@ TEST(a_body_has_a_limit)
     assert_int_equal(take(CHUNKED, "3\r\nhel\r\n2\r\nlo\r\n0\r\n\r\n", 4), MESH_TOO_BIG);
 }
 
-TEST(broken_chunks_are_refused)
+TEST(malformed_chunks_are_rejected)
 {
     static const char *const bad[] = { "x\r\n", "-1\r\n", "3\r\nhello\r\n", "fffffffffffffffff\r\n", "3\nhel\r\n" };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
@@ -93,9 +93,9 @@ TEST(bare_line_endings_in_framing_are_rejected_at_any_split)
             edge_http_body body;
             size_t used;
             open_body(&body, CHUNKED, 64);
-            mesh_err err = edge_http_body_take(&body, (mesh_slice){ (const uint8_t *)bad[i], n }, &used);
+            mesh_err err = edge_http_body_consume(&body, (mesh_slice){ (const uint8_t *)bad[i], n }, &used);
             if (err == MESH_AGAIN) {
-                err = edge_http_body_take(&body, text(bad[i] + n), &used);
+                err = edge_http_body_consume(&body, text(bad[i] + n), &used);
             }
             edge_http_body_close(&body);
             assert_int_equal(err, MESH_MALFORMED);

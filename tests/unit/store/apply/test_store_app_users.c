@@ -1,5 +1,5 @@
-/* Users of API keys, at a store core: they may have any number of chats, and what the store reads for one of their
- * requests does not grow with that number. */
+/* Tests the users of API keys: they can have any number of chats, and the rows read per request do not grow with that
+ * number. */
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/recent_chats.h"
 #include "store/core_state.h"
@@ -9,10 +9,10 @@
 
 enum { MANY = STORE_RECENT_LIST_MAX + 3000 };
 
-/* The edge has said that this request is of the app, or to it. */
-static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
+/* Sends a message that the edge has flagged as being from or to an app user. */
+static Mesh__Msg *send_with_app(harness *r, const char *from, const char *to)
 {
-    char *app = fixture_q(r, "app");
+    char *app = fixture_qualify(r, "app");
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.n_apps = 1;
     begin.apps = &app;
@@ -20,45 +20,46 @@ static Mesh__Msg *send_with_app(rig *r, const char *from, const char *to)
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     msg.begin = &begin;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-/* The chats c0 to cN come into the app's inbox: it has made the first STORE_USER_CHATS_MAX of them. */
-static void fill(rig *r, unsigned chats)
+/* Adds the chats c0 to cN to the app's inbox. The app itself created the first STORE_USER_CHATS_MAX. */
+static void fill(harness *r, unsigned chats)
 {
     for (unsigned i = 0; i < chats; i++) {
         char chat[16];
         (void)snprintf(chat, sizeof chat, "c%u", i);
-        Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), 1, i < STORE_USER_CHATS_MAX ? "app" : "ann", "text");
+        Mesh__Entry entry =
+            fixture_entry(r, fixture_qualify(r, chat), 1, i < STORE_USER_CHATS_MAX ? "app" : "ann", "text");
         ASSERT_KIND(fixture_append(r, &entry, 0, "app"), APPENDED);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
 }
 
-static uint64_t rows_read(rig *r)
+static uint64_t rows_read(harness *r)
 {
     return mesh_stats_get(store_core_stats(r->core), STORE_M_LIST_ROWS);
 }
 
-static Mesh__UserChatPage *page_of(rig *r, uint64_t before)
+static Mesh__UserChatPage *page_of(harness *r, uint64_t before)
 {
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, "app");
+    ask.user = fixture_qualify(r, "app");
     ask.before = before;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    return fixture_ask(r, &msg)->user_chat_page;
+    return fixture_call(r, &msg)->user_chat_page;
 }
 
-static store_user *app_of(rig *r)
+static store_user *app_of(harness *r)
 {
     store_user *user;
     assert_int_equal(store_users_get(r->core->fsm->users, "default/app", &user), MESH_OK);
     return user;
 }
 
-/* From the newest one on, without a hole, as far as the inbox goes back. */
-static void assert_newest_first(rig *r, uint64_t head)
+/* Asserts that the first 1,000 chats are listed newest first, without a gap. */
+static void assert_newest_first(harness *r, uint64_t head)
 {
     uint64_t before = 0;
     for (unsigned n = 0; n < 1000; n += 50) {
@@ -69,17 +70,18 @@ static void assert_newest_first(rig *r, uint64_t head)
             assert_int_equal(page->chats[i]->inbox_seq, head - n - i);
         }
         before = page->chats[49]->inbox_seq;
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
 }
 
-TEST(an_app_has_any_number_of_chats)
+TEST(app_user_has_no_chat_limit)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);
-    assert_false(app_of(r)->asleep); /* to load it would take all its chats */
+    /* The app must not be a placeholder user, because loading one reads all its chats. */
+    assert_false(app_of(r)->asleep);
     ASSERT_FAULT(fixture_send(r, "app", fixture_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_KIND(send_with_app(r, "app", "bob"), SENT);
@@ -87,7 +89,7 @@ TEST(an_app_has_any_number_of_chats)
     assert_newest_first(r, MANY + 2);
     assert_in_range(rows_read(r), 1, MANY);
 
-    char *before = fixture_q(r, "c9999"); /* it is not in the list: it comes in with its next message */
+    char *before = fixture_qualify(r, "c9999"); /* not in the cached list until its next message */
     uint64_t rows = rows_read(r);
     Mesh__Entry entry = fixture_entry(r, before, 2, "ann", "again");
     ASSERT_KIND(fixture_append(r, &entry, 1, "app"), APPENDED);

@@ -1,9 +1,9 @@
-/* Where lists, counts and numbers end: pages, chats of a user, what former members see, cursors of another era. */
+/* Tests boundary cases: page sizes, the per-user chat limit, what former members see, and cursors from another era. */
 #include "mesh/msg/content_check.h"
 #include "store/recovery/salvage.h"
 #include "tests/fixtures/store/edits.h"
 
-static char *many(rig *r, const char *prefix, unsigned n)
+static char *many(harness *r, const char *prefix, unsigned n)
 {
     char *names = mesh_arena_alloc(r->arena, n * 16 + 1);
     char *to = names;
@@ -13,10 +13,10 @@ static char *many(rig *r, const char *prefix, unsigned n)
     return names;
 }
 
-static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
+static Mesh__ChatList *heads(harness *r, const char *user, char **chats, size_t n)
 {
     Mesh__Heads ask = MESH__HEADS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.chats = mesh_arena_alloc(r->arena, n * sizeof *ask.chats);
     for (size_t i = 0; i < n; i++) {
         ask.chats[i] = mesh_arena_alloc(r->arena, sizeof *ask.chats[i]);
@@ -26,12 +26,12 @@ static Mesh__ChatList *heads(rig *r, const char *user, char **chats, size_t n)
     ask.n_chats = n;
     MESH_MSG(msg, HEADS, heads, &ask);
     msg.key = chats[0];
-    Mesh__Msg *answer = fixture_ask(r, &msg);
+    Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, CHAT_LIST);
     return answer->chat_list;
 }
 
-static Mesh__Summary *head(rig *r, const char *user, char *chat)
+static Mesh__Summary *head(harness *r, const char *user, char *chat)
 {
     return heads(r, user, &chat, 1)->chats[0];
 }
@@ -45,10 +45,10 @@ static Mesh__History after(uint64_t seq)
     return h;
 }
 
-/* ---- what the other side takes (the rig unpacks like any receiver) ---- */
+/* ---- responses that a receiver can decode (the fixture applies the same limits) ---- */
 
-/* A group whose 21 entries name 900 users each. */
-static void crowd(rig *r)
+/* Creates a group with 21 entries that list 900 users each. */
+static void create_large_group(harness *r)
 {
     char *names = many(r, "u", 900);
     ASSERT_KIND(fixture_create(r, "ann", "g1", "c", names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
@@ -58,10 +58,10 @@ static void crowd(rig *r)
     }
 }
 
-TEST(pages_of_crowds_are_cut)
+TEST(pages_are_limited_by_the_number_of_listed_users)
 {
-    rig *r = fixture_ready();
-    crowd(r);
+    harness *r = fixture_ready();
+    create_large_group(r);
     uint64_t at = 0;
     while (at < 21) {
         Mesh__Page *page = fixture_history(r, "ann", "g1", after(at))->page;
@@ -87,17 +87,17 @@ TEST(pages_of_crowds_are_cut)
     fixture_destroy(r);
 }
 
-TEST(a_list_of_crowds_leaves_users_out)
+TEST(chat_list_omits_large_user_lists)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *names = many(r, "u", 999);
     char *chats[60];
     for (int i = 0; i < 60; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = fixture_q(r, chat);
+        chats[i] = fixture_qualify(r, chat);
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
-        fixture_forget(r);
+        fixture_clear_seen(r);
     }
     Mesh__ChatList *list = heads(r, "ann", chats, 60);
     assert_int_equal(list->n_chats, 60);
@@ -110,22 +110,22 @@ TEST(a_list_of_crowds_leaves_users_out)
     fixture_destroy(r);
 }
 
-/* Pins and mentions alone add up to 10,000 elements, which is more than a receiver unpacks. */
-TEST(a_list_with_many_pins_and_mentions_fits_into_a_message)
+/* Pins and mentions alone add up to 10,000 elements, which is more than a receiver decodes. */
+TEST(list_with_many_pins_and_mentions_fits_into_a_message)
 {
     enum { CHATS = 100 };
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *names = many(r, "u", MESH_MENTIONS_MAX);
     char *chats[CHATS];
     for (int i = 0; i < CHATS; i++) {
         char chat[16];
         snprintf(chat, sizeof chat, "g%d", i);
-        chats[i] = fixture_q(r, chat);
+        chats[i] = fixture_qualify(r, chat);
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, names, MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         for (int pin = 0; pin < STORE_PINNED_MAX; pin++) {
             uint64_t seq = fixture_post_text(r, "ann", chat, "text")->sent->seq;
             ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_PIN, seq), SENT);
-            fixture_forget(r);
+            fixture_clear_seen(r);
         }
         Mesh__Send send = fixture_send_body(r, "ann", chats[i], NULL, fixture_id(r), "last");
         send.mentions = fixture_list(r, names, &send.n_mentions);
@@ -142,12 +142,12 @@ TEST(a_list_with_many_pins_and_mentions_fits_into_a_message)
     fixture_destroy(r);
 }
 
-TEST(numbers_beyond_the_head_are_beyond)
+TEST(positions_beyond_the_head_do_not_overflow)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     for (int i = 0; i < 5; i++) {
-        fixture_say(r, "ann", "bob", "text");
+        fixture_send_direct(r, "ann", "bob", "text");
     }
     static const uint64_t far[] = { 6, UINT64_MAX - 1, UINT64_MAX };
     for (size_t i = 0; i < 3; i++) {
@@ -173,9 +173,9 @@ TEST(numbers_beyond_the_head_are_beyond)
     fixture_destroy(r);
 }
 
-TEST(members_go_on_after_anybody)
+TEST(member_pagination_accepts_any_cursor)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob cat dan eve", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
     static const struct {
@@ -186,24 +186,24 @@ TEST(members_go_on_after_anybody)
                   { "cat", "default/dan", 2 }, { "eve", NULL, 0 },          { "zoe", NULL, 0 } };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         Mesh__Members ask = MESH__MEMBERS__INIT;
-        ask.user = fixture_q(r, "ann");
-        ask.chat = fixture_q(r, "g1");
-        ask.after = fixture_q(r, cases[i].after);
+        ask.user = fixture_qualify(r, "ann");
+        ask.chat = fixture_qualify(r, "g1");
+        ask.after = fixture_qualify(r, cases[i].after);
         MESH_MSG(msg, MEMBERS, members, &ask);
         msg.key = ask.chat;
-        Mesh__MemberList *list = fixture_ask(r, &msg)->member_list;
+        Mesh__MemberList *list = fixture_call(r, &msg)->member_list;
         assert_int_equal(list->n_members, cases[i].n);
         assert_true(cases[i].n == 0 || strcmp(list->members[0]->user, cases[i].first) == 0);
     }
     fixture_destroy(r);
 }
 
-/* ---- what is whose to know ---- */
+/* ---- visibility ---- */
 
-TEST(who_was_removed_sees_the_chat_as_it_was)
+TEST(former_member_sees_the_chat_as_it_was)
 {
-    rig *r = fixture_ready();
-    char *chat = fixture_q(r, "g1");
+    harness *r = fixture_ready();
+    char *chat = fixture_qualify(r, "g1");
     fixture_create(r, "ann", "g1", "c", "bob cat dan", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_edit(r, "ann", "g1", "r", MESH__EDIT_OP__EDIT_REMOVE, "cat");
     fixture_edit(r, "dan", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
@@ -221,24 +221,25 @@ TEST(who_was_removed_sees_the_chat_as_it_was)
     fixture_destroy(r);
 }
 
-TEST(nothing_is_unread_after_ones_own_message)
+TEST(own_message_clears_the_unread_count)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
-    fixture_say(r, "ann", "bob", "one");
-    fixture_say(r, "ann", "bob", "two");
+    fixture_send_direct(r, "ann", "bob", "one");
+    fixture_send_direct(r, "ann", "bob", "two");
     assert_int_equal(head(r, "bob", chat)->unread, 2);
-    fixture_say(r, "bob", "ann", "three"); /* not in bob's inbox yet: his own_count is still 0 */
+    fixture_send_direct(r, "bob", "ann", "three"); /* not in bob's inbox yet, so his own_count is still 0 */
     assert_int_equal(head(r, "bob", chat)->unread, 0);
-    assert_int_equal(head(r, "ann", chat)->unread, 3); /* what she has sent is known from her inbox, empty here */
+    /* Her own messages count as unread here, because only her inbox tracks them and it is empty. */
+    assert_int_equal(head(r, "ann", chat)->unread, 3);
     fixture_destroy(r);
 }
 
-/* ---- said again ---- */
+/* ---- retries ---- */
 
-TEST(a_direct_send_is_the_same_by_user_and_by_chat)
+TEST(direct_send_is_deduplicated_with_or_without_a_peer)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     char *chat = fixture_direct(r, "ann", "bob");
     assert_int_equal(fixture_send(r, "ann", chat, "bob", "a", "hi")->sent->seq, 1);
     Mesh__Msg *again = fixture_send(r, "ann", chat, NULL, "a", "hi");
@@ -249,9 +250,9 @@ TEST(a_direct_send_is_the_same_by_user_and_by_chat)
     fixture_destroy(r);
 }
 
-TEST(an_edit_without_effect_stays_without)
+TEST(retry_of_a_no_op_edit_has_no_effect)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "g1", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL);
     Mesh__Sent *first = fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "bob")->sent;
     assert_true(first->dup);
@@ -262,24 +263,24 @@ TEST(an_edit_without_effect_stays_without)
     assert_true(again->sent->dup);
     assert_int_equal(again->sent->seq, 1);
     assert_int_equal(again->sent->id, first->id);
-    ASSERT_FAULT(fixture_post_text(r, "bob", "g1", "x"), FAULT_DENIED); /* still out */
+    ASSERT_FAULT(fixture_post_text(r, "bob", "g1", "x"), FAULT_DENIED); /* still not a member */
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "a", MESH__EDIT_OP__EDIT_ADD, "cat"), FAULT_CONFLICT);
     fixture_destroy(r);
 }
 
-TEST(members_come_sorted_and_once)
+TEST(member_lists_must_be_sorted_and_unique)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     static const char *const wrong[] = { "cat bob", "bob bob", "bob dan cat" };
     for (size_t i = 0; i < 3; i++) {
         Mesh__ChatCreate create = MESH__CHAT_CREATE__INIT;
-        create.user = fixture_q(r, "ann");
-        create.chat = fixture_q(r, "g1");
+        create.user = fixture_qualify(r, "ann");
+        create.chat = fixture_qualify(r, "g1");
         create.client_msg_id = fixture_id(r);
         create.members = fixture_list(r, wrong[i], &create.n_members);
         MESH_MSG(msg, CHAT_CREATE, chat_create, &create);
         msg.key = create.chat;
-        ASSERT_FAULT(fixture_ask(r, &msg), FAULT_MALFORMED);
+        ASSERT_FAULT(fixture_call(r, &msg), FAULT_MALFORMED);
         Mesh__ChatEdit edit = MESH__CHAT_EDIT__INIT;
         edit.user = create.user;
         edit.chat = create.chat;
@@ -289,25 +290,25 @@ TEST(members_come_sorted_and_once)
         edit.n_members = create.n_members;
         MESH_MSG(second, CHAT_EDIT, chat_edit, &edit);
         second.key = edit.chat;
-        ASSERT_FAULT(fixture_ask(r, &second), FAULT_MALFORMED);
+        ASSERT_FAULT(fixture_call(r, &second), FAULT_MALFORMED);
     }
     fixture_destroy(r);
 }
 
 /* ---- inboxes ---- */
 
-static void append(rig *r, const char *chat, uint64_t seq, const char *user)
+static void append(harness *r, const char *chat, uint64_t seq, const char *user)
 {
-    Mesh__Entry entry = fixture_entry(r, fixture_q(r, chat), seq, "zoe", "text");
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), seq, "zoe", "text");
     Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, user);
     ASSERT_KIND(answer, APPENDED);
     assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
-    fixture_forget(r);
+    fixture_clear_seen(r);
 }
 
-TEST(old_entries_go_even_if_nobody_acks)
+TEST(old_inbox_entries_are_trimmed_without_acks)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     uint64_t seq = 0;
     while (seq < 600) {
         append(r, "g1", ++seq, "bob");
@@ -317,7 +318,7 @@ TEST(old_entries_go_even_if_nobody_acks)
     while (seq < 600 + 3 * 128) {
         append(r, "g1", ++seq, "bob");
     }
-    assert_in_range(fixture_rows(r, "i"), 3 * 128, 3 * 128 + 128); /* the old ones went, no young one did */
+    assert_in_range(fixture_rows(r, "i"), 3 * 128, 3 * 128 + 128); /* only the old entries were trimmed */
     assert_true(fixture_inbox(r, "bob", 599, 5)->trimmed);
     assert_false(fixture_inbox(r, "bob", 600, 5)->trimmed);
     assert_int_equal(fixture_inbox(r, "bob", 600, 5)->entries[0]->inbox_seq, 601);
@@ -329,17 +330,17 @@ TEST(old_entries_go_even_if_nobody_acks)
     fixture_destroy(r);
 }
 
-TEST(a_user_has_so_many_chats)
+TEST(chats_per_user_are_limited)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     fixture_create(r, "ann", "old", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_create(r, "bob", "bobs", "c", "cat", MESH__HISTORY_RULE__HISTORY_ALL);
-    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* "bobs" is there, and g1 will be */
+    for (unsigned i = 0; i + 2 < STORE_USER_CHATS_MAX; i++) { /* The chats "bobs" and g1 bring bob to the limit. */
         char chat[16];
         snprintf(chat, sizeof chat, "x%u", i);
         append(r, chat, 1, "bob");
     }
-    append(r, "x7", 2, "bob"); /* no new chat */
+    append(r, "x7", 2, "bob"); /* not a new chat */
     ASSERT_KIND(fixture_create(r, "bob", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     fixture_close(r);
     fixture_open(r);
@@ -352,14 +353,14 @@ TEST(a_user_has_so_many_chats)
     ASSERT_KIND(fixture_post_text(r, "bob", "bobs", "what is there goes on"), SENT);
     ASSERT_KIND(fixture_edit(r, "bob", "bobs", "e", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     ASSERT_KIND(fixture_edit(r, "ann", "old", "b", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
-    append(r, "late", 1, "bob"); /* a message is never refused */
+    append(r, "late", 1, "bob"); /* a delivery is never rejected */
 
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
-    ask.user = fixture_q(r, "bob");
+    ask.user = fixture_qualify(r, "bob");
     ask.limit = 3;
     MESH_MSG(msg, USER_CHATS, user_chats, &ask);
     msg.key = ask.user;
-    Mesh__UserChatPage *page = fixture_ask(r, &msg)->user_chat_page;
+    Mesh__UserChatPage *page = fixture_call(r, &msg)->user_chat_page;
     assert_int_equal(page->n_chats, 3);
     assert_string_equal(page->chats[0]->chat, "default/late");
     assert_string_equal(page->chats[1]->chat, "default/bobs");
@@ -367,9 +368,9 @@ TEST(a_user_has_so_many_chats)
     fixture_destroy(r);
 }
 
-TEST(a_new_era_voids_every_cursor)
+TEST(new_era_invalidates_every_cursor)
 {
-    rig *r = fixture_ready();
+    harness *r = fixture_ready();
     for (uint64_t seq = 1; seq <= 5; seq++) {
         append(r, "g1", seq, "bob");
     }

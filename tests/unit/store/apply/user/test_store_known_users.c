@@ -1,80 +1,80 @@
-/* Who has come, at a store core: with `known` in a request nobody else comes into a chat. */
+/* Tests registered users: if a request has the `known` flag, unknown users cannot be added to a chat. */
 #include "tests/fixtures/store/blocks.h"
 
-static Mesh__Msg *add_user(rig *r, const char *user, const char *name)
+static Mesh__Msg *add_user(harness *r, const char *user, const char *name)
 {
     Mesh__UserAdd add = MESH__USER_ADD__INIT;
-    add.user = strchr(user, '/') != NULL ? (char *)(uintptr_t)user : fixture_q(r, user);
+    add.user = strchr(user, '/') != NULL ? (char *)(uintptr_t)user : fixture_qualify(r, user);
     add.name = (char *)(uintptr_t)name;
     MESH_MSG(msg, USER_ADD, user_add, &add);
     msg.key = add.user;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-/* ann writes to somebody for the first time; the router says that only known people may be written to. */
-static Mesh__Msg *write_to(rig *r, const char *peer)
+/* Sends ann's first message to `peer`, with the flag that allows only registered recipients. */
+static Mesh__Msg *write_to(harness *r, const char *peer)
 {
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", peer), peer, fixture_id(r), "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;
     msg.known = true;
-    return fixture_ask(r, &msg);
+    return fixture_call(r, &msg);
 }
 
-static bool has_come(rig *r, const char *user)
+static bool is_registered(harness *r, const char *user)
 {
     Mesh__Token token = MESH__TOKEN__INIT;
     Mesh__Blocks ask = MESH__BLOCKS__INIT;
-    ask.user = fixture_q(r, user);
+    ask.user = fixture_qualify(r, user);
     ask.token = &token;
     ask.came = true;
     MESH_MSG(msg, BLOCKS, blocks, &ask);
     msg.key = ask.user;
-    const Mesh__Msg *answer = fixture_ask(r, &msg);
+    const Mesh__Msg *answer = fixture_call(r, &msg);
     ASSERT_KIND(answer, BLOCK_LIST);
     return answer->block_list->came;
 }
 
-TEST(people_come_with_a_device_or_are_added)
+TEST(users_are_registered_by_attaching_or_by_user_add)
 {
-    rig *r = fixture_with_people("ann bob", NULL);
+    harness *r = fixture_with_users("ann bob", NULL);
     ASSERT_KIND(write_to(r, "bob"), SENT);
     const Mesh__Msg *nobody = write_to(r, "zeo");
     ASSERT_FAULT(nobody, FAULT_NO_SUCH_USER);
     assert_int_equal(nobody->fault->n_users, 1);
     assert_string_equal(nobody->fault->users[0], "default/zeo");
-    assert_false(has_come(r, "zoe"));
+    assert_false(is_registered(r, "zoe"));
     ASSERT_KIND(add_user(r, "zoe", ""), DONE);
     ASSERT_KIND(add_user(r, "zoe", ""), DONE);
-    assert_true(has_come(r, "zoe"));
-    assert_true(has_come(r, "bob"));
+    assert_true(is_registered(r, "zoe"));
+    assert_true(is_registered(r, "bob"));
     ASSERT_KIND(write_to(r, "zoe"), SENT);
     fixture_close(r);
     fixture_open(r);
     fixture_run(r);
-    assert_true(has_come(r, "zoe"));
-    assert_false(has_come(r, "zeo"));
+    assert_true(is_registered(r, "zoe"));
+    assert_false(is_registered(r, "zeo"));
     ASSERT_FAULT(write_to(r, "zeo"), FAULT_NO_SUCH_USER);
     fixture_destroy(r);
 }
 
-/* Without the setting somebody may have got messages before they come. */
-TEST(who_is_added_has_a_name)
+/* Without the `known` flag, a user can receive messages before registering. */
+TEST(user_add_sets_the_display_name)
 {
-    rig *r = fixture_with_people("ann", NULL);
-    fixture_say(r, "ann", "zoe", "early");
+    harness *r = fixture_with_users("ann", NULL);
+    fixture_send_direct(r, "ann", "zoe", "early");
     ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE);
-    assert_string_equal(fixture_named(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Zoe");
+    assert_string_equal(fixture_member_name(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Zoe");
     ASSERT_KIND(fixture_rename(r, "zoe", "Dr. Zoe"), DONE);
-    ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE); /* her own word counts */
-    assert_string_equal(fixture_named(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Dr. Zoe");
+    ASSERT_KIND(add_user(r, "zoe", "Zoe"), DONE); /* the name that she chose takes precedence */
+    assert_string_equal(fixture_member_name(r, "ann", fixture_direct(r, "ann", "zoe"), "zoe"), "Dr. Zoe");
     fixture_destroy(r);
 }
 
-TEST(bad_fields_are_refused)
+TEST(invalid_user_add_is_rejected)
 {
     static char name[2000];
-    rig *r = fixture_with_people("ann", NULL);
+    harness *r = fixture_with_users("ann", NULL);
     memset(name, 'n', sizeof name - 1);
     ASSERT_FAULT(add_user(r, "zoe", name), FAULT_MALFORMED);
     ASSERT_FAULT(add_user(r, "default/no id", ""), FAULT_MALFORMED);
