@@ -437,7 +437,7 @@ void edge_http_static_respond(const edge_http_static *http, const edge_http_head
     } else if (status != 200) {
         answer_text(&reply->head, status, head ? head->why : NULL, with_body);
         /* HAProxy's health check uses OPTIONS */
-    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): head is NULL only with an error status */
+        /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): head is NULL only with an error status */
     } else if (edge_http_head_is(head->path, "/healthz") || head->method == EDGE_OPTIONS) {
         answer_text(&reply->head, asker->ready ? 200 : 503, NULL, with_body);
     } else if (edge_http_head_is(head->path, "/metrics") && asker->loopback && !head->forwarded) {
