@@ -39,7 +39,7 @@ LIB_C := $(filter-out command/main.c,$(call sources,mesh presence edge router pu
 LIB_O := $(LIB_C:%.c=$(B)/%.o)
 UNIT := $(patsubst %.c,$(B)/%,$(call sources,tests/unit,test_*.c))
 FIXTURE_O := $(patsubst %.c,$(B)/%.o,$(call sources,tests/fixtures))
-SIM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/sim/*.c))
+SIM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/simulator/*.c))
 SIMULATION := $(patsubst tests/simulation/%.c,$(B)/tests/simulation/%,$(wildcard tests/simulation/test_*.c))
 RANDOM_T := $(B)/tests/random/random
 RANDOM_O := $(patsubst %.c,$(B)/%.o,$(wildcard tests/random/*.c))
@@ -79,12 +79,12 @@ $(B)/libfixtures.a: $(FIXTURE_O)
 	@rm -f $@
 	$(call show,AR) ar rcs $@ $^
 
-# tests/sim/kv_mem.c implements store/kv/kv.h in memory. It is linked before the archive and therefore replaces
+# tests/simulator/kv_mem.c implements store/kv/kv.h in memory. It is linked before the archive and therefore replaces
 # store/kv/kv.o in unit and simulation tests. Only tests/unit/disk uses LevelDB.
 $(B)/tests/unit/disk/%: $(B)/tests/unit/disk/%.o $(B)/libfixtures.a $(B)/libparley.a
 	$(LINK) -lcmocka $(LDLIBS)
 
-$(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/sim/kv_mem.o $(B)/libparley.a
+$(B)/tests/unit/%: $(B)/tests/unit/%.o $(B)/libfixtures.a $(B)/tests/simulator/kv_mem.o $(B)/libparley.a
 	$(LINK) -lcmocka $(LDLIBS)
 
 $(B)/tests/simulation/%: $(B)/tests/simulation/%.o $(SIM_O) $(B)/libfixtures.a $(B)/libparley.a

@@ -1,5 +1,5 @@
 /* Parses the HTTP responses to long polls. */
-#include "client/http_response.h"
+#include "client/answer.h"
 
 #include <llhttp.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@
 static void append(char *word, const char *at, size_t size)
 {
     size_t n = strlen(word);
-    size_t room = CLIENT_HTTP_RESPONSE_WORD - 1 - n;
+    size_t room = CLIENT_ANSWER_WORD - 1 - n;
     size_t taken = size < room ? size : room;
     memcpy(word + n, at, taken);
     word[n + taken] = '\0';
@@ -21,21 +21,21 @@ static void append(char *word, const char *at, size_t size)
 
 static int on_name(llhttp_t *parser, const char *at, size_t size)
 {
-    client_http_response *a = parser->data;
+    client_answer *a = parser->data;
     append(a->name, at, size);
     return 0;
 }
 
 static int on_value(llhttp_t *parser, const char *at, size_t size)
 {
-    client_http_response *a = parser->data;
+    client_answer *a = parser->data;
     append(a->value, at, size);
     return 0;
 }
 
 static int on_line(llhttp_t *parser)
 {
-    client_http_response *a = parser->data;
+    client_answer *a = parser->data;
     if (strcasecmp(a->name, "content-type") == 0) {
         a->has_frames = strcasecmp(a->value, "application/x-protobuf") == 0;
     }
@@ -45,15 +45,15 @@ static int on_line(llhttp_t *parser)
 
 static int on_head(llhttp_t *parser)
 {
-    client_http_response *a = parser->data;
+    client_answer *a = parser->data;
     a->status = parser->status_code;
     return 0;
 }
 
 static int on_body(llhttp_t *parser, const char *at, size_t size)
 {
-    client_http_response *a = parser->data;
-    a->too_big = size > CLIENT_HTTP_RESPONSE_MAX - a->body.size;
+    client_answer *a = parser->data;
+    a->too_big = size > CLIENT_ANSWER_MAX - a->body.size;
     if (!a->too_big) {
         mesh_buf_put(&a->body, at, size);
     }
@@ -62,7 +62,7 @@ static int on_body(llhttp_t *parser, const char *at, size_t size)
 
 static int on_end(llhttp_t *parser)
 {
-    client_http_response *a = parser->data;
+    client_answer *a = parser->data;
     if (a->status / 100 == 1) { /* informational response; the final one follows */
         a->status = 0;
         return 0;
@@ -81,22 +81,22 @@ static const llhttp_settings_t CALLBACKS = { .on_header_field = on_name,
 
 /* ---- public functions ---- */
 
-void client_http_response_open(client_http_response *a)
+void client_answer_open(client_answer *a)
 {
-    *a = (client_http_response){ 0 };
+    *a = (client_answer){ 0 };
     a->parser = mesh_alloc(sizeof *a->parser);
     llhttp_init(a->parser, HTTP_RESPONSE, &CALLBACKS);
     a->parser->data = a;
 }
 
-void client_http_response_close(client_http_response *a)
+void client_answer_close(client_answer *a)
 {
     mesh_buf_fini(&a->body);
     free(a->parser);
     a->parser = NULL;
 }
 
-mesh_err client_http_response_take(client_http_response *a, mesh_slice bytes)
+mesh_err client_answer_take(client_answer *a, mesh_slice bytes)
 {
     llhttp_errno_t err = llhttp_execute(a->parser, (const char *)bytes.data, bytes.size);
     if (a->complete) {
@@ -108,7 +108,7 @@ mesh_err client_http_response_take(client_http_response *a, mesh_slice bytes)
     return err == HPE_OK ? MESH_AGAIN : MESH_MALFORMED;
 }
 
-mesh_err client_http_response_end(client_http_response *a)
+mesh_err client_answer_end(client_answer *a)
 {
     llhttp_errno_t err = llhttp_finish(a->parser);
     a->keeps = false;

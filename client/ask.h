@@ -1,4 +1,4 @@
-/* Builds the HTTP request head for long polling. Does no I/O. client/http_response.h parses the response. */
+/* Builds the HTTP request head for long polling. Does no I/O. client/answer.h parses the response. */
 #ifndef CLIENT_ASK_H
 #define CLIENT_ASK_H
 

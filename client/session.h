@@ -1,6 +1,6 @@
 /* The client protocol for one device, as a pure state machine: it receives bytes and the time, and produces bytes and
  * callbacks. It uses no socket or clock, and its randomness is seeded. client/socket.c drives it over WebSocket or
- * HTTP, and tests/sim over a simulated network. The "owner" is the program that uses the session.
+ * HTTP, and tests/simulator over a simulated network. The "owner" is the program that uses the session.
  *
  * States: WAITING (backoff) -> CONNECTING -> HELLO (hello sent) -> READY (welcome received) -> CLOSING (the transport
  * must close) -> WAITING. The session enters STOPPED when a retry cannot succeed (close code 40xx, rejected token).

@@ -280,7 +280,7 @@ static void on_writable(void *arg, client_wire *wire)
     changed(arg);
 }
 
-static void on_answered(void *arg, client_wire *wire, const client_http_response *answer)
+static void on_answered(void *arg, client_wire *wire, const client_answer *answer)
 {
     client_transport *t = arg;
     mesh_ms now = now_ms();

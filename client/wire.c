@@ -1,7 +1,7 @@
 /* Connects to edges with libwebsockets. The callback sequences are:
  * - WebSocket: ESTABLISHED, message fragments (client/partial.c), CLOSED.
  * - HTTP without TLS, on a raw connection: WRITEABLE for the request (client/ask.c), RX for the response
- *   (client/http_response.c), CLOSE.
+ *   (client/answer.c), CLOSE.
  * - HTTP with TLS: libwebsockets writes the head and parses the response, until COMPLETED.
  * A connection ends with the first of a CLOSE, CONNECTION_ERROR, or the destruction of its wsi.
  *
@@ -38,7 +38,7 @@ struct client_wire {
     bool waits;       /* a response is pending */
     mesh_buf request; /* LWS_PRE bytes of padding, then the unsent data; empty if none */
     char *token;      /* set only with TLS, where libwebsockets builds the head */
-    client_http_response answer;
+    client_answer answer;
 };
 
 struct client_wires {
@@ -63,7 +63,7 @@ static void destroy(client_wire *wire)
     detach(wire);
     mesh_buf_fini(&wire->in);
     mesh_buf_fini(&wire->request);
-    client_http_response_close(&wire->answer);
+    client_answer_close(&wire->answer);
     free(wire->token);
     free(wire);
 }
@@ -205,8 +205,8 @@ static void put_request(client_wire *wire, const client_url *url, const char *to
         client_ask_head(url, token, body.size, &wire->request);
     }
     mesh_buf_put(&wire->request, body.data, body.size);
-    client_http_response_close(&wire->answer);
-    client_http_response_open(&wire->answer);
+    client_answer_close(&wire->answer);
+    client_answer_open(&wire->answer);
     wire->waits = true;
 }
 
@@ -244,12 +244,12 @@ static int send_request(client_wire *wire)
 /* Passes the response to the handler, which may drop the wire. */
 static int on_answer(client_wire *wire)
 {
-    client_http_response answer = wire->answer;
+    client_answer answer = wire->answer;
     mesh_buf_init(&wire->answer.body);
     wire->answer.parser = NULL;
     wire->waits = false;
     wire->wires->handler->answered(wire->arg, wire, &answer);
-    client_http_response_close(&answer);
+    client_answer_close(&answer);
     return answer.keeps ? 0 : -1;
 }
 
@@ -258,7 +258,7 @@ static int on_piece(client_wire *wire, mesh_slice piece)
     if (!wire->waits) {
         return -1; /* unsolicited data */
     }
-    mesh_err err = client_http_response_take(&wire->answer, piece);
+    mesh_err err = client_answer_take(&wire->answer, piece);
     if (err == MESH_OK) {
         return on_answer(wire);
     }
@@ -268,7 +268,7 @@ static int on_piece(client_wire *wire, mesh_slice piece)
 static void on_hung_up(client_wire *wire)
 {
     struct lws *wsi = wire->wsi;
-    if (wire->is_http && !wire->token && wire->waits && client_http_response_end(&wire->answer) == MESH_OK) {
+    if (wire->is_http && !wire->token && wire->waits && client_answer_end(&wire->answer) == MESH_OK) {
         on_answer(wire);
     }
     if (lws_get_opaque_user_data(wsi) == wire) {
@@ -319,7 +319,7 @@ static int send_body(client_wire *wire)
 
 static void on_status(client_wire *wire)
 {
-    char type[CLIENT_HTTP_RESPONSE_WORD] = "";
+    char type[CLIENT_ANSWER_WORD] = "";
     wire->closing.status = wire->answer.status = lws_http_client_http_response(wire->wsi);
     lws_hdr_copy(wire->wsi, type, sizeof type, WSI_TOKEN_HTTP_CONTENT_TYPE);
     wire->answer.has_frames = strcmp(type, "application/x-protobuf") == 0;
@@ -335,7 +335,7 @@ static int read_body(struct lws *wsi)
 
 static int on_body(client_wire *wire, mesh_slice piece)
 {
-    if (piece.size > CLIENT_HTTP_RESPONSE_MAX - wire->answer.body.size) {
+    if (piece.size > CLIENT_ANSWER_MAX - wire->answer.body.size) {
         return -1;
     }
     mesh_buf_put(&wire->answer.body, piece.data, piece.size);

@@ -2,7 +2,7 @@
  * send and when.
  *
  * Without TLS, HTTP requests reuse one raw libwebsockets connection, and llhttp parses the responses
- * (client/http_response.h).
+ * (client/answer.h).
  *
  * With TLS, each request opens a new connection with the libwebsockets HTTP client. Version 4.1.6 (Debian 12) does not
  * support TLS on raw connections, and its HTTP client leaks a libuv handle whenever it reuses a connection. libcurl
@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <uv.h>
 
-#include "client/http_response.h"
+#include "client/answer.h"
 #include "client/url.h"
 #include "mesh/buf.h"
 
@@ -37,7 +37,7 @@ typedef struct client_wire_handler {
     void (*came)(void *arg, client_wire *wire, mesh_slice message); /* a complete message arrived */
     void (*ponged)(void *arg, client_wire *wire);                   /* response to client_wire_ping */
     void (*writable)(void *arg, client_wire *wire);                 /* after client_wire_begin has returned NULL */
-    void (*answered)(void *arg, client_wire *wire, const client_http_response *answer); /* HTTP response */
+    void (*answered)(void *arg, client_wire *wire, const client_answer *answer); /* HTTP response */
     /* the wire is freed afterwards */
     void (*closed)(void *arg, client_wire *wire, const client_wire_closing *closing);
 } client_wire_handler;

@@ -12,8 +12,8 @@
 
 #include "edge/core/core.h"
 #include "edge/core/response.h"
-#include "edge/media/media_bucket.h"
 #include "edge/media/media_clock.h"
+#include "edge/media/media_s3_gc.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
@@ -25,7 +25,7 @@ typedef enum use_status { UNKNOWN, USED, NOT_USED } use_status; /* a store's res
 struct edge_media_gc {
     uv_loop_t *uv;
     const edge_media_dir *dir; /* exactly one of dir and bucket is set */
-    edge_media_bucket *bucket;
+    edge_media_s3_gc *bucket;
     edge_core *core;
     mesh_out *out;
     bool is_marking, is_sweeping, stopping;
@@ -62,7 +62,7 @@ static void mark(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
     if (gc->bucket != NULL) {
-        edge_media_bucket_mark(gc->bucket, gc->named, gc->n_named, gc->errs);
+        edge_media_s3_gc_mark(gc->bucket, gc->named, gc->n_named, gc->errs);
         return;
     }
     for (size_t i = 0; i < gc->n_named; i++) {
@@ -78,7 +78,7 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
     if (gc->dir != NULL) {
         edge_media_usage_read(gc->dir, last->id, last->next, &file);
     } else {
-        edge_media_bucket_read(gc->bucket, last, &file);
+        edge_media_s3_gc_read(gc->bucket, last, &file);
     }
     *is_clear = !file.is_unclear && gc->n_more + file.n_uses <= EDGE_MEDIA_CHECKS;
     if (*is_clear) {
@@ -112,7 +112,7 @@ static void settle(uv_work_t *request)
         } else if (gc->dir != NULL) {
             gc->n_deleted += edge_media_usage_settle(gc->dir, id, is_used, gc->wall);
         } else {
-            gc->n_deleted += edge_media_bucket_settle(gc->bucket, id, is_used, gc->wall);
+            gc->n_deleted += edge_media_s3_gc_settle(gc->bucket, id, is_used, gc->wall);
         }
     }
 }
@@ -122,7 +122,7 @@ static void sweep(uv_work_t *request)
     edge_media_gc *gc = request->data;
     if (gc->bucket != NULL) {
         gc->n_uses =
-            edge_media_bucket_sweep(gc->bucket, gc->wall, gc->uses, EDGE_MEDIA_CHECKS, &gc->n_deleted, &gc->status);
+            edge_media_s3_gc_sweep(gc->bucket, gc->wall, gc->uses, EDGE_MEDIA_CHECKS, &gc->n_deleted, &gc->status);
         return;
     }
     gc->wall = edge_media_clock_now(gc->dir, gc->own, gc->wall);
@@ -303,7 +303,7 @@ void edge_media_gc_destroy(edge_media_gc **gc_p)
     if (gc != NULL) {
         gc->stopping = true;
         if (gc->bucket != NULL) {
-            edge_media_bucket_abort(gc->bucket);
+            edge_media_s3_gc_abort(gc->bucket);
         }
         while (gc->is_marking || gc->is_sweeping) {
             uv_run(gc->uv, UV_RUN_ONCE);

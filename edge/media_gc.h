@@ -2,7 +2,7 @@
  * expired files.
  *
  * A sweep runs every EDGE_MEDIA_SWEEP_MS. In a directory (edge/media/media_dir.h), it scans one of the 256
- * subdirectories, so a full pass takes about four hours. In a bucket (edge/media/media_bucket.h), it continues the
+ * subdirectories, so a full pass takes about four hours. In a bucket (edge/media/media_s3_gc.h), it continues the
  * object listing, and a full pass runs once a day.
  *
  * After a sweep, the edge queries the stores for the messages that reference the scanned files, and applies the

@@ -23,7 +23,7 @@
 #include "mesh/num.h"
 #include "store/apply/fsm.h"
 #include "store/apply/model/metrics.h"
-#include "store/apply/slot.h"
+#include "store/apply/slot_rows.h"
 #include "store/core_state.h"
 
 #define TRIM_EVERY 64         /* try to compact the log whenever this many more entries can be removed */

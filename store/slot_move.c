@@ -8,8 +8,8 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/version.h"
-#include "store/apply/model/slot.h"
-#include "store/apply/slot.h"
+#include "store/apply/model/slot_move_state.h"
+#include "store/apply/slot_rows.h"
 
 #define MAP_WAIT_MS 1000    /* how long to wait for the new ring before resending an acknowledged MapSet */
 #define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */
@@ -20,7 +20,7 @@ struct store_slot_move {
     mesh_buf rows;
     /* the outgoing slot */
     mesh_slot slot; /* MESH_SLOTS if none */
-    uint64_t move;  /* its move number (store/apply/model/slot.h) */
+    uint64_t move;  /* its move number (store/apply/model/slot_move_state.h) */
     mesh_buf after; /* the target shard has all rows up to this key */
     bool whole;     /* the target shard has all rows */
     uint64_t corr;  /* correlation ID of the pending request; 0 if none */

@@ -1,5 +1,5 @@
-/* Drives slot migration between shards (rebalancing). Runs on the shard leader. store/apply/model/slot.h describes the
- * steps.
+/* Drives slot migration between shards (rebalancing). Runs on the shard leader. store/apply/model/slot_move_state.h
+ * describes the steps.
  *
  * On the source shard, it sends the slot's rows to the target shard, sends the new slot map to shard 0, and then
  * deletes the rows. On the target shard, it moves the pending deliveries that arrived with the slot into the outbox. It

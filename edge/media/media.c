@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "edge/media/media_bucket.h"
+#include "edge/media/media_s3_gc.h"
 #include "edge/media/media_s3_presign.h"
 #include "mesh/alloc.h"
 #include "mesh/file.h"
@@ -24,7 +24,7 @@ struct edge_media {
     bool write_once; /* media.s3_write_once is set and the backend is a bucket */
     edge_media_dir dir;
     edge_media_s3 s3;
-    edge_media_bucket *bucket;
+    edge_media_s3_gc *bucket;
     uint8_t key[EDGE_MEDIA_MAC];
 };
 
@@ -66,8 +66,8 @@ static mesh_err open_bucket(const mesh_conf *conf, edge_media *media)
                  "a sender can replace a file for up to 30 minutes; set media.s3_write_once = 1 "
                  "(docs/operations/file-storage.md)");
     }
-    media->bucket = edge_media_bucket_new(&media->s3, mesh_conf_int(conf, "media.s3_clean") != 0,
-                                          mesh_conf_int(conf, "media.keep_days") * DAY_MS);
+    media->bucket = edge_media_s3_gc_new(&media->s3, mesh_conf_int(conf, "media.s3_clean") != 0,
+                                         mesh_conf_int(conf, "media.keep_days") * DAY_MS);
     return MESH_OK;
 }
 
@@ -112,7 +112,7 @@ void edge_media_destroy(edge_media **media_p)
     edge_media *media = *media_p;
     if (media != NULL) {
         edge_media_dir_close(&media->dir);
-        edge_media_bucket_destroy(&media->bucket);
+        edge_media_s3_gc_destroy(&media->bucket);
         sodium_memzero(media, sizeof *media);
         free(media);
         *media_p = NULL;
@@ -124,14 +124,14 @@ const edge_media_dir *edge_media_get_dir(const edge_media *media)
     return media == NULL || media->in_bucket ? NULL : &media->dir;
 }
 
-edge_media_bucket *edge_media_get_bucket(const edge_media *media)
+edge_media_s3_gc *edge_media_get_bucket(const edge_media *media)
 {
     return media == NULL ? NULL : media->bucket;
 }
 
 bool edge_media_is_cleaned(const edge_media *media)
 {
-    return media->in_bucket && edge_media_bucket_is_cleaned(media->bucket);
+    return media->in_bucket && edge_media_s3_gc_is_cleaned(media->bucket);
 }
 
 bool edge_media_is_tracked(const edge_media *media, const char *id)

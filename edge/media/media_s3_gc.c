@@ -2,7 +2,7 @@
  *
  * A sweep reads the stored cursor, lists the next objects, deletes expired and unreferenced files, collects the
  * references to check, and saves the cursor. */
-#include "edge/media/media_bucket.h"
+#include "edge/media/media_s3_gc.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -16,7 +16,7 @@
 
 #define SIGNATURE_S 300 /* lifetime of a request signature in seconds, allowing for clock skew */
 
-struct edge_media_bucket {
+struct edge_media_s3_gc {
     const edge_media_s3 *s3;
     bool is_cleaned;
     mesh_ms keep_ms;
@@ -28,7 +28,7 @@ struct edge_media_bucket {
 
 /* ---- requests ---- */
 
-static void put_url(const edge_media_bucket *b, const char *method, const char *name, const char *list,
+static void put_url(const edge_media_s3_gc *b, const char *method, const char *name, const char *list,
                     const char *after, mesh_buf *url)
 {
     const edge_media_s3_request request = { .method = method,
@@ -43,7 +43,7 @@ static void put_url(const edge_media_bucket *b, const char *method, const char *
 }
 
 /* Sends one request of a sweep and returns the HTTP status. `body` is NULL except for PUT. */
-static long send_request(edge_media_bucket *b, edge_media_call *call, const char *method, const char *name,
+static long send_request(edge_media_s3_gc *b, edge_media_call *call, const char *method, const char *name,
                          const char *body)
 {
     call->method = method;
@@ -56,7 +56,7 @@ static long send_request(edge_media_bucket *b, edge_media_call *call, const char
     return call->status;
 }
 
-static bool put(edge_media_bucket *b, const char *name, const char *body)
+static bool put(edge_media_s3_gc *b, const char *name, const char *body)
 {
     edge_media_call call = { 0 };
     bool good = send_request(b, &call, "PUT", name, body) / 100 == 2;
@@ -64,7 +64,7 @@ static bool put(edge_media_bucket *b, const char *name, const char *body)
     return good;
 }
 
-static bool drop(edge_media_bucket *b, const char *name)
+static bool drop(edge_media_s3_gc *b, const char *name)
 {
     edge_media_call call = { 0 };
     long status = send_request(b, &call, "DELETE", name, NULL);
@@ -73,7 +73,7 @@ static bool drop(edge_media_bucket *b, const char *name)
 }
 
 /* Lists the objects that start with `prefix` and sort after `after` into call->answer. Returns false on failure. */
-static bool list(edge_media_bucket *b, const char *prefix, const char *after, edge_media_call *call)
+static bool list(edge_media_s3_gc *b, const char *prefix, const char *after, edge_media_call *call)
 {
     call->method = "GET";
     put_url(b, "GET", "", prefix, after, &call->url);
@@ -84,7 +84,7 @@ static bool list(edge_media_bucket *b, const char *prefix, const char *after, ed
 
 /* ---- recording references ---- */
 
-void edge_media_bucket_mark(edge_media_bucket *b, const edge_media_named *named, size_t n, mesh_err *errs)
+void edge_media_s3_gc_mark(edge_media_s3_gc *b, const edge_media_named *named, size_t n, mesh_err *errs)
 {
     edge_media_call *calls = mesh_alloc(n * sizeof *calls);
     for (size_t i = 0; i < n; i++) {
@@ -104,14 +104,14 @@ void edge_media_bucket_mark(edge_media_bucket *b, const edge_media_named *named,
 
 /* ---- one file ---- */
 
-static edge_media_retention decide_retention(const edge_media_bucket *b, const edge_media_metadata *file, mesh_ms wall)
+static edge_media_retention decide_retention(const edge_media_s3_gc *b, const edge_media_metadata *file, mesh_ms wall)
 {
     bool is_noted = edge_media_id_is_cleaned(file->id) || edge_media_id_is_old(file->id, b->keep_ms, wall);
     return is_noted ? edge_media_retention_classify(file, b->keep_ms, wall) : EDGE_MEDIA_RETENTION_KEEP;
 }
 
 /* Lists the objects of one file. Returns false if the request fails or finds none. */
-static bool list_file(edge_media_bucket *b, const char *id, edge_media_call *call, edge_media_metadata *file)
+static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_call *call, edge_media_metadata *file)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE];
     *file = (edge_media_metadata){ 0 };
@@ -126,7 +126,7 @@ static bool list_file(edge_media_bucket *b, const char *id, edge_media_call *cal
 
 /* Deletes the file's objects whose suffix starts with `note`. An empty `note` deletes the file and all its markers.
  * `listing` lists the file's objects, starting with the file itself. */
-static bool drop_all(edge_media_bucket *b, edge_media_call *listing, const char *id, const char *note)
+static bool drop_all(edge_media_s3_gc *b, edge_media_call *listing, const char *id, const char *note)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE] = "";
     edge_media_metadata own = { 0 }; /* restricts deletion to this file, whatever the listing contains */
@@ -145,7 +145,7 @@ static bool drop_all(edge_media_bucket *b, edge_media_call *listing, const char 
     return good;
 }
 
-static bool delete_if_expired(edge_media_bucket *b, const char *id, mesh_ms wall)
+static bool delete_if_expired(edge_media_s3_gc *b, const char *id, mesh_ms wall)
 {
     edge_media_call call = { 0 };
     edge_media_metadata file;
@@ -155,7 +155,7 @@ static bool delete_if_expired(edge_media_bucket *b, const char *id, mesh_ms wall
     return gone;
 }
 
-void edge_media_bucket_read(edge_media_bucket *b, const edge_media_use *last, edge_media_metadata *file)
+void edge_media_s3_gc_read(edge_media_s3_gc *b, const edge_media_use *last, edge_media_metadata *file)
 {
     edge_media_call call = { 0 };
     char prefix[EDGE_MEDIA_ID + 8], name[EDGE_MEDIA_OBJECT_SIZE];
@@ -169,7 +169,7 @@ void edge_media_bucket_read(edge_media_bucket *b, const edge_media_use *last, ed
     edge_media_call_fini(&call);
 }
 
-bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used, mesh_ms wall)
+bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, mesh_ms wall)
 {
     if (is_used && (b->gone.size == 0 || memmem(b->gone.data, b->gone.size, id, EDGE_MEDIA_ID + 1) == NULL)) {
         return false; /* the common case, which needs no request */
@@ -196,7 +196,7 @@ bool edge_media_bucket_settle(edge_media_bucket *b, const char *id, bool is_used
 /* ---- sweep ---- */
 
 typedef struct sweep {
-    edge_media_bucket *b;
+    edge_media_s3_gc *b;
     mesh_ms wall;
     edge_media_use *uses;
     size_t n_uses, max;
@@ -208,7 +208,7 @@ typedef struct sweep {
 static bool read_cursor(sweep *s)
 {
     edge_media_call call = { 0 };
-    long status = send_request(s->b, &call, "GET", EDGE_MEDIA_BUCKET_CURSOR, NULL);
+    long status = send_request(s->b, &call, "GET", EDGE_MEDIA_S3_GC_CURSOR, NULL);
     mesh_buf_put(&call.answer, "", 1);
     if (status == 200) {
         char *rest = NULL;
@@ -223,7 +223,7 @@ static void save_cursor(const sweep *s)
 {
     char text[EDGE_MEDIA_OBJECT_SIZE + 24];
     snprintf(text, sizeof text, "%" PRId64 " %s", (int64_t)s->begun, s->after);
-    (void)put(s->b, EDGE_MEDIA_BUCKET_CURSOR, text);
+    (void)put(s->b, EDGE_MEDIA_S3_GC_CURSOR, text);
 }
 
 /* Processes one file. Returns false if its references do not fit in the batch, which leaves it for the next sweep. */
@@ -274,8 +274,8 @@ static bool scan_page(sweep *s, mesh_slice xml)
     return has_more;
 }
 
-size_t edge_media_bucket_sweep(edge_media_bucket *b, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
-                               long *status)
+size_t edge_media_s3_gc_sweep(edge_media_s3_gc *b, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
+                              long *status)
 {
     sweep s = { .b = b, .wall = wall, .uses = uses, .max = max };
     edge_media_call call = { 0 };
@@ -285,7 +285,7 @@ size_t edge_media_bucket_sweep(edge_media_bucket *b, mesh_ms wall, edge_media_us
     if (has_more) {
         bool listed = false;
         s.begun = s.after[0] == '\0' ? wall : s.begun;
-        for (int i = 0; i < EDGE_MEDIA_BUCKET_PAGES && has_more; i++) {
+        for (int i = 0; i < EDGE_MEDIA_S3_GC_PAGES && has_more; i++) {
             mesh_buf_clear(&call.answer);
             has_more = list(b, "", s.after, &call);
             listed = listed || has_more;
@@ -303,9 +303,9 @@ size_t edge_media_bucket_sweep(edge_media_bucket *b, mesh_ms wall, edge_media_us
 
 /* ---- lifecycle ---- */
 
-edge_media_bucket *edge_media_bucket_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms)
+edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms)
 {
-    edge_media_bucket *b = mesh_alloc(sizeof *b);
+    edge_media_s3_gc *b = mesh_alloc(sizeof *b);
     b->s3 = s3;
     b->is_cleaned = is_cleaned;
     b->keep_ms = keep_ms;
@@ -314,19 +314,19 @@ edge_media_bucket *edge_media_bucket_new(const edge_media_s3 *s3, bool is_cleane
     return b;
 }
 
-void edge_media_bucket_abort(edge_media_bucket *b)
+void edge_media_s3_gc_abort(edge_media_s3_gc *b)
 {
     atomic_store(&b->give_up, true);
 }
 
-bool edge_media_bucket_is_cleaned(const edge_media_bucket *b)
+bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *b)
 {
     return b->is_cleaned;
 }
 
-void edge_media_bucket_destroy(edge_media_bucket **b_p)
+void edge_media_s3_gc_destroy(edge_media_s3_gc **b_p)
 {
-    edge_media_bucket *b = *b_p;
+    edge_media_s3_gc *b = *b_p;
     if (b != NULL) {
         edge_media_s3_client_destroy(&b->marks);
         edge_media_s3_client_destroy(&b->sweeps);

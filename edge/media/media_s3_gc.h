@@ -7,39 +7,39 @@
  * `media.keep_days`.
  *
  * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). All objects are scanned once
- * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_BUCKET_CURSOR), so edges share the work and a restart
+ * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_S3_GC_CURSOR), so edges share the work and a restart
  * loses no progress. It is harmless if two edges scan the same range. A file is always listed again on its own
  * immediately before it is deleted.
  *
- * Functions that access the bucket block. edge/media_gc.c calls them from two threads: one for edge_media_bucket_mark
+ * Functions that access the bucket block. edge/media_gc.c calls them from two threads: one for edge_media_s3_gc_mark
  * and one for the rest. */
-#ifndef EDGE_MEDIA_BUCKET_H
-#define EDGE_MEDIA_BUCKET_H
+#ifndef EDGE_MEDIA_S3_GC_H
+#define EDGE_MEDIA_S3_GC_H
 
 #include "edge/media/media_s3_presign.h"
 #include "edge/media/media_usage.h"
 
-#define EDGE_MEDIA_BUCKET_CURSOR "parley.sweep"
-#define EDGE_MEDIA_BUCKET_PAGES 8 /* list requests per sweep, enough for 11 million objects a day */
+#define EDGE_MEDIA_S3_GC_CURSOR "parley.sweep"
+#define EDGE_MEDIA_S3_GC_PAGES 8 /* list requests per sweep, enough for 11 million objects a day */
 
-typedef struct edge_media_bucket edge_media_bucket;
+typedef struct edge_media_s3_gc edge_media_s3_gc;
 
 /* s3 must outlive the bucket. keep_ms is the retention period, or 0 for unlimited. */
-edge_media_bucket *edge_media_bucket_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms);
-void edge_media_bucket_destroy(edge_media_bucket **bucket_p);
-void edge_media_bucket_abort(edge_media_bucket *bucket); /* aborts current and future requests */
-bool edge_media_bucket_is_cleaned(const edge_media_bucket *bucket);
+edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms);
+void edge_media_s3_gc_destroy(edge_media_s3_gc **bucket_p);
+void edge_media_s3_gc_abort(edge_media_s3_gc *bucket); /* aborts current and future requests */
+bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 
 /* Records n references. Sets errs[i] to MESH_OK or MESH_IO for each. */
-void edge_media_bucket_mark(edge_media_bucket *bucket, const edge_media_named *named, size_t n, mesh_err *errs);
+void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_named *named, size_t n, mesh_err *errs);
 /* Reads the file's references that follow `last`. Sets file->is_unclear if the request fails. */
-void edge_media_bucket_read(edge_media_bucket *bucket, const edge_media_use *last, edge_media_metadata *file);
+void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);
 /* Resumes the scan, collects up to `max` references to check, and returns their number. The references that it reads
  * for one file are added either all or not at all. Sets *deleted to the number of deleted files, and *status to the
  * HTTP status of the last failed request, or to 200. */
-size_t edge_media_bucket_sweep(edge_media_bucket *bucket, mesh_ms wall, edge_media_use *uses, size_t max,
-                               size_t *deleted, long *status);
+size_t edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
+                              long *status);
 /* Like edge_media_usage_settle, for a file from the last sweep. */
-bool edge_media_bucket_settle(edge_media_bucket *bucket, const char *id, bool is_used, mesh_ms wall);
+bool edge_media_s3_gc_settle(edge_media_s3_gc *bucket, const char *id, bool is_used, mesh_ms wall);
 
 #endif

@@ -1,6 +1,6 @@
-/* Handlers for the steps that move a slot to another shard (store/apply/model/slot.h). Responses go through a router to
- * store/slot_move.c on the source shard. */
-#include "store/apply/apply_slot.h"
+/* Handlers for the steps that move a slot to another shard (store/apply/model/slot_move_state.h). Responses go through
+ * a router to store/slot_move.c on the source shard. */
+#include "store/apply/apply_slot_move.h"
 
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
-#include "store/apply/slot.h"
+#include "store/apply/slot_rows.h"
 #include "store/apply/user/inbox_rewrite.h"
 #include "store/kv/kv_rows.h"
 

@@ -1,6 +1,6 @@
-/* Log entry handlers for the steps of a slot move (store/apply/model/slot.h). */
-#ifndef STORE_APPLY_SLOT_H
-#define STORE_APPLY_SLOT_H
+/* Log entry handlers for the steps of a slot move (store/apply/model/slot_move_state.h). */
+#ifndef STORE_APPLY_SLOT_MOVE_H
+#define STORE_APPLY_SLOT_MOVE_H
 
 #include "store/apply/model/fsm_state.h"
 

@@ -23,7 +23,7 @@
 #include "store/apply/message_types.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/notice_dispatch.h"
-#include "store/apply/slot.h"
+#include "store/apply/slot_rows.h"
 #include "store/apply/user/apply_inbox.h"
 #include "store/apply/user/push.h"
 

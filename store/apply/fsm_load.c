@@ -10,7 +10,7 @@
 #include "store/apply/common/webhook_queue.h"
 #include "store/apply/fsm.h"
 #include "store/apply/notice_dispatch.h"
-#include "store/apply/slot.h"
+#include "store/apply/slot_rows.h"
 
 /* Reads one row. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMessageDescriptor *desc,

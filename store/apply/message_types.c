@@ -8,7 +8,7 @@
 
 #include "mesh/version.h"
 #include "store/apply/apply_shard.h"
-#include "store/apply/apply_slot.h"
+#include "store/apply/apply_slot_move.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/apply_send.h"

@@ -1,6 +1,6 @@
 /* Tracks the slots that move between shards: persists their state, finalizes them at the end of a log entry, and splits
  * their rows into parts for the new shard. store/slot_move.c sends the parts. */
-#include "store/apply/slot.h"
+#include "store/apply/slot_rows.h"
 
 #include <stdlib.h>
 #include <string.h>

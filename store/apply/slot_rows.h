@@ -1,7 +1,8 @@
-/* Loads, saves and exports the slots that move between shards. The protocol is described in store/apply/model/slot.h.
+/* Loads, saves and exports the slots that move between shards. The protocol is described in
+ * store/apply/model/slot_move_state.h.
  */
-#ifndef STORE_SLOT_H
-#define STORE_SLOT_H
+#ifndef STORE_SLOT_ROWS_H
+#define STORE_SLOT_ROWS_H
 
 #include "store/apply/model/fsm_state.h"
 

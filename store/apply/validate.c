@@ -7,7 +7,7 @@
 #include "mesh/conf/conf.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
-#include "store/apply/slot.h"
+#include "store/apply/slot_rows.h"
 #include "store/apply/user/account.h"
 #include "store/kv/key.h"
 #include "store/kv/kv_rows.h"

@@ -3,8 +3,9 @@
  *
  * A key starts with one byte that identifies its table. In chat and user rows, the slot of the ID follows (2 bytes,
  * big-endian). The rows of a slot are therefore contiguous in each table, and a slot can move to another shard without
- * changing its keys (store/apply/model/slot.h). IDs and big-endian numbers follow. An ID that is not the last part of
- * the key is terminated by 0x00, which no ID contains, so the keys of "ann" and "anna" never interleave. */
+ * changing its keys (store/apply/model/slot_move_state.h). IDs and big-endian numbers follow. An ID that is not the
+ * last part of the key is terminated by 0x00, which no ID contains, so the keys of "ann" and "anna" never interleave.
+ */
 #ifndef STORE_KEY_H
 #define STORE_KEY_H
 

@@ -19,8 +19,8 @@
  * receiver writes them to an incoming database next to its live one, and a switch then replaces the live database. All
  * three are declared below.
  *
- * store/kv/kv*.c implement this interface and are the only code that uses LevelDB. tests/sim/kv_mem.c implements it on
- * a simulated disk. The implementation is selected at link time. */
+ * store/kv/kv*.c implement this interface and are the only code that uses LevelDB. tests/simulator/kv_mem.c implements
+ * it on a simulated disk. The implementation is selected at link time. */
 #ifndef STORE_KV_H
 #define STORE_KV_H
 

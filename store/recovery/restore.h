@@ -28,8 +28,8 @@ typedef struct store_restore_counts {
 } store_restore_counts;
 
 /* Checks that the shards in dir can be restored together. dir does not need a manifest yet. Errors: MESH_CONFLICT if
- * slots were moving between shards (store/apply/model/slot.h) during the backup; MESH_CORRUPT, MESH_NOT_FOUND; others
- * as store_kv_open. */
+ * slots were moving between shards (store/apply/model/slot_move_state.h) during the backup; MESH_CORRUPT,
+ * MESH_NOT_FOUND; others as store_kv_open. */
 MESH_MUST mesh_err store_restore_fits(const mesh_conf *conf, const char *dir, char *why, size_t why_size);
 
 /* Checks that none of conf's stores has data in store.path. Errors: MESH_CONFLICT if one has; MESH_IO. */

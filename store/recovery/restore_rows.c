@@ -9,7 +9,7 @@
 #include "mesh/version.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/model/slot.h"
+#include "store/apply/model/slot_move_state.h"
 #include "store/consensus/consensus.h"
 #include "store/kv/key.h"
 #include "store/recovery/salvage.h"

@@ -16,7 +16,7 @@
 #include "mesh/table.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/model/slot.h"
+#include "store/apply/model/slot_move_state.h"
 #include "store/consensus/consensus_log.h"
 #include "store/kv/key.h"
 

@@ -8,7 +8,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *answer)
 {

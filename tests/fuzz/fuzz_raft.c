@@ -12,7 +12,7 @@
 
 #include "store/consensus/consensus.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 #define TRAIL 4096
 

@@ -12,7 +12,7 @@
 #include "store/replica/log_retention.h"
 #include "store/replica/transfer.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 enum { SENDER, RECEIVER, OTHER, PEERS };
 

@@ -6,7 +6,7 @@
 #include "store/core.h"
 #include "store/core_state.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 #define STEP_MS 20
 

@@ -250,7 +250,7 @@ static bool copy_disks(plan *p)
 }
 
 /* Restores an old disk image. If the other replicas can tell that the image is stale, the store must be quarantined
- * (tests/sim/stale.c). */
+ * (tests/simulator/stale.c). */
 static bool old_disk(plan *p)
 {
     char store[32];

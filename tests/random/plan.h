@@ -2,7 +2,7 @@
 #ifndef TESTS_RANDOM_PLAN_H
 #define TESTS_RANDOM_PLAN_H
 
-#include "tests/sim/sim.h"
+#include "tests/simulator/sim.h"
 
 #define USERS_MAX 5
 #define DEVICES_MAX 3

@@ -17,7 +17,7 @@
  *   network      cut, one-way, heal: between two linked nodes; slow-link: 2 to 150 times the latency; in a third
  *                of the runs all links have up to 30 times the latency
  *   messages     noise: per 10,000 messages, up to 150 are lost, 200 duplicated and 400 delayed by up to 30 ms,
- *                100 ms or 4 s (tests/sim/noise.c); 5 times as many in one run of 8, and none in a third
+ *                100 ms or 4 s (tests/simulator/noise.c); 5 times as many in one run of 8, and none in a third
  *   disk         slow-disk: syncs take 2 to 41 times as long; stuck-disk: syncs never finish; failed-write: the
  *                next write fails and the node exits; disk-full, low-space; mended-disk ends all of these
  *   corruption   flip-at-open, flip-in-use: a corrupt row; copy-disk, old-disk: an old disk image is restored.
@@ -29,12 +29,12 @@
  *
  * With --keep, the retention period is one day. After the first check, the clock advances by three days, the workload
  * and the faults continue, and half of the runs erase a user. Expired and erased data must then be gone, and all newer
- * messages must be present (tests/sim/aged.c).
+ * messages must be present (tests/simulator/aged.c).
  *
  * In two thirds of the runs, some devices register for push notifications and are active from time to time.
  *
- * At the end all faults heal, removed stores rejoin and everything is delivered. The checker (tests/sim/) verifies
- * that:
+ * At the end all faults heal, removed stores rejoin and everything is delivered. The checker (tests/simulator/)
+ * verifies that:
  * - acked messages are in history, seqs have no gaps, and every device agrees with the chat (check.c)
  * - the sender of each entry had permission to create it (check_roles.c)
  * - unread and mention counts match a recount (check_list.c)

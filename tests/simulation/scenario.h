@@ -11,7 +11,7 @@
 #include "mesh/fault.h"
 #include "mesh/wire.h"
 #include "tests/fixtures/test.h"
-#include "tests/sim/sim.h"
+#include "tests/simulator/sim.h"
 
 /* Fails the test unless `cond` becomes true within `ms` of simulated time. */
 #define WITHIN(s, ms, cond) assert_true(SIM_WAIT(s, ms, cond))

@@ -1,5 +1,5 @@
 /* Edits, deletions, replies and reactions while devices are offline and nodes crash. After each test, the checker
- * compares every device's view of the chat with history (tests/sim/fold.c). */
+ * compares every device's view of the chat with history (tests/simulator/fold.c). */
 #include "scenario.h"
 
 static bool has_received(const sim_client *c, const char *text)

@@ -1,5 +1,5 @@
-/* The moderation webhook, with the backend in tests/sim/moderation.c. A rewritten message keeps its stored text across
- * client retries and crashes. */
+/* The moderation webhook, with the backend in tests/simulator/moderation.c. A rewritten message keeps its stored text
+ * across client retries and crashes. */
 #include "scenario.h"
 
 #include "edge/handler/moderation.h"

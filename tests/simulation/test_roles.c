@@ -1,5 +1,5 @@
 /* Group roles and permissions, with store crashes and slot moves. After each test, the checker replays all entries
- * against its own model of the rules (tests/sim/check_roles.c). */
+ * against its own model of the rules (tests/simulator/check_roles.c). */
 #include "scenario.h"
 
 static void refused(sim *s, sim_op *op, mesh_fault code)

@@ -1,5 +1,5 @@
 /* Unread counts, mentions, and delivery and read receipts across devices, crashes and offline periods. After each test,
- * the checker recounts them from the entries (tests/sim/check_list.c). */
+ * the checker recounts them from the entries (tests/simulator/check_list.c). */
 #include "scenario.h"
 
 static const Client__Summary *listed(sim *s, sim_client *c, const char *chat)

@@ -1,5 +1,5 @@
 /* Webhooks: the backend receives every subscribed event in order despite failures, and never delays messages. The
- * simulated backend (tests/sim/webhook.c) reports gaps, and scenario_end reports events that never arrived. */
+ * simulated backend (tests/simulator/webhook.c) reports gaps, and scenario_end reports events that never arrived. */
 #include "scenario.h"
 
 #include "store/webhooks/webhooks.h"

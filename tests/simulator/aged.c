@@ -9,7 +9,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 #include "store/retention_scan.h"
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #define DAY_MS (24LL * 3600 * 1000)
 #define HOUR_MS (3600LL * 1000)

@@ -1,6 +1,6 @@
 /* Single HTTP requests to a simulated edge (long polling is in poll.c). Responses bypass the simulated network.
  * Password checks complete immediately, and the hash of a password is the password itself. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include "edge/api/login.h"
 #include "edge/core/api_request.h"

@@ -1,6 +1,6 @@
 /* The checker: verifies the delivery guarantees from the outside once the cluster has settled. It compares the clients'
  * request ledger, the events that they received, and the stored data as fresh clients read it (check_read.c). */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include "mesh/id.h"
 #include "mesh/num.h"

@@ -1,9 +1,9 @@
 /* The checker's model, built from client requests only: each user's whole inbox, each user's view of each chat's
  * history, and the chats reconstructed from these. */
-#ifndef TESTS_SIM_CHECK_H
-#define TESTS_SIM_CHECK_H
+#ifndef TESTS_CHECK_H
+#define TESTS_CHECK_H
 
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #define SIM_CHECK_USERS 64
 

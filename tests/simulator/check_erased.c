@@ -1,5 +1,5 @@
 /* Checks that deleted, edited and erased texts are gone from storage, and that reported messages reach the operator. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

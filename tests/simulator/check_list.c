@@ -1,5 +1,5 @@
 /* Checks that each summary in a user's chat list agrees with the entries of that chat. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include <inttypes.h>
 #include <string.h>

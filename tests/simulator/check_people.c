@@ -2,7 +2,7 @@
  *
  * A group's entries record its membership. In a direct chat, a user who blocks the other or leaves is absent without an
  * entry, so absences are derived from the user's requests. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include "mesh/id.h"
 

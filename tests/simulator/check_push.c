@@ -6,7 +6,7 @@
  * - A notification counts no message that was certainly read.
  *
  * Uncertain cases are not checked: a message that was eventually read may have triggered a notification first. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Reads the cluster's data through the client protocol. For each user, a fresh device reads the whole inbox and then
  * the whole history of every chat that it learned of. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* Checks that the replicas of a shard are identical: replicas that have applied the same log hold the same rows. Only
  * Raft's own rows, whose keys begin with a zero byte, may differ. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <inttypes.h>
 #include <string.h>

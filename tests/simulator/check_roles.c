@@ -1,6 +1,6 @@
 /* A short, independent model of the group permissions in store/apply/model/permissions.h. Every entry must have been
  * permitted when it was created, and the resulting roles must match those in the member and chat lists. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* Checks that every device of a user has the same per-user state as the store, and that its delivery and read receipts
  * agree with the chats. sim_check runs it at the end. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Formats any protobuf message on one line for the trace. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <inttypes.h>
 #include <string.h>

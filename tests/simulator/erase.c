@@ -3,7 +3,7 @@
 
 #include "store/apply/user/erase.h"
 #include "store/core_state.h"
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 bool sim_erase(sim *s, const char *qid)
 {

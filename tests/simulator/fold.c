@@ -1,7 +1,7 @@
 /* Computes a device's view of each message by applying all later changes that the device received. check.c compares the
  * result with history. A device that was offline receives some messages with their changes already applied. It must end
  * up with the same chat as a device that saw every change. */
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* Internal declarations of the simulator. Times are simulated microseconds unless a name ends in ms. */
-#ifndef TESTS_SIM_IMPL_H
-#define TESTS_SIM_IMPL_H
+#ifndef TESTS_IMPL_H
+#define TESTS_IMPL_H
 
 #include "mesh/alloc.h"
 #include "mesh/rand.h"
-#include "tests/sim/kv_mem.h"
-#include "tests/sim/sim.h"
+#include "tests/simulator/kv_mem.h"
+#include "tests/simulator/sim.h"
 
 typedef int64_t sim_us;
 typedef void sim_fn(sim *s, void *arg, uint64_t tag);

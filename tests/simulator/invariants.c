@@ -7,7 +7,7 @@
  * are committed, so they must equal those of the first replica that got there, across restarts, snapshots and
  * membership changes. Applying is deterministic, so the digest of all non-Raft rows must also equal that of the first
  * replica at the same index. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <inttypes.h>

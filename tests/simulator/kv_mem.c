@@ -1,6 +1,6 @@
 /* In-memory implementation of store/kv/kv.h. One ordered map holds all rows as reads see them. Each queued batch keeps
  * undo records, so that a crash can roll batches back, newest first. A flush discards the undo records. */
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -89,7 +89,7 @@ static sim_disk *find_disk(const char *path)
     return disk;
 }
 
-#include "tests/sim/kv_mem_rows.h"
+#include "tests/simulator/kv_mem_rows.h"
 
 /* ---- the disk ---- */
 
@@ -294,7 +294,7 @@ void sim_disk_crash(sim_disk *disk, mesh_rand *rand)
     kill_incoming(disk);
 }
 
-#include "tests/sim/kv_mem_faults.h"
+#include "tests/simulator/kv_mem_faults.h"
 
 /* ---- store/kv/kv.h ---- */
 
@@ -501,6 +501,6 @@ store_kv_counts store_kv_counted(const store_kv *kv)
     return kv->counts;
 }
 
-#include "tests/sim/kv_mem_iter.h"
+#include "tests/simulator/kv_mem_iter.h"
 
-#include "tests/sim/kv_mem_beside.h"
+#include "tests/simulator/kv_mem_beside.h"

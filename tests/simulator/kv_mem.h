@@ -6,8 +6,8 @@
  *
  * The incoming database (store_kv_incoming_*, store_kv_switch) is on the same disk. Writes to it are durable when the
  * call returns. */
-#ifndef SIM_KV_MEM_H
-#define SIM_KV_MEM_H
+#ifndef TESTS_KV_MEM_H
+#define TESTS_KV_MEM_H
 
 #include "mesh/rand.h"
 #include "store/kv/kv.h"

@@ -1,6 +1,6 @@
 /* Read views, the incoming database that receives a snapshot, and the switch to it. Included only by kv_mem.c. */
-#ifndef SIM_KV_MEM_BESIDE_H
-#define SIM_KV_MEM_BESIDE_H
+#ifndef TESTS_KV_MEM_BESIDE_H
+#define TESTS_KV_MEM_BESIDE_H
 
 /* ---- views ---- */
 

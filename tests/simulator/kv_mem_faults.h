@@ -1,7 +1,7 @@
 /* Disk fault injection (errors, corrupt rows, stale images, quarantine) and disk inspection. Included only by
  * kv_mem.c. */
-#ifndef SIM_KV_MEM_FAULTS_H
-#define SIM_KV_MEM_FAULTS_H
+#ifndef TESTS_KV_MEM_FAULTS_H
+#define TESTS_KV_MEM_FAULTS_H
 
 void sim_disk_fail(sim_disk *disk, mesh_err err)
 {

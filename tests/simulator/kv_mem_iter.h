@@ -1,6 +1,6 @@
 /* Iterators of the in-memory database. Included only by kv_mem.c. */
-#ifndef SIM_KV_MEM_ITER_H
-#define SIM_KV_MEM_ITER_H
+#ifndef TESTS_KV_MEM_ITER_H
+#define TESTS_KV_MEM_ITER_H
 
 struct store_kv_iter {
     store_kv *kv;

@@ -1,6 +1,6 @@
 /* Rows of the in-memory database, the map that holds them, and their digest. Included only by kv_mem.c. */
-#ifndef SIM_KV_MEM_ROWS_H
-#define SIM_KV_MEM_ROWS_H
+#ifndef TESTS_KV_MEM_ROWS_H
+#define TESTS_KV_MEM_ROWS_H
 
 static row *row_of(const store_omap_node *node)
 {

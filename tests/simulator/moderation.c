@@ -1,6 +1,6 @@
 /* A simulated moderation webhook backend that edges call before each message. It rewrites "damn" to a different text
  * each time, rejects "spam", and sometimes does not respond. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <stdio.h>
 #include <stdlib.h>

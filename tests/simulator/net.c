@@ -7,7 +7,7 @@
  * A cut holds frames back, as TCP does. If it heals before a timeout, they arrive late but in order. A side that
  * receives nothing (because its peer has crashed, is paused, is cut off or considers the link down) goes down within
  * LINK_DEAD_MS and loses its queued frames. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include "mesh/link/link.h"
 

@@ -2,7 +2,7 @@
  *
  * A turn passes the received inputs to the core (control messages first, as a real link does), runs the core, sends its
  * output, and schedules the next turn for the time that the core requested. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Passes a node's inputs to its core: frames, link up and down events, and socket events. This is the first step of
  * each turn in node.c. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include "mesh/link/link.h"
 #include "mesh/msg/control.h"

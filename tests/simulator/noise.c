@@ -2,7 +2,7 @@
  *
  * mesh/link/link.h guarantees that this never happens within a span. Most message types do not depend on that
  * guarantee, and this fault injection verifies it. The table below lists the faults that each type tolerates. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <stdlib.h>
 

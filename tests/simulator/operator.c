@@ -2,7 +2,7 @@
  * AGAIN_MS until the change is complete, it polls the status of the stores and sends a command to the leader. Commands
  * travel over ordinary links and can be cut off, lost, duplicated or delayed. Status polls bypass the network and
  * always succeed. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Simulated client requests about other users: blocking, message requests, reports, contacts, presence visibility and
  * status. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* A short, independent model of the presence visibility rules in store/apply/user/presence.h. It reads the rows of the
  * leader of the user's shard, which contain every acknowledged change. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  *
  * sim_poll_send -> poll_now -> the edge (edge/core/api_request.h) -> sim_poll_flush -> sim_poll_answer -> the next
  * poll */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
 #include "edge/common/close_codes.h"

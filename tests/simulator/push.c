@@ -1,6 +1,6 @@
 /* A simulated push node. It records each push notification and then responds with the result that the test has chosen.
  * It may crash between these two steps. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdio.h>

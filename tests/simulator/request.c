@@ -1,7 +1,7 @@
 /* Requests of a simulated client, and the request ledger that check.c verifies. A request with `keep` is retried with
  * the same client_msg_id after each retryable error and each reconnect, until it has a final response. Other requests
  * are lost with their connection. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
 #include "mesh/fault.h"

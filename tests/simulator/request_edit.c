@@ -1,5 +1,5 @@
 /* Simulated client requests that change messages and roles. request.c has the other requests and the retry logic. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Simulates `parley backup` and `parley restore`. Shards are copied while the cluster is idle; the tests of
  * store/recovery/restore_repair.c cover shards copied at different times. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* The discrete-event scheduler and simulated clock. Events run in time order. Simultaneous events run in a random order
  * derived from the seed, so that no test can depend on an order that is not guaranteed. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdarg.h>

@@ -21,8 +21,8 @@
  *
  * Clients (sim_client.c) keep every event that they receive and report protocol violations with sim_violation. check.c
  * verifies the stores against the ledger of all client requests. */
-#ifndef TESTS_SIM_SIM_H
-#define TESTS_SIM_SIM_H
+#ifndef TESTS_SIM_H
+#define TESTS_SIM_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* A simulated client that validates everything it receives. It uses the real codec and keeps every entry. It
  * immediately reports these violations: a gap or duplicate in its inbox sequence, an entry that differs from an earlier
  * copy, an unexpected resync, and a response to an unknown request. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
 #include "edge/common/close_codes.h"

@@ -1,6 +1,6 @@
 /* Event handling of the simulated client (sim_client.c manages the connection). Gaps, duplicates and changed entries in
  * the inbox are reported immediately. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include "edge/codec/codec.h"
 #include "mesh/fault.h"

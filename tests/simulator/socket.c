@@ -1,7 +1,7 @@
 /* Simulated WebSockets between clients and edges, including the edge's I/O that edge/ws/ws.c does in production.
  * Messages arrive whole and in order, with latency. When an edge crashes, its sockets close shortly afterwards and some
  * messages in flight are lost. A socket that its client drops silently stays open at the edge. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* Restarts a store on an old image of its disk. store/replica/group.h guarantees that the store detects the stale image
  * as soon as it is contacted by a replica that has seen it confirm a longer log. */
 #include "store/core_state.h"
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #define FOUND_MS 10000
 

@@ -1,6 +1,6 @@
 /* A simulated device's copy of the per-user state. sim_client_in.c passes in the state frames, and violations are
  * reported immediately. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* Presence subscriptions of a simulated client. Like a real client, it resends its watch list on every new connection
  * and displays each user's last known presence until an update arrives. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,13 +1,13 @@
 /* A simulated application backend that receives webhooks from the push nodes. It tracks the last seq of each chat and
  * reports gaps. It may reject a call, and the push node may crash before it forwards the response. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/sim/check.h"
+#include "tests/simulator/check.h"
 
 #define CALL_MS 40          /* maximum one-way latency to the backend */
 #define DELIVERED_MS 900000 /* time for all events to arrive after healing; the retry backoff is at most 5 min */

@@ -1,5 +1,5 @@
 /* Creates and destroys the simulated cluster, injects node faults, and inspects the nodes. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <stdio.h>

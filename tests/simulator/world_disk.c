@@ -1,5 +1,5 @@
 /* Injects disk faults into simulated stores: slow, full, failing, corrupt and stale disks. */
-#include "tests/sim/impl.h"
+#include "tests/simulator/impl.h"
 
 #include <assert.h>
 #include <string.h>

@@ -30,7 +30,7 @@
 #include "store.pb-c.h"
 #include "store/apply/model/chat.h"
 #include "store/apply/model/rows.h"
-#include "store/apply/model/slot.h"
+#include "store/apply/model/slot_move_state.h"
 #include "store/apply/model/user.h"
 
 /* Limits of one page of a paginated response. */
@@ -147,7 +147,8 @@ typedef struct store_fsm {
 void store_fsm_evict(store_fsm *fsm);
 
 /* Returns true if this shard currently serves the slot. This is the only authority on ownership. For a slot that has
- * ever moved, the slot's state decides (store/apply/model/slot.h); otherwise the map does. Both come from the log. */
+ * ever moved, the slot's state decides (store/apply/model/slot_move_state.h); otherwise the map does. Both come from
+ * the log. */
 bool store_fsm_owns(const store_fsm *fsm, mesh_slot slot);
 bool store_fsm_owns_id(const store_fsm *fsm, const char *qid);
 /* Returns the era of the inboxes in the slot. */

@@ -20,8 +20,8 @@
  *      entries responds with DUP.
  *
  * Each slot numbers its moves. A message from an earlier move has a lower number and is ignored. */
-#ifndef STORE_MODEL_SLOT_H
-#define STORE_MODEL_SLOT_H
+#ifndef STORE_SLOT_MOVE_STATE_H
+#define STORE_SLOT_MOVE_STATE_H
 
 #include "mesh/buf.h"
 #include "mesh/err.h"

@@ -3,7 +3,7 @@
 #include "mesh/msg/ring.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
-#include "store/apply/model/slot.h"
+#include "store/apply/model/slot_move_state.h"
 #include "store/kv/key.h"
 #include "store/recovery/backup.h"
 #include "store/recovery/restore.h"

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "tests/fixtures/disk/kv.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 static store_kv *open_ok(const char *path)
 {

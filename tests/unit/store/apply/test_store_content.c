@@ -2,7 +2,7 @@
  * committed without validation is sanitized identically by every replica and never stops a store. */
 #include "mesh/utf8.h"
 #include "store/apply/model/fsm_state.h"
-#include "store/apply/slot.h"
+#include "store/apply/slot_rows.h"
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/replica/transfer.h"

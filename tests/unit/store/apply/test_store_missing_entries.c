@@ -1,7 +1,7 @@
 /* Tests rows that reference a missing entry: the store continues without it, and no replica is taken out of service. An
  * unreadable row is different: it means that this replica's data is corrupt. */
-#include "store/apply/model/slot.h"
-#include "store/apply/slot.h"
+#include "store/apply/model/slot_move_state.h"
+#include "store/apply/slot_rows.h"
 #include "store/core_state.h"
 #include "tests/fixtures/store/store.h"
 

@@ -1,7 +1,7 @@
 /* Tests the limit on the outbox backlog at the start of a slot move, which reads the whole backlog in one step. */
 #include <time.h>
 
-#include "store/apply/model/slot.h"
+#include "store/apply/model/slot_move_state.h"
 #include "tests/fixtures/store/store.h"
 
 typedef struct backlog {

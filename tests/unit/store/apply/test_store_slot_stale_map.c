@@ -1,6 +1,6 @@
 /* Tests a stale slot map. A slot starts moving from shard 1 to shard 2. Then shard 0, salvaged from older data, claims
  * the slot in a ring with a later epoch. */
-#include "store/apply/model/slot.h"
+#include "store/apply/model/slot_move_state.h"
 #include "store/core_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/recovery/salvage.h"

@@ -1,6 +1,6 @@
 /* Tests outgoing and incoming slot moves and the slot map of shard 0. Late, duplicate and invalid messages change
  * nothing. For complete moves, see tests/simulation/test_slot_move.c. */
-#include "store/apply/model/slot.h"
+#include "store/apply/model/slot_move_state.h"
 #include "store/kv/kv_rows.h"
 #include "store/slot_move.h"
 #include "tests/fixtures/store/store.h"

@@ -2,7 +2,7 @@
 #include "store/consensus/consensus.h"
 #include "store/consensus/consensus_log.h"
 #include "tests/fixtures/fixture.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 /* The state machine. For each committed entry, it writes a row with the payload and the applied index in one unsynced
  * batch. */

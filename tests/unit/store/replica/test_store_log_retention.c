@@ -5,7 +5,7 @@
 #include "store/replica/log_retention.h"
 #include "store/replica/transfer.h"
 #include "tests/fixtures/fixture.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 enum { S1, S2, S3, ELSEWHERE, ROUTER, OPERATOR, NODES };
 #define SHARD 1

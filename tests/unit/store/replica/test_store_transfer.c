@@ -11,7 +11,7 @@
 #include "store/replica/transfer.h"
 #include "tests/fixtures/fixture.h"
 #include "tests/fixtures/replica/snapshot.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 TEST(snapshot_is_transferred_completely)
 {

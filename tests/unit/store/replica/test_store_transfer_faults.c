@@ -10,7 +10,7 @@
 #include "store/replica/transfer.h"
 #include "tests/fixtures/fixture.h"
 #include "tests/fixtures/replica/snapshot.h"
-#include "tests/sim/kv_mem.h"
+#include "tests/simulator/kv_mem.h"
 
 TEST(transfer_respects_the_rate_limit)
 {
