@@ -62,7 +62,7 @@ logs) [ $# -le 2 ] || misuse "unexpected argument '$3'" ;;
 kill | start | restart) [ $# -eq 2 ] || misuse "$1 requires exactly one NODE" ;;
 esac
 
-here() { # PATH: prints it unchanged, or under the repository root if it exists only there
+here() { # PATH: prints PATH, prefixed with the repository root if the file exists only there
     if [[ $1 != /* && $root != "$PWD" && ! -e $1 && -e $root/$1 ]]; then
         echo "$root/$1"
     else
@@ -72,7 +72,7 @@ here() { # PATH: prints it unchanged, or under the repository root if it exists 
 
 parley=$(here "${PARLEY:-build/release/parley}")
 if [ -z "${PARLEY:-}" ] && [ "$root" != "$PWD" ]; then
-    parley=$root/build/release/parley # even if it has not been built yet
+    parley=$root/build/release/parley # use the repository's binary, even if it has not been built yet
 fi
 [ -e "$data/cluster.conf" ] || [ ! -e "$root/$data/cluster.conf" ] || data=$(here "$data/cluster.conf") data=${data%/cluster.conf}
 conf=$data/cluster.conf
@@ -211,7 +211,7 @@ need_ports_of_conf() { # checks the ports of the nodes that are about to start
     [ "$edge_runs" = yes ] || need_port "$port" "the edges"
 }
 
-need_same() { # OPTION GIVEN FOUND: rejects a change to the size or port of an existing cluster
+need_same() { # OPTION GIVEN FOUND: exits if the given value differs from the one in the existing config
     [ -z "$2" ] || [ "$2" = "$3" ] || die "$conf already exists with --$1 $3: omit --$1, or use another --data DIR"
 }
 

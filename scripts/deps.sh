@@ -76,7 +76,8 @@ apt_get() {
 }
 
 # Debian 12 has libraft 0.15, which can lose acknowledged writes. The version that parley is tested with is in
-# bookworm-backports. This adds that suite from the mirror that apt already uses, pinned so that it upgrades nothing else.
+# bookworm-backports. This function adds that suite, using the mirror that apt already has. The suite is pinned so that
+# no other package is upgraded.
 enable_backports() {
     local uri
     # shellcheck disable=SC2016 # apt's own placeholders
@@ -170,7 +171,7 @@ for package in "${missing[@]}"; do
     if [ "$package" = libraft-dev ]; then
         install_raft
     elif [ "$package" = npm ]; then
-        apt_get install --no-install-recommends npm # its recommended packages include compilers
+        apt_get install --no-install-recommends npm # npm's recommended packages would pull in compilers
     elif [[ " ${services[*]} " == *" $package "* ]]; then
         install_disabled "$package"
     else

@@ -103,7 +103,7 @@ function parseSettings(text) {
 }
 
 /**
- * Distributes sections over the index page and the pages that list them by name.
+ * Builds the pages of one reference. Each section goes to the page whose `names` include it, or else to the index page.
  * @param {string} index file name of the index page
  * @param {string} intro the beginning of the index page
  * @param {Page[]} pages

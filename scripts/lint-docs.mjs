@@ -147,7 +147,8 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
       for (const [, name] of line.matchAll(
         /(?<![\w./*$}-])((?:\w+|\*)\/[\w./*-]*\.(?:c|h|md|mjs|js|sh|py|proto))(?![\w*{])/g,
       )) {
-        const isExempt = /\.pb-c\.[ch]$/.test(name) || files.includes(`web/${name}`); // generated, or a URL of the web app
+        // a generated file, or a URL of the web app
+        const isExempt = /\.pb-c\.[ch]$/.test(name) || files.includes(`web/${name}`);
         const problem = isExempt ? undefined : checkPath(name);
         if (problem) problems.push(`${file}:${i + 1}: ${problem}`);
       }
@@ -156,7 +157,8 @@ for (const file of files.filter((name) => /\.(c|h|mjs|js|sh|py|proto|mk)$|^Makef
 
 // ---- errors, log events and metrics ----
 
-// `minimum` detects a pattern below that no longer matches the source.
+// Checks that the pages under `prefix` mention each of `names`. Having fewer than `minimum` names is also a problem,
+// because the regular expression that extracts them has probably stopped matching the source.
 function checkDocumented(prefix, kind, names, minimum, format = (name) => `\`${name}\``) {
   const text = pagesOf(prefix).map(read).join('\n');
   for (const name of names) {

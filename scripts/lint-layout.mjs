@@ -19,8 +19,8 @@ const includes = [...sources].flatMap(([file, text]) =>
   [...text.matchAll(/^#include "([^"]+)"/gm)].map(([, header]) => ({ file, header })),
 );
 
-// Returns the tables whose first column has this heading. A table is a list of rows, a row is a list of cells, and a cell
-// is the list of its names in backticks.
+// Returns the tables whose first column has this heading. The result is indexed as [table][row][cell], and each cell is
+// an array of the names that it has in backticks.
 function tables(heading) {
   const found = readFileSync(PAGE, 'utf8')
     .split('\n\n')

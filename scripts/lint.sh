@@ -39,7 +39,7 @@ step_biome() {
         "$tools/biome" check --error-on-warnings --max-diagnostics=none --colors=off
 }
 
-# web/client is missing here because tests/client/types.test.mjs already runs tsc on it.
+# web/client is not checked here, because tests/client/types.test.mjs already runs tsc on it.
 step_tsc() {
     local project errors status=0
     scripts/npm-install.sh scripts/lint tests/client || return # tests/client provides @types/node

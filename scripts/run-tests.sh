@@ -25,9 +25,9 @@ logs=$(realpath "$build/log")
 
 TEST_JOBS=${TEST_JOBS:-2}
 NODE_JOBS=${NODE_JOBS:-3}
-RERUN_MAX=5 # if more files of a stage fail, machine load is not the cause, and none is rerun
+RERUN_MAX=5 # if more files fail in one stage, machine load is an unlikely cause, so none is rerun
 node_dirs=(live push http web client)
-# Browser tests need much CPU and the others mostly wait, so the two kinds alternate.
+# These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.
 slow_node_files=(web/page live/presence client/tabs web/navigation live/library web/people live/websocket_invalid web/panel
     live/versions web/presence live/websocket_blocked web/web http/webhooks web/login live/push web/push live/bad_disk
     web/degraded_browser http/media web/edits live/poll_any_edge web/onboarding live/library_shard_down web/avatars
@@ -71,7 +71,7 @@ wait_for_jobs() { # REMAINING: waits until at most this many foreground jobs are
     while [ $((${#running[@]} - background)) -gt "$1" ]; do
         wait -n -p pid
         status=$?
-        if [ -z "${pid:-}" ]; then # `wait -n` misses a job that a signal killed before the call
+        if [ -z "${pid:-}" ]; then # `wait -n` does not report a job that was already killed by a signal
             for pid in "${!running[@]}"; do break; done
             wait "$pid"
             status=$?

@@ -26,7 +26,7 @@ export class Client {
     this.slowest = { took: 0, trace: [] };
     this.nextId = 1;
     this.tries = 0;
-    this.state = 'new'; // later: waiting, connecting, ready or stopped
+    this.state = 'new'; // then one of: waiting, connecting, ready, stopped
     this.seen = { connects: 0, resyncs: 0, holes: 0, repeats: 0, reconnects: 0, closes: [], errors: [] };
     this.behind = 0;
     this.waiters = [];
@@ -164,7 +164,8 @@ export class Client {
   }
 
   tick() {
-    if (now() - this.ticked > 3 * PING_MS) this.lastInput = now(); // this process stalled and may have unread input
+    // After a stall of this process, input may be waiting unread, so restart the silence timeout.
+    if (now() - this.ticked > 3 * PING_MS) this.lastInput = now();
     this.ticked = now();
     if (this.state === 'ready') this.connection.send('{"type":"ping"}');
     if ((this.state === 'ready' || this.state === 'connecting') && now() - this.lastInput > SILENT_MS)
@@ -231,8 +232,8 @@ export class Client {
     this.ack();
   }
 
-  // Reconnects if the inbox head stays ahead of the cursor for 8 pongs without progress, which means that an entry was
-  // lost in transit.
+  // Handles a pong. If the server's inbox head stays ahead of the cursor for 8 pongs and the cursor does not advance,
+  // an entry was lost in transit, so the client reconnects.
   pong(event) {
     const stuck = (event.inbox_head ?? 0) > (this.cursor?.inbox_seq ?? 0) && this.cursor?.inbox_seq === this.lastSeen;
     this.behind = stuck ? this.behind + 1 : 0;

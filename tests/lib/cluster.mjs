@@ -42,8 +42,8 @@ const listen = (port, host) =>
     server.listen({ port, host }, () => done(server));
   });
 
-// Reserves a port against other test processes and returns true if it is free. The reservation is a listening socket on
-// port + RESERVATION_OFFSET, held until this process exits.
+// Reserves a port so that other test processes do not pick it. Returns false if the port is already reserved or in use.
+// The reservation is a listening socket on port + RESERVATION_OFFSET, held until this process exits.
 async function reserve(port) {
   const mine = await listen(port + RESERVATION_OFFSET, '127.0.0.9');
   const probe = mine && (await listen(port, '127.0.0.1'));
@@ -52,8 +52,8 @@ async function reserve(port) {
   return Boolean(probe);
 }
 
-// Returns a free port for edges. Also reserves `nodes` ports for node links (from port + 1000) and for hints (from port
-// + 2000). All are below the kernel's ephemeral port range.
+// Returns a free port for the edges. Also reserves two ranges of `nodes` ports: one for node links at port + 1000, and
+// one for hints at port + 2000. All these ports are below the kernel's ephemeral range.
 export async function freePort(nodes) {
   for (let tries = 0; tries < 200; tries++) {
     const port = 20000 + Math.floor(Math.random() * 10000);
@@ -80,7 +80,8 @@ function signal(child, name) {
   }
 }
 
-// Starts a process in its own process group. It is killed when the test process exits, even by SIGKILL.
+// Starts a child process in its own process group. The child is killed when the test process ends, even if the test
+// process receives SIGKILL.
 export function run(command, args, options) {
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', command, ...args], { ...options, detached: true });
   children.add(child);

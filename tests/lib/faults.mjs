@@ -1,6 +1,6 @@
 // Fault injection for chaos tests: crashes, pauses, network partitions and disk errors. Each fault is healed after a
-// while. Faults overlap, but a node has at most one process or disk fault at a time. The seed determines the kind,
-// target and duration.
+// while. Faults can overlap, but a node has at most one process or disk fault at a time. The random seed determines the
+// kind, target and duration of each fault.
 import { spawn, spawnSync } from 'node:child_process';
 import { now, sleep, within } from './cluster.mjs';
 

@@ -12,8 +12,8 @@ export function countTransactions() {
   };
 }
 
-// Freezes a tab, as a phone does in the background, and returns a function that resumes it. The tab stops between
-// IndexedDB transactions, because an unfinished transaction would lock all other tabs out of the database.
+// Freezes a tab, as a phone does with background tabs, and returns a function that resumes it. The tab is frozen
+// between IndexedDB transactions, because an unfinished transaction would lock all other tabs out of the database.
 export async function freeze(page) {
   const session = await page.context().newCDPSession(page);
   await session.send('Debugger.enable');

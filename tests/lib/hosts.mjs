@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from './cluster.mjs';
 
-const PORT = 7700; // used by every store and router, since each has its own address
+const PORT = 7700; // all stores and routers use this port, since each has its own address
 const HERE = 254; // last octet of the test's own address
 
 const pid = process.pid;
@@ -134,7 +134,8 @@ export class Hosts extends Cluster {
     return { host: this.nodes[edges[this.turn++ % edges.length]].address, port: this.port };
   }
 
-  // Drops all packets from `from` to `to`; the other direction stays open. Each call must be undone separately.
+  // Drops all packets from the node `from` to the node `to`. The other direction stays open. Cuts are counted, so each
+  // call must be undone separately.
   cut(from, to) {
     this.route(from, to, 1, 'add');
   }

@@ -80,7 +80,7 @@ static int refuse(char **words)
     assert(parley_send_to(p, "bob", "") == 0 && strstr(parley_error(p), "empty"));
     assert(parley_send_to(p, "not an id", "x") == 0 && strstr(parley_error(p), "user"));
     assert(parley_send(p, NULL, "x") == 0 && strstr(parley_error(p), "chat"));
-    assert(parley_request(p, "\x12\x00", 2) == 0); /* hello */
+    assert(parley_request(p, "\x12\x00", 2) == 0); /* an encoded Hello, which callers may not send */
     assert(parley_request(p, "nonsense", 8) == 0);
     for (int i = 0; i < PARLEY_WAITING_MAX; i++) {
         assert(parley_read(p, "nowhere", 1) > 0);
@@ -147,8 +147,8 @@ static int end(char **words)
     return 0;
 }
 
-/* Prints the error for a state file in a missing directory. words[2] is the file name; without it, the name is not
- * UTF-8. */
+/* Prints the error for a state file in a missing directory. words[2] is the file name. The default is a name that is
+ * not valid UTF-8. */
 static int bad_state(char **words)
 {
     char path[1024];
@@ -209,7 +209,7 @@ static int ask(char **words)
 {
     const parley_event *e;
     parley *p = open_as(words, "ask");
-    /* A reply that is stored before the initial resync would not be delivered. */
+    /* Wait for the initial resync first, because a reply that is stored before it would not be delivered. */
     while ((e = parley_next(p, 20000)) && e->type != PARLEY_RESYNC) {
     }
     assert(e);
@@ -358,7 +358,7 @@ static int count_descriptors(void)
 static int cycles(char **words)
 {
     pthread_t all[4];
-    cycle(words); /* libuv opens some descriptors once per process */
+    cycle(words); /* warm-up: libuv opens some descriptors on first use and keeps them */
     int before = count_descriptors();
     for (int i = 0; i < 4; i++) {
         pthread_create(&all[i], NULL, cycle, words);

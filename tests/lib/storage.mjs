@@ -50,7 +50,7 @@ class Bucket {
   }
 }
 
-// Verifies the SigV4 signature of a request. Tests send it in a header; parley sends it in the URL.
+// Verifies the SigV4 signature of a request. Tests send the signature in a header, and parley sends it in the URL.
 function isSigned(request, url) {
   const header = /SignedHeaders=([^,]+), Signature=(\w+)/.exec(request.headers.authorization);
   const [names, signature] = header

@@ -34,7 +34,8 @@ export function previousCommit() {
 const source = (path, commit) =>
   commit ? execFileSync('git', ['show', `${commit}:${path}`], { encoding: 'utf8' }) : readFileSync(path, 'utf8');
 
-// The message types that a version can apply from its log. Older versions have a switch instead of the table.
+// Returns the message types that a version can apply from its log. The source lists them in a table or, in older
+// versions, in a switch statement.
 function logEntryTypes(commit) {
   const file = fileWith('^static (const store_message_type types|store_fsm_handler .handler_of)', commit);
   const text = source(file, commit);

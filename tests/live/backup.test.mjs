@@ -1,5 +1,6 @@
-// Backup and restore: takes an online backup, loses the cluster and restores a new one. Messages acknowledged before
-// the backup survive. Later ones are lost for all members alike, and are not confused with new messages.
+// Tests backup and restore: takes an online backup, discards the cluster and restores the backup into a new one.
+// Messages acknowledged before the backup must survive. Messages missing from the backup must be missing for all
+// members, and must not be confused with new messages.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';

@@ -18,7 +18,7 @@ import { Cluster, sleep, until } from '../lib/cluster.mjs';
 import { Load } from '../lib/load.mjs';
 
 const REBUILT_MS = 60000;
-const RECORDS = 5; // minimum in a log file before one in the middle is corrupted
+const RECORDS = 5; // records that a log file needs before the test corrupts one in the middle
 // The leader sends the confirmed indexes every STORE_GROUP_SEND_MS (250), and the replicas save them within
 // STORE_CONFIRMED_SAVE_MS (1,000). No metric reports this, so the test waits twice as long.
 const CONFIRMED_MS = 2 * (250 + 1000);
@@ -110,7 +110,8 @@ function flip(file, places) {
   closeSync(fd);
 }
 
-// Kills a store under load, corrupts its data and restarts it. Checks that it recovers all data and logs `found`.
+// Kills a store under load, corrupts its data and restarts it. Checks that the store recovers all data and that its log
+// matches `found`.
 async function corruptAndRecover(name, corrupt, found) {
   const from = cluster.log(name).length;
   const newLog = () => cluster.log(name).slice(from);

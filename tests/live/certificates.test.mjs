@@ -1,4 +1,5 @@
-// Unusable certificate and key files are reported by `parley config check`, at startup and at reload, and never crash a node.
+// Tests unusable certificate and key files. They must be reported by `parley config check`, at startup and at reload,
+// and must never crash a node.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';

@@ -24,7 +24,7 @@ import { Recorder, compareChat, compareDevice } from '../lib/recorder.mjs';
 const CALM_MS = 2500; // fault-free time before a failover is measured
 const HEAL_MS = 90000; // time limit for all acks and deliveries after the last fault
 const AGREE_MS = 30000;
-const ROUNDS = 8; // maximum number of elections to make every replica the leader once
+const ROUNDS = 8; // limit on the elections that compareReplicas() forces so that every replica leads once
 
 // Membership entries have no body.
 const hash = (body) => (body === undefined ? '-' : createHash('sha256').update(body).digest('hex').slice(0, 16));
@@ -190,8 +190,8 @@ function disagreements(cluster) {
   return bad;
 }
 
-// Histories are served by the leader, so this kills leaders until every replica has led, and reads the histories from
-// each. That detects replicas with the same index but different rows. Returns a list of problems.
+// Detects replicas that have the same index but different rows. Only the leader serves histories, so this function
+// kills leaders until every replica has led, and reads the histories from each. Returns a list of problems.
 async function compareReplicas(cluster, members, chats, log) {
   const bad = [];
   const shards = new Set(cluster.names('store').map((name) => cluster.nodes[name].shard));
@@ -239,7 +239,8 @@ async function failover(cluster, load, name) {
     );
 }
 
-// Returns one line per kind of fault. Faults overlap, so another fault may have caused the latency.
+// Returns one line of latency statistics per kind of fault. Faults overlap, so a latency may be due to a different
+// fault.
 function byKind(done, load) {
   return [...new Set(done.map(({ kind }) => kind))].sort().map((kind) => {
     const of = done.filter((fault) => fault.kind === kind);
@@ -248,8 +249,8 @@ function byKind(done, load) {
   });
 }
 
-// After all faults are healed, waits for the cluster to converge and runs compareRun(). Adds the figures for the
-// summary to its result.
+// Waits for the cluster to converge after all faults are healed. Returns the result of compareRun(), extended with the
+// figures for the summary.
 async function verify(cluster, load, witness, log) {
   const { answered, complete } = await load.settle(HEAL_MS);
   log(

@@ -115,7 +115,8 @@ test('both users see every line exactly once, although both edges are killed', a
 test('a restart with the same state file shows missed messages once', async () => {
   const file = (user) => join(cluster.data, `${user}.state`);
   const state = (user) => readFileSync(file(user), 'utf8').split(' ');
-  const ahead = Date.now() + 3600e3; // The attempt number of hello must still increase if the clock was once ahead.
+  // Simulate a clock that was once an hour ahead. The attempt number in hello must still increase.
+  const ahead = Date.now() + 3600e3;
   writeFileSync(file('bob'), `${[...state('bob').slice(0, 2), String(ahead).padStart(20, '0')].join(' ')}\n`);
   writeFileSync(file('ann'), `${state('ann').slice(0, 2).join(' ')}\n`); // the older format, without an attempt number
   const bob = startChat('bob', 'Bob');
@@ -128,7 +129,8 @@ test('a restart with the same state file shows missed messages once', async () =
   const ann = startChat('ann', 'Ann');
   await until('ann sees the message', () => ann.shows(': <missed>') > 0, 60000, details);
   await sleep(300); // give a duplicate time to appear
-  const next = Number(state('bob')[2]); // grows by one, plus the milliseconds between start and hello
+  // The attempt number grows by one, plus the milliseconds between the client's start and its hello.
+  const next = Number(state('bob')[2]);
   assert.ok(next > ahead && next < ahead + 60000, `${next} after ${ahead}`);
   assert.ok(Math.abs(Number(state('ann')[2]) - Date.now()) < 60000, details());
   const plain = ann.out.split('\n').filter((line) => /\] Bob: <missed>$/.test(line));

@@ -45,7 +45,8 @@ test('a draining edge asks its clients to reconnect and then exits', async () =>
       client.seen.reconnects > reconnects.get(client),
       `${client.user}/${client.device} got no reconnect event\n${details()}`,
     );
-  await Promise.all(onEdge1.map((client) => client.ready())); // They must reach edge2 before edge1 restarts.
+  // Wait until the drained clients have connected to edge2, before edge1 restarts.
+  await Promise.all(onEdge1.map((client) => client.ready()));
   cluster.start('edge1');
   await load.settle();
   for (const client of onEdge1) assert.equal(client.node, 'edge2', details());

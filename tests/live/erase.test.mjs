@@ -50,7 +50,7 @@ test('the messages of a user are exported, and then erased for all members', asy
     client_msg_id: 'club',
   });
   const naming = {
-    // Entries in the group. The export includes those of other users only if they refer to ann.
+    // Entries in the group. The export includes another user's entry only if it refers to ann.
     mentioned: await friends[0].send({ chat: group, mentions: ['ann', 'cat'] }, `${SECRET} ask ann and cat`),
     own: await ann.send({ chat: group }, 'ask me'),
     other: await friends[1].send({ chat: group }, `${SECRET} not about her`),
@@ -92,7 +92,7 @@ test('the messages of a user are exported, and then erased for all members', asy
   assert.deepEqual(
     others.filter(({ body }) => body).map(({ seq, body }) => [seq, body]),
     [[naming.forward.seq, 'ask me']],
-  ); // a forward of ann's own text
+  ); // the only exported body is a forward of ann's own text
   const inGroup = new Map(others.filter(({ chat }) => chat === group).map((line) => [line.seq, line]));
   assert.deepEqual(
     [...inGroup.keys()],
@@ -107,7 +107,8 @@ test('the messages of a user are exported, and then erased for all members', asy
   );
   assert.deepEqual([inGroup.get(naming.role.seq).role, inGroup.get(naming.role.seq).users], ['admin', ['ann']]);
   assert.ok(lines.some((line) => line.type === 'state'));
-  assert.equal((await command('user', 'export', '--user', 'ann', '--to', file)).code, 1); // never overwrites a file
+  // export never overwrites a file
+  assert.equal((await command('user', 'export', '--user', 'ann', '--to', file)).code, 1);
   assert.ok((await inBackup('before', CANARY)) > 0);
   assert.ok((await inBackup('before-name', NAME)) > 0);
 

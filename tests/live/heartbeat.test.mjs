@@ -15,8 +15,8 @@ before(async () => {
 });
 after(() => server?.stop());
 
-// Runs a client that sends the frame own() at intervals of `every` ms, and responds to pings if `answers` is true.
-// Returns the close code, if any, and the session's duration as { code, ms }.
+// Runs a client that sends the frame returned by own() every `every` ms, and responds to pings if `answers` is true.
+// Returns { code, ms }: the close code, if any, and the duration of the session.
 async function live(device, own, every, answers) {
   const raw = new Raw('127.0.0.1', server.port);
   const token = server.token(device);

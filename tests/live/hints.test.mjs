@@ -105,7 +105,7 @@ test('a stalled edge does not delay hints for other edges', async () => {
   try {
     for (const users of ['ann', '', 'ann', '', 'ann', '']) {
       sendHint(ann, { type: 'typing', off: users === '' });
-      // The limit is below 5 s, when the indicator would expire anyway.
+      // Wait less than 5 s, because after that the indicator would expire even if the hint were not delivered.
       await until(`bob sees '${users}'`, () => typists(bob).at(-1) === users, 4000);
       await sleep(300);
     }

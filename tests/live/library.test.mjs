@@ -37,7 +37,8 @@ function use(what, ...words) {
 before(async () => {
   compile('tests/lib/library.c', 'library');
   compile('examples/bot.c', 'bot');
-  // The open and close cycles log in about 240 times as one user, which can exceed the default burst.
+  // The test that repeatedly opens and closes handles logs in about 240 times as one user. That can exceed the default
+  // burst of the rate limit.
   cluster = await Cluster.up({ edges: 1, routers: 1, env: { edge: { EDGE_BURST: 10000 } } });
   url = `ws://127.0.0.1:${cluster.port}`;
 });

@@ -9,7 +9,7 @@ import { Client } from '../lib/client.mjs';
 import { Cluster, run, until } from '../lib/cluster.mjs';
 import { install } from '../lib/installed.mjs';
 
-const MESSAGES = 150; // with the replies, exceeds the window of 256 unacknowledged entries
+const MESSAGES = 150; // together with the replies, this exceeds the window of 256 unacknowledged entries
 const EMPTY_STATE_SIZE = 80; // size of a state file without pending messages
 const dir = mkdtempSync(join(tmpdir(), 'parley-library-'));
 const state = join(dir, 'state');
@@ -34,8 +34,8 @@ function connect(user) {
   return client.start().then(() => client);
 }
 
-// Call while the second shard is down. Picks a user for the bot (`hub`), a client that it can reach (`friend`), and a
-// user on the unavailable shard (`gone`).
+// Picks a user for the bot (`hub`), a client that the bot can reach (`friend`), and a user on the unavailable shard
+// (`gone`). Must be called while the second shard is down.
 async function pickUsers() {
   const names = Array.from({ length: 20 }, (_, i) => `user${i}`);
   const hub = await Promise.any(names.map(connect));

@@ -55,7 +55,8 @@ const swapped = (conf, a, b) => {
   return conf.replace(/public_key = "(.*)"/g, (_, key) => `public_key = "${other[key] ?? key}"`);
 };
 
-// Waits until one of the nodes `by` logs `line` and the rejection is counted with `labels`. Then stops the impostor.
+// Waits until one of the nodes in `by` logs `line`, and the rejection appears in the metrics with `labels`. Then stops
+// the impostor.
 async function expectRejected(child, by, line, labels) {
   const logged = () => by.some((name) => line.test(cluster.log(name)));
   await until(`${by} log ${line}`, logged, 60000, () => `${child.log()}\n${cluster.tails()}`);

@@ -27,8 +27,8 @@ after(async () => {
   rmSync(other, { recursive: true, force: true });
 });
 
-// Corrupts a store by removing CURRENT. It quarantines its data and needs a snapshot, because the other replicas have
-// trimmed their logs.
+// Corrupts a store by removing LevelDB's CURRENT file. The store quarantines its data. It then needs a snapshot,
+// because the other replicas have trimmed their logs.
 async function rebuilt(name) {
   const dir = join(cluster.data, name);
   const logged = cluster.log(name).length;

@@ -117,7 +117,7 @@ test('with --json, each input and output line is a frame', async () => {
     [3, 'invalid'],
   ]);
   assert.equal(again.code, 1);
-  assert.ok(!again.out.includes('"ping"'), again.out); // it resumes from the saved cursor
+  assert.ok(!again.out.includes('"ping"'), again.out); // the second run resumes from the saved cursor
   dan.stop();
 });
 

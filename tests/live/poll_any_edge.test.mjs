@@ -7,7 +7,8 @@ import { Cluster, freePort, now, parley, run, sleep, until } from '../lib/cluste
 import { Gateway } from '../lib/gateway.mjs';
 import { request } from '../lib/poller.mjs';
 
-// Starts a cluster behind a gateway. Each test has its own, because the poll and attach counters are global.
+// Starts a cluster behind a gateway. Each test needs its own cluster, because the poll and attach counters cover all
+// clients.
 async function startCluster(t) {
   const cluster = await Cluster.make({ edges: 3 });
   const ports = [];
@@ -39,7 +40,8 @@ async function write(cluster, to, n) {
 const attaches = (cluster) =>
   [...cluster.metrics().matchAll(/^parley_edge_attaches_total\S* (\d+)/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
 
-// Checks the cost of an idle client, then latency and order. `received` collects the message numbers that `to` receives.
+// Checks how many polls and attaches an idle client causes, and then the latency and order of messages. `received`
+// collects the numbers of the messages that the user `to` receives.
 async function check({ cluster, gateway }, to, received) {
   let begun = now();
   let before = { polls: gateway.polls, attaches: attaches(cluster) };

@@ -1,6 +1,6 @@
-// Tests presence (online, away, offline) with real processes while nodes stall or crash. A user who has left must be
-// shown as offline in time, and a connected user never. bob watches all users, cyd stays connected, and ann and eve
-// connect and disconnect.
+// Tests presence (online, away, offline) with real processes while nodes stall or crash. A user who has disconnected
+// must be shown as offline within a time limit. A connected user must never be shown as offline. bob watches all users,
+// cyd stays connected, and ann and eve connect and disconnect.
 //
 // The tests mostly wait for the grace period of 15 s, so they run concurrently, each on its own cluster.
 import assert from 'node:assert/strict';

@@ -77,7 +77,7 @@ describe('purging', { concurrency: true }, () => {
         ),
       );
       assert.equal(code, 0, out);
-      ann.stop(); // each reconnect attempt would write the name to the log again
+      ann.stop(); // each reconnect attempt would write ann's name to the log again
       const other = cluster.names('store').find((name) => name !== down && !cluster.leads(name));
       await cluster.kill(other);
       cluster.start(other);

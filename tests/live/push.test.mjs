@@ -8,7 +8,7 @@ import { Cluster, sleep, until } from '../lib/cluster.mjs';
 
 const NOTIFY_MS = 20000;
 const handlers = new Map(); // device token -> handler; the default responds with 200 at once
-let gateway, stable, crashing; // the last two are { cluster, ann }; only `crashing` has nodes killed
+let gateway, stable, crashing; // `stable` and `crashing` are { cluster, ann }. Tests kill nodes only in `crashing`.
 
 const notifications = (token) => gateway.requests.filter(({ path }) => path.endsWith(`/${token}`));
 const details = () =>

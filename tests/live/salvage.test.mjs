@@ -23,8 +23,8 @@ import { Load } from '../lib/load.mjs';
 
 let cluster, load, store, good;
 
-// Kills the store when its newest log holds acknowledged messages in several records, so that valid records can follow
-// a corrupted one. `good` is a copy of its files at that point.
+// Kills the store once its newest log file has several records with acknowledged messages. A test can then corrupt a
+// record that is followed by valid ones. `good` is a copy of the store's files at that point.
 before(async () => {
   cluster = await Cluster.up();
   load = await Load.start(cluster, { users: 4, seed: 5, pause: 20 });

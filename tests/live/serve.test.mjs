@@ -84,11 +84,11 @@ test('commands for multi-process clusters are rejected and change nothing', () =
 
 test('the data directory is not created if the port is in use or --data is empty', () => {
   const taken = command('serve', '--data', 'new', '--port', String(server.port));
-  // Otherwise its config would keep the unusable port.
+  // The directory must not be created, because its config would keep the unusable port.
   assert.deepEqual([taken.status, existsSync(join(top, 'new'))], [1, false], taken.stderr);
   assert.match(taken.stderr, /is already in use/);
   for (const words of [['--data', ''], ['--data='], ['--data']]) {
-    // These forms result from an unset shell variable.
+    // A script produces these arguments when its shell variable is unset.
     const { status, stderr } = command('serve', ...words);
     assert.deepEqual([status, stderr], [2, 'parley: --data requires a value: DIR\n']);
   }
@@ -127,7 +127,7 @@ test('a data directory can be copied and moved, even with the absolute paths of 
   );
   renameSync(join(top, data), join(top, 'moved'));
   const copied = join(top, 'copy', 'cluster.conf');
-  const withoutPage = join(top, 'sources'); // like web/, which held the web app in earlier releases
+  const withoutPage = join(top, 'sources'); // a web_dir without the app, like web/ in a config from an earlier release
   mkdirSync(withoutPage);
   writeFileSync(copied, readFileSync(copied, 'utf8').replace(/web_dir = .*/, `web_dir = "${withoutPage}"`));
   for (const dir of ['copy', 'moved']) {

@@ -126,7 +126,7 @@ test('the input line shows text in any writing system correctly', async () => {
   bob.type('after that\r');
   await ann.sees('bob: after that');
   assert.equal(ann.count('bob: meanwhile'), 1, details()); // redrawing removed no message
-  assert.equal(ann.count('you: busy'), 1, details()); // and left no stale status row
+  assert.equal(ann.count('you: busy'), 1, details()); // redrawing left no stale status row
   assert.equal(ann.count('@bob: offline'), 0, details()); // bob has just sent a message
 });
 

@@ -51,7 +51,7 @@ function pair(name, url, more) {
   people.sent = 0;
   people.details = () => people.map((one) => one.out.slice(-1500)).join('\n----\n');
   people.talk = async (upto) => {
-    // Wait for both, because only one of them prints messages from before its start.
+    // Wait until both clients are connected, because one of them does not print messages sent before it started.
     await until(
       'both clients are connected',
       () => people[0].out.includes(`-- @${lib} --`) && people[1].out.includes('(from here)'),
@@ -78,7 +78,8 @@ async function finish(people) {
   assert.equal((await people[0].ended).code, 0, people.details());
 }
 
-// Blocks WebSockets with each rule in turn. Both clients must fall back to polling and then return.
+// Blocks WebSockets with each rule in turn. Both clients must fall back to polling, and return to a WebSocket when the
+// block is lifted.
 async function fallBackAndReturn(rules) {
   const gateway = await Gateway.up(cluster.port, rules[0]);
   try {

@@ -39,7 +39,8 @@ const run = (command, args, input) =>
     env: { PATH: process.env.PATH, LINT_JOBS: process.env.LINT_JOBS },
   });
 
-// Runs these steps of lint.sh with only `tracked` in the index, which keeps it fast. All other files remain available as includes.
+// Runs these steps of lint.sh with only the files in `tracked` in the Git index, which keeps the run fast. All other
+// files remain available as includes.
 function lint(steps, tracked) {
   rmSync(join(copy, '.git'), { recursive: true, force: true });
   assert.equal(run('git', ['init', '-q']).status, 0);
@@ -110,7 +111,7 @@ const checks = [
   {
     name: "Biome's linter",
     targets: inEach(javaScriptFolders, 'planted_lint.js'),
-    bug: () => 'const planted = 1;\n', // only a warning
+    bug: () => 'const planted = 1;\n', // Biome reports this only as a warning
     report: '^FILE:.*noUnusedVariables',
     step: 'biome',
   },
@@ -242,7 +243,8 @@ const checks = [
   },
 ];
 
-// One run of each step serves all of its rows. The files are restored afterwards, so that the steps do not interfere.
+// Each lint step runs once, with the bugs of all its rows in `checks` planted. The files are restored afterwards, so
+// that one step's bugs do not affect the next.
 const results = new Map();
 
 function lintWithBugs(step) {

@@ -13,7 +13,7 @@ import { startServer } from '../../lib/server.mjs';
 
 const format = Number(process.argv[2]);
 assert.ok(format >= 2, 'usage: PARLEY=OLD_BINARY node tests/data/formats/create.mjs FORMAT');
-const extended = format >= 3; // has edits, reactions, per-user state, accounts and revocation
+const extended = format >= 3; // format 3 adds edits, reactions, per-user state, accounts and revocation
 const output = fileURLToPath(new URL(`format-${format}`, import.meta.url));
 const settings = extended ? { CLUSTER_ACCOUNTS: 'on' } : {};
 
@@ -68,7 +68,7 @@ async function writeSecondHalf({ direct, group }) {
   await send('dan', { chat }, 'Cat cannot see this');
   await write('dan', 'chat.leave', { chat });
   await sessions.ann.request('profile', { name: 'Ann Example' });
-  // An inbox row only references a text of more than 512 bytes.
+  // For a text of more than 512 bytes, the inbox row stores a reference instead of a copy.
   await send('ann', { chat: direct }, Array.from({ length: 300 }, (_, i) => `Line ${i} of a long text.`).join('\n'));
   await send('ann', { chat }, 'Eight o’clock');
   await send('cat', { to: 'dan' }, 'Unread');
@@ -100,7 +100,7 @@ async function writeAccount() {
   assert.equal((await post(server, 'account.logout', { device: 'lost' }, token)).type, 'done');
 }
 
-// Archives a copy of the data directory that contains nothing about this host.
+// Archives a copy of the data directory, with all host-specific information removed.
 function archive() {
   const copy = tempDir('archive');
   cpSync(server.data, copy, { recursive: true, filter: (path) => !statSync(path).isSocket() });
@@ -122,7 +122,7 @@ function archive() {
 await connectAll();
 const { cursor, sent, ...chats } = await writeFirstHalf();
 closeAll();
-await server.restart(); // makes LevelDB move the rows so far into a table file
+await server.restart(); // a restart makes LevelDB flush its log to a table file
 await connectAll();
 await writeSecondHalf(chats);
 if (extended) {
@@ -136,13 +136,13 @@ for (const user of ['ann', 'bob', 'eve'])
     (frame) => frame.inbox_seq && frame.chat === last.chat && frame.seq === last.seq,
   );
 closeAll();
-// A first read advances delivery receipts. Let that happen now, so that later reads do not change the responses.
+// The first read advances delivery receipts. Read once now, so that all later reads return the same responses.
 for (const user of USERS) await readUser(server, user, extended);
 await sleep(3000);
 assert.equal((await server.kill('SIGTERM')).code, 0);
 archive();
 
-// Record after archiving, so that the old version responds from the same files as the current one will.
+// Record the responses after archiving, so that the old and the current version both start from the archived files.
 await server.start();
 const users = {};
 for (const user of USERS) users[user] = await readUser(server, user, extended);

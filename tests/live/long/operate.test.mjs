@@ -111,7 +111,8 @@ test('a removed store stays removed after a restart, and can be added again', as
   assert.match(out, new RegExp(`^! ${leader} was removed from shard 0`, 'm'));
   await cluster.term(leader); // the supervisor restarts it
   await until('the store is running', async () => (await status()).nodes.find(({ name }) => name === leader).up);
-  await sleep(6 * 250); // a store that may join asks every STORE_GROUP_SEND_MS
+  // A store that is allowed to rejoin would ask every STORE_GROUP_SEND_MS, so wait for six such intervals.
+  await sleep(6 * 250);
   const {
     shards: [{ members, voters }],
   } = await status();

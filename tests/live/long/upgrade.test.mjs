@@ -297,7 +297,8 @@ step('replicas of both versions hold the same rows', async () => {
   await compareReplicas('mixed');
   load.talk();
   play(talks[1]);
-  // A roll reqsecond replayq cluster, and the logins of a new replay can briefly overload a busy machine.
+  // Wait for the cluster to be green, which the next step's roll requires. The logins of a new replay can briefly
+  // overload a busy machine.
   await mixed('another talk', asInstalled);
 });
 
@@ -317,13 +318,13 @@ async function downgrade() {
   await kill(await leader(1));
 }
 
-// Checks that a downgrade fails after the level was raised. The store must have unapplied entries that the previous
-// version does not know; attaches produce such entries.
+// Checks that a downgrade fails after STORE_GROUP_LEVEL was raised. The store needs unapplied log entries that
+// the previous version does not know. The test creates them by connecting new clients while the store is paused.
 async function expectDowngradeRejected() {
   const [name] = await others(0);
   const node = cluster.nodes[name];
   node.held = true;
-  cluster.signal(name, 'SIGSTOP'); // too briefly for the leader to consider it down
+  cluster.signal(name, 'SIGSTOP'); // the pause is too short for the leader to consider the store down
   const guests = Array.from({ length: 12 }, (_, i) => new Client(cluster, `guest${i}`));
   await Promise.all(guests.map((guest) => guest.start()));
   await cluster.kill(name);
@@ -338,7 +339,8 @@ async function expectDowngradeRejected() {
   );
   log(`${name} refuses to start as the previous version and logs why`);
   install(parley, [name]);
-  await rebuild(name); // The old version applied the earlier entries and dropped the row fields that it does not know.
+  // The store needs a rebuild: the old version applied the earlier entries and dropped row fields unknown to it.
+  await rebuild(name);
   await mixed('upgraded again', () => parley);
 }
 
