@@ -14,8 +14,8 @@
 /* Starts the audit record for a request with an API key. type is the wire name, such as "chat.create". */
 void edge_api_audit_begin(edge_session *s, const edge_api_key *key, const edge_json_as *as, mesh_slice type,
                           const Client__Request *request);
-/* Logs the record, if required, and frees it. Status 0 means that the session ended without a response, so the outcome
- * is unknown. */
+/* Frees the audit record of s, and logs it first unless the request is exempt from auditing. `status` is the HTTP
+ * status of the response, or 0 if the session ended without a response and the outcome is unknown. */
 void edge_api_audit_end(edge_session *s, unsigned status);
 
 /* Logs each API key that a reload has added, changed or removed. */

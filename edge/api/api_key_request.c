@@ -62,7 +62,7 @@ bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_ses
     s->by_key = true;
     s->web->as_other = strcmp(user, key->user) != 0;
     s->issued_ms = INT64_MAX;    /* revoking the user's tokens must not affect API keys */
-    s->token_until = MESH_NEVER; /* the session ends with the response */
+    s->token_until = MESH_NEVER; /* no expiry is needed: the session lasts for only one request */
     edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(core, s);
     return true;

@@ -10,8 +10,8 @@
 /* Returns the API key that s has presented; s must be in state EDGE_HELLO. If the key is unknown, responds with an
  * error and returns NULL. */
 const edge_api_key *edge_api_key_request_key(const mesh_turn *turn, edge_core *core, edge_session *s);
-/* Binds s to the user that the request acts as, and moves it to EDGE_SINGLE_REQUEST. If that is not allowed, responds
- * with an error and returns false. */
+/* Binds s to the user that the request acts as, and moves s to state EDGE_SINGLE_REQUEST. If the key may not act as
+ * that user, responds with an error and returns false. */
 bool edge_api_key_request_enter(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_key *key,
                                 const edge_json_as *as);
 

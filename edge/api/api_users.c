@@ -78,7 +78,8 @@ void edge_api_users_revoke(const edge_ctx *ctx, const Client__UserRevoke *revoke
 
 /* ---- erase: revoke, wait, erase ---- */
 
-/* Schedules the erasure, which edge_api_users_due starts. */
+/* Handles the store's response to the token revocation, and schedules the erasure of the user's data.
+ * edge_api_users_due starts the erasure later. */
 static bool on_tokens_revoked(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     if (response->body_case == MESH__MSG__BODY_FAULT) {

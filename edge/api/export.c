@@ -21,7 +21,7 @@
 typedef struct place { /* a parsed cursor; see edge/api/export.h */
     char kind;
     unsigned long long era, seq;
-    char chat[MESH_ID_MAX + 1]; /* empty if there is none */
+    char chat[MESH_ID_MAX + 1]; /* the chat that the cursor refers to; empty if there is none */
 } place;
 
 static bool read_place(const char *text, place *at)
@@ -112,8 +112,8 @@ static bool is_full(const struct edge_export_page *e, const place *next)
 
 static edge_on_response on_response;
 
-/* Sends the store read for position `at`. If `first` is false, returns false when the router is down or the shard is
- * overloaded. */
+/* Sends the store read for the export position `at`. `first` is true for the first read of a page. Later reads are
+ * skipped, and false is returned, if the router is down or the shard is overloaded. */
 static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at, bool first)
 {
     static char none[] = "";
@@ -146,7 +146,8 @@ static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at
         history.chat = chat;
         history.after = at->seq;
         history.from_start = true;
-        history.limit = UINT32_MAX; /* selects an export read; see store/apply/read/read_history.c */
+        /* this special limit marks the read as an export; see store/apply/read/read_history.c */
+        history.limit = UINT32_MAX;
         msg.body_case = MESH__MSG__BODY_HISTORY;
         msg.history = &history;
     }

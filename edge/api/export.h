@@ -16,8 +16,8 @@
 #include "edge/session/ctx.h"
 
 #define EDGE_EXPORT_MS 3000
-#define EDGE_EXPORT_MESSAGES 200       /* soft limit: a page can exceed it by one store response */
-#define EDGE_EXPORT_BYTES (64u * 1024) /* soft limit, like EDGE_EXPORT_MESSAGES */
+#define EDGE_EXPORT_MESSAGES 200       /* messages per page; a soft limit, which the last store response may exceed */
+#define EDGE_EXPORT_BYTES (64u * 1024) /* bytes per page; also a soft limit */
 
 void edge_export_drop(edge_session *s); /* discards the page being built, if any */
 

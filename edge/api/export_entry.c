@@ -10,7 +10,8 @@ static bool is_user(const char *qid, const char *user)
     return strcmp(edge_client_event_bare(qid), user) == 0;
 }
 
-/* Removes all other users from list and from the parallel array names. Returns the new length of list. */
+/* Removes every user except `user` from `list`, and the matching items from the parallel array `names`. Returns the new
+ * length of `list`. */
 static size_t keep_user(const char *user, char **list, size_t n, char **names, size_t *n_names)
 {
     size_t at = 0;

@@ -9,6 +9,6 @@
 
 #include "edge/session/ctx.h"
 
-#define EDGE_IMPORT_BYTES (900u * 1024) /* total size of a batch; a larger one gets FAULT_TOO_BIG */
+#define EDGE_IMPORT_BYTES (900u * 1024) /* maximum total size of a batch; a larger batch gets FAULT_TOO_BIG */
 
 #endif

@@ -94,8 +94,8 @@ static char *copy(const char *text)
     return text != NULL ? mesh_strdup(text) : NULL;
 }
 
-/* Rejects the request and returns true if too many password checks are in progress. The retry delay is jittered over
- * the time needed to finish them. */
+/* Rejects the request and returns true if too many password checks are in progress. The client is given a random retry
+ * delay, based on the time that those checks will take. */
 static bool reject_if_overloaded(const edge_ctx *ctx)
 {
     if (ctx->core->logins->n < EDGE_LOGIN_MAX) {
@@ -122,8 +122,8 @@ static bool reject_if_throttled(const edge_ctx *ctx)
     return true;
 }
 
-/* Rejects an attempt to set a password for an API key's own user. Otherwise a backend that forgot `as` would create an
- * account that can read everything that the backend can. */
+/* Rejects an attempt to set a password for an API key's own user, and returns true if it did. Otherwise a backend that
+ * forgot the field `as` would create a login with access to all of the backend's chats. */
 static bool reject_app_user(const edge_ctx *ctx)
 {
     bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
@@ -279,7 +279,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    own->job_started = true; /* there is no password job */
+    own->job_started = true; /* a code exchange needs no password job, so edge_login_drop must not uncount one */
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
     own->code = claims;
@@ -289,8 +289,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     Mesh__CodeUse use = MESH__CODE_USE__INIT;
     use.user = s->user;
     use.token = &token;
-    /* Include the device in the request ID, so that reusing the code for another device does not count as a retry. That
-     * device's token would survive a logout of the first device. */
+    /* The store accepts a used code again only as a retry with the same request ID. Include the device in that ID, so
+     * that the code cannot be reused on a second device, whose token would survive a logout of the first device. */
     char request[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;
@@ -318,7 +318,7 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
 static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
 {
     if (strncmp(s->jti, EDGE_LOGIN_CODE_JTI, strlen(EDGE_LOGIN_CODE_JTI)) == 0) {
-        return 0; /* Keep it forever: retrying the code exchange issues the same jti with a later exp. */
+        return 0; /* Keep the revocation forever: a retried code exchange issues the same jti with a later expiry. */
     }
     return (uint64_t)(s->web->token_ends_ms + core->token_rules.skew_s * 1000);
 }

@@ -21,13 +21,13 @@
 #include "edge/session/ctx.h"
 #include "mesh/buf.h"
 
-#define EDGE_LOGIN_MAX 64    /* concurrent password requests; further ones get FAULT_BUSY */
-#define EDGE_LOGIN_TRIES 10  /* burst of password attempts per user */
-#define EDGE_LOGIN_TRY_S 10  /* after the burst, seconds per attempt; faster ones get FAULT_RATE_LIMITED */
-#define EDGE_LOGIN_ROWS 4096 /* rate limit buckets; users whose IDs have the same hash share a bucket */
+#define EDGE_LOGIN_MAX 64    /* maximum password requests in progress; further requests get FAULT_BUSY */
+#define EDGE_LOGIN_TRIES 10  /* password attempts allowed per user before rate limiting starts */
+#define EDGE_LOGIN_TRY_S 10  /* seconds between further attempts; faster attempts get FAULT_RATE_LIMITED */
+#define EDGE_LOGIN_ROWS 4096 /* number of rate limit buckets; users are assigned to them by a hash of their ID */
 #define EDGE_LOGIN_TOKEN_MS (INT64_C(30) * 86400000) /* lifetime of an issued token */
 
-typedef struct edge_logins { /* one per core */
+typedef struct edge_logins { /* state of all account requests; one instance per edge core */
     TAILQ_HEAD(, edge_password_job) jobs;
     size_t n;        /* password requests in progress */
     uint32_t job_ms; /* moving average of the job duration */
@@ -37,14 +37,14 @@ typedef struct edge_logins { /* one per core */
 void edge_login_init(edge_core *core, mesh_time now);
 void edge_login_fini(edge_core *core);
 
-/* how long a store remembers a used code after it expires, to allow for clock skew */
+/* How long a store remembers a used one-time code after the code has expired, to allow for clock skew. */
 #define EDGE_LOGIN_CODE_MS 3600000
 
-void edge_login_drop(edge_core *core, edge_session *s); /* called when the session is freed */
+void edge_login_drop(edge_core *core, edge_session *s); /* frees the account request of s, if any */
 
 /* ---- for the I/O layer ---- */
-edge_password_job *edge_login_next(edge_core *core); /* the caller owns the job; NULL if there is none */
-/* Continues the request of a finished job, and frees the job. */
+edge_password_job *edge_login_next(edge_core *core); /* the next job to run, which the caller then owns, or NULL */
+/* Continues the account request that was waiting for this finished password job, and frees the job. */
 void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time now, mesh_out *out);
 
 #endif

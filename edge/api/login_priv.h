@@ -10,14 +10,14 @@
 
 struct edge_login_request { /* state of one account request */
     Client__Request__BodyCase kind;
-    char *password, *new_password; /* as sent by the client */
-    char *device, *name;           /* the token is bound to `device`, unless that is empty */
+    char *password, *new_password; /* plaintext passwords, as sent by the client */
+    char *device, *name;           /* device that the token is bound to (empty for any), and display name */
     char *typed_id;                /* the user ID as typed, if it has capitals; otherwise NULL */
     bool typed_id_queried;         /* the store was also queried for typed_id */
     char hash[EDGE_PASSWORD_HASH];
     bool exists;      /* the account exists */
     bool resets;      /* the backend is resetting the password without the old one */
-    bool job_started; /* if true, the job decrements core->logins->n; otherwise edge_login_drop does */
+    bool job_started; /* true: finishing the password job decrements core->logins->n; false: edge_login_drop does */
     mesh_ms revoked_ms;
     edge_jwt_claims code; /* claims of the one-time code being exchanged */
 };

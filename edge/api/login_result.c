@@ -94,7 +94,8 @@ static void issue_token(const edge_ctx *ctx)
     const struct edge_login_request *in = s->web->login;
     edge_jwt_claims claims = { 0 };
     const char *bare = mesh_qid_bare(s->user);
-    /* Issue the token after the last revocation, even if the store's clock is ahead. Allow for 1 ms of rounding. */
+    /* Give the token an issue time after the user's last revocation, even if the store's clock is ahead of ours.
+     * Otherwise the new token would count as revoked. The margin allows for 1 ms of rounding. */
     claims.issued_ms = ctx->turn->now.wall > in->revoked_ms + 2 ? ctx->turn->now.wall : in->revoked_ms + 2;
     claims.exp_ms = claims.issued_ms + EDGE_LOGIN_TOKEN_MS;
     (void)snprintf(claims.user, sizeof claims.user, "%s", bare);
@@ -129,7 +130,8 @@ static void refuse(const edge_ctx *ctx)
         return;
     }
     bool makes = ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
-    bool known = ctx->session->web->login->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN; /* authenticated by a token */
+    /* the caller has a token, so it is not a sign-up or login */
+    bool known = ctx->session->web->login->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN;
     edge_ctx_error(ctx,
                    makes   ? FAULT_CONFLICT
                    : known ? FAULT_DENIED
@@ -189,7 +191,7 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
         } else if (!job->good || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
-            refuse(&ctx); /* the ID is reserved for an API key, even if the account existed first */
+            refuse(&ctx); /* the ID is reserved for an API key, even if the account is older than the key */
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists &&
                    /* An API key's user ID is reserved even before the key's first request. */
                    edge_api_keys_have_user(&core->api_keys, s->user, true)) {

@@ -12,7 +12,8 @@
 #include "edge/upstream/upstream.h"
 #include "mesh/alloc.h"
 
-struct edge_held_request { /* a saved request; `bytes` holds its name, query and body */
+/* an HTTP request that waits for the revocation check; `bytes` holds its name, query and body */
+struct edge_held_request {
     edge_api_request call;
     char *user_name; /* display name from the store, or NULL */
     size_t size;
@@ -96,7 +97,7 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
     return false;
 }
 
-/* Whether the request is `account.delete`. Retrying it must not register the user again. */
+/* Whether the held request is `account.delete`. A retry of that request must not register the deleted user again. */
 static bool ends_account(const struct edge_held_request *held)
 {
     static const char name[] = "account.delete";

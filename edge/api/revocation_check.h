@@ -15,9 +15,11 @@
 #include "edge/session/http_types.h"
 #include "edge/upstream/pending.h"
 
-#define EDGE_REVOCATION_CHECK_MS 4000 /* ensures that a revoked token stops working within 5 s */
+/* how long an accepted token is cached; a revoked token thus stops working within 5 s */
+#define EDGE_REVOCATION_CHECK_MS 4000
 
-/* Whether a user's first request registers them. If so, all requests with an API key are checked as well. */
+/* Returns true if the cluster registers unknown users on their first request. In that case, every request with an API
+ * key also queries the user's store. */
 bool edge_revocation_check_adds(const edge_core *core);
 /* Returns true if the token of s is cached and the request can run now. Otherwise saves a copy of the request for
  * edge_revocation_check_take and queries the store, whose response goes to on_response. If that fails, responds with an
@@ -29,7 +31,8 @@ bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_sess
  * response will go to on_response, or the client got an error. */
 bool edge_revocation_check_add(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                edge_on_response *on_response);
-/* Called when the check has passed. Caches the result and returns the saved request, valid for this turn. */
+/* Called when the store has accepted the token. Caches that result and returns the request that was saved during the
+ * check. The returned request is valid until the end of this turn. */
 edge_api_request edge_revocation_check_take(const mesh_turn *turn, edge_core *core, edge_session *s);
 void edge_revocation_check_drop(edge_core *core, edge_session *s); /* frees the saved request, if any */
 

@@ -10,7 +10,7 @@
 #define RESERVED "#reserved "
 #define PREFIX "parley_"
 #define PREFIX_SIZE (sizeof PREFIX - 1)
-#define SECRET 32 /* random bytes */
+#define SECRET 32 /* number of random bytes in an API key */
 
 static const char HEAD[] = "# API keys: name, tenant, user, permissions, creation date, hash. Written by `parley key`; "
                            "the keys themselves are not stored.\n";
@@ -57,7 +57,7 @@ static bool is_reserved(const edge_api_keys *keys, const char *qid)
     return found;
 }
 
-/* qid must be a valid qualified ID. */
+/* Reserves the user ID of a revoked key. qid must be a valid qualified ID. */
 static void reserve(edge_api_keys *keys, const char *qid)
 {
     if (is_reserved(keys, qid)) {
@@ -119,7 +119,7 @@ static bool is_day(const char *day)
     return true;
 }
 
-/* Parses one line, given without its newline. */
+/* Parses one line of the key file, given without its newline. Returns false if the line is invalid. */
 static bool read_line(const char *line, edge_api_key *key)
 {
     char rights[65], hash[2 * EDGE_API_KEY_HASH + 1], more;
@@ -136,7 +136,7 @@ static bool read_line(const char *line, edge_api_key *key)
     return true;
 }
 
-/* text must be NUL-terminated. */
+/* Parses the NUL-terminated contents of the key file. After an error, *line_number identifies the line. */
 static mesh_err read_lines(const char *text, edge_api_keys *keys, unsigned *line_number)
 {
     char line[512];

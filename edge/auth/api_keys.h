@@ -20,7 +20,7 @@
 #define EDGE_API_KEYS_BYTES_MAX 65536 /* maximum file size */
 #define EDGE_API_KEY_NAME_MAX 32      /* maximum bytes in a key name, which has the same syntax as a tenant name */
 #define EDGE_API_KEY_MAX (7 + EDGE_API_KEY_NAME_MAX + 1 + 64)
-#define EDGE_API_KEY_HASH 32 /* bytes */
+#define EDGE_API_KEY_HASH 32 /* size of a key's hash in bytes */
 
 typedef struct edge_api_key {
     char name[EDGE_API_KEY_NAME_MAX + 1];
@@ -31,7 +31,7 @@ typedef struct edge_api_key {
     uint8_t hash[EDGE_API_KEY_HASH];
 } edge_api_key;
 
-typedef struct edge_api_keys { /* zero-initialized means empty */
+typedef struct edge_api_keys { /* the set of API keys; a zero-initialized struct is an empty set */
     edge_api_key all[EDGE_API_KEYS_MAX];
     size_t n;
     /* The users of revoked keys, oldest first. They stay reserved because they still own the chats that those keys

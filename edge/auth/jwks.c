@@ -38,7 +38,7 @@ static bool is_for(const json_t *jwk, const char *alg)
     return (use[0] == '\0' || strcmp(use, "sig") == 0) && (named[0] == '\0' || strcmp(named, alg) == 0);
 }
 
-/* Returns MESH_UNSUPPORTED for an unknown key type or algorithm. */
+/* Adds one JSON Web Key to `keys`. Returns MESH_UNSUPPORTED for an unknown key type or algorithm. */
 static mesh_err add_key(const json_t *jwk, edge_jwt_keys *keys, bool *secret)
 {
     const char *kty = text_of(jwk, "kty"), *crv = text_of(jwk, "crv"), *kid = text_of(jwk, "kid");
@@ -95,6 +95,6 @@ mesh_err edge_jwks_read(mesh_slice text, edge_jwt_keys *keys, edge_jwks_found *f
         snprintf(found->why, sizeof found->why, "the list of keys is empty");
     }
     mesh_err err = found->why[0] != '\0' ? MESH_MALFORMED : read_all(root, keys, found);
-    json_decref(root); /* jansson cannot wipe secrets from the memory that it frees */
+    json_decref(root); /* note that jansson frees key material without wiping it */
     return err;
 }

@@ -10,7 +10,7 @@
 #include "edge/auth/jwt_keys.h"
 
 #define EDGE_JWKS_BYTES_MAX (64 * 1024)
-#define EDGE_JWKS_WHY 128 /* bytes, including the NUL */
+#define EDGE_JWKS_WHY 128 /* size of the buffer for an error message, including the NUL */
 
 typedef struct edge_jwks_found {
     size_t added;

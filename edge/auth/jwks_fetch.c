@@ -26,7 +26,7 @@ struct edge_jwks_fetch {
     bool running;
     unsigned handles; /* number of open libuv handles */
     atomic_bool give_up;
-    /* Owned by the thread while it runs. */
+    /* While a fetch is running, only the fetch thread may access the fields below. */
     mesh_buf text;
     char why[CURL_ERROR_SIZE];
 };

@@ -12,7 +12,8 @@
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
 
-/* the year 33658; a larger value was given in milliseconds by mistake and would never expire */
+/* Upper bound for time claims, in seconds (the year 33658). A larger value is a time in milliseconds given by mistake,
+ * and such a token would never expire. */
 #define SECONDS_MAX 1e12
 
 static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
@@ -167,8 +168,8 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* An identity provider's secret can also look like a token.key. Its tokens differ from ours in having an iss
-     * claim. */
+    /* Decide whether the application itself signed the token. A key in a JWK Set that looks like a token.key may
+     * instead be an identity provider's secret. A provider's tokens have an iss claim, and the application's do not. */
     *ours = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
             (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {
@@ -181,7 +182,7 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
                    ? EDGE_JWT_GOOD
                    : EDGE_JWT_TYPE;
     }
-    if (crit != NULL) { /* no critical extension is supported */
+    if (crit != NULL) { /* reject any `crit` header, because no critical extension is supported */
         return EDGE_JWT_CRITICAL;
     }
     return is_login_type(json_object_get(head, "typ")) ? EDGE_JWT_GOOD : EDGE_JWT_TYPE;
@@ -201,11 +202,12 @@ static mesh_err get_time(const json_t *claims, const char *name, mesh_ms *out)
     if (!(seconds > 0 && seconds < SECONDS_MAX)) { /* json_number_value returns 0 for other types */
         return MESH_MALFORMED;
     }
-    *out = (mesh_ms)(seconds * 1000 + 0.01); /* the double may be slightly below the intended millisecond */
+    *out = (mesh_ms)(seconds * 1000 + 0.01); /* add 0.01 so that rounding error cannot lose a millisecond */
     return MESH_OK;
 }
 
-/* aud is a string or an array of strings (RFC 7519, 4.1.3). */
+/* Returns true if the aud claim names one of the space-separated values in `audience`. The claim is a string or an
+ * array of strings (RFC 7519, 4.1.3). */
 static bool is_for_us(const json_t *aud, const char *audience)
 {
     bool found = has_word(audience, json_string_value(aud));
@@ -227,7 +229,8 @@ static const json_t *first_claim(const json_t *claims, const char *names)
     return claim;
 }
 
-/* A provider signs tokens for many applications, so aud must identify this one (RFC 8725, 3.9). */
+/* Checks the token's audience. An identity provider signs tokens for many applications, so the audience must identify
+ * this application (RFC 8725, 3.9). */
 static edge_jwt_reason check_audience(const json_t *claims, const char *audience, const edge_jwt_keys_signer *provider)
 {
     if (strcmp(audience, "*") == 0) {
@@ -241,7 +244,8 @@ static edge_jwt_reason check_audience(const json_t *claims, const char *audience
     return is_for_us(aud, audience) ? EDGE_JWT_GOOD : EDGE_JWT_AUDIENCE;
 }
 
-/* `allowed` lists the tenants of the signing key. If it has exactly one, tokens need no tenant claim. */
+/* Reads the tenant claim into `out`. `allowed` lists the tenants that the signing key may sign for. If it lists exactly
+ * one tenant, the claim is optional. */
 static edge_jwt_reason read_tenant(const json_t *claim, const char *allowed, char out[MESH_TENANT_MAX + 1])
 {
     allowed += strspn(allowed, " ");
@@ -301,8 +305,8 @@ static edge_jwt_reason validate_claims(const json_t *claims, const edge_jwt_rule
                                        const edge_jwt_keys_signer *provider, mesh_ms now_ms, edge_jwt_claims *out)
 {
     bool ours = provider == NULL;
-    /* Any HS256 key in a local JWK Set may be a previous token.key. Its tokens therefore honor the same restricting
-     * claims as our own tokens. */
+    /* An HS256 key in a local JWK Set may be a previous token.key. Claims that restrict the application's own tokens
+     * therefore also restrict tokens signed with such a key. */
     bool restricts = ours || (provider->secret && provider->set.local);
     const char *user = json_string_value(json_object_get(claims, ours ? "sub" : rules->user_claim));
     const char *name = json_string_value(json_object_get(claims, ours ? "name" : rules->name_claim));

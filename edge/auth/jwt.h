@@ -19,14 +19,15 @@
 #define EDGE_JWT_MAX 4096                         /* maximum token size in bytes */
 #define EDGE_JWT_KEY_MIN EDGE_JWT_KEYS_SECRET_MIN /* minimum bytes in token.key, excluding trailing whitespace */
 #define EDGE_NAME_MAX (4 * MESH_USER_NAME_MAX)
-#define EDGE_JWT_ONCE "once" /* `crit` header value of one-time codes; makes other verifiers reject them */
+/* value of the `crit` header in one-time codes, so that other JWT verifiers reject the codes */
+#define EDGE_JWT_ONCE "once"
 
 typedef struct edge_jwt_claims {
     char user[MESH_ID_MAX + 1];       /* a valid user ID without the tenant */
-    char tenant[MESH_TENANT_MAX + 1]; /* "default" if absent; the caller checks that it exists */
+    char tenant[MESH_TENANT_MAX + 1]; /* "default" if the claim is absent; the caller checks that the tenant exists */
     char name[EDGE_NAME_MAX + 1];     /* display name; empty if absent or invalid */
     mesh_ms exp_ms;                   /* expiry in Unix milliseconds */
-    mesh_ms issued_ms;                /* iat; 0 if absent, invalid or in the future */
+    mesh_ms issued_ms;                /* issue time (iat) in Unix milliseconds; 0 if absent, invalid or in the future */
     char jti[MESH_JTI_MAX + 1];       /* token ID; empty if absent or too long */
     bool ours;                        /* signed by the application itself, not with a key from a JWK Set */
     bool app;                         /* the token has the claim `app` set to true, and `ours` is true */
@@ -49,7 +50,8 @@ typedef struct edge_jwt_rules { /* validation settings; all pointers are borrowe
 
 typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in edge/auth/jwt.c */
                                EDGE_JWT_GOOD,
-                               /* set by the caller, like EDGE_JWT_TENANT_UNKNOWN and EDGE_JWT_OTHER_USER */
+                               /* The caller, not edge_jwt_check, detects this reason, EDGE_JWT_TENANT_UNKNOWN and
+                                * EDGE_JWT_OTHER_USER. */
                                EDGE_JWT_ABSENT,
                                EDGE_JWT_API_KEY, /* an API key was sent instead of a token */
                                EDGE_JWT_MALFORMED,

@@ -21,13 +21,13 @@ typedef enum key_alg { HS256, RS256, ES256, EDDSA, UNKNOWN } key_alg;
 
 typedef struct key {
     key_alg alg;
-    bool text;     /* added by edge_jwt_keys_add_text */
-    bool previous; /* added by edge_jwt_keys_add_previous */
+    bool text;     /* a token.key, added by edge_jwt_keys_add_text */
+    bool previous; /* the token.key from before a rotation; never used for signing */
     edge_jwt_keys_set set;
     char *kid;      /* NULL if the key has no ID */
-    uint8_t *bytes; /* HS256 only */
+    uint8_t *bytes; /* the secret of an HS256 key */
     size_t size;
-    EVP_PKEY *public; /* all algorithms except HS256 */
+    EVP_PKEY *public; /* the public key, for all algorithms except HS256 */
 } key;
 
 struct edge_jwt_keys {

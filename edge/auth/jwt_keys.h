@@ -13,11 +13,11 @@
 #include "mesh/buf.h"
 #include "mesh/err.h"
 
-#define EDGE_JWT_KEYS_MAX 24        /* limits the keys tried for a token without a kid; a token.key counts as 4 keys */
+#define EDGE_JWT_KEYS_MAX 24        /* maximum keys in a set, which bounds verification time; a token.key counts as 4 */
 #define EDGE_JWT_KEYS_SECRET_MIN 32 /* minimum bytes in an HS256 key (RFC 7518, 3.2) */
-#define EDGE_JWT_KEYS_RSA_MIN 2048  /* bits (RFC 7518, 3.3) */
+#define EDGE_JWT_KEYS_RSA_MIN 2048  /* minimum RSA key size in bits (RFC 7518, 3.3) */
 #define EDGE_JWT_KEYS_RSA_MAX 8192
-#define EDGE_JWT_KEYS_KID_MAX 255 /* bytes */
+#define EDGE_JWT_KEYS_KID_MAX 255 /* maximum length of a key ID in bytes */
 
 typedef struct edge_jwt_keys edge_jwt_keys;
 
@@ -37,7 +37,8 @@ MESH_MUST mesh_err edge_jwt_keys_add_ed25519(edge_jwt_keys *keys, const char *ki
  * in different ways, so this adds each form: the text alone, with LF, with CRLF, and hex-decoded. Errors: MESH_FULL. */
 MESH_MUST mesh_err edge_jwt_keys_add_text(edge_jwt_keys *keys, mesh_slice secret);
 
-/* Like edge_jwt_keys_add_text, for the previous token.key. It verifies the same tokens, but never signs one. */
+/* Like edge_jwt_keys_add_text, for the token.key from before a key rotation. That key still verifies tokens, but is
+ * never used to sign new ones. */
 MESH_MUST mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice secret);
 
 /* Where the keys of a JWK Set came from, and the restrictions on the tokens that they sign. */
@@ -69,7 +70,7 @@ typedef enum edge_jwt_keys_verdict {
 
 typedef struct edge_jwt_keys_signer { /* describes the JWK Set key that verified a signature */
     edge_jwt_keys_set set;
-    bool secret; /* HS256 */
+    bool secret; /* the key is an HS256 secret */
     /* The key is in a local set, has no kid, and consists of 64 hex digits like a generated token.key. Before
      * edge.token_previous_key_file existed, operators kept the previous token.key this way. */
     bool like_token_key;

@@ -72,7 +72,8 @@ static mesh_err read_previous(const char *path, edge_jwt_keys *keys)
     return err;
 }
 
-/* Installations that never configured an audience may depend on tokens without one. */
+/* Returns true if edge.token_audience is explicitly set and not empty. Installations that never set it may rely on
+ * tokens without an audience being accepted. */
 static bool has_audience(const mesh_conf *conf)
 {
     return mesh_conf_is_explicit(conf, "edge.token_audience") && mesh_conf_str(conf, "edge.token_audience")[0] != '\0';
@@ -174,7 +175,8 @@ mesh_err edge_key_files_read_api(const mesh_conf *conf, edge_api_keys *keys)
 
 /* ---- warnings ---- */
 
-/* Errors in the file are reported by edge_key_files_read. */
+/* Returns true if the JWK Set file has a key that looks like a token.key. Errors in the file are ignored here, because
+ * edge_key_files_read reports them. */
 static bool set_file_has_token_key(const mesh_conf *conf)
 {
     const char *path = mesh_conf_str(conf, JWKS_FILE);

@@ -12,7 +12,8 @@
 static_assert(EDGE_PASSWORD_HASH == crypto_pwhash_argon2id_STRBYTES,
               "EDGE_PASSWORD_HASH must match libsodium's hash size");
 
-/* The cost parameters must match those in edge_password_work. */
+/* The Argon2id cost parameters in this hash must match those in edge_password_work, so that verifying it takes as long
+ * as verifying a real hash. */
 const char EDGE_PASSWORD_DUMMY_HASH[] =
     "$argon2id$v=19$m=65536,t=2,p=1$1KAsg3xO3wlk0LE0WhnWHQ$rX9xIhvmUTOKmXBEZmktIqBXctFlZInhcMJcrDKkI28";
 

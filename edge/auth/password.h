@@ -9,8 +9,8 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#define EDGE_PASSWORD_MIN 8    /* bytes */
-#define EDGE_PASSWORD_MAX 1024 /* bytes */
+#define EDGE_PASSWORD_MIN 8    /* minimum password length in bytes */
+#define EDGE_PASSWORD_MAX 1024 /* maximum password length in bytes */
 #define EDGE_PASSWORD_HASH 128 /* size of an encoded hash, including the NUL */
 
 /* Dummy hash for unknown accounts. No password matches it, and verifying it takes as long as for a real hash. */

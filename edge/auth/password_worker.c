@@ -25,7 +25,7 @@ struct edge_password_worker {
     bool started;           /* the thread exists; the first job starts it */
     atomic_bool stop;       /* asks the thread to exit */
     sem_t next;             /* posted for each job, and for `stop` */
-    edge_password_job *job; /* NULL while idle */
+    edge_password_job *job; /* the current job; NULL while the worker is idle */
     atomic_bool done;       /* the job is complete, and the loop owns it again */
 };
 

@@ -7,7 +7,7 @@
     [CLIENT__REQUEST__BODY_##                                                                                          \
         TYPE] = { #member, EDGE_RIGHT_##PERMISSION, EDGE_REQUEST_##CLASS, flags, response, required, summary },
 
-/* Indexed by field number. Unused numbers have no name. */
+/* The table of request types, indexed by field number in Request.body. Rows for unused numbers have a NULL name. */
 static const edge_request_type types[] = { EDGE_REQUEST_TYPES(ROW) };
 #define N_TYPES (sizeof types / sizeof *types)
 
@@ -24,7 +24,7 @@ edge_right edge_request_types_permissions(const Client__Request *request)
     }
     unsigned rights = request->send->ts_ms != 0 ? EDGE_RIGHT_IMPORT : permission;
     if (request->send->forward != NULL) {
-        rights |= EDGE_RIGHT_READ; /* a forward lets the caller read the source message */
+        rights |= EDGE_RIGHT_READ; /* forwarding reveals the source message, so it needs read permission */
     }
     return (edge_right)rights;
 }

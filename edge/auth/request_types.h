@@ -15,12 +15,13 @@ typedef enum edge_request_class {
 } edge_request_class;
 
 typedef enum edge_request_flag {
-    /* The request may have ID 0. The client then either recognizes the response by its type, or gets a response only on
-     * error. */
+    /* The request may have ID 0. The client does not need an ID to match the response, because the response has a
+     * distinctive type or is sent only on error. */
     EDGE_REQUEST_ID_OPTIONAL = 1 << 0,
     /* Over HTTP, the request needs no token. */
     EDGE_REQUEST_PUBLIC = 1 << 1,
-    /* When an API key acts as its own user, the audit log omits successful reads. These flags are the exceptions. */
+    /* When an API key acts as its own user, the audit log records successful writes but not successful reads. The next
+     * two flags override that rule. */
     EDGE_REQUEST_AUDIT_ALWAYS = 1 << 2, /* this read is logged even if it succeeds */
     EDGE_REQUEST_AUDIT_AS_READ = 1 << 3 /* this write is not logged if it succeeds */
 } edge_request_flag;
@@ -189,8 +190,8 @@ typedef struct edge_request_type {
 
 /* Returns the row for a Client__Request__BodyCase, or NULL if there is none. Every decoded request has a row. */
 const edge_request_type *edge_request_types_get(uint32_t body);
-/* Returns the edge_right bits that this request needs. They come from its row, but some fields of `send` change
- * them. */
+/* Returns the edge_right bits that this request needs. They come from the table of request types, except that some
+ * fields of `send`, such as `forward`, change the permissions needed. */
 edge_right edge_request_types_permissions(const Client__Request *request);
 /* Returns true if an HTTP request to /v1/<name> needs no token. `get` is true if the method is GET. */
 bool edge_request_types_is_public(mesh_slice name, bool get);

@@ -67,7 +67,7 @@ static bool take_line(mesh_slice *rest, mesh_slice *line)
 }
 
 /* Checks that no uint64 field exceeds 2^53-1, the largest safe integer in JSON. The limit also applies to protobuf
- * clients, because their values reach JSON clients. */
+ * clients, because the values that they send are delivered to JSON clients too. */
 static bool numbers_fit(const ProtobufCMessage *message)
 {
     const char *base = (const char *)message;
@@ -234,13 +234,14 @@ void edge_codec_push_put(edge_codec_push *push, edge_codec_kind kind, uint64_t i
         mesh_buf_put(out, "}\n", 2);
         return;
     }
-    /* Protobuf allows any field order, so append the session's inbox_seq after the bytes that all sessions share. */
+    /* Encode the message once for all sessions, and then append this session's inbox_seq. This works because protobuf
+     * allows fields in any order. */
     if (encoded->size == 0) {
         mesh_wire_pack(push->message, encoded);
     }
     uint8_t bytes[64];
     mesh_buf tail = { .data = bytes, .cap = sizeof bytes };
-    put_varint(16 << 3, &tail); /* Message.inbox_seq, a varint */
+    put_varint(16 << 3, &tail); /* the tag of Message.inbox_seq: field 16, wire type varint */
     put_varint(inbox_seq, &tail);
     size_t message_size = encoded->size + tail.size;
     uint8_t head_bytes[64];

@@ -174,7 +174,7 @@ const char *edge_json_target_id(const Client__Request *request)
     static const char *const names[] = { "chat", "to", "user" };
     const ProtobufCFieldDescriptor *member =
         protobuf_c_message_descriptor_get_field(&client__request__descriptor, (unsigned)request->body_case);
-    /* all members of the union share one address */
+    /* Get the request's body, whatever its type. All members of the union share one address, so `hello` will do. */
     const char *body = member != NULL ? (const char *)request->hello : NULL;
     for (size_t i = 0; body != NULL && i < sizeof names / sizeof *names; i++) {
         const ProtobufCFieldDescriptor *field =
@@ -190,7 +190,8 @@ const char *edge_json_target_id(const Client__Request *request)
     return "";
 }
 
-/* protobuf-c points every absent string field at protobuf_c_empty_string. */
+/* protobuf-c points every absent string field at protobuf_c_empty_string, so an empty string at any other address was
+ * sent by the client. */
 bool edge_json_is_explicit_empty(const char *text)
 {
     return text[0] == '\0' && text != protobuf_c_empty_string;

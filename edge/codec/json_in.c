@@ -26,7 +26,8 @@ __attribute__((format(printf, 3, 4))) static bool refuse(edge_json_error *error,
     return false;
 }
 
-/* Limits depth and element count before parsing. jansson allows 2,048 levels and allocates about 170 bytes per "{}". */
+/* Checks the limits on nesting depth and element count before jansson parses the line. jansson itself would allow 2,048
+ * levels, and it allocates about 170 bytes for each "{}". */
 static bool scan(mesh_slice line, edge_json_error *error)
 {
     unsigned depth = 0;
@@ -222,7 +223,8 @@ static bool read_fields(reader *r, json_t *object, const ProtobufCMessageDescrip
     return true;
 }
 
-/* The first "_" of a field name is "." in JSON. Only members of the oneof match. */
+/* Looks up a JSON type name among the members of the oneof `body`. The "." in a type name stands for the first "_" of
+ * the member's name. */
 const ProtobufCFieldDescriptor *edge_json_find_body(const ProtobufCMessageDescriptor *desc, const char *type)
 {
     char name[32];
@@ -269,7 +271,7 @@ static bool read_frame(reader *r, json_t *root, const ProtobufCMessageDescriptor
     return true;
 }
 
-/* Sets *text to a copy in the arena, or to NULL if the key is absent. */
+/* Reads the optional string field `key`. Sets *text to a copy in the arena, or to NULL if the field is absent. */
 static bool read_as(reader *r, const json_t *root, const char *key, const char **text)
 {
     const json_t *value = json_object_get(root, key);

@@ -79,7 +79,7 @@ static void put_object(const ProtobufCMessage *message, mesh_buf *out)
     if (out->size == start) {
         mesh_buf_put(out, "{", 1);
     } else {
-        out->data[start] = '{'; /* replaces the first comma */
+        out->data[start] = '{'; /* each field is written with a leading comma; turn the first comma into the brace */
     }
     mesh_buf_put(out, "}", 1);
 }

@@ -12,7 +12,7 @@ typedef enum edge_close {
     EDGE_CLOSE_MALFORMED = 4000,     /* a binary message in the JSON subprotocol, or invalid UTF-8 */
     EDGE_CLOSE_REPLACED = 4001,      /* the same device opened a newer session */
     EDGE_CLOSE_HELLO_TIMEOUT = 4100, /* no hello within EDGE_HELLO_MS */
-    EDGE_CLOSE_SILENT = 4101,        /* nothing was received for edge_session_silence */
+    EDGE_CLOSE_SILENT = 4101,        /* the client sent nothing for the time given by edge_session_silence */
     EDGE_CLOSE_SLOW = 4102,          /* the send queue overflowed, or made no progress for two heartbeats */
     EDGE_CLOSE_FLOOD = 4103,         /* the client kept exceeding the rate limit; see EDGE_LIMITED_MAX */
     EDGE_CLOSE_DRAINING = 4200,      /* this edge is shutting down */

@@ -5,7 +5,7 @@
 #include "mesh/clock.h"
 #include "mesh/stats.h"
 
-#define EDGE_METRIC_BOUNDS 10 /* buckets of the response time histogram */
+#define EDGE_METRIC_BOUNDS 10 /* number of buckets in the response time histogram */
 
 typedef enum edge_metrics {
     EDGE_METRIC_SESSIONS,

@@ -4,7 +4,8 @@
 
 #include "mesh/file.h"
 
-/* Returns the name that the line defines, NUL-terminated in place, or NULL if it defines none. */
+/* Parses one line of tzdata.zi. Returns the zone name or alias that it defines, NUL-terminated in place, or NULL if it
+ * defines neither. */
 static char *name_in(char *line)
 {
     if (line[0] == 'Z' && line[1] == ' ') {

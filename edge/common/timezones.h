@@ -5,7 +5,7 @@
 #include "mesh/table.h"
 
 #define EDGE_TIMEZONES_FILE "/usr/share/zoneinfo/tzdata.zi"
-#define EDGE_TIMEZONES_FILE_MAX (1u << 20) /* bytes; the file has about 110,000 */
+#define EDGE_TIMEZONES_FILE_MAX (1u << 20) /* maximum file size in bytes; the actual file has about 110,000 */
 
 typedef struct edge_timezones {
     mesh_buf text;

@@ -12,9 +12,10 @@ bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst
                            uint32_t *after_ms)
 {
     assert(rate > 0 && burst > 0);
-    /* Time can step back: the turn's timestamp may be earlier than that of input that was already handled. */
+    /* `now` can be earlier than the last update, because a turn's timestamp may precede that of input that was already
+     * handled. Never move the bucket's time backwards. */
     now = now > limit->at ? now : limit->at;
-    /* `rate` requests per second equals `rate` thousandths per millisecond. */
+    /* The level is in thousandths of a request, so `rate` requests per second add `rate` to it every millisecond. */
     int64_t full = burst * 1000;
     mesh_ms passed = now - limit->at;
     limit->level = passed >= 2 * full / rate + 1 ? full : limit->level + passed * rate;

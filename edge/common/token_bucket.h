@@ -11,13 +11,14 @@
 #define EDGE_TOKEN_BUCKET_ACK 100      /* cost of an ack; low because a busy device acks often */
 
 typedef struct edge_token_bucket {
-    int64_t level; /* remaining balance; can be negative */
+    int64_t level; /* balance in thousandths of a request; can be negative */
     mesh_ms at;    /* when level was last updated */
 } edge_token_bucket;
 
 void edge_token_bucket_init(edge_token_bucket *limit, int64_t burst, mesh_ms now); /* starts full */
-/* Refills the bucket at `rate` requests per second, up to `burst`, and returns whether it covers `cost`. A full bucket
- * covers any cost. On false, *after_ms (at least 1) is the time until it does. */
+/* Refills the bucket at `rate` requests per second, up to `burst`, and returns true if the balance is enough for
+ * `cost`. A full bucket is enough for any cost. Otherwise sets *after_ms to the time until the balance will be enough,
+ * at least 1. */
 bool edge_token_bucket_has(edge_token_bucket *limit, int64_t rate, int64_t burst, int64_t cost, mesh_ms now,
                            uint32_t *after_ms);
 /* Deducts cost even if the balance is too low. The balance never falls below -burst requests. */

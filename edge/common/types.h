@@ -10,23 +10,23 @@
 /* Maximum size of one WebSocket message before hello. It is small because the client is unauthenticated; a token has at
  * most 4 KiB. */
 #define EDGE_HELLO_FRAME_MAX (8u * 1024)
-#define EDGE_FRAMES_PER_MESSAGE 256 /* frames in one WebSocket message */
+#define EDGE_FRAMES_PER_MESSAGE 256 /* maximum frames in one WebSocket message */
 /* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries and reads them from the store again
  * once half of the queue is written. Responses may fill the queue up to EDGE_SENDQ_HARD_MAX. */
 #define EDGE_SENDQ_MAX (1024u * 1024)
 #define EDGE_HELLO_MS 10000      /* time for a new client to send hello */
 #define EDGE_REQUESTS_MAX 128    /* maximum requests in flight per session; further ones get FAULT_BUSY */
-#define EDGE_ATTACH_PER_TURN 256 /* limits the rate of re-attaches after a ring change */
+#define EDGE_ATTACH_PER_TURN 256 /* maximum attaches per turn, to spread the load after a ring change */
 #define EDGE_DRAIN_EACH_MS 250   /* longest interval between two `reconnect` events while draining */
-#define EDGE_PAGE_MAX 200        /* items in one page of a list */
-#define EDGE_CHATS_MAX 100       /* chats in one page of `chats` */
-#define EDGE_IMPORT_MAX 200      /* messages in one `chat.import` request */
-#define EDGE_REASON_MAX 500      /* code points in the reason of a `report` request */
+#define EDGE_PAGE_MAX 200        /* maximum items in one page of a list */
+#define EDGE_CHATS_MAX 100       /* maximum chats in one page of `chats` */
+#define EDGE_IMPORT_MAX 200      /* maximum messages in one `chat.import` request */
+#define EDGE_REASON_MAX 500      /* maximum code points in the reason of a `report` request */
 /* Maximum total size of the requests that wait for a token revocation check. Further requests get FAULT_BUSY. */
 #define EDGE_REVOCATION_CHECK_HELD_MAX (64u * 1024 * 1024)
 
 typedef enum edge_codec_kind { EDGE_JSON, EDGE_PROTOBUF } edge_codec_kind;
-typedef uint64_t edge_session_id; /* random, so also unique across restarts */
+typedef uint64_t edge_session_id; /* random, so IDs are not reused after a restart */
 
 typedef struct edge_core edge_core; /* defined in edge/session/core_state.h */
 

@@ -70,7 +70,7 @@ void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh
     }
     edge_http_session_await(core, s, 0);
     if (s->web->long_poll && s->state != EDGE_HELLO) {
-        s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* keep the session, as if the response had been lost */
+        s->web->until = now.mono + EDGE_LONG_POLL_GAP_MS; /* keep the session for the client's next poll */
         edge_session_schedule(core, s);
     } else {
         edge_core_closed(core, s->id, now, out);
@@ -166,7 +166,8 @@ static void take_by_key(const mesh_turn *turn, edge_core *core, edge_session *s,
 {
     edge_json_as as = { NULL, NULL };
     const edge_api_key *key = edge_api_key_request_key(turn, core, s);
-    if (key != NULL && !call->get && call->query.size > 0) { /* an `as` in the query would be silently ignored */
+    /* POST ignores the query, so a misplaced `as` would silently act as the wrong user */
+    if (key != NULL && !call->get && call->query.size > 0) {
         edge_session_error(turn, core, s, 0, FAULT_INVALID,
                            "A POST request must have its fields in the body, not in the URL.");
         return;
@@ -187,7 +188,7 @@ static bool is_name(const edge_api_request *call, const char *name)
     return call->name.size == strlen(name) && memcmp(call->name.data, name, call->name.size) == 0;
 }
 
-/* Handles the request if it needs no token. Returns false if it needs one. */
+/* Handles the request and returns true if its type needs no token. Otherwise returns false. */
 static bool take_public(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call)
 {
     if (!edge_request_types_is_public(call->name, call->get)) {
@@ -273,7 +274,7 @@ static void repeat_response(edge_session *s, edge_reply *reply)
     mesh_buf_put(&reply->body, s->web->last_response.data, s->web->last_response.size);
 }
 
-/* Moves the queued events of s into the response to its open request. */
+/* Builds the response to the open HTTP request of s from the events in its send queue. */
 static void answer(const mesh_turn *turn, edge_core *core, edge_session *s, edge_reply *reply)
 {
     edge_http_session *web = s->web;

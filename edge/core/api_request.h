@@ -14,12 +14,12 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-/* Returns whether the token or API key is valid. Only then may the body exceed EDGE_HELLO_FRAME_MAX. `address` is the
- * client address, as in edge_api_request. */
+/* Returns true if the token or API key is valid. Only an authenticated request may have a body larger than
+ * EDGE_HELLO_FRAME_MAX. `address` is the client address, as in edge_api_request. */
 bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_t address, mesh_time now);
 /* Handles a request. Returns MESH_FULL if the edge accepts no more sessions; the request then gets no response. */
 MESH_MUST mesh_err edge_api_request_take(edge_core *core, const edge_api_request *call, mesh_time now, mesh_out *out);
-/* Gets the next response. Call this in every turn until it returns false. */
+/* Stores the next HTTP response that is ready in *reply. Call this in every turn until it returns false. */
 bool edge_api_request_next(edge_core *core, mesh_time now, mesh_out *out, edge_reply *reply);
 /* Reports that the connection of a request has closed. */
 void edge_api_request_gone(edge_core *core, uint64_t caller, mesh_time now, mesh_out *out);

@@ -1,5 +1,5 @@
-/* Creates and configures the edge core, and implements its entry points for client connections. core_mesh.c has those
- * for mesh messages and timers. edge/session/core_state.h shows the path of a request. */
+/* Creates and configures the edge core, and implements its entry points for client connections. The entry points for
+ * mesh messages and timers are in core_mesh.c. edge/session/core_state.h shows the path of a request. */
 #include "edge/core/core.h"
 
 #include <assert.h>
@@ -31,7 +31,8 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-/* `out` is NULL for the entry points that send nothing to the mesh: those that reject input or start draining. */
+/* Builds the context for one call into the core. `out` is NULL if the call sends nothing to the mesh, as when rejecting
+ * input or starting to drain. */
 static mesh_turn turn_of(const edge_core *core, mesh_time now, mesh_out *out)
 {
     return (mesh_turn){ now, out, core->arena };

@@ -42,8 +42,8 @@ void edge_core_set_keys(edge_core *core, edge_jwt_keys **keys_p);
 void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys);
 
 /* ---- client connections ---- */
-/* Creates the session for a new WebSocket. token is from the second subprotocol entry, or NULL. Returns MESH_FULL if
- * the edge is full or draining. */
+/* Creates the session for a new WebSocket. `token` is the token that the client sent as its second
+ * Sec-WebSocket-Protocol entry, or NULL. Returns MESH_FULL if the edge is full or draining. */
 MESH_MUST mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
                                   edge_session_id *session_p);
 /* Sets the client address of the session; see edge_conn_limit_key. */
@@ -58,9 +58,9 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
 void edge_core_closed(edge_core *core, edge_session_id session, mesh_time now, mesh_out *out);
 /* Records that the client was alive at time `at`, which may be in the past. Any received byte counts. */
 void edge_core_pong(edge_core *core, edge_session_id session, mesh_time at);
-/* Returns true if a session from edge_core_next_ready needs a liveness check, because it has been silent for a
- * heartbeat interval. Each check is reported once. The I/O layer should then look for recent traffic or ping the
- * client. */
+/* Returns true if the session has been silent for a heartbeat interval and needs a liveness check. Returns true only
+ * once per check. Call this for each session from edge_core_next_ready; on true, the I/O layer should look for recent
+ * traffic on the socket or ping the client. */
 bool edge_core_take_silent(edge_core *core, edge_session_id session);
 
 /* Gets the next session, round robin, that has data to write or must be closed. Returns false if there is none. After

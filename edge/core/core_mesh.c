@@ -1,5 +1,5 @@
-/* Entry points of the edge core for messages from routers, link state changes and timers. core.c has those for client
- * connections. */
+/* Entry points of the edge core for messages from routers, link state changes and timers. The entry points for client
+ * connections are in core.c. */
 #include <inttypes.h>
 
 #include "edge/common/metrics.h"
@@ -27,7 +27,7 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
         return;
     }
     if (mesh_ring_set(core->ring, ring) != MESH_OK) {
-        return; /* every router sends each ring, so most are duplicates */
+        return; /* usually a duplicate: every router announces each new ring */
     }
     mesh_stats_set(core->stats, EDGE_METRIC_EPOCH, mesh_ring_epoch(core->ring));
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {

@@ -81,7 +81,7 @@ void edge_dispatch_held(const mesh_turn *turn, edge_core *core, edge_session *s)
     mesh_slice rest = mesh_buf_slice(&held), frame;
     uint64_t id;
     while (s->state != EDGE_CLOSED && edge_auth_gate_next(&rest, &id, &frame)) {
-        if (s->gate != NULL) { /* a held `refresh` has closed the gate again */
+        if (s->gate != NULL) { /* a `refresh` among the held requests started another token check */
             edge_auth_gate_hold(turn, core, s, id, frame);
         } else {
             dispatch_frame(turn, core, s, frame);

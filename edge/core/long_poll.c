@@ -38,7 +38,7 @@ void edge_long_poll_mark_response(const mesh_turn *turn, edge_core *core, edge_s
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_POLLED;
     event.polled = &polled;
-    if (!web->sse) { /* server-sent events carry the same data in their event ID */
+    if (!web->sse) { /* server-sent events need no `polled` event, because their event ID has the same data */
         edge_session_put(turn, core, s, &event);
     }
     web->cursors[web->n_responses & 1] = (edge_poll_cursor){ s->has_cursor, s->era, s->forwarded, s->state_seq };
@@ -51,7 +51,8 @@ static bool is_events(const edge_api_request *call)
     return call->get;
 }
 
-/* Whether hello acknowledges the last response or the one before it, with a cursor that matches that response. */
+/* Returns true if the poll's `hello` acknowledges one of the session's last two responses, and its inbox cursor is the
+ * one that the client had after that response. */
 static bool is_next(const edge_session *s, const Client__Hello *hello)
 {
     const edge_http_session *web = s->web;
@@ -70,7 +71,8 @@ static bool is_next(const edge_session *s, const Client__Hello *hello)
            ((s->features & EDGE_FEATURE_STATE) == 0 || cursor->state_seq == had->state_seq);
 }
 
-/* Returns the session that this poll resumes, or NULL if it is not on this edge or the client has missed events. */
+/* Returns the session that this poll resumes, or NULL if that session is not on this edge or the client has missed
+ * events. */
 static edge_session *find_last(const mesh_turn *turn, edge_core *core, const Client__Hello *hello,
                                const edge_api_request *call)
 {
@@ -114,7 +116,7 @@ static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, cons
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
-    s->web->attempt = hello->attempt; /* s->attempt is unchanged: routers identify the session by it */
+    s->web->attempt = hello->attempt; /* do not update s->attempt, which routers use to identify the session */
     s->web->resend = hello->last->answer != s->web->n_responses;
     if (!s->web->resend) {
         mesh_buf_fini(&s->web->last_response);

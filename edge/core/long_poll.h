@@ -27,7 +27,8 @@
 #define EDGE_LONG_POLL_WAIT_MS 25000 /* an idle poll gets an empty response after this time */
 #define EDGE_LONG_POLL_GAP_MS 10000  /* the session ends after this time without a poll */
 
-/* Called at s->web->until. If a poll with an accepted token is open, ends that poll. Otherwise ends the session. */
+/* Handles the long-polling deadline s->web->until. If a poll is waiting and its token was accepted, responds to that
+ * poll. Otherwise closes the session. */
 void edge_long_poll_due(const mesh_turn *turn, edge_core *core, edge_session *s);
 MESH_MUST mesh_err edge_long_poll_take(const mesh_turn *turn, edge_core *core, const edge_api_request *call);
 MESH_MUST mesh_err edge_long_poll_take_events(const mesh_turn *turn, edge_core *core, const edge_api_request *call);

@@ -200,7 +200,7 @@ static void put_fault(const edge_ctx *ctx, const Mesh__Fault *fault)
     }
 }
 
-/* Responds with `done` to a successful revocation, and reports that the user was never registered. */
+/* Responds to a successful revocation for a user who was never registered: sends `done` with never_came set. */
 static void put_unregistered_done(const edge_ctx *ctx)
 {
     Client__Done done = CLIENT__DONE__INIT;
@@ -272,7 +272,8 @@ static void complete(const mesh_turn *turn, edge_core *core, edge_request *r, co
 {
     const edge_ctx ctx = { turn, core, r->session, r->client_id };
     const bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
-    edge_request done = *r; /* r is freed first, because the callback may send further requests or close the session */
+    /* work on a copy and free r first, because the callback may send requests or close the session */
+    edge_request done = *r;
     r->saved = (mesh_buf){ 0 };
     if (!fault || (msg->fault->code != FAULT_BUSY && msg->fault->code != FAULT_UNAVAILABLE)) {
         edge_pending_served(turn, core, r);
@@ -308,7 +309,8 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    const bool was_unsent = r->unsent; /* if true, msg holds the source message that r forwards */
+    /* if true, r is a forward that is not sent yet, and msg holds its source message */
+    const bool was_unsent = r->unsent;
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->answer)) ||
         (attach && !fault && msg->attached->session != s->id)) {
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
@@ -350,8 +352,9 @@ void edge_response_expire(const mesh_turn *turn, edge_core *core)
 
 void edge_response_lost(const mesh_turn *turn, edge_core *core, mesh_peer peer)
 {
-    /* Sending an error can close a session, which removes its other requests from this list. So remove all lost
-     * requests first, and respond afterwards. */
+    /* Sending an error can close a session, which would remove that session's other requests from the pending list
+     * while we iterate over it. So first remove all requests that were lost with the router, and then send the
+     * errors. */
     struct lost {
         edge_session *session;
         uint64_t id;
@@ -378,7 +381,7 @@ void edge_response_marked(edge_core *core, const edge_media_named *named, mesh_t
     const mesh_turn turn = { now, out, core->arena };
     edge_request *r = edge_pending_find(core, named->corr);
     if (r != NULL && r->n_unmarked > 0 &&
-        --r->n_unmarked == 0) { /* otherwise the request has ended or has more files to mark */
+        --r->n_unmarked == 0) { /* the request is still pending, and its last attachment is now marked */
         mesh_arena_reset(core->arena);
         edge_pending_release(&turn, core, r->session);
     }

@@ -5,7 +5,7 @@
 #include "edge/core/core.h"
 #include "mesh/msg/turn.h"
 
-#define EDGE_LINGER_MS 1000 /* delay from `reconnect` to close, for responses in flight */
+#define EDGE_LINGER_MS 1000 /* time between sending `reconnect` and closing, so that pending responses can arrive */
 #define EDGE_DRAIN_JITTER_MS 1000
 
 void edge_session_timeout_turn(const mesh_turn *turn, edge_core *core);

@@ -9,8 +9,8 @@
 #include "edge/session/http_types.h"
 #include "edge/session/session.h"
 
-#define EDGE_SSE_ID_MAX 120  /* a longer Last-Event-ID is ignored */
-#define EDGE_SSE_RETRY_MS 10 /* reconnect delay sent to clients; their default is several seconds */
+#define EDGE_SSE_ID_MAX 120  /* maximum length of Last-Event-ID; a longer value is ignored */
+#define EDGE_SSE_RETRY_MS 10 /* reconnect delay sent to SSE clients, which otherwise wait several seconds */
 
 /* Appends the `hello` frame that is equivalent to this request. */
 void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out);

@@ -15,8 +15,8 @@
 bool edge_app_user_needs_claim(const edge_core *core, const char *user);
 /* Whether a verified token or one-time code with these claims may act as `user`. */
 bool edge_app_user_allows(const edge_core *core, const char *user, const edge_jwt_claims *claims);
-/* Call this before `next` replaces the API keys. It expires the sessions of users that `next` reserves for the first
- * time, so that their tokens are verified again. */
+/* Call this before the key set `next` replaces the current API keys. If `next` reserves a user ID that was not reserved
+ * before, that user's sessions expire, so that their tokens are verified again. */
 void edge_app_user_expire_sessions(edge_core *core, const edge_api_keys *next);
 
 #endif

@@ -59,7 +59,7 @@ static void report(const mesh_turn *turn, edge_core *core)
         Mesh__EdgeState state = MESH__EDGE_STATE__INIT;
         state.used = self.used;
         state.closed = self.closed;
-        state.ask = i == core->self % n; /* spread the queries over the routers */
+        state.ask = i == core->self % n; /* each edge asks a different router for the other edges' load */
         MESH_MSG(msg, EDGE_STATE, edge_state, &state);
         mesh_out_put(turn->out, routers[i], &msg);
     }
@@ -82,7 +82,7 @@ void edge_discovery_take(const mesh_turn *turn, edge_core *core, const Mesh__Edg
     for (size_t i = 0; i < states->n_edges && core->discovery->by_peer != NULL; i++) {
         const Mesh__EdgeState *state = states->edges[i];
         mesh_peer peer = mesh_conf_find(core->conf, state->node);
-        if (peer != MESH_NO_PEER) { /* the node is unknown if the routers have a newer configuration */
+        if (peer != MESH_NO_PEER) { /* skip unknown nodes; the routers may have a newer configuration */
             core->discovery->by_peer[peer] =
                 (edge_discovery_load){ .used = state->used, .closed = state->closed, .heard_at = turn->now.mono };
         }
@@ -102,7 +102,7 @@ static int compare(const void *a, const void *b)
     return (one->rank > other->rank) - (one->rank < other->rank);
 }
 
-/* Fills `to` with the edges that accept clients, best first, and returns how many to list. */
+/* Fills `to` with the edges that accept clients, best first. Returns how many of them the response should list. */
 static size_t choose(edge_core *core, mesh_time now, const char *region, choice *to)
 {
     size_t n = 0;
@@ -122,7 +122,7 @@ static size_t choose(edge_core *core, mesh_time now, const char *region, choice 
     return mesh_min(n, EDGE_DISCOVERY_MAX);
 }
 
-/* The client may be unauthenticated. */
+/* Handles `connect`: responds with the edges that the client should connect to. Needs no authentication. */
 void edge_discovery_ask(const edge_ctx *ctx, const Client__Connect *request)
 {
     static char asked[] = "/";

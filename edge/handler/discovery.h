@@ -9,8 +9,8 @@
 #include "edge/session/ctx.h"
 
 #define EDGE_DISCOVERY_MS 5000
-#define EDGE_DISCOVERY_OLD_MS 20000 /* an edge without a report for this long is not listed */
-#define EDGE_DISCOVERY_MAX 8        /* edges in one response */
+#define EDGE_DISCOVERY_OLD_MS 20000 /* maximum age of a load report; edges with an older report are not listed */
+#define EDGE_DISCOVERY_MAX 8        /* maximum edges in one `connect` response */
 #define EDGE_DISCOVERY_NEAR 100     /* jitter added to the load, in thousandths, to spread clients over edges */
 
 typedef struct edge_discovery_load { /* last reported state of an edge */
@@ -19,8 +19,8 @@ typedef struct edge_discovery_load { /* last reported state of an edge */
     mesh_ms heard_at;
 } edge_discovery_load;
 
-typedef struct edge_discovery {   /* one per core */
-    edge_discovery_load *by_peer; /* NULL if no URL is configured */
+typedef struct edge_discovery {   /* discovery state; one instance per edge core */
+    edge_discovery_load *by_peer; /* load of each edge, by peer number; NULL if no edge has a public URL */
     mesh_ms report_at;
 } edge_discovery;
 

@@ -4,8 +4,8 @@
 
 #include "edge/session/ctx.h"
 
-/* Qualifies, sorts and deduplicates IDs, so that a retried request has the same encoding. Omits the ID `without`,
- * unless it is NULL. Returns false if an ID is invalid. */
+/* Prefixes the user IDs with the tenant, sorts them and removes duplicates, so that a retried request has the same
+ * encoding. Omits the ID `without`, unless that is NULL. Returns false if an ID is invalid. */
 bool edge_handle_qualify_all(const edge_ctx *ctx, char *const *ids, size_t n, const char *without, char ***out,
                              size_t *n_out);
 /* Completes and sends a chat edit. The caller has set to->op and the fields of that operation. Returns the pending

@@ -244,8 +244,8 @@ const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *c
 
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg)
 {
-    /* Send the forward even if its source is unreadable, because it may be a retry of a forward that is already stored
-     * (router/forward.c). */
+    /* Send the forward even if its source message is missing or no longer readable. The request may be a retry of a
+     * forward that is already stored, and must then succeed (router/forward.c). */
     bool is_absent = msg->body_case == MESH__MSG__BODY_FAULT &&
                      (msg->fault->code == FAULT_NOT_FOUND || msg->fault->code == FAULT_DENIED);
     if (msg->body_case != MESH__MSG__BODY_PAGE && !is_absent) {
@@ -264,7 +264,7 @@ bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core,
     return true;
 }
 
-/* Moves the first element of the queue to `to`. Returns false if the queue is empty. */
+/* Removes the first element, of `size` bytes, from `list` and copies it to `to`. Returns false if `list` is empty. */
 static bool shift(mesh_buf *list, void *to, size_t size)
 {
     if (list->size == 0) {

@@ -23,9 +23,9 @@
  * or the error message for the client. */
 const char *edge_handle_media_validate(const mesh_turn *turn, const edge_core *core, const char *user, const char *chat,
                                        const Client__Send *send);
-/* Handles msg, which holds the source message that r forwards, and queues that message's attachments to be marked as in
- * use. Sets r->peer to the router for r, or to MESH_NO_PEER if that router is down. Returns false if the source could
- * not be read; r then fails too. */
+/* Continues the pending forward r once its source message has been read; msg is the store's response. Queues the
+ * source's attachments to be marked as in use. Sets r->peer to the router that r will be sent to, or to MESH_NO_PEER if
+ * that router is down. Returns false if the read failed, in which case the forward fails too. */
 bool edge_handle_media_on_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, const Mesh__Msg *msg);
 
 /* ---- for the I/O layer ---- */

@@ -219,7 +219,7 @@ void edge_handle_members(const edge_ctx *ctx, const Client__Members *members)
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_MEMBER_LIST);
 }
 
-/* Updates the name of the session. saved is the new name, NUL-terminated. */
+/* Updates the session's display name once the store has saved it. `saved` is the new name, NUL-terminated. */
 static bool on_profile_stored(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     if (response->body_case == MESH__MSG__BODY_FAULT) {
@@ -228,7 +228,7 @@ static bool on_profile_stored(const edge_ctx *ctx, const Mesh__Msg *response, me
     free(ctx->session->name);
     ctx->session->name = mesh_strdup((const char *)saved.data);
     edge_token_cache_rename(ctx->core, ctx->session);
-    return false; /* the client gets the usual `done` */
+    return false; /* let the default response handling send `done` */
 }
 
 void edge_handle_profile(const edge_ctx *ctx, const Client__Profile *profile)

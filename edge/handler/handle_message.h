@@ -6,12 +6,12 @@
 #include "mesh/fault.h"
 
 #define EDGE_PAGE_DEFAULT 50                /* page size for chats and messages if `limit` is 0 */
-#define EDGE_MESSAGE_TS_MIN_MS 100000000000 /* March 1973; a smaller ts_ms was given in seconds by mistake */
+#define EDGE_MESSAGE_TS_MIN_MS 100000000000 /* minimum ts_ms (March 1973); a smaller value is probably in seconds */
 #define EDGE_MESSAGE_TS_SKEW_MS 5000        /* clock skew allowed for ts_ms; the store makes the exact check */
 
-/* Validates `send` and copies its content to `to`. The caller has set to->user and to->chat; a NULL chat means that the
- * client's ID was invalid. Returns NULL on success. Otherwise sets *fault and returns the error message, which is empty
- * for the fault's default. */
+/* Validates `send` and copies its content to `to`. The caller sets to->user and to->chat first; to->chat is NULL if the
+ * client's chat ID was invalid. Returns NULL on success. Otherwise sets *fault and returns the error message, or "" to
+ * use the fault's default message. */
 const char *edge_handle_message(const edge_ctx *ctx, const Client__Send *send, Mesh__Send *to, mesh_fault *fault);
 
 #endif

@@ -1,5 +1,5 @@
 /* Handlers for push notifications: `device.push` registers or unregisters a device, and `pushes` lists the delivery
- * results. A registration that could never work is rejected here, which leaves the previous one in place. */
+ * results. A registration that could never work is rejected here, and the device keeps its previous registration. */
 #include "edge/handler/handle_push.h"
 
 #include <assert.h>

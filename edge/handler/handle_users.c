@@ -45,7 +45,8 @@ void edge_handle_blocks(const edge_ctx *ctx, const Client__Blocks *blocks)
     edge_upstream(ctx, &msg, ctx->session->user, MESH__MSG__BODY_BLOCK_LIST);
 }
 
-/* The store responds with the entry that it wrote, but the client gets only `done`. */
+/* Handles the store's response to declining a message request. The store returns the chat entry that it wrote, but the
+ * client gets only `done`. */
 static bool on_declined(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     (void)saved;
@@ -56,8 +57,8 @@ static bool on_declined(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
     return true;
 }
 
-/* Accepts or declines a message request. The user's store records an acceptance. Declining means leaving the chat, so
- * it goes to the chat's store. */
+/* Accepts or declines a message request. Accepting is sent to the user's store. Declining means leaving the chat, so it
+ * is sent to the chat's store. */
 void edge_handle_chat_answer(const edge_ctx *ctx, const Client__ChatAnswer *answer)
 {
     static char declined[] = "declined";
@@ -172,7 +173,7 @@ static bool on_card_quota_charged(const edge_ctx *ctx, const Mesh__Msg *response
 void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 {
     const char *user = edge_upstream_qualify(ctx, card->user);
-    /* only then does a lookup reveal whether a user exists */
+    /* a lookup reveals whether a user exists only if cluster.users requires registration */
     bool tells = mesh_conf_int(ctx->core->conf, "cluster.users") != 0;
     if (user == NULL) {
         edge_upstream_invalid(ctx, "user: must be a valid ID");
@@ -188,8 +189,8 @@ void edge_handle_card(const edge_ctx *ctx, const Client__Card *card)
 
 static edge_on_response on_cards_read;
 
-/* Queries one shard for profiles. all->rest lists the users that have not been queried yet. The query goes to the shard
- * of the first user, and covers all listed users on that shard. */
+/* Queries the next shard for profiles. all->rest lists the users that have not been queried yet. The query goes to the
+ * shard of the first user in that list, and covers every user in the list who is on the same shard. */
 static void ask_shard(const edge_ctx *ctx, const Mesh__Cards *all)
 {
     uint32_t shard = mesh_ring_shard_of(ctx->core->ring, all->rest[0]);

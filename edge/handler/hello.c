@@ -72,7 +72,8 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     return refusal->fault;
 }
 
-/* Copies the token's permissions, and the claims by which the store finds a revocation. */
+/* Copies the token's permissions into the session, along with the iat and jti claims, which the store uses to check for
+ * a revocation. */
 static void set_claims(edge_session *s, const login *in)
 {
     s->rights = in->claims.rights;
@@ -90,8 +91,8 @@ static bool is_same_token(const edge_session *s, const login *in)
     return s->issued_ms == in->claims.issued_ms && strcmp(s->jti != NULL ? s->jti : "", in->claims.jti) == 0;
 }
 
-/* Switches s to this token. If the store has not accepted the token yet, the session's requests are held until it does.
- * refresh_id is the `refresh` request to respond to at that point, or 0 for none. */
+/* Switches s to the token `in`. Until the store has confirmed that the token is not revoked, the session's requests are
+ * held. refresh_id is the ID of the `refresh` request to respond to after that confirmation, or 0 for none. */
 static void use_token(const mesh_turn *turn, edge_core *core, edge_session *s, const login *in, uint64_t refresh_id)
 {
     bool same = s->state != EDGE_HELLO && is_same_token(s, in);
@@ -208,7 +209,7 @@ bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_s
     s->features = EDGE_FEATURES_ALL;
     set_claims(s, &in);
     s->web->token_ends_ms = in.claims.exp_ms;
-    s->token_until = MESH_NEVER; /* the session ends with the response */
+    s->token_until = MESH_NEVER; /* no expiry is needed: the session lasts for only one request */
     edge_session_move(s, EDGE_SINGLE_REQUEST);
     edge_session_schedule(core, s);
     return true;

@@ -6,14 +6,14 @@
 
 /* Limits of `hello`. Exceeding one causes FAULT_INVALID. */
 #define EDGE_HELLO_FEATURES_MAX 32
-#define EDGE_HELLO_WORD_MAX 64 /* bytes in a feature name or the client name */
+#define EDGE_HELLO_WORD_MAX 64 /* maximum bytes in a feature name or the client name */
 
 /* Authenticates a single HTTP request by its token, and moves s from EDGE_HELLO to EDGE_SINGLE_REQUEST. On failure,
  * responds with an error and returns false. */
 bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_session *s);
-/* Continues the long-polling session s with the token of its next poll. Returns false if the token is invalid, belongs
- * to another user, or differs from one that is still being checked. If the token is new, the poll gets no response
- * until the store has accepted it. */
+/* Continues the long-polling session s with the token of its next poll. Returns false if the token is invalid or
+ * belongs to another user, or if a different token of s is still being checked for revocation. A poll with a new token
+ * gets no response until the store has accepted that token. */
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token);
 
 #endif

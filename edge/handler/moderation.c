@@ -26,10 +26,10 @@ struct edge_held_message {
     mesh_ms deadline; /* when the wait for the verdict times out */
     bool called;      /* the message has been passed to the I/O layer */
     edge_verdict_kind kind;
-    char *text;                                /* see edge_verdict */
-    TAILQ_ENTRY(edge_held_message) of_session; /* always linked */
-    TAILQ_ENTRY(edge_held_message) asked;      /* linked while there is no verdict */
-    TAILQ_ENTRY(edge_held_message) call;       /* linked until passed to the I/O layer */
+    char *text;                                /* the text of the verdict; see edge_verdict */
+    TAILQ_ENTRY(edge_held_message) of_session; /* link in the session's list of held messages */
+    TAILQ_ENTRY(edge_held_message) asked;      /* link in the list of messages that have no verdict yet */
+    TAILQ_ENTRY(edge_held_message) call;       /* link in the list of messages not yet passed to the I/O layer */
 };
 
 void edge_moderation_init(edge_core *core)
@@ -89,7 +89,8 @@ static bool is_paused(const edge_moderation *b, mesh_ms now)
     return b->failures >= EDGE_MODERATION_FAILURES && now < b->paused_until;
 }
 
-/* Whether the webhook may be called. After the backoff delay, a single message probes whether it has recovered. */
+/* Returns true if the circuit breaker allows a call to the webhook. Once the breaker has opened and the backoff delay
+ * has passed, one call at a time is allowed, to test whether the webhook has recovered. */
 static bool may_ask(const edge_moderation *b, mesh_ms now)
 {
     return b->failures < EDGE_MODERATION_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->asked));
@@ -113,7 +114,7 @@ static void fail(edge_core *core, const char *why, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
     if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        return; /* calls that started before the backoff do not extend it when they fail */
+        return; /* too few failures, or a call from before the current backoff, which must not extend it */
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
         mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s", b->hook->name, why,
@@ -152,9 +153,9 @@ static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Sends a rejected request to the store as send_judged. The store only checks whether an earlier attempt was stored.
- * This therefore works for any request type, provided that `send` has the hash that the store computes for that
- * type. */
+/* Sends a request that the webhook rejected to the store, as send_judged. The store does not store it, but only checks
+ * by its hash whether an earlier attempt was stored. A Send can therefore stand in for any request type, provided that
+ * it has the hash that the store computes for that type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -187,7 +188,8 @@ static edge_request *refuse_chat(const edge_ctx *ctx, const Mesh__Msg *msg)
     return pass_refused(ctx, &send);
 }
 
-/* Sends msg with its text replaced by body, or as rejected if body is NULL. */
+/* Sends msg to the store with the webhook's verdict: with its text replaced by `body`, or marked as rejected if `body`
+ * is NULL. */
 static edge_request *pass_judged(const edge_ctx *ctx, const Mesh__Msg *msg, const char *body)
 {
     if (is_of_chat(msg)) {
@@ -428,8 +430,8 @@ void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_ver
     mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;
     settle(core, held, taken.kind, taken.text);
     if (unusable) {
-        /* A user can cause this error by forwarding a text that the webhook changes, so it must not open the circuit
-         * breaker. */
+        /* A user can provoke an unusable verdict, by forwarding a text that the webhook then tries to change. Report
+         * the error, but do not count it towards opening the circuit breaker. */
         report_error(core, taken.text, now);
     } else if (taken.kind == EDGE_VERDICT_NONE) {
         fail(core, taken.text, now);

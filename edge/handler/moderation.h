@@ -28,16 +28,16 @@
 #define EDGE_MODERATION_FAILURES 5
 #define EDGE_MODERATION_BACKOFF_MS 1000 /* first backoff delay; doubles with each failure */
 #define EDGE_MODERATION_BACKOFF_MAX_MS 30000
-#define EDGE_MODERATION_REASON 200    /* code points of the rejection reason shown to the client */
+#define EDGE_MODERATION_REASON 200    /* maximum code points of the rejection reason shown to the client */
 #define EDGE_MODERATION_ERROR_MAX 100 /* bytes kept of the last error message */
 
 typedef struct edge_held_message edge_held_message;
 TAILQ_HEAD(edge_held_message_list, edge_held_message);
 
-typedef struct edge_moderation {         /* one per core */
+typedef struct edge_moderation {         /* moderation state; one instance per edge core */
     const struct mesh_hook_conf *hook;   /* NULL if moderation is disabled */
     mesh_table *tickets;                 /* messages without a verdict, by ticket */
-    struct edge_held_message_list asked; /* the same messages, by deadline */
+    struct edge_held_message_list asked; /* messages without a verdict, ordered by deadline */
     struct edge_held_message_list calls; /* the messages not yet passed to the I/O layer */
     uint64_t last_ticket;
     size_t n, bytes;   /* number and size of held messages */
@@ -54,7 +54,7 @@ typedef enum edge_verdict_kind {
     EDGE_VERDICT_CHANGE,
     EDGE_VERDICT_REFUSE
 } edge_verdict_kind;
-typedef struct edge_verdict { /* text is borrowed during the call */
+typedef struct edge_verdict { /* the webhook's decision about one message; `text` is borrowed */
     edge_verdict_kind kind;
     const char *text; /* NONE: the error; CHANGE: the new text; REFUSE: the reason for the client. May be empty. */
 } edge_verdict;

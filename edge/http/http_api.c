@@ -54,7 +54,7 @@ static void submit_request(edge_http_conn *c, const edge_http_head *head, mesh_s
     set->bodies -= c->call->body.bytes.size; /* free the body now, because a long poll may wait a long time */
     edge_http_body_close(&c->call->body);
     mesh_buf kept = { 0 };
-    mesh_buf_put(&kept, rest.data, rest.size); /* rest may point into c->in */
+    mesh_buf_put(&kept, rest.data, rest.size); /* copy first: rest may point into c->in, which is cleared next */
     edge_http_conn_clear_input(c);
     c->in = kept;
     set->held += kept.size;
@@ -130,7 +130,7 @@ void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigne
     write_call_reply(c, &reply);
 }
 
-/* `head` points into head_bytes. `rest` holds the bytes received after the head. */
+/* Starts an API request. `head` points into head_bytes. `rest` holds the bytes received after the head. */
 void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_slice head_bytes, mesh_slice rest)
 {
     static const char continue_100[] = "HTTP/1.1 100 Continue\r\n\r\n";

@@ -16,9 +16,10 @@ typedef struct edge_http_body { /* must not be moved after edge_http_body_open *
     mesh_buf bytes; /* the decoded body received so far */
     size_t max;
     bool too_big;
-    uint64_t length;     /* Content-Length, or 0 if chunked */
-    const char *framing; /* during edge_http_body_consume: the first byte that has not been checked */
-    bool after_cr;       /* the last framing byte was a CR */
+    uint64_t length; /* Content-Length, or 0 if chunked */
+    /* the first input byte not yet checked for a bare CR or LF; valid during edge_http_body_consume */
+    const char *framing;
+    bool after_cr; /* the last framing byte was a CR */
 } edge_http_body;
 
 /* Starts reading a body of at most `max` bytes. `length` is the Content-Length, or 0 for chunked encoding. */

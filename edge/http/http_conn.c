@@ -15,7 +15,7 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 
-#define LINGER_READS 16 /* maximum reads per event, of 4 KiB each */
+#define LINGER_READS 16 /* maximum 4 KiB reads per socket event when discarding input before a close */
 
 static const mesh_stat_info STAT_INFOS[EDGE_HTTP_STATS] = {
     [EDGE_HTTP_STAT_CONNS] = { "parley_edge_callers",
@@ -51,7 +51,7 @@ static void free_handle(uv_handle_t *handle)
     free(handle->data);
 }
 
-/* Frees c. The caller takes over its descriptor and address. */
+/* Frees c without closing its socket. The caller becomes responsible for the descriptor and for c->address. */
 static void end(edge_http_conn *c)
 {
     edge_http_conns *set = c->set;
@@ -227,7 +227,7 @@ static void hand_over(edge_http_conn *c, const edge_http_head *head, mesh_slice 
     edge_codec_kind kind = head->kind;
     edge_conn_limit *address = c->address;
     int fd = c->fd;
-    end(c); /* must happen before adopt registers the descriptor with libuv again */
+    end(c); /* stop polling fd before adopt registers it with libuv again */
     mesh_stats_add(set->stats, EDGE_HTTP_STAT_UPGRADES, 1);
     set->conf.handler->adopt(set->conf.handler_arg, session, kind, fd, address, mesh_buf_slice(&request));
     mesh_buf_fini(&request);
@@ -245,7 +245,7 @@ static void hand_over_file(edge_http_conn *c, const edge_http_head *head, mesh_s
     mesh_buf_put(&request, bytes.data, bytes.size);
     edge_conn_limit *address = c->address;
     int fd = c->fd;
-    end(c); /* must happen before the handler registers the descriptor with libuv again */
+    end(c); /* stop polling fd before the file handler registers it with libuv again */
     set->conf.handler->file(set->conf.handler_arg, fd, address, mesh_buf_slice(&request));
     mesh_buf_fini(&request);
 }
@@ -302,7 +302,8 @@ static void read_proxy_header(edge_http_conn *c, mesh_slice bytes)
     c->expects_proxy_header = false;
     c->trusted = edge_conn_limit_trusted(c->address);
     mesh_buf rest = { 0 };
-    mesh_buf_put(&rest, bytes.data + size, bytes.size - size); /* bytes may point into c->in */
+    /* copy first: bytes may point into c->in, which is cleared next */
+    mesh_buf_put(&rest, bytes.data + size, bytes.size - size);
     edge_http_conn_clear_input(c);
     c->in = rest;
     c->set->held += rest.size;
@@ -313,8 +314,8 @@ static void read_proxy_header(edge_http_conn *c, mesh_slice bytes)
     }
 }
 
-/* Warns once about an untrusted proxy on the same host. Loopback addresses are exempt from per-address limits, so none
- * of that proxy's clients would be limited. */
+/* Warns once if a proxy on the same host is not configured as trusted. All of its clients then appear to have a
+ * loopback address, which is exempt from the per-address limits. */
 static void warn_of_proxy(edge_http_conn *c, const edge_http_head *head)
 {
     if (!c->set->warned && !c->trusted && head->n_forwarded_for > 0 && edge_conn_limit_loopback(c->address)) {
@@ -466,7 +467,7 @@ void edge_http_conns_add(edge_http_conns *set, int fd, edge_conn_limit *address,
     if (set->scan_at == MESH_NEVER) {
         set->scan_at = mesh_clock_now().mono + EDGE_HTTP_CONN_SCAN_MS;
     }
-    read_head(c); /* the head has often arrived already, which saves registering a watcher */
+    read_head(c); /* try reading now: if the head has already arrived, no poll watcher is needed */
 }
 
 void edge_http_conns_drain(edge_http_conns *set)

@@ -27,7 +27,8 @@
 #define EDGE_HTTP_CONN_HEAD_MS 10000
 #define EDGE_HTTP_CONN_BODY_MS 30000
 #define EDGE_HTTP_CONN_REPLY_MS 30000
-/* keep-alive timeout; longer than the usual 60 s of proxies, so that they close first */
+/* Keep-alive timeout. It exceeds the 60 s that proxies typically use, so that the proxy closes an idle connection
+ * first. */
 #define EDGE_HTTP_CONN_IDLE_MS 65000
 #define EDGE_HTTP_CONN_LINGER_MS 2000
 #define EDGE_HTTP_CONN_SCAN_MS 500                  /* interval between timeout checks */
@@ -38,7 +39,7 @@
 typedef struct edge_http_conns edge_http_conns;
 
 typedef struct edge_http_conn_handler {
-    /* Creates a session for a valid WebSocket upgrade. MESH_FULL results in a 503 response. */
+    /* Creates a session for a valid WebSocket upgrade. If it returns MESH_FULL, the client gets status 503. */
     mesh_err (*open)(void *arg, const edge_http_head *head, edge_session_id *session_p);
     /* Takes ownership of the session's socket. When the callee closes fd, it must release `address` to the listener.
      * `request` is a minimal handshake, followed by any data that the client sent after its handshake. It is valid
@@ -78,7 +79,8 @@ void edge_http_conns_destroy(edge_http_conns **conns_p);
  * /healthz with that status, or 429 to reject every request. */
 void edge_http_conns_add(edge_http_conns *conns, int fd, edge_conn_limit *address, unsigned refuse);
 void edge_http_conns_reply(edge_http_conns *conns, edge_reply *reply); /* takes ownership of reply->body */
-/* Treats every connection as if it had been added with refuse = 503. */
+/* Starts rejecting WebSocket upgrades, API requests, file transfers and /healthz with status 503, on all
+ * connections. */
 void edge_http_conns_drain(edge_http_conns *conns);
 mesh_ms edge_http_conns_tick(edge_http_conns *conns, mesh_ms now);
 void edge_http_conns_print_stats(edge_http_conns *conns, const char *node, mesh_buf *out);

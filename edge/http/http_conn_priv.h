@@ -59,7 +59,7 @@ struct edge_http_conns {
     edge_http_conn_conf conf;
     edge_http_conn *first;
     size_t count;
-    size_t held;   /* total size of all `in` buffers */
+    size_t held;   /* total size of the `in` buffers of all connections */
     size_t bodies; /* total size of all incomplete bodies */
     uint64_t last_caller;
     mesh_table *callers; /* caller ID -> connection that is waiting for the core */
