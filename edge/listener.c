@@ -36,7 +36,7 @@ struct edge_listener {
     edge_listener_conf conf;
     edge_http_conns *conns;
     edge_tls *tls;   /* NULL if TLS is disabled */
-    uv_poll_t *poll; /* allocated separately because it is closed after the listener is freed */
+    uv_poll_t *poll; /* allocated separately, because libuv closes it after the listener is freed */
     int fd;
     struct sockaddr_storage self; /* local address of fd */
     socklen_t self_size;
@@ -90,9 +90,9 @@ static accepted accept_one(edge_listener *l, unsigned refuse)
     return ACCEPT_ONE;
 }
 
-/* Stops listening, so that clients do not wait for an edge that is not accepting. New connections go to another edge on
- * the port, or the kernel refuses them. Up to `max_replies` connections in the backlog get a 503 response. The socket
- * stays bound, so no other program can take the port in the meantime. */
+/* Stops listening, so that clients do not wait for an edge that is not accepting. New connections then go to another
+ * edge that shares the port, or the kernel refuses them. Up to `max_replies` connections that are already in the
+ * backlog get a 503 response. The socket stays bound, so no other program can take the port in the meantime. */
 static void stop_listening(edge_listener *l, int max_replies)
 {
     for (int i = 0; i < max_replies && accept_one(l, 503) == ACCEPT_ONE; i++) {

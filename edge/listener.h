@@ -36,7 +36,8 @@ typedef struct edge_listener_conf {
  * binding is not permitted; those of edge_tls_new. */
 MESH_MUST mesh_err edge_listener_new(const edge_listener_conf *conf, const edge_http_conn_handler *handler, void *arg,
                                      edge_listener **listener_p);
-/* The caller must release all adopted sockets first. The libuv handles close in later loop iterations. */
+/* Destroys the listener. First call edge_listener_release for every socket that was handed off to a WebSocket or file
+ * transfer. The libuv handles close in later loop iterations. */
 void edge_listener_destroy(edge_listener **listener_p);
 
 int edge_listener_port(const edge_listener *listener);
@@ -45,7 +46,8 @@ void edge_listener_stop(edge_listener *listener); /* Closes the port. Open HTTP 
 void edge_listener_reload(edge_listener *listener); /* reloads the TLS certificate */
 /* Sends the response to an API request. Takes ownership of reply->body. */
 void edge_listener_reply(edge_listener *listener, edge_reply *reply);
-/* Call this after closing an adopted socket. */
+/* Removes a socket from the connection counts. Call this after closing a socket that was handed off to a WebSocket or
+ * file transfer. */
 void edge_listener_release(edge_listener *listener, edge_conn_limit *address);
 /* Handles timeouts. Returns the next deadline. */
 mesh_ms edge_listener_tick(edge_listener *listener, mesh_ms now);

@@ -20,7 +20,7 @@
 
 #define CONNECT_MS 1000
 
-typedef enum use_status { UNKNOWN, USED, NOT_USED } use_status; /* a store's response about one reference */
+typedef enum use_status { UNKNOWN, USED, NOT_USED } use_status; /* whether a message still uses a file */
 
 struct edge_media_gc {
     uv_loop_t *uv;
@@ -31,22 +31,23 @@ struct edge_media_gc {
     bool is_marking, is_sweeping, stopping;
     bool clock_jumped; /* the system clock disagrees with the retention clock */
     mesh_ms sweep_at;
-    /* retention clock (edge/media/media_clock.h) at the start of the last sweep; wall is 0 if unset */
+    /* Monotonic time and retention time (edge/media/media_clock.h) at the start of the last sweep. `wall` is 0 until
+     * the retention clock is first read. */
     mesh_time retention_clock;
     mesh_ms query_deadline; /* deadline of the store queries; 0 if none are in flight */
     size_t n_responses;
     unsigned shelf; /* the subdirectory that the current sweep scans */
-    /* Owned by the job that records references, while it runs. */
+    /* While the job that records references is running, only its thread may access the next four fields. */
     uv_work_t marking;
     edge_media_named named[EDGE_MEDIA_MARKS];
     mesh_err errs[EDGE_MEDIA_MARKS];
     size_t n_named;
-    /* Owned by the sweep or settle job, while it runs. */
+    /* While a sweep or settle job is running, only its thread may access the fields below. */
     uv_work_t sweeping;
     mesh_ms wall;                           /* time of the sweep; for a directory, by the retention clock */
     mesh_ms clock;                          /* system clock at the start of the sweep */
-    mesh_ms own;                            /* the `own` argument of edge_media_clock_now */
-    edge_media_use uses[EDGE_MEDIA_CHECKS]; /* references to the same file are adjacent */
+    mesh_ms own;                            /* this edge's estimate of the retention time; see edge_media_clock_tick */
+    edge_media_use uses[EDGE_MEDIA_CHECKS]; /* message references being checked, grouped by file */
     uint64_t corrs[EDGE_MEDIA_CHECKS];      /* correlation IDs of the queries; 0 if not sent */
     use_status statuses[EDGE_MEDIA_CHECKS];
     size_t n_uses;
@@ -70,8 +71,9 @@ static void mark(uv_work_t *request)
     }
 }
 
-/* Queues the file's references that follow `last`. Call this when the messages up to `last` no longer exist. Returns
- * true if it queued any. Sets *is_clear to false if the references are unreadable or do not fit in the batch. */
+/* Queues the next batch of a file's references, those after `last`, for checking. Call this when none of the messages
+ * up to `last` exists any more. Returns true if it queued any references. Sets *is_clear to false if they are
+ * unreadable or do not fit in the batch. */
 static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_clear)
 {
     edge_media_metadata file;
@@ -88,8 +90,8 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
     return *is_clear && file.n_uses > 0;
 }
 
-/* Applies the stores' responses. If a response for a file is missing, the file is checked again later, unless another
- * response shows that it is in use. */
+/* Keeps or deletes each checked file given the stores' responses. A file is in use if any response says so.
+ * Otherwise, if a response is missing, the file is checked again later. */
 static void settle(uv_work_t *request)
 {
     edge_media_gc *gc = request->data;
@@ -253,7 +255,8 @@ mesh_ms edge_media_gc_turn(edge_media_gc *gc, mesh_time now)
     if (gc == NULL) {
         return MESH_NEVER;
     }
-    if (gc->dir != NULL && gc->retention_clock.wall == 0) { /* first turn, before any upload */
+    /* read the retention clock on the first turn, before any upload */
+    if (gc->dir != NULL && gc->retention_clock.wall == 0) {
         gc->retention_clock = (mesh_time){ now.mono, edge_media_clock_now(gc->dir, 0, now.wall) };
         edge_handle_media_set_clock(gc->core, gc->retention_clock);
     }

@@ -9,7 +9,7 @@
 #include "mesh/loop.h"
 
 #define EDGE_MODERATION_CLIENT_CONNECTIONS 64             /* maximum connections to the backend */
-#define EDGE_MODERATION_CLIENT_RESPONSE_MAX (1280 * 1024) /* bytes; fits MESH_TEXT_MAX JSON-escaped code points */
+#define EDGE_MODERATION_CLIENT_RESPONSE_MAX (1280 * 1024) /* maximum response size; fits the longest text in JSON */
 
 typedef struct edge_moderation_client edge_moderation_client;
 

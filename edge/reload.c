@@ -24,7 +24,7 @@ struct edge_reload {
     edge_jwks_fetch *fetch;  /* NULL if edge.token_jwks_url is not set */
     mesh_buf fetched;        /* the last valid JWK Set that was fetched */
     mesh_file_stamp api_file;
-    bool api_changed; /* the API key file had changed at the last check */
+    bool api_changed; /* the last check saw a change to the API key file, which is not loaded yet */
     mesh_ms check_at;
 };
 
@@ -41,7 +41,7 @@ mesh_err edge_reload_api_keys(edge_reload *r)
     return err;
 }
 
-/* Returns false, and keeps the current API keys, if the reload fails. */
+/* Reloads the API keys. On failure, keeps the current keys and returns false. */
 static bool read_api_keys(edge_reload *r)
 {
     bool read = edge_reload_api_keys(r) == MESH_OK;
@@ -64,7 +64,7 @@ mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)
     return r->check_at;
 }
 
-/* Returns false, and keeps the current JWT keys, if the reload fails. */
+/* Reloads the JWT keys, including the JWK Set in `fetched`. On failure, keeps the current keys and returns false. */
 static bool read_keys(edge_reload *r, mesh_slice fetched)
 {
     edge_jwt_keys *keys;
@@ -90,7 +90,7 @@ static bool on_fetched(void *arg, mesh_slice text)
     return text.size > 0;
 }
 
-/* Returns false, and keeps the current limits, if the reload fails. */
+/* Reloads the limits from the configuration file. On failure, keeps the current limits and returns false. */
 static bool read_limits(edge_reload *r)
 {
     char why[512] = "";

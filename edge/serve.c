@@ -30,7 +30,8 @@
 #include "mesh/num.h"
 #include "mesh/rand.h"
 
-/* libwebsockets allocates a table row per possible descriptor, and fails above 10 million rows */
+/* Maximum number of file descriptors that the edge uses. libwebsockets allocates a table row for each possible
+ * descriptor, and fails above 10 million rows. */
 #define FILES_MAX 1000000
 /* Descriptors reserved for links and for a store in the same process; at most a tenth of the limit. */
 #define SPARE_FILES 900

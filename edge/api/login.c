@@ -279,7 +279,7 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    own->job_started = true; /* a code exchange needs no password job, so edge_login_drop must not uncount one */
+    own->job_started = true; /* no password job is counted, so edge_login_drop must not decrement logins->n */
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
     own->code = claims;

@@ -134,7 +134,8 @@ static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
     return token.size > EDGE_HTTP_HEAD_TOKEN_MAX ? MESH_MALFORMED : set_once(&head->token, token);
 }
 
-/* Keeps the last X-Forwarded-For lines, because each proxy may append one. */
+/* Records one X-Forwarded-For header line. Only the last EDGE_HTTP_HEAD_FORWARDED lines are kept, because proxies
+ * append their lines and the last ones are the most trustworthy. */
 static void take_forwarded_for(edge_http_head *head, mesh_slice value)
 {
     head->forwarded = true;
@@ -195,8 +196,8 @@ static mesh_err take_header(reading *r)
 
 /* ---- llhttp callbacks, which return 0 to continue ---- */
 
-/* Stores a header name or value. llhttp gets the whole head at once, so it reports one in two parts only for a folded
- * line. Such a line is rejected. */
+/* Stores a header name or value. llhttp gets the whole head at once, so a second callback for the same name or value
+ * means a folded line, which we reject. */
 static int take_span(mesh_slice *to, const char *at, size_t size)
 {
     if (to->size > 0) {
@@ -257,7 +258,7 @@ static int on_end(llhttp_t *parser)
 {
     reading *r = parser->data;
     if ((parser->flags & (F_TRANSFER_ENCODING | F_CHUNKED)) == F_TRANSFER_ENCODING) {
-        return HPE_USER; /* the end of the body would be undefined */
+        return HPE_USER; /* Transfer-Encoding without chunked leaves the end of the body undefined */
     }
     r->head.method = method_of(parser);
     r->head.http10 = parser->http_minor == 0;
@@ -357,7 +358,7 @@ static bool origin_allowed(const edge_http_head *head, const char *origins)
     return false;
 }
 
-/* A valid key is 16 bytes in base64: 22 characters and "==". */
+/* Validates Sec-WebSocket-Key, which must be 16 bytes in base64: 22 characters and "==". */
 static bool key_valid(mesh_slice key)
 {
     if (key.size != 24 || memcmp(key.data + 22, "==", 2) != 0) {

@@ -12,9 +12,8 @@
 
 #include "edge/core/api_request.h"
 
-#define EDGE_HTTP_HEAD_MAX 16384 /* maximum bytes, including the empty line; large because browsers send all cookies   \
-                                  */
-#define EDGE_HTTP_HEAD_LINES 100 /* header lines */
+#define EDGE_HTTP_HEAD_MAX 16384 /* Maximum size of a request head in bytes; large enough for a browser's cookies. */
+#define EDGE_HTTP_HEAD_LINES 100 /* maximum number of header lines */
 #define EDGE_HTTP_HEAD_FORWARDED 4
 #define EDGE_HTTP_HEAD_TOKEN_MAX EDGE_CALL_TOKEN_MAX
 
@@ -37,7 +36,7 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     mesh_slice if_range;
     bool upgrade; /* Upgrade: websocket and Connection: upgrade */
     bool version13;
-    bool offered; /* the client offered a parley subprotocol; `kind` is the first one offered */
+    bool offered; /* the client offered a parley subprotocol; `kind` is the codec of the first such offer */
     edge_codec_kind kind;
     mesh_slice forwarded_for[EDGE_HTTP_HEAD_FORWARDED]; /* the last X-Forwarded-For lines */
     size_t n_forwarded_for;

@@ -31,14 +31,15 @@ typedef struct transfer {
     uv_poll_t poll;
     edge_media_conns *set;
     TAILQ_ENTRY(transfer) all;
-    TAILQ_ENTRY(transfer) ready; /* linked while is_queued */
+    TAILQ_ENTRY(transfer) ready; /* link in the queue for a worker thread, while is_queued is true */
     edge_conn_limit *address;
     edge_http_media_io m;
     edge_media_end end; /* result of the last I/O step */
-    /* the transfer waits for a thread, runs in a thread, or waits for the socket */
+    /* Respectively: the transfer is queued for a worker thread, is running in a worker thread, or is waiting for its
+     * socket. */
     bool is_queued, is_working, is_waiting;
     bool reserves_space; /* an upload that has reserved disk space, or is about to */
-    mesh_ms deadline;    /* applies while is_waiting, and in LINGER */
+    mesh_ms deadline;    /* idle timeout; applies while is_waiting is true and in the LINGER stage */
     mesh_buf request;    /* `head` points into this buffer */
     edge_http_head head;
 } transfer;

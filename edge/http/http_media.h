@@ -17,7 +17,7 @@
 #include "edge/media/media.h"
 #include "edge/net/conn_limit.h"
 
-#define EDGE_MEDIA_JOBS 2            /* leaves two of libuv's four threads for other blocking work */
+#define EDGE_MEDIA_JOBS 2            /* maximum concurrent I/O jobs; leaves two of libuv's four threads free */
 #define EDGE_MEDIA_UPLOADS_PER_URL 4 /* concurrent uploads per signed URL; further ones get FAULT_BUSY */
 #define EDGE_MEDIA_IDLE_MS 30000
 #define EDGE_MEDIA_LINGER_MS 5000
@@ -38,7 +38,7 @@ void edge_media_conns_destroy(edge_media_conns **conns_p);
 
 /* Takes ownership of fd, which must be nonblocking. `request` holds the head and any bytes after it, and is copied. */
 void edge_media_conns_add(edge_media_conns *conns, int fd, edge_conn_limit *address, mesh_slice request);
-/* This function and the following ones accept NULL for conns. */
+/* Returns the number of transfers in progress. Here and in the functions below, conns may be NULL. */
 size_t edge_media_conns_count(const edge_media_conns *conns);
 mesh_ms edge_media_conns_tick(edge_media_conns *conns, mesh_ms now);
 void edge_media_conns_print_stats(edge_media_conns *conns, const char *node, mesh_buf *out);

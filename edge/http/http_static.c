@@ -35,8 +35,8 @@ struct edge_http_static {
     web_file files[EDGE_HTTP_STATIC_FILES_MAX];
     size_t n_files;
     size_t bytes;
-    web_file schemas[2];       /* OpenAPI, AsyncAPI */
-    char storage[STORAGE_MAX]; /* " https://host" with a leading space, for put_security */
+    web_file schemas[2];       /* the OpenAPI and AsyncAPI documents */
+    char storage[STORAGE_MAX]; /* the bucket's origin for Content-Security-Policy, as " https://host", or empty */
 };
 
 /* Appends the security headers. `storage` is an additional origin for file uploads and downloads, or empty. */
@@ -381,7 +381,8 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
     char etag[sizeof file->etag];
     snprintf(etag, sizeof etag, gzipped ? "%.33s-z\"" : "%s", file->etag); /* each encoding has its own ETag */
     bool known = edge_http_head_is(head->if_none_match, etag);
-    /* Require an explicit keep-alive header: simple clients read until EOF without sending Connection: close. */
+    /* Keep the connection open only if the client explicitly sent Connection: keep-alive. Simple clients read the
+     * response until EOF without sending Connection: close, and would otherwise hang. */
     reply->keep_alive = head->keep_alive && head->says_keep_alive && !head->body && asker->ready && !asker->more;
     put_start(out, known ? 304 : 200, known ? "Not Modified" : "OK", reply->keep_alive);
     mesh_buf_printf(out, "Cache-Control: no-cache\r\nETag: %s\r\nVary: Accept-Encoding\r\n", etag);

@@ -19,7 +19,8 @@
 
 typedef struct edge_http_static edge_http_static;
 
-/* The caller frees `head` with mesh_buf_fini. `body` is borrowed from the edge_http_static and may be empty. */
+/* An HTTP response that is ready to write. The caller frees `head` with mesh_buf_fini. `body` is borrowed from the
+ * edge_http_static and may be empty. */
 typedef struct edge_http_static_reply {
     mesh_buf head;
     mesh_slice body;
@@ -31,7 +32,7 @@ typedef struct edge_http_static_client {
     bool ready;                                /* false makes /healthz return 503 */
     bool more;                                 /* more bytes followed the request, which disables keep-alive */
     int fd;                                    /* the client socket */
-    const char *admin_url;                     /* redirect target of /metrics for other OS users, or NULL */
+    const char *admin_url;                     /* where to redirect a /metrics request from another OS user, or NULL */
     void (*metrics)(void *arg, mesh_buf *out); /* prints the /metrics page */
     void *arg;
 } edge_http_static_client;

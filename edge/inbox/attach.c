@@ -45,7 +45,8 @@ void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
              s->device != NULL ? s->device : "none", refusal->name);
-    if (s->web != NULL && s->web->unverified) { /* this poll gets the error and none of the queued events */
+    /* the waiting poll's token was never accepted, so it gets only the error */
+    if (s->web != NULL && s->web->unverified) {
         edge_sendq_drop(&s->queue);
         s->web->unverified = false;
     }
@@ -105,13 +106,15 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
         return;
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
-    /* While an earlier attach is pending, the router treats this one as a repeat, so the store may check only the
-     * previous token. In that case token_new stays set. */
+    /* Clear token_new, because this attach carries the current token to the store. The exception is when an earlier
+     * attach is still pending: the router then treats this one as a repeat, and the store may check only the earlier
+     * token. */
     s->token_new = s->token_new && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
     s->router = r->peer;
-    s->acked_sent = attach.fresh ? s->acked : 0; /* resend the last ack, which a failed router may have lost */
+    /* unless the attach is fresh, resend the last ack, which a failed router may have lost */
+    s->acked_sent = attach.fresh ? s->acked : 0;
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACHES, 1);
 }
 
@@ -217,7 +220,7 @@ static void first_attached(const mesh_turn *turn, edge_core *core, edge_session 
 void edge_attach_done(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Attached *attached)
 {
     if (s->state == EDGE_DRAINING && !s->attached_once) {
-        edge_attach_move(core, s, EDGE_ATTACH_NONE); /* `reconnect` was sent before welcome */
+        edge_attach_move(core, s, EDGE_ATTACH_NONE); /* the client was told to reconnect before it got `welcome` */
         return;
     }
     const bool first = !s->attached_once;
@@ -277,11 +280,12 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
         return;
     }
     if (fault == FAULT_DISK_FULL && !s->attached_once && !s->disk_full_sent) {
-        s->disk_full_sent = true; /* report the delay only once; `welcome` follows when there is disk space */
+        /* report disk_full only once; the attach is retried, and `welcome` follows when there is space */
+        s->disk_full_sent = true;
         edge_session_error(turn, core, s, s->hello_id, FAULT_DISK_FULL, NULL);
     }
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACH_RETRIES, 1);
-    if (fault == FAULT_NONE) { /* a timeout has already waited EDGE_ATTACH_MS, so retry at once */
+    if (fault == FAULT_NONE) { /* the attach timed out after EDGE_ATTACH_MS, so retry without further delay */
         edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
         return;
     }
@@ -326,7 +330,8 @@ void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router)
             continue;
         }
         s->router = MESH_NO_PEER;
-        /* Re-attach starved sessions too, because a revocation reaches only the sessions that a router knows about. */
+        /* Also re-attach starved sessions (those paused by a full send queue), because a token revocation reaches only
+         * the sessions that a router knows about. */
         if (s->attach_state == EDGE_ATTACH_SENT || s->attach_state == EDGE_ATTACH_DONE ||
             s->attach_state == EDGE_ATTACH_STARVED) {
             retry_in(turn, core, s, EDGE_ROUTER_WAIT_MS);

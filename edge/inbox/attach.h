@@ -10,8 +10,8 @@
 
 #define EDGE_ATTACH_RETRY_MS 100 /* first retry delay; doubles up to EDGE_ATTACH_MS */
 #define EDGE_ROUTER_WAIT_MS 500  /* retry delay while no router is up */
-/* Maximum unacknowledged entries per session. It equals ROUTER_CREDIT and is sent in `welcome`. Delivery pauses at this
- * limit, so the edge does not treat missing entries as a gap. */
+/* Maximum unacknowledged inbox entries per session. It equals ROUTER_CREDIT and is sent in `welcome`. The router pauses
+ * delivery at this limit, so the edge must not mistake the entries held back for a gap. */
 #define EDGE_CREDIT 256
 
 void edge_attach_again(edge_core *core, edge_session *s); /* queues an attach, unless one is queued or in flight */
@@ -29,10 +29,11 @@ void edge_attach_up(edge_core *core, mesh_peer router);
 void edge_attach_down(const mesh_turn *turn, edge_core *core, mesh_peer router);
 void edge_attach_turn(const mesh_turn *turn, edge_core *core); /* sends the queued attaches */
 
-/* Changes attach_state; no other code does. Cancels the queue entry or pending request of the previous state. */
+/* Sets s->attach_state, which no other code may assign. Also removes s from the attach queue or cancels its pending
+ * attach request, depending on the previous state. */
 void edge_attach_move(edge_core *core, edge_session *s, edge_attach_state to);
-/* If s has a new token, attaches again so that the store checks it. If an attach is in progress, the new one follows
- * when it ends. */
+/* If s has a token that the store has not checked yet, attaches again so that the store checks it for revocation. If an
+ * attach is already in progress, the new attach starts when that one ends. */
 void edge_attach_check_token(edge_core *core, edge_session *s);
 /* Called when the user's store reports that the token was revoked. Sends the error and closes s. */
 void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s);

@@ -1,5 +1,5 @@
-/* Message delivery. Queues pushed inbox entries in order, and re-attaches a session that has missed one. A gap shows
- * either as an entry out of sequence or in the inbox heads that routers send periodically. */
+/* Message delivery. Queues pushed inbox entries in order, and re-attaches a session that has missed an entry. The edge
+ * detects a missed entry when a later entry arrives first, or from the inbox heads that routers send periodically. */
 #include "edge/inbox/delivery.h"
 
 #include "edge/common/metrics.h"
@@ -74,7 +74,8 @@ void edge_delivery_heads(const mesh_turn *turn, edge_core *core, mesh_peer from,
         if (s->head <= s->forwarded || s->forwarded - s->acked >= EDGE_CREDIT) {
             s->stuck_at = 0;
         } else if (s->stuck_at != s->forwarded + 1) {
-            s->stuck_at = s->forwarded + 1; /* wait for the next SessionHeads, because the entry may be in flight */
+            /* the missing entry may be in flight; re-attach only if the next head report still shows the gap */
+            s->stuck_at = s->forwarded + 1;
         } else {
             mesh_stats_add(core->stats, EDGE_METRIC_STUCK, 1);
             edge_attach_again(core, s);
@@ -92,11 +93,12 @@ void edge_delivery_replaced(const mesh_turn *turn, edge_core *core, mesh_peer fr
         return;
     }
     uint32_t code = replaced->code == FAULT_NONE ? FAULT_REPLACED : replaced->code;
-    /* a router uses FAULT_BUSY to report that some of the user's tokens were revoked */
+    /* A router uses FAULT_BUSY to report that some of the user's tokens were revoked. Hold this session's requests
+     * until the store has checked its token again. */
     if (code == FAULT_BUSY && s->gate == NULL) {
         edge_auth_gate_close(turn, core, s, s->token_until, 0);
     }
-    edge_attach_failed(turn, core, s, code); /* any code but REPLACED means that the router dropped the session */
+    edge_attach_failed(turn, core, s, code); /* FAULT_REPLACED closes the session; other codes cause a new attach */
 }
 
 void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
@@ -107,7 +109,7 @@ void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
         s->ack_queued = false;
         if (s->router == MESH_NO_PEER ||
             (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_STARVED)) {
-            continue; /* the next attach carries the ack, and a successful attach queues the ack again */
+            continue; /* not attached: the next attach carries the ack, and queues it again on success */
         }
         Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
         ack.user = s->user;

@@ -15,7 +15,8 @@ static bool wants_state(const edge_session *s)
     return (s->features & EDGE_FEATURE_STATE) != 0 && s->attached_once && s->state != EDGE_CLOSED;
 }
 
-/* Reads the page after state_seq, unless a read is already in flight. */
+/* Requests the next page of state changes after s->state_seq from the store, unless such a read is already in
+ * flight. */
 static void read_next_page(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     if (s->state_read != EDGE_STATE_READ_NONE) {
@@ -47,7 +48,8 @@ static void close_blocked(edge_core *core, edge_session *s, Mesh__StateItem *con
     }
 }
 
-/* Applies blocks and presence visibility to the session itself, even if the client lacks the feature "state". */
+/* Applies the state changes that affect the session on the edge: blocked users and presence visibility. This happens
+ * even if the client has not asked for the feature "state". */
 static void apply_to_session(edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n)
 {
     close_blocked(core, s, items, n);
@@ -61,7 +63,7 @@ static void apply_to_session(edge_core *core, edge_session *s, Mesh__StateItem *
     }
 }
 
-/* Sends the items above state_seq to the client, and advances state_seq to `upto`. */
+/* Sends the state changes newer than s->state_seq to the client, and advances s->state_seq to `upto`. */
 static void forward(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh__StateItem *const *items, size_t n,
                     uint64_t upto, bool has_more)
 {

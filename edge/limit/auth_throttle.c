@@ -89,7 +89,7 @@ void edge_auth_throttle_record(edge_core *core, uint64_t address, const char *to
     if (row != NULL && good) {
         *row = hash;
     } else if (row != NULL && *row == hash) {
-        *row = 0; /* the token is no longer valid */
+        *row = 0; /* a previously accepted token was rejected, so remove it from the cache */
     }
     if (!good) {
         edge_rate_ip_charge(core->address_rates, address, EDGE_ADDRESS_REFUSED, 1, now.mono);

@@ -10,8 +10,9 @@
 #include "edge/session/session.h"
 
 #define EDGE_AUTH_THROTTLE_JITTER_MS 10000
-#define EDGE_AUTH_THROTTLE_KNOWN 65536 /* cached valid tokens, 8 bytes each */
-/* a sign-up costs as much as this many logins, because the account is permanent */
+#define EDGE_AUTH_THROTTLE_KNOWN 65536 /* size of the cache of accepted tokens, in entries of 8 bytes */
+/* Rate limit cost of a sign-up, in password attempts. It costs more than a login because it creates a permanent
+ * account. */
 #define EDGE_AUTH_THROTTLE_SIGNUP 5
 
 void edge_auth_throttle_init(edge_core *core);

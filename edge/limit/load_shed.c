@@ -11,8 +11,8 @@
 typedef struct shard {
     size_t open;
     size_t served; /* responses in the current window, which began at `since` */
-    /* Responses in the previous window. The value drops by at most half per window, so that a leader failover does not
-     * make the shard look slow. */
+    /* Number of responses in the previous window, but at least half of this field's earlier value. That smoothing keeps
+     * a brief pause, such as a leader failover, from making the shard look slow. */
     size_t served_before;
     mesh_ms since;
     mesh_ms heard_at; /* time of the last response, or of the first request after being idle */
@@ -38,7 +38,7 @@ void edge_load_shed_destroy(edge_load_shed **shed_p)
     *shed_p = NULL;
 }
 
-/* A shard number beyond the configured range maps to the last shard. */
+/* Returns the state of a shard. A shard number beyond the configured range maps to the last shard. */
 static shard *find(edge_load_shed *shed, uint32_t number)
 {
     return &shed->shards[mesh_min(number, shed->n - 1)];

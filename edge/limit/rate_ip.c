@@ -7,10 +7,10 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 
-#define SECOND 1000000 /* microseconds, because one operation can cost less than a millisecond */
+#define SECOND 1000000 /* one second in microseconds; an operation can cost less than a millisecond */
 
 typedef struct row {
-    uint64_t address;                  /* 0: unused row */
+    uint64_t address;                  /* client address key; 0 if the row is unused */
     int64_t until[EDGE_ADDRESS_KINDS]; /* the time at which each bucket will be full again */
 } row;
 

@@ -15,13 +15,13 @@
 #include "mesh/clock.h"
 
 #define EDGE_ADDRESS_BURST_S 100
-#define EDGE_ADDRESS_ROWS 65536 /* 32 bytes each */
-#define EDGE_ADDRESS_WAYS 8     /* associativity: the rows that one address can use */
+#define EDGE_ADDRESS_ROWS 65536 /* number of addresses tracked, at 32 bytes each */
+#define EDGE_ADDRESS_WAYS 8     /* number of table rows in which a given address can be stored */
 
 typedef enum edge_address_kind {
     EDGE_ADDRESS_HELLO,    /* edge.address_hellos: hellos, with a valid token or not */
     EDGE_ADDRESS_REFUSED,  /* edge.address_refused: rejected tokens and API keys */
-    EDGE_ADDRESS_PASSWORD, /* edge.address_passwords */
+    EDGE_ADDRESS_PASSWORD, /* edge.address_passwords: password attempts */
     EDGE_ADDRESS_KINDS
 } edge_address_kind;
 

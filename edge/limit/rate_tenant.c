@@ -11,12 +11,13 @@
 
 struct edge_rate_tenant {
     char name[MESH_TENANT_MAX + 1];
-    int64_t limits[MESH_TENANT_LIMITS]; /* the socket limit applies to this edge alone */
+    int64_t limits[MESH_TENANT_LIMITS]; /* the tenant's configured limits; its socket limit is per edge */
     size_t sessions;
     edge_token_bucket limit;
 };
 
-/* Returns the socket limit on this edge for a tenant without an explicit one. */
+/* Returns the default number of sockets that one tenant may use on this edge. It applies to tenants with no socket
+ * limit of their own. */
 static size_t share(const edge_core *core)
 {
     const char *tenants = mesh_conf_str(core->conf, "cluster.tenants");

@@ -11,7 +11,8 @@
 #include "edge/session/session.h"
 
 #define EDGE_RATE_TENANT_BURST_S 5
-#define EDGE_RATE_TENANT_JITTER_MS 10000 /* jitter of the retry delay at the socket limit */
+/* jitter in the retry delay for a client whose tenant is at its socket limit */
+#define EDGE_RATE_TENANT_JITTER_MS 10000
 
 typedef struct edge_rate_tenant edge_rate_tenant;
 

@@ -15,7 +15,7 @@ struct edge_rate_user {
     unsigned sessions;
     edge_token_bucket limit;
     edge_token_bucket logins;
-    TAILQ_ENTRY(edge_rate_user) idle; /* while the user has no session */
+    TAILQ_ENTRY(edge_rate_user) idle; /* link in core->idle_user_rates while the user has no session */
 };
 
 static void evict(edge_core *core, edge_rate_user *a)
@@ -33,8 +33,8 @@ static bool is_full(const mesh_turn *turn, const edge_core *core, edge_token_buc
                                  turn->now.mono, &ignored);
 }
 
-/* Evicts idle entries whose buckets have refilled. Until then they are kept, so reconnecting does not reset the
- * limit. */
+/* Frees the rate limit state of users who have no session and whose buckets have refilled. The state is kept until
+ * then, so that a user cannot reset the limit by reconnecting. */
 static void evict_refilled(const mesh_turn *turn, edge_core *core)
 {
     edge_rate_user *a;
@@ -78,7 +78,7 @@ static edge_rate_user *rate_of(const mesh_turn *turn, edge_core *core, edge_sess
         TAILQ_REMOVE(&core->idle_user_rates, a, idle);
     }
     a->sessions++;
-    s->rate_share = a->limit; /* opening a new session must not give the user another burst */
+    s->rate_share = a->limit; /* start from the user's balance, so that a new session does not grant another burst */
     s->rate_share.level = s->rate_share.level > 0 ? s->rate_share.level / a->sessions : 0;
     return s->user_rate = a;
 }
@@ -154,7 +154,8 @@ static bool is_app(const edge_session *s)
     return s->by_key && s->web != NULL && !s->web->as_other;
 }
 
-/* Whether the user's bucket or the session's own share covers the cost. */
+/* Returns true if the user's shared bucket, or this session's guaranteed share of the rate, has enough balance for
+ * `cost`. */
 static bool can_afford(const mesh_turn *turn, edge_core *core, edge_session *s, int64_t cost, uint32_t *after_ms)
 {
     edge_rate_user *a = rate_of(turn, core, s);
@@ -210,7 +211,8 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)
 {
     edge_rate_user *a = find_or_add(turn, core, s->user);
-    int64_t most = 2 * core->burst * EDGE_COST_ROWS; /* the balance cannot fall by more than this */
+    /* cap the charge at what takes a full bucket to its lowest balance */
+    int64_t most = 2 * core->burst * EDGE_COST_ROWS;
     int64_t paid = rows < (uint64_t)most ? (int64_t)rows : most;
     edge_token_bucket_charge(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_ROWS);
 }

@@ -26,9 +26,8 @@
 #define EDGE_COST_READ_BYTES 16384 /* response bytes */
 #define EDGE_COST_ROWS 50          /* rows of a page, or recipients of a message after the first 50 */
 
-#define EDGE_COST_CHAT_ROWS 5 /* rows charged per listed chat; its chat, member and entry rows are stored separately   \
-                               */
-#define EDGE_COST_LOGIN 20    /* cost of a login, in messages; its backlog is charged like a page */
+#define EDGE_COST_CHAT_ROWS 5 /* rows charged per listed chat, because each takes several reads */
+#define EDGE_COST_LOGIN 20    /* cost of a login in messages, not counting its backlog */
 
 /* Charges the user of s for a login. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_session *s, uint32_t *after_ms);
@@ -37,7 +36,8 @@ void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_s
 /* Charges for msg before it is sent to the mesh. Over the limit, charges nothing, sets *after_ms and returns false. */
 bool edge_rate_user_charge(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *msg,
                            uint32_t *after_ms);
-/* Charges the costs that the response reveals. size is its encoded size in bytes. */
+/* Charges the user for costs that are known only from the response: its rows, bytes and message recipients. `size` is
+ * the encoded size of the response in bytes. */
 void edge_rate_user_charge_response(const mesh_turn *turn, edge_core *core, edge_session *s, const Mesh__Msg *answer,
                                     size_t size);
 void edge_rate_user_leave(edge_core *core, edge_session *s); /* called when the session is freed */

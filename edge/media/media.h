@@ -22,7 +22,8 @@ MESH_MUST mesh_err edge_media_new(const mesh_conf *conf, edge_media **media_p);
 void edge_media_destroy(edge_media **media_p);
 const edge_media_dir *edge_media_get_dir(const edge_media *media); /* NULL unless the backend is a directory */
 edge_media_s3_gc *edge_media_get_bucket(const edge_media *media);  /* NULL unless the backend is a bucket */
-bool edge_media_is_cleaned(const edge_media *media);               /* true for a bucket with `media.s3_clean` set */
+/* true for a bucket with garbage collection (`media.s3_clean`) */
+bool edge_media_is_cleaned(const edge_media *media);
 /* Returns true if the messages that reference this file must be recorded for garbage collection. */
 bool edge_media_is_tracked(const edge_media *media, const char *id);
 

@@ -9,7 +9,7 @@
 
 #include "mesh/num.h"
 
-#define LINE 42 /* holds two 20-digit numbers; the fixed size lets edges overwrite the file concurrently */
+#define LINE 42 /* size of the clock file: two 20-digit numbers; fixed, so edges can overwrite it concurrently */
 
 edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall)
 {

@@ -16,16 +16,17 @@
 
 #include "edge/media/media_dir.h"
 
-#define EDGE_MEDIA_CLOCK_JUMP_MS ((mesh_ms)25 * 3600 * 1000)     /* allows for hosts that were off overnight */
-#define EDGE_MEDIA_CLOCK_DISTRUST_MS ((mesh_ms)72 * 3600 * 1000) /* covers an unattended weekend */
+#define EDGE_MEDIA_CLOCK_JUMP_MS ((mesh_ms)25 * 3600 * 1000)     /* largest trusted jump: a host was off overnight */
+#define EDGE_MEDIA_CLOCK_DISTRUST_MS ((mesh_ms)72 * 3600 * 1000) /* how long a jump is distrusted: a weekend */
 
 typedef struct edge_media_clock {
     mesh_ms now;          /* 0 if the clock has not been initialized */
     mesh_ms doubted_from; /* when the system clock started to disagree; 0 while it is trusted */
 } edge_media_clock;
 
-/* Computes the next state, without I/O. `own` is the time last returned to this edge plus the monotonic time elapsed
- * since, or 0 on the first call. */
+/* Returns the next state of the retention clock c, given the system time `wall`. Does no I/O. `own` is this edge's
+ * estimate of the retention time: the value that it last got, plus the monotonic time elapsed since. It is 0 on the
+ * first call. */
 edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms wall);
 /* Advances the directory's retention clock and returns its time. Returns `wall` if the clock file cannot be read or
  * written. */

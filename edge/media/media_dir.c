@@ -32,7 +32,8 @@ static mesh_err read_key(edge_media_dir *dir)
     return n == (ssize_t)sizeof dir->key ? MESH_OK : MESH_IO;
 }
 
-/* Creates the signing key. If several edges do this concurrently, the first to link the file wins. */
+/* Creates the signing key. If several edges do this concurrently, all use the key of the first edge that links its file
+ * into place. */
 static mesh_err make_key(edge_media_dir *dir)
 {
     uint8_t key[EDGE_MEDIA_KEY];

@@ -24,7 +24,7 @@
 #include "mesh/err.h"
 
 #define EDGE_MEDIA_SHELVES 256
-#define EDGE_MEDIA_KEY 32                         /* bytes */
+#define EDGE_MEDIA_KEY 32                         /* size of the signing key in bytes */
 #define EDGE_MEDIA_NAME_SIZE (EDGE_MEDIA_ID + 32) /* buffer size for a relative path: 3f/<id><suffix> */
 
 typedef struct edge_media_dir {

@@ -17,7 +17,7 @@
 #include "mesh/clock.h"
 
 #define EDGE_MEDIA_ID 32
-#define EDGE_MEDIA_REF_SIZE 73 /* including the NUL */
+#define EDGE_MEDIA_REF_SIZE 73 /* buffer size for a reference, including the NUL */
 /* Time after the upload request during which a message can attach the file. Files that are still unreferenced are
  * deleted EDGE_MEDIA_GRACE_MS later (edge/media/media_retention.h). */
 #define EDGE_MEDIA_ATTACH_MS (24 * 3600 * 1000)
@@ -42,7 +42,8 @@ const char *edge_media_ref_verify(mesh_slice key, const edge_media_file *file, c
 bool edge_media_id_valid(const char *id);         /* only valid IDs may be used as file names */
 mesh_ms edge_media_id_created_at(const char *id); /* creation time (wall clock), rounded down to a second */
 bool edge_media_id_is_cleaned(const char *id);
-/* Returns true once the file can no longer be uploaded or attached for the first time. */
+/* Returns true once the file's upload and attach period is over. After that, only forwarding can create new references
+ * to the file. */
 bool edge_media_id_is_settled(const char *id, mesh_ms wall);
 /* Returns true if the file is older than keep_ms; always false if keep_ms is 0. */
 bool edge_media_id_is_old(const char *id, mesh_ms keep_ms, mesh_ms wall);

@@ -11,13 +11,13 @@
 #include "edge/media/media_ref.h"
 #include "mesh/id.h"
 
-#define EDGE_MEDIA_USES 64 /* references of one file that are checked per batch */
+#define EDGE_MEDIA_USES 64 /* maximum references to one file that are checked per batch */
 #define EDGE_MEDIA_CHECK_MS ((mesh_ms)24 * 3600 * 1000)
 #define EDGE_MEDIA_GONE_MS ((mesh_ms)3 * 24 * 3600 * 1000)
 
-/* A reference from a message to the file `id`. It is recorded before the message leaves the edge, so it identifies the
- * message by sender and client_msg_id. The message might never have been stored; only the chat's store knows. Earlier
- * releases recorded the seq of the stored message instead. */
+/* A reference from a message to the file `id`. It is recorded before the message leaves the edge and has a seq, so it
+ * identifies the message by sender and client_msg_id. The message might never have been stored; only the chat's store
+ * knows. References written by earlier releases identify the message by seq instead. */
 typedef struct edge_media_use {
     char id[EDGE_MEDIA_ID + 1];
     mesh_qid chat;
@@ -31,7 +31,7 @@ typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize
     char id[EDGE_MEDIA_ID + 1];
     bool is_there;
     bool is_unclear; /* some metadata is unreadable */
-    int open;        /* legacy records: the number of messages marked as sent but not as rejected */
+    int open;        /* from earlier releases' records: number of "sent" markers minus "rejected" markers */
     mesh_ms gone;    /* when all of the file's messages were found missing (wall clock), or 0 */
     size_t n_uses;   /* number of references read; the file may have more */
     edge_media_use uses[EDGE_MEDIA_USES];

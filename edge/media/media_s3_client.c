@@ -9,7 +9,7 @@
 #include "mesh/num.h"
 #include "push/http/curl_request.h"
 
-#define ABORT_CHECK_MS 100 /* interval between checks of give_up */
+#define ABORT_CHECK_MS 100 /* how often a running request checks the abort flag give_up */
 
 struct edge_media_s3_client {
     CURLM *multi;

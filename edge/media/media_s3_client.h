@@ -13,7 +13,7 @@
 #define EDGE_MEDIA_S3_CLIENT_AT_ONCE 16
 #define EDGE_MEDIA_S3_CLIENT_CONNECT_MS 5000
 #define EDGE_MEDIA_S3_CLIENT_ANSWER_MS 10000
-#define EDGE_MEDIA_S3_CLIENT_MAX (2u * 1024 * 1024) /* bytes; a longer response fails the request */
+#define EDGE_MEDIA_S3_CLIENT_MAX (2u * 1024 * 1024) /* maximum response size; a longer response fails the request */
 
 typedef struct edge_media_call {
     const char *method; /* GET, PUT or DELETE */

@@ -21,9 +21,10 @@ struct edge_media_s3_gc {
     bool is_cleaned;
     mesh_ms keep_ms;
     atomic_bool give_up;
-    edge_media_s3_client *marks, *sweeps; /* one client per thread */
-    long status;                          /* HTTP status of the last failed request in this sweep, or 200 */
-    mesh_buf gone;                        /* NUL-terminated IDs of this sweep's files that have a ".gone" marker */
+    /* HTTP clients for recording references and for sweeping, which run in separate threads */
+    edge_media_s3_client *marks, *sweeps;
+    long status;   /* HTTP status of the last failed request in this sweep, or 200 */
+    mesh_buf gone; /* NUL-terminated IDs of this sweep's files that have a ".gone" marker */
 };
 
 /* ---- requests ---- */
@@ -124,12 +125,13 @@ static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_call *call
     return file->id[0] != '\0';
 }
 
-/* Deletes the file's objects whose suffix starts with `note`. An empty `note` deletes the file and all its markers.
- * `listing` lists the file's objects, starting with the file itself. */
+/* Deletes the objects of the file `id` whose name continues with `note` after the ID. An empty `note` deletes the file
+ * and all its marker objects. `listing` is the bucket's listing of the file's objects, starting with the file
+ * itself. */
 static bool drop_all(edge_media_s3_gc *b, edge_media_call *listing, const char *id, const char *note)
 {
     char name[EDGE_MEDIA_OBJECT_SIZE] = "";
-    edge_media_metadata own = { 0 }; /* restricts deletion to this file, whatever the listing contains */
+    edge_media_metadata own = { 0 }; /* used to check that each listed object really belongs to this file */
     bool good = edge_media_s3_list_add(&own, id);
     for (bool has_more = true; good && has_more;) {
         mesh_slice xml = mesh_buf_slice(&listing->answer);
@@ -172,7 +174,7 @@ void edge_media_s3_gc_read(edge_media_s3_gc *b, const edge_media_use *last, edge
 bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, mesh_ms wall)
 {
     if (is_used && (b->gone.size == 0 || memmem(b->gone.data, b->gone.size, id, EDGE_MEDIA_ID + 1) == NULL)) {
-        return false; /* the common case, which needs no request */
+        return false; /* the file is in use and has no ".gone" marker to remove */
     }
     edge_media_call call = { 0 };
     edge_media_metadata file;
@@ -243,14 +245,14 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
     return true;
 }
 
-/* Processes one page of the listing. The last file's objects may continue on the next page, so the cursor stays before
- * that file, unless it fills the whole page. Returns false if the sweep should stop. */
+/* Processes one page of the bucket listing. The objects of the last file on the page may continue on the next page, so
+ * the cursor stops before that file, unless its objects fill the whole page. Returns false if the sweep should stop. */
 static bool scan_page(sweep *s, mesh_slice xml)
 {
     edge_media_metadata file = { 0 };
     char name[EDGE_MEDIA_OBJECT_SIZE], last[EDGE_MEDIA_OBJECT_SIZE] = "";
     const bool has_more = edge_media_s3_list_is_truncated(xml);
-    bool has_ended = false; /* at least one file ended on this page */
+    bool has_ended = false; /* the page has all remaining objects of at least one file */
     while (edge_media_s3_list_next(&xml, name)) {
         if (!edge_media_s3_list_add(&file, name)) {
             if (!scan_file(s, &file)) {

@@ -24,22 +24,25 @@
 
 typedef struct edge_media_s3_gc edge_media_s3_gc;
 
-/* s3 must outlive the bucket. keep_ms is the retention period, or 0 for unlimited. */
+/* Creates the garbage collector for a bucket. s3 must outlive it. is_cleaned is the setting `media.s3_clean`. keep_ms
+ * is the retention period, or 0 for unlimited. */
 edge_media_s3_gc *edge_media_s3_gc_new(const edge_media_s3 *s3, bool is_cleaned, mesh_ms keep_ms);
 void edge_media_s3_gc_destroy(edge_media_s3_gc **bucket_p);
 void edge_media_s3_gc_abort(edge_media_s3_gc *bucket); /* aborts current and future requests */
 bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 
-/* Records n references. Sets errs[i] to MESH_OK or MESH_IO for each. */
+/* Records n references from messages to files, as marker objects in the bucket. Sets errs[i] to MESH_OK or MESH_IO for
+ * each reference. */
 void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_named *named, size_t n, mesh_err *errs);
 /* Reads the file's references that follow `last`. Sets file->is_unclear if the request fails. */
 void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);
-/* Resumes the scan, collects up to `max` references to check, and returns their number. The references that it reads
- * for one file are added either all or not at all. Sets *deleted to the number of deleted files, and *status to the
- * HTTP status of the last failed request, or to 200. */
+/* Continues scanning the bucket, fills `uses` with up to `max` message references that the stores should check, and
+ * returns their number. A file's batch of references is never split: it is added whole or left for the next sweep. Sets
+ * *deleted to the number of deleted files, and *status to the HTTP status of the last failed request, or to 200. */
 size_t edge_media_s3_gc_sweep(edge_media_s3_gc *bucket, mesh_ms wall, edge_media_use *uses, size_t max, size_t *deleted,
                               long *status);
-/* Like edge_media_usage_settle, for a file from the last sweep. */
+/* Applies the result of checking the messages of a file from the last sweep. Returns true if the file has been unused
+ * for EDGE_MEDIA_GONE_MS and was deleted. */
 bool edge_media_s3_gc_settle(edge_media_s3_gc *bucket, const char *id, bool is_used, mesh_ms wall);
 
 #endif

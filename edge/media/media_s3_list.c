@@ -47,7 +47,8 @@ static size_t decode(const char *text, size_t size, char **to)
     return (size_t)(end + 1 - number);
 }
 
-/* Decodes the names of unrelated objects exactly too, because the last name is the cursor for the next page. */
+/* Even the names of objects that parley does not own must be decoded exactly, because the last name on a page is the
+ * cursor for the next page. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE])
 {
     static const char begin[] = "<Key>", end[] = "</Key>";
@@ -135,8 +136,9 @@ static const char *after(const char *text, const char *word)
     return strncmp(text, word, n) == 0 ? text + n : NULL;
 }
 
-/* Returns true for a suffix that parley uses. The suffix matters because other applications also name objects with hex
- * digits, such as "d41d8cd98f00b204e9800998ecf8427e.png". */
+/* Returns true if `end`, the part of an object name after the file ID, is empty or one of parley's marker suffixes.
+ * This protects the objects of other applications whose names also start with hex digits, such as
+ * "d41d8cd98f00b204e9800998ecf8427e.png". */
 static bool is_end(const char *end)
 {
     return *end == '\0' || after(end, ".sent.") != NULL || after(end, ".refused.") != NULL ||

@@ -21,7 +21,7 @@
 
 /* Consumes the next object name from a ListObjectsV2 response. Returns false at the end. */
 bool edge_media_s3_list_next(mesh_slice *xml, char name[EDGE_MEDIA_OBJECT_SIZE]);
-bool edge_media_s3_list_is_truncated(mesh_slice xml); /* true if the listing is truncated */
+bool edge_media_s3_list_is_truncated(mesh_slice xml); /* true if more pages follow */
 
 void edge_media_s3_list_put_use(const edge_media_use *use, char name[EDGE_MEDIA_OBJECT_SIZE]);
 void edge_media_s3_list_put_gone(const char *id, mesh_ms wall, char name[EDGE_MEDIA_OBJECT_SIZE]);

@@ -84,7 +84,7 @@ static const char *signed_headers(const edge_media_s3_request *r)
     return r->write_once ? "content-length;content-type;host;if-none-match" : "content-length;content-type;host";
 }
 
-/* The parameters must be in byte order, as the canonical request requires. */
+/* Builds the query string to sign. Signature V4 requires the parameters to be sorted by name, in byte order. */
 static void put_query(const edge_media_s3 *s3, const edge_media_s3_request *r, signing *s)
 {
     char credential[EDGE_MEDIA_S3_ID_MAX + SCOPE_MAX + 2];
@@ -139,7 +139,8 @@ static void sign(const edge_media_s3 *s3, const signing *s, const mesh_buf *text
     char secret[EDGE_MEDIA_S3_SECRET_MAX + 5];
     uint8_t key[EDGE_MEDIA_MAC];
     int n = snprintf(secret, sizeof secret, "AWS4%s", s3->secret);
-    edge_media_mac((mesh_slice){ (uint8_t *)secret, (size_t)n }, s->time, 8, key); /* the date */
+    /* the first 8 characters are the date */
+    edge_media_mac((mesh_slice){ (uint8_t *)secret, (size_t)n }, s->time, 8, key);
     const char *const steps[] = { s3->region, "s3", "aws4_request" };
     for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
         edge_media_mac((mesh_slice){ key, sizeof key }, steps[i], strlen(steps[i]), key);

@@ -19,7 +19,7 @@ mesh_ms edge_media_signed_url_begin(mesh_ms wall)
     return wall - wall % EDGE_MEDIA_SIGNED_URL_MS;
 }
 
-/* `target` is the path and query, without the signature. */
+/* Computes the URL's signature over the HTTP method and `target`, which is the path and query without the signature. */
 static void sign(mesh_slice key, bool upload, mesh_slice target, char hex[HEX_SIZE + 1])
 {
     mesh_buf text = { 0 };

@@ -11,8 +11,8 @@
 #include "edge/media/media_ref.h"
 #include "mesh/msg/content_check.h"
 
-/* A URL is valid for one to two of these intervals. A file's URL is constant within an interval, so browsers can cache
- * the file. */
+/* Interval to which the expiry of a signed URL is rounded. A URL is valid for between one and two intervals. A file's
+ * URL stays the same within an interval, so browsers can cache the file. */
 #define EDGE_MEDIA_SIGNED_URL_MS (15 * 60 * 1000)
 #define EDGE_MEDIA_PATH "/v1/media/"
 

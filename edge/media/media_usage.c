@@ -92,7 +92,8 @@ void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t f
     if (size > 0) {
         bool is_whole = text[size - 1] == '\n';
         read_lines(text, (size_t)size, from, file);
-        /* A line cut off by the end of the buffer is read in the next batch, provided that this batch made progress. */
+        /* Flag the metadata as unreadable if the file ends in an incomplete line, or if a full buffer yielded no
+         * reference. A line that is merely cut off by the end of the buffer is read in the next batch. */
         file->is_unclear = file->is_unclear || (size < TEXT_MAX ? !is_whole : file->n_uses == 0);
     }
     file->is_unclear = file->is_unclear || size < 0;

@@ -33,8 +33,9 @@ MESH_MUST mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_me
 size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms wall);
 /* Reads a file's metadata. `from` is 0, or the `next` field of the last reference already read. */
 void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_metadata *file);
-/* Collects up to `max` references from the files in a subdirectory that are due for a check, most overdue first.
- * Returns their number. The references that it reads for one file are added either all or not at all. */
+/* Fills `uses` with up to `max` message references from the files in subdirectory `shelf` that are due for a check,
+ * most overdue first, and returns their number. A file's batch of references is never split: it is added whole or not
+ * at all. */
 size_t edge_media_usage_due(const edge_media_dir *dir, unsigned shelf, mesh_ms wall, edge_media_use *uses, size_t max);
 /* Applies the result of checking a file's messages. Returns true if the file was unused for EDGE_MEDIA_GONE_MS and has
  * been deleted. */

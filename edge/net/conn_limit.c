@@ -13,7 +13,8 @@
 #include "mesh/table.h"
 
 struct edge_conn_limit {
-    /* for a trusted IPv6 proxy, '=' and the full address, since the rest of its /64 is untrusted */
+    /* The address or IPv6 /64 prefix as text. A trusted IPv6 proxy is named by '=' and its full address instead,
+     * because the rest of its /64 is not trusted. */
     char name[INET6_ADDRSTRLEN + 1];
     bool loopback;
     bool trusted;

@@ -13,12 +13,12 @@
 #include "mesh/err.h"
 #include "mesh/ip_filter.h"
 
-#define EDGE_CONN_LIMIT_EXCESS 16 /* sockets over the limit that get a 429 response; further ones are closed */
+#define EDGE_CONN_LIMIT_EXCESS 16 /* excess sockets per address that get a 429 response; any more are just closed */
 
 typedef struct edge_conn_limit edge_conn_limit;
 typedef struct edge_conn_limit_table edge_conn_limit_table;
 
-/* `proxies` is the value of edge.trusted_proxies, and is borrowed. */
+/* Creates the table of socket counts. `proxies` is the value of edge.trusted_proxies, and is borrowed. */
 edge_conn_limit_table *edge_conn_limit_new(size_t max_per_address, const mesh_allow *proxies);
 void edge_conn_limit_destroy(edge_conn_limit_table **table_p);
 

@@ -13,7 +13,7 @@
 #include "mesh/err.h"
 #include "mesh/ip_filter.h"
 
-#define EDGE_PROXY_PROTOCOL_HEADER_MAX 4096 /* bytes, including extension fields */
+#define EDGE_PROXY_PROTOCOL_HEADER_MAX 4096 /* maximum header size in bytes, including extension fields */
 
 /* Parses the PROXY protocol header at the start of `bytes`. Sets *size_p to its length and *client to the client
  * address. The family is AF_UNSPEC if the proxy itself opened the connection or gives no address.

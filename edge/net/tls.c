@@ -17,7 +17,8 @@
 #include "mesh/log.h"
 #include "mesh/stats.h"
 
-#define HANDSHAKE_ROUNDS_MAX 16 /* a round moves up to 17 KiB, and clients accept chains of up to 100 KiB */
+/* Maximum rounds of the in-memory test handshake; enough for a 100 KiB certificate chain. */
+#define HANDSHAKE_ROUNDS_MAX 16
 
 enum { STAT_SOCKETS, STAT_HANDSHAKES, STAT_FAILED, STAT_PLAIN, STAT_ENDS, STAT_REFUSED, STATS };
 
@@ -79,7 +80,7 @@ static SSL_CTX *new_context(void)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
-    /* TLS 1.2 only; all TLS 1.3 suites are acceptable */
+    /* this list affects only TLS 1.2; all TLS 1.3 suites are acceptable */
     SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20");
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_mode(context,
@@ -148,8 +149,8 @@ static mesh_err read_key(SSL_CTX *context, const char *path, edge_tls_problem *p
     if (err != MESH_OK) {
         return err;
     }
-    /* OpenSSL keeps one certificate and key for each key type, and compares them only within a type. A key of another
-     * type loads without an error and selects a slot that has no certificate. */
+    /* Check explicitly that the key matches the certificate. OpenSSL keeps a separate certificate and key for each key
+     * type, so it would load an RSA key next to an EC certificate without reporting an error. */
     const X509 *cert = SSL_CTX_get0_certificate(context);
     if (SSL_CTX_use_PrivateKey_file(context, path, SSL_FILETYPE_PEM) == 1 &&
         X509_check_private_key(cert, SSL_CTX_get0_privatekey(context)) == 1) {

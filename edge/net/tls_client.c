@@ -106,7 +106,8 @@ static bool write_rest(edge_tls_client *c, edge_tls_direction *w, write_to *give
     return true;
 }
 
-/* Relays up to EDGE_TLS_PIECES chunks. Returns false if it stopped at that limit and more data may be ready. */
+/* Relays up to EDGE_TLS_PIECES chunks in direction w. Returns false if it stopped at that limit, in which case more
+ * data may be ready. */
 static bool move(edge_tls_client *c, edge_tls_direction *w, read_from *take, write_to *give)
 {
     uint8_t piece[EDGE_TLS_PIECE];

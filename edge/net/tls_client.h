@@ -32,7 +32,7 @@ typedef struct edge_tls_client {
     int outside, inside;         /* the client's socket, and the relay's end of the socket pair */
     edge_tls_direction up, down; /* client to edge, and edge to client */
     uint64_t taken;              /* bytes written to the client so far */
-    unsigned how;                /* the flags above that still apply */
+    unsigned how;                /* the EDGE_TLS_PLAIN_TOO and EDGE_TLS_PROXY flags that still apply */
     bool open;                   /* the handshake is done */
     bool left;                   /* the edge has closed its end */
     bool broken;                 /* the client connection has failed */

@@ -31,12 +31,12 @@ typedef struct watched { /* user data of an epoll event */
 struct entry {
     edge_tls_client client;
     watched outside, inside;
-    bool known;       /* linked in `all` */
+    bool known;       /* the entry is in the relay's list `all` */
     bool over;        /* closed; freed after the current batch of events */
-    bool waits;       /* linked in `turns` */
+    bool waits;       /* the entry is in the relay's list `turns`, waiting to be served */
     bool blocked;     /* the socket pair is full and is watched for EPOLLOUT */
     mesh_ms close_at; /* flush deadline; 0 unless linked in `ending` */
-    uint64_t taken;   /* client.taken when close_at was set */
+    uint64_t taken;   /* bytes written to the client when close_at was set; used to detect progress */
     TAILQ_ENTRY(entry) all, turn, end;
 };
 
@@ -264,8 +264,9 @@ void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, int plain, unsi
     e->outside.entry = e->inside.entry = e;
     e->inside.inside = true;
     atomic_fetch_add(&r->open, 1);
-    /* Register the socket pair first, because it has no events yet. The client's socket is writable and fires
-     * immediately, so it must come last. The relay thread then sees the entry only when its setup is complete. */
+    /* The relay thread must not see this entry until both sockets are registered. So register the socket pair first,
+     * because it has no events yet. The client's socket comes last, because it is writable and triggers an event
+     * immediately. */
     struct epoll_event inside = { .events = EPOLLIN | EPOLLRDHUP | EPOLLET, .data.ptr = &e->inside };
     struct epoll_event outside = { .events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = &e->outside };
     if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, plain, &inside) != 0 ||

@@ -12,7 +12,7 @@
 #include "mesh/clock.h"
 
 #define EDGE_TLS_STEPS 4
-#define EDGE_TLS_FLUSH_MS 30000 /* after the edge closes, the client must read some data within this interval */
+#define EDGE_TLS_FLUSH_MS 30000 /* time that a client may stall while its remaining output is flushed after a close */
 #define EDGE_TLS_STOP_MS 2000   /* time allowed for flushing all clients at shutdown */
 /* Maximum number of connections that the edge has closed but that are still flushing. Beyond it, the one that has been
  * stalled longest is closed. Each holds two descriptors and no longer counts toward the edge's socket limit. */

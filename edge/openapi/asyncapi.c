@@ -1,7 +1,7 @@
 /* Generates the AsyncAPI document for the WebSocket at /v1/ws from the protobuf descriptors that the codec uses. */
 #include "edge/openapi/json_schema.h"
 
-typedef struct side { /* the sender of a set of frames */
+typedef struct side { /* one side of the connection (client or server) and the frames that it sends */
     const char *name, *action, *title;
     const ProtobufCMessageDescriptor *frames;
 } side;

@@ -45,7 +45,7 @@ static void put_string(const char *name, uint32_t max, mesh_buf *out)
     mesh_buf_puts(out, "}");
 }
 
-/* Appends the schema of a single value. For max, see edge_json_schema_limit. */
+/* Appends the schema of a single value of the field. `max` is its maximum length or value, or 0 for no limit. */
 static void put_value(edge_json_schemas *to, const ProtobufCFieldDescriptor *field, uint32_t max, mesh_buf *out)
 {
     switch (field->type) {

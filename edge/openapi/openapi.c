@@ -36,8 +36,8 @@ static bool has_word(const char *words, const char *word)
     return true;
 }
 
-/* Appends the list of required fields. The message's own schema cannot list them, because responses use the same schema
- * and omit empty fields. */
+/* Appends the list of a request's required fields. They cannot be marked as required in the shared schema of the
+ * protobuf message, because responses use that schema too and omit empty fields. */
 static void put_needs(const char *needs, mesh_buf *out)
 {
     if (needs[0] == '\0') {
@@ -128,7 +128,7 @@ static const char HEAD[] =
     "stream.\",\"content\":{\"text/event-stream\":{\"schema\":{\"type\":"
     "\"string\"}}}},\"default\":{\"$ref\":\"#/components/responses/Error\"}}}}";
 
-/* The schema of edge_json_as. */
+/* JSON Schema of the fields `as` and `as_name`, with which an API key acts as another user. */
 static const char AS[] =
     "\"As\":{\"type\":\"object\",\"description\":\"These fields require an API key.\",\"properties\":{"
     "\"as\":{\"type\":\"string\",\"description\":\"The user to act as. Defaults to the key's own user.\"},"

@@ -28,7 +28,7 @@ static void put_message(edge_json_schemas *to, mesh_buf *out)
     }
 }
 
-/* Closes the JSON objects from the last property up to requestBody. */
+/* Ends a webhook definition that begin_call started, by closing the JSON objects up to and including requestBody. */
 #define END_CALL "}}}}}"
 
 /* Begins the definition of the webhook `name`. about is its description, and fields are its specific properties. */

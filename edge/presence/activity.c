@@ -35,7 +35,8 @@ static void report(const mesh_turn *turn, edge_core *core, edge_session *s, Mesh
     mesh_out_put(turn->out, s->router, &msg);
 }
 
-/* If the state has changed and the session has a router, reports it and starts the cooldown. */
+/* Reports the session's activity state to its router if the state has changed, and starts the minimum interval before
+ * the next report. */
 static void report_change(const mesh_turn *turn, edge_core *core, edge_session *s)
 {
     edge_activity *a = &s->activity;

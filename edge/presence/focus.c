@@ -98,7 +98,7 @@ static void end(edge_core *core, edge_focus *f)
     TAILQ_REMOVE(&f->session->focuses, f, of_session);
     f->session = NULL;
     if (f->router == MESH_NO_PEER) {
-        destroy(core->focuses, f); /* no router has the subscription */
+        destroy(core->focuses, f); /* no router knows this subscription, so none needs to be notified */
     } else {
         enqueue(core, f, SEND_OFF);
     }
@@ -111,7 +111,7 @@ void edge_focus_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* A focus causes a store read, so it is charged to the rate limit like a request. */
+/* Charges a `focus` request to the user's rate limit, because it causes a store read. */
 static bool charge(const edge_ctx *ctx, char *chat)
 {
     Mesh__Focus to = MESH__FOCUS__INIT;
@@ -136,7 +136,7 @@ void edge_focus_take(const edge_ctx *ctx, const Client__Focus *focus)
         return;
     }
     edge_focus *f = edge_focus_find(ctx->session, chat);
-    if (f != NULL) { /* renew the subscription, because the user may have become a member since */
+    if (f != NULL) { /* already focused: subscribe afresh, in case the user has joined the chat since */
         end(ctx->core, f);
     }
     if (!focus->off) {
@@ -165,8 +165,8 @@ void edge_focus_typing(const edge_ctx *ctx, const Client__Typing *typing)
     edge_ctx_done(ctx);
 }
 
-/* The sent message already ends the typing indicator at the router. Clearing the flag here keeps a queued `typing` from
- * restarting the indicator. */
+/* Called when the session sends a message, which ends its typing indicator at the router. Clear the typing flag here
+ * too, so that a `typing` update still in the queue does not restart the indicator. */
 void edge_focus_sent(const edge_session *s, const char *chat)
 {
     edge_focus *f = edge_focus_find(s, chat);
@@ -246,7 +246,8 @@ static void put_typing(const mesh_turn *turn, edge_core *core, const edge_focus 
     mesh_out_put(turn->out, f->router, &msg);
 }
 
-/* Sends the queued messages of f to the chat's router. If none is up, edge_focus_owners resubscribes later. */
+/* Sends the queued updates of f to the router that owns its chat. If that router is down, edge_focus_owners
+ * resubscribes later. */
 static void send_queued(const mesh_turn *turn, edge_core *core, edge_focus *f)
 {
     mesh_peer owner = edge_pending_router(core, f->chat);

@@ -10,7 +10,7 @@
 #include "edge/common/pacer.h"
 #include "edge/session/ctx.h"
 
-#define EDGE_FOCUS_MAX 8        /* focused chats per session; a further one evicts the oldest */
+#define EDGE_FOCUS_MAX 8        /* maximum focused chats per session; focusing another evicts the oldest */
 #define EDGE_FOCUS_PER_TICK 256 /* queue entries sent to routers per tick */
 #define EDGE_FOCUS_TICK_MS 20
 
@@ -36,7 +36,7 @@ typedef struct edge_focus {          /* one session's subscription to one chat *
 
 TAILQ_HEAD(edge_focus_list, edge_focus);
 
-typedef struct edge_focuses { /* one per core */
+typedef struct edge_focuses { /* all focus subscriptions; one instance per edge core */
     struct edge_focus_list all, queue;
     struct edge_focus_list notify_queue; /* focuses with hints to deliver: edge/presence/hints.c */
     size_t n_notify;

@@ -23,7 +23,8 @@ void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time n
 
 /* ---- to clients ---- */
 
-/* Stores the event for paced delivery, replacing an undelivered one of the same kind. */
+/* Stores a hint event for paced delivery to the client, replacing any undelivered event of the same kind for this
+ * chat. */
 static void queue_hint(edge_core *core, edge_focus *f, edge_hint_kind kind, const Client__Event *event)
 {
     mesh_buf_clear(&f->hints[kind]);
@@ -126,7 +127,8 @@ static void forward(const mesh_turn *turn, edge_core *core, const Mesh__Hints *h
     }
 }
 
-/* Clears the typing indicators in all chats of this router, whose state is now unknown. */
+/* Clears the typing indicators in all chats that this router owns, because the edge no longer knows who is typing
+ * there. */
 static void end_typing(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
     const Mesh__TypingNow nobody = MESH__TYPING_NOW__INIT;

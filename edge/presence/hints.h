@@ -12,7 +12,8 @@
 
 #define EDGE_HINTS_SILENT_MS 5000       /* silence timeout; doubles each time that it expires */
 #define EDGE_HINTS_SILENT_MAX_MS 300000 /* maximum silence timeout, for a router that cannot send hints at all */
-/* silence timeout if there are only presence subscriptions (one frame every 5 s) */
+/* Time without a frame after which a router counts as silent, if it has only presence subscriptions. Such a router
+ * sends a frame every 5 s. */
 #define EDGE_HINTS_IDLE_MS 12000
 #define EDGE_HINTS_RESUBSCRIBE_MS 2000 /* minimum interval between resubscriptions at a router */
 

@@ -14,8 +14,8 @@
 
 /* ---- to clients ---- */
 
-/* Returns the PRESENCE_MAY_* bits for a subscriber. A user who hides their own last seen time does not see that of
- * others. */
+/* Returns the PRESENCE_MAY_* bits that say what this subscriber may see. A subscriber who hides their own last seen
+ * time may not see other users' last seen times either. */
 static unsigned may_of(edge_subscription *sub)
 {
     bool hides = edge_watch_of(sub)->session->hides_last_seen;
@@ -129,7 +129,7 @@ mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
     for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->telling)) != NULL; n--) {
         edge_watch_cancel_notify(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
-        if (!watch->slow) { /* otherwise edge_presence_resume queues it again */
+        if (!watch->slow) { /* skip a slow client; edge_presence_resume queues its list again later */
             put_presence(turn, core, watch, 0, false);
         }
     }
@@ -166,7 +166,8 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
     }
 }
 
-/* The user's visibility rules have changed, so the permissions of all subscribers are requested again. */
+/* Called when the visibility rules of user `id` have changed. Asks the router again what each of that user's
+ * subscribers may see. */
 static void invalidate_permissions(edge_core *core, mesh_peer from, const char *id)
 {
     edge_watched_user *person = edge_watch_find(core, id);

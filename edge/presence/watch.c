@@ -109,7 +109,8 @@ void edge_watch_request_permissions(edge_core *core, edge_subscription *sub)
     edge_watch_queue(core, edge_watch_of(sub));
 }
 
-/* Frees a watch list. Its users stay in the index until the edge has sent their downgrades to the routers. */
+/* Frees a watch list. The watched users stay in the index until the edge has told the routers to reduce or end the
+ * subscriptions to them. */
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->subscribe_queued) {
@@ -135,8 +136,8 @@ void edge_watch_forget(edge_core *core, edge_session *s)
     }
 }
 
-/* Returns true if the list that is being built already contains the user. In that case the user's newest subscription
- * is in this list. */
+/* Returns true if `watch`, the list that is being built, already contains the user. It is enough to test the user's
+ * newest subscription, because no list is newer than this one. */
 static bool is_in(const edge_core *core, const edge_watch *watch, const edge_watched_user *person)
 {
     const edge_subscription *newest = edge_watch_newest(core, person);

@@ -14,13 +14,13 @@
 #include "edge/session/ctx.h"
 #include "presence/index.h"
 
-#define EDGE_WATCH_MAX 200  /* users in one watch list */
+#define EDGE_WATCH_MAX 200  /* maximum users in one watch list */
 #define EDGE_WATCH_TIMES 20 /* lists that a client may send per EDGE_WATCH_PERIOD_MS */
 #define EDGE_WATCH_PERIOD_MS 10000
 #define EDGE_WATCH_PER_TICK 256 /* lists sent to routers per tick */
 #define EDGE_WATCH_TICK_MS 20
 #define EDGE_WATCH_DOWNGRADE_MS 250      /* interval between batches of downgrades */
-#define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* users in one batch of downgrades */
+#define EDGE_WATCH_DOWNGRADE_BATCH 20000 /* maximum users in one batch of downgrades */
 #define EDGE_WATCH_LISTS (1u << 24)      /* maximum number of lists on one edge (asserted) */
 
 /* Identifies a subscription by the index of its list and its position in that list; 0 means none. It is half the size
@@ -49,12 +49,13 @@ typedef struct edge_status_message {
 typedef struct edge_subscription { /* one session's subscription to one user */
     edge_watched_user *person;
     edge_subscription_number older, newer; /* other subscriptions to the same user */
-    uint16_t known_round;                  /* round (see edge_watch_slot) in which the router reported `may`; 0: none */
-    uint16_t requested_round;              /* round in which `may` was requested */
-    uint8_t position;                      /* position in the watch list */
-    uint8_t may;                           /* PRESENCE_MAY_* bits: what the subscriber may see */
-    bool delivered;                        /* the client has received the current value */
-    bool changed;                          /* an update must be sent to the client */
+    /* the slot's round (see edge_watch_slot) when the router reported `may`; 0: never */
+    uint16_t known_round;
+    uint16_t requested_round; /* the slot's round when `may` was last requested from the router */
+    uint8_t position;         /* position in the watch list */
+    uint8_t may;              /* PRESENCE_MAY_* bits: what the subscriber may see */
+    bool delivered;           /* the client has received the current value */
+    bool changed;             /* an update must be sent to the client */
 } edge_subscription;
 
 typedef struct edge_watch { /* the watch list of one session */
@@ -68,7 +69,7 @@ typedef struct edge_watch { /* the watch list of one session */
     bool again; /* also request presence that the router has already sent */
     bool slow;  /* updates are deferred because the send queue is too long */
     uint8_t times;
-    mesh_ms period; /* start of the current rate limit period; `times` counts its lists */
+    mesh_ms period; /* start of the rate limit period; `times` counts the `watch` requests in it */
     edge_subscription subs[];
 } edge_watch;
 
@@ -88,10 +89,10 @@ typedef union edge_watch_place {
     uintptr_t next_free; /* 0 ends the free list */
 } edge_watch_place;
 
-typedef struct edge_watches { /* one per core; unused if presence is disabled */
+typedef struct edge_watches { /* all presence subscriptions; one per edge core, unused if presence is disabled */
     presence_index *people;
     mesh_table *statuses;    /* edge_status_message by user ID */
-    edge_watch_place *lists; /* indexed from 1 */
+    edge_watch_place *lists; /* all watch lists, indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
     struct edge_watch_list asking;  /* lists to send to routers */
@@ -100,7 +101,7 @@ typedef struct edge_watches { /* one per core; unused if presence is disabled */
     edge_watched_user **downgrades; /* users with a pending downgrade */
     size_t n_downgrades, cap_downgrades;
     mesh_ms next_subscribe, next_downgrade;
-    edge_pacer pacer; /* paces `telling` */
+    edge_pacer pacer; /* limits how fast the lists in `telling` are delivered */
 } edge_watches;
 
 void edge_watch_init(edge_core *core);
@@ -112,18 +113,19 @@ void edge_watch_forget(edge_core *core, edge_session *s);                  /* re
 edge_watched_user *edge_watch_find(const edge_core *core, const char *id); /* NULL if the user is not watched */
 void edge_watch_remove(edge_core *core, edge_watched_user *person);        /* the user must have no subscribers */
 edge_watch *edge_watch_of(edge_subscription *sub);
-/* Whether sub->may is valid in the current round. */
+/* Returns true if sub->may is up to date: the router has reported it since the permissions for the watched user's slot
+ * were last invalidated. */
 bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub);
 /* Requests the subscriber's permissions from the router. */
 void edge_watch_request_permissions(edge_core *core, edge_subscription *sub);
-/* Schedules a downgrade if the user has no subscribers, or if the subscribers are allowed to see less than the router
- * assumes. */
+/* Schedules a downgrade, which tells the router to send less or none of this user's presence. It is needed if the user
+ * has no subscribers left on this edge, or if they may see less than the router assumes. */
 void edge_watch_check(edge_core *core, edge_watched_user *person);
 
 /* ---- subscriber index and status messages: edge/presence/watch_index.c ---- */
-/* Assigns the list's index; call before adding subscriptions. */
+/* Gives the watch list an index in edge_watches.lists. Call this before adding subscriptions to the list. */
 void edge_watch_assign_index(edge_core *core, edge_watch *watch);
-/* Frees the list's index; call after removing its subscriptions. */
+/* Releases the watch list's index in edge_watches.lists. Call this after removing the list's subscriptions. */
 void edge_watch_free_index(edge_core *core, edge_watch *watch);
 /* Returns the newest subscription to a user, or NULL. */
 edge_subscription *edge_watch_newest(const edge_core *core, const edge_watched_user *person);
@@ -148,6 +150,7 @@ bool edge_watch_is_used(const edge_core *core);                /* whether any us
 void edge_watch_stray(const mesh_turn *turn, edge_core *core, mesh_peer router, const char *id);
 mesh_ms edge_watch_turn(const mesh_turn *turn, edge_core *core); /* returns the next deadline */
 
-void edge_watch_cancel_notify(edge_core *core, edge_watch *watch); /* removes the list from `telling` */
+/* cancels the list's pending delivery to its client */
+void edge_watch_cancel_notify(edge_core *core, edge_watch *watch);
 
 #endif

@@ -8,7 +8,7 @@
 #include "edge/session/core_state.h"
 #include "mesh/alloc.h"
 
-#define PLACES 256u /* positions per list */
+#define PLACES 256u /* subscription numbers reserved for each watch list */
 static_assert(EDGE_WATCH_MAX < PLACES, "every position must fit in a subscription number");
 
 /* ---- list indexes ---- */

@@ -15,12 +15,13 @@ static mesh_peer router_of(const edge_core *core, const edge_watched_user *perso
     return core->watches->slots[person->slot].router;
 }
 
-/* The users in one Watch message to a router. A message either subscribes to them, unsubscribes from them, or lowers
- * the permissions for them. */
+/* A batch of users for one Watch message to a router. One message does one of three things for all of its users:
+ * subscribe, unsubscribe, or reduce the presence details that the router sends. */
 typedef struct watch_batch {
     Mesh__Watch watch;
     char *users[EDGE_WATCH_MAX];
-    uint8_t bytes[EDGE_WATCH_MAX]; /* per user: list position, or remaining permissions */
+    /* per user: position in the watch list (subscribe), or PRESENCE_MAY_* bits (downgrade) */
+    uint8_t bytes[EDGE_WATCH_MAX];
     size_t n;
 } watch_batch;
 
@@ -46,8 +47,8 @@ static void put(const mesh_turn *turn, edge_core *core, mesh_peer router, watch_
 
 /* ---- downgrades ---- */
 
-/* Returns the union of the subscribers' permissions. A subscriber whose permissions are pending counts as having
- * all. */
+/* Returns the PRESENCE_MAY_* bits that at least one subscriber of this user has. A subscriber whose permissions the
+ * router has not reported yet counts as having all bits. */
 static unsigned may_of(const edge_core *core, const edge_watched_user *person)
 {
     unsigned may = 0;
@@ -73,8 +74,8 @@ void edge_watch_check(edge_core *core, edge_watched_user *person)
     all->downgrades[all->n_downgrades++] = person;
 }
 
-/* Returns the batch that is being built for the router: its unsubscriptions if `nobody` is true, otherwise its lowered
- * permissions. */
+/* Returns the batch that is being built for this router, creating it if necessary. Each router has two: one for
+ * unsubscribing (`nobody` is true) and one for lowering permissions. */
 static watch_batch *batch_of(const mesh_turn *turn, watch_batch **open, mesh_peer router, bool nobody)
 {
     watch_batch **at = &open[2u * router + nobody];
@@ -257,7 +258,7 @@ void edge_watch_resubscribe(edge_core *core)
             edge_watch_queue(core, s->watch);
         }
     }
-    /* finish within one second */
+    /* Raise the batch size if necessary, so that all lists are resubscribed within one second. */
     all->per_tick = mesh_max(EDGE_WATCH_PER_TICK, all->n_subscribe * EDGE_WATCH_TICK_MS / 1000 + 1);
 }
 

@@ -1,4 +1,5 @@
-/* Stores held requests in their encoded form, so that they are parsed later exactly as they were on arrival. */
+/* Holds a session's requests while its token is checked for revocation. The requests are kept in encoded form and
+ * parsed again when they are released. */
 #include "edge/session/auth_gate.h"
 
 #include <stdlib.h>
@@ -89,7 +90,8 @@ void edge_auth_gate_expire(const mesh_turn *turn, edge_core *core, edge_session 
     if (id != 0) {
         edge_session_error(turn, core, s, id, FAULT_UNAVAILABLE, NULL);
     }
-    while (s->gate != NULL && edge_auth_gate_next(&rest, &id, &frame)) { /* an error can close a slow session */
+    /* recheck s->gate, because sending an error can close a slow session */
+    while (s->gate != NULL && edge_auth_gate_next(&rest, &id, &frame)) {
         if (id != 0) {
             edge_session_error(turn, core, s, id, FAULT_UNAVAILABLE, NULL);
         } else {

@@ -18,9 +18,9 @@
 #define EDGE_AUTH_GATE_REQUESTS_MAX 512
 #define EDGE_AUTH_GATE_BYTES_MAX (4u * 1024 * 1024)
 
-/* Closes the gate for the token that s has just presented, which expires at token_until (monotonic). The session keeps
- * its earlier expiry until the gate opens. refresh_id is the `refresh` request to respond to when it opens, or 0 for
- * none. */
+/* Starts holding the requests of s until the store accepts the token that s has just presented. token_until is that
+ * token's expiry (monotonic); it takes effect only when the gate opens. refresh_id is the ID of the `refresh` request
+ * to respond to at that point, or 0 for none. */
 void edge_auth_gate_close(const mesh_turn *turn, edge_core *core, edge_session *s, mesh_ms token_until,
                           uint64_t refresh_id);
 /* Holds a copy of one encoded request, or rejects the request if a limit is reached. The gate must be closed. */

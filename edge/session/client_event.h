@@ -24,8 +24,8 @@ Client__CardShown edge_client_event_card(const Mesh__Card *from);
 char *edge_client_event_bare(const char *qid);
 
 Client__Sent edge_client_event_sent(const Mesh__Sent *sent); /* the result points into sent */
-/* Sends the error for a request. If place is above 0, the error refers to that message of a batch, counting from 1. An
- * empty `why` selects the fault's default message. */
+/* Sends the error for a request. For a batch request, `place` is the position of the rejected message, counting from 1;
+ * otherwise it is 0. An empty `why` selects the fault's default message. */
 void edge_client_event_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, mesh_fault fault,
                               const char *why, size_t place);
 

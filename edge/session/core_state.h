@@ -27,7 +27,7 @@ struct edge_core {
     const mesh_conf *conf;
     const mesh_conf *limits; /* reloadable limits; see edge_core_set_limits */
     mesh_peer self;
-    const mesh_table *zones;        /* see edge_core_conf */
+    const mesh_table *zones;        /* valid time zone names; NULL accepts any name */
     const struct edge_media *media; /* NULL if file storage is disabled */
     mesh_time media_clock;          /* clock for file timestamps; if wall is 0, the edge's clock is used */
     mesh_buf named;                 /* queue of edge_media_named: attachments to mark as in use */
@@ -38,7 +38,7 @@ struct edge_core {
     int64_t rate, burst;
     mesh_ms heartbeat_ms, ttl_ms, drain_ms;
     size_t max_sessions;
-    bool receipts; /* edge.receipts */
+    bool receipts; /* the setting edge.receipts */
 
     mesh_rand rand;
     mesh_ring *ring;
@@ -49,9 +49,9 @@ struct edge_core {
 
     mesh_table *sessions; /* by ID; the list `all` owns the sessions */
     struct edge_session_list all, ready, attach_queue, ack_queue;
-    struct edge_session_list web_ready;         /* like `ready`, for HTTP sessions */
+    struct edge_session_list web_ready;         /* HTTP sessions that have a response to send */
     mesh_table *callers;                        /* HTTP sessions, by the ID of their open request */
-    struct edge_session_list activity_cooldown; /* oldest first; see edge/presence/activity.h */
+    struct edge_session_list activity_cooldown; /* sessions that reported activity recently, oldest first */
     edge_timer_wheel wheel;
     mesh_table *requests;                       /* pending mesh requests, by correlation ID */
     mesh_table *user_rates;                     /* rate limit state by user: edge/limit/rate_user.h */
@@ -65,14 +65,15 @@ struct edge_core {
     uint64_t last_corr;
     bool draining;
     void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* set to edge_session_cleanup_closed */
-    struct edge_token_cache_entry *token_cache;                                /* edge/session/token_cache.h */
+    /* recently accepted HTTP tokens: edge/session/token_cache.h */
+    struct edge_token_cache_entry *token_cache;
     /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
     size_t held_bytes;
     struct edge_logins *logins;         /* password checks in progress: edge/api/login.h */
-    struct edge_moderation *moderation; /* edge/handler/moderation.h */
-    struct edge_rate_ip *address_rates; /* edge/limit/auth_throttle.h */
+    struct edge_moderation *moderation; /* messages held for the moderation webhook: edge/handler/moderation.h */
+    struct edge_rate_ip *address_rates; /* per-IP rate limits: edge/limit/auth_throttle.h */
     uint64_t *known_tokens;
-    mesh_table *tenants;              /* edge/limit/rate_tenant.h */
+    mesh_table *tenants;              /* limits and usage by tenant name: edge/limit/rate_tenant.h */
     struct edge_discovery *discovery; /* load of the other edges: edge/handler/discovery.h */
 };
 

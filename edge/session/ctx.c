@@ -1,4 +1,4 @@
-/* Responses to the request of an edge_ctx. */
+/* Sends the response or error for the client request that an edge_ctx describes. */
 #include "edge/session/ctx.h"
 
 void edge_ctx_reply(const edge_ctx *ctx, Client__Event *event)

@@ -4,7 +4,8 @@
 
 #include "edge/session/session.h"
 
-/* Lives on the stack for one call. A request that waits for the mesh gets a new context with the response. */
+/* The context of one client request. It lives on the stack for one call. If the request waits for the mesh, a new
+ * context is built when the response arrives. */
 typedef struct edge_ctx {
     const mesh_turn *turn; /* current time, outgoing mesh messages and scratch arena */
     edge_core *core;

@@ -13,9 +13,10 @@
 #define EDGE_CALL_MS 60000 /* timeout of a single request; longer than the mesh timeout, router.ttl_ms */
 
 typedef struct edge_api_request { /* the slices are borrowed during edge_api_request_take */
-    uint64_t caller;              /* ID, above 0 and unique among open requests */
-    bool get;                     /* GET has the fields in the query, POST in the body */
-    mesh_slice name;              /* the path after /v1/ */
+    uint64_t caller;              /* ID of this HTTP request; above 0 and unique among open requests */
+    /* true for GET, whose fields are in the query; false for POST, which has them in the body */
+    bool get;
+    mesh_slice name; /* the path after /v1/ */
     mesh_slice query;
     mesh_slice token;
     mesh_slice last_event; /* the Last-Event-ID header */
@@ -39,11 +40,11 @@ typedef struct edge_poll_cursor { /* the client's cursor after one response */
 
 /* State of an HTTP session. Fields marked "poll" apply only to long polling. */
 typedef struct edge_http_session {
-    bool long_poll;              /* the session outlives its response */
+    bool long_poll;              /* true for long polling, where the session serves many requests */
     bool wait_expired;           /* the poll has timed out: respond even without events */
-    uint64_t caller;             /* the request that waits for a response; 0: none */
+    uint64_t caller;             /* ID of the HTTP request that is waiting for a response; 0: none */
     unsigned status;             /* HTTP status of the last error since the last response; 0: none */
-    uint32_t after_ms;           /* retry delay of that error */
+    uint32_t after_ms;           /* retry delay of the error in `status` */
     mesh_ms until;               /* poll: when the open poll times out; between polls, when the session ends */
     uint64_t attempt;            /* poll: attempt number of the last hello */
     uint64_t n_responses;        /* poll: responses sent so far */
@@ -55,7 +56,7 @@ typedef struct edge_http_session {
     bool unverified;       /* poll: the store has not accepted the open poll's token yet, so the poll gets no events */
     size_t deferred_bytes; /* poll: queued bytes that do not trigger a response on their own; see `patient` */
     mesh_ms token_ends_ms; /* single request: expiry of the token, wall time */
-    struct edge_held_request *held;      /* saved request: edge/api/revocation_check.h */
+    struct edge_held_request *held;      /* request that waits for its token check: edge/api/revocation_check.h */
     struct edge_api_audit_record *audit; /* audit record of a request with an API key: edge/api/api_audit.h */
     struct edge_login_request *login;    /* state of an account request: edge/api/login.h */
     bool as_other;                       /* an API key acts for a user other than its own */

@@ -292,7 +292,7 @@ void edge_session_close(const mesh_turn *turn, edge_core *core, edge_session *s,
         return;
     }
     if (s->web != NULL && s->web->unverified) {
-        edge_sendq_drop(&s->queue); /* the open poll's token has not been accepted yet */
+        edge_sendq_drop(&s->queue); /* do not leak queued events to a poll whose token was never accepted */
     }
     edge_session_move(s, EDGE_CLOSED);
     s->close_code = (uint16_t)code;

@@ -30,12 +30,13 @@
 /* Hard limit of the send queue: EDGE_SENDQ_MAX plus the largest page in JSON. Only a client that sends requests without
  * reading the responses can exceed it, and is then closed as slow. */
 #define EDGE_SENDQ_HARD_MAX (EDGE_SENDQ_MAX + 4096u * 1024)
-/* Number of rate-limited frames that a session may send in a burst. The allowance refills at edge.rate. A session that
- * exceeds it is closed for flooding. */
+/* Number of frames over the rate limit that a session may send before it is closed for flooding. This allowance refills
+ * at edge.rate per second. */
 #define EDGE_LIMITED_MAX 1000
 #define EDGE_CLOSE_MS 30000 /* time to flush the queue of a closed session */
 #define EDGE_PINGS_PER_HEARTBEAT 3
-/* Re-attach if the router has not mentioned the session for this long (three rounds of SessionHeads). */
+/* Time after which a session re-attaches if its router has not mentioned it. It covers three of the router's periodic
+ * SessionHeads messages. */
 #define EDGE_ROUTER_SILENCE_MS 15000
 
 typedef enum edge_state {
@@ -70,7 +71,7 @@ typedef enum edge_form { EDGE_FORM_PLAIN, EDGE_FORM_FULL, EDGE_FORMS } edge_form
 
 typedef struct edge_session edge_session;
 
-typedef struct edge_activity { /* edge/presence/activity.h */
+typedef struct edge_activity { /* a session's activity state; see edge/presence/activity.h */
     Mesh__ActivityState now, reported;
     mesh_ms active_at; /* when the session last stopped being active; 0: never */
     mesh_ms reported_at;
@@ -79,7 +80,7 @@ typedef struct edge_activity { /* edge/presence/activity.h */
     bool is_explicit; /* the client has sent a `state` request */
 } edge_activity;
 
-typedef struct edge_auth_gate { /* edge/session/auth_gate.h */
+typedef struct edge_auth_gate { /* requests held during a token check; see edge/session/auth_gate.h */
     mesh_buf requests;
     unsigned n_requests;
     uint64_t refresh_id; /* the `refresh` request that presented the token; 0: none */
@@ -94,12 +95,12 @@ TAILQ_HEAD(edge_session_list, edge_session);
 
 struct edge_session {
     edge_session_id id;               /* key in core->sessions */
-    TAILQ_ENTRY(edge_session) all;    /* in order of creation */
+    TAILQ_ENTRY(edge_session) all;    /* link in core->all, which is in order of creation */
     TAILQ_ENTRY(edge_session) ready;  /* linked while ready_state is READY */
     TAILQ_ENTRY(edge_session) wheel;  /* always linked, in the timer wheel bucket `bucket` */
     TAILQ_ENTRY(edge_session) attach; /* linked while attach_state is QUEUED */
     TAILQ_ENTRY(edge_session) ack;    /* linked while ack_queued is true */
-    TAILQ_HEAD(, edge_focus) focuses; /* oldest first */
+    TAILQ_HEAD(, edge_focus) focuses; /* chats that the client has open, oldest first */
     unsigned n_focuses;
     struct edge_watch *watch; /* presence subscriptions; NULL before the first `watch` */
     edge_activity activity;
@@ -127,15 +128,15 @@ struct edge_session {
 
     uint64_t address;   /* client address (edge_conn_limit_key); 0 exempts it from per-IP limits */
     char *token;        /* token from the handshake; freed at hello */
-    char *user;         /* qualified ID; NULL before hello */
-    char *device;       /* unqualified ID */
+    char *user;         /* user ID with the tenant; NULL before hello */
+    char *device;       /* device ID, without the tenant */
     char *name;         /* display name, or NULL */
     char *jti;          /* ID of the token, or NULL */
     char *token_device; /* device that the token is bound to; NULL: any */
     mesh_ms issued_ms;
     edge_auth_gate *gate; /* non-NULL until the user's store has accepted the token */
     bool token_new;       /* another attach is needed, because the store may not have received this token */
-    bool attach_pending;  /* an attach was sent since the last one that succeeded */
+    bool attach_pending;  /* an attach has been sent, and none has succeeded since */
     uint64_t hello_id;
     uint64_t attempt;  /* the device's own count of connection attempts; 0: not given */
     unsigned features; /* edge_feature bits */
@@ -151,7 +152,7 @@ struct edge_session {
     uint64_t acked_sent;
     uint64_t head;       /* latest known inbox entry */
     uint64_t live_at;    /* `live` is sent when `forwarded` reaches this entry */
-    uint64_t stuck_at;   /* the entry that was missing at the last SessionHeads; 0: none */
+    uint64_t stuck_at;   /* inbox_seq that was missing at the router's last head report; 0: none */
     uint64_t state_seq;  /* last state change sent to the client: edge/inbox/state_feed.h */
     uint64_t state_head; /* latest known state change */
     edge_state_read state_read;
@@ -159,25 +160,25 @@ struct edge_session {
     uint64_t audience_seq; /* state_seq at which hides_last_seen was set */
     uint64_t generation;
     uint64_t attach_corr; /* correlation ID of the attach in flight */
-    mesh_peer router;     /* target of the last attach */
+    mesh_peer router;     /* the router to which the last attach was sent */
     uint8_t attach_retry; /* consecutive failed attaches */
 
     mesh_ms opened_at;
     mesh_ms client_seen_at; /* last activity on the connection */
     mesh_ms next_ping_at;   /* earliest time of the next liveness check */
-    mesh_ms router_seen_at; /* DONE: when the router last sent an entry or head for this session */
+    mesh_ms router_seen_at; /* in EDGE_ATTACH_DONE: when the router last sent an entry or inbox head */
     mesh_ms token_until;    /* expiry of the token, monotonic */
-    mesh_ms attach_at;      /* WAIT: time of the next attempt */
+    mesh_ms attach_at;      /* in EDGE_ATTACH_WAIT: when to try the next attach */
     mesh_ms drain_at;       /* when to send `reconnect`; MESH_NEVER: not draining */
     mesh_ms closed_at;      /* CLOSED: when it was closed; DRAINING: when to close it */
     mesh_ms progress_at;    /* when the queue was last empty or partly written */
 
     edge_token_bucket limit;         /* rate limit for frames of any type */
     struct edge_rate_tenant *tenant; /* tenant that counts this session, or NULL: edge/limit/rate_tenant.h */
-    edge_rate_user *user_rate;       /* NULL before the first mesh request: edge/limit/rate_user.h */
+    edge_rate_user *user_rate;       /* the user's rate limit state; NULL before the first mesh request */
     edge_token_bucket rate_share;    /* this session's guaranteed share of user_rate */
     unsigned user_sessions;          /* sessions of the user on all edges; 0: unknown */
-    edge_token_bucket flood_budget;  /* see EDGE_LIMITED_MAX */
+    edge_token_bucket flood_budget;  /* rate-limited frames still tolerated; see EDGE_LIMITED_MAX */
     edge_sendq queue;
 };
 
@@ -192,7 +193,7 @@ edge_session *edge_session_find(const edge_core *core, edge_session_id id); /* N
 edge_session *edge_session_find_attached(const mesh_turn *turn, edge_core *core, mesh_peer from, edge_session_id id);
 
 /* ---- state ---- */
-/* Changes s->state; no other code does. Asserts that the transition is allowed. */
+/* Sets s->state, which no other code may assign. Asserts that the transition is allowed. */
 void edge_session_move(edge_session *s, edge_state to);
 /* Schedules the timeout check of s for its next deadline. Call this after any change that can make a deadline
  * earlier. */
@@ -220,11 +221,11 @@ void edge_session_error_after(const mesh_turn *turn, edge_core *core, edge_sessi
 /* Queues an error event with both a retry delay and a message. */
 void edge_session_refuse(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id, uint32_t fault,
                          uint32_t after_ms, const char *detail);
-/* Handles a mesh request that got no response: the client gets FAULT_UNAVAILABLE. ID 0 denotes a state read, which
- * edge/inbox/state_feed.c may then retry. */
+/* Handles a mesh request that got no response: the client's request `id` fails with FAULT_UNAVAILABLE. An `id` of 0
+ * means the edge's own read of the user's state, which edge/inbox/state_feed.c may then retry. */
 void edge_session_unanswered(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id);
 void edge_session_done(const mesh_turn *turn, edge_core *core, edge_session *s, uint64_t id); /* no effect if id is 0 */
-void edge_session_ready(edge_core *core, edge_session *s); /* the I/O layer has work to do for s */
+void edge_session_ready(edge_core *core, edge_session *s); /* tells the I/O layer that s has output or must be closed */
 void edge_session_unready(edge_core *core, edge_session *s);
 void edge_session_close(const mesh_turn *turn, edge_core *core, edge_session *s, edge_close code);
 

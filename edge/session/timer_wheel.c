@@ -3,7 +3,7 @@
 
 #include "mesh/num.h"
 
-#define LOOK_AHEAD 50 /* ticks */
+#define LOOK_AHEAD 50 /* how many ticks edge_timer_wheel_next searches ahead */
 
 void edge_timer_wheel_init(edge_timer_wheel *wheel, mesh_ms now)
 {

@@ -11,7 +11,8 @@
  * not marked, so their messages time out and the clients retry. */
 #define EDGE_ATTACHMENTS_QUEUE_MAX 4096
 
-/* Queues the files that msg references, on behalf of request corr. Returns the number that must be marked. */
+/* Queues the files that msg references to be marked as in use. `corr` is the correlation ID of the request that waits
+ * for them. Returns the number of files that must be marked. */
 unsigned edge_attachments_all(edge_core *core, uint64_t corr, const Mesh__Msg *msg);
 /* Like edge_attachments_all, for an explicit list of files that the message will have. */
 unsigned edge_attachments_files(edge_core *core, uint64_t corr, const Mesh__Send *send, Mesh__Attachment *const *files,

@@ -127,7 +127,8 @@ static void set_postponed(edge_core *core, edge_request *r)
     mesh_stats_add(core->stats, EDGE_METRIC_POSTPONED, 1);
 }
 
-/* Reads the message that r forwards. r itself is sent once that message's attachments are marked. */
+/* Reads the source message of the forward r from its store. The forward itself is sent later, once the source's
+ * attachments are marked as in use. */
 static void read_forward_source(const mesh_turn *turn, edge_core *core, edge_request *r, char *user,
                                 const Mesh__Forwarded *copied)
 {
@@ -153,7 +154,7 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     uint32_t shard = mesh_ring_shard_of(core->ring, key);
     bool is_read = edge_pending_is_read(answer);
     bool waits = is_read && edge_pending_must_wait(s);
-    /* Clients rely on their writes being sent in order. */
+    /* Writes must be sent in order, so a write waits if an earlier write of this session has not been sent yet. */
     bool is_behind = !is_read && answer != MESH__MSG__BODY_ATTACHED && s->n_unsent > 0;
     const Mesh__Forwarded *copied = edge_attachments_forward_source(core, msg);
     if (copied != NULL) {

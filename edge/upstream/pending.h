@@ -25,11 +25,11 @@ struct edge_request {
     edge_on_response *on_response; /* NULL: the response is converted to a client event */
     mesh_buf saved;                /* data for on_response */
     mesh_buf packed;               /* the encoded message of a read or an unsent request; otherwise empty */
-    /* Attachments that are not marked yet, plus 1 while the source of a forward is being read. See
-     * edge/handler/handle_media.h. */
+    /* Number of attachments that are not yet marked as in use, plus 1 while the source message of a forward is being
+     * read. See edge/handler/handle_media.h. */
     unsigned n_unmarked;
-    bool unsent;    /* waits until its attachments, or those of an earlier request, are marked as in use */
-    bool postponed; /* waits for the send queue to drain; linked only in the session's list */
+    bool unsent;    /* not sent yet, because its attachments or an earlier request's are still being marked */
+    bool postponed; /* a read that waits for the client's send queue to drain; only in the session's list */
     bool resumed;   /* a postponed read that is now in flight */
     bool uncharged; /* the response does not count towards the user's rate limit */
     TAILQ_ENTRY(edge_request) age;
@@ -48,7 +48,8 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
 Mesh__Msg *edge_pending_unpack(const mesh_turn *turn, const edge_request *r); /* decodes r->packed */
 /* Sends the unsent requests of s in order, stopping at the first one whose files are not marked yet. */
 void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *s);
-/* drops the response to a read; the read is resent later */
+/* Postpones the read r because the client's send queue is full. Its response is dropped, and the read is sent again
+ * later. */
 void edge_pending_postpone(edge_core *core, edge_request *r);
 /* Sends a postponed read. Returns false if its router is down. */
 bool edge_pending_resume(const mesh_turn *turn, edge_core *core, edge_request *r);
@@ -60,7 +61,7 @@ void edge_pending_log(const edge_request *r, const char *kind, uint32_t fault); 
 void edge_pending_remove(edge_core *core, edge_request *r);                     /* also frees r */
 /* Removes all client requests of s. */
 void edge_pending_cancel_all(edge_core *core, edge_session *s);
-/* NULL if none has timed out */
+/* Returns a pending request that has timed out, or NULL if there is none. */
 edge_request *edge_pending_expired(const edge_core *core, mesh_ms now);
 mesh_ms edge_pending_next(const edge_core *core); /* the earliest deadline */
 

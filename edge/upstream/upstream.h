@@ -6,7 +6,8 @@
 #include "edge/session/ctx.h"
 #include "edge/upstream/pending.h"
 
-/* Spells out the syntax, so that a developer who passes an email address sees why it fails. */
+/* Error message for an invalid ID. It spells out the syntax, so that a developer who passes an email address sees why
+ * that fails. */
 #define EDGE_INVALID_ID "must be a valid ID: 1 to 64 characters of A-Z a-z 0-9 _ . : -"
 
 /* Returns id qualified with the session's tenant, in the turn's arena, or NULL if id is invalid. */
@@ -14,7 +15,8 @@ char *edge_upstream_qualify(const edge_ctx *ctx, const char *id);
 /* Charges the rate limit and sends msg. On failure, responds with busy, rate_limited or unavailable and returns
  * NULL. */
 edge_request *edge_upstream(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
-/* The two steps of edge_upstream, for callers that wait in between. On failure, each responds with an error. */
+/* The two halves of edge_upstream: charging the rate limit, and sending. They are for callers that wait in between,
+ * such as moderation. On failure, each responds with an error. */
 bool edge_upstream_charge(const edge_ctx *ctx, const Mesh__Msg *msg);
 edge_request *edge_upstream_send(const edge_ctx *ctx, Mesh__Msg *msg, const char *key, Mesh__Msg__BodyCase answer);
 void edge_upstream_busy(const edge_ctx *ctx);

@@ -181,7 +181,7 @@ void edge_ws_adopt(edge_ws *ws, edge_session_id session, edge_codec_kind kind, i
     ws->adopting.address = address;
     struct lws *wsi = lws_adopt_socket_vhost_readbuf(ws->lws.vhost, fd, (const char *)request.data, request.size);
     if (!ws->adopting.pending) {
-        return; /* established; if the socket has already closed, the CLOSED callback has cleaned up */
+        return; /* the WebSocket was established; if it has closed since, the CLOSED callback cleaned up */
     }
     ws->adopting.pending = false;
     mesh_stats_add(ws->stats, EDGE_WS_STAT_ADOPT_FAILED, 1);

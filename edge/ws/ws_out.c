@@ -26,8 +26,8 @@ void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* Adds s to the list of closing sockets, which is sorted by close_at. Pass `first` as true if close_at is the current
- * time, so that s goes to the front. */
+/* Adds s to the list of closing sockets, which is sorted by close_at. If close_at is the current time, `first` must be
+ * true, which puts s at the front of the list. */
 static void wait_for_close(edge_ws *ws, edge_ws_socket *s, mesh_ms close_at, bool first)
 {
     s->closing = 1;
@@ -221,7 +221,8 @@ void edge_ws_flush(edge_ws *ws, mesh_time now)
             edge_core_closed(ws->conf.core, id, now, ws->conf.out);
             continue;
         }
-        /* every session has had its turn; the remaining ones are waiting for their sockets */
+        /* Stop at the first session that was already served in this turn, because every ready session has then been
+         * served once. */
         if (s->turn == ws->turn) {
             break;
         }

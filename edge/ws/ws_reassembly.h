@@ -9,10 +9,11 @@
 #include "mesh/err.h"
 
 #define EDGE_WS_REASSEMBLY_MAX (64u * 1024 * 1024) /* bytes for all partial messages of one edge */
-/* maximum preallocation for bytes that a frame header declares, which may never arrive */
+/* Maximum bytes allocated in advance for a frame. It is limited because a client can declare a large frame and never
+ * send it. */
 #define EDGE_WS_REASSEMBLY_AHEAD 65536u
 
-typedef struct edge_ws_reassembly { /* zero-initialized means empty */
+typedef struct edge_ws_reassembly { /* a partially received message; a zero-initialized struct is empty */
     uint8_t *bytes;
     uint32_t size;
     uint32_t cap;
