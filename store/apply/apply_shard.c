@@ -44,8 +44,8 @@ void store_apply_ring_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     fsm->ring_changed = true;
 }
 
-/* Applies a ring that shard 0 created and a router forwarded. It goes through the log so that all replicas of this
- * shard apply later entries with the same map. Shard 0 ignores it, and an older ring changes nothing. */
+/* Applies a ring that shard 0 created and a router forwarded. The ring goes through the log so that all replicas of
+ * this shard apply later entries with the same slot map. On shard 0 itself, or for an older ring, nothing changes. */
 void store_apply_ring(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;

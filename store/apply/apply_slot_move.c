@@ -13,8 +13,8 @@
 #include "store/apply/user/inbox_rewrite.h"
 #include "store/kv/kv_rows.h"
 
-/* Maximum bytes of long entries that one SlotGone copies. Danger: this value affects how log entries are applied. To
- * change it, follow rule 6 in proto/README.md. */
+/* Limit on the bytes of chat entries that one SlotGone copies for the inboxes that still reference them. Danger: this
+ * value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define GONE_BYTES (256u * 1024)
 
 /* ---- source shard ---- */
@@ -33,7 +33,8 @@ void store_apply_slot_move(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     } else if (!store_fsm_owns(fsm, slot)) {
         store_entry_respond_fault(fsm->arena, answer, FAULT_NOT_FOUND);
     } else if (mesh_ring_shard(fsm->ring, slot) != fsm->shard) {
-        /* The slot has just arrived, and the map must reflect that before it can move again. */
+        /* The slot has just arrived on this shard. It cannot move again until the slot map shows this shard as its
+         * owner. */
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAVAILABLE);
     } else if (store_placeholder_user_wake_slot(fsm->users, fsm->kv, slot, fsm->rows) != MESH_OK) {
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
@@ -173,8 +174,8 @@ static void raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t fence)
     }
 }
 
-/* Finishes the transfer once all rows of the slot are here. The shard serves the slot only from the next log entry on
- * (store_slot_settle), because later messages of this entry could not read the rows yet. */
+/* Finishes the transfer once all rows of the slot are here. The shard starts serving the slot only with the next log
+ * entry (store_slot_settle), because the rows written by the current log entry are not readable yet. */
 static void arrive(store_fsm *fsm, const Mesh__SlotRows *part)
 {
     mesh_slot slot = (mesh_slot)part->slot;
@@ -194,7 +195,7 @@ static bool is_touched(const store_fsm *fsm, mesh_slot slot)
     return i < fsm->n_moved;
 }
 
-/* Returns true if this part starts where the previous one ended. */
+/* Returns true if this batch of rows starts at the key where the previously received batch ended. */
 static bool is_next_part(const Mesh__SlotRows *part, const store_slot *s)
 {
     return part->after.len == s->after.size &&
@@ -216,7 +217,7 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         return;
     }
     if (part->move > s->move) {
-        if (s->state == STORE_SLOT_LEAVING) { /* the rows from the previous move must be deleted first */
+        if (s->state == STORE_SLOT_LEAVING) { /* the slot is returning, but its old rows here are not all deleted yet */
             store_entry_respond_elsewhere(fsm->arena, answer);
             return;
         }
@@ -242,8 +243,8 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     respond_taken(fsm, part, part->last, answer);
 }
 
-/* Applies an edit or deletion to the copies of the message in this shard's inboxes, which the slot's previous shard
- * could not reach. */
+/* If the entry edits or deletes a message, updates the copies of that message in this shard's inboxes. The change was
+ * made on the slot's previous shard, which could not reach these inboxes. */
 static mesh_err rewrite_inbox_copies(store_fsm *fsm, const Mesh__Entry *entry)
 {
     bool edited = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;
@@ -264,7 +265,8 @@ static mesh_err rewrite_inbox_copies(store_fsm *fsm, const Mesh__Entry *entry)
     return err == MESH_OK ? store_inbox_rewrite_copies(&w) : err;
 }
 
-/* Adds the items of a 'w' row to the outbox items of the current log entry. */
+/* Adds the pending deliveries that moved here with a slot (one 'w' row) to the outbox items of the current log
+ * entry. */
 static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
 {
     ProtobufCMessage *message;

@@ -81,7 +81,8 @@ static void write_applied_row(store_fsm *fsm)
 }
 
 /* Applies one message and fills in its response. A leader never logs a message with invalid fields. If the log contains
- * one anyway, every replica skips it: stopping or rejecting the data would take down one replica after another. */
+ * one anyway, it is skipped: every replica has the same log, so treating it as corruption would take down all of
+ * them. */
 static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_message_type *type, Mesh__Msg *answer)
 {
     fsm->slot = mesh_id_slot(fsm->hash_key, msg->key);
@@ -125,7 +126,8 @@ static mesh_err apply_frame(store_fsm *fsm, mesh_slice frame, store_fsm_on_respo
         if (at + more + store_message_type_extra_count(msg) >= STORE_ENTRY_OPS) {
             return MESH_CORRUPT;
         }
-        /* Do not skip the message: replicas running a newer version apply it, so the rows would diverge. */
+        /* Stop at an unknown message type. Replicas running a newer version apply it, so skipping it here would make
+         * the rows diverge. */
         if (type->apply == NULL) {
             mesh_log(MESH_ERROR, "entry_unknown", "kind=%d reason=%s next=%s", (int)msg->body_case,
                      "an entry of the log is of a kind this version does not know; a later version wrote it",
@@ -186,7 +188,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         err = fsm->error;
     }
     for (size_t i = 0; i < fsm->n_owed; i++) {
-        /* The rows keep the original; recipients get a sanitized copy. */
+        /* Sanitize the entries that go to recipients. The chat's rows keep the original content. */
         mesh_content_repair(fsm->owed[i].entry, fsm->arena);
     }
     if (err != MESH_OK) {
@@ -200,8 +202,8 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         return fsm->error;
     }
     if (fsm->needs_purge) {
-        /* Older versions do not write `forgot`, and the applied row must be identical on all replicas. It therefore
-         * stays 0 until every voter supports it. */
+        /* `forgot` is stored in the applied row, which must be identical on all replicas. Older versions do not write
+         * the field, so it stays 0 until every voter supports it. */
         fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_needs_purge(fsm->rows);
     }

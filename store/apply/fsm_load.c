@@ -23,8 +23,8 @@ static mesh_err load_row(store_fsm *fsm, const store_key *key, const ProtobufCMe
     return err;
 }
 
-/* Rejects data whose level is higher than this version supports. Danger: an older version would write rows back without
- * the fields that it does not know. */
+/* Loads the applied row, and rejects data whose feature level is higher than this version supports. Danger: this
+ * version would otherwise rewrite rows without the newer fields, and lose them. */
 static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
 {
     store_key key;

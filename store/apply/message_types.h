@@ -20,13 +20,13 @@ typedef struct store_message_type {
     store_fsm_reader *read;                       /* set for STORE_KIND_READ only */
     store_field_validator *validate;              /* NULL if stores do not accept the type */
     store_content_validator *content;             /* NULL if the type has no user content */
-    uint32_t (*body_level)(const Mesh__Msg *msg); /* returns the level that the body's fields require; may be NULL */
+    uint32_t (*body_level)(const Mesh__Msg *msg); /* feature level that the body's fields require; may be NULL */
     /* Returns true if the write must be rejected while the outbox backlog is full. NULL means never. */
     bool (*uses_outbox)(const Mesh__Msg *msg);
     uint32_t level;     /* the STORE_GROUP_LEVEL that introduced the type; 0 if every version knows it */
     bool keyed;         /* applied only if this shard owns the slot of the message's key */
-    bool essential;     /* accepted even when disk space is low, because users could not keep reading without it */
-    bool from_operator; /* operator commands, such as `parley user export`, may send it like a router */
+    bool essential;     /* accepted even when disk space is low, because users need it to keep reading messages */
+    bool from_operator; /* also accepted directly from operator commands, such as `parley user export` */
 } store_message_type;
 
 /* Never returns NULL. For an unknown type, all fields are zero. */

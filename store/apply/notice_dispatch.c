@@ -28,7 +28,7 @@ void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks)
 
 /* Applies the queued notices whose recipient is on this shard. Three kinds still go through the outbox:
  * - the continuation of a scan or erasure, which must wait for a later log entry
- * - a notice that has arrived before the entries it refers to
+ * - a notice that a user left a direct chat, if earlier entries of that chat have not reached the inbox yet
  * - a block, which must pass through the blocked user's router */
 static void apply_local(store_fsm *fsm)
 {

@@ -92,7 +92,7 @@ void store_slot_touch(store_fsm *fsm, mesh_slot slot)
     fsm->slots_changed = true;
 }
 
-typedef struct collector { /* writes the 'w' rows of a slot */
+typedef struct collector { /* writes a leaving slot's pending deliveries to 'w' rows */
     store_fsm *fsm;
     mesh_slot slot;
     uint64_t number; /* number of the next row */
@@ -129,8 +129,8 @@ static void collect(collector *c, const char *chat, uint64_t seq)
     }
 }
 
-/* Finds the number for the next 'w' row. Rows that arrived with the slot may still exist, and new rows go after
- * them. */
+/* Finds the next free number for the slot's 'w' rows (pending deliveries). Such rows may remain from an earlier move of
+ * the slot, and new ones must sort after them. */
 static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
 {
     store_key prefix;
@@ -143,8 +143,9 @@ static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
     return err;
 }
 
-/* Copies the pending outbox items of the slot's chats into 'w' rows. Items that were delivered but not yet confirmed
- * are delivered again. The items of the current log entry are not in a row yet and come from fsm->owed. */
+/* Copies the pending outbox items of the slot's chats into 'w' rows, which move with the slot. The new shard delivers
+ * them, including any that were already sent but not confirmed. Items created by the current log entry have no outbox
+ * row yet, so they are taken from fsm->owed. */
 static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
 {
     collector *c = mesh_arena_alloc(fsm->arena, sizeof *c);
@@ -159,7 +160,8 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
         err = mesh_wire_unpack(&store__outbox_row__descriptor, store_kv_iter_value(it), fsm->arena, &message);
         const Store__OutboxRow *row = (const Store__OutboxRow *)message;
         for (size_t i = 0; err == MESH_OK && i < row->n_items; i++) {
-            if (row->items[i]->marks.len == 0) { /* notices can be sent from any shard, so they stay */
+            /* notices stay in this shard's outbox, because any shard can send them */
+            if (row->items[i]->marks.len == 0) {
                 collect(c, row->items[i]->chat, row->items[i]->seq);
             }
         }
@@ -202,11 +204,11 @@ void store_slot_evict(store_fsm *fsm)
     }
 }
 
-/* ---- parts ---- */
+/* ---- batches of rows for the new shard ---- */
 
-/* Builds the self-contained form of a row for the transfer. An inbox row may only reference a long entry that the new
- * shard does not have, so the full entry is inlined. The entry is also sanitized, because one that was committed
- * without content checks may be too large for a part. `id` is the user or chat that owns the row. */
+/* Builds a self-contained copy of a row for transfer to the new shard. An inbox row can be a mere reference to a long
+ * entry, which the new shard may not have, so the full entry is inlined. The entry is also sanitized, because an entry
+ * that was committed without content checks may be too large to send. `id` is the user or chat that owns the row. */
 static mesh_err expand_row(store_fsm *fsm, mesh_arena *arena, const char *id, mesh_slice value, mesh_buf *whole)
 {
     ProtobufCMessage *message;

@@ -16,8 +16,9 @@ mesh_slot store_slot_leaving(const store_fsm *fsm);
 /* Marks the slot as changed by the current log entry, for store_slot_settle and store_slot_evict. */
 void store_slot_touch(store_fsm *fsm, mesh_slot slot);
 
-/* Runs at the end of a log entry, before its rows are queued. Takes ownership of slots that have arrived. For a slot
- * that starts to leave, copies its pending outbox items into 'w' rows. Sets fsm->error if a row is unreadable. */
+/* Runs at the end of a log entry, before its writes are queued. Takes ownership of slots that have arrived. For a slot
+ * that starts to leave, copies its pending outbox items into rows that move with the slot (table 'w'). Sets fsm->error
+ * if a row is unreadable. */
 void store_slot_settle(store_fsm *fsm);
 
 /* Evicts the changed slots from all caches. Call it after the rows are queued. */

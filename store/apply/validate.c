@@ -54,7 +54,8 @@ static bool users_of(char *const *users, size_t n, const char *like)
     return n <= MESH_GROUP_MAX + 1;
 }
 
-/* Also requires ascending order without duplicates, as the edge sends it, so that handlers can rely on that. */
+/* Like users_of, but also requires ascending order without duplicates. The edge sends member lists that way, and the
+ * handlers rely on it. */
 static bool members_of(char *const *users, size_t n, const char *like)
 {
     for (size_t i = 1; i < n; i++) {
@@ -104,7 +105,7 @@ static bool check_send(const char *key, const Mesh__Send *m)
            attachments(m->attachments, m->n_attachments);
 }
 
-/* None of the messages may have a peer, because a send_many must not create the chat. */
+/* No message may set `peer`, which would create a direct chat. A send_many only imports into an existing chat. */
 bool store_validate_send_many(const Mesh__Msg *msg)
 {
     const Mesh__SendMany *m = msg->send_many;
@@ -153,11 +154,12 @@ static bool check_erasing(const Mesh__Marks *m, const char *to)
            (m->user[0] == '\0' || mesh_qid_valid(m->user)) && (m->chat[0] == '\0' || mesh_qid_valid(m->chat));
 }
 
-/* A chat receives notices from a user. A user receives notices about a chat or another user, or the continuation of a
- * scan. */
+/* Validates a notice addressed to `to`. A notice to a chat must name the user who sent it. A notice to a user must name
+ * a chat or another user, or continue a scan. */
 static bool check_notice(const Mesh__Marks *m, const char *to)
 {
-    /* These two fields can become part of a key, even in notice types that do not normally use them. */
+    /* `chat` and `person` can become part of a row key, so check their length even for notice types that do not
+     * normally use them. */
     if (!short_string(m->chat, MESH_QID_MAX) || !short_string(m->person, MESH_QID_MAX)) {
         return false;
     }

@@ -101,8 +101,8 @@ mesh_fault store_validate_content_send_more(const Mesh__Msg *msg)
 
 mesh_fault store_validate_content_send_judged(const Mesh__Msg *msg)
 {
-    /* A moderated request may forward a message only if moderation refused it, because the original text is not
-     * available here. */
+    /* Moderation may refuse a forwarded message but cannot rewrite it, because the text comes from the original
+     * message. A send_judged may therefore be a forward only if it was refused. */
     return msg->send->past_ms == 0 && (msg->send->refused || msg->send->forwarded == NULL) ? send_content(msg->send)
                                                                                            : FAULT_INVALID;
 }

@@ -22,9 +22,9 @@ typedef struct change {
     store_chat *chat;
     const store_member *by;
     Mesh__Entry *message; /* the target message, as stored */
-    Mesh__Entry *entry;   /* the entry that announces the change; stored last */
+    Mesh__Entry *entry;   /* the new entry that announces the change to the members */
     bool changed;         /* false if the request had no effect */
-    size_t copies;        /* inbox rows read while rewriting copies */
+    size_t copies;        /* inbox rows read while updating copies of the message */
 } change;
 
 /* ---- permissions ---- */
@@ -87,7 +87,7 @@ static void rewrite_message(store_fsm *fsm, change *c)
             fsm->error = MESH_CORRUPT;
         }
     }
-    /* Copies may remain from a time when the chat was on another shard. */
+    /* If the chat was once on another shard, this shard may still hold its own copy of the message. */
     if (fsm->error == MESH_OK && store_inbox_rewrite_copies(&w) != MESH_OK) {
         fsm->error = MESH_CORRUPT;
     }
@@ -121,9 +121,9 @@ static mesh_fault erase(store_fsm *fsm, change *c)
     return FAULT_NONE;
 }
 
-/* Deletes the message for this user only. All members receive the entry, because devices rely on gapless seqs, but the
- * edge reveals it only to this user. If the user is a former member, no entry is created, because former members
- * receive none. */
+/* Deletes the message for the requesting user only. The resulting entry goes to all members, because devices rely on
+ * gapless seqs, but the edge shows its content only to the requester. No entry is created for a former member, who
+ * would not receive it. */
 static mesh_fault hide(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
@@ -188,7 +188,7 @@ size_t store_apply_change_erase(store_fsm *fsm, store_chat *chat, const char *us
     c.entry->ref_seq = message->seq;
     c.entry->chat = chat->id;
     c.entry->erased = true;
-    (void)erase(fsm, &c); /* cannot be rejected */
+    (void)erase(fsm, &c); /* erase() never returns an error */
     store_entry_append(fsm, chat, c.entry);
     return c.copies;
 }

@@ -86,8 +86,8 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
     }
 }
 
-/* Returns the creator followed by the other members in ID order, without duplicates. store/apply/validate.c has already
- * checked the order in the request. */
+/* Returns the creator followed by the other members in ID order, without duplicates. The request's member list is
+ * already sorted, which store/apply/validate.c has checked. */
 static char **distinct_members(store_fsm *fsm, const Mesh__ChatCreate *create, size_t *n_p)
 {
     char **users = mesh_arena_alloc(fsm->arena, (create->n_members + 1) * sizeof *users);
@@ -108,7 +108,8 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && chat->gone > 0 && strcmp(chat->creator, create->user) == 0) {
-        store_entry_respond_head(fsm, chat, create->client_msg_id, answer); /* a retry whose entry has expired */
+        /* a retry after the chat's first entry has expired */
+        store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
         return;
     }
     if (err == MESH_OK) {
@@ -362,8 +363,8 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     store_chat_save(e->chat, fsm->rows);
 }
 
-/* Handles the cases that create no entry and may be repeated: leaving a direct chat, and declining a group that the
- * user has already left. Returns true if this is one of them. */
+/* Handles the two ways of leaving that create no chat entry: leaving a direct chat, and declining a group that the user
+ * has already left. Both are idempotent. Returns true if it handled the request. */
 static bool leaves_silently(store_fsm *fsm, const edit *e)
 {
     if (e->by == NULL || !leaves(e->request) || fsm->level < STORE_GROUP_LEVEL_CONVERSATION) {
@@ -388,7 +389,7 @@ static void put_picture(store_fsm *fsm, const Mesh__ChatEdit *request, Mesh__Ent
 void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__ChatEdit *request = msg->chat_edit;
-    if (store_notice_budget_spent(fsm)) { /* a member who leaves can trigger receipts */
+    if (store_notice_budget_spent(fsm)) { /* removing a member can send receipts, which use the notice budget */
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
@@ -429,8 +430,8 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
     entry->users = e.users;
     entry->n_users = e.n_users;
-    /* The entry carries the chat's current name. For a new member, it may be the only visible entry with the name. For
-     * a removed member, it preserves the name at the time of removal, because later names must stay hidden. */
+    /* Record the chat's current name in the entry. A new member may see no other entry that has the name. A removed
+     * member keeps seeing this name, because later renames must stay hidden from them. */
     entry->name =
         request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e.chat->name);
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {

@@ -48,7 +48,7 @@ static uint32_t wanted_days(const store_chat *chat, const Mesh__Rules *rules)
     return days == 0 ? chat->keep_days : days >= STORE_KEEP_DAYS_MAX ? 0 : days;
 }
 
-/* Either user of a direct chat may set its retention period. It has no other rules. */
+/* Checks a rule change in a direct chat. Either user may set the retention period, and no other rule can be set. */
 static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (edit->rules == NULL) {
@@ -63,7 +63,8 @@ static mesh_fault check_direct(const store_chat *chat, const Mesh__ChatEdit *edi
     return FAULT_NONE;
 }
 
-/* Admins may change rules too, except to or from "owner only". Only the owner may change the retention period. */
+/* Checks a rule change in a group. The owner may change any rule. An admin may not change the retention period, nor
+ * change a rule to or from "owner only". */
 static mesh_fault check_rules(const store_chat *chat, const store_member *by, const Mesh__ChatEdit *edit, bool *changes)
 {
     if (!store_permissions_manages(by)) {

@@ -89,7 +89,7 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         return;
     }
     store_chat *chat;
-    /* Set if router/forward.c did not find the original message. */
+    /* A forward without a sender means that router/forward.c did not find the original message. */
     bool lost = send->forwarded != NULL && send->forwarded->sender[0] == '\0';
     bool past = msg->body_case == MESH__MSG__BODY_SEND_PAST;
     mesh_fault fault = lost                                 ? FAULT_NOT_FOUND
@@ -99,8 +99,8 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         reject(fsm, send, fault, answer);
         return;
     }
-    /* Imports must precede all live messages. Imported messages therefore have a `count` of 0, so they are never unread
-     * and trigger no notifications. */
+    /* Messages can be imported only until the chat has its first regular message. All imported messages therefore have
+     * a `count` of 0, so they are never unread and trigger no notifications. */
     if (past && chat->head_count > 0) {
         static char begun[] = FAULT_DETAIL_BEGUN;
         store_entry_respond_fault(fsm->arena, answer, FAULT_DENIED);
@@ -132,7 +132,8 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     answer->sent->bytes = send->forwarded != NULL ? (uint32_t)send->body.len : 0;
 }
 
-/* Applies each message as if it were sent alone, so that a retry gets `dup` whether it is sent alone or in a batch. */
+/* Applies each message of the batch as a separate send_past, so that a retry is recognized as a duplicate whether it
+ * arrives alone or in a batch. */
 void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__SendMany *many = msg->send_many;
@@ -175,7 +176,8 @@ void store_apply_read(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
         store_entry_respond_corrupt(fsm, fsm->arena, answer);
     } else {
         if (read->marks && read->seq == member->read_seq) {
-            /* Notify even if the position is unchanged, because the user may have marked the chat as unread. */
+            /* Send the read position to the user's devices even if it is unchanged, because that also clears a "marked
+             * as unread" flag. */
             store_receipts_chat_notify_member(fsm, chat, member, read->seen);
         }
         store_entry_respond_done(fsm->arena, answer);

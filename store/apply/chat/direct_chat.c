@@ -71,8 +71,8 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
     }
 }
 
-/* Ends or resumes the membership after `left` or `block` has changed. No receipts are sent, because the peer must not
- * notice. */
+/* Ends or resumes the membership of a direct chat after member->left or member->block has changed. No receipts are sent
+ * to the peer, who must not learn that the member left or blocked them. */
 static void update_membership(store_fsm *fsm, store_chat *chat, store_member *member)
 {
     bool wants = !member->left && !is_odd(member->block);
@@ -154,7 +154,8 @@ mesh_fault store_direct_chat_may_write(const store_chat *chat, const char *user)
     return is_odd(member->block) ? FAULT_DENIED : FAULT_NONE;
 }
 
-/* Sets the member's request counter, which hides or reveals the member's delivery and read receipts. */
+/* Sets the member's message request counter. While it is odd (request pending), others do not see the member's delivery
+ * and read receipts. */
 static void set_request(store_fsm *fsm, store_chat *chat, store_member *member, uint32_t request)
 {
     store_receipts_change change;
@@ -174,7 +175,8 @@ void store_direct_chat_on_write(store_fsm *fsm, store_chat *chat, const char *us
     if (is_odd(member->request)) {
         set_request(fsm, chat, member, member->request + 1);
     }
-    if (!member->app && store_chat_quota_is_app(fsm, user)) { /* the member row predates the `app` flag */
+    /* older member rows were written without the `app` flag */
+    if (!member->app && store_chat_quota_is_app(fsm, user)) {
         member->app = true;
         store_chat_save_member(chat, member, fsm->rows);
     }
@@ -190,7 +192,7 @@ void store_direct_chat_leave(store_fsm *fsm, store_chat *chat, const char *user)
     marks.chat = chat->id;
     marks.left_seq = store_member_end(member, chat->head_seq);
     if (marks.left_seq > 0) {
-        store_notice_enqueue(fsm, &marks); /* deferred: earlier entries may still be in flight to the inbox */
+        store_notice_enqueue(fsm, &marks); /* queued, because the chat's earlier entries may not be in the inbox yet */
     }
 }
 

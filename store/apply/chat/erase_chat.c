@@ -101,7 +101,7 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     }
     left->bytes = subtract(left->bytes, mesh_wire_size(entry));
     if (has_content(entry) && is_of(entry, user)) {
-        /* Read it again into the arena that lasts for the whole log entry. */
+        /* The entry goes on being used after row_arena is reset, so read it again into fsm->arena. */
         err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
         left->copies = err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, entry)) : 0;
@@ -132,7 +132,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     Mesh__Erasing at = *marks->erasing;
     fsm->needs_purge = true;
     store_chat *chat;
-    if (!store_fsm_owns_id(fsm, marks->to)) { /* a message in this log entry started moving the slot */
+    if (!store_fsm_owns_id(fsm, marks->to)) { /* the chat's slot started moving away during this log entry */
         queue_continuation(fsm, marks, at);
         return;
     }
@@ -165,7 +165,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 void store_erase_chat_settle(store_fsm *fsm)
 {
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
-    if (fsm->n_owed + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) { /* a member who leaves can create two entries */
+    /* the outbox row might overflow: each deletion or departure can add two entries */
+    if (fsm->n_owed + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
         left.texts = 0;
     }
     for (const store_erase_job *job = fsm->erasing; job != NULL && fsm->error == MESH_OK; job = job->next) {

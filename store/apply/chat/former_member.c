@@ -1,5 +1,6 @@
-/* Limits what former members learn from responses. store/core_message.c calls it before a write is logged, and
- * store/apply/fsm.c after it is applied. */
+/* Keeps responses from revealing later chat activity to former members. store/core_message.c calls
+ * store_former_member_rejects before a write is logged, and store/apply/fsm.c calls store_former_member_limit_ack after
+ * it is applied. */
 #include "store/apply/chat/former_member.h"
 
 #include "mesh/num.h"

@@ -6,15 +6,15 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Returns true if msg is a former member's request to delete "for me" an entry that was created after the membership
- * ended. The leader rejects such a request without logging it. If it were applied, it would write a dedupe row only if
- * the message exists, and a later request with the same client_msg_id would reveal whether it does. Call only between
- * log entries. */
+/* Returns true if msg is a former member's request to delete "for me" an entry that was created after they left. The
+ * leader rejects such a request without logging it. Applying it would leak whether the message exists: a dedupe row is
+ * written only if it does, and the user could detect that row by reusing the client_msg_id. Call only between log
+ * entries. */
 bool store_former_member_rejects(store_fsm *fsm, const Mesh__Msg *msg);
 
-/* Hides the chat's head from a former member. The ack of a request that changes nothing, or of its retry, refers to the
- * chat's last entry. If the user was not a member at that entry, the ack is changed to refer to the last earlier entry
- * that the user received. The ack's ID and time are 0 if that entry has expired or does not exist. */
+/* Keeps an ack from revealing the chat's latest entry to a former member. A request that changes nothing is normally
+ * acknowledged with the chat's last entry. If the user had already left by that entry, this function substitutes the
+ * last entry that the user received. The ack's ID and time are 0 if the substitute has expired or does not exist. */
 void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer);
 
 #endif

@@ -32,7 +32,8 @@ void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, 
     }
     store_group_avatar_set(fsm, chat, 0, NULL);
     store_chat_save(chat, fsm->rows);
-    /* During an erasure, store/apply/chat/erase_chat.c has already reserved outbox space for this second entry. */
+    /* Announce the avatar's removal in an extra entry, if the outbox row has space for it. An erasure always has space,
+     * because store/apply/chat/erase_chat.c reserves it. */
     if (by->erased || fsm->n_owed <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         Mesh__Entry *entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RENAMED, by->sender, by->sender_name, none);
         entry->name = mesh_arena_strdup(fsm->arena, chat->name);

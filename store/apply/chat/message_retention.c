@@ -59,8 +59,8 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
 
-/* Returns true if the current log entry has changed or replied to a message of the chat. Iterators cannot see the rows
- * of the current log entry yet, so deleting expired messages now would leave those rows behind. */
+/* Returns true if the current log entry has changed or replied to a message of the chat. Expiry must then wait, because
+ * its iterators cannot see the rows that the current log entry wrote and would leave them behind. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
     for (size_t i = 0; i < fsm->n_owed; i++) {
@@ -72,8 +72,8 @@ static bool is_changing(const store_fsm *fsm, const char *chat)
     return false;
 }
 
-/* Iterates over rows that are keyed by chat and seq, and that expire with their entry. There can be one such row for
- * each member who reacted. */
+/* An iterator over a chat's reaction rows, which are keyed by seq and are deleted when their message expires. A message
+ * can have one such row for each member who reacted. */
 typedef struct notes {
     store_kv_iter *it;
     size_t prefix; /* length of the key before the seq */
@@ -87,7 +87,7 @@ static notes notes_from(store_fsm *fsm, const store_key *first)
     return list;
 }
 
-/* Deletes the rows of entries up to seq. Returns their number. */
+/* Deletes the reaction rows of the messages up to seq. Returns the number of rows deleted. */
 static size_t drop_notes(store_fsm *fsm, notes *list, uint64_t seq)
 {
     size_t n = 0;
@@ -147,9 +147,9 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     chat->plain_seq = chat->head_seq;
 }
 
-/* Deletes one batch of expired entries, oldest first. Entries created by this log entry are not visible here, but
- * cannot have expired. The iterators start after chat->gone, because LevelDB steps over deleted rows one at a time.
- * Returns false if nothing changed. */
+/* Deletes one batch of expired entries, oldest first. Returns false if nothing changed. The iterators do not see
+ * entries created by the current log entry, but those are too new to have expired. They start after chat->gone, because
+ * LevelDB would otherwise step over every previously deleted row. */
 static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
 {
     store_key prefix, first;

@@ -39,10 +39,12 @@
 #define STORE_MESSAGE_RETENTION_REACTIONS 20000
 #define STORE_MESSAGE_RETENTION_INBOX 2000 /* inbox rows deleted per log entry */
 
-/* Sets the chat's retention period, with a grace period if it is shorter. The caller saves the chat. */
-void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);
-/* Suspends or resumes a pending shorter period in a direct chat. Call it after a block changes or a period is set. The
+/* Sets the chat's retention period. A period shorter than the current one takes effect only after a grace period. The
  * caller saves the chat. */
+void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);
+/* In a direct chat, postpones a shorter retention period that has not taken effect yet for as long as either user
+ * blocks the other. Unblocking restarts the grace period. Call it after a block changes or a period is set. The caller
+ * saves the chat. */
 void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat);
 
 /* Runs the queued expiry jobs. Call it after all other messages of a log entry, because they can affect what

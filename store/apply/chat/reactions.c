@@ -181,7 +181,8 @@ mesh_fault store_reactions_reply(store_fsm *fsm, store_message_ref at)
     return FAULT_NONE;
 }
 
-/* Member rows written earlier in this log entry are not deleted. They contain no text and are never read again. */
+/* The iterator misses per-member reaction rows that were written earlier in this log entry, so those remain. That is
+ * harmless: they contain no message text and are never read again. */
 void store_reactions_clear(store_fsm *fsm, store_message_ref at)
 {
     Store__NoteRow note;

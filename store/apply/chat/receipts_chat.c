@@ -58,8 +58,8 @@ static void lowest_add(store_lowest *l, uint64_t value)
     }
 }
 
-/* Updates the lowest positions after one member's position moved. Returns false if no member is left at one of the two
- * tracked values, in which case the members must be recounted. */
+/* Updates the two lowest positions after one member moved from `from` to `to`. Returns false if that member was the
+ * last one at either position, in which case the caller must recompute them from all members. */
 static bool lowest_move(store_lowest *l, uint64_t from, uint64_t to)
 {
     if (from == to) {
@@ -93,7 +93,7 @@ static uint64_t others(const store_lowest *l, uint64_t own)
 
 /* ---- notifying authors ---- */
 
-/* The seqs in (above, upto] may have new receipts for their authors. */
+/* A range of seqs, (above, upto], whose authors may need to be sent new receipts. */
 typedef struct rise {
     uint64_t above, upto;
 } rise;
@@ -112,10 +112,12 @@ static void widen(rise *r, uint64_t before, uint64_t after)
     }
 }
 
-/* Widens `r` to include the seqs whose receipts changed. An author's receipt is the lowest position among the other
- * members. That is the overall lowest position, unless the author is the only member there, in which case it is the
- * second lowest. `from` and `to` are the old and new position of the member who moved. A member's own move does not
- * change that member's receipts. */
+/* Widens `r` to include the messages whose receipts changed when one member moved from position `from` to `to`.
+ * `before` and `after` are the chat's lowest positions around that move.
+ *
+ * An author's receipt is the lowest position among the other members. Usually that is the chat's lowest position. For
+ * an author who is alone at the lowest position, it is the second lowest. The member who moved is skipped, because
+ * their own move does not change their receipts. */
 static void find_rise(rise *r, const store_lowest *before, const store_lowest *after, uint64_t from, uint64_t to)
 {
     widen(r, before->first, after->first);
@@ -281,7 +283,7 @@ mesh_err store_receipts_chat_read(store_fsm *fsm, store_chat *chat, store_member
         store_receipts_chat_begin(chat, member, &change);
     }
     member->read_seq = seq;
-    if (err == MESH_NOT_FOUND) { /* the entry's count is unknown, so the unread count stays as it is */
+    if (err == MESH_NOT_FOUND) { /* without the entry's `count`, the unread count cannot be updated */
         store_entry_log_missing(fsm, chat->id, seq);
     } else if (entry->count > member->read_count) {
         member->read_count = entry->count;
@@ -333,7 +335,7 @@ void store_receipts_chat_apply(store_fsm *fsm, const Mesh__Marks *marks)
     store_direct_chat_apply_notice(fsm, err == MESH_OK ? chat : NULL, marks);
     store_member *member = err == MESH_OK ? store_chat_member(chat, marks->user) : NULL;
     if (member == NULL) {
-        return; /* the chat was restored to a time before the user joined */
+        return; /* this shard was restored from a backup made before the user joined */
     }
     uint64_t end = store_member_end(member, chat->head_seq);
     apply_hide(fsm, chat, member, marks->hide);

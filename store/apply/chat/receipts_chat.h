@@ -27,8 +27,9 @@ void store_receipts_chat_begin(store_chat *chat, const store_member *member, sto
 /* Notifies the authors whose messages are affected by the change. */
 void store_receipts_chat_end(store_fsm *fsm, store_chat *chat, const store_receipts_change *change);
 
-/* Like store_receipts_chat_end, after these users have joined or left. Users who left no longer hold back receipts.
- * Users who joined are sent their unread position, and the receipts for any earlier messages of their own. */
+/* Call instead of store_receipts_chat_end after `users` have joined or left. Authors may get new receipts, because
+ * users who left no longer count. Users who joined are sent their initial read position, and receipts for any messages
+ * that they wrote during an earlier membership. */
 void store_receipts_chat_members_changed(store_fsm *fsm, store_chat *chat, const store_receipts_change *change,
                                          char *const *users, size_t n);
 

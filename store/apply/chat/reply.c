@@ -79,7 +79,7 @@ mesh_fault store_reply_prepare(store_fsm *fsm, const store_chat *chat, const sto
     entry->mention_all = send->mention_all;
     if (send->forwarded != NULL) {
         entry->forwarded = mesh_arena_alloc(fsm->arena, sizeof *entry->forwarded);
-        mesh__forwarded__init(entry->forwarded); /* omits the source chat, which these members may not know about */
+        mesh__forwarded__init(entry->forwarded); /* omits the source chat, which the recipients must not learn */
         entry->forwarded->sender = send->forwarded->sender;
         entry->forwarded->sender_name = send->forwarded->sender_name;
         entry->forwarded->ts_ms = send->forwarded->ts_ms;

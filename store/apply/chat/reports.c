@@ -7,8 +7,8 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
-/* Loads a report row, or returns an empty one if it does not exist. No message has seq 0, so that row holds the number
- * of reported messages in the chat. */
+/* Loads the report row for message seq, or returns an empty item if there is none. The row with seq 0 is special: it
+ * holds the number of reported messages in the chat. */
 static mesh_err load(store_fsm *fsm, const char *chat, uint64_t seq, Mesh__ReportItem **item_p)
 {
     store_key key;
@@ -66,7 +66,8 @@ static bool may_report(const store_chat *chat, const Mesh__Report *report)
            (store_chat_is_open(chat) || store_member_entitled(member, report->seq));
 }
 
-/* Counts one more reported message if the chat is below its limit, and sets *below_limit_p accordingly. */
+/* Increments the chat's count of reported messages, unless it has reached STORE_REPORTS_CHAT. Sets *below_limit_p to
+ * whether it was incremented. */
 static mesh_err count(store_fsm *fsm, const char *chat, bool *below_limit_p)
 {
     Mesh__ReportItem *counter;
@@ -138,7 +139,8 @@ void store_apply_report_done(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
     }
     store_key key;
     store_key_report(&key, fsm->slot, done->chat, done->seq);
-    /* The empty value hides the row from later messages of this log entry. */
+    /* A deletion is not visible until the batch is committed, so also cache an empty value for later messages of this
+     * log entry. */
     store_rows_put(fsm->rows, &key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, &key);
     fsm->needs_purge = true;

@@ -13,15 +13,15 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/webhook_queue.h"
 
-/* The overdue messages of a chat. A seq of 0 means that there is none. */
+/* The result of scanning a chat for messages that are older than the webhook's `undelivered` delay. */
 typedef struct late {
-    uint64_t last;          /* the newest one */
-    const store_member *by; /* its author */
-    uint64_t last_others;   /* the newest one by any other author */
+    uint64_t last;          /* seq of the newest overdue message; 0 if none */
+    const store_member *by; /* author of `last` */
+    uint64_t last_others;   /* seq of the newest overdue message not written by `by`; 0 if none */
     Mesh__HookNews next;    /* where the next check starts; seq is 0 if nothing is left */
 } late;
 
-/* Scans the messages from seq onward for overdue ones. Some of them may have expired. */
+/* Scans the chat from seq onward and records the overdue messages in *l. Skips entries that retention has deleted. */
 static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, uint64_t seq, late *l)
 {
     size_t bytes = 0;
@@ -53,9 +53,9 @@ static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_we
     return MESH_OK;
 }
 
-/* Returns the seq up to which the member has received all messages from others, or UINT64_MAX if the member is never
- * reported. Members are not reported for an unanswered message request, which sends no push notifications either.
- * Application users are never reported, because they have no device. */
+/* Returns the seq up to which the member has received the chat's messages. Returns UINT64_MAX for members who never
+ * cause an `undelivered` event: former members, members who have not accepted the message request (they get no push
+ * notifications either), and application users, who have no device. */
 static uint64_t received_upto(const store_chat *chat, const store_member *member)
 {
     if (!store_member_present(member) || member->request % 2 == 1 || member->app ||
@@ -120,7 +120,7 @@ void store_apply_webhook_missed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg 
     store_key_webhook_update(&key, fsm->slot, id, hook->name, STORE_WEBHOOK_QUEUE_DUE, "", 0);
     mesh_err err = store_webhook_queue_row(fsm, &key, &due);
     if (err == MESH_OK && (due == NULL || !store_webhook_queue_is_due(hook, due->ts_ms, fsm->stamp))) {
-        return; /* already checked in the meantime */
+        return; /* an earlier HookMissed has already run this check */
     }
     err = err == MESH_OK ? store_chats_get(fsm->chats, id, &chat) : err;
     if (err == MESH_OK) {

@@ -77,7 +77,7 @@ bool store_entry_dedupe_check(store_fsm *fsm, const char *chat, const char *user
     const Store__DedupeRow *old = (const Store__DedupeRow *)row;
     Mesh__Entry *entry;
     if (store_retention_rules_is_expired(fsm, chat, old->seq)) {
-        return false; /* the dedupe row of a no-op request can outlive the entry that it refers to */
+        return false; /* treat it as a new request: the dedupe row has outlived its expired entry */
     }
     if (old->hash != hash) {
         mesh_stats_add(fsm->stats, STORE_M_CONFLICTS, 1);
@@ -173,7 +173,8 @@ mesh_err store_entry_read(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, con
     return err == MESH_OK ? store_entry_resolve_fill(fsm, arena, *entry_p) : err;
 }
 
-/* Reads the local copy of an entry, which was kept when its chat moved away or stored once for many inboxes. */
+/* Reads this shard's copy of an entry from a chat on another shard. Such a copy exists if the chat moved away from
+ * here, or if many inboxes here share one long entry. */
 static mesh_err find_copy(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *chat, uint64_t seq,
                           Mesh__Entry **entry_p)
 {

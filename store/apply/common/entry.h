@@ -85,8 +85,8 @@ void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry);
 MESH_MUST mesh_err store_entry_position(store_fsm *fsm, mesh_arena *arena, mesh_slot slot, const char *user,
                                         const char *chat, uint64_t *last_seq_p, uint64_t *inbox_seq_p);
 
-/* Reads the user's whole row for a chat. If it does not exist, all fields are 0. For `hot`, see store_rows_get. Errors:
- * MESH_CORRUPT. */
+/* Reads a user's row for one chat, given its key (store_key_user_chat). If the row does not exist, all fields are 0. If
+ * `hot` is set, the row is cached. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_user_chat(store_fsm *fsm, mesh_arena *arena, const store_key *key, bool hot,
                                          Store__UserChatRow *row);
 

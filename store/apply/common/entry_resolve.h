@@ -25,19 +25,21 @@ Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote
 void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto);
 /* Prepares an entry for a member who left after entry `end`: removes later edits, reactions and the reply count. */
 void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end);
-/* Withholds later edits from an entry that this user's inbox references. A user who has left the chat never receives
- * the edited text. A member whose inbox does not have the edit yet receives the text when the edit arrives. Errors:
- * MESH_CORRUPT. */
+/* Prepares an entry that this user's inbox row references: removes text that comes from an edit which has not reached
+ * the inbox. A user who has left the chat never receives that text, and a current member receives it with the edit.
+ * Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry);
-/* Prepares an entry for delivery to all its recipients. If any of them left before a later edit, the edited text is
- * withheld from all of them. The remaining members receive that text when the edit is delivered. */
+/* Prepares an entry that is delivered in one form to all its recipients. If the text was edited after one of them left
+ * the chat, the text is withheld from all of them. Current members still receive it when the edit is delivered. */
 void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 /* Creates a quote of the message in its current state. If `closed` is set, the quote has no text. */
 Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of, bool closed);
-/* Reconstructs the changed message from an EDITED or DELETED entry, as far as that entry describes it. */
+/* Builds the new state of a message from the EDITED or DELETED entry `by` that changed it. The result has the message's
+ * seq, and all its other fields come from `by`. */
 Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);
-/* Returns true if `copy` is the message `now`, an edit of it, or a reply to it. */
+/* Returns true if a change to the message `now` affects `copy`: `copy` is that message, an edit of it or a reply to it,
+ * or it contains the name of a sender who is being erased. */
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now);
 /* Updates a copy for which store_entry_resolve_concerns is true: sets the message's current text, or marks it as
  * deleted. The copy borrows from `now` and arena. */

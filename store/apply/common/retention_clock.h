@@ -20,9 +20,10 @@
 #define STORE_RETENTION_CLOCK_HOUR_MS UINT64_C(3600000)
 
 /* Danger: these values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-/* One day, plus the interval between two ticks. */
+/* The largest forward jump of the leader's clock that is trusted immediately: one day, plus the hour between two
+ * ticks. */
 #define STORE_RETENTION_CLOCK_JUMP_MS (25 * STORE_RETENTION_CLOCK_HOUR_MS)
-/* Long enough to cover an unattended weekend. */
+/* How long a larger jump is distrusted. Three days give an operator time to correct the clock, even over a weekend. */
 #define STORE_RETENTION_CLOCK_DISTRUST_MS (72 * STORE_RETENTION_CLOCK_HOUR_MS)
 
 /* Returns the current time for all retention decisions. */

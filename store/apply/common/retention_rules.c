@@ -16,8 +16,9 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uin
     return now_ms < keep_from_ms ? keep_was : keep_days;
 }
 
-/* A block suspends a pending retention rule (keep_from_ms is UINT64_MAX), but only in the chat itself. Inboxes hold
- * only copies, so they apply the rule after the usual grace period. */
+/* While one user of a direct chat blocks the other, a shorter retention period is postponed indefinitely (keep_from_ms
+ * is UINT64_MAX). That protects only the chat's own rows. Inboxes hold mere copies, so the entry tells them to apply
+ * the period after the usual grace period. */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);
@@ -51,8 +52,8 @@ bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat_id, uint6
     return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
 }
 
-/* An entry that changes a message (ENTRY_EDITED and later kinds) also counts as content. The message that it refers to
- * has expired, so the entry must become a tombstone too. */
+/* Edits, reactions and other changes (ENTRY_EDITED and later kinds) count as content too, because they describe a
+ * message that has expired. */
 bool store_retention_rules_has_content(const Mesh__Entry *row)
 {
     return (row->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !row->deleted) || row->kind >= MESH__ENTRY_KIND__ENTRY_EDITED;

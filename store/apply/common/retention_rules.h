@@ -10,7 +10,8 @@
  * retention clock may lag. */
 #define STORE_RETENTION_RULES_GRACE_MS (73 * 3600 * 1000ull)
 
-/* Returns the chat's retention period in days at now_ms, given the fields of store_chat or of its row. */
+/* Returns the retention period in days that is in effect at now_ms: keep_was before keep_from_ms, and keep_days from
+ * then on. */
 uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uint64_t keep_from_ms, uint64_t now_ms);
 
 /* Copies the chat's retention rule into a new entry, for the inboxes (store/apply/user/inbox_retention.h). */
@@ -27,7 +28,8 @@ bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_m
 /* Returns true if the entry was deleted by retention. This is known only for chats on this shard. */
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat, uint64_t seq);
 
-/* Returns true if an expired head row of a chat or inbox still has content to remove. */
+/* Returns true if the row has content that expiry must remove. Used for the last row of a chat or inbox, which is
+ * turned into a tombstone instead of being deleted. */
 bool store_retention_rules_has_content(const Mesh__Entry *row);
 /* Turns the row into a tombstone: a deleted message without content. */
 void store_retention_rules_tombstone(Mesh__Entry *row);

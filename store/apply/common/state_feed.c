@@ -241,8 +241,8 @@ void store_state_feed_save(store_fsm *fsm)
 
 /* ---- pagination ---- */
 
-/* Reads the item whose latest change has this state_seq. Errors: MESH_NOT_FOUND if it was lost in a salvage;
- * MESH_CORRUPT. */
+/* Reads the item whose latest change has this state_seq. Errors: MESH_NOT_FOUND if the item was lost when a damaged
+ * database was salvaged; MESH_CORRUPT. */
 static mesh_err read_item(store_fsm *fsm, mesh_arena *arena, const store_user *user, uint64_t state_seq,
                           mesh_slice name, Mesh__StateItem *row)
 {

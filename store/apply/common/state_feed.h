@@ -47,8 +47,9 @@ typedef struct store_state {
     store_state_item *items;
 } store_state;
 
-/* These functions return an item to read or change. If it has no row yet, all its values are 0. The item is valid until
- * the end of the log entry. They return NULL and set fsm->error if a row is unreadable. */
+/* Each of the following functions returns one item of the user's feed, to read or change. An item without a row has all
+ * values set to 0. Items are valid until the end of the log entry. If a row is unreadable, the function sets fsm->error
+ * and returns NULL. */
 store_state_item *store_state_feed_chat(struct store_fsm *fsm, store_user *user, const char *chat);
 store_state_item *store_state_feed_settings(struct store_fsm *fsm, store_user *user);
 store_state_item *store_state_feed_block(struct store_fsm *fsm, store_user *user, const char *person);
@@ -59,7 +60,8 @@ store_state_item *store_state_feed_status(struct store_fsm *fsm, store_user *use
 /* Builds the key of the row about another user. `table` is STORE_STATE_PERSON or STORE_STATE_CONTACT. An empty `person`
  * gives the prefix of all such rows. */
 void store_state_feed_user_key(store_key *key, mesh_slot slot, const char *user, char table, const char *person);
-/* Returns an iterator over those rows in ID order, starting after `after`, or at the first row if it is empty. */
+/* Returns an iterator over the user's block rows or contact rows, as selected by `table`, in ID order. It starts after
+ * the ID `after`, or at the first row if `after` is empty. */
 store_kv_iter *store_state_feed_iter_users(struct store_fsm *fsm, const char *user, char table, const char *after);
 /* Reads one row outside of a log entry. If the row does not exist, no field of *row is set. Borrows from arena. Errors:
  * MESH_CORRUPT. */

@@ -105,7 +105,8 @@ mesh_err store_webhook_queue_row(store_fsm *fsm, const store_key *key, Mesh__Hoo
 
 void store_webhook_queue_drop(store_fsm *fsm, const store_key *key)
 {
-    /* The empty value hides the row from later messages of this log entry. */
+    /* A deletion is not visible until the batch is committed, so also cache an empty value for later messages of this
+     * log entry. */
     store_rows_put(fsm->rows, key, (mesh_slice){ NULL, 0 }, STORE_ROW_ENTRY);
     store_rows_delete(fsm->rows, key);
 }
@@ -207,7 +208,8 @@ void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mes
             fsm->error = MESH_CORRUPT;
             return;
         }
-        /* A cursor beyond the entry means that a salvage lost the end of the chat. */
+        /* Create the webhook's cursor, or move it back to this entry. It can be ahead only if salvaging a damaged
+         * database lost the chat's last entries. */
         if (before == NULL || before->seq > entry->seq) {
             row.seq = entry->seq;
             store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ENTRY);

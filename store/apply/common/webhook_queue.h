@@ -29,9 +29,9 @@
 /* Kinds of bookkeeping rows for store/apply/chat/webhook_undelivered.c. They are not events, and sort after all values
  * of HookKind. */
 
-/* The first message whose delivery has not been checked yet, and when it was stored. */
+/* Row kind that records a chat's first message whose delivery has not been checked yet, and when it was stored. */
 #define STORE_WEBHOOK_QUEUE_DUE 0xf0u
-/* The webhook was notified that this user has not received this message. */
+/* Row kind that records that an `undelivered` event was already queued for a user, so that it is not repeated. */
 #define STORE_WEBHOOK_QUEUE_REPORTED 0xf1u
 
 /* Resolution of Hook.ok_ms. Danger: this value affects how log entries are applied. */
@@ -44,7 +44,8 @@ typedef struct store_webhook_pending {
 } store_webhook_pending;
 
 MESH_MUST mesh_err store_webhook_queue_load(store_fsm *fsm); /* Errors: MESH_CORRUPT. */
-/* These two functions queue an event for the webhooks that subscribe to it: a chat entry, or any other event. */
+/* Queue an event for the webhooks that subscribe to it. store_webhook_queue_entry handles chat entries, and
+ * store_webhook_queue_event handles reads, reports and undelivered messages. */
 void store_webhook_queue_entry(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry);
 void store_webhook_queue_event(store_fsm *fsm, const store_chat *chat, Mesh__HookKind kind, const char *user,
                                uint64_t seq, const char *reason);

@@ -41,7 +41,7 @@ typedef struct store_member {
     uint32_t block;    /* increasing counter; odd while the member blocks the peer of this direct chat */
     uint32_t request;  /* increasing counter; odd while the chat is an unanswered message request */
     bool left;         /* the member has left this direct chat */
-    uint64_t held_seq; /* the read_seq shown to the peer while the member is away from a direct chat */
+    uint64_t held_seq; /* read_seq when the member left or blocked this direct chat; the peer sees this value */
     char *name;        /* display name; NULL if unknown */
     uint32_t named;    /* version of the profile name; 0 if the name came from the member's own entries */
     bool app;          /* the user belongs to an API key, so undelivered messages are not reported */
@@ -65,14 +65,14 @@ typedef struct store_chat {
     char *name, *creator;
     uint32_t member_count; /* current members only */
     uint64_t created_ms;
-    uint64_t head_seq, head_count, head_id, head_ts; /* of the last entry; 0 if there is none */
-    uint64_t plain_seq; /* last entry with a kind below ENTRY_EDITED; the chat list shows it */
+    uint64_t head_seq, head_count, head_id, head_ts; /* fields of the last entry; 0 if there is none */
+    uint64_t plain_seq; /* last entry that is not an edit, reaction or other change; previewed in the chat list */
     /* The role required for each action. ROLE_NONE selects the default (store/apply/model/permissions.h). */
     Mesh__Role may[STORE_ACTIONS];
     size_t n_pinned;
     uint64_t *pinned; /* in pinning order; NULL until the first pin, then STORE_PINNED_MAX elements */
-    /* The chat's retention period in days, or 0 for none. For this and the next four fields, see
-     * store/apply/chat/message_retention.h. */
+    /* Message retention (store/apply/chat/message_retention.h). keep_days is the chat's retention period, or 0 if it
+     * has none. */
     uint32_t keep_days;
     uint32_t keep_was; /* the retention period that applies until keep_from_ms */
     uint64_t keep_from_ms;
@@ -80,13 +80,13 @@ typedef struct store_chat {
     uint64_t gone_count;  /* the message `count` of the last expired entry */
     uint64_t picture_seq; /* the entry that set the group's avatar; 0 if there is none */
     char *picture;        /* file ref of the avatar; NULL if there is none */
-    /* The last message and its author (NULL if the author is not a member). If no message was stored since the chat was
-     * loaded, these describe the last entry instead. */
+    /* Seq and author of the last message (last_by is NULL if the author is not a member). After the chat is loaded,
+     * they describe its last entry of any kind until the next message is stored. */
     uint64_t last_seq;
     const store_member *last_by;
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
-    size_t counted;         /* share of STORE_CHATS_MEMBERS_MAX at the last count */
+    size_t counted;         /* the amount that this chat counts toward STORE_CHATS_MEMBERS_MAX */
     bool lowest_known;      /* `delivered` and `read` are valid; see store/apply/chat/receipts_chat.c */
     store_lowest delivered, read;
 } store_chat;

@@ -36,7 +36,8 @@
 /* Limits of one page of a paginated response. */
 #define STORE_PAGE_BYTES (256u * 1024)
 #define STORE_PAGE_ROWS 200
-#define STORE_PAGE_ELEMENTS 4096 /* as counted by mesh/wire.c; receivers accept MESH_WIRE_ELEMENTS */
+/* protobuf elements per page (mesh/wire.c); below the receivers' limit, MESH_WIRE_ELEMENTS */
+#define STORE_PAGE_ELEMENTS 4096
 
 #define STORE_STAMP_SIZE 8
 #define STORE_ENTRY_OPS 4000 /* maximum messages per log entry, including those inside a send_many */
@@ -50,9 +51,9 @@
 #define STORE_ENTRY_EXTRA_ITEMS 48
 /* Additional outbox items that carry notices. The limits in store/apply/common/notice.h bound their number. */
 #define STORE_ENTRY_NOTICE_ITEMS 64
-/* A log entry appends the chat entries that it creates directly to this shard's inboxes (store_apply_inboxes). This
- * limits the member rows, including former members, that it processes for that. The outbox delivers the rest. Danger:
- * this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* Limit on direct inbox delivery. A log entry appends its new chat entries to the inboxes on this shard itself
+ * (store_apply_inboxes), for at most this many chat members in total, counting former members. The outbox delivers the
+ * rest. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_ENTRY_APPENDS_MAX 4096
 #define STORE_ROWS_HOT 200000 /* maximum rows in the hot cache, which holds inbox positions per user and chat */
 
@@ -81,7 +82,7 @@ typedef struct store_retention_clock {
 } store_retention_clock;
 
 typedef struct store_fsm {
-    const mesh_conf *conf; /* borrowed, like kv and stats */
+    const mesh_conf *conf; /* conf, kv and stats are borrowed */
     const mesh_hash_key *hash_key;
     store_kv *kv;
     mesh_stats *stats;
@@ -101,7 +102,7 @@ typedef struct store_fsm {
     uint32_t level;  /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
     store_slot *slots;         /* indexed by slot */
-    uint64_t eras[MESH_SLOTS]; /* eras of slots that came from another shard; 0 means `era` */
+    uint64_t eras[MESH_SLOTS]; /* inbox era of each slot that moved here; 0 means the shard's `era` */
     store_webhook hooks[MESH_HOOKS_MAX];
     size_t n_hooks;
     bool sharded; /* the cluster has several shards; otherwise every slot is stored here */
@@ -110,11 +111,11 @@ typedef struct store_fsm {
     mesh_arena *arena;
     uint64_t stamp;
     uint64_t trace;                 /* trace ID of the current message */
-    Mesh__RoomCheck room;           /* from the current message; see store_chat_quota_check */
+    Mesh__RoomCheck room;           /* how to check the chat limits of users on other shards */
     bool known;                     /* the current message may only add registered users to a chat */
     const Mesh__Begin *begin;       /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for an exhausted daily quota, or NULL */
-    char **fault_users;             /* users for the router to check first, or the unregistered user */
+    char **fault_users;             /* users to report in an ask_room or no_such_user error */
     size_t n_fault_users;
     mesh_slot slot;   /* slot of the current message's key */
     uint64_t read_ms; /* wall-clock time of the read request being served; handlers must use `stamp` */
@@ -123,7 +124,7 @@ typedef struct store_fsm {
     bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
     mesh_slot *moved;   /* slots for store_slot_settle to process after the last message */
     size_t n_moved, cap_moved;
-    bool took_owed; /* a slot_owed has moved a 'w' row to the outbox */
+    bool took_owed; /* this log entry has already taken one row of a moved slot's pending deliveries */
     bool absent_logged;
     store_pending_entry *owed; /* chat entries for the outbox, in creation order */
     size_t n_owed;
@@ -138,7 +139,7 @@ typedef struct store_fsm {
     size_t n_notices, cap_notices;
     size_t notice_work, notice_bytes; /* notice budget used by this entry */
     mesh_arena *row_arena;            /* scratch space for one row at a time */
-    uint64_t ticket;                  /* write ticket of the last applied entry's batch */
+    uint64_t ticket;                  /* identifies the last applied entry's write batch (store_kv_write) */
     mesh_err error;
     mesh_buf scratch;
 } store_fsm;

@@ -18,10 +18,11 @@
 #include "store/apply/model/user.h"
 
 /* Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
-#define STORE_PLACEHOLDER_USER_CHATS_MAX 5000 /* applies from STORE_GROUP_LEVEL_APPS on */
+/* a placeholder with this many chats becomes a regular user (from STORE_GROUP_LEVEL_APPS on) */
+#define STORE_PLACEHOLDER_USER_CHATS_MAX 5000
 
-/* Loads a user who has neither a user row nor an inbox row. Unless the user has a device, sets `asleep` and derives
- * `head` and `chats` from the positions. Errors: MESH_CORRUPT. */
+/* Loads a user who has neither a user row nor an inbox row. If the user also has no device, marks the user as a
+ * placeholder (`asleep`) and derives `head` and `chats` from the user's per-chat rows. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user);
 /* Converts a placeholder to a regular user with rows. Does nothing for other users. */
 void store_placeholder_user_wake(store_user *user, store_rows *rows);

@@ -163,11 +163,11 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
     bool has =
         at < recent->n && recent->places[at].chat != EMPTY && strcmp(id_of(recent, &recent->places[at]), chat) == 0;
     if (!has && from != 0 && !recent->part) {
-        store_recent_drop(recent_p); /* two chat rows share an inbox_seq, so reload the list */
+        store_recent_drop(recent_p); /* the chat is not at its expected position, so have the list reloaded */
         return;
     }
     if (!has && recent->chats >= 2 * STORE_RECENT_LIST_MAX) {
-        store_recent_drop(recent_p); /* bounds the list of an application user who keeps gaining chats */
+        store_recent_drop(recent_p); /* a partial list has grown too long, so have it reloaded */
         return;
     }
     if (!has) {

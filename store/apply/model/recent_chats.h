@@ -21,7 +21,7 @@ typedef struct store_recent store_recent;   /* the list of one user */
 
 typedef struct store_recent_chat {
     const char *chat;   /* valid until the list changes */
-    uint64_t inbox_seq; /* of the chat's last entry in the inbox */
+    uint64_t inbox_seq; /* inbox position of the chat's last entry */
     uint64_t own_count; /* the chat's message count at the user's own last entry */
 } store_recent_chat;
 
@@ -37,7 +37,8 @@ size_t store_recent_chats(const store_recent *recent);
 /* Adds a chat while the list is being loaded from the rows, in any order. Call store_recent_begin once afterwards. */
 void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq, uint64_t own_count);
 void store_recent_begin(store_recent *recent);
-/* Records a chat's new last entry. `from` is the inbox_seq of the previous one, or 0 for a new chat. */
+/* Moves a chat to the newest end of the list. `to` is the inbox_seq of its new last entry, and `from` is that of its
+ * previous one, or 0 for a new chat. */
 void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to, uint64_t own_count);
 /* Fills `page` with up to `max` chats whose inbox_seq is below `before` (0 for no bound), newest first. Returns their
  * number. */

@@ -57,8 +57,9 @@ static void free_row(store_revoked *r)
     free(r->by);
 }
 
-/* Merges the oldest record into the user-wide revocation time and removes it. Used one-time codes are eligible only if
- * `codes` is set. Returns false if no record is eligible. */
+/* Frees one list element by removing the oldest record and instead revoking all of the user's tokens issued up to that
+ * record's time. Records of used one-time codes are considered only if `codes` is set. Returns false if there is no
+ * record to remove. */
 static bool merge_oldest(store_user *user, bool codes)
 {
     store_revoked *oldest = NULL;

@@ -23,8 +23,8 @@ MESH_MUST mesh_err store_rows_get(store_rows *rows, const store_key *key, bool h
 /* How long a written row stays readable from memory. */
 typedef enum store_row_use {
     STORE_ROW_ONLY,  /* not cached; readable once the batch is committed */
-    STORE_ROW_ENTRY, /* for later messages of this log entry */
-    STORE_ROW_HOT    /* for later log entries as well */
+    STORE_ROW_ENTRY, /* cached for later messages of this log entry */
+    STORE_ROW_HOT    /* cached for later log entries as well */
 } store_row_use;
 
 void store_rows_put(store_rows *rows, const store_key *key, mesh_slice value, store_row_use use);

@@ -30,14 +30,14 @@
 
 #define STORE_SLOT_PART (200u * 1024) /* bytes of rows per SlotRows; a larger row is sent alone */
 /* Danger: these two values affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
-#define STORE_SLOT_OUTBOX_ITEMS 96 /* items per 'w' row */
+#define STORE_SLOT_OUTBOX_ITEMS 96 /* pending deliveries per row (table 'w') that moves with a slot */
 #define STORE_SLOT_GONE_ROWS 2000  /* maximum rows deleted by one SlotGone */
 
-/* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. It reads all outbox rows at once, which
- * takes 10 to 20 ms at this size. */
+/* SlotMove fails with FAULT_BUSY once the outbox backlog reaches this size. Applying a SlotMove reads all outbox rows
+ * at once, which takes 10 to 20 ms for such a backlog. */
 #define STORE_SLOT_MOVE_BACKLOG_MAX 20000
 #define STORE_SLOT_RETRY_MS 50 /* retry delay for a request whose slot is on another shard */
-/* The tables whose keys contain the slot and that move with it, in ascending order. */
+/* The tables whose rows move with their slot, one letter each, in ascending order. */
 #define STORE_SLOT_TABLES "Habcdhijklmnpqrtuvwyz"
 
 /* The state of a slot on this shard, according to the shard's own log:

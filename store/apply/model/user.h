@@ -27,7 +27,7 @@
 #define STORE_USER_CONTACTS_MAX 10000
 #define STORE_USER_CONTACTS_EVER 20000
 #define STORE_INBOX_KEEP_MS (30LL * 24 * 3600 * 1000) /* older inbox rows are deleted */
-/* maximum body size in an inbox row; longer ones are read from the chat */
+/* Maximum size in bytes of a message body in an inbox row. A longer body is read from the chat's row. */
 #define STORE_INBOX_INLINE 512
 /* A long entry from another shard that goes to at least this many inboxes is stored once and referenced by them. */
 #define STORE_COPY_USERS 8
@@ -37,10 +37,10 @@
 /* A device's push notification registration; see store/apply/user/push.h. */
 typedef struct store_push {
     uint64_t number;        /* identifies the registration */
-    uint64_t first;         /* `number` of the first consecutive registration with this target */
-    uint64_t notified_upto; /* inbox_seq up to which notifications are handled */
+    uint64_t first;         /* `number` of the earliest registration since the target last changed */
+    uint64_t notified_upto; /* inbox entries up to here have had their notification or need none */
     uint64_t rang_ms, held_until_ms;
-    uint32_t unseen;   /* notifications sent since the user last looked */
+    uint32_t unseen;   /* notifications sent since the user was last active */
     uint32_t refusals; /* consecutive rejections by the push provider */
     uint64_t refused_since_ms;
     uint64_t cleared_ms; /* when the device was last asked to clear its notification */
@@ -49,16 +49,16 @@ typedef struct store_push {
 typedef struct store_device {
     char id[MESH_ID_MAX + 1];
     uint64_t cursor, generation, used_ms;
-    uint64_t seen;    /* inbox position when the user last viewed the device; 0 without push registrations */
+    uint64_t seen;    /* inbox position when the user was last active on this device; only for push */
     store_push *push; /* NULL if not registered for push notifications */
-    uint64_t attempt; /* attempt number of the connection that holds the device; 0 if it sent none */
-    uint64_t session; /* the session that holds the device; 0 if unknown */
-    uint64_t seen_ms; /* last seen; see store/apply/user/presence.h */
+    uint64_t attempt; /* Hello.attempt of the device's current session; 0 if it sent none */
+    uint64_t session; /* ID of the device's current session; 0 if unknown */
+    uint64_t seen_ms; /* time of the last attach or ack from an active session */
 } store_device;
 
 /* One revocation; see store/apply/model/revoked_tokens.h. */
 typedef struct store_revoked {
-    char *device, *jti; /* one of the two is empty */
+    char *device, *jti; /* the revoked device or token ID; the other is empty */
     uint64_t ms;
     char *by; /* the request that redeemed a one-time code; empty for other records */
     uint64_t until_ms;
@@ -83,7 +83,7 @@ typedef enum store_erase_phase {
 
 /* Progress of a user's most recent erasure; see store/apply/user/erase.h. */
 typedef struct store_erasing {
-    uint64_t number; /* start time; higher for each later erasure */
+    uint64_t number; /* identifies the erasure: its start time in ms, always increasing */
     store_erase_phase phase;
     uint32_t chats, left;         /* chats notified, and how many of them are unfinished */
     char after[MESH_QID_MAX + 1]; /* the last contact or chat processed */
@@ -93,26 +93,27 @@ typedef struct store_user {
     char *id;
     mesh_slot slot;
     char *name;
-    uint64_t head;            /* inbox_seq of the last row; 0 if there is none */
-    uint64_t trimmed;         /* inbox rows up to here were deleted or never written */
-    uint64_t chats;           /* chats in the user's list ('u' rows) */
-    uint32_t answered, asked; /* chats by standing; see store/apply/user/blocks.h */
-    uint32_t named;           /* number of name changes */
-    bool lent_name;           /* the name comes from a token */
-    uint32_t people;          /* number of users ever blocked */
-    uint32_t contacts;        /* current contacts */
-    uint32_t contacts_ever;   /* including removed contacts */
-    uint64_t seen_ms;         /* this and the next two: store/apply/user/presence.h */
+    uint64_t head;    /* inbox_seq of the last row; 0 if there is none */
+    uint64_t trimmed; /* inbox rows up to this inbox_seq were deleted or never written */
+    uint64_t chats;   /* chats in the user's list ('u' rows) */
+    /* numbers of chats that the user has and has not answered; see store/apply/user/blocks.h */
+    uint32_t answered, asked;
+    uint32_t named;         /* number of name changes */
+    bool lent_name;         /* the name comes from a token */
+    uint32_t people;        /* number of users ever blocked */
+    uint32_t contacts;      /* current contacts */
+    uint32_t contacts_ever; /* current plus removed contacts */
+    uint64_t seen_ms;       /* last-seen time, apart from the devices' own seen_ms */
     uint64_t hidden_from_ms, hidden_until_ms;
-    uint64_t revoked_ms; /* this and the next two: store/apply/model/revoked_tokens.h */
+    uint64_t revoked_ms; /* all tokens issued up to this time are revoked */
     size_t n_revoked;
     store_revoked *revoked;
-    size_t n_rules; /* retention rules, strictest first; see store/apply/user/inbox_retention.h */
+    size_t n_rules; /* number of inbox retention rules in the arrays below, strictest first */
     uint32_t rule_days[STORE_USER_RULES];
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
     store_erasing *erasing;    /* NULL if the user was never erased; see store/apply/user/erase.h */
-    uint32_t rung;             /* devices registered for push notifications; see store/apply/user/push.h */
+    uint32_t rung;             /* number of devices registered for push notifications */
     uint64_t seen;             /* highest `seen` among deleted devices */
     bool rings;                /* the user is already listed in fsm->rings */
     bool fates_known;          /* `fates` is loaded */
@@ -148,7 +149,7 @@ void store_user_save(const store_user *user, store_rows *rows);
 void store_user_save_device(const store_user *user, const store_device *device, store_rows *rows);
 
 /* The following functions require the user's devices to be loaded. */
-/* NULL if there is no such device */
+/* Returns NULL if the user has no such device. */
 store_device *store_user_device(store_user *user, const char *id);
 /* Removes the device's push registration. The caller saves the user and the device. */
 void store_user_unregister(store_user *user, store_device *device, store_rows *rows);

@@ -139,8 +139,8 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
     seen = mesh_max(seen, chat->gone_count); /* expired messages are not unread */
-    /* The user's own last entry is never unread. own_count may not reflect it yet, because that value comes from the
-     * inbox, which receives the entry later. */
+    /* If the user wrote the last entry, nothing is unread. ask->own_count may not show this yet, because it comes from
+     * the user's inbox, which receives the entry later. */
     bool own = strcmp(summary->last->sender, member->user) == 0;
     summary->unread = !own && summary->last->count > seen ? summary->last->count - seen : 0;
     summary->read_seq = member->read_seq;
@@ -160,7 +160,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     summary->role = member->role;
     summary->inbox_seq = ask->inbox_seq;
     summary->request = ask->request;
-    /* The user's shard may not have received the latest read position yet. */
+    /* ask->mentions comes from the user's shard, which may not know yet that the chat was read. */
     summary->mentions = summary->unread > 0 ? ask->mentions : 0;
     return MESH_OK;
 }

@@ -9,8 +9,8 @@
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
-/* Bounds on the cost of loading one list, however many chats an application user has. */
-#define NEWEST 2000u    /* inbox entries */
+/* Limits on the rows read to load one user's chat list. An application user can have any number of chats. */
+#define NEWEST 2000u    /* newest inbox entries searched for recently active chats */
 #define ROWS_MAX 100000 /* chat rows, including chats that the user has left */
 
 /* Adds a chat to the list. A chat that the user has left is skipped if the user has more chats than the list can
@@ -22,8 +22,8 @@ static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row
     }
 }
 
-/* Adds the chats of the last NEWEST inbox entries. Afterwards the list contains every chat whose last entry has an
- * inbox_seq above *from. */
+/* Adds the chats that appear in the user's last NEWEST inbox entries, and sets *from to the inbox_seq just before those
+ * entries. */
 static mesh_err load_newest(store_fsm *fsm, mesh_arena *arena, store_user *user, uint64_t *from)
 {
     store_key key;

@@ -5,7 +5,7 @@
 
 #include "store/apply/common/entry.h"
 
-/* Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
+/* Finds the seq of the message with this sender and client_msg_id. Errors: MESH_NOT_FOUND, MESH_CORRUPT. */
 static mesh_err find_sent(store_fsm *fsm, mesh_arena *arena, const Mesh__FileAsk *ask, uint64_t *seq_p)
 {
     store_key key;
@@ -18,8 +18,8 @@ static mesh_err find_sent(store_fsm *fsm, mesh_arena *arena, const Mesh__FileAsk
     return err;
 }
 
-/* Finds a file that is the group's avatar, which is kept after its entry's dedupe row has expired. Errors:
- * MESH_NOT_FOUND if the file is not the avatar; MESH_CORRUPT. */
+/* If the file is the group's avatar, finds the seq of the entry that set it. find_sent can miss that entry, because it
+ * outlives its dedupe row. Errors: MESH_NOT_FOUND if the file is not the avatar; MESH_CORRUPT. */
 static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t *seq_p)
 {
     store_chat *chat;
@@ -31,8 +31,8 @@ static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t 
     return err;
 }
 
-/* A deleted message references no files. A missing entry is not treated as an error here, because the edge waits for
- * days before it deletes a file (edge/media/media_usage.h). */
+/* Responds whether the message references the file. A deleted or missing message references no files. A missing one is
+ * not an error, because the edge waits for days before it deletes a file (edge/media/media_usage.h). */
 void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__FileAsk *ask = msg->file_ask;

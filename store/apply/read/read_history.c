@@ -138,7 +138,8 @@ static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, boo
     return up ? visible_from(v, number) : visible_upto(v, number);
 }
 
-/* If the entry is another user's change to one of this user's messages, marks it with a quote that has no text. */
+/* For exports: if the entry is another user's change to a message by v->user, adds a quote without text that identifies
+ * the message and its author. */
 static mesh_err name_author(const view *v, Mesh__Entry *entry)
 {
     Mesh__Entry *message;
@@ -218,7 +219,8 @@ static mesh_err read_entries(view *v, uint64_t seq, bool up, size_t limit, Mesh_
         if (err != MESH_OK) {
             break;
         }
-        size_t size = mesh_wire_size(entry); /* an edit includes the text of its message */
+        /* may exceed the row size, because edited text and quotes are now filled in */
+        size_t size = mesh_wire_size(entry);
         size_t elements = store_read_elements(entry);
         if (v->bytes > 0 && (v->bytes + size > STORE_PAGE_BYTES || v->elements + elements > STORE_PAGE_ELEMENTS)) {
             break;

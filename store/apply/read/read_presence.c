@@ -115,7 +115,8 @@ void store_read_permit(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, 
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }
-    /* Erasure resets the visibility settings, and the router may still remember when the user went offline. */
+    /* Show nothing about an erased user. Erasure resets the visibility settings to the defaults, which could expose a
+     * last-seen time that the router still remembers. */
     if (store_presence_erased(user)) {
         memset(permits->may, 0, permits->n_may * sizeof *permits->may);
     }

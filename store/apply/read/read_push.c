@@ -110,7 +110,8 @@ mesh_err store_read_push_is_deleted(store_fsm *fsm, const Mesh__Entry *row, bool
     return err == MESH_NOT_FOUND ? MESH_OK : err;
 }
 
-/* Like store_read_push_is_deleted, but reads at most STORE_PUSH_REFERENCED referenced entries per job, newest first. */
+/* Like store_read_push_is_deleted, but looks up at most STORE_PUSH_REFERENCED referenced entries per job. Further ones
+ * are assumed not to be deleted. */
 static mesh_err is_gone(builder *m, const Mesh__Entry *row, bool *gone_p)
 {
     *gone_p = false;
@@ -261,7 +262,7 @@ static void put_name(const builder *m, Mesh__PushChat *chat)
         return;
     }
     char *name = store_fsm_owns_id(m->fsm, chat->chat) ? store_chats_name(m->fsm->chats, chat->chat, m->arena) : NULL;
-    chat->name = name != NULL ? name : chat->name; /* unknown for a group on another shard */
+    chat->name = name != NULL ? name : chat->name; /* stays empty for a group on another shard */
 }
 
 static void put_chats(builder *m, Mesh__PushJob *job)
@@ -367,7 +368,7 @@ static mesh_err put_shown(const builder *m, Mesh__PushJob *job)
             err = put_device(m, &m->user->devices[i], true, job);
             bool web =
                 err == MESH_OK && job->devices[job->n_devices - 1]->target->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
-            job->n_devices -= web; /* browsers revoke the permission of sites whose pushes show nothing */
+            job->n_devices -= web; /* skip Web Push: browsers revoke the permission after silent pushes */
         }
     }
     job->clear = true;

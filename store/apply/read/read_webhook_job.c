@@ -121,7 +121,7 @@ static mesh_err add_entries(builder *m, mesh_slot slot, uint64_t from, uint64_t 
         store_kv_iter_next(it);
     }
     *whole = !store_kv_iter_valid(it);
-    m->done->upto = *whole ? head : m->done->upto; /* the last entries may have been erased */
+    m->done->upto = *whole ? head : m->done->upto; /* use the head, since rows at the end may be missing */
     if (err == MESH_OK) {
         err = store_kv_iter_status(it);
     }
@@ -176,8 +176,8 @@ static void add_chat(builder *m)
     }
 }
 
-/* Returns true if the iterator is at an event row. The bookkeeping rows of store/apply/chat/webhook_undelivered.c sort
- * after those. */
+/* Returns true if the iterator is at the webhook's cursor row or an event row. The bookkeeping rows of
+ * store/apply/chat/webhook_undelivered.c sort after both and are excluded. */
 static bool is_event(const store_kv_iter *it, const store_key *prefix)
 {
     mesh_slice key = store_kv_iter_valid(it) ? store_kv_iter_key(it) : (mesh_slice){ NULL, 0 };

@@ -61,13 +61,13 @@ mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_us
 
 /* ---- users without a device ---- */
 
-/* Returns true if there is any sign of the user's own activity. A user can be active without a device and without being
- * registered by the application: their messages were imported, or they used HTTP while accounts were disabled. Being
- * sent a message does not count. Neither do revoked tokens, because an operator may have mistyped the ID. */
+/* Returns true if the user's rows show any activity by the user. Even an unregistered user can have some, from imported
+ * messages or from HTTP requests made while accounts were disabled. Received messages do not count. Revoked tokens do
+ * not count either, because an operator may have revoked them for a mistyped ID. */
 static bool has_activity(store_fsm *fsm, const store_user *user)
 {
     store_key key;
-    mesh_slice row; /* only the user's own requests and the application write this row */
+    mesh_slice row; /* the account row; only the user and the backend cause it to be written */
     store_key_person(&key, user->slot, user->id);
     return store_rows_get(fsm->rows, &key, false, &row) != MESH_NOT_FOUND || user->answered > 0 ||
            user->name[0] != '\0' || user->people > 0 || user->contacts_ever > 0;
@@ -274,9 +274,8 @@ void store_account_read_profile(store_fsm *fsm, mesh_arena *arena, const Mesh__M
     }
 }
 
-/* The response borrows from the request's lists, which outlive it. A user whose slot has moved is returned in `rest` to
- * be queried again, like users on other shards. The user in the key is always on this shard, so every response makes
- * progress. */
+/* The response borrows from the request's lists, which outlive it. Users whose slot has moved away are returned in
+ * `rest`, to be queried again. The first user (msg->key) is always on this shard, so every response makes progress. */
 void store_account_read_profiles(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Cards *ask = msg->cards;

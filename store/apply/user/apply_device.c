@@ -19,9 +19,9 @@
 #include "store/apply/user/push.h"
 #include "store/apply/user/receipts_user.h"
 
-/* How long after a device's last use its connection attempt numbers are still compared. It matches how long an edge
- * keeps an idle socket. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
- * proto/README.md. */
+/* For this long after a device's last use, an attach with a lower connection attempt number is rejected as outdated.
+ * The value matches how long an edge keeps an idle socket. Danger: this value affects how log entries are applied. To
+ * change it, follow rule 6 in proto/README.md. */
 #define ATTEMPT_MS 60000
 
 /* Loads the user, and the user's devices if `devices` is set. If a row is unreadable, fills in `answer` and returns
@@ -81,9 +81,9 @@ static bool raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t epoch, Mesh__Ms
     return true;
 }
 
-/* Returns true if this attach comes from an older connection than the one in the device row. Devices number their
- * connection attempts. Danger: a device that lost its counter and had its clock set back would be rejected forever, so
- * attempts are compared only within ATTEMPT_MS of the last use. */
+/* Returns true if the attach has a lower connection attempt number than the device's current session. Danger: a device
+ * that lost its counter and had its clock set back would be rejected forever, so the numbers are compared only within
+ * ATTEMPT_MS of the device's last use. */
 static bool is_outdated(const store_fsm *fsm, const store_device *device, const Mesh__Attach *attach)
 {
     bool recent = fsm->stamp < device->used_ms + ATTEMPT_MS && device->used_ms < fsm->stamp + ATTEMPT_MS;
@@ -105,7 +105,8 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
         bool again = once && attach->session != 0 && attach->session == device->session;
         device->generation += again ? 0 : 1;
     } else if (attach->attempt > device->attempt && device->attempt > 0) {
-        /* An older hello arrived late, through a router that did not know this session. Reclaim the device. */
+        /* This session is newer than the one that holds the device, whose hello arrived late through another router.
+         * Take the device back. */
         device->generation = attach->generation > device->generation ? attach->generation : device->generation + 1;
     } else if (attach->generation < device->generation) {
         return NULL;
@@ -139,7 +140,7 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     }
     if (store_revoked_tokens_contains(user, attach->device, attach->token)) {
         fsm->needs_purge =
-            fsm->needs_purge || user->erasing != NULL; /* this log entry contains the erased user's name */
+            fsm->needs_purge || user->erasing != NULL; /* the rejected attach wrote an erased user's name to the log */
         store_entry_respond_fault(fsm->arena, answer, FAULT_UNAUTHORIZED);
         return;
     }
@@ -150,8 +151,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     store_placeholder_user_wake(user, fsm->rows);
-    /* An older leader logs requests from newer routers unchanged, including fields that it does not know. Older
-     * replicas ignore those fields, so this version must ignore them too until all voters support this level. */
+    /* An older leader logs a newer router's request unchanged, including fields that older replicas ignore. To write
+     * the same rows as they do, this replica also ignores those fields until all voters support them. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
@@ -160,8 +161,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     bool hides;
     bool resync = !attach->has_cursor || attach->era != store_fsm_era(fsm, user->slot) || attach->after > user->head ||
                   attach->after < user->trimmed;
-    /* The cursor is the position that the device has stored. A hello reports it in `after`. For a running session,
-     * `after` is only what was sent, so the last ack is used instead. */
+    /* The cursor is the inbox position that the device has stored. A new session reports it in `after`. When a running
+     * session reattaches, `after` is the last entry sent, which may not be stored yet, so `acked` is used instead. */
     uint64_t kept = attach->fresh || attach->acked > attach->after ? attach->after : attach->acked;
     uint64_t cursor = resync ? user->head : kept;
     device->cursor = cursor > device->cursor ? cursor : device->cursor;
@@ -177,7 +178,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (attach->marks) {
         send_delivery_receipts(fsm, user, had, cursor, resync);
     } else if (first && all_know) {
-        /* Mentions from before the first attach are not in the state feed yet. */
+        /* Until the first attach, the user had no state feed. An empty scan copies each chat's unread mentions into
+         * it. */
         Mesh__Sweep mentions = MESH__SWEEP__INIT;
         store_receipts_scan(fsm, user, &mentions);
     }
@@ -217,8 +219,8 @@ void store_apply_attach_once(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- revoke ---- */
 
-/* The router closes the user's sessions afterwards, so the request must come from the router that currently owns
- * them. */
+/* The router that sent the revocation then closes the user's sessions. The request is therefore rejected unless that
+ * router currently owns the user. */
 void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_user *user = find_user(fsm, msg->revoke->user, false, answer);
@@ -301,8 +303,8 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             device->seen_ms = fsm->stamp;
         }
         if (fsm->level < STORE_GROUP_LEVEL_ATTACH_ONCE) {
-            /* `session` may be set if the slot came from another shard. A voter running the previous version does not
-             * know this field and would write the row without it, so clear it on every replica. */
+            /* device->session can be set at this level if the slot came from another shard. A voter running the
+             * previous version would write the row without that field, so clear it to keep the replicas identical. */
             device->session = 0;
         }
         store_user_save_device(user, device, fsm->rows);

@@ -21,7 +21,7 @@
 #define TRIM_EVERY 128    /* the inbox is trimmed when a cursor or the head passes a multiple of this */
 #define TRIM_ROWS 512     /* maximum rows deleted by one ack */
 #define ROW_BYTES 150     /* approximate size of an inbox row */
-#define TRIM_ROWS_OLD 256 /* maximum rows deleted per user by one append, which may have a thousand users */
+#define TRIM_ROWS_OLD 256 /* maximum rows trimmed per user in one append; low because an append has many users */
 
 /* ---- trimming ---- */
 
@@ -157,7 +157,7 @@ static bool is_here(store_fsm *fsm, const Mesh__Entry *entry)
     store_key_entry(&key, slot, entry->chat, entry->seq);
     mesh_err err = store_fsm_owns(fsm, slot) ? store_rows_get(fsm->rows, &key, false, &value) : MESH_NOT_FOUND;
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
-        fsm->error = MESH_CORRUPT; /* if treated as missing, this replica's rows would diverge */
+        fsm->error = MESH_CORRUPT; /* treating an unreadable row as missing would make replicas diverge */
     }
     return err == MESH_OK;
 }
@@ -195,7 +195,7 @@ void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, 
     Mesh__Entry row = *entry;
     row.shared = row.noted = false;
     row.plain = 0;
-    row.quote = NULL; /* quotes and names do not count toward the length */
+    row.quote = NULL; /* exclude quote and names when deciding whether the entry is long */
     row.n_user_names = 0;
     bool is_long = mesh_wire_size(&row) > 2 * STORE_INBOX_INLINE || row.body.len > STORE_INBOX_INLINE;
     row.quote = entry->quote;
@@ -209,7 +209,8 @@ void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, 
         row.quote = NULL;
         row.body_elsewhere = true;
     }
-    row.before = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? 1 : 0; /* reserves the field for store_inbox_link */
+    /* nonzero, so that the field is packed and store_inbox_link can overwrite it */
+    row.before = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? 1 : 0;
     mesh_buf_clear(out);
     mesh_wire_pack(&row, out);
 }
@@ -223,8 +224,8 @@ void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before)
     }
 }
 
-/* Appends the entry to one inbox. Ordering and exactly-once delivery rest on this check alone: `prev`, the previous
- * entry of the chat that the user was entitled to, must be the chat's last entry in the inbox.
+/* Appends the entry to one inbox. `prev` is the chat's previous entry that the user was entitled to, and it must be the
+ * chat's last entry in this inbox. That check alone guarantees ordered, exactly-once delivery:
  * - If the inbox already has the entry, the result is DUP.
  * - If the last entry is not `prev`, the result is GAP, and the outbox sends the missing entries. */
 static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user *user, uint64_t prev, mesh_buf *row,
@@ -312,7 +313,8 @@ static mesh_err append_unless_fenced(store_fsm *fsm, const Mesh__Entry *entry, c
         mesh_stats_add(fsm->stats, STORE_M_APPEND_REFUSED, 1);
         return MESH_OK;
     }
-    /* Use STORE_ROW_ENTRY, because a later message of this log entry may delete this message's text. */
+    /* Keep the inbox row cached (STORE_ROW_ENTRY), because a later message of this log entry may need to edit or delete
+     * its text. */
     err = append_one(fsm, entry, user, to->prev, row, STORE_ROW_ENTRY, result);
     mesh_stats_add(fsm->stats, STORE_M_APPEND_GAPS, result->state == MESH__APPEND_STATE__APPEND_GAP ? 1 : 0);
     return err;

@@ -25,7 +25,8 @@ void store_inbox_expire(store_fsm *fsm, store_user *user, uint64_t before_ms, ui
 /* Serializes the inbox row for an entry that goes to `inboxes` inboxes. */
 void store_inbox_pack(store_fsm *fsm, const Mesh__Entry *entry, size_t inboxes, mesh_buf *out);
 
-/* Adapts that row to one inbox by setting `before`, the inbox_seq of the chat's previous entry there. */
+/* Sets the `before` field in a row from store_inbox_pack: the inbox_seq of the chat's previous entry in the inbox that
+ * gets the row. */
 void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before);
 
 #endif

@@ -362,8 +362,9 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
 
 /* ---- push_fates ---- */
 
-/* Returns true if the result belongs to an earlier registration and does not apply to the current one. A sent or
- * dropped notification applies if the target is unchanged. A removal applies only to the exact registration. */
+/* Returns true if the result belongs to an earlier registration and must not be applied to the current one. A SENT or
+ * DROPPED result still applies if the device registered again with the same target. A REMOVED result applies only to
+ * the registration that it names. */
 static bool is_outdated(const store_push *push, const Mesh__PushFate *fate)
 {
     switch (fate->verdict) {

@@ -22,8 +22,8 @@ static bool is_odd(uint32_t number)
 
 /* ---- standings: whether a chat is asked, answered or left (see blocks.h) ---- */
 
-/* Rows written before the `standing` field existed have no `wrote` flag. In those rows only messages advanced
- * own_count, so it shows whether the user has written. */
+/* Rows from older releases (STORE_STANDING_OLD) have no `wrote` flag. For them, a nonzero own_count shows that the user
+ * has written a message. */
 bool store_blocks_has_written(const Store__UserChatRow *position)
 {
     return position->wrote || (position->standing == STORE_STANDING_OLD && position->own_count > 0);
@@ -49,8 +49,8 @@ static void set_standing(store_fsm *fsm, store_user *user, Store__UserChatRow *p
     }
 }
 
-/* Notifies the chat of the message request's state. The notice is deferred because the chat's entry may not have been
- * appended to all inboxes yet. */
+/* Tells the chat whether it is a pending message request for this user. The notice is queued until the end of the log
+ * entry, because the chat's current entry may not have reached all inboxes yet. */
 static void notify_request(store_fsm *fsm, const store_user *user, const char *chat, uint32_t request)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
@@ -163,7 +163,7 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
 
 /* ---- user actions ---- */
 
-/* Errors: MESH_NOT_FOUND if the chat is not in the user's list; MESH_CORRUPT. */
+/* Loads the user's row for the chat. Errors: MESH_NOT_FOUND if the chat is not in the user's list; MESH_CORRUPT. */
 static mesh_err find_chat(store_fsm *fsm, const store_user *user, const char *chat, store_key *key,
                           Store__UserChatRow *row)
 {
@@ -224,9 +224,9 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
     item->changed = true;
 }
 
-/* Notifies the chat and the blocked user even if nothing changed, because their shards may have been restored from an
- * older backup. The notice to the blocked user always passes through that user's router, even within one shard
- * (store/apply/user/presence.h). */
+/* The direct chat and the blocked user are notified even if the block is unchanged, because their shards may have been
+ * restored from an older backup. The notice to the blocked user is always queued, even within one shard, so that it
+ * passes through that user's router (store/apply/user/presence.h). */
 mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person, bool on)
 {
     mesh_qid chat;

@@ -27,7 +27,8 @@ void store_blocks_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *
 /* Returns true if the user has written a message in this direct chat. */
 bool store_blocks_has_written(const Store__UserChatRow *position);
 /* Returns true if the notice reports that the user left a direct chat, but earlier entries of that chat have not
- * reached the inbox yet. It must wait, or those entries would be mistaken for the user's return. */
+ * reached the inbox yet. Such a notice must be retried later. Otherwise those entries would look as if the user had
+ * rejoined. */
 bool store_blocks_leave_is_early(store_fsm *fsm, const Mesh__Marks *marks);
 /* Applies a notice that the user has left a direct chat. */
 void store_blocks_apply_leave(store_fsm *fsm, store_user *user, const Mesh__Marks *marks);

@@ -19,7 +19,8 @@ mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *co
  * because an application's backend writes to all of its users. */
 bool store_chat_quota_is_app(const store_fsm *fsm, const char *user);
 
-/* Serves room_ask: runs the same check on users of this shard, for a chat that is stored on another shard. */
+/* Serves room_ask: checks the chat limits and registration of users on this shard, on behalf of a chat on another
+ * shard. */
 store_fsm_reader store_chat_quota_read;
 
 #endif

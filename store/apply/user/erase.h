@@ -32,8 +32,8 @@
 #define STORE_ERASE_TEXTS 32                 /* messages deleted per log entry */
 #define STORE_ERASE_COPIES 20000             /* inbox rows searched for copies per log entry */
 
-/* After this time, a new request restarts an unfinished erasure. A restored backup may lack the notices that lead from
- * one batch to the next. */
+/* If an erasure is still unfinished after this long, a new erase request restarts it. An erasure can stall when a
+ * restored backup lacks the notice that triggers its next batch. */
 #define STORE_ERASE_RESTART_MS (3600u * 1000)
 
 /* Applies an erasure notice to a user: records that a chat is finished, if one is given, and continues with the next

@@ -1,4 +1,5 @@
-/* Handles erase and runs the erasure steps on the user's shard. Notices lead from one batch to the next. */
+/* Handles erase and runs the erasure steps on the user's shard. Each batch ends by queuing notices that trigger the
+ * next batch. */
 #include <stdio.h>
 #include <string.h>
 
@@ -193,7 +194,7 @@ static void drop_settings(store_fsm *fsm, store_user *user)
         settings->row.settings->wishes = NULL;
         settings->changed = true;
     }
-    (void)store_presence_status(fsm, user, &no_status); /* these two fail only by setting fsm->error */
+    (void)store_presence_status(fsm, user, &no_status); /* both calls report failure through fsm->error */
     (void)store_presence_audience(fsm, user, &everybody);
 }
 

@@ -77,8 +77,8 @@ static void insert(store_user *user, uint32_t days, uint64_t until, uint64_t fro
     user->rule_from_ms[at] = mesh_min(user->rule_from_ms[at], from);
 }
 
-/* A rule is recorded as applying until the end of the day, so that the user's row is not written for every message. An
- * hour is added because the clocks of other shards may be ahead. */
+/* The rule is recorded as covering all inbox rows until the end of the day, so that the user's row is not rewritten for
+ * every message. An hour is added first, because the entry's timestamp may come from a shard whose clock is ahead. */
 bool store_inbox_retention_add(store_fsm *fsm, store_user *user, const Mesh__Entry *entry)
 {
     uint32_t days = entry->keep_days;

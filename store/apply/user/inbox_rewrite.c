@@ -15,7 +15,8 @@ store_inbox_rewrite store_inbox_rewrite_begin(store_fsm *fsm, const Mesh__Entry 
     return (store_inbox_rewrite){ fsm, store_entry_resolve_changed(by), inboxes, STORE_INBOX_REWRITE_ALL };
 }
 
-/* Rewrites the local copy that inbox rows reference when the chat is on another shard, if there is one. */
+/* Rewrites this shard's copy of the chat's entry seq, if there is one. Inbox rows reference such a copy when the chat
+ * is on another shard. */
 static mesh_err rewrite_copy(store_inbox_rewrite *w, uint64_t seq)
 {
     static char none[] = "";
@@ -66,7 +67,7 @@ static mesh_err rewrite_row(store_inbox_rewrite *w, const store_key *key, Mesh__
 {
     store_fsm *fsm = w->fsm;
     if (row->body_elsewhere) {
-        if (w->now.erased) { /* the row itself contains the sender's name */
+        if (w->now.erased) { /* even a row without a body contains the erased sender's name */
             store_entry_resolve_update_copy(fsm->arena, row, &w->now);
             store_rows_pack(fsm->rows, key, row, STORE_ROW_ENTRY);
         }

@@ -24,7 +24,7 @@
 typedef struct store_inbox_rewrite {
     store_fsm *fsm;
     Mesh__Entry now; /* the message in its current state */
-    size_t inboxes;  /* number of inboxes that contain it */
+    size_t inboxes;  /* number of inboxes that received the message */
     size_t rows;     /* remaining budget of rows to read */
 } store_inbox_rewrite;
 

@@ -59,9 +59,9 @@ void store_presence_notify_router(store_fsm *fsm, const char *user, bool more);
 /* ---- last seen (last_seen.c) ---- */
 /* Returns true unless the user was invisible at that time. */
 bool store_presence_visible(const store_user *user, uint64_t ms);
-/* Returns true if the user was erased and has not attached a device since. In that case, a late offline report from a
- * router dates from before the erasure, and must not expose a user who was hidden at the time. The devices must be
- * loaded. */
+/* Returns true if the user was erased and has not attached a device since. Presence is neither recorded nor shown for
+ * such a user, because a late offline report from a router could expose activity that the user had hidden before the
+ * erasure. The devices must be loaded. */
 bool store_presence_erased(const store_user *user);
 /* Records that the user was online at that time. Writes the user's row only if the time falls in a later minute than
  * the stored one. */

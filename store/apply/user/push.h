@@ -27,9 +27,10 @@
 
 #include "store/apply/model/fsm_state.h"
 
-/* Danger: like the limits in store/apply/model/user.h, these affect how log entries are applied. */
+/* Danger: the next two limits affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_PUSH_LOG_MAX 100
-#define STORE_PUSH_ENTRIES 500 /* newest inbox entries examined per job; kept until notified, even if acked */
+/* newest inbox entries examined per job; acks do not trim them before they are notified */
+#define STORE_PUSH_ENTRIES 500
 
 #define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
 #define STORE_PUSH_BEHIND 100                /* entries by which notified_upto may lag when there is nothing to send */
@@ -51,7 +52,8 @@ void store_push_schedule(store_fsm *fsm, store_user *user);
 void store_push_settle(store_fsm *fsm); /* call at the end of a log entry */
 /* Call when the user has read something, so that outdated notifications can be cleared from phones. */
 void store_push_read(store_fsm *fsm, store_user *user);
-/* Records that the user viewed the device when it had the inbox up to `upto`. The caller saves the device. */
+/* Records that the user was active on the device after it had received the inbox up to `upto`, so those entries need no
+ * notification. The caller saves the device. */
 void store_push_seen(store_user *user, store_device *device, uint64_t upto);
 /* Returns the inbox_seq above which rows are still needed for notifications, or UINT64_MAX if none are. */
 uint64_t store_push_needs(const store_user *user);

@@ -57,7 +57,7 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
     store_key key;
     raise_to(&chat->read_seq, marks->read_seq, &item->changed);
     raise_to(&chat->read_count, marks->read_count, &item->changed);
-    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* an older notice may arrive late */
+    if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* ignore a read from before the chat was marked */
         chat->marked_unread = false;
         chat->marked_ms = 0;
         item->changed = true;
@@ -152,7 +152,7 @@ static uint64_t message_of(const Mesh__Entry *entry)
     return is_change(entry) ? entry->ref_seq : entry->seq;
 }
 
-/* Tells a chat that is new to the user that the user hides read receipts, if that setting is on. */
+/* If the user hides read receipts, reports that to a chat that the user has just joined. */
 static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char *chat)
 {
     const store_state_item *item = user->asleep ? NULL : store_state_feed_settings(fsm, user);
@@ -240,8 +240,8 @@ static mesh_err note_row(store_fsm *fsm, const store_user *user, mesh_slice row,
     return err;
 }
 
-/* Reads the rows by key. A device that keeps up acks a few entries just after they arrive, while their rows are still
- * in memory. An iterator would search every file for them. */
+/* Reads a few inbox rows by key. Devices usually ack entries just after they arrive, when the rows are still in
+ * LevelDB's memory table. A lookup by key finds them there, whereas an iterator would search every file. */
 static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, uint64_t upto, received *chats,
                          size_t *n_p)
 {
@@ -252,7 +252,7 @@ static mesh_err read_few(store_fsm *fsm, const store_user *user, uint64_t from, 
         err = store_kv_get(fsm->kv, store_key_slice(&key), &fsm->scratch);
         if (err == MESH_OK) {
             err = note_row(fsm, user, mesh_buf_slice(&fsm->scratch), chats, n_p);
-        } else if (err == MESH_NOT_FOUND) { /* trimmed */
+        } else if (err == MESH_NOT_FOUND) { /* the row was already trimmed */
             err = MESH_OK;
         }
     }
@@ -277,8 +277,9 @@ static mesh_err read_many(store_fsm *fsm, const store_user *user, uint64_t from,
     return err;
 }
 
-/* Returns the chat's request counter, which is odd for an unanswered message request. Delivery receipts carry it
- * because the request's own notice may arrive later, and the sender must not learn that the message was delivered. */
+/* Returns the chat's message request counter, which is odd while the user has not accepted the request. Each delivery
+ * receipt includes it. Otherwise the receipt could reach the chat before the notice about the request, and the sender
+ * would learn that the message was delivered. */
 static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *chat)
 {
     Store__UserChatRow row;

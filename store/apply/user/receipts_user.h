@@ -16,8 +16,8 @@ void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t fr
 void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
                                   Store__UserChatRow *position);
 
-/* Writes the number of unread mentions to the state feed. This is needed for former placeholder users, who had no state
- * feed. */
+/* Writes the chat's number of unread mentions to the state feed. Needed after a placeholder user's first attach,
+ * because mentions were counted before the user had a state feed. */
 void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *chat,
                                   const Store__UserChatRow *position);
 
