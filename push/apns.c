@@ -14,9 +14,9 @@
 
 struct push_apns {
     const mesh_conf *conf;
-    mesh_buf key; /* NUL-terminated PEM */
+    mesh_buf key; /* the private key as NUL-terminated PEM */
     char *token;
-    mesh_ms token_at; /* monotonic time */
+    mesh_ms token_at; /* when `token` was signed (monotonic time) */
 };
 
 /* Signs a new provider token unless the current one is still fresh. */

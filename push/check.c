@@ -26,7 +26,7 @@ typedef struct check {
     int found, wrong;
 } check;
 
-typedef struct trial { /* one check; serves as the request's ticket */
+typedef struct trial { /* one credential check; passed to push_http_post as the ticket */
     check *c;
     Mesh__PushPlatform platform;
     bool access;
@@ -48,7 +48,8 @@ static const char *credential_error(const trial *t, const push_reply *reply, pus
     const push_response_context facts = { .platform = t->platform,
                                           .credentials = t->access,
                                           .accepted_lately =
-                                              true, /* classifies a rejected device token as a device error */
+                                              /* so that a rejected device token is not blamed on our configuration */
+                                          true,
                                           .ttl = 1,
                                           .wall = mesh_clock_now().wall };
     push_response_read(reply, &facts, meaning);
@@ -124,8 +125,8 @@ static mesh_ms turn(void *arg, mesh_time now)
     return MESH_NEVER;
 }
 
-/* Checks the Web Push keys. Edges give push.web_public_key to browsers without reading the key file, so the two must
- * match. */
+/* Checks the Web Push keys. Edges give the setting push.web_public_key to browsers without reading the key file, so the
+ * setting must match the first key in that file. */
 static void check_web_push(check *c)
 {
     const char *wrong;

@@ -183,8 +183,8 @@ void push_core_down(push_core *core, mesh_peer store)
 
 /* ---- requests ---- */
 
-/* Fills in an order that requests an FCM access token, if a new token is due. All queued notifications share that
- * token. */
+/* Fills in `order` with a request for an FCM access token and returns true, if the lane needs a new token now. All
+ * notifications queued in the lane share the token. */
 static bool order_access(push_lane *lane, mesh_time now, push_order *order)
 {
     if (lane->sender.platform != FCM || lane->fetching || !lane->first || now.mono < lane->fetch_at) {
@@ -264,8 +264,8 @@ static void settle_answered(push_core *core, push_notification *notification, co
     settle(core, notification, verdict, meaning->reason, until, now, out);
 }
 
-/* Handles the response to an access token request. `lives` is the token's lifetime in milliseconds; 0 means that it is
- * used until FCM rejects it. */
+/* Handles the response to an FCM access token request. `lives` is the token's lifetime in milliseconds. If it is 0, the
+ * lifetime is unknown and the token is used until FCM rejects it. */
 static void handle_access_response(push_core *core, push_lane *lane, const push_response *meaning, mesh_ms lives,
                                    mesh_time now)
 {

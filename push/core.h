@@ -19,18 +19,19 @@
 /* maximum open jobs from all stores; further jobs are deferred immediately */
 #define PUSH_JOBS_MAX 10000
 #define PUSH_DEVICES_MAX 64 /* devices per job */
-/* maximum time in the queue; the store then resubmits the job with fresh content */
+/* maximum time that a notification stays queued; the store then resubmits the job with fresh content */
 #define PUSH_STALE_MS 5000
-#define PUSH_BUSY_MS 1000                    /* retry delay for a notification that was deferred by overload */
-#define PUSH_JITTER_MS 30000                 /* minimum jitter window for retries after a service pause */
-#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum jitter window; it grows to a quarter of the outage */
+#define PUSH_BUSY_MS 1000 /* retry delay for a notification that was deferred by overload */
+/* minimum range of the random delay added to retries after a service pause */
+#define PUSH_JITTER_MS 30000
+#define PUSH_JITTER_MAX_MS (10 * 60 * 1000)  /* maximum range of that delay; it grows to a quarter of the outage */
 #define PUSH_ANSWERS_MAX 200                 /* distinct responses that the metrics track */
 #define PUSH_ACCESS_EARLY_MS (5 * 60 * 1000) /* refresh an access token this long before it expires */
 #define PUSH_PLATFORMS 4                     /* number of PushPlatform values, including PUSH_NONE */
 
 typedef struct push_core push_core;
 typedef struct push_core_conf {
-    bool has[PUSH_PLATFORMS]; /* credentials are configured for this platform */
+    bool has[PUSH_PLATFORMS]; /* by platform: true if credentials are configured */
     bool previews;
     mesh_ms ttl;
     const char *zone_dir;
@@ -38,11 +39,11 @@ typedef struct push_core_conf {
 } push_core_conf;
 
 typedef struct push_order { /* a request to send; valid until the next push_core call */
-    void *ticket;           /* pass this to push_core_answered */
+    void *ticket;           /* identifies the order; pass it to push_core_answered */
     Mesh__PushPlatform platform;
     const char *sender;             /* service name; the origin for Web Push */
-    mesh_ms renewed_at;             /* see push_sender.renewed_at */
-    const Mesh__PushDevice *device; /* NULL for a request for an FCM access token */
+    mesh_ms renewed_at;             /* use only connections opened after this time (monotonic); 0 for any */
+    const Mesh__PushDevice *device; /* the device to notify; NULL if the order requests an FCM access token */
     push_payload note;
 } push_order;
 
@@ -62,7 +63,7 @@ bool push_core_is_access(const void *ticket); /* true if the order requests an a
  * unknown. Returns a set of push_also flags. */
 unsigned push_core_answered(push_core *core, void *ticket, const push_reply *reply, mesh_ms lives, mesh_time now,
                             mesh_out *out);
-/* Completes an order for which no request could be built. */
+/* Completes an order for which the caller could not build an HTTP request. `why` is the reason. */
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out);
 
 /* Hands stale notifications, and those for paused services, back to their stores. Returns the next deadline. */

@@ -34,7 +34,8 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
     }
 }
 
-/* Logs `why` if it is not NULL. Otherwise warns if other users can read the key file. */
+/* Reports problems with the key file that `setting` names. If `why` is not NULL, the key failed to load and `why` is
+ * logged. Otherwise warns if other users can read the file. */
 static void report_key(const mesh_conf *conf, const char *platform, const char *setting, const char *why)
 {
     const char *file = mesh_conf_str(conf, setting);
@@ -77,7 +78,8 @@ mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out,
     const push_http_conf http = { .ca_file = mesh_conf_str(conf, "push.ca_file"),
                                   .allow = &gateway->allow,
                                   .connections = (unsigned)mesh_conf_int(conf, "push.connections") };
-    /* Not fatal: libcurl reads the file when it connects, so a repaired file takes effect without a restart. */
+    /* An unusable CA file is not fatal. libcurl reads the file when it connects, so a repaired file takes effect
+     * without a restart. */
     if (http.ca_file[0] != '\0' && !push_crypt_is_ca_file(http.ca_file)) {
         mesh_log(MESH_ERROR, "ca_file_unusable", "file=%s hint=%s", http.ca_file,
                  "push.ca_file must be a readable, complete PEM file of certificates");
@@ -108,7 +110,8 @@ push_core *push_gateway_core(push_gateway *gateway)
     return gateway->core;
 }
 
-/* The core only issues orders for configured platforms, so the platform's object is never NULL. */
+/* Builds the HTTP request for an order. The core issues orders only for configured platforms, so the gateway's `apns`,
+ * `fcm` or `web` that is used here is never NULL. */
 static const char *make_request(push_gateway *gateway, const push_order *order, mesh_time now)
 {
     push_request_clear(&gateway->request);

@@ -15,7 +15,7 @@ typedef struct push_gateway push_gateway;
  * push.allow is invalid. */
 MESH_MUST mesh_err push_gateway_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_gateway **gateway_p);
 void push_gateway_destroy(push_gateway **gateway_p);
-push_core *push_gateway_core(push_gateway *gateway);          /* borrowed */
+push_core *push_gateway_core(push_gateway *gateway);          /* the result is owned by the gateway */
 void push_gateway_send(push_gateway *gateway, mesh_time now); /* sends all requests that the core has ready */
 
 #endif

@@ -43,7 +43,7 @@ const Mesh__Msg *push_job_read(const push_job *job, mesh_arena *arena)
 {
     ProtobufCMessage *message;
     mesh_err err = mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ job->packed, job->size }, arena, &message);
-    assert(err == MESH_OK); /* the link has already decoded the same bytes */
+    assert(err == MESH_OK); /* cannot fail: the same bytes were decoded when the job arrived */
     return (const Mesh__Msg *)message;
 }
 

@@ -8,11 +8,11 @@
 
 typedef struct push_notification {  /* the notification for one device, and its result */
     struct push_job *job;           /* NULL for a lane's access token request */
-    struct push_lane *lane;         /* see push/lane.h */
+    struct push_lane *lane;         /* the queue of the device's push service (push/lane.h) */
     struct push_notification *next; /* next in the lane's queue */
     mesh_ms queued_at;              /* arrival time (monotonic) */
     mesh_ms decided_at;             /* when the policy was applied (wall clock); the payload uses this time */
-    mesh_ms expires_at;             /* expiry (wall clock) */
+    mesh_ms expires_at;             /* when the notification expires (wall clock) */
     push_response_context facts;    /* context for classifying the response; completed when it arrives */
     Mesh__PushFate fate;            /* delivery result; its strings are set when it is sent */
     char reason[PUSH_REASON_MAX + 1];
@@ -20,8 +20,8 @@ typedef struct push_notification {  /* the notification for one device, and its 
 
 typedef struct push_job {
     struct push_job *next, **link;
-    mesh_peer from; /* the store; MESH_NO_PEER after it disconnected */
-    size_t open;    /* devices without a result */
+    mesh_peer from; /* the store that submitted the job; MESH_NO_PEER after it disconnected */
+    size_t open;    /* number of devices that have no delivery result yet */
     uint8_t *packed;
     size_t size, n;
     push_notification notifications[];

@@ -21,7 +21,7 @@ static json_t *parse(mesh_slice text)
 
 /* ---- responses ---- */
 
-/* Copies only printable ASCII, because the text comes from an external service. */
+/* Sets answer->code to `text`. Only printable ASCII is copied, because the text comes from an external service. */
 static void set_code(push_json_answer *answer, const char *text)
 {
     size_t n = 0;

@@ -22,7 +22,7 @@ typedef struct push_json_access { /* Google's access token response */
     char *token;                  /* the caller frees it */
     int64_t expires_s;            /* lifetime in seconds; 0 if absent */
 } push_json_access;
-/* Errors: MESH_MALFORMED. */
+/* Parses Google's response to an access token request. Errors: MESH_MALFORMED. */
 MESH_MUST mesh_err push_json_read_access(mesh_slice body, push_json_access *access);
 
 typedef struct push_json_account { /* a Firebase service account; free it with push_json_account_fini */

@@ -11,7 +11,7 @@ typedef struct push_lane {
     push_notification *first, **last; /* queued notifications */
     char why[PUSH_REASON_MAX + 1];    /* the last error, reported for notifications deferred by a pause */
     /* FCM only: access token state. Times are monotonic. */
-    push_notification access; /* ticket of the access token request */
+    push_notification access; /* placeholder that serves as the ticket of the access token request */
     bool fetching;
     mesh_ms access_came_at, access_ends_at, fetch_at;
 } push_lane;

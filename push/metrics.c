@@ -70,7 +70,8 @@ static void print_platforms(const char *name, const char *help, const char *node
     }
 }
 
-/* Replaces quotes and backslashes, which would break the label. The text comes from an external service. */
+/* Appends text as a Prometheus label value. The text comes from an external service, so quotes and backslashes, which
+ * would break the label, are replaced. */
 static void print_label(const char *text, mesh_buf *out)
 {
     for (; *text != '\0'; text++) {

@@ -14,9 +14,9 @@
 
 #include "push/policy.h"
 
-#define PUSH_PAYLOAD_TITLE_MAX 120              /* UTF-8 bytes */
-#define PUSH_PAYLOAD_BODY_MAX 600               /* UTF-8 bytes */
-#define PUSH_PAYLOAD_HASH 32                    /* hex digits */
+#define PUSH_PAYLOAD_TITLE_MAX 120              /* maximum size of the title, in UTF-8 bytes */
+#define PUSH_PAYLOAD_BODY_MAX 600               /* maximum size of the body, in UTF-8 bytes */
+#define PUSH_PAYLOAD_HASH 32                    /* length of `tag` and `chat`, in hex digits */
 #define PUSH_PAYLOAD_SILENT_MS (60 * 60 * 1000) /* TTL of a silent notification, which is of no use later */
 
 typedef struct push_payload {
@@ -24,9 +24,9 @@ typedef struct push_payload {
     char body[PUSH_PAYLOAD_BODY_MAX + 1];
     char tag[PUSH_PAYLOAD_HASH + 1];  /* collapse key; constant for a user and device */
     char chat[PUSH_PAYLOAD_HASH + 1]; /* hash of the chat with the newest message; empty for a test */
-    bool silent;                      /* shows nothing; reports that the messages have been read */
+    bool silent;                      /* shows nothing; tells the app that the messages were read */
     uint32_t badge;                   /* total unread count */
-    mesh_ms ttl;                      /* how long the push service may keep it */
+    mesh_ms ttl;                      /* how long the push service may keep the notification */
 } push_payload;
 
 void push_payload_build(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,

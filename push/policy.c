@@ -65,7 +65,8 @@ mesh_ms push_policy_quiet_until(const Mesh__PushWishes *wishes, const push_zone 
 {
     mesh_ms at = wall;
     uint32_t minutes;
-    /* Follow adjacent windows. The loop is bounded because the windows may cover the whole week. */
+    /* One quiet window may begin where another ends, so advance until `at` is outside all windows. The number of
+     * iterations is limited because the windows may cover the whole week. */
     for (size_t i = 0; i <= wishes->n_quiet && (minutes = quiet_minutes(wishes, minute_of_week(zone, at))) > 0; i++) {
         mesh_ms next = at - at % MINUTE + (mesh_ms)minutes * MINUTE;
         int32_t before = push_zone_offset(zone, at / 1000);
@@ -98,7 +99,8 @@ push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *coun
     if (quiet > 0) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "quiet hours", quiet };
     }
-    /* Ignore a timestamp in the future. It came from an incorrect clock and must not silence the device. */
+    /* Defer the notification if the device was notified too recently. A last notification time (`rang_ms`) in the
+     * future is ignored: it came from an incorrect clock and must not silence the device. */
     if (device->rang_ms > 0 && (mesh_ms)device->rang_ms <= wall && next_allowed_at(device) > wall) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_HELD, "rang a moment ago", next_allowed_at(device) };
     }

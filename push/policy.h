@@ -22,13 +22,13 @@
 typedef struct push_count {
     uint32_t messages; /* total across chats */
     uint32_t chats;
-    uint32_t mentions;          /* how many of them mention the user */
+    uint32_t mentions;          /* number of those messages that mention the user */
     const Mesh__PushChat *last; /* the chat with the newest message, or NULL; borrowed from the job */
-    mesh_ms newest;             /* send time of that message (wall clock); now for test and clear jobs */
+    mesh_ms newest;             /* send time of the newest message (wall clock); now for test and clear jobs */
 } push_count;
 
 typedef struct push_verdict {
-    Mesh__PushVerdict verdict; /* PUSH_SENT means that it may be sent now */
+    Mesh__PushVerdict verdict; /* PUSH_SENT means that the notification may be sent now */
     const char *reason;        /* static string, for PUSH_HELD and PUSH_DROPPED */
     mesh_ms until;             /* retry time for PUSH_HELD (wall clock) */
 } push_verdict;

@@ -39,7 +39,7 @@ typedef struct rule {
 /* The first matching rule applies. */
 static const rule apns[] = {
     { 200, 299, NULL, ACCEPTED, 0, 0, PUSH_GO_ON, 0 },
-    /* also returned for tokens of the other environment */
+    /* APNs also returns BadDeviceToken if a sandbox token is used in production, or the reverse */
     { 400, 400, "BadDeviceToken", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, "DeviceTokenNotForTopic", MAYBE_GONE, 0, 0, PUSH_GO_ON, 0 },
     { 400, 400, "BadTopic", CONFIG, 0, 0, PUSH_PAUSE, 0 },
@@ -59,7 +59,7 @@ static const rule apns[] = {
     { 410, 410, NULL, GONE, 0, 0, PUSH_GO_ON, 0 },
     { 413, 413, NULL, OURS, 0, 0, PUSH_GO_ON, 0 },
     { 429, 429, "TooManyProviderTokenUpdates", RETRY, 60, 1200, PUSH_GO_ON, 0 },
-    { 429, 429, NULL, RETRY, 60, 900, PUSH_GO_ON, 0 }, /* limits this device only */
+    { 429, 429, NULL, RETRY, 60, 900, PUSH_GO_ON, 0 }, /* the rate limit applies to this device only */
     { 503, 503, "Shutdown", RETRY, 900, 1800, PUSH_GO_ON, PUSH_NEW_CONNECTION },
     { 500, 599, NULL, RETRY, 900, 1800, PUSH_GO_ON, 0 },
     { INT_MIN, INT_MAX, NULL, OVER, 0, 0, PUSH_GO_ON, 0 },
@@ -173,7 +173,8 @@ static void report_short_ttl(const push_reply *reply, const push_response_contex
     }
 }
 
-/* Reports clock skew as the reason, if the Date header shows a skew large enough to explain rejected tokens. */
+/* Sets meaning->reason to the clock skew if our clock differs from the response's Date header by more than
+ * PUSH_CLOCK_MS. Such a skew would explain why the service rejects our auth tokens. */
 static void report_clock_skew(const push_reply *reply, const push_response_context *facts, push_response *meaning)
 {
     mesh_ms date = read_date(reply->date);
@@ -236,8 +237,8 @@ static void classify_retry(const rule *r, const push_reply *reply, const push_re
     }
 }
 
-/* Returns true for a failure of the whole service. Status 507 concerns one device, and an unprocessed request is simply
- * retried. */
+/* Returns true if the reply indicates a failure of the whole push service. Status 507 does not, because it concerns one
+ * device. Neither does a request that the server declined to process, which is simply retried. */
 static bool is_trouble(const push_reply *reply)
 {
     if (reply->trouble == PUSH_ANSWERED) {

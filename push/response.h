@@ -17,7 +17,7 @@
 #define PUSH_REASON_MAX 64                          /* maximum length of a result reason */
 #define PUSH_REFUSALS_MAX 10                        /* consecutive rejections before a registration is removed */
 #define PUSH_REFUSED_MS (3LL * 24 * 60 * 60 * 1000) /* minimum period that those rejections must span */
-/* APNs: if a token younger than this is reported as expired, the clock is skewed */
+/* If APNs reports an auth token younger than this as expired, our clock is assumed to be wrong. */
 #define PUSH_TOKEN_YOUNG_MS (20 * 60 * 1000)
 #define PUSH_ACCESS_YOUNG_MS (60 * 1000) /* the same threshold for Google's access tokens */
 #define PUSH_CLOCK_MS (5 * 60 * 1000)    /* clock skew above this is reported as the cause of a failure */
@@ -29,7 +29,7 @@ typedef struct push_response_context { /* context needed to classify a response 
     mesh_ms token_age;    /* age of the request's auth token */
     mesh_ms ttl;          /* remaining lifetime of the notification */
     uint64_t registered_ms;
-    uint32_t refusals; /* consecutive rejections before this response */
+    uint32_t refusals; /* consecutive rejections of the device before this response */
     uint64_t refused_since_ms;
     mesh_ms wall;
 } push_response_context;

@@ -13,7 +13,7 @@
 
 #include "push/response.h"
 
-#define PUSH_SENDER_NAME_MAX 160 /* maximum length of an origin */
+#define PUSH_SENDER_NAME_MAX 160 /* maximum length of a sender name, such as a Web Push origin */
 #define PUSH_SENDERS_MAX 512     /* maximum senders; beyond it, the least recently used idle one is evicted */
 #define PUSH_WINDOW_MAX 500      /* maximum window for APNs, the APNs sandbox and FCM */
 #define PUSH_WEB_WINDOW_MAX 64   /* maximum window for a Web Push origin */
@@ -21,7 +21,7 @@
 #define PUSH_FAILURES_MAX 3
 #define PUSH_BACKOFF_MS 2000 /* first pause after repeated failures; doubles up to PUSH_BACKOFF_MAX_MS */
 #define PUSH_BACKOFF_MAX_MS 60000
-#define PUSH_ACCEPTED_MS (60 * 60 * 1000) /* period for push_sender_accepted_lately */
+#define PUSH_ACCEPTED_MS (60 * 60 * 1000) /* how long an accepted notification counts as recent */
 
 typedef struct push_sender {
     char name[PUSH_SENDER_NAME_MAX + 1]; /* "apns", "apns-sandbox", "fcm", or "https://host:port" */
@@ -30,8 +30,8 @@ typedef struct push_sender {
     unsigned troubles;       /* failures since the last accepted notification */
     mesh_ms paused_until;    /* 0 if not paused; this and the times below are monotonic */
     mesh_ms down_at;         /* start of the current outage, or 0 */
-    mesh_ms accepted_at;     /* last accepted notification, or MESH_NEVER */
-    mesh_ms used_at;         /* last request or response */
+    mesh_ms accepted_at;     /* when the service last accepted a notification, or MESH_NEVER */
+    mesh_ms used_at;         /* time of the last request or response */
     mesh_ms renewed_at;      /* connections opened before this time get no new requests; 0 allows all */
 } push_sender;
 

@@ -8,8 +8,8 @@
 
 #define SCHEME "https://"
 
-/* Checks the length and characters of a URL: printable ASCII without spaces or quotes. Its address is checked on
- * connect. */
+/* Returns true if the URL is within the length limit and consists of printable ASCII without spaces or quotes. The
+ * host's IP address is checked later, when the connection is opened. */
 static bool plain(const char *url)
 {
     size_t n = 0;

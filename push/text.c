@@ -6,7 +6,8 @@
 #include <string.h>
 #include <strings.h>
 
-/* {m} is the message count and {c} the chat count. Languages with several plural forms put the number after a colon. */
+/* The notification texts by language. {m} stands for the message count and {c} for the chat count. In languages with
+ * several plural forms, the number follows a colon, so that one wording fits every count. */
 static const struct {
     const char *language;
     const char *texts[PUSH_TEXTS];

@@ -14,7 +14,7 @@ typedef struct cached_token { /* a cached VAPID token for one origin and key */
     char origin[PUSH_SENDER_NAME_MAX + 1];
     const push_web_key *key;
     char *token;
-    mesh_ms made_at; /* monotonic time */
+    mesh_ms made_at; /* when the token was signed (monotonic) */
 } cached_token;
 
 struct push_web {
@@ -100,8 +100,8 @@ static cached_token *find_token(push_web *web, const char *origin, const push_we
     return place;
 }
 
-/* Returns a VAPID token, or NULL if signing fails. A token is reused for hours because services cache its
- * verification. */
+/* Returns a VAPID token, or NULL if signing fails. A token is reused for PUSH_WEB_TOKEN_MS, which lets push services
+ * cache the result of verifying it. */
 static const char *get_token(push_web *web, const char *origin, const push_web_key *key, mesh_time now)
 {
     cached_token *p = find_token(web, origin, key);

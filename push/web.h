@@ -10,14 +10,16 @@
 #include "push/http/http.h"
 #include "push/web_keys.h"
 
-#define PUSH_WEB_SMALL 512                    /* payloads are padded to one of two sizes to hide their length */
+/* smaller of the two sizes to which payloads are padded to hide their length */
+#define PUSH_WEB_SMALL 512
 #define PUSH_WEB_LARGE 2000                   /* the larger size; a payload that exceeds it is not sent */
 #define PUSH_WEB_TOKEN_MS (6LL * 3600 * 1000) /* how long a VAPID token is reused */
 #define PUSH_WEB_TOKEN_LIFETIME_S (12 * 3600) /* lifetime of a VAPID token; the maximum is 24 hours */
 
 typedef struct push_web push_web;
 
-/* Loads the VAPID keys. Reports errors like push_apns_new. */
+/* Loads the VAPID keys. Returns NULL if Web Push is not configured, with *why set to NULL, or if the configuration is
+ * invalid, with *why set to a static error message. */
 push_web *push_web_new(const mesh_conf *conf, const char **why);
 void push_web_destroy(push_web **web_p);
 const char *push_web_request(push_web *web, const push_order *order, mesh_time now, push_request *request);

@@ -9,7 +9,7 @@
 #include <stddef.h>
 
 #define PUSH_WEB_KEYS_MAX 4
-#define PUSH_WEB_KEY_TEXT 88 /* a public key in base64url, including the NUL */
+#define PUSH_WEB_KEY_TEXT 88 /* size of a public key in base64url, including the NUL */
 
 typedef struct push_web_key {
     char *pem;                    /* private key */

@@ -11,7 +11,7 @@
 
 typedef struct call {
     struct call *next, **link;
-    mesh_peer from; /* the store; MESH_NO_PEER after it disconnected */
+    mesh_peer from; /* the store that submitted the job; MESH_NO_PEER after it disconnected */
     uint64_t corr;
     char chat[MESH_QID_MAX + 1];
 } call;

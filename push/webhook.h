@@ -13,12 +13,12 @@
 #include "mesh/loop.h"
 #include "mesh/msg/out.h"
 
-#define PUSH_HOOKS_MAX 1000       /* requests in flight; further jobs are rejected as busy */
+#define PUSH_HOOKS_MAX 1000       /* maximum requests in flight; further jobs are rejected as busy */
 #define PUSH_HOOKS_CONNECTIONS 16 /* maximum connections per host */
 
 typedef struct push_webhooks push_webhooks;
 
-/* conf and out must outlive the result. Returns MESH_MALFORMED if push.allow is invalid. */
+/* Creates the webhook sender. conf and out must outlive it. Returns MESH_MALFORMED if push.allow is invalid. */
 MESH_MUST mesh_err push_webhook_new(mesh_loop *loop, const mesh_conf *conf, mesh_out *out, push_webhooks **hooks_p);
 void push_webhook_destroy(push_webhooks **hooks_p);
 void push_webhook_job(push_webhooks *hooks, mesh_peer from, const Mesh__Msg *msg, mesh_time now);

@@ -49,7 +49,8 @@ static bool read_head(mesh_slice rest, block *b)
     return b->types > 0;
 }
 
-/* time_size is 4 for the first block and 8 for the second. */
+/* Returns the size in bytes of the data that follows a block header. time_size is the size of one timestamp: 4 in the
+ * file's first block and 8 in the second. */
 static size_t body_size(const block *b, size_t time_size)
 {
     return b->times * (time_size + 1) + b->types * 6u + b->chars + b->leaps * (time_size + 4) + b->isstd + b->isut;
@@ -61,7 +62,8 @@ static void skip(mesh_slice *rest, size_t n)
     rest->size -= n;
 }
 
-/* Parses the footer, a line after the second block. If it is empty, the last offset applies indefinitely. */
+/* Parses the footer of a TZif file, the line with a POSIX TZ rule that follows the second block. If the line is empty,
+ * the offset of the last transition applies indefinitely. */
 static bool read_rule(push_zone *zone, mesh_slice rest)
 {
     char text[PUSH_ZONE_RULE_MAX + 1];

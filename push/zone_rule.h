@@ -6,16 +6,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PUSH_ZONE_RULE_MAX 100 /* bytes */
+#define PUSH_ZONE_RULE_MAX 100 /* maximum length of a rule, in bytes */
 
 typedef struct push_zone_day { /* start or end of daylight saving time */
     char form;                 /* 'M': month, week, weekday; 'J': day 1..365 without 29 February; 'n': day 0..365 */
     int month, week, day;
-    int32_t time; /* seconds after local midnight, before the change; may be negative */
+    int32_t time; /* time of the change, in seconds after local midnight (old offset); may be negative */
 } push_zone_day;
 
 typedef struct push_zone_rule {
-    int32_t standard, summer; /* seconds to add to UTC */
+    int32_t standard, summer; /* UTC offsets of standard and daylight saving time, in seconds */
     bool has_summer;
     push_zone_day begin, end; /* daylight saving period; begin is after end in the southern hemisphere */
 } push_zone_rule;

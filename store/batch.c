@@ -12,7 +12,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/core.h"
 
-#define HEAD_SIZE (STORE_STAMP_SIZE + 1) /* timestamp and frame version */
+#define HEAD_SIZE (STORE_STAMP_SIZE + 1) /* bytes before an entry's first message: timestamp and frame version */
 #define SPARE_ENTRIES 8
 
 struct store_batch {

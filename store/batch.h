@@ -13,17 +13,17 @@
 typedef struct store_batch store_batch;
 
 typedef struct store_waiter {
-    mesh_peer from; /* MESH_NO_PEER if no response is needed */
+    mesh_peer from; /* the requester, which gets the response; MESH_NO_PEER if no response is needed */
     uint64_t corr;  /* correlation ID of the request */
     mesh_ms until;  /* when the sender's request times out; MESH_NEVER if it does not */
-    size_t more;    /* additional messages in a send_many, beyond the first */
+    size_t more;    /* for a send_many: its number of messages minus 1 */
 } store_waiter;
 
 typedef struct store_batch_entry {
     mesh_buf payload; /* a timestamp followed by a frame */
     size_t n, cap;
     size_t more;           /* sum of `more` over all waiters */
-    store_waiter *waiters; /* indexed by position in the frame */
+    store_waiter *waiters; /* one per message, in the order of the messages in the frame */
 } store_batch_entry;
 
 store_batch *store_batch_new(void);

@@ -89,9 +89,10 @@ static void trim_log(store_core *core)
         core->sample_applied = core->fsm->applied;
         core->sample_ticket = core->fsm->ticket;
     }
-    /* Flush early if the log already exceeds its trail (the bytes retained for lagging replicas). The regular flush can
-     * take a second, and other replicas would compact their logs further meanwhile. A replica that fetched a snapshot
-     * from this one would then need a second snapshot if one of the others became the leader. */
+    /* Flush the rows early if the log already exceeds its trail (the bytes retained for lagging replicas), because only
+     * entries with durable rows can be compacted. The regular flush can take a second, during which other replicas
+     * compact their logs further. A replica that fetched a snapshot from this store would then need a second snapshot
+     * if one of those replicas became the leader. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_want(core->kv, core->sample_ticket);
     }

@@ -39,12 +39,12 @@ typedef struct store_core_conf {
     mesh_peer self;
     uint64_t seed;            /* seeds the era and Raft ID of a new database, and the election jitter */
     const char *path;         /* directory of the kv, copied; if NULL, this replica cannot fetch snapshots */
-    bool lost;                /* store_kv_is_lost: the data was quarantined and the replica is not a voter again yet */
-    store_kv_options options; /* for the incoming database of a snapshot */
+    bool lost;                /* the data was quarantined and the replica is not a voter again yet */
+    store_kv_options options; /* for the temporary database that receives a snapshot */
     mesh_stats *stats; /* from store_metrics_new, borrowed so that counters survive a reopen; NULL creates new ones */
 } store_core_conf;
 
-/* The action that the owner must take on the database. */
+/* The action that the core's owner (store/database.c) must take on the database after a turn. */
 typedef enum store_verdict {
     STORE_CONTINUE,
     STORE_REOPEN,       /* destroy the core, close the kv, and reopen both */
@@ -79,7 +79,7 @@ void store_core_set_space(store_core *core, bool enough); /* enough: free space 
 mesh_err store_core_error(const store_core *core);        /* MESH_OK, or the error that stopped the core */
 /* Returns true if the process can stop: no write or read is pending and no leadership transfer remains. */
 bool store_core_quiet(const store_core *core);
-mesh_stats *store_core_stats(store_core *core); /* borrowed */
+mesh_stats *store_core_stats(store_core *core); /* the result is borrowed from the core */
 /* Prints, in Prometheus text format, the metrics whose labels depend on the config: the group's members and their last
  * log indexes, the slots of each shard, and the live routers. */
 void store_core_print_group(const store_core *core, mesh_buf *out);

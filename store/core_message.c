@@ -16,8 +16,8 @@
 
 #define TELL_AGAIN_MS 100 /* minimum interval between leader announcements to an outdated router */
 
-/* Returns the feature level that all voters support: either all of them report it, or an applied entry has already
- * required it. A voter that is down therefore does not lower the level. */
+/* Returns the highest feature level that all voters are known to support. It is the higher of the level that they all
+ * report now and the level recorded by an applied entry, so a voter that is down does not lower a recorded level. */
 static uint32_t known_level(const store_core *core)
 {
     uint32_t said = store_group_level(core->group, core->cons);
@@ -63,9 +63,9 @@ static void on_other(store_core *core, mesh_peer from, const Mesh__Msg *msg)
     }
 }
 
-/* Returns true if the key's slot belongs to another shard, because it is moving or the router has a different map. An
- * unapplied entry may change this, so the check is repeated when the request is applied. An append has users in several
- * slots and is checked only then. */
+/* Returns true if the slot of msg->key belongs to another shard, because the slot is moving or the router has a
+ * different map. An entry that is not applied yet may change the owner, so the check is repeated when the request is
+ * applied. An append can have users in several slots, so it is checked only when it is applied. */
 static bool stored_elsewhere(const store_core *core, store_kind kind, const Mesh__Msg *msg)
 {
     return kind != STORE_KIND_OTHER && msg->key[0] != '\0' && msg->body_case != MESH__MSG__BODY_APPEND &&
@@ -105,8 +105,8 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     Mesh__InboxAck ack;
     Mesh__Begin begin;
     uint32_t level = store_group_level(core->group, core->cons);
-    /* The reported level is 0 while a voter is unreachable. Fall back to the level in the log, which all voters
-     * support, so that no receipt is lost. */
+    /* `level` is 0 while a voter is unreachable. Also accept the level recorded in the log, which all voters support,
+     * so that no receipt is lost during that time. */
     bool marks = level >= STORE_GROUP_LEVEL_CONVERSATION || core->fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (msg->body_case == MESH__MSG__BODY_ATTACH) {
         attach = *msg->attach;
@@ -139,8 +139,9 @@ static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice pa
     return mesh_buf_slice(&core->scratch);
 }
 
-/* Returns true if the request succeeds without a log entry. This includes daily quota charges while a voter runs an
- * older release: they are skipped so that the user is not blocked. */
+/* Returns true if the request can be acknowledged without a log entry. This applies to a redundant inbox
+ * acknowledgement, and to a daily quota charge while a voter runs a release that does not support it. The charge is
+ * skipped so that the user is not blocked. */
 static bool needs_no_entry(const store_core *core, const Mesh__Msg *msg)
 {
     return (msg->body_case == MESH__MSG__BODY_INBOX_ACK &&
@@ -180,9 +181,10 @@ static bool is_leap(const store_core *core, const Mesh__Msg *msg)
            (msg->body_case == MESH__MSG__BODY_SLOT_ROWS && mesh_ring_is_epoch_jump(ring, msg->slot_rows->fence));
 }
 
-/* Drops a request addressed to an earlier leader's term. The router resends its pending requests as soon as it learns
- * of the current leader. The router was notified when this replica became ready, and is notified again here in case
- * that message was lost. The notification is rate limited, because there may be thousands of such requests. */
+/* Drops a request that a router addressed to an earlier leader's term. The router resends its pending requests as soon
+ * as it learns of the current leader. This replica announced its leadership when it became ready, and repeats the
+ * announcement here in case it was lost. The announcement is rate limited, because there may be thousands of late
+ * requests. */
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);

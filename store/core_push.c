@@ -38,7 +38,8 @@ mesh_ms store_core_push_turn(store_core *core)
     if (store_pusher_suspend_next(core->pusher, core->now, core->arena, &log)) {
         log_fates(core, &log);
     }
-    /* A sent notification that is not recorded would be sent again, so send none while writes are not possible. */
+    /* Send no notifications while the store cannot write. Their delivery could not be recorded, so they would be sent
+     * again. */
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }

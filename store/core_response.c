@@ -38,7 +38,8 @@ void store_core_refuse(store_core *core, mesh_peer to, const Mesh__Msg *msg, mes
     fault.after_ms = mesh_fault_get(fault.code)->after_ms;
     if (code == FAULT_NOT_LEADER && core->cons != NULL) {
         store_group_node(store_consensus_leader_address(core->cons), leader);
-        /* Never name this replica as the leader: its leadership has just ended or has not started yet. */
+        /* Redirect the router only to another store. If Raft names this replica as the leader, its leadership has just
+         * ended or it is not ready yet. */
         if (strcmp(leader, core->name) != 0) {
             fault.leader = leader;
         }

@@ -34,7 +34,7 @@ struct store_core {
     mesh_peer self;
     const char *name;         /* this node's name */
     char *path;               /* database directory; NULL if this replica cannot fetch snapshots */
-    store_kv_options options; /* for the incoming database of a snapshot */
+    store_kv_options options; /* for the temporary database that receives a snapshot */
     store_kv *kv;
     mesh_stats *stats;
     bool own_stats;
@@ -45,7 +45,7 @@ struct store_core {
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_log_retention *retain;
     bool retain_dropped;         /* a lagging replica needs more log than may be retained */
-    store_transfer_counts given; /* snapshot counters already added to the stats */
+    store_transfer_counts given; /* counters of sent snapshots, as last added to the stats */
     store_fetch_counts taken;
     store_verdict verdict;
     mesh_rand rand;
@@ -58,24 +58,24 @@ struct store_core {
     uint64_t safe_applied;                  /* the rows up to this index are durable */
     uint64_t sample_applied, sample_ticket; /* once this ticket is durable, safe_applied becomes sample_applied */
     uint64_t trimmed;                       /* the index passed to the last store_consensus_trim */
-    mesh_ms forget_ms;                      /* store.forget_s */
+    mesh_ms forget_ms;                      /* time limit for purging deleted text (store.forget_s) */
     store_purge_state forgetting;
     mesh_err error;
     mesh_buf scratch;
     /* leader state; leader.c resets all of it when leadership changes */
-    uint64_t leadership; /* store_consensus_leadership */
+    uint64_t leadership; /* the last seen value of store_consensus_leadership */
     bool leads;          /* this replica is the leader */
     bool opening_sent;   /* the leader's first entry is in the batch or in the log */
-    bool ready;          /* that entry is applied, so requests can be served */
+    bool ready;          /* the first entry is applied, so requests can be served */
     bool ring_pending;   /* a RingSet is in the log but not applied yet */
-    mesh_ms done_since;  /* when a delivered outbox row became deletable; MESH_NEVER if none */
+    mesh_ms done_since;  /* since when a delivered outbox row awaits deletion; MESH_NEVER if none */
     store_batch *batch;
     store_outbox *outbox;
     store_slot_move *slot_move;
     store_pusher *pusher;
     store_webhooks *hooks;
     store_retention_scan *expiry;
-    store_leases *leases; /* NULL except on shard 0 */
+    store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;
     uint32_t hooks_logged; /* the feature level at which the configured webhooks were logged */
@@ -94,8 +94,9 @@ void store_core_response_ring(store_core *core, mesh_peer to, uint64_t corr);
 /* Announces this replica's leadership to every connected router. Shard 0 also sends the ring. */
 void store_core_notify_routers(store_core *core);
 void store_core_notify_router(store_core *core, mesh_peer router);
-/* Reports that a user's presence visibility was changed by another user (store/apply/user/presence.h). Notifies `from`
- * and, if it is a different one, the user's router. Call it before responding to `from`. */
+/* Tells routers that another user's action has changed who may see a user's presence (store/apply/user/presence.h). It
+ * notifies `from`, the router that sent the request, and the affected user's router if that is a different one. Call it
+ * before responding to `from`. */
 void store_core_watchers(store_core *core, mesh_peer from);
 /* Sends routers the state feed updates caused by the locally submitted entry that was just applied. */
 void store_core_send_state_updates(store_core *core);
@@ -132,17 +133,18 @@ MESH_MUST mesh_err store_leader_wait(store_core *core, mesh_peer from, mesh_slic
 void store_leader_cancel_peer(store_core *core, mesh_peer peer); /* cancels all responses to a peer that is down */
 
 /* ---- purge.c ---- */
-mesh_ms store_purge_turn(store_core *core); /* requires cons; returns the next deadline */
+mesh_ms store_purge_turn(store_core *core); /* requires core->cons != NULL; returns the next deadline */
 
 /* ---- snapshot.c ---- */
 mesh_ms store_snapshot_turn(store_core *core);
 /* Handles a snapshot transfer or log hold message from another store of the shard. Errors: MESH_MALFORMED if it has
  * another type or invalid fields. */
 MESH_MUST mesh_err store_snapshot_message(store_core *core, mesh_peer from, const Mesh__Msg *msg);
-/* Returns the index above which the log must be retained for lagging replicas, or STORE_LOG_RETENTION_NONE. Requires
- * cons. */
+/* Returns the index above which the log must be retained for lagging replicas, or STORE_LOG_RETENTION_NONE. core->cons
+ * must not be NULL. */
 uint64_t store_snapshot_retain(store_core *core);
-/* Adds the snapshot counters to the stats. Call it before printing the stats and before destroying fetch. */
+/* Adds the snapshot transfer counters to core->stats. Call it before printing the stats and before destroying
+ * core->fetch. */
 void store_snapshot_count(store_core *core);
 
 #endif

@@ -4,7 +4,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-/* Logs the configured webhooks if they differ from those in the log and all voters support webhooks. */
+/* Appends the list of configured webhooks to the Raft log if it differs from the list recorded there and all voters
+ * support webhooks. */
 static void log_hooks(store_core *core)
 {
     Mesh__Hooks hooks;
@@ -42,7 +43,8 @@ mesh_ms store_core_webhooks_turn(store_core *core)
 {
     mesh_slice packed;
     log_hooks(core);
-    /* A delivery that is not recorded would be sent again, so send none while writes are not possible. */
+    /* Send no webhooks while the store cannot write. Their delivery could not be recorded, so they would be sent
+     * again. */
     if (!core->enough_space || store_kv_full(core->kv)) {
         return MESH_NEVER;
     }

@@ -59,7 +59,7 @@ struct store_database {
     mesh_ms space_at; /* time of the next free space check */
     bool space_low;
     mesh_stats *stats;
-    mesh_stats *core_stats; /* shared by successive cores */
+    mesh_stats *core_stats; /* the core's metrics; kept here so that they survive a reopen */
 };
 
 /* ---- opening and closing ---- */
@@ -139,7 +139,7 @@ static mesh_err open_once(store_database *d, mesh_time now, char *why)
     mesh_stats_set(d->stats, STAT_OPEN, 1);
     d->opens++;
     check_space(d, now);
-    for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* replay the links that are already up */
+    for (size_t i = 0; i < mesh_conf_peers(d->conf); i++) { /* tell the new core which links are already up */
         if (d->boots[i] != 0) {
             store_core_up(d->core, (mesh_peer)i, d->boots[i], now, d->out);
         }
@@ -214,8 +214,8 @@ static mesh_err quarantine(store_database *d, mesh_time now, const char *found)
     return err;
 }
 
-/* Schedules the next attempt, counted from now. Opening can take longer than STORE_REOPEN_MS, and no requests are
- * answered during it. */
+/* Schedules the next attempt to open the database. It reads the clock again, because the failed attempt may have taken
+ * longer than STORE_REOPEN_MS. Attempts would otherwise run back to back, and no requests are answered during them. */
 static void schedule_reopen(store_database *d)
 {
     d->retry_at = mesh_clock_now().mono + STORE_REOPEN_MS;
@@ -338,8 +338,8 @@ static void check_verdict(store_database *d, mesh_time now)
     open_again(d, now); /* also after a failed switch, which store_kv_open completes or rolls back */
 }
 
-/* Clears the lost state once the replica is a voter again, because it then has all the data that its group relies
- * on. */
+/* Removes the marker that records a quarantine, once the replica is a voter again. At that point it has recovered all
+ * the data that its group relies on. */
 static void check_lost(store_database *d)
 {
     if (d->lost && d->core != NULL && store_core_votes(d->core)) {

@@ -23,7 +23,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-#define DONE_WAIT_MS 200 /* how long an OutboxDone waits to piggyback on another entry */
+#define DONE_WAIT_MS 200 /* how long the deletion of delivered outbox rows waits to share another log entry */
 
 void store_leader_log(store_core *core, const Mesh__Msg *msg)
 {
@@ -193,7 +193,7 @@ void store_leader_check(store_core *core)
     }
 }
 
-/* Appends the first entry of this leadership. */
+/* Appends the new leader's first entry: Genesis for a new database, otherwise a no-op. */
 static void log_opening(store_core *core)
 {
     core->opening_sent = true;
@@ -403,8 +403,8 @@ static bool has_open_entry(store_core *core)
     return store_batch_waits(core->batch);
 }
 
-/* Returns true if another entry can be submitted. Entries that are committed but not applied yet also count toward the
- * limit, or they would accumulate. */
+/* Returns true if another entry can be submitted. At most STORE_PIPELINE entries may be uncommitted. The number of
+ * unapplied entries is limited too, because they would accumulate if applying is slower than committing. */
 static bool can_submit(const store_core *core)
 {
     uint64_t open = store_consensus_last_index(core->cons) - store_consensus_done(core->cons);
@@ -423,7 +423,8 @@ static void submit(store_core *core)
         uint64_t index;
         mesh_slice payload = store_batch_submit(core->batch, core->now.wall);
         if (store_consensus_submit(core->cons, payload, core->now, &index) != MESH_OK) {
-            store_batch_recall(core->batch); /* leadership is being transferred; the requests fail afterwards */
+            /* leadership is being transferred; the requests are rejected when it ends */
+            store_batch_recall(core->batch);
             break;
         }
         stamp_reads(core, index);

@@ -21,7 +21,7 @@ struct store_leases {
     mesh_ms length; /* lease duration */
     mesh_ms last_tick;
     size_t n;
-    lease *of; /* by peer */
+    lease *of; /* the lease of each router, indexed by peer */
 };
 
 store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring)
@@ -127,7 +127,7 @@ mesh_ms store_leases_deadline(const store_leases *leases)
             next = leases->of[i].until;
         }
     }
-    /* wake up early, or an idle sleep of STALL_MS would look like a stall */
+    /* Tick at least every STALL_MS / 2, so that an idle period is not mistaken for a stall of this store. */
     mesh_ms tick = leases->last_tick == MESH_NEVER ? MESH_NEVER : leases->last_tick + STALL_MS / 2;
     return next != MESH_NEVER ? mesh_earlier(next, tick) : next;
 }

@@ -24,15 +24,16 @@
 
 #include "mesh/clock.h"
 
-/* The worst case is five intervals: a text deleted right after step 2, with a replica holding the log. */
+/* store.forget_s is divided into this many intervals. A purge takes at most five: that is the case if text is deleted
+ * right after step 2 and a lagging replica delays step 3. */
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {
     bool pending;     /* the files may contain deleted text */
     bool asked;       /* the leader has appended the no-op */
-    bool held;        /* step 3 was already postponed once for a replica */
-    uint64_t first;   /* the future first log index; 0 until step 2 is done */
-    mesh_ms due;      /* time of the next step; immediately after a start */
+    bool held;        /* the log compaction was already postponed once for a lagging replica */
+    uint64_t first;   /* index at which the compacted log will start; 0 until that entry is rewritten */
+    mesh_ms due;      /* time of the next purge step; the first is due at startup */
     bool merging;     /* a LevelDB purge is running and must be polled */
     mesh_ms merge_at; /* time of the next store_kv_purge call */
 } store_purge_state;

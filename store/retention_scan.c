@@ -12,10 +12,11 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
-/* Maximum consecutive attempts at an ineffective Expire. Other messages in the same log entry can block an Expire. */
+/* Maximum consecutive Expire messages for the same data that delete nothing. An Expire can have no effect because of
+ * other messages in the same log entry. */
 #define TRIES 3
 
-static const char tables[] = "chx"; /* chats, users, copies; in the order of Mesh__ExpireWhat */
+static const char tables[] = "chx"; /* key prefixes of chats, users and copied entries, in Mesh__ExpireWhat order */
 
 struct store_retention_scan {
     store_fsm *fsm;
@@ -23,12 +24,12 @@ struct store_retention_scan {
     size_t table;       /* index into `tables`; past the last one, the scan is idle until `due` */
     mesh_ms due;        /* start of the next scan, in wall time so that time spent suspended counts */
     mesh_ms look;       /* time of the next scan step */
-    mesh_ms ticked;     /* time of the last tick; initially the start of the leadership */
-    mesh_ms tick_due;   /* in wall time, like `due` */
+    mesh_ms ticked;     /* when the retention clock last ticked; initially the start of the leadership */
+    mesh_ms tick_due;   /* time of the next retention clock tick (wall clock) */
     store_key at;       /* the last key scanned */
-    bool again;         /* that key had expired entries, so check it again */
+    bool again;         /* the row at `at` had expired entries, so check it again */
     bool logging;       /* the message from the last turn is not applied yet */
-    uint64_t first;     /* first row targeted by that Expire; if it is unchanged, the Expire had no effect */
+    uint64_t first;     /* first row targeted by the last Expire; if unchanged, the Expire had no effect */
     unsigned tries;     /* consecutive attempts without effect */
 };
 
@@ -84,8 +85,9 @@ static ProtobufCMessage *unpack(const found *f, const ProtobufCMessageDescriptor
     return row;
 }
 
-/* Returns true if the first row with a key at or after `from` is older than the time `before`. If that row is the last
- * one and has no content left to delete, it does not count. `from` must be a key that ends in a number. */
+/* Returns true if the first row with a key at or after `from` is older than the time `before`. Returns false if that
+ * row is the last of its chat or inbox and has no content left to delete. `from` must be a key that ends in a
+ * number. */
 static bool is_expired(found *f, const store_key *from, uint64_t before)
 {
     bool old = false;
@@ -221,8 +223,8 @@ static void build_expire(const store_retention_scan *e, const found *f, Mesh__Ms
     msg->expire->from = f->first;
 }
 
-/* Builds a tick with the time that this replica has been the leader since the previous one
- * (store/apply/common/retention_clock.h). */
+/* Builds a Tick message in msg. It advances the retention clock (store/apply/common/retention_clock.h) by the time that
+ * this replica has been the leader since the previous tick. */
 static void tick(store_retention_scan *e, mesh_time now, mesh_arena *arena, Mesh__Msg *msg)
 {
     msg->body_case = MESH__MSG__BODY_TICK;
@@ -252,13 +254,13 @@ mesh_ms store_retention_scan_turn(store_retention_scan *e, mesh_time now, mesh_a
     bool end;
     mesh__msg__init(msg);
     if (e->logging) {
-        return MESH_NEVER; /* applying it triggers another turn */
+        return MESH_NEVER; /* applying the pending message triggers another turn */
     }
     mesh_ms next = next_deadline(e, now);
     if (now.mono < next) {
         return next;
     }
-    if (e->tick_due <= now.wall) { /* also during a scan, which may take hours */
+    if (e->tick_due <= now.wall) { /* tick also during a scan, because a scan may take hours */
         tick(e, now, arena, msg);
         e->logging = true;
         return MESH_NEVER;

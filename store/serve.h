@@ -7,7 +7,8 @@
 
 #define STORE_GRACE_MS 500  /* grace period after the stop signal, so that routers can finish their requests */
 #define STORE_STOP_MS 10000 /* shutdown timeout after the grace period; only unacknowledged writes can be lost */
-/* Replaces STORE_GRACE_MS in `parley serve`, where the routers need the store while they drain. */
+/* Maximum grace period after the stop signal in `parley serve`, instead of STORE_GRACE_MS. It is longer because the
+ * routers in the same process need the store until they have drained. */
 #define STORE_WAIT_ROUTERS_MS 29300
 
 /* Runs the store node self in the calling thread until mesh_loop_stopping(), then finishes the requests in flight and

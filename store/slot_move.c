@@ -11,7 +11,7 @@
 #include "store/apply/model/slot_move_state.h"
 #include "store/apply/slot_rows.h"
 
-#define MAP_WAIT_MS 1000    /* how long to wait for the new ring before resending an acknowledged MapSet */
+#define MAP_WAIT_MS 1000    /* after shard 0 accepts a MapSet, how long to wait for the new ring before resending */
 #define REFUSED_MAX_MS 1000 /* upper limit on the retry delay that a fault can request */
 
 struct store_slot_move {
@@ -28,7 +28,7 @@ struct store_slot_move {
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
-    bool owed;     /* table 'w' may have pending deliveries to move into the outbox */
+    bool owed;     /* deliveries that arrived with a slot (table 'w') may still have to enter the outbox */
     /* checking received slots against the map */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
     uint64_t map_epoch; /* ring epoch at the last check */
@@ -85,8 +85,8 @@ void store_slot_move_applied(store_slot_move *slot_move)
 
 /* ---- this shard's own log ---- */
 
-/* Returns the first slot of this shard that has rows in table 'w', the pending deliveries that arrived with it. Returns
- * MESH_SLOTS if there is none. */
+/* Returns the first slot of this shard that arrived from another shard with pending deliveries and still has them in
+ * table 'w'. Returns MESH_SLOTS if there is none. */
 static mesh_slot find_pending_deliveries(store_slot_move *slot_move)
 {
     mesh_slot found = MESH_SLOTS;

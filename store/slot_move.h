@@ -20,7 +20,7 @@
 #include "mesh/msg/out.h"
 #include "store/apply/model/fsm_state.h"
 
-#define STORE_SLOT_MOVE_TRY_MS 2000 /* request timeout */
+#define STORE_SLOT_MOVE_TRY_MS 2000 /* timeout of a request to another shard */
 #define STORE_SLOT_MOVE_MAP_MS 5000 /* interval between checks of the received slots against the map */
 #define STORE_SLOT_MOVE_MAPS 64     /* maximum MapSets sent per check */
 
@@ -38,7 +38,7 @@ bool store_slot_move_next(store_slot_move *slot_move, mesh_arena *arena, Mesh__M
 mesh_ms store_slot_move_turn(store_slot_move *slot_move, const uint64_t *up, mesh_time now, mesh_out *out);
 /* Handles a response relayed by a router: slot_taken, done or fault. */
 void store_slot_move_answered(store_slot_move *slot_move, const Mesh__Msg *msg, mesh_time now);
-/* retries its request through the next router */
+/* Call when a router disconnects. A pending request that went through it is retried through the next router. */
 void store_slot_move_down(store_slot_move *slot_move, mesh_peer router);
 
 #endif

@@ -14,7 +14,8 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
     return fits; /* a short count makes libcurl abort the request */
 }
 
-/* Applies the address filter to the exact address that libcurl is about to connect to, which prevents DNS rebinding. */
+/* Opens a socket for libcurl if the address filter permits the address. Checking the exact address of the connection,
+ * rather than an earlier lookup result, prevents DNS rebinding. */
 static curl_socket_t open_public(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
     push_curl_request *request = arg;

@@ -26,7 +26,7 @@ typedef struct push_curl_request {
 
     bool public_only;        /* connect only to addresses that are public or in `allow` */
     const mesh_allow *allow; /* required if public_only is set */
-    bool bad_address;        /* output: an address was rejected, and no further address was tried */
+    bool bad_address;        /* output: the address filter blocked the connection */
 } push_curl_request;
 
 /* Returns a handle for url. The caller frees it with curl_easy_cleanup, and keeps *request alive until then. */

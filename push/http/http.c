@@ -44,7 +44,7 @@ typedef struct watch { /* a socket that is polled for libcurl */
 struct push_http {
     push_http_conf conf;
     uv_loop_t *uv;
-    uv_timer_t *timer; /* allocated separately because libuv closes it after this struct is freed */
+    uv_timer_t *timer; /* allocated separately, because libuv finishes closing the timer after this struct is freed */
     CURLM *multi;
     push_resolver *resolver;
     push_http_done *done;

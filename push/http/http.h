@@ -18,7 +18,7 @@
 
 #define PUSH_HTTP_CONNECT_MS 8000   /* connect timeout, including the TLS handshake */
 #define PUSH_HTTP_ANSWER_MS 20000   /* default timeout for the whole request */
-#define PUSH_HTTP_BODY_MAX 16384    /* default limit on response bytes read */
+#define PUSH_HTTP_BODY_MAX 16384    /* default maximum size of a response body, in bytes */
 #define PUSH_HTTP_IDLE_S (4 * 3600) /* how long an idle connection is kept */
 #define PUSH_HTTP_KEEPALIVE_S 60    /* TCP keepalive interval; libcurl sends no HTTP/2 PING here */
 #define PUSH_HTTP_CONNECTIONS_MAX 1000

@@ -10,9 +10,9 @@
 #include "mesh/alloc.h"
 
 typedef struct name {
-    char pins[PUSH_RESOLVE_PINS_MAX]; /* begins with "+HOST:PORT:" */
-    size_t head;                      /* length of that prefix; 0 if the entry is unused */
-    mesh_ms found_at;                 /* monotonic time */
+    char pins[PUSH_RESOLVE_PINS_MAX]; /* the addresses, as "+HOST:PORT:ADDRESS,..." */
+    size_t head;                      /* length of "+HOST:PORT:" in `pins`; 0 if unused */
+    mesh_ms found_at;                 /* time of the lookup (monotonic) */
 } name;
 
 typedef struct lookup {

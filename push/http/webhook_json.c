@@ -85,7 +85,7 @@ static void put_attachments(json_t *to, Mesh__Attachment *const *attachments, si
     put_list(to, "attachments", list);
 }
 
-/* Writes a number as a string, because it may exceed 2^53. */
+/* Adds a 64-bit ID as a JSON string, because many JSON parsers lose precision for numbers above 2^53. */
 static void put_id(json_t *to, const char *name, uint64_t id)
 {
     char text[24];
@@ -119,7 +119,7 @@ static void put_forwarded(json_t *to, const Mesh__Forwarded *from)
     json_object_set_new(to, "forwarded", forwarded);
 }
 
-/* Names correspond to `users` by index, so empty names are kept. */
+/* Adds the list of user names. Empty names are kept, so that each name has the same index as its user in `users`. */
 static void put_user_names(json_t *to, char *const *names, size_t n)
 {
     json_t *list = json_array();

@@ -14,7 +14,8 @@ void push_webhook_secret_fini(push_webhook_secret *secret)
     mesh_buf_fini(&secret->text);
 }
 
-/* Returns the contents of the webhook's secret file. If it cannot be read, the previous contents are used. */
+/* Returns the contents of the webhook's secret file, which are cached for PUSH_HOOK_SECRET_MS. If the file cannot be
+ * read, returns the contents from the last successful read. */
 static mesh_slice read_secret(const mesh_hook_conf *hook, push_webhook_secret *secret, mesh_time now)
 {
     mesh_buf text = { 0 };

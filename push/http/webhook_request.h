@@ -11,7 +11,7 @@
 
 typedef struct push_webhook_secret { /* cached secret file of one webhook; zero-initialize it */
     mesh_buf text;
-    mesh_ms read_at; /* monotonic time; 0 if never read */
+    mesh_ms read_at; /* when the file was last read (monotonic); 0 if never */
 } push_webhook_secret;
 void push_webhook_secret_fini(push_webhook_secret *secret);
 

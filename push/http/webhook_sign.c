@@ -7,7 +7,7 @@
 #include <string.h>
 
 #define PREFIX "whsec_"
-#define MAC_TEXT 45 /* 32 bytes in base64, including the NUL */
+#define MAC_TEXT 45 /* size of a 32-byte HMAC in base64, including the NUL */
 
 void push_webhook_id(mesh_slice body, char id[PUSH_HOOK_ID])
 {

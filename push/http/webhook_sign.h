@@ -13,7 +13,7 @@
 #define PUSH_HOOK_SECRETS 4 /* maximum secrets per file; each adds a signature */
 #define PUSH_HOOK_SECRET_MIN 24
 #define PUSH_HOOK_SECRET_MAX 64
-#define PUSH_HOOK_ID 37 /* "msg_", 32 hex digits and a NUL */
+#define PUSH_HOOK_ID 37 /* size of a webhook ID: "msg_", 32 hex digits and a NUL */
 
 /* Derives the webhook ID from the body, so that a retry with the same body has the same ID. */
 void push_webhook_id(mesh_slice body, char id[PUSH_HOOK_ID]);

@@ -35,7 +35,7 @@ mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payload, mesh_
     consensus_own *own = mesh_alloc(sizeof *own);
     own->term = raft_current_term(&cons->raft);
     own->size = payload.size;
-    own->payload = raft_malloc(payload.size + 1); /* + 1 avoids NULL, which the core reads as "no batch" */
+    own->payload = raft_malloc(payload.size + 1); /* + 1 avoids NULL, which libraft reads as "no batch" */
     assert(own->payload != NULL);
     memcpy(own->payload, payload.data, payload.size);
     struct raft_entry entry = { .term = own->term, .type = RAFT_COMMAND, .batch = own->payload };
@@ -54,7 +54,7 @@ mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payload, mesh_
     return MESH_OK;
 }
 
-/* Reports the last durable log index to the core. */
+/* Reports the last durable log index to libraft. */
 static void report_persisted(store_consensus *cons, mesh_time now)
 {
     uint64_t logged = store_kv_logged(cons->kv);
@@ -74,7 +74,7 @@ static void report_persisted(store_consensus *cons, mesh_time now)
     }
 }
 
-/* Once a log compaction is durable, reports it to the core, which then drops the deleted entries. */
+/* Once a log compaction is durable, reports it to libraft, which then forgets the deleted entries. */
 static void report_trimmed(store_consensus *cons, mesh_time now)
 {
     if (cons->snapshot_ticket == 0 || cons->snapshot_ticket > store_kv_durable(cons->kv)) {
@@ -92,11 +92,11 @@ static void report_trimmed(store_consensus *cons, mesh_time now)
     assert(err == MESH_OK || consensus_failed(cons));
 }
 
-/* Returns the time at which the core needs its next timeout event. That time may be in the past.
+/* Returns the time at which libraft needs its next timeout event. That time may be in the past.
  *
- * On a leader, the core's deadline also includes members to which it sends nothing. It would therefore request timeouts
- * continuously and then treat slow followers as unreachable. To prevent this, a leader gets at most one timeout per
- * heartbeat interval. */
+ * On a leader, libraft's own deadline also covers members to which it sends nothing, so that deadline may never
+ * advance. Following it would fire timeouts continuously, and slow followers would be treated as unreachable. A leader
+ * therefore gets at most one timeout per heartbeat interval. */
 static mesh_ms due(const store_consensus *cons)
 {
     bool leads = store_consensus_leader(cons);
@@ -146,7 +146,8 @@ static bool may_cut(const store_consensus *cons, uint64_t applied)
            applied >= cons->raft.configuration_committed_index;
 }
 
-/* Writes the snapshot metadata and deletes the entries. report_trimmed notifies the core once this is durable. */
+/* Compacts the log: writes the snapshot metadata and deletes the entries before cut.first. report_trimmed notifies
+ * libraft once the write is durable. */
 static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
 {
     struct raft_buffer buf;
@@ -163,9 +164,10 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
     cons->snapshot_ticket = store_kv_write(cons->kv, cons->batch, true);
 }
 
-/* Returns `applied`, lowered if necessary so that the last n entries stay above the snapshot index. The core accepts
- * only one snapshot per index, so every compaction needs a higher index than the previous one. An idle store writes no
- * new entries, and without this reserve it could not purge deleted text from the log. */
+/* Returns the snapshot index for a compaction: `applied`, lowered if necessary so that the last n log entries stay
+ * above it. This reserves indexes for later compactions, each of which needs a higher snapshot index because libraft
+ * accepts only one snapshot per index. An idle store writes no new entries, so without the reserve it could not purge
+ * deleted text from the log. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));
@@ -205,9 +207,10 @@ bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied
     if (first <= cons->log.first) {
         return true;
     }
-    /* Reserve one index, because the entries after first may also contain deleted text. This is not possible if the
-     * last entry is a membership change, since a snapshot must include the newest configuration. The next compaction
-     * then waits for a new entry, which is written within an hour. */
+    /* Keep the snapshot index below the last entry, so that one more compaction is possible: the entries after `first`
+     * may also contain deleted text. This cannot be done if the last entry is a membership change, since a snapshot
+     * must include the newest configuration. The next compaction then waits for a new entry, which is written within an
+     * hour. */
     uint64_t spared = first < cons->log.last ? spare(cons, 1, applied) : applied;
     applied = may_cut(cons, spared) ? spared : applied;
     if (first > applied || !may_cut(cons, applied)) {

@@ -33,7 +33,7 @@
  * that stays silent for too long is presumed dead. */
 #define STORE_DELIVER_MAX (64u * 1024)
 #define STORE_HEARTBEAT_MS 50        /* heartbeat interval of the leader */
-#define STORE_MEMBERS_MAX 16         /* members of a configuration, including non-voters */
+#define STORE_MEMBERS_MAX 16         /* maximum members of a group, including non-voters */
 #define STORE_CONFIRMED_SAVE_MS 1000 /* minimum interval between writes of the confirmed indexes */
 #define STORE_ADDRESS_SIZE 256       /* buffer size for a replica's address, including the NUL */
 /* Maximum payload size. A message with one such entry still fits in MESH_MSG_MAX. */
@@ -72,19 +72,20 @@ typedef void store_send(void *arg, uint64_t to, const char *to_address, const Me
 typedef void store_committed(void *arg, uint64_t index, uint64_t term, mesh_slice payload, bool own);
 
 typedef struct store_consensus_conf {
-    uint64_t raft_id;    /* used for a new database; an existing one stores its own ID */
-    const char *cluster; /* a database of another cluster is rejected */
+    uint64_t raft_id;    /* Raft ID for a new database; an existing one stores its own */
+    const char *cluster; /* cluster name; a database of another cluster is rejected */
     const char *address; /* this replica's address in the configuration */
-    uint64_t seed;       /* must differ between replicas, or their elections collide */
+    uint64_t seed;       /* seeds the election jitter; must differ between replicas */
     uint64_t trail;      /* bytes of log retained for lagging replicas; 0 means 64 MiB */
     /* The initial members of the group, used for a new database. Every member gets the same list, in any order, and the
      * list includes raft_id. If n_group is 0, this replica joins an existing group: it starts with an empty log and
      * waits for a leader to add it. */
     const store_replica *group;
     size_t n_group;
-    uint32_t shard;                    /* included in every message */
-    mesh_ms election_ms, heartbeat_ms; /* 0 selects the defaults above */
-    store_send *send;                  /* receives the same arg as committed; NULL if there are no other replicas */
+    uint32_t shard;                    /* shard number, included in every Raft message */
+    mesh_ms election_ms, heartbeat_ms; /* 0 selects STORE_ELECTION_MS and STORE_HEARTBEAT_MS */
+    /* sends Raft messages; gets the arg of store_consensus_open; NULL without peers */
+    store_send *send;
 } store_consensus_conf;
 
 /* Loads the log from kv, or creates one if kv is empty, and starts Raft. applied is the owner's applied index, or 0.
@@ -120,8 +121,9 @@ void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now
  * and returns its index, at which the log can later start. Returns 0 and changes nothing if there is no suitable entry
  * above `above` yet. */
 uint64_t store_consensus_renew(store_consensus *cons, uint64_t above);
-/* Second step of the purge. Deletes all entries before first, ignoring `trail`. applied is as in store_consensus_trim.
- * Returns false if the log cannot be compacted yet, or not at this index. */
+/* Second of two steps that purge deleted text from the log, after store_consensus_renew. Deletes all entries before
+ * index `first`, even those that `trail` would retain. `applied` is an index whose rows are durable. Returns false if
+ * the log cannot be compacted yet, or not at this index. */
 bool store_consensus_cut(store_consensus *cons, uint64_t first, uint64_t applied);
 
 /* ---- status ---- */
@@ -152,10 +154,11 @@ uint64_t store_consensus_first(const store_consensus *cons); /* index of the fir
 /* Returns the lowest last index from which a replica can catch up using this log. A replica with a shorter log needs a
  * snapshot. */
 uint64_t store_consensus_min_catch_up_index(const store_consensus *cons);
-/* Returns the size of the entries after index, accurate to 1/STORE_LOG_MARKS of `trail`. */
+/* Returns the size in bytes of the log entries after index. The error is at most `trail` / STORE_LOG_MARKS. */
 uint64_t store_consensus_log_bytes(const store_consensus *cons, uint64_t index);
 uint64_t store_consensus_log_written(const store_consensus *cons); /* total bytes of all entries since the open */
-/* Returns true if the entries after index exceed `trail`, so they would be compacted unless a replica needs them. */
+/* Returns true if the entries after index take more than `trail` bytes (store_consensus_conf). The oldest of them would
+ * then be compacted unless a replica needs them. */
 bool store_consensus_log_is_long(const store_consensus *cons, uint64_t index);
 /* Returns true if this replica is the leader, or has caught up with its leader's commit index at least once since the
  * open. */
@@ -262,11 +265,11 @@ void store_consensus_found_put(const store_consensus_conf *conf, uint64_t index,
 typedef struct store_raft_summary {
     uint64_t raft_id, term; /* term is the highest term that the replica has seen */
     uint64_t last;          /* the higher of its last log index and its applied index */
-    /* entries up to here are committed; those after it, up to last, may or may not be */
+    /* the highest index known to be committed; later entries, up to `last`, may or may not be */
     uint64_t proven;
     unsigned voters;                  /* voters in the last configuration of the log; 0 if there is none */
-    bool alone;                       /* it is the only voter, so all of its entries are committed */
-    char address[STORE_ADDRESS_SIZE]; /* its address in that configuration; "" if it is not a member */
+    bool alone;                       /* the replica is the only voter, so all its entries are committed */
+    char address[STORE_ADDRESS_SIZE]; /* its address in the last configuration; "" if it is not a member */
 } store_raft_summary;
 /* Reads the Raft state of a stopped replica. applied is the applied index of its rows. Errors: MESH_CORRUPT if the log
  * has a gap, the rows are inconsistent, or this is not a store database; MESH_UNSUPPORTED for another format;

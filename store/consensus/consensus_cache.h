@@ -6,7 +6,7 @@
 #include "store/consensus/consensus_log.h"
 
 #define STORE_CACHE_ENTRIES 512
-#define STORE_CACHE_BYTES (4u * 1024 * 1024) /* total payload size; a larger payload is not cached */
+#define STORE_CACHE_BYTES (4u * 1024 * 1024) /* maximum total size of the cached payloads */
 
 typedef struct consensus_cache {
     struct consensus_cached *items; /* ring buffer of STORE_CACHE_ENTRIES; allocated on first use */

@@ -81,7 +81,8 @@ void store_consensus_update_confirmed(store_consensus *cons)
     uint64_t commit = raft_commit_index(&cons->raft);
     for (unsigned i = 0; i < cons->raft.configuration.n; i++) {
         uint64_t id = cons->raft.configuration.servers[i].id;
-        /* an entry can be committed before it is on the leader's own disk */
+        /* For the leader itself, use its last durable index: followers can commit an entry before it is on the leader's
+         * disk. */
         uint64_t index = id == cons->raft.id ? cons->raft.last_stored : store_consensus_match(cons, id);
         store_consensus_learn(cons, id, mesh_min(index, commit));
     }

@@ -15,7 +15,7 @@
 
 #define TYPE_COMMAND 1 /* values of libraft's enum raft_entry_type */
 #define TYPE_CHANGE 3
-#define ROW_HEAD 9 /* bytes of term and type */
+#define ROW_HEAD 9 /* bytes before the payload in an entry's row: term and type */
 
 static const uint8_t hard_key[2] = { 0, 'H' };
 static const uint8_t log_prefix[2] = { 0, 'L' };
@@ -78,8 +78,8 @@ static void notes_cut_tail(consensus_notes *notes, uint64_t from)
     }
 }
 
-/* Drops the notes before `first`. `cover` means that each note applies until the next one. In that case the last
- * dropped note is kept and moved to `first`. */
+/* Drops the notes for log indexes below `first`. Set `cover` if each note also applies to the entries up to the next
+ * note. The last note below `first` is then kept, and its index is changed to `first`. */
 static void notes_cut_head(consensus_notes *notes, uint64_t first, bool cover)
 {
     size_t n = 0;

@@ -47,13 +47,13 @@ typedef struct consensus_notes {
 typedef struct consensus_log {
     uint64_t first, last;                  /* indexes; the log is empty when last = first - 1 */
     uint64_t bytes;                        /* total size of the entries loaded or appended; never decreases */
-    uint64_t trail;                        /* bytes to keep */
+    uint64_t trail;                        /* bytes of log retained for lagging replicas */
     consensus_notes terms, changes, marks; /* notes for term starts, configurations and log size */
 } consensus_log;
 
 typedef struct consensus_cut {
     uint64_t first;          /* first index after the compaction */
-    uint64_t entries, bytes; /* amount deleted */
+    uint64_t entries, bytes; /* number and size of the entries that the compaction deletes */
 } consensus_cut;
 
 void consensus_log_init(consensus_log *log, uint64_t trail);
@@ -82,9 +82,11 @@ void consensus_log_append(consensus_log *log, store_kv_batch *batch, uint64_t te
 /* Adds the last entry to batch so that it is written again. Errors: as consensus_log_read. */
 MESH_MUST mesh_err consensus_log_repeat(store_kv *kv, const consensus_log *log, store_kv_batch *batch);
 void consensus_log_cut_tail(consensus_log *log, uint64_t from, store_kv_batch *batch); /* deletes entries >= from */
-/* Returns the size of the entries after index, accurate to one size mark. */
+/* Returns the size in bytes of the entries after index. Sizes are recorded only at intervals, so the error is up to
+ * log->trail / STORE_LOG_MARKS. */
 uint64_t consensus_log_bytes_after(const consensus_log *log, uint64_t index);
-/* Computes how much of the log can be compacted while keeping the trail and all entries above applied. */
+/* Computes how much of the log can be compacted while keeping the last log->trail bytes and all entries above
+ * applied. */
 consensus_cut consensus_log_plan_cut(const consensus_log *log, uint64_t applied);
 void consensus_log_cut_head(consensus_log *log, consensus_cut cut, store_kv_batch *batch);
 

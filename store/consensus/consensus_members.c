@@ -8,7 +8,7 @@
 #include "mesh/version.h"
 #include "store/consensus/consensus_priv.h"
 
-#define CONF_PAD 8 /* the encoded size is a multiple of this */
+#define CONF_PAD 8 /* an encoded configuration is padded to a multiple of this size */
 
 /* ---- encoding: u8 format, u64le n, n times (u64le ID, NUL-terminated address, u8 role), zero padding ---- */
 
@@ -180,8 +180,8 @@ static bool is_configuration(const store_replica_role *list, size_t n)
     return n <= STORE_MEMBERS_MAX && voters > 0;
 }
 
-/* Returns the number of members that differ from the current configuration, 0 or 1. Returns SIZE_MAX if more differ or
- * the change is not allowed. */
+/* Returns the number of members in `list` that differ from the current configuration, 0 or 1. Returns SIZE_MAX if more
+ * differ or the change is not allowed. */
 static size_t steps(const store_consensus *cons, const store_replica_role *list, size_t n)
 {
     size_t differ = 0, voters = 0;
@@ -238,8 +238,8 @@ static mesh_err commit_own_first(store_consensus *cons, mesh_time now)
     return MESH_AGAIN;
 }
 
-/* Returns true if every new voter has received the current configuration. Without it, the replica does not know that it
- * is a member and would never vote. */
+/* Returns true if every member that `list` promotes to voter has received the current configuration. A replica without
+ * that configuration does not know that it is a member and would never vote. */
 static bool new_voters_have_configuration(const store_consensus *cons, const store_replica_role *list, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
@@ -274,7 +274,7 @@ mesh_err store_consensus_change(store_consensus *cons, const store_replica_role 
     if (err != MESH_OK || differ == 0) {
         return err;
     }
-    struct raft_configuration c; /* keep the order of members, because the core addresses them by position */
+    struct raft_configuration c; /* keep the order of members, because libraft addresses them by position */
     raft_configuration_init(&c);
     for (unsigned i = 0; i < cons->raft.configuration.n; i++) {
         const struct raft_server *s = &cons->raft.configuration.servers[i];
@@ -308,7 +308,7 @@ mesh_err store_consensus_catch_up(store_consensus *cons, uint64_t raft_id, mesh_
     }
     cons->caught_up = 0;
     if (store_consensus_match(cons, raft_id) == raft_last_index(&cons->raft)) {
-        cons->caught_up = raft_id; /* already caught up; the core would wait for a new entry */
+        cons->caught_up = raft_id; /* already caught up; libraft would notice only after a new entry */
         return MESH_OK;
     }
     struct raft_event event = { .type = RAFT_CATCH_UP };

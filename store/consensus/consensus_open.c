@@ -15,7 +15,8 @@ static mesh_err write_hard(store_consensus *cons, const consensus_hard *hard)
     return store_kv_wait(cons->kv, store_kv_write(cons->kv, cons->batch, true));
 }
 
-/* The hard state contains the format version, so it is written atomically with the initialization of the log files. */
+/* Initializes the log files and writes the hard state (term, vote and Raft ID). Both happen in one atomic step, because
+ * the hard state also records the storage format version. */
 static mesh_err begin_log(store_consensus *cons, const consensus_hard *hard)
 {
     consensus_hard_put(cons->batch, hard, cons->cluster);
@@ -141,9 +142,9 @@ static bool is_sole_voter(const store_consensus *cons, uint64_t raft_id)
     return alone && voters == 1;
 }
 
-/* Makes a sole voter start a new term at every start. The core would let it lead again in the same term. But before a
- * crash, other members may have received entries of that term that never reached this disk, and new entries would reuse
- * their index and term. */
+/* Starts a new term at startup if this replica is the only voter. libraft would let it lead again in its old term,
+ * which is unsafe after a crash. Non-voters may have received entries of that term that never reached this disk, and
+ * new entries would reuse the same index and term. */
 static mesh_err next_term(store_consensus *cons, consensus_hard *hard)
 {
     if (!is_sole_voter(cons, hard->raft_id)) {
@@ -214,8 +215,9 @@ static void init_core(store_consensus *cons, const store_consensus_conf *conf, u
     raft_seed(&cons->raft, (unsigned)conf->seed);
     raft_set_election_timeout(&cons->raft, (unsigned)election_ms);
     raft_set_heartbeat_timeout(&cons->raft, (unsigned)cons->heartbeat_ms);
-    /* Until this timeout expires, the leader ignores a replica that returns with a snapshot older than the last log
-     * compaction. It can be short, because only the small manifest is resent. */
+    /* After offering a snapshot, the leader ignores the replica until it reports that snapshot or this timeout expires.
+     * A replica that returns with an older snapshot must wait for the timeout. Keep it short: repeating the offer is
+     * cheap, because it contains only the snapshot's metadata. */
     raft_set_install_snapshot_timeout(&cons->raft, (unsigned)(INSTALL_TIMES * election_ms));
     raft_set_max_inflight_entries(&cons->raft, STORE_APPEND_ENTRIES);
     raft_set_pre_vote(&cons->raft, true);

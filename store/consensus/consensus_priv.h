@@ -27,14 +27,14 @@
 
 typedef struct consensus_flight { /* a log write in flight */
     struct consensus_flight *next;
-    uint64_t ticket, last; /* last is the index of the last entry written */
+    uint64_t ticket, last; /* the write's kv ticket, and the index of its last entry */
 } consensus_flight;
 
 typedef struct consensus_own { /* a locally submitted entry that has not been delivered yet */
     struct consensus_own *next;
     uint64_t index, term;
     size_t size;
-    uint8_t *payload; /* allocated with raft_malloc, because the core may free it */
+    uint8_t *payload; /* allocated with raft_malloc, because libraft may free it */
 } consensus_own;
 
 struct store_consensus {
@@ -52,7 +52,7 @@ struct store_consensus {
     consensus_log log;
     consensus_cache cache;
     mesh_arena *arena;        /* scratch memory for one outgoing message */
-    uint64_t passed, applied; /* the two cursors of consensus_deliver; see store/consensus/consensus_step.c */
+    uint64_t passed, applied; /* last index that consensus_deliver processed; applied index of the owner's rows */
     uint64_t snapshot_ticket; /* ticket of the log compaction being written; 0 if none */
     consensus_snapshot snapshot;
     bool follows;     /* has caught up with the leader's commit index at least once since the open */
@@ -89,7 +89,8 @@ static inline struct raft *consensus_core(const store_consensus *cons)
 /* Passes one event to the core and executes the resulting update. Errors: MESH_STALE if the core rejects the event
  * because this replica is not the leader; the error that failed the kv. */
 MESH_MUST mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now);
-/* Delivers committed entries to the owner until `most` bytes have been delivered since the last step. */
+/* Passes committed entries to the `committed` callback. Stops once `most` bytes have been delivered since the last
+ * step. */
 void consensus_deliver(store_consensus *cons, size_t most);
 void consensus_own_add(store_consensus *cons, consensus_own *own);
 void consensus_own_drop_all(store_consensus *cons);
@@ -112,8 +113,8 @@ void consensus_confirmed_save(store_consensus *cons, mesh_time now); /* writes t
 
 /* ---- consensus_members.c ---- */
 
-/* Returns true if bytes is a valid encoded configuration. The core's decoder would read past the end of an invalid
- * one. */
+/* Returns true if bytes is a valid encoded configuration. Call it before decoding, because libraft's decoder would read
+ * past the end of invalid input. */
 bool consensus_conf_check(mesh_slice bytes);
 /* Validates and decodes a configuration. Returns false if it is invalid. The caller closes *out or passes it to the
  * core. */

@@ -16,7 +16,7 @@
 #include "mesh/num.h"
 #include "store/consensus/consensus_priv.h"
 
-#define TERM_MAX (1ull << 48) /* unreachable in practice; larger values could overflow */
+#define TERM_MAX (1ull << 48) /* upper bound for received terms: never reached in practice, and safe from overflow */
 #define INDEX_MAX (1ull << 56)
 #define RESULT_VERSION 2 /* the versions that libraft 0.22.1 writes into its own messages */
 #define VOTE_VERSION 2
@@ -81,9 +81,9 @@ static bool well_formed(const Mesh__Raft *msg)
 
 /* ---- validation against this replica's state ---- */
 
-/* A member must send from its own address. An unknown sender may have been added by entries that this replica has not
- * received yet. It may send the requests of a leader or candidate, but not responses, because this replica never sent
- * it a request. */
+/* Validates the sender of a Raft message. A member must send from its configured address. An unknown sender may have
+ * been added by entries that this replica has not received yet, so it may send requests as a leader or candidate. It
+ * may not send responses, because this replica never sent it a request. */
 static mesh_err check_sender(const store_consensus *cons, const Mesh__Raft *msg)
 {
     const struct raft_server *member = consensus_member(cons, msg->from);
@@ -113,8 +113,8 @@ static mesh_err check_appended(const store_consensus *cons, const Mesh__Raft *ms
                : MESH_OK;
 }
 
-/* Returns true if a different entry is committed at this index, which means that a replica has a corrupt disk or a
- * bug. */
+/* Returns true if the entry at index is committed here with a term other than `term`. This can happen only if a replica
+ * has a corrupt disk or a bug. */
 static bool contradicts(const store_consensus *cons, uint64_t index, uint64_t term)
 {
     uint64_t known = index <= raft_commit_index(&cons->raft) ? consensus_term_of(cons, index) : 0;
@@ -177,8 +177,8 @@ static mesh_err feed(store_consensus *cons, const Mesh__Raft *msg, struct raft_m
     return consensus_step(cons, &event, now);
 }
 
-/* Copies the entries from `skip` onward into the core's format, with all payloads in one allocation. Returns that
- * allocation. */
+/* Copies msg's entries, except for the first `skip`, into libraft's format. Returns the single allocation that holds
+ * all their payloads. */
 static void *copy_entries(const Mesh__Raft *msg, size_t skip, struct raft_entry entries[STORE_APPEND_ENTRIES])
 {
     size_t bytes = 0;
@@ -224,7 +224,7 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (batch != NULL && (cons->update.flags & (unsigned)(RAFT_UPDATE_ENTRIES)) != 0) {
-        raft_free(batch); /* the entries were copied to the log; if the core rejects them, it frees batch itself */
+        raft_free(batch); /* the log has its own copy; if libraft rejects the entries, it frees batch itself */
     }
     return err;
 }
@@ -269,7 +269,7 @@ static mesh_err on_install(store_consensus *cons, const Mesh__Raft *msg, mesh_ti
     i->last_index = msg->index;
     i->last_term = msg->index_term;
     i->conf_index = msg->conf_index;
-    /* the core takes ownership */
+    /* libraft takes ownership of the decoded configuration */
     bool ok = consensus_conf_decode((mesh_slice){ msg->conf.data, msg->conf.len }, &i->conf);
     return ok ? feed(cons, msg, &m, now) : MESH_MALFORMED;
 }
@@ -299,17 +299,17 @@ static mesh_err on_vote(store_consensus *cons, const Mesh__Raft *msg, mesh_time 
     v->last_log_term = msg->index_term;
     v->disrupt_leader = msg->disrupt;
     v->pre_vote = msg->pre_vote;
-    /* Always vote as a voter. A newly promoted voter may not have received the configuration that promotes it. Its core
-     * would refuse to vote and would follow a silent leader indefinitely, which could leave the group without a
-     * majority. Voting is safe: the candidate knows who the voters are, and it gets the vote only if its log is at
-     * least as up to date as this one. */
+    /* Treat this replica as a voter while it handles the vote request. A newly promoted voter may not have received the
+     * configuration that promotes it. libraft would then refuse to vote and would follow a silent leader indefinitely,
+     * which could leave the group without a majority. Voting is safe: the candidate knows who the voters are, and it
+     * gets the vote only if its log is at least as up to date as this replica's. */
     struct raft_server *self = (struct raft_server *)(uintptr_t)consensus_member(cons, cons->raft.id);
     int role = self != NULL ? self->role : RAFT_VOTER;
     if (self != NULL) {
         self->role = RAFT_VOTER;
     }
     if (role != RAFT_VOTER && now.mono - cons->leader_sent_at >= cons->raft.election_timeout) {
-        v->disrupt_leader = true; /* the leader is silent, so vote although the core still follows it */
+        v->disrupt_leader = true; /* the leader is silent, so vote although libraft still follows it */
     }
     mesh_err err = feed(cons, msg, &m, now);
     if (self != NULL) {

@@ -24,7 +24,7 @@ static size_t put_entries(store_consensus *cons, Mesh__Raft *msg, uint64_t n, si
     while (k < n && k < STORE_APPEND_ENTRIES) {
         consensus_entry entry;
         if (consensus_entry_get(cons, msg->index + 1 + k, &row, &entry) != MESH_OK) {
-            break; /* already compacted; the core learns this from the receiver's response */
+            break; /* the entry was compacted; libraft finds out from the receiver's response */
         }
         if (k > 0 && (entry.type == RAFT_CHANGE || bytes + entry.payload.size > STORE_APPEND_SOFT_MAX)) {
             break;
@@ -76,7 +76,7 @@ static void send_install(store_consensus *cons, const struct raft_message *m, Me
 {
     const struct raft_install_snapshot *i = &m->install_snapshot;
     if (i->last_index != cons->snapshot.index) {
-        return; /* a newer snapshot is being written; the core offers it once it is durable */
+        return; /* a newer snapshot is being written; libraft offers it once it is durable */
     }
     msg->kind = MESH__RAFT_KIND__RAFT_INSTALL;
     msg->term = i->term;
@@ -100,9 +100,9 @@ static void send_vote(store_consensus *cons, const struct raft_message *m, Mesh_
     send_one(cons, m, msg);
 }
 
-/* Returns the term for a RequestVote response. The core responds to a pre-vote with the term that the candidate
- * requested. A replica that refuses and knows a later term must report that term instead: the candidate may be the only
- * electable replica and may have no other way to learn it. */
+/* Returns the term for a RequestVote response. libraft responds to a pre-vote with the term that the candidate
+ * requested. If this replica refuses the vote and knows a later term, it reports the later term instead. The candidate
+ * may be the only electable replica, and may have no other way to learn that term. */
 static uint64_t voted_term(const store_consensus *cons, const struct raft_request_vote_result *v)
 {
     uint64_t term = raft_current_term(&cons->raft);

@@ -96,7 +96,8 @@ mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_ti
     int rc = raft_step(&cons->raft, event, &cons->update);
     mesh_err err = execute_update(cons); /* also after a rejection, which may have raised the term */
     if (asks(cons, RAFT_UPDATE_ENTRIES) && cons->update.entries.batch == &cons->raft.barrier) {
-        raft_free(cons->raft.barrier.batch); /* an entry created by the core; the caller owns all others */
+        /* free the entry that libraft created itself; callers own all other entries */
+        raft_free(cons->raft.barrier.batch);
     }
     note_role(cons);
     if (asks(cons, RAFT_UPDATE_SNAPSHOT)) {
@@ -154,7 +155,7 @@ void consensus_own_drop_all(store_consensus *cons)
 
 /* ---- committed entries ---- */
 
-/* Feeds a committed configuration back to the core. */
+/* Notifies libraft that the configuration entry at index is committed. */
 static void feed_configuration(store_consensus *cons, uint64_t index, mesh_slice payload)
 {
     if (index <= cons->raft.configuration_committed_index) {
@@ -162,13 +163,15 @@ static void feed_configuration(store_consensus *cons, uint64_t index, mesh_slice
     }
     struct raft_event event = { .type = RAFT_CONFIGURATION };
     event.configuration.index = index;
-    bool ok = consensus_conf_decode(payload, &event.configuration.conf); /* the core takes ownership */
+    /* libraft takes ownership of the decoded configuration */
+    bool ok = consensus_conf_decode(payload, &event.configuration.conf);
     assert(ok);
     mesh_err err = consensus_step(cons, &event, (mesh_time){ cons->now, 0 });
     assert(err == MESH_OK || consensus_failed(cons));
 }
 
-/* Delivers the entry at index to the owner. Returns false if it cannot be read, which has failed the kv. */
+/* Delivers the entry at index to the state machine. Returns false if the entry cannot be read; the kv is then in its
+ * failed state. */
 static bool deliver_one(store_consensus *cons, uint64_t index)
 {
     while (cons->own != NULL && cons->own->index < index) {

@@ -12,7 +12,7 @@
 #include "mesh/buf.h"
 #include "mesh/id.h"
 
-#define STORE_KEY_MAX 288 /* the longest is a dedupe key: 3 + 97 + 1 + 97 + 1 + MESH_ID_MAX */
+#define STORE_KEY_MAX 288 /* maximum key size; the longest is a dedupe key: 3 + 97 + 1 + 97 + 1 + MESH_ID_MAX */
 #define STORE_KEY_SLOT 3  /* bytes before the first id: table and slot */
 
 typedef struct store_key {
@@ -40,7 +40,7 @@ void store_key_user_chats(store_key *key, mesh_slot slot, const char *user);
 void store_key_device(store_key *key, mesh_slot slot, const char *user, const char *device);
 void store_key_devices(store_key *key, mesh_slot slot, const char *user);
 void store_key_user(store_key *key, mesh_slot slot, const char *user);
-/* name is the key's name in the state feed (store/apply/common/state_feed.h). */
+/* Builds the key of one item in a user's state feed. `name` identifies the item (store/apply/common/state_feed.h). */
 void store_key_state(store_key *key, mesh_slot slot, const char *user, const char *name);
 void store_key_change(store_key *key, mesh_slot slot, const char *user, uint64_t state_seq);
 void store_key_changes(store_key *key, mesh_slot slot, const char *user);

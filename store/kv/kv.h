@@ -41,8 +41,8 @@ typedef struct store_kv_iter store_kv_iter;
 typedef struct store_kv_batch store_kv_batch;
 
 typedef struct store_kv_options {
-    uint64_t write_buffer; /* bytes */
-    uint64_t block_cache;  /* bytes */
+    uint64_t write_buffer; /* size of LevelDB's memtable, in bytes */
+    uint64_t block_cache;  /* size of LevelDB's block cache, in bytes */
     int max_open_files;
 } store_kv_options;
 
@@ -64,21 +64,23 @@ store_kv_iter *store_kv_iter_new(store_kv *kv, mesh_slice prefix);
 void store_kv_iter_destroy(store_kv_iter **it_p);
 void store_kv_iter_first(store_kv_iter *it);
 void store_kv_iter_last(store_kv_iter *it);
-void store_kv_iter_seek(store_kv_iter *it, mesh_slice key);      /* to the first key >= this one */
-void store_kv_iter_seek_back(store_kv_iter *it, mesh_slice key); /* to the last key <= this one */
+void store_kv_iter_seek(store_kv_iter *it, mesh_slice key);      /* to the first row whose key is >= key */
+void store_kv_iter_seek_back(store_kv_iter *it, mesh_slice key); /* to the last row whose key is <= key */
 void store_kv_iter_next(store_kv_iter *it);
 void store_kv_iter_prev(store_kv_iter *it);
 bool store_kv_iter_valid(const store_kv_iter *it);
 mesh_slice store_kv_iter_key(const store_kv_iter *it); /* borrowed until the iterator moves */
 mesh_slice store_kv_iter_value(const store_kv_iter *it);
-/* Call this after every scan, because a read error also ends a scan. Errors: MESH_CORRUPT, MESH_IO. */
+/* Returns the iterator's read error, if any. Call it after every scan, because an error looks like the end of the rows.
+ * Errors: MESH_CORRUPT, MESH_IO. */
 MESH_MUST mesh_err store_kv_iter_status(const store_kv_iter *it);
 
 store_kv_batch *store_kv_batch_new(void);
 void store_kv_batch_destroy(store_kv_batch **batch_p);
 void store_kv_batch_put(store_kv_batch *batch, mesh_slice key, mesh_slice value);
-/* Like store_kv_batch_put, for a key that is known not to exist. If the row is deleted before the next flush, it is
- * never written to disk. Warning: if the key did exist, that deletion makes the old row reappear. */
+/* Like store_kv_batch_put, for a key that is known not to exist. If the row is deleted before the next flush, neither
+ * the row nor a tombstone is written to disk. Warning: if the key did exist, its old value therefore reappears after
+ * such a deletion. */
 void store_kv_batch_add(store_kv_batch *batch, mesh_slice key, mesh_slice value);
 void store_kv_batch_delete(store_kv_batch *batch, mesh_slice key);
 size_t store_kv_batch_rows(const store_kv_batch *batch);
@@ -120,11 +122,11 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes);
 /* Overwritten and deleted values remain in LevelDB's files until a compaction, which may never happen in an idle store.
  * The next two functions purge the values that were overwritten or deleted by batches marked with
  * store_kv_batch_needs_purge. The record of what to purge is stored on disk and survives a crash. */
-bool store_kv_purge_pending(const store_kv *kv); /* true if such a value may still be in a file */
-/* Compacts the SSTables that contain such values, in the background. Call it about once per second until it returns
- * true; everything that was marked before the first call is then gone from all files. The compaction starts once the
- * rows are durable and no view exists, because a view pins the data that it sees. It finishes in within_ms if the disk
- * is fast enough. */
+bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may still be in a file */
+/* Starts or continues a background compaction of the SSTables that contain deleted text. Call it about once per second
+ * until it returns true. All values replaced by batches that were marked with store_kv_batch_needs_purge before the
+ * first call are then gone from all files. The compaction starts once the rows are durable and no view exists, because
+ * a view pins the data that it sees. It finishes in within_ms if the disk is fast enough. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 
 bool store_kv_full(const store_kv *kv);
@@ -135,7 +137,7 @@ mesh_err store_kv_error(const store_kv *kv);
  * the simulator, which has no descriptor. */
 int store_kv_fd(store_kv *kv);
 void store_kv_fd_clear(store_kv *kv);
-uint64_t store_kv_free_bytes(store_kv *kv); /* on the database's disk */
+uint64_t store_kv_free_bytes(store_kv *kv); /* free space on the database's disk */
 
 typedef struct store_kv_counts {
     uint64_t rows, row_bytes, syncs, batches, queued_bytes;
@@ -226,7 +228,8 @@ bool store_kv_unreadable(const char *path, char *why, size_t why_size);
  * Errors: MESH_FULL if STORE_QUARANTINES_MAX quarantines already exist (nothing is changed); MESH_IO or MESH_NO_SPACE
  * (the next open restores path). */
 MESH_MUST mesh_err store_kv_quarantine(const char *path, const char *stamp, char *kept, size_t kept_size);
-/* Checks for the marker file <path>/LOST, or <path>.lost, which the previous version uses. */
+/* Returns true if the database in path was quarantined and its data has not been recovered yet. This is recorded by the
+ * marker file <path>/LOST, or by <path>.lost in the previous version. */
 bool store_kv_is_lost(const char *path);
 MESH_MUST mesh_err
 store_kv_clear_lost(const char *path); /* deletes the markers once the data is back. Errors: MESH_IO */

@@ -38,7 +38,7 @@ void store_kv_fault_mark(const char *file)
     int fd = open(mark, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd >= 0) {
         ssize_t n = write(fd, file + dir, strlen(file + dir));
-        (void)n; /* without the marker, the next read hits the same error */
+        (void)n; /* best effort: without the marker, the next read of the file reports the error again */
         (void)fsync(fd);
         (void)close(fd);
     }
@@ -170,7 +170,7 @@ static void on_sigbus(int number, siginfo_t *info, void *context)
     }
     int was = errno;
     (void)sigaction(number, &before, NULL);
-    if (info->si_code <= 0) { /* sent by a process, so it will not recur on return */
+    if (info->si_code <= 0) { /* the signal was sent by a process, so it will not recur when the handler returns */
         (void)raise(number);
     }
     errno = was;

@@ -16,7 +16,7 @@
 #include "store/kv/kv_files.h"
 
 #define BLOCK 32768u
-#define HEADER 7u /* masked crc32c u32le, length u16le, type */
+#define HEADER 7u /* size of a record header: masked CRC-32C (u32le), length (u16le), type (u8) */
 enum { ZERO, FULL, FIRST, MIDDLE, LAST };
 
 typedef struct scanner {
@@ -36,8 +36,8 @@ static bool has_checksum(const scanner *s, size_t at, size_t length)
     return store_kv_crc_of(&s->crc, 0, s->file.data + at + 6, length + 1) == ((masked >> 17) | (masked << 15));
 }
 
-/* Returns true if the rest of the file is a complete record, ignoring the length in its header. Such a record was not
- * torn by a crash. */
+/* Returns true if the bytes from `at` to the end of the file form a record with a valid checksum, whatever length its
+ * header states. Such a record has a damaged length field; it was not torn by a crash. */
 static bool is_whole(const scanner *s, size_t at)
 {
     return has_checksum(s, at, s->file.size - at - HEADER);
@@ -76,9 +76,9 @@ static bool is_cut(const scanner *s, size_t at, size_t length)
            (end - at < HEADER || !is_whole(s, at));
 }
 
-/* Returns true if a valid logical record starts at `at`. Every write is synced before the next one starts, so finding
- * one after a bad record proves that the bad record was once durable. A middle or last fragment proves nothing, because
- * it may belong to the torn write itself. */
+/* Returns true if a valid logical record starts at `at`. Every write is synced before the next one starts, so a valid
+ * record after a bad one proves that the bad one was once durable. A middle or last fragment proves nothing, because it
+ * may belong to the torn write itself. */
 static bool begins_record(const scanner *s, size_t at)
 {
     size_t length;

@@ -23,7 +23,7 @@ typedef struct store_kv_files_found {
     bool bad;            /* there is a bad record; the fields below describe it */
     uint64_t bad_offset; /* offset of the bad physical record */
     const char *reason;  /* static text */
-    bool cut;            /* the file ends inside this record, which LevelDB treats as a normal end of file */
+    bool cut;            /* the file ends inside the bad record, which LevelDB treats as a normal end of file */
     bool valid_after;    /* a later record, or its first fragment, has a valid checksum */
 } store_kv_files_found;
 

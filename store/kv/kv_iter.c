@@ -15,7 +15,7 @@ enum { FILLING, LEAVING, LOG, DB, SOURCES, NOTHING = SOURCES }; /* ordered from 
 
 struct store_kv_iter {
     store_kv *kv;
-    store_omap *maps[2]; /* the maps of FILLING and LEAVING; NULL if absent */
+    store_omap *maps[2]; /* the two write buffers, indexed by FILLING and LEAVING; NULL if absent */
     const store_omap_node *nodes[2];
     bool with_log;
     uint64_t entry; /* log index at the cursor; 0 if the cursor is not valid */
@@ -24,7 +24,7 @@ struct store_kv_iter {
     mesh_err entry_error;
     leveldb_iterator_t *db;
     mesh_buf prefix;
-    mesh_buf past;   /* the smallest key above all keys with this prefix; empty if there is none */
+    mesh_buf past;   /* the smallest key above all keys with the iterator's prefix; empty if there is none */
     mesh_buf turned; /* the key at which the direction changed */
     bool backward;
     unsigned at; /* the source of the current row */

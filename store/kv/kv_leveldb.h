@@ -71,29 +71,30 @@ struct store_kv {
     char *path;
     kv_database base;      /* the flush thread also uses its write options */
     kv_part *filling;      /* receives new rows; reads check it first */
-    kv_part *leaving;      /* being flushed, or NULL; reads check it second */
+    kv_part *leaving;      /* the part being flushed, or NULL; reads check it after `filling` */
     kv_part *left;         /* flushed parts that an iterator may still reference */
     kv_part *spare_part;   /* an empty part for reuse, or NULL */
     kv_log_places *places; /* index of the Raft log */
     uint64_t log_file;     /* first log file still needed; 0 if entries are LevelDB rows (kv_log_begin.c) */
     bool new_file;         /* the next entry goes into a new file */
     kv_slots purge_slots;  /* slots with deleted text to purge (kv_purge.c) */
-    uint64_t forgot;       /* last ticket whose batch deleted text */
+    uint64_t forgot;       /* ticket of the last batch that deleted message text */
     kv_pending *entries;   /* log batches not yet known to be synced, oldest first */
     kv_pending *entries_last;
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
     unsigned iterators, views;
-    uint64_t viewed, merge_viewed; /* total views created: the current count, and the count when the purge started */
+    uint64_t viewed, merge_viewed; /* number of views ever created: now, and when the purge started */
     uint64_t merge_ms;             /* time budget of the purge */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */
     store_kv_counts counts; /* all counters except syncs */
     int fd;
     pthread_t writer, flusher, compactor;
-    /* used by the writer thread; the loop thread may use it only while the writer is idle */
+    /* the Raft log files; used by the writer thread, and by the loop thread only while the writer is idle */
     kv_log *log;
-    /* used by the flush thread; the loop thread may use it only while no part is being flushed */
+    /* the LevelDB batch being flushed; used by the flush thread, and by the loop thread only while no flush is
+     * running */
     leveldb_writebatch_t *group;
     /* shared by all threads, protected by lock */
     pthread_mutex_t lock;
@@ -111,7 +112,7 @@ struct store_kv {
     uint64_t deleted_at;     /* time of the last deletion, in microseconds; 0 if none since the last compaction pass */
     pthread_cond_t compact_wake; /* wakes the compaction thread */
     kv_merge merge;              /* state of the purge of the slots in `merging` */
-    kv_slots merging;            /* immutable while the purge runs */
+    kv_slots merging;            /* the slots being purged; immutable while the purge runs */
     uint64_t syncs;
     mesh_err error;
 };
@@ -149,7 +150,8 @@ uint64_t store_kv_size(store_kv *kv, uint32_t first, uint32_t last); /* approxim
 /* ---- kv_purge.c ---- */
 
 MESH_MUST mesh_err store_kv_purge_open(store_kv *kv, char *why, size_t why_size); /* Errors: as store_kv_open */
-/* If the batch deletes text, records the affected slots and adds that record to the batch. */
+/* If the batch deletes message text, marks the affected slots for purging. The updated list of slots is added to the
+ * batch, so that it survives a crash. */
 void store_kv_purge_note(store_kv *kv, store_kv_batch *batch);
 /* Returns the compaction rate, in bytes per second, that purges `bytes` in time. If within_ms is 0, returns the default
  * background rate. */

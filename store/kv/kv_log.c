@@ -21,7 +21,7 @@ struct kv_log {
     int fd;           /* -1 if the file is not open yet */
     size_t end;       /* append offset in the file */
     mesh_buf frame;   /* the frame being built; empty if none */
-    kv_log_head head; /* header of that frame */
+    kv_log_head head; /* header of the frame being built */
 };
 
 bool kv_log_path(char path[KV_LOG_PATH], const char *dir, uint64_t number)
@@ -192,8 +192,9 @@ mesh_err kv_log_sync(kv_log *log)
     return err;
 }
 
-/* Extends the current frame if index is consecutive; otherwise syncs it and starts a new one. Two frames are never in
- * flight together, because a crash could leave the second complete and the first torn. */
+/* Prepares to append the entry with this index. If the index does not directly follow the frame being built, syncs that
+ * frame and starts a new one. Two frames are never written with one sync, because a crash could leave the second
+ * complete and the first torn. */
 static mesh_err continue_at(kv_log *log, uint64_t index)
 {
     if (log->frame.size > 0 && index != log->head.index + log->head.count) {
@@ -268,9 +269,9 @@ mesh_err kv_log_delete_before(const char *dir, uint64_t first)
 
 /* ---- open and close ---- */
 
-/* Resumes appending after the last complete frame, and rewrites that frame first. It may exist only in the page cache,
- * because the previous process was killed or its sync failed. After a failed sync the kernel no longer treats the pages
- * as dirty. */
+/* Resumes appending after the last complete frame, and first writes that frame again. The frame may exist only in the
+ * page cache, because the previous process was killed or its sync failed. Syncing alone is not enough: after a failed
+ * sync, the kernel no longer treats the pages as dirty. */
 static mesh_err continue_file(kv_log *log, const kv_log_end *end, char *why, size_t why_size)
 {
     log->number = end->number;

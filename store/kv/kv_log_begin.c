@@ -11,7 +11,7 @@
 
 #include "store/kv/kv_leveldb.h"
 
-#define SYNC_BYTES (1024u * 1024) /* payload bytes per frame */
+#define SYNC_BYTES (1024u * 1024) /* the migration syncs after this many payload bytes */
 
 static const uint8_t file_key[2] = { 0, 'F' };
 
@@ -49,7 +49,7 @@ bool store_kv_log_begun(const store_kv *kv)
 
 typedef struct conversion {
     store_kv *kv;
-    size_t bytes; /* since the last sync */
+    size_t bytes; /* bytes copied since the last sync */
 } conversion;
 
 static mesh_err move_entry(conversion *m, uint64_t index, mesh_slice value)

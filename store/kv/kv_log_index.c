@@ -138,7 +138,7 @@ static bool open_file(kv_log_places *places, uint64_t file, char path[KV_LOG_PAT
     return places->fd >= 0;
 }
 
-/* Returns false on failure. errno is 0 if the file is too short. */
+/* Reads exactly `size` bytes at offset `at`. Returns false on failure, with errno 0 if the file is too short. */
 static bool read_at(int fd, uint8_t *to, size_t size, off_t at)
 {
     while (size > 0) {

@@ -43,8 +43,8 @@ static bool read_frame(const loader *l, size_t at, kv_log_head *head)
     return kv_log_frame_read(l->crc, l->number, rest, head);
 }
 
-/* Returns true if a valid frame follows the bad one. Every frame is synced before the next is written, so this proves
- * that the bad frame was once durable. */
+/* Returns true if a valid frame follows the bad frame at l->end. Every frame is synced before the next is written, so a
+ * later valid frame proves that the bad one was once durable and was not torn by a crash. */
 static bool valid_frame_after(const loader *l)
 {
     kv_log_head head;
@@ -118,7 +118,8 @@ static bool follows(const kv_log_places *places, uint64_t index)
     return kv_log_places_file(places, last) == 0 || index <= last + 1;
 }
 
-/* Loads one file. newest means that no later file has entries; only that file may end in a frame torn by a crash. */
+/* Loads one log file. `newest` is true if no later file has entries. Only the newest file may end in a frame that was
+ * torn by a crash. */
 static mesh_err load_file(loader *l, bool newest)
 {
     kv_log_head head;
@@ -219,7 +220,7 @@ mesh_err kv_log_load(const char *dir, uint64_t first, const store_kv_crc *crc, k
         snprintf(why, why_size, "%s: %s", dir, strerror(errno));
         return err;
     }
-    /* the successor of the last used file must exist */
+    /* Also load the empty file that must follow the last used file. If it is missing, files were lost. */
     uint64_t last = used >= first ? used + 1 : first;
     for (l.number = first; err == MESH_OK && l.number <= last; l.number++) {
         err = kv_log_path(l.path, dir, l.number) ? load_file(&l, l.number == used) : MESH_IO;

@@ -62,7 +62,8 @@ mesh_err store_kv_move_turn(const char *path)
     return mesh_file_rename(leaving, arriving);
 }
 
-/* These files belong to the directory, not to the database in it. */
+/* Returns true for lock and marker files. They belong to the store's directory, so they are not moved with the
+ * database. */
 static bool stays(const char *name)
 {
     static const char *const names[] = { "LOCK", "LOST", "FINISHED", &LEAVING[1], &ARRIVING[1] };

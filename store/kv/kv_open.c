@@ -12,9 +12,9 @@
 
 #define KV_BLOOM_BITS 10
 
-/* Returns true if a message of the form "IO error: FILE: REASON" refers to an existing file that the disk cannot read,
- * which counts as corruption. The file is read again to rule out a write error. A truncated memory-mapped SSTable
- * produces "Invalid argument". */
+/* Returns true if a LevelDB error message of the form "IO error: FILE: REASON" refers to an existing file that the disk
+ * cannot read, which counts as corruption. The file is read again to rule out a write error. For a truncated
+ * memory-mapped SSTable, REASON is "Invalid argument". */
 static bool cannot_be_read(const char *message)
 {
     static const char begin[] = "IO error: ";

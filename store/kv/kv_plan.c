@@ -5,12 +5,12 @@
 static kv_step next_while_moving(const kv_places *places, bool finished)
 {
     if (places->db) {
-        return KV_STOP_MOVING; /* CURRENT is moved out first and moved in last */
+        return KV_STOP_MOVING; /* CURRENT moves out first and in last, so the move has not begun or is complete */
     }
     if (places->moving == KV_ARRIVING) {
         return KV_MOVE_IN;
     }
-    return finished ? KV_MOVE_OUT : KV_MOVE_BACK; /* no replacement means an interrupted quarantine */
+    return finished ? KV_MOVE_OUT : KV_MOVE_BACK; /* without a finished replacement, this was a quarantine */
 }
 
 kv_step store_kv_plan_next(const kv_places *places)
@@ -23,7 +23,8 @@ kv_step store_kv_plan_next(const kv_places *places)
         return KV_DROP_OLD; /* only the cleanup remains */
     }
     if (places->db) {
-        return finished ? KV_DROP_INCOMING : KV_SETTLED; /* the switch never started, and db may have newer rows */
+        /* the switch never started, and the live database may have newer rows */
+        return finished ? KV_DROP_INCOMING : KV_SETTLED;
     }
     if (finished) {
         return KV_MOVE_IN;

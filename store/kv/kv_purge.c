@@ -48,7 +48,7 @@ static bool is_empty(const kv_slots *slots)
     return memcmp(slots, &none, sizeof none) == 0;
 }
 
-/* Adds the slot of key. Returns false if the slot was already set or the key has no slot. */
+/* Adds the slot of key to the set. Returns false if the slot was already in the set or the key has no slot. */
 static bool add(kv_slots *slots, mesh_slice key)
 {
     unsigned slot = key.size >= STORE_KEY_SLOT ? (unsigned)key.data[1] << 8 | key.data[2] : MESH_SLOTS;
@@ -138,7 +138,8 @@ static void end_merge(store_kv *kv)
     store_kv_batch_destroy(&batch);
 }
 
-/* A view that was created during the compaction may have pinned old files, so the compaction is then repeated. */
+/* If a view was created during the compaction, it may have kept files with deleted text alive. In that case the
+ * compaction is repeated. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms)
 {
     kv_merge state = merge_state(kv);
@@ -280,5 +281,5 @@ void store_kv_purge_compact(store_kv *kv)
         }
     }
     rewrite_range(kv, first, last);
-    flush_memtable(kv); /* LevelDB deletes files that an iterator had pinned only at the next flush */
+    flush_memtable(kv); /* a flush makes LevelDB delete obsolete files that an iterator had kept alive */
 }

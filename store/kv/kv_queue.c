@@ -123,7 +123,8 @@ void store_kv_queue_close(store_kv *kv)
 
 /* ---- durability tracking ---- */
 
-/* Switches reads of synced entries from memory to the log files, and releases their batches. */
+/* Releases the batches of log entries that are synced, up to ticket `synced`. From now on, these entries are read from
+ * the log files instead of memory. */
 static void settle_entries(store_kv *kv, uint64_t synced)
 {
     while (kv->entries != NULL && kv->entries->ticket <= synced) {
@@ -294,7 +295,8 @@ static void put_entries(store_kv *kv, kv_pending *p, const log_change *c)
             kv_log_places_put(kv->places, index++, place);
         }
     }
-    /* link under the lock: the writer follows `next` and must not see this batch twice */
+    /* Append to the queue under the lock. The writer thread follows `next` and could otherwise process this batch
+     * twice. */
     pthread_mutex_lock(&kv->lock);
     *(kv->entries_last != NULL ? &kv->entries_last->next : &kv->entries) = p;
     kv->entries_last = p;
@@ -405,7 +407,8 @@ uint64_t store_kv_write(store_kv *kv, store_kv_batch *batch, bool sync)
         }
     }
     if (clear) {
-        (void)!store_kv_wait(kv, p->ticket); /* must be durable before new entries; store_kv_error reports errors */
+        /* the change must be durable before new entries; see store_kv_error for errors */
+        (void)!store_kv_wait(kv, p->ticket);
     }
     return kv->next_ticket - 1;
 }

@@ -117,8 +117,8 @@ static mesh_err move_inside(const char *path, const char *beside, const char *in
     if (rename(from, to) == 0) {
         return mesh_file_sync(path) == MESH_OK ? mesh_file_sync_parent(path) : MESH_IO;
     }
-    /* The leftover is on another file system. If path has a database, the leftover is only a copy and can be
-     * deleted. */
+    /* EXDEV means that the old directory is on another file system and cannot be moved. If path has a database, the old
+     * directory is only a copy and can be deleted. */
     return errno == EXDEV && exists(path, "/CURRENT") ? delete_tree(path, beside) : mesh_file_error();
 }
 

@@ -12,7 +12,7 @@
 
 #define SLAB_NODES 256
 #define SERIES 1024 /* cells in the cache of each key series' last node (see omap.h); a power of two */
-#define NUMBER 8    /* bytes at the end of a key that differ within a series */
+#define NUMBER 8    /* keys form a series if they differ only in this many trailing bytes */
 
 typedef struct slab {
     struct slab *next;
@@ -26,7 +26,7 @@ struct store_omap {
     size_t used;           /* nodes allocated from that slab */
     size_t count;
     mesh_rand rand;
-    store_omap_node *last[SERIES]; /* hints only: a node may since have been deleted or reused */
+    store_omap_node *last[SERIES]; /* cached last node of each key series; it may since have been deleted or reused */
 };
 
 store_omap *store_omap_new(uint64_t seed)
@@ -66,7 +66,8 @@ int store_omap_compare(mesh_slice a, mesh_slice b)
     return a.size < b.size ? -1 : a.size > b.size;
 }
 
-/* Returns the first 8 key bytes as a number. If the numbers of two keys differ, they sort like the keys. */
+/* Returns the first 8 bytes of key as a big-endian number. If two keys yield different numbers, comparing the numbers
+ * gives the order of the keys. */
 static uint64_t begin_of(mesh_slice key)
 {
     uint8_t bytes[8] = { 0 };
@@ -250,7 +251,8 @@ static void rotate_up(store_omap *map, store_omap_node *child)
     parent->parent = child;
 }
 
-/* Returns the cache cell for the last node of the key's series. Different series may share a cell. */
+/* Returns the cache cell that holds the last node of the key's series. A series is a set of keys that differ only in
+ * their last NUMBER bytes. Different series may share a cell. */
 static store_omap_node **last_of_series(store_omap *map, mesh_slice key)
 {
     uint64_t h = key.size, part;
@@ -267,7 +269,8 @@ typedef struct spot {        /* the position of a key in the tree */
     store_omap_node **link;  /* the empty child link, or root link, at which to insert the key */
 } spot;
 
-/* Fast path: finds the key's position if it is at, or immediately after, the last node of its series. */
+/* Tries to locate key without searching the tree. Succeeds if key equals, or belongs immediately after, `last`: the
+ * cached node whose key differs from it only in the trailing number. */
 static bool find_behind(store_omap_node *last, uint64_t begin, mesh_slice key, spot *at)
 {
     if (last == NULL || key.size <= NUMBER || last->key.size != key.size || last->begin != begin) {

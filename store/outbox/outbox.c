@@ -23,8 +23,8 @@ static void skip_if_no_recipients(store_outbox *ob, const store_outbox_row *row,
     ob->backlog -= row->routes[position] == 0 ? 1 : 0;
 }
 
-/* Dispatches a new item. It is sent immediately on routes that have an empty queue and an open window, and queued on
- * the others. */
+/* Dispatches a new outbox item to each route that has recipients for it. The item is sent immediately if the route's
+ * queue is empty and its window has room, and is queued otherwise. */
 static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, const store_pending_entry *owed,
                      mesh_time now, mesh_out *out)
 {
@@ -129,7 +129,8 @@ static void queue(store_outbox *ob, store_outbox_row *row, size_t position, cons
     skip_if_no_recipients(ob, row, position);
 }
 
-/* Continues loading the row's items, up to the budget in *left. Returns true if the row is fully loaded. */
+/* Continues loading the items of a stored outbox row. *left is the number of items that may still be loaded in this
+ * turn. Returns true if the row is fully loaded. */
 static bool load_row(store_outbox *ob, uint64_t index, const Store__OutboxRow *stored, size_t *left)
 {
     if (ob->part == NULL) {
@@ -292,7 +293,8 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->split = store_split_new(fsm->ring, ob->n_routers, fsm->eras);
     ob->next_due = MESH_NEVER;
     ob->next_look = MESH_NEVER;
-    ob->last_number = (uint32_t)(fsm->applied << 12); /* so that responses to an earlier leader never match */
+    /* so that responses to an earlier leader's deliveries never match ours */
+    ob->last_number = (uint32_t)(fsm->applied << 12);
     ob->arena = mesh_arena_new();
     ob->row_arena = mesh_arena_new();
     return ob;

@@ -33,7 +33,7 @@
 #define STORE_OUTBOX_START 256 /* initial window after a router connects; grows by one per acknowledgement */
 #define STORE_OUTBOX_PROBES 4  /* window of a route that has been stalled for STORE_OUTBOX_STALL_MS */
 #define STORE_OUTBOX_STALL_MS 1500
-#define STORE_OUTBOX_STALL_FULL_MS 500 /* shorter stall timeout while the route blocks others at its router */
+#define STORE_OUTBOX_STALL_FULL_MS 500 /* shorter stall timeout for a route that blocks its router's other routes */
 #define STORE_RESEND_MS 1000           /* response timeout of a delivery; doubles up to 8 times this value */
 
 typedef struct store_outbox store_outbox;
@@ -51,14 +51,15 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
                             mesh_out *out);
 void store_outbox_up(store_outbox *ob, mesh_peer router, mesh_time now, mesh_out *out);
 void store_outbox_down(store_outbox *ob, mesh_peer router);
-/* Call after a slot has left this shard; the pending deliveries of its chats move with it. Open deliveries are dropped
- * now, and queued ones when they reach the front. */
+/* Call after a slot has left this shard. The slot's new shard takes over the pending deliveries of its chats. Here,
+ * such deliveries are dropped now if they were already sent, or else when they reach the front of their queue. */
 void store_outbox_slots(store_outbox *ob);
 void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out); /* fsm->ring changed */
 /* Loads rows, sends queued deliveries and retries those that are due. Returns the next deadline. */
 mesh_ms store_outbox_turn(store_outbox *ob, mesh_time now, mesh_out *out);
 
-/* Moves up to max log indexes of fully delivered rows to indexes. Returns their number. */
+/* Removes up to max rows from the list of fully delivered outbox rows, and writes their log indexes to `indexes`.
+ * Returns the number written. */
 size_t store_outbox_take_done(store_outbox *ob, uint64_t *indexes, size_t max);
 size_t store_outbox_done(const store_outbox *ob);
 uint64_t store_outbox_items(const store_outbox *ob); /* number of pending items */

@@ -12,7 +12,7 @@
 
 typedef struct lagging {
     const store_member *member;
-    Mesh__Recipient *recipient; /* this user in the delivery's share */
+    Mesh__Recipient *recipient; /* this user's item in the delivery's recipient list */
     uint64_t have;              /* the last seq in this user's inbox once the entries sent so far have arrived */
     uint64_t next;              /* the seq that this user needs next; UINT64_MAX if none */
 } lagging;
@@ -57,8 +57,9 @@ static uint64_t lowest_next(const lagging *who, size_t n, uint64_t end)
     return seq;
 }
 
-/* Sends one entry to all users who need it next. A missing entry (store_entry_log_missing) is skipped, and the next
- * entry's `prev` then points to the one before it. Returns the bytes sent. */
+/* Sends chat entry `seq` to all users in `who` that need it next. If the entry no longer exists
+ * (store_entry_log_missing), it is skipped, and the following entry is sent with `prev` pointing to the last entry that
+ * the user has. Returns the bytes sent. */
 static size_t fill_one(store_outbox *ob, const store_delivery *d, uint64_t seq, lagging *who, size_t n, mesh_out *out)
 {
     Mesh__Recipient *users = mesh_arena_alloc(ob->arena, n * sizeof *users);

@@ -85,8 +85,8 @@ static uint64_t take_first(store_outbox *ob, route *r)
     return id;
 }
 
-/* Merges ids into the route's queue and drops duplicates. ids must be ascending, and the caller must hold each of their
- * items (store_outbox_hold). */
+/* Merges item IDs into the queue of route `which` and drops duplicates. ids must be ascending, and the caller must have
+ * taken a reference to each item with store_outbox_hold. */
 static void join(store_outbox *ob, size_t which, const uint64_t *ids, size_t n)
 {
     route *r = &ob->routes[which];
@@ -171,7 +171,8 @@ static void mark_stalled(store_outbox *ob, size_t which)
     }
 }
 
-/* Returns true if the router's in-flight limit is reached and another of its routes has queued items. */
+/* Returns true if the router of route `which` has reached its limit of bytes in flight while another route through the
+ * same router has queued items. */
 static bool blocks_other_routes(const store_outbox *ob, size_t which)
 {
     if (ob->routers[store_outbox_router_of(ob, which)].flight < STORE_OUTBOX_FLIGHT_MAX) {

@@ -73,7 +73,7 @@ mesh_err store_outbox_unpack(store_outbox *ob, uint64_t index, mesh_slice value,
     return MESH_OK;
 }
 
-/* Caches the most recently read row, because consecutive queued items are usually in the same one. */
+/* The most recently read row is cached, because consecutive queued items are usually in the same row. */
 const Store__OutboxItem *store_outbox_item(store_outbox *ob, uint64_t id)
 {
     const Store__OutboxRow *row = ob->read_row;
@@ -140,7 +140,8 @@ store_share *store_outbox_share(store_outbox *ob, const char *chat_id, uint64_t 
     return shares;
 }
 
-/* Returns true if the user still needs this delivery. Only users stored on this shard can be ruled out. */
+/* Returns true if the user may still need entry `seq` of the chat. Only inboxes on this shard can be checked, so the
+ * result is always true for users of other shards. */
 static bool needs_delivery(store_outbox *ob, const char *chat, uint64_t seq, Mesh__Recipient *user)
 {
     uint64_t last, inbox_seq;

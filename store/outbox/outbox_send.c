@@ -20,7 +20,7 @@ static mesh_slice key_of(const store_delivery *d)
     return (mesh_slice){ (const uint8_t *)&d->key, sizeof d->key };
 }
 
-/* Removes d from its router's in-flight bytes, whatever its outcome. */
+/* Subtracts the size of delivery d from its router's bytes in flight. Called whether or not the delivery succeeded. */
 static void clear_in_flight(store_outbox *ob, store_delivery *d)
 {
     if (d->flight > 0) {
@@ -97,9 +97,9 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* Omit the era if a router with a newer ring has attached users here, because that router must learn of the new
-     * inbox heads. Without the era, the receiving router must send an append. The fence rejects that append if the
-     * router no longer owns the slot. */
+    /* Omit the era if a router with a newer ring than ours has attached users on this shard, because that router must
+     * learn of the new inbox heads. Without the era, the router that receives this delivery must send an append to the
+     * store. If it no longer owns the user's slot, the slot's fence (its lowest accepted epoch) rejects the append. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -175,7 +175,8 @@ void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 
 /* ---- responses ---- */
 
-/* Returns the chat's next open delivery if it was rejected because d was missing. */
+/* Returns the next open delivery of d's chat if an inbox rejected it with a gap, which d may fill. Otherwise returns
+ * NULL. */
 static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d)
 {
     store_delivery *next = ob->routes[d->route].n_gaps > 0 ? d->after : NULL;
@@ -196,7 +197,8 @@ static void done(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *o
     }
 }
 
-/* Returns true if an older open delivery of the same chat will close the gap when it succeeds. */
+/* Returns true if d's route has an open delivery of an earlier entry of the same chat. That delivery will fill the gap
+ * that was reported for d. */
 static bool has_older_open_delivery(const store_delivery *d)
 {
     const store_delivery *older = d->before;
@@ -206,7 +208,8 @@ static bool has_older_open_delivery(const store_delivery *d)
     return older != NULL;
 }
 
-/* Returns true if the recipients have advanced since the last gap. */
+/* Returns true if the recipients' inboxes have received more entries of the chat since the previous gap report for
+ * d. */
 static bool made_progress(store_delivery *d, const Mesh__Delivered *delivered)
 {
     uint64_t least = UINT64_MAX;
@@ -244,7 +247,7 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
         store_outbox_progress(ob, d->route, now);
     }
     retry_later(ob, d, further, now);
-    set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0); /* notices have no predecessors */
+    set_gap(ob, d, delivered->n_gaps > 0 && d->seq != 0); /* notices (seq 0) are unordered, so they cannot have a gap */
     if (d->gap && !has_older_open_delivery(d)) {
         bool again = !delivered->retry && (further || !d->filled);
         d->filled = d->filled || again;

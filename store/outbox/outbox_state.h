@@ -25,9 +25,9 @@ struct store_delivery {
         uint64_t item, number;
     } key; /* number is unique, so a response to an older delivery never matches */
     store_outbox_row *row;
-    store_delivery *before, *after; /* the route's open deliveries, in send order */
+    store_delivery *before, *after; /* neighbors in the route's list of open deliveries, in send order */
     size_t route;
-    uint64_t seq, trace; /* seq is 0 for notices */
+    uint64_t seq, trace; /* the chat entry's seq (0 for notices), and its trace ID */
     size_t flight;       /* bytes in flight */
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
@@ -41,11 +41,11 @@ struct store_delivery {
 /* A route: one router and one destination shard. The queued IDs are in ascending order, in waiting[first .. first +
  * n). */
 typedef struct store_outbox_route {
-    store_delivery *oldest, *newest; /* open deliveries */
+    store_delivery *oldest, *newest; /* ends of the list of open deliveries */
     size_t n_open;
-    size_t limit;  /* window for n_open; STORE_OUTBOX_PROBES while the route is stalled */
+    size_t limit;  /* maximum for n_open; STORE_OUTBOX_PROBES while the route is stalled */
     mesh_ms since; /* time of the last progress, while deliveries are open */
-    size_t n_gaps; /* deliveries with gap set */
+    size_t n_gaps; /* number of open deliveries whose last response reported a gap */
     uint64_t *waiting;
     size_t first, n, cap;
 } store_outbox_route;
@@ -59,9 +59,9 @@ struct store_outbox {
     store_fsm *fsm;
     bool started;
     mesh_table *rows;       /* store_outbox_row by index */
-    mesh_table *deliveries; /* by item and number */
+    mesh_table *deliveries; /* open deliveries, by item ID and delivery number */
     size_t n_routers;
-    store_outbox_router *routers; /* by peer */
+    store_outbox_router *routers; /* indexed by peer */
     size_t n_routes;
     store_outbox_route *routes;
     size_t *slot_route; /* the route of each slot, as of the last ring that was processed */
@@ -69,9 +69,9 @@ struct store_outbox {
     size_t n_waiting;   /* queued IDs across all routes */
     size_t n_open;
     uint64_t backlog;       /* pending items, including those in rows that are not loaded */
-    uint64_t unread;        /* rows that are not loaded yet */
-    uint64_t next_row;      /* lower bound for the index of the first of them */
-    store_outbox_row *part; /* the partly loaded row; next_item is its next position */
+    uint64_t unread;        /* number of stored rows that are not loaded yet */
+    uint64_t next_row;      /* log index at which loading of rows continues */
+    store_outbox_row *part; /* the partly loaded row; loading continues at position next_item */
     size_t next_item;
     uint32_t last_number;
     mesh_ms next_due, next_look;
@@ -89,8 +89,10 @@ struct store_outbox {
 
 store_outbox_row *store_outbox_row_new(store_outbox *ob, uint64_t index, size_t n);
 store_outbox_row *store_outbox_row_of(store_outbox *ob, uint64_t id);
-void store_outbox_row_read(store_outbox *ob, store_outbox_row *row); /* call once its items are all routed */
-void store_outbox_hold(store_outbox_row *row, uint64_t id);          /* the item is pending on one more route */
+/* call once all items of the row are queued or sent */
+void store_outbox_row_read(store_outbox *ob, store_outbox_row *row);
+/* counts one more route on which the item is pending */
+void store_outbox_hold(store_outbox_row *row, uint64_t id);
 void store_outbox_release(store_outbox *ob, store_outbox_row *row, uint64_t id);
 
 /* Decodes a stored outbox row into row_arena. Errors: MESH_CORRUPT. */
@@ -131,7 +133,8 @@ mesh_peer store_outbox_router_of(const store_outbox *ob, size_t route); /* MESH_
 void store_outbox_route_make(store_outbox *ob, size_t route);
 bool store_outbox_reachable(const store_outbox *ob, size_t route);
 bool store_outbox_may_send(const store_outbox *ob, size_t route);
-void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id); /* queues a held id above all queued ones */
+/* appends to the queue; id must be held and the highest so far */
+void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id);
 /* Moves all but the oldest `kept` open deliveries back to the route's queue. */
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);
 void store_outbox_progress(store_outbox *ob, size_t route, mesh_time now);
@@ -145,12 +148,14 @@ uint64_t store_outbox_oldest(store_outbox *ob, bool waiting); /* ts_ms of the ol
 
 /* ---- outbox_send.c: deliveries ---- */
 
-/* Opens and sends a delivery. The caller must already hold the item for it (store_outbox_hold). */
+/* Opens and sends a delivery of item `id`. The caller must have taken a reference to the item with
+ * store_outbox_hold. */
 void store_outbox_send(store_outbox *ob, const store_share *share, store_outbox_row *row, uint64_t id,
                        Mesh__Entry *entry, uint64_t trace, mesh_time now, mesh_out *out);
 void store_outbox_send_again(store_outbox *ob, store_delivery *d, mesh_time now, mesh_out *out);
 void store_outbox_send_due(store_outbox *ob, mesh_time now, mesh_out *out);
-void store_outbox_retry_now(store_outbox *ob, mesh_time now);          /* makes all rejected deliveries due now */
+/* retries all rejected deliveries without further backoff */
+void store_outbox_retry_now(store_outbox *ob, mesh_time now);
 void store_outbox_close_delivery(store_outbox *ob, store_delivery *d); /* closes d but keeps its item held */
 void store_outbox_confirm(store_outbox *ob, store_delivery *d);        /* closes d and releases its item */
 /* Sends d to the recipients in share. */
@@ -159,8 +164,8 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
 
 /* ---- outbox_gap.c ---- */
 
-/* Sends the entries that are missing before d, oldest first, up to a batch limit. If that fills the gap and `again` is
- * set, also resends d. */
+/* Sends the chat entries that the recipients of delivery d are missing, oldest first and up to a batch limit. If that
+ * fills the gap and `again` is set, also resends d. */
 void store_outbox_fill(store_outbox *ob, store_delivery *d, const Mesh__Delivered *delivered, bool again, mesh_time now,
                        mesh_out *out);
 

@@ -17,7 +17,7 @@ struct store_split {
     const uint64_t *eras;
     size_t only;
     address *addresses;
-    Mesh__Recipient **list; /* the recipients of all shares, concatenated */
+    Mesh__Recipient **list; /* the recipients of all routes, grouped by route */
     size_t n, cap;
     size_t n_routes;
     size_t *share_of; /* by route: 1 + the index of its share, or 0 */

@@ -26,7 +26,8 @@ size_t store_split_route(const store_split *split, mesh_peer router, uint32_t sh
 size_t store_split_route_of(const store_split *split, mesh_slot slot); /* according to the current ring */
 
 #define STORE_SPLIT_ALL SIZE_MAX
-void store_split_begin(store_split *split, size_t only); /* keeps only this route's users, or STORE_SPLIT_ALL */
+/* starts a new grouping; `only` is the route to keep, or STORE_SPLIT_ALL */
+void store_split_begin(store_split *split, size_t only);
 /* Adds a recipient. user must stay valid while the shares are in use. inbox_seq is the entry's position in the user's
  * inbox, or 0 if it is not there yet. */
 void store_split_add(store_split *split, const char *user, uint64_t prev, uint64_t inbox_seq);

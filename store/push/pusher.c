@@ -52,7 +52,8 @@ void store_pusher_destroy(store_pusher **p_p)
 
 /* ---- state transitions ---- */
 
-/* Starts the wait after a new message, and queues a query to the user's router for active sessions. */
+/* Starts the delay between a new message and the user's push notification. Also queues a query that asks the user's
+ * router whether the user has an active session. */
 static void begin(store_pusher *p, push_user *user, mesh_time now)
 {
     user->state = PUSH_WAITS;
@@ -124,7 +125,8 @@ void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake)
     }
 }
 
-/* Queues a user who is due and is not in any list. A job that has crashed push nodes runs in isolation or is suspended
+/* Queues a user whose notification is due. The user must not be in any list. If the user's job has crashed push nodes
+ * twice, it is queued to run alone on a node. After more crashes, it is queued for suspension
  * (store_pusher_suspend_next). */
 static void make_ready(store_pusher *p, push_user *user, mesh_time now)
 {
@@ -134,7 +136,7 @@ static void make_ready(store_pusher *p, push_user *user, mesh_time now)
     TAILQ_INSERT_TAIL(list, user, link);
 }
 
-/* Removes the user's job from its push node. */
+/* Removes the user's job from the list of jobs assigned to its push node, and cancels the job's timeout. */
 static void take_back(store_pusher *p, push_user *user)
 {
     push_node *node = &p->nodes[user->node];
@@ -144,8 +146,8 @@ static void take_back(store_pusher *p, push_user *user)
     node->alone = false;
 }
 
-/* Returns true if this delivery result must be logged. `late` means that the job has been reassigned, in which case
- * only irreversible results are logged. */
+/* Returns true if this delivery result must be written to the Raft log. `late` means that the job has since been
+ * reassigned, in which case only irreversible results are written. */
 static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
 {
     switch (fate->verdict) {
@@ -161,8 +163,8 @@ static bool is_logged(const Mesh__PushFate *fate, mesh_ms more, bool late)
     }
 }
 
-/* Copies the results that must be logged to log. Returns the earliest time at which a deferred device may be
- * notified. */
+/* Copies the delivery results that belong in the Raft log from `fates` to `log`. Returns the earliest time at which a
+ * deferred device may be notified. */
 static mesh_ms filter_results(const Mesh__PushFates *fates, bool late, mesh_time now, Mesh__PushFates *log)
 {
     mesh_ms held = MESH_NEVER;

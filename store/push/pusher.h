@@ -34,9 +34,9 @@
 #define STORE_PUSH_SCAN_ROWS 100 /* registrations scanned per turn */
 #define STORE_PUSH_TURN 4        /* jobs built per turn; kept low so that messages are not delayed */
 #define STORE_PUSH_ASK 1000      /* users per PushAwake query */
-#define STORE_PUSH_HOLD_MS 60000 /* longer deferrals are logged, so that later leaders know of them */
+#define STORE_PUSH_HOLD_MS 60000 /* deferrals longer than this go into the Raft log, for later leaders */
 #define STORE_PUSH_RETRY_MS 1000 /* retry delay for a job that a push node returned */
-#define STORE_PUSH_ALONE_MS 5000 /* how long an isolated job waits for an idle node before reserving one */
+#define STORE_PUSH_ALONE_MS 5000 /* how long a job that must run alone waits for an idle node before reserving one */
 #define STORE_PUSH_SUSPEND_MS (24LL * 3600 * 1000)
 
 typedef struct store_pusher store_pusher;
@@ -45,7 +45,8 @@ store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed); /* fsm is borrowe
 void store_pusher_destroy(store_pusher **p_p);
 
 void store_pusher_scan(store_pusher *p); /* starts a scan of all registrations */
-/* Schedules a check of the users in fsm->rings. Call it after applying a locally submitted entry. */
+/* Schedules a check of the users who may need a push notification after the entry that was just applied (fsm->rings).
+ * Call it after applying a locally submitted entry. */
 void store_pusher_noted(store_pusher *p, mesh_time now);
 /* Handles a router's response, which lists the users that have no active session. */
 void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake);
@@ -64,8 +65,9 @@ void store_pusher_down(store_pusher *p, mesh_peer node, uint64_t boot, mesh_time
 /* Suspends the next user whose job has repeatedly crashed push nodes. Returns true if log contains results to append to
  * the Raft log. */
 bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
-/* Returns true and fills log if a user had nothing pending and its cursors lag far enough to be worth advancing.
- * Call it after each store_pusher_turn until it returns false. */
+/* Handles a user who turned out to need no notification. If the push cursors of the user's devices lag far behind the
+ * inbox, fills `log` with results that advance them and returns true. Call it after each store_pusher_turn until it
+ * returns false. */
 bool store_pusher_idle(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log);
 
 /* Continues the scan, queries routers and assigns the jobs that are due. up holds the boot ID of each peer, or 0 if its

@@ -10,7 +10,7 @@
 void store_pusher_scan(store_pusher *p)
 {
     if (p->scanning && p->after.size > 0) {
-        p->rescan = true; /* finish the current scan first; restarting could starve it */
+        p->rescan = true; /* finish the current scan first; with restarts it might never end */
         return;
     }
     p->scanning = true;

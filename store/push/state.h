@@ -20,11 +20,12 @@ typedef struct push_user {
     mesh_ms held;     /* LOGGED: when deferred devices may be notified; MESH_NEVER if none */
     unsigned crashes; /* number of push nodes that went down with this job */
     mesh_peer blamed; /* the last such node; MESH_NO_PEER if none, or if only its link failed */
-    bool again;       /* OUT, LOGGED: another message has arrived */
-    bool looked;      /* OUT: set by store_read_push_job */
+    bool again;       /* OUT, LOGGED: another message has arrived since the job was built */
+    bool looked;      /* OUT: the user has seen all messages of earlier notifications */
     bool test;        /* WAITS, READY: the next job is an operator's test notification */
     bool unasked;     /* WAITS: in `asks`, because the router has not been queried yet */
-    /* in `asks` if unasked; if READY, in `ready`, `alone` or `aside`; if OUT, in the node's list */
+    /* Links the user into one list: `asks` while `unasked` is set; `ready`, `alone` or `aside` in state READY; the push
+     * node's `out` list in state OUT. */
     TAILQ_ENTRY(push_user) link;
     char id[];
 } push_user;
@@ -48,7 +49,7 @@ struct store_pusher {
     push_heap heap;
     struct push_list asks, ready, alone, aside;
     struct push_list idle; /* users with nothing pending; see store_pusher_idle */
-    push_node *nodes;      /* by peer */
+    push_node *nodes;      /* the push nodes, indexed by peer */
     size_t n_nodes;
     uint64_t corr;
     mesh_peer kept; /* the node reserved for an isolated job; MESH_NO_PEER if none */
@@ -66,11 +67,11 @@ void store_push_heap_remove(push_heap *heap, push_user *user);
 
 /* pusher.c */
 void store_pusher_add(store_pusher *p, const char *user, mesh_time now); /* schedules a check after a new message */
-/* Schedules a check of the user at `until`. The user must not be in any list. For a long wait the user may be freed,
- * and a later scan finds it again. */
+/* Schedules a check of the user at `until`. The user must not be in any list. If `until` is far away, `user` may be
+ * freed to save memory; a later scan of the registrations then finds the user again. */
 void store_push_wait(store_pusher *p, push_user *user, mesh_ms until, mesh_time now);
 void store_pusher_remove_user(store_pusher *p,
-                              push_user *user); /* frees the user, who may be in no list except `asks` */
+                              push_user *user); /* frees the user, which must not be in a list other than `asks` */
 
 /* assign.c */
 /* Returns the push node with the fewest jobs among those with capacity, or MESH_NO_PEER. With idle, the node must have

@@ -58,7 +58,8 @@ void store_backup_destroy(store_backup **backup_p)
 
 /* ---- databases ---- */
 
-/* Replaces a truncated path with an empty one, which matches no file. */
+/* Checks the result n of an snprintf into `out`. If the path was truncated, replaces it with an empty string, which
+ * matches no file. */
 static void check_path(char out[STORE_BACKUP_PATH], int n)
 {
     if (n >= STORE_BACKUP_PATH) {

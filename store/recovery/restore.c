@@ -29,7 +29,8 @@ static char *data_dir_of(const restore *r, const char *store, char path[STORE_BA
     return n > 0 && n + 16 < STORE_BACKUP_PATH ? path : NULL;
 }
 
-/* Returns true if path contains anything other than file system entries or the leftovers of an interrupted restore. */
+/* Returns true if the directory has any entry other than lost+found and the `incoming` directory of an interrupted
+ * restore. */
 static bool has_anything(const char *path)
 {
     static const char *const ignored[] = { ".", "..", "lost+found", "incoming" };

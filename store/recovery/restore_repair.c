@@ -30,7 +30,7 @@ typedef struct repairer {
     /* first pass: the current user */
     mesh_buf user;
     uint64_t left;            /* chats removed from this user's list */
-    uint32_t answered, asked; /* the removed chats by standing (store/apply/user/blocks.h) */
+    uint32_t answered, asked; /* counts of the removed chats, by conversation state (store/apply/user/blocks.h) */
     /* second pass: the current chat */
     mesh_buf chat;
     uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
@@ -191,8 +191,8 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
     return (uint32_t)n;
 }
 
-/* Clamps the user's read position, receipts and mentions for a chat on another shard to the entries that exist. Higher
- * values would wrongly apply to future messages. */
+/* Lowers the user's read position, receipts and mentions for a chat on another shard, so that they do not exceed the
+ * last entry in the restored chat. Higher values would wrongly apply to future messages. */
 static mesh_err repair_state(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t count,
                              uint32_t mentions)
 {

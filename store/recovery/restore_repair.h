@@ -11,7 +11,7 @@ typedef struct restore_shard {
     store_kv *kv;          /* the backup's database; read-only */
     store_kv_batch *extra; /* rows to add to, or replace in, the restored copy */
     uint32_t level;
-    uint64_t index, term, last_id; /* for the applied row; each added outbox row increments index */
+    uint64_t index, term, last_id; /* values for the restored applied row; each added outbox row increments index */
 } restore_shard;
 
 /* packs the message `row` into extra */

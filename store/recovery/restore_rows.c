@@ -131,9 +131,9 @@ static mesh_err load_ring(restore *r, size_t i, uint64_t *epoch)
     return err;
 }
 
-/* Rejects a shard with slots that were moving. If a slot was moving, or moved between the snapshots of two shards, its
- * rows may be in both shards or in neither. Every slot must therefore be stored completely in the shard to which the
- * map assigns it. */
+/* Rejects a shard whose slots were moving during the backup. If a slot was moving, or moved between the snapshots of
+ * two shards, its rows may be in both shards or in neither. Every slot must therefore be stored completely in the shard
+ * to which the slot map assigns it. */
 static mesh_err check_slots(restore *r, size_t i)
 {
     store_key prefix;

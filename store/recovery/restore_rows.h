@@ -11,7 +11,7 @@ typedef struct restore {
     const mesh_conf *conf;
     const char *dir; /* the backup directory, for error messages */
     size_t n;
-    restore_shard *shards; /* their databases are open */
+    restore_shard *shards; /* the n shards of the backup, with their databases open */
     mesh_ring *ring;       /* shard 0's ring; its epoch is 0 if the cluster never had one */
     mesh_arena *arena;
     mesh_rand rand; /* for the eras and Raft IDs of the new groups */
@@ -20,7 +20,7 @@ typedef struct restore {
     size_t why_size;
 } restore;
 
-/* returns the node name; NULL if the shard has no store */
+/* Returns the node name of the shard's first store, or NULL if the shard has no store. */
 const char *restore_first_store(const mesh_conf *conf, size_t shard);
 /* Writes "<of>: <what>" to r->why. Returns err. */
 mesh_err restore_refuse(restore *r, mesh_err err, const char *what, const char *of);

@@ -182,7 +182,7 @@ mesh_err store_salvage_run(const char *from, const char *to, store_salvage_repla
     store_kv *kv = NULL;
     mesh_err err = copy_database(from, to, report);
     err = err == MESH_OK ? repair(to, report) : err;
-    /* open before the replay, so that a LevelDB error is reported as such */
+    /* Open the copy once before the replay, so that a LevelDB error is not reported as a replay failure. */
     err = err == MESH_OK ? open_copy(to, &kv, report) : err;
     store_kv_close(&kv);
     if (err == MESH_OK && replay != NULL) {

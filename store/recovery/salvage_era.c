@@ -24,8 +24,8 @@ static mesh_err read_row(store_kv *kv, mesh_slice key, const ProtobufCMessageDes
     return err;
 }
 
-/* Reads the shard row. If it does not exist because the Genesis entry is not applied yet, creates one. The store then
- * keeps this row and ignores the era in the log. */
+/* Reads the row that holds the shard's era. If it does not exist because the Genesis entry is not applied yet,
+ * initializes *row for the caller to write. The store then keeps that row and ignores the era in the Genesis entry. */
 static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
 {
     ProtobufCMessage *stored;
@@ -44,8 +44,8 @@ static mesh_err shard_row(store_kv *kv, mesh_arena *arena, Store__ShardRow *row)
     return err;
 }
 
-/* A slot received from another shard keeps the era that it had there. Adds rows to batch that clear these eras, so that
- * the shard's new era applies to all slots. */
+/* Adds rows to batch that clear the per-slot eras, so that the shard's new era applies to all slots. A slot has its own
+ * era if it was received from another shard. */
 static mesh_err forget_slot_eras(store_kv *kv, mesh_arena *arena, store_kv_batch *batch)
 {
     store_key prefix;

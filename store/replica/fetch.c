@@ -42,7 +42,7 @@ struct store_fetch {
     mesh_rand rand;
     fetch_state state;
     mesh_err error;
-    mesh_ms deadline; /* response timeout, or end of the backoff */
+    mesh_ms deadline; /* when the request times out, or the backoff ends */
     unsigned tries;   /* requests sent for this chunk */
     uint64_t corr;    /* correlation ID, shared by all retries */
     /* transfer progress */
@@ -255,8 +255,8 @@ mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out)
 
 /* ---- responses ---- */
 
-/* Checks that all rows belong in a snapshot and that the first chunk starts with the applied row, with a matching
- * index. */
+/* Returns true if every row of the chunk is of a kind that snapshots contain. The first chunk must also start with the
+ * applied row, and the index in that row must match the chunk's. */
 static bool rows_valid(const store_fetch *fetch, const Mesh__StateChunk *chunk)
 {
     mesh_slice rest = { chunk->rows.data, chunk->rows.len }, key, value;

@@ -49,12 +49,14 @@ store_fetch *store_fetch_new(const store_fetch_conf *conf, const mesh_peer *peer
                              mesh_time now);
 /* Adds a newly connected peer to the list of sources, unless it is already listed or the list is full. */
 void store_fetch_offer(store_fetch *fetch, mesh_peer peer);
-/* Keeps the fetched chunks on disk for the next store_fetch_new. To delete them, call store_kv_incoming_discard. */
+/* Frees the fetch, but keeps the fetched chunks on disk for the next store_fetch_new. To delete them, call
+ * store_kv_incoming_discard. */
 void store_fetch_destroy(store_fetch **fetch_p);
 
 /* Returns true if msg is for store_fetch_message: a StateChunk, or a Fault in response to the pending request. */
 bool store_fetch_handles(const store_fetch *fetch, const Mesh__Msg *msg);
-/* Handles such a message. Late and duplicate messages are ignored. Blocks until the chunk is synced to disk. */
+/* Handles a message for which store_fetch_handles returned true. Late and duplicate messages are ignored. Blocks until
+ * the chunk is synced to disk. */
 void store_fetch_message(store_fetch *fetch, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out);
 /* Sends requests and handles timeouts. Returns the next deadline, or MESH_NEVER once the fetch has ended. */
 mesh_ms store_fetch_turn(store_fetch *fetch, mesh_time now, mesh_out *out);

@@ -88,7 +88,7 @@ mesh_err store_group_receive(store_group *group, mesh_peer peer, const Mesh__Rep
     r->low_space = msg->low_space;
     r->wants_status = r->wants_status || msg->asks;
     if (has_no_data(msg->state) && group->sent_state == MESH__REPLICA_STATE__REPLICA_MEMBER) {
-        group->sent = false; /* it restarted, possibly on the same link, and needs our status again */
+        group->sent = false; /* the peer restarted, possibly on the same link, and needs our status again */
     }
     return MESH_OK;
 }
@@ -140,8 +140,8 @@ bool store_group_is_former(const store_consensus *cons)
     return state_of(cons, false) == MESH__REPLICA_STATE__REPLICA_FORMER;
 }
 
-/* Tells r that its data is stale if it claims to be a current or former member. The caller has checked that the current
- * configuration is committed and does not contain r's Raft ID. */
+/* Tells replica r that its data is stale if it claims to be a current or former member. The caller has checked that the
+ * current configuration is committed and does not contain r's Raft ID. */
 static void notify_non_member(const store_group *group, const store_consensus *cons, size_t at, replica *r,
                               mesh_time now, mesh_out *out)
 {
@@ -180,8 +180,8 @@ static store_replica_role *find_member(store_replica_role *list, size_t n, const
     return NULL;
 }
 
-/* Returns true if an operator removed the node, which leaves it with a spare and no voter. A spare alone does not prove
- * this, because an old replica is also a spare while a new voter on the same node replaces it. */
+/* Returns true if an operator removed the node. A removed node has a spare member and no voter. A spare alone does not
+ * prove a removal, because a node's old replica is also a spare while a new voter on the same node replaces it. */
 static bool is_removed(store_replica_role *list, size_t n, const char *node)
 {
     return find_member(list, n, node, STORE_SPARE) != NULL && find_member(list, n, node, STORE_VOTER) == NULL;

@@ -69,7 +69,7 @@
 
 #define STORE_GROUP_SEND_MS 250
 #define STORE_GROUP_VOTE_WAIT_MS 1500 /* maximum wait for the peers' status before voting */
-/* a replica that has no data and receives none logs one warning after this time */
+/* A replica that has waited this long without receiving any data logs one warning. */
 #define STORE_GROUP_SILENT_MS 5000
 #define STORE_GROUP_ADDRESS (MESH_NODE_NAME_MAX + 18)
 
@@ -116,12 +116,14 @@ bool store_group_is_stale(const store_consensus *cons, const Mesh__Replica *msg)
 /* Starts the initial wait before voting. Call it once, after opening consensus on existing data. */
 void store_group_started(store_group *group, const store_consensus *cons);
 bool store_group_waits(store_group *group, const store_consensus *cons); /* true while the initial wait lasts */
-/* These two filter incoming and outgoing Raft messages. They return false if the message could help elect a leader
- * while either side may be stale. Dropping it is safe, because Raft tolerates message loss. */
+/* These two functions filter incoming and outgoing Raft messages. They return false if the message could help elect a
+ * leader while this replica or the peer may have stale data. Dropping the message is safe, because Raft tolerates
+ * message loss. */
 bool store_group_may_receive(store_group *group, const store_consensus *cons, mesh_peer from, const Mesh__Raft *msg);
 bool store_group_may_send(store_group *group, const store_consensus *cons, mesh_peer to, const Mesh__Raft *msg);
 
-/* Returns true if at least one replica is lost, the status of all replicas is known, and none has data. */
+/* Returns true if the shard has lost all of its data: every replica has reported its status, none has data, and at
+ * least one had its data quarantined. */
 bool store_group_all_lost(const store_group *group, const store_consensus *cons);
 /* Among the other voters that are up and have enough disk space, returns the Raft ID of the one with the longest log,
  * or 0 if there is none. Older versions never report low disk space. */

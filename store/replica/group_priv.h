@@ -14,9 +14,9 @@ typedef struct replica { /* the last known status of another store of the shard 
     Mesh__ReplicaState state;
     uint64_t raft_id, term;
     uint32_t level;
-    mesh_ms next_notice_at; /* earliest time of the next notice that its Raft ID is not a member */
-    mesh_ms up_at;          /* ran_ms when the link came up; 0 if not recorded yet */
-    bool wants_status;      /* it needs this replica's status */
+    mesh_ms next_notice_at; /* earliest time to tell the peer again that it is not a member */
+    mesh_ms up_at;          /* store_group.ran_ms when the link came up; 0 if not recorded yet */
+    bool wants_status;      /* the peer must be sent our status */
 } replica;
 
 struct store_group {
@@ -25,7 +25,7 @@ struct store_group {
     size_t n;
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one, in config order */
     replica replicas[MESH_REPLICAS_MAX];
-    bool lost, low_space; /* state of this replica */
+    bool lost, low_space; /* this replica's data was quarantined; its disk is nearly full */
     /* sending this replica's status */
     bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;
@@ -85,7 +85,7 @@ static inline Mesh__ReplicaState state_of(const store_consensus *cons, bool lost
                                                                 : MESH__REPLICA_STATE__REPLICA_FORMER;
 }
 
-bool group_confirmed_valid(const Mesh__Replica *msg); /* checks the bounds of its confirmed indexes */
+bool group_confirmed_valid(const Mesh__Replica *msg); /* true if the confirmed indexes in msg are within bounds */
 /* Sends this replica's status to group->peers[at]. stale is the Raft ID that must quarantine its data, or 0. */
 void group_send_status(const store_group *group, const store_consensus *cons, size_t at, uint64_t stale, mesh_out *out);
 

@@ -9,7 +9,7 @@
 #include "mesh/version.h"
 #include "store/replica/group_priv.h"
 
-#define INDEX_MAX (1ull << 56) /* unreachable in practice; a higher index is malformed */
+#define INDEX_MAX (1ull << 56) /* upper bound for a received log index; never reached in practice */
 
 /* ---- sending ---- */
 
@@ -110,8 +110,8 @@ static bool send_to_peers(store_group *group, const store_consensus *cons, bool 
     return awaits;
 }
 
-/* Advances ran_ms by at most STORE_GROUP_SEND_MS per turn, because a process that was suspended or slow to start could
- * not receive messages during that time. */
+/* Advances ran_ms, the clock for the waits before voting. Each turn adds at most STORE_GROUP_SEND_MS, because a longer
+ * gap means that the process was suspended or slow to start and could not receive messages. */
 static void count_time(store_group *group, mesh_time now)
 {
     mesh_ms passed = group->ran_at > 0 ? now.mono - group->ran_at : 1;
@@ -128,7 +128,7 @@ mesh_ms store_group_send(store_group *group, store_consensus *cons, mesh_time no
     }
     count_time(group, now);
     if (group->lost && cons != NULL && store_group_votes(cons)) {
-        group->lost = false; /* it is a voter again */
+        group->lost = false; /* this replica is a voter again, so it has recovered its data */
     }
     Mesh__ReplicaState state = state_of(cons, group->lost);
     bool settled = state == MESH__REPLICA_STATE__REPLICA_MEMBER;
@@ -193,7 +193,8 @@ void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer
         msg->last_index < store_consensus_match(cons, msg->raft_id)) {
         report_stale(group, cons, peer, msg, out);
     } else if (msg->last_index < store_consensus_confirmed(cons, msg->raft_id)) {
-        find(group, peer)->wants_status = true; /* the peer detects it from the confirmed index in our status */
+        /* our status has the peer's confirmed index, which shows it that it is stale */
+        find(group, peer)->wants_status = true;
     }
 }
 
@@ -249,7 +250,7 @@ bool store_group_may_receive(store_group *group, const store_consensus *cons, me
         return may_vote_with(group, cons, from);
     case MESH__RAFT_KIND__RAFT_APPEND:
     case MESH__RAFT_KIND__RAFT_INSTALL:
-        group->no_vote = false; /* a leader sends neither of these to a spare */
+        group->no_vote = false; /* a leader sends no entries or snapshots to a spare */
         return true;
     default:
         return true;
@@ -273,7 +274,7 @@ static const char *name_of(const replica *r)
     return r->known ? names[r->state] : "not_heard";
 }
 
-/* Returns advice for the operator. */
+/* Returns advice for the operator on why this replica receives no data. */
 static const char *advice(const store_group *group)
 {
     bool all_known = true, member = false;

@@ -7,8 +7,8 @@
 #include "mesh/alloc.h"
 #include "store/replica/transfer.h"
 
-typedef struct need { /* the hold of one other store */
-    uint64_t index;   /* 0 if there is no hold */
+typedef struct need { /* another store's request to retain the log */
+    uint64_t index;   /* the store needs the entries after this index; 0 if it needs none */
     mesh_ms until;
 } need;
 

@@ -40,13 +40,15 @@ mesh_ms store_log_retention_send(store_log_retention *retain, uint64_t index, bo
 
 /* ---- on the other stores ---- */
 
-/* Records the hold that peer sent. first is the lowest index from which a replica can catch up using this store's log.
- * Errors: MESH_MALFORMED if peer is not another store of this shard or the message is for another shard. */
+/* Records a peer's request to retain the log after some index (a hold). first is the lowest index from which a replica
+ * can catch up using this store's log. Errors: MESH_MALFORMED if peer is not another store of this shard or the message
+ * is for another shard. */
 MESH_MUST mesh_err store_log_retention_receive(store_log_retention *retain, mesh_peer peer, const Mesh__StateHold *msg,
                                                uint64_t first, mesh_time now);
 /* Returns true if a log of this size may be retained for lagging replicas. limit is in bytes. */
 bool store_log_retention_fits(uint64_t bytes, uint64_t entries, uint64_t limit);
-/* Stores the unexpired holds that are not below first in indexes, in config order. Returns their number. */
+/* Writes to `indexes` the log index after which each lagging peer needs entries, in config order. Skips requests that
+ * have expired or are below `first`. Returns the number written. */
 size_t store_log_retention_indexes(const store_log_retention *retain, uint64_t first, mesh_time now,
                                    uint64_t indexes[MESH_REPLICAS_MAX]);
 

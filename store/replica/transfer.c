@@ -30,7 +30,7 @@ typedef struct session {
     mesh_buf key; /* its last table key, after which reading continues */
     uint8_t sum[STORE_TRANSFER_SUM], digest[STORE_TRANSFER_SUM];
     /* the pending request */
-    uint64_t asked, corr; /* asked is chunk or chunk + 1, or 0 if no request is pending */
+    uint64_t asked, corr; /* requested chunk (`chunk`, `chunk` + 1, or 0 if none), and correlation ID */
     uint64_t order;       /* arrival order of the request */
     mesh_ms used_at;      /* time of the last request or chunk */
 } session;
@@ -131,8 +131,8 @@ void store_transfer_destroy(store_transfer **transfer_p)
     }
 }
 
-/* Ends a session after StateDone or an idle timeout. In both cases, a receiver that was sent the final chunk may have
- * the whole snapshot and need the log after it. */
+/* Ends a session after StateDone or an idle timeout. If the receiver is a replica and was sent the final chunk, it may
+ * have the whole snapshot. The log after the snapshot is then retained for STORE_TRANSFER_GRACE_MS. */
 static void session_end(store_transfer *transfer, session *s, mesh_time now)
 {
     if (s->last && s->replica) {

@@ -34,7 +34,7 @@
 /* How long the log is retained after a completed transfer, because the receiver still needs the entries after the
  * snapshot. */
 #define STORE_TRANSFER_GRACE_MS 30000
-#define STORE_TRANSFER_RATE_MIN (256u * 1024) /* minimum rate; at lower rates, receivers would time out */
+#define STORE_TRANSFER_RATE_MIN (256u * 1024) /* minimum bytes per second; at lower rates, receivers would time out */
 #define STORE_TRANSFER_NONE UINT64_MAX        /* no receiver needs the log */
 #define STORE_TRANSFER_SUM 32                 /* size of a checksum and of the digest (BLAKE2b) */
 
@@ -42,7 +42,7 @@ typedef struct store_transfer store_transfer;
 
 typedef struct store_transfer_conf {
     const mesh_conf *conf; /* borrowed; must outlive the transfer object */
-    mesh_peer self;        /* a store */
+    mesh_peer self;        /* the store that sends the snapshots */
     uint64_t boot;         /* base for session IDs; must differ between processes */
     uint64_t rate;         /* bytes per second across all sessions; 0 means unlimited */
 } store_transfer_conf;
@@ -60,7 +60,8 @@ void store_transfer_destroy(store_transfer **transfer_p);
 
 /* Returns true if msg is for store_transfer_message: a StateAsk or StateDone. */
 bool store_transfer_handles(const Mesh__Msg *msg);
-/* Handles such a message. Faults are sent immediately; chunks are sent by store_transfer_turn. msg is not retained. */
+/* Handles a StateAsk or StateDone message. Faults are sent immediately; chunks are sent by store_transfer_turn. msg is
+ * not retained. */
 void store_transfer_message(store_transfer *transfer, mesh_peer from, const Mesh__Msg *msg, mesh_time now,
                             mesh_out *out);
 /* Sends at most one chunk and closes idle sessions. Returns the next deadline: now if another chunk is due, or

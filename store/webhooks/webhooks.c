@@ -33,8 +33,8 @@ static struct hook_list *list_of(hook_queue *q, const hook_chat *chat)
     }
 }
 
-/* Changes a chat's state and moves it to the matching list. All transitions use this function. due applies to WAITS and
- * OUT. */
+/* Changes a chat's state and moves it to the matching list. All transitions use this function. `due` is the end of the
+ * backoff for HOOK_WAITS, and the response deadline for HOOK_OUT. */
 static void move(hook_queue *q, hook_chat *chat, hook_state state, mesh_ms due)
 {
     struct hook_list *list = list_of(q, chat);
@@ -204,7 +204,8 @@ static void recover(hook_queue *q)
     q->paused_until = 0;
 }
 
-/* The failure count is kept: a single job probes the backend, and if it fails, the backoff continues where it was. */
+/* The webhook's failure count is not reset. A paused webhook therefore sends a single job to probe the backend, and if
+ * that job fails, the backoff continues where it was. */
 void store_webhooks_retry(store_webhooks *h, const char *name)
 {
     hook_queue *q = name[0] != '\0' ? find(h, name) : NULL;
@@ -217,9 +218,9 @@ void store_webhooks_retry(store_webhooks *h, const char *name)
     }
 }
 
-/* Returns true if this failure counts against the webhook as a whole. Repeated rejections of one chat say nothing about
- * the other chats. While the webhook is paused, failures of jobs sent before the pause do not count, but a failed probe
- * does. */
+/* Returns true if this failed delivery counts toward pausing the whole webhook. Repeated rejections of one chat do not
+ * count, because they say nothing about the other chats. While the webhook is paused, failures of jobs sent before the
+ * pause do not count either, but a failed probe does. */
 static bool counts(const hook_queue *q, const hook_chat *chat, const Mesh__HookAnswer *answer, mesh_time now)
 {
     if (q->failures >= STORE_WEBHOOKS_FAILURES) {

@@ -56,9 +56,9 @@ void store_webhooks_answered(store_webhooks *h, mesh_peer from, uint64_t corr, c
 void store_webhooks_applied(store_webhooks *h, const Mesh__HookDone *done); /* call when a HookDone was applied */
 /* reassigns the jobs of a disconnected push node */
 void store_webhooks_down(store_webhooks *h, mesh_peer node);
-/* Returns true if the configured webhooks differ from those in the log. Stores the configured ones in log, allocated
- * from arena. tenants is true if all voters support per-tenant webhooks. Until then such webhooks are omitted, because
- * they would receive the events of all tenants. */
+/* Returns true if the configured webhooks differ from those recorded in the Raft log, and stores the configured ones in
+ * `log`, allocated from arena. `tenants` is true if all voters support per-tenant webhooks. If it is false, such
+ * webhooks are omitted, because an older voter would send them the events of all tenants. */
 bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *arena, Mesh__Hooks *log);
 /* Returns the next packed Msg to append to the log in *packed_p, or false if there is none. The bytes are valid until
  * the next call to this module. */
@@ -67,9 +67,9 @@ bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p);
 /* Assigns the jobs that are ready and continues the scan. up holds the boot ID of each peer, or 0 if its link is down.
  * Returns the next deadline. Sets fsm->error if a row cannot be read. */
 mesh_ms store_webhooks_turn(store_webhooks *h, const uint64_t *up, mesh_time now, mesh_arena *arena, mesh_out *out);
-/* retries failed deliveries now, skipping the backoff */
+/* Retries the failed deliveries of the named webhook now, skipping the backoff. */
 void store_webhooks_retry(store_webhooks *h, const char *name);
-/* serves hooks_read */
+/* Builds the response to an operator's hooks_read request: the delivery status of each webhook. */
 void store_webhooks_read(const store_webhooks *h, mesh_arena *arena, mesh_time now, Mesh__Msg *answer);
 void store_webhooks_count(const store_webhooks *h, mesh_time now); /* updates the gauges */
 

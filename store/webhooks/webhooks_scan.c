@@ -117,7 +117,7 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
         store_kv_iter_next(it);
     }
     h->cleans = !store_webhooks_close_rows(h, &it);
-    if (!h->cleans && h->cleaned) { /* a log entry deletes a limited number of rows, so scan again */
+    if (!h->cleans && h->cleaned) { /* each log entry deletes only a limited number of rows, so scan again */
         h->cleaned = false;
         h->cleans = true;
         mesh_buf_clear(&h->clean_after);

@@ -19,7 +19,7 @@ typedef struct hook_chat {
     mesh_peer node;              /* OUT: the node that has the job */
     uint64_t corr;               /* OUT: correlation ID of the job */
     unsigned failures;           /* consecutive failures */
-    mesh_ms failing_since;       /* wall time of the first of them */
+    mesh_ms failing_since;       /* wall time of the first of these failures */
     mesh_buf done;               /* OUT, TO_LOG: the packed HookDone to log */
     size_t events;               /* OUT: number of events in the job */
     TAILQ_ENTRY(hook_chat) link; /* in the list for its state; LOGGED has no list */
@@ -33,9 +33,9 @@ typedef struct hook_queue {                     /* the state of one webhook */
     struct hook_list ready, waits, out, to_log; /* waits and out are sorted by `due` */
     size_t n_out;
     unsigned failures;       /* consecutive failures: rejections of different chats, or missing responses */
-    mesh_ms paused_until;    /* monotonic time */
+    mesh_ms paused_until;    /* end of the pause after repeated failures (monotonic) */
     mesh_ms failing_since;   /* wall time of the first failure since the last success; 0 if none */
-    mesh_ms ok_at, error_at; /* wall time; 0 if none during this leadership */
+    mesh_ms ok_at, error_at; /* last success and last failure (wall clock); 0 if none under this leader */
     mesh_ms answer_ms;       /* moving average of the backend's response time */
     char error[STORE_WEBHOOKS_ERROR_MAX + 1];
     /* webhooks_scan.c */
@@ -50,13 +50,13 @@ struct store_webhooks {
     size_t turn; /* round-robin position among the push nodes */
     hook_queue queues[MESH_HOOKS_MAX];
     /* webhooks_scan.c: cleanup of removed webhooks */
-    bool cleans, cleaned; /* `cleaned` means that this scan found rows, so another scan must follow */
+    bool cleans, cleaned; /* a cleanup scan is running; it found rows, so another must follow */
     mesh_buf clean_after;
-    mesh_buf gone; /* a packed Msg to log */
+    mesh_buf gone; /* a packed Msg for the Raft log that deletes a removed webhook's events */
     /* webhooks_undelivered.c */
     mesh_ms missed_at;                    /* time of the next scan */
     mesh_buf missed_after;                /* scan position */
-    mesh_buf missed[STORE_WEBHOOKS_TURN]; /* packed Msgs to log */
+    mesh_buf missed[STORE_WEBHOOKS_TURN]; /* packed Msgs for the Raft log, one per chat that is due */
     size_t n_missed;
 };
 
