@@ -8,13 +8,13 @@
 #include "mesh/err.h"
 
 #define CLIENT_ANSWER_MAX (8u * 1024 * 1024) /* maximum body size; an edge sends up to 5 MiB */
-#define CLIENT_ANSWER_WORD 64                /* longer header names and values are truncated */
+#define CLIENT_ANSWER_WORD 64                /* buffer size for a header name or value; longer ones are truncated */
 
 typedef struct client_answer {
     mesh_buf body;
-    unsigned status; /* 0 until the head is complete */
+    unsigned status; /* HTTP status code; 0 until all headers have been parsed */
     bool has_frames; /* the body is parley.v1.protobuf; false if a proxy responded instead */
-    bool keeps;      /* the connection can be reused (keep-alive) */
+    bool keeps;      /* the connection can be reused for another request (HTTP keep-alive) */
     bool complete;
     bool too_big;
     struct llhttp__internal_s *parser; /* points back to this struct, so do not move it while parsing */

@@ -28,8 +28,8 @@ typedef struct client_fallback { /* zero-initialise */
 } client_fallback;
 
 bool client_fallback_polls(const client_fallback *f); /* true if the next connection uses long polling */
-/* Records the end of a connection of the kind that client_fallback_polls selected. `heard` is true if it received data,
- * and `ms` is its duration. */
+/* Records the end of a connection, which used long polling if client_fallback_polls is true and WebSocket otherwise.
+ * `heard` is true if the connection received data, and `ms` is how long it lasted. */
 void client_fallback_over(client_fallback *f, bool heard, mesh_ms ms);
 /* Records the start of a long-polling connection. */
 void client_fallback_begin(client_fallback *f, mesh_ms now);

@@ -6,8 +6,8 @@
 #include "client/session_priv.h"
 #include "mesh/alloc.h"
 
-/* Sends a request without an ID, so the server does not respond. Losing such a request is harmless: it is either resent
- * after the reconnect or no longer relevant. */
+/* Sends a request without an ID, so the server does not respond. The request is dropped if the session is not READY.
+ * That is harmless: open chats and activity are resent after a reconnect, and typing indicators expire anyway. */
 static void put(client_session *s, Client__Request *request)
 {
     if (s->state != CLIENT_READY) {
@@ -154,7 +154,7 @@ void client_session_activity(client_session *s, Client__Activity activity)
 
 void client_session_open_again(client_session *s)
 {
-    if (s->activity_said) { /* only a `state` request, not `hello`, can suppress push notifications */
+    if (s->activity_said) { /* resend it: the activity in `hello` does not suppress push notifications */
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {

@@ -11,19 +11,19 @@
 
 typedef enum client_lane_kind {
     CLIENT_LANE_NONE,   /* read-only request; unordered */
-    CLIENT_LANE_ALL,    /* has no chat or creates one; ordered relative to all lanes */
+    CLIENT_LANE_ALL,    /* names no chat, or creates one; ordered relative to all other lanes */
     CLIENT_LANE_GROUP,  /* ordered within its group chat */
     CLIENT_LANE_DIRECT, /* ordered within its direct chat; also waits for any CLIENT_LANE_USER request */
-    CLIENT_LANE_USER    /* ordered per recipient; also waits for any CLIENT_LANE_DIRECT request */
+    CLIENT_LANE_USER    /* send to a user; ordered per user, and waits for CLIENT_LANE_DIRECT requests */
 } client_lane_kind;
 
 typedef struct client_lane {
     client_lane_kind kind;
-    /* The request failed as unavailable. It then blocks only requests for the same chat or user, so a message addressed
-     * to a user and one addressed to that user's direct chat may be reordered. */
+    /* The request failed with `unavailable` and awaits a retry. A stuck request blocks only later requests in its own
+     * lane. A message addressed to a user and one addressed to that user's direct chat may therefore be reordered. */
     bool stuck;
-    bool limited; /* rate limited; blocks all later requests, which would also be rejected */
-    uint64_t key; /* hash of the chat or user; the same for all CLIENT_LANE_ALL */
+    bool limited; /* the request was rate limited; later ones wait, since they would be rejected too */
+    uint64_t key; /* hash of the chat or user ID; all CLIENT_LANE_ALL requests share one key */
 } client_lane;
 
 client_lane client_lane_of(const Client__Request *request);

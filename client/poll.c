@@ -141,7 +141,7 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     hello->attempt = p->attempt;
     hello->cursor = at.known ? &cursor : NULL;
     hello->last = p->session ? &last : NULL;
-    hello->patient = p->begun > 0; /* see client/poll.h on polls that reach different edges */
+    hello->patient = p->begun > 0; /* the last poll started a new session, so wait for real events */
     client_frame_put(body, request);
 }
 
@@ -152,7 +152,7 @@ void client_poll_next(client_poll *p, client_cursor cursor, mesh_ms now, mesh_ar
     mesh_buf_fini(&p->sent);
     p->sent = p->queue;
     p->queue = (mesh_buf){ 0 };
-    p->attempt += p->attempt > 0; /* stays 0 if hellos are not numbered */
+    p->attempt += p->attempt > 0; /* each poll's hello gets the next number; 0 means unnumbered */
     p->has_asked = p->asks || !p->session;
     p->asks = false;
     p->waits = true;
@@ -193,7 +193,7 @@ bool client_poll_answered(client_poll *p, mesh_slice frames, mesh_arena *arena, 
     mesh_buf_fini(&p->sent);
     mesh_arena_reset(arena);
     if (client_frame_last(frames, arena, &event) != MESH_OK || event->body_case != CLIENT__EVENT__BODY_POLLED) {
-        return true; /* the session will report malformed input or handle the final error */
+        return true; /* no final `polled` event: the session handles the error or malformed input */
     }
     const Client__Polled *polled = event->polled;
     bool begins = !p->session || strcmp(p->session, polled->session) != 0;

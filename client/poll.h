@@ -27,7 +27,7 @@
 #define CLIENT_POLL_ELSEWHERE_MS 250
 #define CLIENT_POLL_PAUSE_MS 1000
 #define CLIENT_POLL_PAUSE_MAX_MS 5000
-#define CLIENT_POLL_BYTES CLIENT_MESSAGE_BYTES /* soft limit per poll; may be exceeded by one message */
+#define CLIENT_POLL_BYTES CLIENT_MESSAGE_BYTES /* soft limit on a poll's body size; one message may exceed it */
 
 typedef struct client_poll client_poll;
 
@@ -38,7 +38,7 @@ void client_poll_destroy(client_poll **p_p);
 void client_poll_say(client_poll *p, mesh_slice frames, mesh_arena *arena);
 /* Returns true if the session has sent a ping since the last call. The caller should then call client_session_alive. */
 bool client_poll_was_pinged(client_poll *p);
-bool client_poll_is_full(const client_poll *p); /* true if further frames must wait */
+bool client_poll_is_full(const client_poll *p); /* true if the queue holds CLIENT_POLL_BYTES or more */
 /* Returns when the next poll is due, or MESH_NEVER if it must wait for a response or for new frames. */
 mesh_ms client_poll_due(const client_poll *p);
 /* Returns when the poll in flight times out, which ends the connection, or MESH_NEVER if none is in flight. */

@@ -14,7 +14,7 @@ typedef struct probe {
     client_session *session;
     mesh_ms until;
     uint64_t send_id;
-    char chat[MESH_ID_MAX + 1]; /* from the ack; empty until it arrives */
+    char chat[MESH_ID_MAX + 1]; /* chat of the sent message; empty until its ack arrives */
     uint64_t sent_seq;
     char got_chat[MESH_ID_MAX + 1];
     uint64_t got_seq;
@@ -43,7 +43,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         snprintf(p->chat, sizeof p->chat, "%s", event->ack->chat);
         p->sent_seq = event->ack->seq;
     } else if (id == p->send_id) {
-        p->send_id = 0; /* rejected; may be retried if time remains */
+        p->send_id = 0; /* the send was rejected; on_live may send it again */
     }
 }
 

@@ -13,7 +13,7 @@ enum request_state { REQUEST_QUEUED, REQUEST_SENT, REQUEST_DELAYED };
 struct client_request {
     client_request *next;
     uint64_t id;
-    mesh_ms at; /* send time if sent, due time if delayed */
+    mesh_ms at; /* when the request was sent (REQUEST_SENT) or is due for a retry (REQUEST_DELAYED) */
     enum request_state state;
     client_lane lane;
     size_t size;

@@ -13,7 +13,7 @@ typedef struct client_requests { /* zero-initialise */
     client_request *head;
     client_request *tail;
     size_t count;
-    size_t sent;        /* number in flight */
+    size_t sent;        /* requests that were sent and await a response */
     client_lanes lanes; /* scratch space for client_requests_pump */
 } client_requests;
 
@@ -23,10 +23,10 @@ void client_requests_fini(client_requests *q);
 void client_requests_add(client_requests *q, uint64_t id, client_lane lane, mesh_slice frame);
 /* Returns the lowest pending ID that is >= from, or UINT64_MAX if there is none. */
 uint64_t client_requests_oldest(const client_requests *q, uint64_t from);
-/* Returns false if there is no such request. */
+/* Removes request `id` from the queue. Returns false if there is no such request. */
 bool client_requests_remove(client_requests *q, uint64_t id);
-/* Schedules a retry at `due`. `why` is the error code, which determines the requests that must wait for this one
- * (client/lane.h). Returns false if there is no such request. */
+/* Schedules a retry of request `id` at time `due`. `why` is the error code that the request failed with; it determines
+ * which later requests must wait for the retry (client/lane.h). Returns false if there is no such request. */
 bool client_requests_delay(client_requests *q, uint64_t id, mesh_ms due, uint32_t why);
 /* Requeues all requests in flight after a connection loss. Returns their number. */
 size_t client_requests_rewind(client_requests *q);

@@ -214,8 +214,8 @@ void client_session_connecting(client_session *s, mesh_ms now)
     client_session_move(s, CLIENT_CONNECTING);
 }
 
-/* Assigns the attempt number of the next hello. The number follows the clock and always exceeds the previous one. If a
- * device has two connections, the server keeps the one with the higher number. */
+/* Assigns the attempt number of the next hello: attempt_base plus the elapsed milliseconds, and always more than the
+ * previous number. If a device has two connections, the server keeps the one with the higher number. */
 static void count_hello(client_session *s, mesh_ms now)
 {
     if (s->attempt_base > 0) {
@@ -257,7 +257,8 @@ static mesh_ms next_connect(client_session *s, uint32_t close_code, mesh_ms now)
     return now + client_session_backoff(s);
 }
 
-/* `cause` is the transport's description of the failure, or NULL. */
+/* Handles the end of a connection: schedules a reconnect, or stops the session if a retry cannot succeed. `cause` is
+ * the transport's description of the failure, or NULL. */
 static void closed(client_session *s, uint32_t close_code, const char *cause, mesh_ms now)
 {
     if (s->state == CLIENT_WAITING || s->state == CLIENT_STOPPED) {
@@ -271,8 +272,8 @@ static void closed(client_session *s, uint32_t close_code, const char *cause, me
         } else {
             snprintf(why, sizeof why, "%s", cause ? cause : silent);
         }
-        /* Stop reconnecting. Close codes 43xx mean that the token was rejected, so the owner must set a new one. After
-         * 40xx and 1009, a retry would fail again. */
+        /* Do not reconnect after these close codes. 43xx means that the token was rejected, so the application must set
+         * a new one. After 40xx or 1009 (message too big), a retry would fail again. */
         if (close_code / 100 == 40 || close_code / 100 == 43 || close_code == 1009) {
             s->stop_code = s->stop_code ? s->stop_code : close_code;
         }

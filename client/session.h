@@ -43,7 +43,7 @@
 #define CLIENT_FOCUS_MAX 8       /* maximum open chats; one more closes the oldest */
 #define CLIENT_WATCH_MAX 200     /* maximum watched users */
 #define CLIENT_MESSAGE_FRAMES 200
-#define CLIENT_MESSAGE_BYTES (256u * 1024) /* per WebSocket message, unless a single frame is larger */
+#define CLIENT_MESSAGE_BYTES (256u * 1024) /* size limit of a WebSocket message; a single frame may exceed it */
 
 typedef enum client_state {
     CLIENT_WAITING,
@@ -61,7 +61,7 @@ typedef struct client_cursor {
     bool known;
     uint64_t era;
     uint64_t inbox_seq;
-    uint64_t state_seq; /* 0 requests the full state */
+    uint64_t state_seq; /* last per-user state update received; 0 requests the full state */
 } client_cursor;
 
 /* Callbacks to the owner; each may be NULL. Arguments are valid only during the call. Callbacks may add requests but
@@ -73,8 +73,8 @@ typedef struct client_handler {
     void (*message)(void *arg, const Client__Message *message);
     void (*resync)(void *arg, const Client__Resync *resync); /* the cursor is already updated */
     void (*live)(void *arg, const Client__Live *live);
-    /* Per-user state updates; needs the feature "state". Each value replaces the previous one, and the cursor already
-     * includes them. After a resync, all values are sent again. */
+    /* Called with updates to the per-user state; needs the feature "state". Each value replaces the previous one, and
+     * the cursor has already advanced past these updates. After a resync, all values are sent again. */
     void (*changes)(void *arg, const Client__StateChanges *changes);
     /* Typing indicators and read counts of open chats (client_session_focus). Treat all typing indicators as cleared
      * when the connection is lost. */
@@ -94,11 +94,11 @@ typedef struct client_session_conf {
     /* NULL-terminated list for `hello.features`, or NULL for none. Borrowed for the session's lifetime. */
     const char *const *features;
     client_cursor cursor; /* position to resume from */
-    uint64_t attempt;     /* added to the elapsed ms to form `hello.attempt`; 0 sends no number */
+    uint64_t attempt;     /* base of `hello.attempt`, to which elapsed ms are added; 0 omits the field */
     uint64_t seed;        /* seeds jitter and client_msg_ids; must differ between a user's sessions */
     bool in_order;        /* send the requests that modify a chat one at a time (client/lane.h) */
-    /* Send acks only from client_session_turn, never while processing input. The owner can then delay acks by
-     * postponing the turn until it has processed every message. */
+    /* If true, acks are sent only from client_session_turn, never from client_session_input. The application can then
+     * delay acks by not running a turn until it has processed every message. */
     bool ack_in_turn;
 } client_session_conf;
 
@@ -161,7 +161,7 @@ size_t client_session_waiting(const client_session *s); /* number of pending req
 /* Returns the lowest pending request ID that is >= from, or UINT64_MAX if there is none. */
 uint64_t client_session_oldest(const client_session *s, uint64_t from);
 uint64_t client_session_newest(const client_session *s); /* highest request ID assigned so far */
-/* With ack_in_turn, limits acks to entries up to inbox_seq. */
+/* Limits acks to inbox entries up to inbox_seq. For sessions created with ack_in_turn. */
 void client_session_ack_up_to(client_session *s, uint64_t inbox_seq);
 const char *client_session_why(const client_session *s);    /* why the last connection ended; never NULL */
 uint32_t client_session_stop_code(const client_session *s); /* error or close code; 0 if not stopped */
@@ -180,7 +180,8 @@ void client_session_connecting(client_session *s, mesh_ms now);
 /* Call when the connection is open; the session sends its hello. In READY, the new connection replaces the previous
  * one. */
 void client_session_opened(client_session *s, mesh_ms now);
-/* Call when the transport has its own evidence that the server is alive. The pending ping then needs no response. */
+/* Call when the transport knows by other means that the server is alive, as with long polling. The session then stops
+ * waiting for the response to its ping. */
 void client_session_alive(client_session *s, mesh_ms now);
 /* Call when the connection has closed, whether requested or not. close_code is the WebSocket close code, or 0. */
 void client_session_closed(client_session *s, uint32_t close_code, mesh_ms now);

@@ -52,7 +52,7 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
             return;
         }
         bool again = e->retry == CLIENT__RETRY__RETRY_SAME || e->retry == CLIENT__RETRY__RETRY_LATER;
-        again = again && e->after_ms <= CLIENT_WAIT_MAX_MS; /* a longer delay is left to the owner */
+        again = again && e->after_ms <= CLIENT_WAIT_MAX_MS; /* after a longer delay, do not retry: report the error */
         if (again && client_requests_delay(&s->requests, event->id, now + retry_delay(s, e->after_ms), e->code)) {
             s->counts.repeats++;
             return;
@@ -66,7 +66,7 @@ static void on_answer(client_session *s, const Client__Event *event, mesh_ms now
 
 static void on_welcome(client_session *s, const Client__Welcome *welcome)
 {
-    if (s->state == CLIENT_READY) { /* the new server session has none of the pending requests */
+    if (s->state == CLIENT_READY) { /* a second welcome: the server started a new session, so resend requests */
         s->counts.repeats += client_requests_rewind(&s->requests);
         s->ping_id = 0;
         s->oldest_sent = MESH_NEVER;
@@ -156,9 +156,9 @@ static void on_state(client_session *s, const Client__StateChanges *changes)
     }
 }
 
-/* Detects the loss of the newest inbox entry. The first time that the inbox head is ahead of the cursor, the entries
- * may still be in flight. If the head is still ahead at the next check and the cursor has not moved, an entry was
- * lost. */
+/* Detects the loss of the newest inbox entry. `head` is the server's newest inbox sequence number. The first time it is
+ * ahead of the cursor, the entries may still be in flight. If it is still ahead at the next check and the cursor has
+ * not moved, an entry was lost. */
 static void check_inbox_head(client_session *s, uint64_t head, mesh_ms now)
 {
     if (!s->cursor.known || head <= s->cursor.inbox_seq) {

@@ -45,7 +45,7 @@ void client_session_put_refresh(client_session *s, mesh_ms now)
     Client__Refresh refresh = CLIENT__REFRESH__INIT;
     refresh.token = s->token;
     Client__Request request = CLIENT__REQUEST__INIT;
-    request.id = ++s->next_id; /* not queued, so its response is not passed to the owner */
+    request.id = ++s->next_id; /* not added to s->requests, so the `answer` callback never sees the response */
     request.body_case = CLIENT__REQUEST__BODY_REFRESH;
     request.refresh = &refresh;
     put_frame(s, &request, now);

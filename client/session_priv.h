@@ -45,12 +45,12 @@ struct client_session {
     client_requests requests;
     mesh_buf out; /* frames ready to send */
     uint64_t hello_id;
-    uint64_t attempt_base; /* hello number at attempt_from; 0 if hellos are not numbered */
+    uint64_t attempt_base; /* `hello.attempt` at time attempt_from; 0 if hellos are not numbered */
     mesh_ms attempt_from;
-    uint64_t attempt; /* number of the last hello */
+    uint64_t attempt; /* `attempt` field of the last hello sent */
     uint64_t ping_id; /* ID of the ping in flight; 0 if none */
     uint64_t acked;
-    uint64_t ack_max; /* upper bound for acks, with ack_in_turn */
+    uint64_t ack_max; /* highest inbox_seq that may be acknowledged (client_session_ack_up_to) */
     uint32_t stop_code;
     unsigned failures; /* failed connections since the server last responded */
     mesh_ms connect_at;
@@ -58,13 +58,13 @@ struct client_session {
     mesh_ms heartbeat;
     mesh_ms last_in;
     mesh_ms last_out;
-    mesh_ms ask_at;       /* when the first request after last_in was sent; MESH_NEVER if none */
+    mesh_ms ask_at;       /* send time of the first request since the last input; MESH_NEVER if none */
     mesh_ms ack_at;       /* when the next ack is due; MESH_NEVER if none */
     mesh_ms ping_at;      /* time of an early ping to check the inbox head; MESH_NEVER if none */
     mesh_ms reconnect_at; /* time of a reconnect that the server requested; MESH_NEVER if none */
     mesh_ms retry_at;     /* when the next delayed request is due */
     mesh_ms oldest_sent;
-    client_cursor suspect; /* the cursor when the inbox head was last seen ahead of it */
+    client_cursor suspect; /* value of `cursor` when the server last reported newer inbox entries */
     client_counts counts;
     char why[CLIENT_WHY_MAX];
 };

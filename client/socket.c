@@ -18,8 +18,8 @@ struct client_conn {
     client_socket *cs;
     client_session *session;
     client_transport *transport;
-    client_conn *next; /* link in `marked` or `parked` */
-    bool listed;       /* true while in `marked` or `parked` */
+    client_conn *next; /* next connection in the driver's `marked` or `parked` list */
+    bool listed;       /* true while the connection is in one of the driver's lists */
     bool shaking;      /* handshake in progress; counted in cs->shaking */
     bool dead;         /* closed by the owner; freed when its timer handle closes */
     mesh_ms armed;     /* when the timer fires; MESH_NEVER if stopped */
@@ -38,7 +38,7 @@ struct client_socket {
     uv_idle_t idle; /* active while connections are marked, so that the loop does not block */
     conn_list marked;
     conn_list batch;  /* marked connections that are being serviced */
-    conn_list parked; /* waiting for a free handshake slot */
+    conn_list parked; /* connections that wait because too many handshakes are in progress */
     unsigned shaking;
     unsigned conns;
     mesh_arena *arena;

@@ -8,8 +8,8 @@
 const char *client_tls_reason(void *context);
 
 /* Creates a client TLS context that trusts the system's certificate authorities, or those in SSL_CERT_FILE. Returns
- * NULL if out of memory. The caller frees it after destroying the libwebsockets context. It is created here because
- * libwebsockets leaks its own when several contexts exist at once. */
+ * NULL if out of memory. The caller frees it after destroying the libwebsockets context. We do not let libwebsockets
+ * create the TLS context, because it leaks memory when several libwebsockets contexts exist at once. */
 struct ssl_ctx_st *client_tls_new(void);
 void client_tls_destroy(struct ssl_ctx_st **tls_p);
 

@@ -17,7 +17,7 @@
 #include "mesh/num.h"
 
 struct client_transport {
-    client_transport_conf conf; /* conf.url and conf.local are borrowed; use the copies below */
+    client_transport_conf conf; /* its url and local pointers may be stale; use the copies below */
     client_url url;
     client_url poll_url;
     char local[46];
@@ -54,8 +54,9 @@ static void release_connection(client_transport *t)
     t->connecting = t->open = t->trial_good = false;
 }
 
-/* Ends the connection and records the outcome for client/fallback.c. `through` is true if the peer had accepted the
- * connection. Only such a failure can indicate that WebSocket is blocked. */
+/* Ends the connection and records the outcome for client/fallback.c. `through` is true if the server or a proxy had
+ * accepted the connection. A WebSocket that never got that far is not counted, because an unreachable server does not
+ * indicate that WebSocket is blocked. */
 static void end_connection(client_transport *t, bool through, mesh_ms now)
 {
     if (t->poll || through) {
@@ -64,7 +65,8 @@ static void end_connection(client_transport *t, bool through, mesh_ms now)
     release_connection(t);
 }
 
-/* Ends the connection and reports `why` to the session, or `code` if `why` is NULL. */
+/* Ends the connection and notifies the session, with the failure text `why` or, if that is NULL, the close code
+ * `code`. */
 static void fail_connection(client_transport *t, bool through, uint16_t code, const char *why)
 {
     mesh_ms now = now_ms();
@@ -185,7 +187,8 @@ static void take_over(client_transport *t, mesh_ms now)
     client_session_opened(t->conf.session, now);
 }
 
-/* Starts, times out or adopts a WebSocket trial. Returns the time of the next call. */
+/* While long polling, tests whether WebSocket works again: opens a trial WebSocket, abandons it after a timeout, or
+ * moves the session to it once it works. Returns when to call this function again. */
 static mesh_ms try_socket(client_transport *t, mesh_ms now)
 {
     if (client_session_state(t->conf.session) != CLIENT_READY) {

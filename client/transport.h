@@ -13,7 +13,7 @@
 typedef struct client_transport client_transport;
 
 typedef struct client_transport_conf {
-    client_wires *wires;     /* created with client_transport_handler */
+    client_wires *wires;     /* shared context, created with client_transport_handler() as its handler */
     client_session *session; /* borrowed for the transport's lifetime, as are wires, arena and tx */
     mesh_arena *arena;
     mesh_buf *tx;               /* scratch buffer for building polls; transports may share it */
@@ -27,7 +27,7 @@ client_transport *client_transport_new(const client_transport_conf *conf);
 void client_transport_destroy(client_transport **t_p); /* disconnects without notifying the session */
 const client_wire_handler *client_transport_handler(void);
 
-/* These perform the action that client_session_want returned, and report the outcome to the session. */
+/* Open or close the connection when client_session_want asks for it. Both report the outcome to the session. */
 void client_transport_connect(client_transport *t, mesh_ms now);
 void client_transport_close(client_transport *t, mesh_ms now);
 /* Sends the session's pending output. Returns the latest time for the next call. */

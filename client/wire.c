@@ -21,15 +21,15 @@
 #include "mesh/lws.h"
 #include "mesh/num.h"
 
-#define GUEST_FILES 16 /* descriptor count (not highest value) for one session in another program */
-#define PIECE 16384    /* size of a body chunk, and maximum size of a head */
+#define GUEST_FILES 16 /* size of the libwebsockets descriptor table when embedded in another program */
+#define PIECE 16384    /* bytes per chunk of an HTTP body; also the size limit of the HTTP headers */
 #define PROTOCOL "parley.v1.protobuf"
 
 struct client_wire {
     client_wires *wires;
     void *arg;
     struct lws *wsi;
-    bool opening; /* true during lws_client_connect_via_info, whose caller reports failures */
+    bool opening; /* inside lws_client_connect_via_info; dial() then reports any failure */
     bool through;
     bool pings;
     client_wire_closing closing;
@@ -118,7 +118,7 @@ static mesh_err dial(client_wire *wire, const client_url *url, const char *local
     wire->opening = true;
     struct lws *wsi = lws_client_connect_via_info(&info);
     wire->opening = false;
-    if (!wsi || !wire->wsi) { /* failed, or released by a callback */
+    if (!wsi || !wire->wsi) { /* the connect failed, or a callback has already closed the connection */
         wire->wsi = NULL;
         destroy(wire);
         return MESH_IO;
@@ -235,7 +235,7 @@ static int send_request(client_wire *wire)
         return 0;
     }
     int n = (int)(out->size - LWS_PRE);
-    /* lws buffers any remainder */
+    /* libwebsockets buffers whatever the socket does not accept immediately. */
     bool sent = lws_write(wire->wsi, out->data + LWS_PRE, (size_t)n, LWS_WRITE_RAW) >= n;
     mesh_buf_fini(out);
     return sent ? 0 : -1;
@@ -330,7 +330,7 @@ static int read_body(struct lws *wsi)
     char piece[LWS_PRE + PIECE];
     char *at = piece + LWS_PRE;
     int n = PIECE;
-    return lws_http_client_read(wsi, &at, &n) < 0 ? -1 : 0; /* continues in RECEIVE_CLIENT_HTTP_READ */
+    return lws_http_client_read(wsi, &at, &n) < 0 ? -1 : 0; /* delivers the data to on_body */
 }
 
 static int on_body(client_wire *wire, mesh_slice piece)
@@ -344,8 +344,8 @@ static int on_body(client_wire *wire, mesh_slice piece)
 
 /* ---- libwebsockets ---- */
 
-/* Returns true if the callback shows that its connection is still active. on_lws uses it to close connections whose
- * wire was already dropped. */
+/* Returns true for the callback reasons that occur only on an open connection. If such a callback arrives after the
+ * connection's client_wire was dropped, on_lws closes the connection. */
 static bool is_alive(enum lws_callback_reasons reason)
 {
     return reason == LWS_CALLBACK_CLIENT_ESTABLISHED || reason == LWS_CALLBACK_CLIENT_RECEIVE ||
@@ -386,7 +386,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     case LWS_CALLBACK_COMPLETED_CLIENT_HTTP:
         return on_answer(wire);
     case LWS_CALLBACK_RAW_ADOPT:
-    case LWS_CALLBACK_RAW_CONNECTED: /* newer libwebsockets releases */
+    case LWS_CALLBACK_RAW_CONNECTED: /* sent by newer libwebsockets releases */
         wire->through = true;
         lws_callback_on_writable(wsi);
         return 0;

@@ -28,22 +28,22 @@ typedef struct client_wire_closing {
     uint16_t code;       /* WebSocket close code; 0 if none */
     const char *refused; /* why the server's certificate was rejected; NULL if it was not */
     unsigned status;     /* HTTP status of a rejected upgrade; otherwise 0 */
-    bool idle;           /* an HTTP connection with no request pending */
+    bool idle;           /* true if it was an HTTP connection with no request pending */
 } client_wire_closing;
 
 /* Connection callbacks. Arguments are valid only during the call. Only `answered` may drop the connection. */
 typedef struct client_wire_handler {
-    void (*opened)(void *arg, client_wire *wire);                   /* the WebSocket is open */
-    void (*came)(void *arg, client_wire *wire, mesh_slice message); /* a complete message arrived */
-    void (*ponged)(void *arg, client_wire *wire);                   /* response to client_wire_ping */
-    void (*writable)(void *arg, client_wire *wire);                 /* after client_wire_begin has returned NULL */
+    void (*opened)(void *arg, client_wire *wire);                                /* the WebSocket is open */
+    void (*came)(void *arg, client_wire *wire, mesh_slice message);              /* a complete message arrived */
+    void (*ponged)(void *arg, client_wire *wire);                                /* response to client_wire_ping */
+    void (*writable)(void *arg, client_wire *wire);                              /* client_wire_begin can be retried */
     void (*answered)(void *arg, client_wire *wire, const client_answer *answer); /* HTTP response */
-    /* the wire is freed afterwards */
+    /* The connection has closed. `wire` is freed when this callback returns. */
     void (*closed)(void *arg, client_wire *wire, const client_wire_closing *closing);
 } client_wire_handler;
 
-/* `loop` and `handler` are borrowed. See client_socket_new for `files`. Returns MESH_IO if libwebsockets cannot be
- * initialized. */
+/* Creates the libwebsockets context that all connections of a loop share. `loop` and `handler` are borrowed. `files` is
+ * the expected number of sockets, as in client_socket_new. Returns MESH_IO if libwebsockets cannot be initialized. */
 MESH_MUST mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_handler *handler,
                                     client_wires **wires_p);
 void client_wires_destroy(client_wires **wires_p); /* runs the loop briefly */

@@ -6,7 +6,7 @@
 
 #include "client/session.h"
 
-#define LIBPARLEY_CURSOR_SIZE 81 /* includes the NUL; a fixed size lets each write overwrite the last */
+#define LIBPARLEY_CURSOR_SIZE 81 /* bytes of cursor text with its NUL; fixed, so it is rewritten in place */
 
 typedef struct libparley_cursor {
     client_cursor cursor;

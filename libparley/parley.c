@@ -29,8 +29,8 @@ void libparley_error(parley *p, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    /* put_own sends this text in a protobuf string, which must be valid UTF-8. Repair it, because a path or a truncated
-     * text may be invalid. */
+    /* Replace invalid UTF-8, which a file path or a truncated message may contain. put_own copies the error into a
+     * protobuf string, which must be valid UTF-8. */
     size_t size = strlen(text);
     p->error[mesh_utf8_repair((const uint8_t *)text, size, size, (uint8_t *)p->error)] = '\0';
 }
@@ -91,7 +91,7 @@ static void save(parley *p);
 static void on_state(void *arg, client_state state)
 {
     parley *p = arg;
-    if (state == CLIENT_HELLO) { /* save the hello number: the server keeps the connection with the higher one */
+    if (state == CLIENT_HELLO) { /* persist the hello's attempt number, so that a restart uses a higher one */
         p->place.attempt = p->kept.attempt = client_session_attempt(p->session);
         save(p);
     }
@@ -282,8 +282,8 @@ void parley_close(parley *p)
 
 /* ---- events ---- */
 
-/* Writes the position to the state file. commit_position() treats a write error as fatal, because a stale position
- * would cause many duplicates at the next start. */
+/* Writes the inbox position to the state file if it has changed. A write error is stored in p->state_errno.
+ * commit_position() then ends the session, because a stale position would cause many duplicates at the next start. */
 static void save(parley *p)
 {
     char now[LIBPARLEY_CURSOR_SIZE];
@@ -322,7 +322,8 @@ static void on_late(uv_timer_t *timer)
     commit_position(timer->data);
 }
 
-/* Marks the last event as handled. If the queue is empty, the position advances to the session's cursor. */
+/* Marks the event that parley_next last returned as handled, and saves the inbox position. If no events are queued, the
+ * position advances to the session's cursor. */
 static void settle(parley *p)
 {
     if (p->session) {
@@ -333,7 +334,8 @@ static void settle(parley *p)
     drop_current(p);
 }
 
-/* Returns the next event of the current item, or NULL if it has no more. */
+/* Returns the next event of the queue item being delivered (p->current), or NULL if it has no more. An item that
+ * contains a list yields several events. */
 static const parley_event *next_of_current(parley *p)
 {
     if (!p->current || p->given == libparley_event_count(p->unpacked)) {
@@ -362,7 +364,7 @@ static const parley_event *next_of_queue(parley *p)
     mesh_arena_reset(p->arena);
     mesh_err err =
         mesh_wire_unpack(&client__event__descriptor, (mesh_slice){ item->frame, item->size }, p->arena, &event);
-    assert(err == MESH_OK); /* this library packed it from an event that passed the same checks */
+    assert(err == MESH_OK); /* cannot fail: we packed the frame from an event that was already validated */
     p->unpacked = (Client__Event *)event;
     if (p->session && p->unpacked->body_case == CLIENT__EVENT__BODY_MESSAGE) {
         char about[128];

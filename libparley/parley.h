@@ -49,10 +49,10 @@ typedef enum parley_type {
     PARLEY_ENDED = 3,   /* no more retries; see text and code. If the token was rejected, call parley_set_token */
 
     /* Chat events, each delivered once and in order. They set chat, seq, user and time_ms. */
-    PARLEY_MESSAGE = 10, /* text is "" if deleted or only attachments; `ref` is the message it replies to */
-    PARLEY_EDITED = 11,  /* message `ref` was changed to text */
+    PARLEY_MESSAGE = 10, /* a message; `text` is "" if deleted or attachment-only; `ref` is its reply target */
+    PARLEY_EDITED = 11,  /* message `ref` was edited; `text` is its new text */
     PARLEY_DELETED = 12, /* message `ref` was deleted */
-    PARLEY_REACTED = 13, /* the reaction text was added to message `ref`, or removed if `off` is set */
+    PARLEY_REACTED = 13, /* the reaction in `text` was added to message `ref`, or removed if `off` is set */
     PARLEY_PINNED = 14,  /* message `ref` was pinned, or unpinned if `off` is set */
     PARLEY_CREATED = 15, /* a group was created; text is its name, `people` its members */
     PARLEY_ADDED = 16,   /* `people` were added; text is the group's name */
@@ -63,10 +63,10 @@ typedef enum parley_type {
 
     /* Responses. Each request gets exactly one of these, with its ID in `request`. */
     PARLEY_DONE = 30,    /* success; `chat` and `seq` identify a sent message; `more` means another page exists */
-    PARLEY_REFUSED = 31, /* failure; see text and code. A retry fails too, unless text gives a time to wait */
+    PARLEY_REFUSED = 31, /* failure; see `text` and `code`. Retry only if `text` gives a time to wait */
 
     /* Results of parley_chats and parley_history, delivered before their PARLEY_DONE. */
-    PARLEY_CHAT = 40, /* a chat: text is its name, seq its last message, user and user_name the direct chat's peer */
+    PARLEY_CHAT = 40, /* a chat: `text` is its name, `seq` its last message, `user` the peer if it is direct */
     PARLEY_PAST = 41, /* a history entry; `past` is its type, from PARLEY_MESSAGE to PARLEY_RULED */
 
     /* The device cannot resume from its last position, because it is new or was offline for more than 30 days. The
@@ -84,10 +84,10 @@ typedef struct parley_event {
     const char *chat;
     uint64_t seq;     /* sequence number of the message in its chat, starting at 1 */
     uint64_t ref;     /* sequence number of the message that this event refers to */
-    uint64_t time_ms; /* when it was stored, in milliseconds since the Unix epoch */
+    uint64_t time_ms; /* when the server stored the message, in milliseconds since the Unix epoch */
     const char *user; /* the sender or acting user */
     const char *user_name;
-    const char *text;   /* UTF-8 */
+    const char *text;   /* UTF-8; its meaning depends on `type` */
     const char *people; /* space-separated user IDs */
     uint64_t unread;    /* PARLEY_CHAT: number of unread messages */
     uint64_t place;     /* PARLEY_CHAT: pagination cursor for parley_chats */

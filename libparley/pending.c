@@ -68,7 +68,7 @@ static bool write_message(parley *p, libparley_pending *entry)
     if (room) {
         entry->number = p->filed_number;
         write_line(p, &line);
-        /* must be durable before the position moves past it */
+        /* The message must be on disk before the saved inbox position moves past it. */
         if (p->state_errno == 0 && fdatasync(p->state_fd) != 0) {
             p->state_errno = errno;
         }
@@ -181,7 +181,9 @@ static bool answered(const parley *p, const libparley_pending *entry)
     return client_session_oldest(p->session, entry->first) > entry->last;
 }
 
-/* Updates the saved messages after the program has handled a redelivered message or a response. */
+/* Updates the messages saved in the state file after the program has handled an event. For a redelivered message,
+ * records the range of requests that the program just made. Removes each saved message whose requests now all have
+ * responses. */
 static void settle_filed(parley *p, uint64_t newest)
 {
     uint64_t number = p->current->number, id = p->unpacked->id;
@@ -214,8 +216,9 @@ static void add_pending(parley *p, uint64_t newest)
     append(&p->pending, entry);
 }
 
-/* If the oldest pending message is late, saves it to the state file so that the position can move past it. Returns
- * false if the position must keep waiting. */
+/* Lets the saved inbox position move past the oldest event whose requests are still pending. This happens only once the
+ * event has waited LIBPARLEY_LATE_MS and LIBPARLEY_HELD entries are unacknowledged. A message is first copied to the
+ * state file, if there is one. Returns false if the event must keep waiting. */
 static bool skip_late(parley *p)
 {
     libparley_pending *entry = p->pending.first;
@@ -243,7 +246,7 @@ static uint64_t wait_ms(const parley *p)
         return 0;
     }
     uint64_t now = uv_now(&p->loop), due = p->pending.first->since + LIBPARLEY_LATE_MS;
-    return due > now ? due - now : LIBPARLEY_LATE_MS; /* already late, but the backlog is small or the file is full */
+    return due > now ? due - now : LIBPARLEY_LATE_MS; /* overdue but could not be skipped yet, so check again later */
 }
 
 uint64_t libparley_pending_settle(parley *p)

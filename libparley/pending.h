@@ -17,9 +17,9 @@
 
 #include "libparley/cursor.h"
 
-#define LIBPARLEY_HELD 128             /* unacknowledged entries at which late messages are saved; half of 256 */
+#define LIBPARLEY_HELD 128             /* unacknowledged entries (of 256 allowed) at which late messages are saved */
 #define LIBPARLEY_LATE_MS 30000        /* a message counts as late after being pending this long */
-#define LIBPARLEY_LATE_MAX (16u << 20) /* file size limit; when reached, the position waits for responses */
+#define LIBPARLEY_LATE_MAX (16u << 20) /* state file size limit; at the limit, no more late messages are saved */
 
 struct parley;
 struct libparley_item;
@@ -29,7 +29,7 @@ typedef struct libparley_pending {
     uint64_t first, last;        /* ID range of the requests made while handling the event */
     uint64_t since;              /* when it became pending, in loop time (ms) */
     uint64_t number;             /* its record number in the state file; 0 if none */
-    libparley_cursor place;      /* position after this event and any following ones without requests */
+    libparley_cursor place;      /* inbox position after this event and later ones that made no requests */
     struct libparley_item *item; /* the message; NULL for other events, or once it is in the file */
 } libparley_pending;
 
@@ -41,8 +41,9 @@ typedef struct libparley_list {
 bool libparley_pending_load(struct parley *p);
 /* Queues the saved messages for redelivery, once. Call it after the welcome, when the user's ID is known. */
 void libparley_pending_redeliver(struct parley *p);
-/* Advances `kept` as far as possible. Call it when the program has handled the current event, or from the timer.
- * Returns the delay in ms until the next call if no event arrives, or 0 if none is needed. */
+/* Advances the saved inbox position (p->kept) past the events whose requests are complete. Call it when the program has
+ * handled the current event, and when p->late_timer fires. Returns the delay in ms for that timer, or 0 if it is not
+ * needed. */
 uint64_t libparley_pending_settle(struct parley *p);
 void libparley_pending_fini(struct parley *p);
 

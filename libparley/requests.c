@@ -169,7 +169,8 @@ uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned l
     return submit(p, &request);
 }
 
-/* Checks for an empty request or one that the session sends itself, which the program must not duplicate. */
+/* Returns true if parley_request must reject this request type: an empty request, or one that only the session itself
+ * may send (hello, ack, ping). */
 static bool is_reserved(Client__Request__BodyCase kind)
 {
     return kind == CLIENT__REQUEST__BODY__NOT_SET || kind == CLIENT__REQUEST__BODY_HELLO ||

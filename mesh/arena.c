@@ -24,7 +24,7 @@ typedef struct block {
 
 struct mesh_arena {
     block *first;
-    block *current; /* blocks after it are empty */
+    block *current; /* the block being allocated from; all later blocks are empty */
 };
 
 static block *block_new(size_t size)

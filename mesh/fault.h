@@ -47,10 +47,11 @@ typedef enum mesh_fault {
     /* internal to the cluster, never sent to clients */
     FAULT_NOT_OWNER = 500, /* the request's ring epoch is outdated */
     FAULT_NOT_LEADER = 501,
-    FAULT_ASK_ROOM = 502 /* nothing was changed; the router must check chat limits on other shards */
+    FAULT_ASK_ROOM = 502 /* nothing changed; the router must first check members' chat limits on other shards */
 } mesh_fault;
 
-/* Detail of NOT_LEADER from a store that closed its database because its disk is full. */
+/* Values of a Fault's `detail` field. This one accompanies FAULT_NOT_LEADER when a store has closed its database
+ * because its disk is full. */
 #define FAULT_DETAIL_DISK_FULL "disk_full"
 #define FAULT_DETAIL_BEGUN "begun"     /* denied: import into a chat that already has new messages */
 #define FAULT_DETAIL_LATE "late"       /* denied: the time limit for editing or deleting has passed */

@@ -13,7 +13,7 @@
 
 #include "mesh/num.h"
 
-#define READ_MIN 4096u /* most files are small */
+#define READ_MIN 4096u /* size of the first read; small because most files are small */
 #define READ_MAX (1024u * 1024)
 
 mesh_err mesh_file_error(void)

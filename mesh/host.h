@@ -15,7 +15,8 @@ typedef struct mesh_host {
     char port[6];             /* 0 to 65535 */
 } mesh_host;
 
-/* Errors: MESH_MALFORMED if the port is missing or an IPv6 address has no brackets. */
+/* Splits an address into host name and port. Errors: MESH_MALFORMED if the port is missing or an IPv6 address has no
+ * brackets. */
 MESH_MUST mesh_err mesh_host_split(const char *text, mesh_host *host);
 /* Resolves host to the addresses to listen on, or returns NULL if it has none. Blocks during the DNS lookup. The caller
  * frees the result with freeaddrinfo. */

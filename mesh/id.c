@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#define DIGEST 20 /* BLAKE2b-160 */
+#define DIGEST 20 /* digest size in bytes (BLAKE2b-160) */
 #define DIGEST32 (DIGEST * 8 / 5)
 
 static void sodium_once(void)
@@ -104,7 +104,8 @@ static void base32(const uint8_t digest[DIGEST], char out[DIGEST32 + 1])
     *to = '\0';
 }
 
-/* out = tenant/<letter>: + base32 of BLAKE2b-160(tenant 0 a 0 b) */
+/* Derives a chat or token ID: "tenant/<letter>:" followed by the base32 of BLAKE2b-160 over tenant, a and b, separated
+ * by NUL bytes. */
 static void derive(const char *tenant, size_t tenant_size, char letter, const char *a, const char *b, mesh_qid *out)
 {
     sodium_once();
@@ -113,7 +114,7 @@ static void derive(const char *tenant, size_t tenant_size, char letter, const ch
     crypto_generichash_init(&state, NULL, 0, DIGEST);
     crypto_generichash_update(&state, (const unsigned char *)tenant, tenant_size);
     crypto_generichash_update(&state, (const unsigned char *)"", 1);
-    crypto_generichash_update(&state, (const unsigned char *)a, strlen(a) + 1); /* with its NUL */
+    crypto_generichash_update(&state, (const unsigned char *)a, strlen(a) + 1); /* the NUL separates a from b */
     crypto_generichash_update(&state, (const unsigned char *)b, strlen(b));
     crypto_generichash_final(&state, digest, DIGEST);
 

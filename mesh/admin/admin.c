@@ -27,8 +27,8 @@ typedef struct member {
     mesh_admin_node node;
     bool joined;
     bool asked;
-    mesh_buf metrics;    /* from the last report */
-    const char *missing; /* from the last report */
+    mesh_buf metrics;    /* the node's metrics, as it last reported them */
+    const char *missing; /* why the node last reported not being ready; NULL if it was ready */
 } member;
 
 struct mesh_admin {
@@ -99,8 +99,8 @@ static bool all_answered(const mesh_admin *admin)
     return true;
 }
 
-/* Requests a report from every node and waits up to ADMIN_ANSWER_MS. A member that is still `asked` afterwards is
- * unresponsive. */
+/* Asks every node's loop for its metrics and readiness, and waits up to ADMIN_ANSWER_MS. A node whose `asked` flag is
+ * still set afterwards is unresponsive. */
 static void query_nodes(mesh_admin *admin)
 {
     for (size_t i = 0; i < admin->n; i++) {

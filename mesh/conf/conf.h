@@ -81,7 +81,8 @@ typedef enum mesh_setting_type {
 
 #define MESH_SETTING_MAX 512
 
-/* Danger: this limit affects how log entries are applied. To raise it, see proto/README.md, rule 6. */
+/* Maximum number of webhooks. Danger: stores use this limit when they apply Raft log entries, so replicas must agree on
+ * it. To raise it, see proto/README.md, rule 6. */
 #define MESH_HOOKS_MAX 8
 #define MESH_HOOK_KINDS 9 /* bits in mesh_hook_conf.events, including the unused bit 0 */
 #define MESH_HOOK_UNDELIVERED (1u << 8)
@@ -105,9 +106,9 @@ typedef struct mesh_hook_conf {
     uint32_t events; /* bit 1 << K for each HookKind K in proto/mesh.proto; 0 for the moderation webhook */
     mesh_moderation_default before_default;
     uint32_t before_ms;
-    uint32_t before_chats;            /* 1: also moderates group names and avatars */
-    uint32_t undelivered_s;           /* delay of `undelivered` events; 0 disables them */
-    char tenant[MESH_TENANT_MAX + 1]; /* only this tenant's chats; empty for all tenants */
+    uint32_t before_chats;            /* if 1, the moderation webhook also checks group names and avatars */
+    uint32_t undelivered_s;           /* seconds until an `undelivered` event is sent; 0 disables them */
+    char tenant[MESH_TENANT_MAX + 1]; /* tenant whose events the webhook receives; empty for all tenants */
 } mesh_hook_conf;
 
 #define MESH_TENANTS_MAX 256 /* maximum number of tenants with their own limits */
@@ -116,10 +117,10 @@ typedef struct mesh_hook_conf {
 typedef enum mesh_tenant_limit {
     MESH_TENANT_SOCKETS, /* connections per edge */
     MESH_TENANT_RATE,    /* messages per second, for all its users on one edge */
-    MESH_TENANT_CHATS,   /* this and the following: daily quotas per user */
+    MESH_TENANT_CHATS,   /* new chats per user and day; the next three are also daily per-user quotas */
     MESH_TENANT_INVITATIONS,
     MESH_TENANT_LOOKUPS,
-    MESH_TENANT_UPLOADS, /* MiB */
+    MESH_TENANT_UPLOADS, /* uploads, in MiB */
     MESH_TENANT_LIMITS
 } mesh_tenant_limit;
 
@@ -127,7 +128,7 @@ typedef struct mesh_setting { /* one row of the table in mesh/conf/conf.c */
     const char *name;         /* section.key */
     mesh_setting_type type;
     const char *fallback; /* default, as text */
-    int64_t min, max;     /* INT only */
+    int64_t min, max;     /* valid range, for MESH_SETTING_INT only */
     const char *comment;
 } mesh_setting;
 
@@ -136,8 +137,8 @@ const mesh_setting *mesh_conf_setting(unsigned i);
 
 mesh_conf *mesh_conf_new(void); /* defaults, no nodes */
 void mesh_conf_destroy(mesh_conf **conf_p);
-/* Loads the file at path over the defaults, then applies environment overrides. One of the two must set
- * cluster.hash_key. On error, why (why_size bytes) receives the location and reason, and conf may only be destroyed.
+/* Loads the file at `path` over the defaults, then applies environment overrides. The file or the environment must set
+ * cluster.hash_key. On error, the buffer `why` receives the location and reason, and `conf` may only be destroyed.
  * Errors: MESH_IO; MESH_MALFORMED for a syntax error, an unknown or duplicate key, an invalid value or a duplicate
  * node. */
 MESH_MUST mesh_err mesh_conf_load(mesh_conf *conf, const char *path, char *why, size_t why_size);
@@ -168,8 +169,9 @@ bool mesh_conf_is_explicit(const mesh_conf *conf, const char *name);
 const mesh_hash_key *mesh_conf_hash_key(const mesh_conf *conf);
 bool mesh_conf_has_tenant(const mesh_conf *conf, const char *tenant);
 size_t mesh_conf_nodes(const mesh_conf *conf);
-/* Returns the number of peers that a link can have. The nodes come first. They are followed by MESH_OPERATOR_LINKS - 1
- * extra peers per operator, for concurrent commands. For an extra peer, mesh_conf_node returns its operator. */
+/* Returns the number of valid mesh_peer values. The configured nodes come first. They are followed by
+ * MESH_OPERATOR_LINKS - 1 extra peers per operator node, so that an operator can run several commands at once. For an
+ * extra peer, mesh_conf_node returns the operator node. */
 size_t mesh_conf_peers(const mesh_conf *conf);
 const mesh_node_conf *mesh_conf_node(const mesh_conf *conf, mesh_peer peer); /* peer < mesh_conf_peers(conf) */
 mesh_peer mesh_conf_find(const mesh_conf *conf, const char *name);           /* MESH_NO_PEER if not found */

@@ -149,8 +149,8 @@ static void check_links(check *c)
     }
 }
 
-/* Returns true if `address` (HOST:PORT or PORT) has the same port as a router's hint endpoint and, as far as the config
- * shows, the same host. */
+/* Returns true if `address` (HOST:PORT or PORT) conflicts with `hints`, a router's hint endpoint: the ports are equal,
+ * and `address` has the same host name or none. */
 static bool takes_port(const char *address, const char *hints)
 {
     mesh_host mine;
@@ -161,7 +161,8 @@ static bool takes_port(const char *address, const char *hints)
     return strcmp(mine.port, other.port) == 0 && (other.name[0] == '\0' || strcmp(mine.name, other.name) == 0);
 }
 
-/* A router whose hint port is in use still works, but typing indicators are lost. */
+/* Reports a conflict between a router's hint port and another port in the config. The router would still run, but its
+ * typing indicators would be lost. */
 static void check_hints(check *c, const mesh_node_conf *router)
 {
     char hints[MESH_HINTS_ENDPOINT_MAX];
@@ -178,7 +179,8 @@ static void check_hints(check *c, const mesh_node_conf *router)
     }
 }
 
-/* `parley serve` runs all nodes in one process and adds a push node that is not in the config. */
+/* Returns true if the cluster will have a push node. A config without TCP endpoints always does, because `parley serve`
+ * adds a push node if none is configured. */
 static bool has_push(const check *c)
 {
     bool serve = true;

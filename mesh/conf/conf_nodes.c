@@ -172,7 +172,7 @@ bool mesh_conf_hints(const mesh_conf *conf, const mesh_node_conf *node, char end
     return own > 0 && port > 0;
 }
 
-/* Data directories created by earlier releases have no push node in their config. */
+/* Adds the node "push1" if the config has no push node, as in data directories created by earlier releases. */
 static mesh_err add_push_node(mesh_conf *conf)
 {
     const mesh_node_conf push = { .name = "push1", .role = MESH_PUSH, .endpoint = "inproc://push1" };

@@ -9,7 +9,8 @@
 
 #define SOCKETS_MAX 10000000
 
-/* Indexed by mesh_tenant_limit. `setting` supplies both the default and the valid range. */
+/* The per-tenant limits, indexed by mesh_tenant_limit. `key` is the limit's name in the tenant section. `setting` is
+ * the global setting that supplies its default and valid range, or NULL if there is none. */
 static const struct {
     const char *key, *setting;
 } limits[MESH_TENANT_LIMITS] = {

@@ -71,8 +71,8 @@ static const char *syntax_error(const char *line)
     return is_end(end + 1) ? NULL : "unexpected text after the quoted value";
 }
 
-/* Appends the normalized line to out. *depth is the deepest level allowed for this line, and is updated for the next
- * one. Returns NULL, or a description of the error. */
+/* Appends the normalized line to `out`. *depth is the deepest indentation level allowed for this line, and is updated
+ * for the next line. Returns NULL on success, or a description of the error. */
 static const char *normalize_line(const char *line, size_t *depth, mesh_buf *out)
 {
     size_t indent = indentation(&line);

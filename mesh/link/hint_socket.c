@@ -35,7 +35,7 @@ typedef struct source { /* an edge's SUB socket to one router, or a router's own
     bool connected;
     void *socket, *monitor; /* monitor is NULL for the XPUB */
     int fd, monitor_fd;
-    uint64_t tries; /* attempts since the last success or mesh_hint_socket_up */
+    uint64_t tries; /* attempts to open the socket since it last connected or became wanted */
     mesh_ms retry_at;
 } source;
 
@@ -103,7 +103,8 @@ static void open_source(mesh_hint_socket *hints, source *s, mesh_time now)
     watch(hints, s);
 }
 
-/* Returns true if there is pending work that no file descriptor will signal; see `ready` in link.c. */
+/* Returns true if any hint socket has a frame to read. The loop calls this before it sleeps, because a ZeroMQ socket's
+ * file descriptor does not signal every pending frame. */
 static bool ready(void *arg)
 {
     mesh_hint_socket *hints = arg;
@@ -184,8 +185,8 @@ void mesh_hint_socket_down(mesh_hint_socket *hints, mesh_peer router)
 
 /* ---- router side ---- */
 
-/* Handles a subscription request. In manual mode, ZMQ_SUBSCRIBE on the XPUB applies to the sender of the last message
- * read. */
+/* Handles an edge's subscription request by subscribing the edge to its own topic. The XPUB socket is in manual mode,
+ * where setting ZMQ_SUBSCRIBE subscribes the peer whose message was read last. */
 static void handle_subscription(mesh_hint_socket *hints, void *socket, zmq_msg_t *ask)
 {
     const char *data = zmq_msg_data(ask);
@@ -226,7 +227,7 @@ static void publish(mesh_hint_socket *hints, void *socket, const char *edge, mes
     mesh_stats_add(hints->stats, STAT_BYTES, bytes->size);
     int rc = zmq_msg_init_data(&frame, bytes->data, bytes->size, free_frame, NULL);
     assert(rc == 0);
-    do { /* libzmq limits whole messages, so the second part fits if the first did */
+    do { /* cannot block: libzmq accepted the topic part, and its limit counts whole messages */
         n = zmq_msg_send(&frame, socket, ZMQ_DONTWAIT);
     } while (n < 0 && zmq_errno() == EINTR);
     zmq_msg_close(&frame);

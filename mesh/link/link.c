@@ -117,7 +117,7 @@ static mesh_ms tick_up(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     mesh_link_queue_flush(link, peer);
     if (peer->broken) {
         mesh_link_peer_down(link, peer, now, "connection lost");
-        return now.mono; /* the owner's `down` handler may have queued messages to other peers */
+        return now.mono; /* tick again at once: the `down` handler may have queued messages to other peers */
     }
     if (now.mono - peer->received_at >= LINK_DEAD_MS) {
         mesh_link_peer_down(link, peer, now, "silent");

@@ -39,8 +39,8 @@
 typedef struct mesh_link mesh_link;
 
 typedef struct mesh_link_handler {
-    /* msg and packed (its raw bytes) are valid only during the call. The link handles hello, ping, pong and stats
-     * messages itself. */
+    /* Called for each received message, except hello, ping, pong and stats messages, which the link handles itself.
+     * `msg` and `packed` (its raw bytes) are valid only during the call. */
     void (*message)(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now);
     void (*up)(void *arg, mesh_peer peer, uint64_t boot, mesh_time now); /* boot changes on every restart */
     void (*down)(void *arg, mesh_peer peer, mesh_time now);

@@ -39,7 +39,7 @@ static struct {
     pthread_t thread;
     bool running;
     char keys_dir[PATH_MAX];
-    /* The next three fields are written before the thread starts. */
+    /* `node`, `known` and `n_known` need no lock, because they are written before the ZAP handler's thread starts. */
     char node[MESH_NODE_NAME_MAX + 1]; /* node name in the handler's log lines */
     known_key *known;
     size_t n_known;

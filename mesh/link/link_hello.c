@@ -86,8 +86,9 @@ static bool same_cluster(mesh_link *link, const char *user, const Mesh__NodeHell
     return true;
 }
 
-/* Returns the peer for the operator command with this boot ID. That is the peer that the command used before, or else a
- * free one. Returns NULL if no peer is free. */
+/* Returns the peer entry for an operator's connection. Each running `parley` command has its own boot ID and gets its
+ * own entry: the one that already has this boot ID, or else a free one. Returns NULL if all of the operator's entries
+ * are in use. */
 static mesh_link_peer *operator_peer(mesh_link *link, mesh_link_peer *first, uint64_t boot)
 {
     mesh_link_peer *spare = first->state != LINK_UP ? first : NULL;

@@ -182,7 +182,8 @@ static bool is_late(const mesh_link_peer *peer, uint64_t boot, uint64_t number)
 static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *by,
                                     uint64_t boot, uint64_t number, mesh_time now)
 {
-    /* the dialer repeated its hello because our response was slow */
+    /* The peer is already up on this connection. It repeated its hello because our response was slow, so respond
+     * again. */
     if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) {
         mesh_link_peer_send_hello(link, peer);
         return peer;
@@ -212,7 +213,8 @@ mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dia
                                             const Mesh__NodeHello *hello, mesh_time now)
 {
     if (dialed != NULL) {
-        /* If the peer is broken, this response came over a lost connection. The next connection gets a new identity. */
+        /* Ignore the hello if the peer is marked broken: it arrived on a connection that has since been lost, and the
+         * next connection will have a new identity. */
         if (dialed->broken || !mesh_link_hello_answer(link, dialed, hello)) {
             return NULL;
         }

@@ -9,7 +9,7 @@
 #include "mesh/stats.h"
 #include "mesh/table.h"
 
-#define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20) /* bytes of an identity, name.boot.number */
+#define LINK_RID_MAX (MESH_NODE_NAME_MAX + 1 + 16 + 1 + 20) /* maximum length of a routing ID, name.boot.number */
 #define LINK_OLD_BOOTS 4                                    /* earlier boot IDs remembered per peer */
 #define LINK_AUDIT_TARGET_MAX 200                           /* longer targets are truncated in the audit log */
 
@@ -48,7 +48,7 @@ typedef struct mesh_link_peer {
     bool connected;                     /* dialed peers: the handshake is done, so a hello can be sent */
     bool broken;                        /* the connection is lost; the next tick takes the peer down */
     uint64_t boot;                      /* boot ID from the peer's last hello */
-    uint64_t socket_n;                  /* last part of the identity; increases with each new dialing socket */
+    uint64_t socket_n;                  /* `number` part of rid; increases with each socket the dialer opens */
     char rid[LINK_RID_MAX + 1];         /* the dialer's identity (ZeroMQ routing ID) */
     uint64_t old_boots[LINK_OLD_BOOTS]; /* superseded boot IDs, whose hellos are rejected as late */
     unsigned n_old_boots;
@@ -61,7 +61,7 @@ typedef struct mesh_link_peer {
     mesh_ms dialed_at;  /* time at which the socket was created */
     mesh_link_list out; /* send queue, with control frames first */
     mesh_link_list in;  /* received frames waiting to be handled */
-    unsigned mixed;     /* number of MESH_CONTROL_SOME frames in `in` */
+    unsigned mixed;     /* frames in `in` that mix control messages with other messages */
     mesh_link_audit_entry audit;
 } mesh_link_peer;
 
@@ -107,9 +107,9 @@ struct mesh_link {
     mesh_link_peer *peers; /* indexed by mesh_peer; the extra operator peers are never dialed */
     size_t n_nodes, n_peers;
     mesh_table *by_rid; /* identity -> mesh_link_peer, for peers that are up */
-    bool urgent;        /* a peer is broken: the loop must tick before it sleeps */
+    bool urgent;        /* a connection broke, so call mesh_link_tick before the loop sleeps */
     size_t backlog;     /* total bytes in the peers' `in` lists */
-    size_t next_peer;   /* round-robin position in the backlog */
+    size_t next_peer;   /* index of the peer whose backlog is served next (round-robin) */
     mesh_arena *arena;
     struct {
         Mesh__Msg *msg;

@@ -28,8 +28,8 @@ static void handle_events(mesh_link *link, mesh_link_peer *peer, mesh_time now)
             mesh_log(MESH_WARN, "key_refused_by", "peer=%s", peer->node->name);
             break;
         case MESH_LINK_DISCONNECTED:
-            /* This event also reports a failed connect. Frames that were already received are still read, and the next
-             * tick redials. */
+            /* The connection was lost or could not be established. Frames that were already received are still read,
+             * and the next tick redials. */
             peer->broken = true;
             link->urgent = true;
             break;
@@ -192,7 +192,8 @@ static const char *user_of(const mesh_link *link, zmq_msg_t *frame)
     if (link->secure) {
         return zmq_msg_gets(frame, "User-Id");
     }
-    return zmq_msg_gets(frame, "Socket-Type") != NULL ? "operator" : NULL; /* set by ZMTP, which inproc does not use */
+    /* only Unix socket frames have it, not inproc */
+    return zmq_msg_gets(frame, "Socket-Type") != NULL ? "operator" : NULL;
 }
 
 static void handle_peer_frame(mesh_link *link, mesh_link_peer *peer, zmq_msg_t *frame, mesh_time now)
@@ -273,8 +274,8 @@ static void handle_next(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     zmq_msg_close(&frame);
 }
 
-/* Processes the backlog. Frames of a broken peer are all handled now, because the next tick takes it down. Returns true
- * if frames remain. */
+/* Handles queued received frames for up to LINK_TURN_MS. Frames from a peer whose connection broke are all handled
+ * first, because the next tick takes that peer down and would discard them. Returns true if frames remain. */
 static bool process_backlog(mesh_link *link, mesh_time now)
 {
     for (size_t i = 0; link->backlog > 0 && i < link->n_peers; i++) {

@@ -12,7 +12,7 @@
 #include "mesh/log.h"
 #include "mesh/wire.h"
 
-#define NEVER_MS (24 * 3600 * 1000) /* a day */
+#define NEVER_MS (24 * 3600 * 1000) /* reconnect interval of one day, which in effect disables it */
 
 static void set_int(void *socket, int option, int value)
 {
@@ -147,8 +147,9 @@ static void *monitor_of(void *socket)
     return monitor;
 }
 
-/* A name may have both IPv4 and IPv6 addresses, of which only one is reachable. ZeroMQ uses the first address of the
- * requested family, so the family alternates between attempts. */
+/* Returns true if this connection attempt should use IPv6. A host name may have both IPv4 and IPv6 addresses, of which
+ * only one is reachable. ZeroMQ tries only the first address of the requested family, so for host names the family
+ * alternates between attempts. */
 static bool by_ipv6(const char *endpoint, uint64_t tries)
 {
     const char *end = strncmp(endpoint, "tcp://", 6) == 0 ? strrchr(endpoint, ':') : endpoint;
@@ -312,8 +313,8 @@ mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *fra
         return MESH_LINK_SENT;
     }
     if (zmq_errno() == EAGAIN) {
-        /* Process the socket's mailbox, which the failed send did not do. ZeroMQ reports there that queue space has
-         * become available. */
+        /* The queue may no longer be full: ZeroMQ reports free space through the socket's internal mailbox, which a
+         * failed send does not process. mesh_link_sock_readable processes the mailbox, so call it and retry once. */
         (void)mesh_link_sock_readable(socket);
         if (try_send(socket, rid, frame) >= 0) {
             return MESH_LINK_SENT;

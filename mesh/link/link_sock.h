@@ -6,7 +6,7 @@
 
 #include "mesh/link/link_auth.h"
 
-#define MESH_LINK_HWM 256 /* high-water mark in frames per pipe; LINK_QUEUE_MAX limits bytes */
+#define MESH_LINK_HWM 256 /* frames that ZeroMQ queues per connection (high-water mark) */
 
 typedef enum mesh_link_event {
     MESH_LINK_NONE,
@@ -46,7 +46,8 @@ mesh_link_event mesh_link_sock_event(void *monitor); /* next event, or MESH_LINK
  * for a dialing socket. Errors: MESH_AGAIN if there is no frame; MESH_MALFORMED if the message had the wrong number of
  * parts and was discarded; MESH_CLOSED if the context is shutting down. */
 MESH_MUST mesh_err mesh_link_sock_receive(void *socket, zmq_msg_t *rid, zmq_msg_t *frame);
-/* rid is the receiver's identity, or NULL for a dialing socket. */
+/* Sends one frame without blocking. `rid` is the receiver's routing ID on a listening socket, or NULL on a dialing
+ * socket. */
 mesh_link_sent mesh_link_sock_send(void *socket, const char *rid, zmq_msg_t *frame);
 
 #endif
