@@ -282,8 +282,8 @@ static void put_format(line *l, const char *format, args *a)
 
 /* ---- rate limiting, line prefix and output ---- */
 
-/* Returns the rate limit state of an event. Event names are string literals, so clients cannot fill the table. If it is
- * full, further events share the last row. */
+/* Returns the rate limit state of a log event. Event names are string literals, so clients cannot fill the `rates`
+ * table. If the table is full anyway, further events share its last row. */
 static event_rate *rate_of(const char *event)
 {
     for (size_t i = 0; i < EVENTS; i++) {

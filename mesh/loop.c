@@ -44,7 +44,7 @@ struct mesh_loop {
     void *woken_arg;
     mesh_loop_turn *turn;
     void *arg;
-    mesh_loop *kept; /* list of destroyed loops that could not be freed; see mesh_loop_destroy */
+    mesh_loop *kept; /* next in the list of destroyed loops that could not be freed (mesh_loop_destroy) */
 };
 
 static struct {
@@ -142,7 +142,7 @@ static void on_stop_poll(uv_poll_t *poll, int status, int events)
 {
     (void)status;
     (void)events;
-    uv_poll_stop(poll); /* the byte stays in the pipe for the other loops */
+    uv_poll_stop(poll); /* do not read the stop byte: other loops must see it too */
 }
 
 static bool any_ready(const mesh_loop *loop)
@@ -168,7 +168,7 @@ static void on_prepare(uv_prepare_t *prepare)
     }
     uv_idle_stop(&loop->idle);
     if (deadline != MESH_NEVER) {
-        uv_update_time(&loop->uv); /* libuv counts from its cached time; the turn may have been long */
+        uv_update_time(&loop->uv); /* timers count from libuv's cached time, which a long turn makes stale */
         uv_timer_start(&loop->timer, on_nothing_timer, (uint64_t)(deadline - now), 0);
     }
 }

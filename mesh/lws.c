@@ -6,7 +6,8 @@
 #include <stdbool.h>
 
 #define CLOSE_TURNS_MAX 1000
-/* Later releases changed how the event pipe is closed, so the workaround must not be applied to them. */
+/* True for libwebsockets before 4.2, which closes its event pipe twice when a context is destroyed. mesh_lws_close
+ * works around that bug, and must not do so for later releases. */
 #define CLOSES_PIPE_TWICE (LWS_LIBRARY_VERSION_NUMBER < 4002000)
 
 /* Creates the context. Only the first context that uses TLS runs the process-wide TLS initialization. Later contexts
@@ -35,7 +36,8 @@ static void note_poll_handle(uv_handle_t *handle, void *arg)
     }
 }
 
-/* uv_walk visits handles in the order of their creation. */
+/* Returns the loop's most recently created poll handle, or NULL. Relies on uv_walk visiting handles in creation
+ * order. */
 static uv_handle_t *newest_poll_handle(uv_loop_t *loop)
 {
     uv_handle_t *newest = NULL;
@@ -55,7 +57,8 @@ mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_
         return MESH_IO;
     }
     lws->vhost = lws_create_vhost(lws->context, &full);
-    /* Without a listener or connections, the event pipe is the only descriptor that the context polls. */
+    /* Find the context's internal event pipe, for mesh_lws_close. The context has no listener or connections yet, so a
+     * poll handle that it has just added must belong to that pipe. */
     const uv_handle_t *added = newest_poll_handle(loop);
     lws->event_pipe = added != before ? added->data : NULL;
     if (lws->vhost == NULL) {
@@ -65,10 +68,10 @@ mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_
     return MESH_OK;
 }
 
-/* Marks the descriptor of wsi as closed. libwebsockets has a getter for that field but no setter, and the layout of
- * struct lws is private. This function therefore searches for the field: it overwrites each int that equals the
- * descriptor, and restores it if the getter's result does not change. The search stops at the field, so it never leaves
- * the struct. */
+/* Sets the descriptor stored in `wsi` to -1, so that libwebsockets does not close it again. There is no setter for that
+ * field, and the layout of struct lws is private, so this function searches for it. It overwrites each int that equals
+ * the descriptor, and restores the int if lws_get_socket_fd() is unaffected. The search stops at the field, so it never
+ * leaves the struct. */
 static void forget_descriptor(struct lws *wsi)
 {
     const int fd = lws_get_socket_fd(wsi);

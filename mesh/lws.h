@@ -20,7 +20,7 @@ typedef struct mesh_lws {
     uv_loop_t *loop;
     struct lws_context *context; /* NULL if not open */
     struct lws_vhost *vhost;     /* the context's only vhost */
-    struct lws *event_pipe;      /* private */
+    struct lws *event_pipe;      /* libwebsockets' internal wake-up pipe; private to mesh/lws.c */
 } mesh_lws;
 
 /* Creates a context with one vhost. loop is borrowed. This function adds the loop and the options for libuv and

@@ -16,7 +16,7 @@ static inline size_t mesh_max(size_t a, size_t b)
     return a > b ? a : b;
 }
 
-/* MESH_NEVER is later than every other time. */
+/* Returns the earlier of two times. MESH_NEVER is later than every other time. */
 static inline mesh_ms mesh_earlier(mesh_ms a, mesh_ms b)
 {
     return a < b ? a : b;

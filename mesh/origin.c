@@ -66,7 +66,7 @@ static bool take_host(mesh_slice *rest, mesh_slice *host)
     return n > 0;
 }
 
-/* [scheme://]host[:port][/path] */
+/* Parses text of the form [scheme://]host[:port][/path]. Returns false if it is invalid. */
 static bool parse(mesh_slice text, origin_parts *out)
 {
     *out = (origin_parts){ 0 };
@@ -77,7 +77,7 @@ static bool parse(mesh_slice text, origin_parts *out)
     if (n > 0 && text.size >= n + 3 && memcmp(text.data + n, "://", 3) == 0) {
         out->scheme = take(&text, n);
         take(&text, 3);
-        if (is(out->scheme, "wss") || is(out->scheme, "ws")) { /* the WebSocket URL was given instead of the page's */
+        if (is(out->scheme, "wss") || is(out->scheme, "ws")) { /* treat ws:// as http:// and wss:// as https:// */
             out->scheme = out->scheme.size == 3 ? (mesh_slice){ (const uint8_t *)"https", 5 }
                                                 : (mesh_slice){ (const uint8_t *)"http", 4 };
         }

@@ -7,7 +7,8 @@
 
 #include "mesh/buf.h"
 
-/* MESH_HISTOGRAM: rows NAME_bucket with labels le="...", then NAME_sum and NAME_count. */
+/* Prometheus metric types. A histogram is declared as several mesh_stat_info rows: NAME_bucket rows with the label
+ * le="...", then NAME_sum and NAME_count. */
 typedef enum mesh_stat_type { MESH_COUNTER, MESH_GAUGE, MESH_HISTOGRAM } mesh_stat_type;
 typedef struct mesh_stat_info {
     const char *name; /* for example parley_edge_frames_total */

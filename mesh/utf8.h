@@ -7,7 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* *code_points (which may be NULL) is set only when the text is valid. */
+/* Returns true if the n bytes are valid UTF-8. In that case, stores the number of code points in *code_points, unless
+ * that pointer is NULL. */
 bool mesh_utf8_valid(const uint8_t *bytes, size_t n, size_t *code_points);
 /* Copies up to max code points, replacing each invalid byte and each NUL with U+FFFD. `to` must hold
  * MESH_UTF8_REPAIRED_MAX(n) bytes. Returns the number of bytes written. */

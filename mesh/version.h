@@ -15,8 +15,8 @@
  * is migrated on the first start. Format 1 had no slot in its keys and cannot be read. */
 #define STORE_FORMAT 3
 #define STORE_FORMAT_MIN 2 /* oldest format that this release can open */
-/* Feature level: determines which kinds of log entries this release can apply. A leader writes a kind of entry only if
- * all its voters support it, as reported by store_group_level. */
+/* Feature level of this release, which determines the kinds of Raft log entries that it can apply. A shard's leader
+ * writes a kind of entry only if every voting replica supports it, as reported by store_group_level. */
 #define STORE_GROUP_LEVEL 5
 #define STORE_GROUP_LEVEL_ATTACH_ONCE 2  /* adds attach_once entries */
 #define STORE_GROUP_LEVEL_SPARSE 3       /* writes fewer rows: placeholder users, STORE_COPY_USERS */

@@ -42,7 +42,8 @@ static bool read_varint(walk *w, uint64_t *value)
     return false;
 }
 
-/* A length prefix may have at most five bytes, because protobuf-c reads no more. */
+/* Reads a length-prefixed field value into *bytes. Rejects a length prefix longer than five bytes, because protobuf-c
+ * reads at most five. */
 static bool read_bytes(walk *w, mesh_slice *bytes)
 {
     const uint8_t *start = w->p;
@@ -186,7 +187,8 @@ static bool walk_field(walk *w, const ProtobufCFieldDescriptor *field, unsigned 
     if (wire_type != expected) {
         return false;
     }
-    /* Submessages are counted in walk_long instead. */
+    /* Each value of a repeated field counts toward MESH_WIRE_ELEMENTS. Submessages are skipped here because walk_long
+     * counts them. */
     if (repeated && field->type != PROTOBUF_C_TYPE_MESSAGE && ++w->elements > MESH_WIRE_ELEMENTS) {
         return false;
     }
@@ -368,7 +370,7 @@ static size_t put_varint(uint8_t *to, unsigned field, uint64_t value)
     return n;
 }
 
-/* Packs the three fields by hand, which is faster because protobuf-c would visit every field of Msg. */
+/* Encodes corr, ttl_ms and term by hand. That is faster than using protobuf-c, which would visit every field of Msg. */
 void mesh_frame_put_kept(mesh_buf *frame, uint64_t corr, uint32_t ttl_ms, uint64_t term, mesh_slice kept)
 {
     uint8_t head[MESH_FRAME_KEPT_HEAD];
@@ -451,7 +453,7 @@ mesh_err mesh_frame_next_kind(mesh_frame_reader *r, unsigned *kind_p)
         if (!read_varint(&w, &tag)) {
             return MESH_MALFORMED;
         }
-        /* body members start at node_hello; the header fields come before them */
+        /* In Msg, field numbers from node_hello upward belong to the `body` oneof. Lower numbers are header fields. */
         if (tag >> 3 >= MESH__MSG__BODY_NODE_HELLO) {
             *kind_p = (unsigned)(tag >> 3);
             return MESH_OK;

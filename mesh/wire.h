@@ -45,12 +45,13 @@ void mesh_frame_put_packed(mesh_buf *frame, mesh_slice packed_msg);
 void mesh_frame_put_sized(mesh_buf *frame, const Mesh__Msg *msg, size_t size); /* size must be mesh_wire_size(msg) */
 /* Appends a Msg that was packed without corr, ttl_ms and term, and prepends these three fields to it. */
 void mesh_frame_put_kept(mesh_buf *frame, uint64_t corr, uint32_t ttl_ms, uint64_t term, mesh_slice kept);
-#define MESH_FRAME_KEPT_HEAD 26 /* maximum bytes, with tags: corr 9, ttl_ms 6, term 11 */
+#define MESH_FRAME_KEPT_HEAD 26 /* maximum encoded size of corr (9 bytes), ttl_ms (6) and term (11) */
 
 typedef struct mesh_frame_reader {
     mesh_slice rest;
 } mesh_frame_reader;
-/* Errors: MESH_MALFORMED if the frame is empty or too large; MESH_UNSUPPORTED if it has a different version. */
+/* Starts reading the messages of a frame. Errors: MESH_MALFORMED if the frame is empty or too large; MESH_UNSUPPORTED
+ * if its version is not MESH_FRAME_VERSION. */
 MESH_MUST mesh_err mesh_frame_open(mesh_frame_reader *r, mesh_slice frame);
 /* Unpacks the next message. *msg_p borrows from arena. If packed_p is not NULL, it receives the message's raw bytes,
  * borrowed from the frame. Errors: MESH_AGAIN at the end of the frame; MESH_MALFORMED. */

@@ -96,8 +96,8 @@ static void start_timer(presence_core *core, presence_user *user, mesh_ms at)
         return;
     }
     mesh_ms tick = mesh_later((at + BUCKET_MS - 1) / BUCKET_MS, core->tick);
-    tick = mesh_earlier(tick, core->tick + BUCKETS - 1); /* after a stall, the timer fires early and is rescheduled */
-    forget_leaving(core, user);                          /* the user has returned */
+    tick = mesh_earlier(tick, core->tick + BUCKETS - 1); /* beyond the wheel's span: fire early and reschedule */
+    forget_leaving(core, user);                          /* back online, so leave the offline queue */
     LIST_INSERT_HEAD(&core->wheel[tick % BUCKETS], user, timer);
     user->timed = true;
     core->timed++;
@@ -118,7 +118,8 @@ static void set_state(presence_core *core, presence_user *user, presence_state s
     presence_core_requeue(core, user);
 }
 
-/* Returns the time at which a user who is GONE becomes offline. */
+/* Returns the time at which a user without sessions (PRESENCE_GONE) becomes offline: when both the user's grace period
+ * and that of the user's slot have ended. */
 static mesh_ms offline_at(const presence_core *core, const presence_user *user)
 {
     mesh_ms grace = user->gone_at == PRESENCE_LONG_AGO ? user->gone_at : user->gone_at + PRESENCE_GRACE_MS;
@@ -246,8 +247,8 @@ size_t presence_core_sweep(presence_core *core, size_t from, size_t max, presenc
 
 /* ---- changes ---- */
 
-/* Restarts the grace period of all owned slots after a stall, because reconnects from that time may not have been
- * processed yet. */
+/* Detects a stall: more than PRESENCE_PAUSE_MS since the previous call. Users may have reconnected during the stall
+ * without being processed yet. To avoid reporting them as offline, restarts the grace period of all owned slots. */
 static void handle_stall(presence_core *core, mesh_ms now)
 {
     for (size_t i = 0; i < MESH_SLOTS && now - core->called_at > PRESENCE_PAUSE_MS; i++) {

@@ -38,9 +38,9 @@ typedef struct presence_user {
         TAILQ_ENTRY(presence_user) leaving; /* link in the offline queue, while `left`; no timer runs then */
     };
     TAILQ_ENTRY(presence_user) change; /* link in the change queue, while `changed` */
-    struct router_watched *watched;    /* watcher state; NULL if unwatched, so the user may be freed */
+    struct router_watched *watched;    /* the router's subscriptions to this user; NULL if none */
     mesh_ms active_at;                 /* last activity; PRESENCE_LONG_AGO if none since connecting */
-    mesh_ms gone_at;                   /* time at which the fact became GONE */
+    mesh_ms gone_at;                   /* when the user's last session ended */
     mesh_ms since;                     /* time of the last state change */
     mesh_slot slot;
     presence_fact fact : 2;
@@ -54,13 +54,15 @@ typedef struct presence_user {
 
 typedef struct presence_core presence_core;
 
-/* key is the cluster's hash key and is borrowed. The new core owns no slots. */
+/* Creates a core that owns no slots yet. `key` is the cluster's hash key and is borrowed. `away_ms` is the idle time
+ * after which a connected user is shown as away. */
 presence_core *presence_core_new(const mesh_hash_key *key, mesh_ms away_ms, mesh_ms now);
 void presence_core_destroy(presence_core **core_p); /* no user may still be watched */
 
 /* ---- facts ---- */
-/* Sets the fact for a user. Repeating a fact changes nothing. For OPEN, `at` is the time at which a session was last
- * active, or PRESENCE_LONG_AGO. For GONE, `at` is the last time that any session was known to be alive. */
+/* Records whether the user is ACTIVE, OPEN (connected but idle) or GONE (no sessions). Repeating a fact changes
+ * nothing. For OPEN, `at` is the time at which a session was last active, or PRESENCE_LONG_AGO. For GONE, `at` is the
+ * last time that any session was known to be alive. */
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now);
 /* Applies a ring change: the caller now owns the slots for which `own` is true. Users in other slots become unknown and
  * should be released. Call presence_core_sweep on all users soon afterwards. */
@@ -68,7 +70,7 @@ void presence_core_ring(presence_core *core, const bool own[MESH_SLOTS], mesh_ms
 bool presence_core_owns(const presence_core *core, const presence_user *user);
 
 /* ---- users ---- */
-presence_user *presence_core_find(const presence_core *core, const char *id);       /* NULL if offline or unknown */
+presence_user *presence_core_find(const presence_core *core, const char *id);       /* NULL if not tracked */
 presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms now); /* adds the user if missing */
 /* Frees the user if all of these hold, and otherwise does nothing:
  * - The user is offline, unknown or in a slot that this core does not own.
@@ -101,6 +103,6 @@ void presence_core_queue_urgent(presence_core *core,
 /* Dequeues a user who went offline, or returns NULL. Each transition to offline is returned at most once. A user is not
  * freed while in this queue. */
 presence_user *presence_core_take_left(presence_core *core);
-void presence_core_requeue(presence_core *core, presence_user *user); /* requeues the user at the end */
+void presence_core_requeue(presence_core *core, presence_user *user); /* appends the user to the change queue */
 
 #endif

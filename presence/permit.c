@@ -17,7 +17,7 @@ struct presence_permits {
 };
 
 typedef struct cache_set {
-    uint64_t pair; /* hash of the key, without the MAY bits */
+    uint64_t pair; /* tag: hash of version, watcher and period, with the MAY bits cleared */
     uint64_t *entries;
 } cache_set;
 
@@ -34,7 +34,8 @@ void presence_permit_destroy(presence_permits **permits_p)
     *permits_p = NULL;
 }
 
-/* period is the minute in which a denial was cached, or 0 for a grant. */
+/* Returns the cache set and the tag for a (version, watcher) pair. `period` is 0 for a grant. For a denial it is the
+ * current minute, so that the denial stops matching when the minute ends. */
 static cache_set set_of(presence_permits *permits, uint64_t version, const char *watcher, uint64_t period)
 {
     uint8_t pair[2 * sizeof(uint64_t) + MESH_QID_MAX];

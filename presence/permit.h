@@ -14,7 +14,7 @@
 #include "mesh/clock.h"
 #include "mesh/id.h"
 
-#define PRESENCE_PERMITS (8u * 1024 * 1024) /* entries of 8 bytes each; pages are committed on first use */
+#define PRESENCE_PERMITS (8u * 1024 * 1024) /* cache size in 8-byte entries; memory is used on demand */
 #define PRESENCE_DENIAL_TTL_MS 60000
 
 enum { PRESENCE_MAY_ONLINE = 1, PRESENCE_MAY_LAST_SEEN = 2, PRESENCE_MAY_ALL = 3 }; /* as in Permits.may */

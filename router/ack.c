@@ -33,14 +33,14 @@ void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s
         s->ack_in_flight = true;
         s->ack_sent = s->acked;
         s->looked = false;
-    } /* if the request failed, the next ack or inbox head scan retries */
+    } /* if the ack could not be queued, the device's next ack or the scan in router/inbox_heads.c retries */
 }
 
 void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg *msg)
 {
     const Mesh__InboxAck *ack = msg->inbox_ack;
     router_session *s = router_registry_find(core->registry, ack->session);
-    bool turns = s && s->active != ack->active; /* the edge repeats its last ack to report a change */
+    bool turns = s && s->active != ack->active; /* the edge repeats an ack to report a change of `active` */
     if (!s || s->state != ROUTER_LIVE || ack->inbox_seq >= s->next || (ack->inbox_seq <= s->acked && !turns)) {
         return; /* ignore stale acks and acks of entries that were never sent */
     }
@@ -60,7 +60,7 @@ void router_ack_done(const mesh_turn *turn, router_core *core, const router_requ
     }
     s->ack_in_flight = false;
     if (response->body_case != MESH__MSG__BODY_DONE) {
-        s->ack_sent = 0; /* do not retry at once; wait for the next ack or inbox head scan */
+        s->ack_sent = 0; /* mark the ack as unsent; the device's next ack or the inbox head scan resends it */
         return;
     }
     router_ack_next(turn, core, s);

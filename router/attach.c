@@ -69,7 +69,7 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
     router_session_drop_attach(core, s);
     s->edge = from;
     s->state = ROUTER_ATTACHING;
-    s->pulling = 0; /* ignore the page in flight: it was read from the old position */
+    s->pulling = 0; /* ignore any pending inbox read, which used the position before this attach */
     return s;
 }
 
@@ -83,8 +83,9 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
  * or if both edges have reported them twice. Otherwise it makes both sessions attach again, which their clients do not
  * notice. */
 
-/* Estimates when the socket was opened. Transit delay makes each estimate too late, so this returns the earliest
- * estimate from all of the session's attaches. */
+/* Estimates when the session's client socket was opened, from the age that the edge reports. Transit delay makes every
+ * estimate too late, so if an earlier attach of this session left an estimate in core->ages, the earlier of the two is
+ * returned. */
 static mesh_ms opened_at(const router_core *core, const Mesh__Attach *attach, mesh_time now)
 {
     const router_age *known = &core->ages[attach->session % ROUTER_AGES];
@@ -119,8 +120,9 @@ static bool is_certain(const router_core *core, const router_session *s, const M
            (age_reported_twice(core, s->id) && age_reported_twice(core, attach->session));
 }
 
-/* Closes the device's other sessions whose order relative to this attach is uncertain, so that their edges attach them
- * again. Returns false if there are none. */
+/* Handles a device with two sessions when the router cannot tell which one is newer. Closes the existing session with
+ * FAULT_BUSY, so that its edge attaches it again and reports its socket age a second time. Returns true if any session
+ * was closed. */
 static bool release_uncertain(const mesh_turn *turn, router_core *core, const Mesh__Attach *attach, mesh_ms at)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -140,12 +142,12 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
     return found;
 }
 
-/* Compares the attach with the device's other sessions. The later hello wins regardless of arrival order: a delayed
- * attach must not evict a session that the same client opened afterwards. Raises *generation above that of every
- * earlier session.
+/* Compares the attach with the device's other sessions. The session with the later hello wins, whichever attach arrives
+ * first: a delayed attach must not evict a session that the client opened afterwards. Raises *generation above the
+ * generation of every earlier session.
  *
- * Returns MESH_STALE if a later session is verified, and MESH_AGAIN if a later session is not verified yet. For a
- * reattach, also returns MESH_AGAIN if an earlier session is still attaching. */
+ * Returns MESH_STALE if a store has accepted a later session's token, and MESH_AGAIN if a later session is still
+ * waiting for that. For a reattach, also returns MESH_AGAIN if an earlier session is still attaching. */
 static mesh_err check_others(const router_core *core, const Mesh__Attach *attach, mesh_ms at, uint64_t *generation)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -192,8 +194,9 @@ static void reject(const mesh_turn *turn, router_core *core, mesh_peer from, con
     router_upstream_fault(turn, core, from, msg->corr, msg->trace, code);
 }
 
-/* Returns true if this is a retry of an attach that is still pending at the store, and redirects the pending response
- * to the retry. Sending a second request would add load to a slow store and invalidate the first response. */
+/* Returns true if the edge is retrying an attach that is still pending at the store. The store's response will then be
+ * sent under the retry's correlation ID. Forwarding the retry as well would add load to a slow store and invalidate the
+ * first response. */
 static bool is_repeated(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
@@ -259,9 +262,9 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     s->wants_state = attach->state;
     router_presence_attached(core, s, attach);
     if (!attach->fresh) {
-        set_verified(turn, core, s); /* verified by an earlier attach, possibly at another router */
+        set_verified(turn, core, s); /* a reattach: a store has already accepted its token */
     }
-    s->state_sure_at = turn->now.mono; /* the response's state head reveals any earlier lost updates */
+    s->state_sure_at = turn->now.mono; /* the attach response lets the edge detect state updates lost so far */
     send_to_store(turn, core, s, &forward, from);
 }
 

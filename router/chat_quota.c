@@ -72,8 +72,8 @@ static bool is_group(const Mesh__Msg *request)
     return !mesh_id_is_direct(request->key);
 }
 
-/* Sends `question` to the store that owns key. When it responds, processing of `request` resumes with the users in
- * `rest`. */
+/* Sends one limit or quota check (`question`) to the store that owns `key`. Saves the client's `request` and the users
+ * still to be checked (`rest`), so that processing can resume when the store responds. */
 static void send_check(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                        const Mesh__Room *rest, Mesh__Msg *question, char *key)
 {
@@ -94,7 +94,8 @@ static void charge_daily_quota(const mesh_turn *turn, router_core *core, mesh_pe
     send_check(turn, core, from, request, open, &msg, spend->user);
 }
 
-/* Checks all remaining users that are on the same shard as the first one. */
+/* Sends a chat limit check for one shard's users: those in `open` that are on the same shard as the first. The other
+ * users are checked after the response arrives. */
 static void check_shard(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *request,
                         const Mesh__Room *open)
 {
@@ -120,18 +121,18 @@ static bool all_valid(const Mesh__Room *room)
     return i == room->n_users;
 }
 
-/* Returns true if the store accepted the check. Stores of the previous release do not know these requests and reject
- * them as malformed. Such a rejection counts as success, so that an upgrade never blocks users. That shard's limits are
- * not enforced until it is upgraded. */
+/* Returns true if a limit or quota check has passed. Stores of the previous release do not know these checks and reject
+ * them as malformed. That also counts as passed, so that a rolling upgrade never blocks users. Such a shard's limits
+ * are not enforced until it is upgraded. */
 static bool is_accepted(const Mesh__Msg *response)
 {
     return response->body_case == MESH__MSG__BODY_DONE ||
            (response->body_case == MESH__MSG__BODY_FAULT && response->fault->code == FAULT_MALFORMED);
 }
 
-/* Unpacks the request that the chat's store rejected, and sets *open to the users that the error lists. Returns NULL if
- * the request exceeds the limits of mesh/wire.h. That can happen after router/forward.c has copied a forwarded message
- * into it. */
+/* Unpacks a request that the chat's store rejected with FAULT_ASK_ROOM, and sets *open to the users whose chat limits
+ * must be checked. Returns NULL if the request exceeds the limits of mesh/wire.h, which can happen after
+ * router/forward.c has copied a forwarded message into it. */
 static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *req, const Mesh__Fault *fault,
                                   const Mesh__Room **open)
 {

@@ -17,7 +17,8 @@
 
 #define CHATS_RESYNC 50
 
-/* Starts step 1. msg is a UserChats that carries the requester's corr, trace and ttl_ms. */
+/* Requests the user's chats from the user's store, which is the first step in building a chat list. `msg` is a
+ * UserChats that carries the requester's corr, trace and ttl_ms. */
 static router_request *request_rows(const mesh_turn *turn, router_core *core, Mesh__Msg *msg, mesh_peer from)
 {
     msg->key = msg->user_chats->user;
@@ -84,7 +85,8 @@ static void failed(const mesh_turn *turn, router_core *core, router_request *req
     }
 }
 
-/* Returns the timeout of step 2: ROUTER_LIST_WAIT_MS, but at most half of the requester's remaining time. */
+/* Returns how long to wait for the chat summaries from all shards: ROUTER_LIST_WAIT_MS, but at most half of the
+ * requester's remaining time. */
 static mesh_ms list_wait(const router_core *core, const router_request *req, mesh_time now)
 {
     mesh_ms half = (req->session ? core->ttl_ms : req->deadline - now.mono) / 2;
@@ -185,8 +187,8 @@ static void join(const mesh_turn *turn, router_core *core, const Mesh__ChatList 
     mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, mesh_chat_list_fit(list));
 }
 
-/* Records `summaries` as the final result for `chats`. If no chats remain pending, sends the list and removes its
- * request. */
+/* Adds one shard's `summaries` to the chat list being built, and marks `chats` as no longer pending. Once no chats are
+ * pending, sends the list to the requester and frees `list`. */
 static void add_summaries(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *chats,
                           Mesh__ChatList summaries)
 {
@@ -216,8 +218,8 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
     }
 }
 
-/* Sends one request per shard. `list` stays valid during the loop, because it cannot complete until the last shard has
- * been handled. */
+/* Requests the summaries of the chats in `heads`, with one request per shard. A request that fails immediately can
+ * complete and free `list`, but only if it is the last one, so `list` is never used after being freed. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);
@@ -250,7 +252,7 @@ static void begin_list(const mesh_turn *turn, router_core *core, const router_re
         router_session_not_synced(core, req);
         return;
     }
-    list->bound = true; /* never sent, so it must not follow a slot to another shard */
+    list->bound = true; /* this parent request is never sent, so ring changes must not reroute it */
     list->from = req->from;
     list->from_corr = req->from_corr;
     list->trace = req->trace;

@@ -9,13 +9,13 @@
 
 typedef struct command {
     mesh_peer from, edge;
-    uint64_t from_corr, corr; /* the operator's correlation ID and the router's; 0 if unused */
+    uint64_t from_corr, corr; /* correlation IDs used by the operator and toward the edge; 0 if unused */
 } command;
 
 struct router_command {
     const mesh_conf *conf;
     mesh_peer self;
-    bool *up; /* by peer */
+    bool *up; /* indexed by peer: whether its link is up */
     uint64_t last_corr;
     command list[ROUTER_COMMANDS_MAX]; /* indexed by corr modulo the array size */
 };

@@ -29,12 +29,12 @@
 #include "mesh/stats.h"
 
 #define ROUTER_INFLIGHT_MAX 65536 /* maximum number of pending requests */
-/* Total bytes of pending requests kept for retries. Further requests fail with FAULT_BUSY. */
+/* Limit on the total bytes of pending requests, which are kept for retries. Further requests fail with FAULT_BUSY. */
 #define ROUTER_HELD_BYTES_MAX (64u * 1024 * 1024)
 #define ROUTER_TRY_MS 1000          /* try another store after this long without any response */
 #define ROUTER_LIST_WAIT_MS 1500    /* chat list timeout, capped at half the requester's remaining time */
-#define ROUTER_USER_SESSIONS_MAX 20 /* per user; one more, once verified, replaces the oldest */
-#define ROUTER_AGE_ERROR_MS 3000    /* socket ages that differ by less are too imprecise to compare */
+#define ROUTER_USER_SESSIONS_MAX 20 /* sessions per user; a further one replaces the oldest once verified */
+#define ROUTER_AGE_ERROR_MS 3000    /* smallest difference in socket age that shows which session is newer */
 #define ROUTER_AGES 4096            /* size of the socket age cache; an evicted age is requested again */
 #define ROUTER_LIVE_TARGETS 1000    /* sessions per Live message; more are split across messages */
 #define ROUTER_CREDIT 256           /* maximum unacknowledged entries per session */
@@ -42,7 +42,8 @@
 #define ROUTER_HEADS_MS 5000        /* interval for resending the inbox head of each live session */
 #define ROUTER_LEASE_RENEW_MS 500
 #define ROUTER_PULL_ROWS 128 /* entries per inbox_read */
-/* Total bytes of deliveries that wait for the response to their Append. Further deliveries get Delivered.retry. */
+/* Limit on the total bytes of deliveries that wait for a store's response to their Append. Beyond it, the router tells
+ * the sending outbox to retry later. */
 #define ROUTER_DELIVER_BYTES_MAX (32u * 1024 * 1024)
 
 typedef struct router_core router_core;
@@ -66,7 +67,8 @@ mesh_ms router_core_turn(router_core *core, mesh_time now, mesh_out *out);
 mesh_ms router_core_hints(router_core *core, mesh_time now, mesh_out *out);
 /* Starts draining: releases the lease and rejects new attaches. */
 void router_core_leave(router_core *core, mesh_time now, mesh_out *out);
-/* Checks whether the current ring contains this run (boot ID) of the router. */
+/* Returns true if the current ring contains this router with its current boot ID, rather than one from before a
+ * restart. */
 bool router_core_in_ring(const router_core *core);
 /* Checks whether draining is complete: out of the ring, with no pending requests. */
 bool router_core_is_drained(const router_core *core, mesh_time now);

@@ -7,7 +7,7 @@
 
 #include "router/state.h"
 
-typedef struct router_edge { /* by peer */
+typedef struct router_edge { /* the load that one edge last reported */
     bool open;               /* accepts new clients */
     uint32_t used;           /* sockets in use, in thousandths of its capacity */
 } router_edge;

@@ -11,7 +11,7 @@ static void delivered(const mesh_turn *turn, router_core *core, mesh_peer to, co
                       Mesh__Delivered *response)
 {
     if (deliver->item == 0) {
-        return; /* this Deliver only filled a gap, so the outbox expects no response */
+        return; /* item 0: a Deliver that resends a missed entry and expects no response */
     }
     response->item = deliver->item;
     response->parcel = deliver->parcel;
@@ -165,7 +165,7 @@ static void handle_results(const mesh_turn *turn, router_core *core, const Mesh_
 {
     size_t n = 0;
     response->gaps = mesh_arena_alloc(turn->arena, deliver->n_users * sizeof *response->gaps);
-    size_t asked = 0; /* results exist only for the users in the Append */
+    size_t asked = 0; /* index into appended->results, which omits users who already had the entry */
     for (size_t i = 0; i < deliver->n_users; i++) {
         if (is_appended(deliver, i)) {
             continue;

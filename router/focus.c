@@ -75,7 +75,7 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
         (read_by->seq == shown->read_seq && read_by->count == shown->read_count)) {
         return;
     }
-    /* A count of 0 for a new message is not published, because clients assume it. */
+    /* Do not publish a read count of 0 for a newer message, because clients assume that a new message is unread. */
     bool news = read_by->count > 0 || read_by->seq == shown->read_seq;
     shown->read_seq = read_by->seq;
     shown->read_count = read_by->count;
@@ -135,7 +135,8 @@ void router_focus_drop(router_core *core, router_focus *f)
     }
 }
 
-/* Checks whether this router owns the chat, or may own it under a newer ring that the edge already has. */
+/* Returns true if this router owns the chat (msg->key). Also returns true if the edge has a newer ring, under which
+ * this router may be the owner. */
 static bool may_own(const router_core *core, const Mesh__Msg *msg)
 {
     return msg->epoch > mesh_ring_epoch(core->ring) || mesh_ring_router_of(core->ring, msg->key) == core->self;

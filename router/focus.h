@@ -34,14 +34,14 @@ struct router_focus { /* one chat that is open in one session */
     router_open_chat *shown;
     mesh_peer edge;
     bool member; /* result of the last membership check */
-    bool silent; /* a message request is pending, so typing indicators are not exchanged */
+    bool silent; /* the chat is an unaccepted message request, so typing is not shared */
     router_focus_check_state ask;
     unsigned asked;                  /* while ROUTER_FOCUS_ASKED: index into router_focuses.asks */
-    mesh_ms until;                   /* if member: time of the next check */
+    mesh_ms until;                   /* when membership must be checked again, if `member` */
     mesh_ms typing_until;            /* 0 if not typing */
-    uint64_t typing_sent, read_sent; /* versions last sent to the session; 0 if none */
+    uint64_t typing_sent, read_sent; /* the chat's versions last sent to this session; 0 if none */
     TAILQ_ENTRY(router_focus) of_chat;
-    TAILQ_ENTRY(router_focus) due;    /* link in `queue` while queued, or in `good` once confirmed */
+    TAILQ_ENTRY(router_focus) due;    /* link in the `queue` or `good` list of router_focuses */
     TAILQ_ENTRY(router_focus) typing; /* link while typing, ordered by typing_until */
     char user[];
 };
@@ -52,10 +52,10 @@ struct router_open_chat { /* a chat that is open in at least one session */
     struct router_focus_list focuses;
     size_t n_focuses;
     uint32_t members;                      /* last known member count; 0 if unknown */
-    uint64_t typing_version, read_version; /* incremented on each change; read_version starts at 0 */
+    uint64_t typing_version, read_version; /* incremented when typing or the read count changes */
     uint64_t read_seq;
     uint32_t read_count;
-    bool changed; /* some session has not been sent the current version */
+    bool changed; /* queued in `changes`: a session still needs the latest typing or read state */
     TAILQ_ENTRY(router_open_chat) changes;
     char chat[];
 };
@@ -63,8 +63,8 @@ struct router_open_chat { /* a chat that is open in at least one session */
 typedef struct router_focuses { /* part of the core state */
     mesh_table *shown, *focuses;
     uint64_t last_number;
-    struct router_focus_list queue; /* waiting for a membership check */
-    struct router_focus_list good;  /* confirmed members, ordered by `until` */
+    struct router_focus_list queue; /* focuses that wait for a membership check */
+    struct router_focus_list good;  /* focuses whose membership is confirmed, next recheck first */
     struct router_focus_list typing;
     struct router_open_chat_list changes;
     struct {
@@ -85,10 +85,10 @@ void router_focus_edge_down(router_core *core, mesh_peer edge);
 void router_focus_ring(router_core *core); /* Drops the chats whose slot has moved to another router. */
 
 /* ---- membership checks: router/focus_check.c ---- */
-/* Handles the response to the membership check with the 1-based index `asked`. */
+/* Handles a store's response to a membership check. `asked` is the check's index in router_focuses.asks, plus 1. */
 void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
-/* Inspects a request that is being forwarded. If it removes members, suspends their focuses and returns true; the
- * caller must then call router_focus_edited when the request completes. */
+/* Call for each request that is forwarded to a store. If the request removes members from a chat, stops sending them
+ * the chat's hints and returns true. The caller must then call router_focus_edited when the request completes. */
 bool router_focus_edit(router_core *core, const Mesh__Msg *msg);
 void router_focus_edited(router_core *core, const char *chat);
 /* Sends the checks that are due. Returns the time of the next call. */

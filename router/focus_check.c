@@ -47,7 +47,7 @@ static void send_check(const mesh_turn *turn, router_core *core, router_focus *f
     Mesh__Members members = MESH__MEMBERS__INIT;
     members.user = f->user;
     members.chat = f->shown->chat;
-    members.limit = 1; /* the response includes the total member count */
+    members.limit = 1; /* one member is enough: only success and the total count matter */
     MESH_MSG(msg, MEMBERS, members, &members);
     msg.key = f->shown->chat;
     msg.corr = place + 1;
@@ -90,7 +90,7 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
     TAILQ_INSERT_TAIL(&core->focuses->good, f, due);
     if (!f->member) {
         f->member = true;
-        f->shown->typing_version += f->typing_until != 0; /* publish typing that began before the confirmation */
+        f->shown->typing_version += f->typing_until != 0; /* now publish typing that began before this check */
         router_focus_changed(core, f->shown);
     }
     router_focus_read_by(core, list->read_by);
@@ -111,7 +111,7 @@ void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t
     all->asks[asked - 1].focus = NULL;
     all->n_asks--;
     if (f == NULL) {
-        return; /* the focus was dropped, or a removal was forwarded after the check was sent */
+        return; /* the focus was dropped or suspended while the check was in flight */
     }
     f->ask = ROUTER_FOCUS_NONE;
     if (response->body_case == MESH__MSG__BODY_MEMBER_LIST) {
@@ -158,7 +158,8 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 
 void router_focus_edited(router_core *core, const char *chat)
 {
-    /* Check every focus: one that was added while the removal was in flight may have been confirmed too early. */
+    /* Recheck the membership of everyone who has the chat open, not only of the removed users whose focus was
+     * suspended. A user who opened the chat during the removal may have been confirmed just before being removed. */
     router_open_chat *shown = router_focus_find_chat(core, chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         router_focus_queue(core, f);

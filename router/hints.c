@@ -22,11 +22,11 @@ struct router_hints {
         mesh_ms sent_at;
         frame *frame;    /* NULL if this tick has no updates */
         unsigned frames; /* full frames already sent in this tick */
-    } * edges;           /* by peer */
+    } * edges;           /* indexed by peer */
     size_t n_edges;
     mesh_ms tick_ms, next_tick;
-    mesh_ms planned; /* scheduled time of the next call */
-    bool late;       /* a call was late since the last tick */
+    mesh_ms planned; /* when router_hints_turn is expected to run next */
+    bool late;       /* router_hints_turn has run late since the last tick, a sign of overload */
 };
 
 router_hints *router_hints_new(const mesh_conf *conf, mesh_time now)
@@ -164,7 +164,8 @@ static int by_edge(const void *a, const void *b)
     return (*(router_focus *const *)a)->edge - (*(router_focus *const *)b)->edge;
 }
 
-/* Collects the focuses that have not been sent the current version, sorted by edge. */
+/* Sets *list_p to the focuses (sessions with this chat open) that have not been sent the chat's latest typing state, or
+ * its latest read count if `typing` is false. Sorts them by edge and returns their number. */
 static size_t pick(const mesh_turn *turn, const router_open_chat *shown, bool typing, router_focus ***list_p)
 {
     size_t n = 0;
@@ -220,8 +221,9 @@ static void add_read_by(const mesh_turn *turn, frame *to, const router_open_chat
     to->hints.read_by[to->hints.n_read_by++] = item;
 }
 
-/* Adds an update for the first n focuses of `list` to their edge's frame; all must be on the same edge. The update is
- * `typing`, or the read count if `typing` is NULL. Returns the number of focuses that fit. */
+/* Adds one update about the chat to an edge's hint frame, addressed to the first n sessions in `list`, which must all
+ * be on that edge. The update is `typing`, or the chat's read count if `typing` is NULL. Returns the number of sessions
+ * that fit into the frame. */
 static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const router_open_chat *shown,
                               const Mesh__TypingNow *typing, router_focus **list, size_t n)
 {
@@ -247,7 +249,8 @@ static size_t publish_to_edge(const mesh_turn *turn, router_core *core, const ro
     return n;
 }
 
-/* Adds an update for every focus that has not been sent the current version. Returns false if a frame was full. */
+/* Sends the chat's typing state, or its read count if `typing` is false, to every session that has the chat open and
+ * lacks the latest version. Returns false if some sessions did not fit into their edge's frame. */
 static bool publish_to_all(const mesh_turn *turn, router_core *core, const router_open_chat *shown, bool typing)
 {
     Mesh__TypingNow now;

@@ -13,8 +13,8 @@
 
 #include "router/state.h"
 
-#define ROUTER_HINTS_MS 250       /* shortest tick */
-#define ROUTER_HINTS_SLOW_MS 4000 /* longest tick */
+#define ROUTER_HINTS_MS 250       /* normal interval between hint frames (one tick) */
+#define ROUTER_HINTS_SLOW_MS 4000 /* longest interval between hint frames, under overload */
 #define ROUTER_HINTS_LATE_MS 25   /* loop delay that indicates overload */
 #define ROUTER_HINTS_BEAT_MS 1000
 #define ROUTER_HINTS_IDLE_MS 5000  /* heartbeat for an edge with watched users but no open chats */

@@ -28,7 +28,8 @@ static uint32_t sessions_of(const router_user *user)
     return n;
 }
 
-/* Sends an edge the heads of its live sessions in the registry range [from, to). */
+/* Sends an edge the newest inbox_seq (inbox head) of each of its live sessions, for the sessions at registry positions
+ * [from, to). */
 static void heads_of_edge(const mesh_turn *turn, router_core *core, mesh_peer edge, size_t from, size_t to)
 {
     Mesh__Target **heads = mesh_arena_alloc(turn->arena, HEADS_PER_MSG * sizeof *heads);

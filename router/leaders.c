@@ -11,7 +11,7 @@ typedef struct shard {
     uint32_t number;
     mesh_peer *stores;
     size_t n;
-    size_t at;        /* index of the target, which is up unless all stores are down */
+    size_t at;        /* index in `stores` of the target, the store that requests are sent to */
     bool known;       /* the target is known to be the leader */
     mesh_peer leader; /* last known leader */
     uint64_t term;
@@ -21,7 +21,7 @@ typedef struct shard {
 
 struct router_leaders {
     const mesh_conf *conf;
-    bool *up;   /* by peer */
+    bool *up;   /* indexed by peer: whether the store's link is up */
     bool *full; /* by peer: its last rejection was due to a full disk */
     shard *shards;
     size_t n;
@@ -166,8 +166,8 @@ static void reset_backoff(shard *s)
     s->ready_at = 0;
 }
 
-/* Switches the target and increases the backoff. The new target is `hint` if possible, or else the next store that is
- * up, which may be the same store. */
+/* Picks another store of the shard to send requests to, and increases the backoff. It picks `hint`, the suggested
+ * leader, if that store is up. Otherwise it picks the next store that is up, which may be the current one. */
 static void switch_target(router_leaders *leaders, shard *s, mesh_peer hint, mesh_time now)
 {
     size_t to = s->n;

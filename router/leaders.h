@@ -22,7 +22,7 @@ typedef struct router_leaders router_leaders;
 router_leaders *router_leaders_new(const mesh_conf *conf);
 void router_leaders_destroy(router_leaders **leaders_p);
 
-/* Returns the shard's target, or MESH_NO_PEER if the shard has no store that is up. */
+/* Returns the store to which the shard's requests are sent, or MESH_NO_PEER if none of its stores is up. */
 mesh_peer router_leaders_target(const router_leaders *leaders, uint32_t shard);
 mesh_ms router_leaders_ready_at(const router_leaders *leaders, uint32_t shard); /* end of backoff, or 0 */
 bool router_leaders_known(const router_leaders *leaders, uint32_t shard);       /* the leader is known */
@@ -38,7 +38,8 @@ uint64_t router_leaders_changes(const router_leaders *leaders); /* total number 
 void router_leaders_up(router_leaders *leaders, mesh_peer store);
 void router_leaders_down(router_leaders *leaders, mesh_peer store, mesh_time now);
 void router_leaders_responded(router_leaders *leaders, mesh_peer store);
-/* hint is the suggested leader, or MESH_NO_PEER. */
+/* Records that `store` rejected a request because it is not the leader. `hint` is the leader that it suggested, or
+ * MESH_NO_PEER. */
 void router_leaders_refused(router_leaders *leaders, mesh_peer store, mesh_peer hint, mesh_time now);
 void router_leaders_unresponsive(router_leaders *leaders, mesh_peer store, mesh_time now);
 /* Records whether a store's latest rejection was due to a full disk. Returns true if a majority of the shard's stores

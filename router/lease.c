@@ -46,9 +46,9 @@ static bool owns(const router_core *core, mesh_slot slot)
     return mesh_ring_router(core->ring, slot) == core->self;
 }
 
-/* Closes the sessions whose slot has moved to another router, and notifies their edges after sending them the ring.
- * Edges normally reattach sessions on their own when they see the ring change. However, an edge sees no change if it
- * receives this ring together with a later one that moves the slot back. */
+/* Closes the sessions whose slot has moved to another router, and notifies their edges. An edge normally notices the
+ * move in the new ring and reattaches its sessions unprompted. The notification is needed when a second ring moves the
+ * slot back at once: an edge that receives both rings together sees no change. */
 static void close_moved(const mesh_turn *turn, router_core *core)
 {
     bool member = mesh_ring_boot(core->ring, core->self) == core->boot;
@@ -72,9 +72,9 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         router_upstream_replied(core, from, turn->now);
         core->lease_since = core->lease_to == from ? MESH_NEVER : core->lease_since;
     }
-    if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) { /* not newer, which is the usual case */
+    if (mesh_ring_set(core->ring, msg->ring) != MESH_OK) { /* the ring is not newer than ours, as is usual */
         if (msg->ring->epoch < mesh_ring_epoch(core->ring)) {
-            router_lease_push(turn, core, from); /* the store missed the ring while opening its database */
+            router_lease_push(turn, core, from); /* the store's ring is older than ours, so send it ours */
         }
         return;
     }

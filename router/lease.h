@@ -10,7 +10,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
  * retried shortly at the next store. */
 bool router_lease_refused(router_core *core, mesh_peer store, uint64_t corr, mesh_time now);
 void router_lease_up(const mesh_turn *turn, router_core *core, mesh_peer store);
-/* Call when the store has become leader or gone down. */
+/* Call when a store has become leader or gone down. If it belongs to shard 0, the lease is renewed in the next turn. */
 void router_lease_moved(router_core *core, mesh_peer store, mesh_time now);
 
 /* Sends the ring to an edge or to a store outside shard 0. Does nothing for other peers, which receive the ring

@@ -82,7 +82,8 @@ bool router_message_types_allows(const router_message_type *type, mesh_role send
     return (type->senders & (1u << sender)) != 0;
 }
 
-/* The members of Msg.body form a union, so any member of the right struct type yields the body. */
+/* Several message types have a Send as their body. All members of Msg.body share one union, so msg->send is valid for
+ * each of these types. */
 const Mesh__Send *router_message_types_send(const Mesh__Msg *msg)
 {
     return router_message_types_get(msg)->body == ROUTER_BODY_SEND ? msg->send : NULL;

@@ -6,7 +6,7 @@
 
 #include "mesh/alloc.h"
 
-#define LOOKS_STEP 8  /* `looks` grows by 8 entries (16 bytes), the granularity of malloc */
+#define LOOKS_STEP 8  /* subscriptions added per realloc: 16 bytes, the granularity of malloc */
 #define LOOKS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
 
 static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
@@ -236,8 +236,8 @@ void router_presence_end_statuses(router_core *core)
 
 /* ---- session and cluster events ---- */
 
-/* Recomputes the user's presence from all verified sessions. gone_at is the time of the last activity, used if no
- * session is active or away. */
+/* Recomputes the user's presence from all of the user's verified sessions. If none of them is active or away, the user
+ * counts as disconnected since `gone_at`. */
 static void recompute(router_core *core, const char *id, mesh_ms gone_at)
 {
     const router_user *user = router_registry_user(core->registry, id);
@@ -265,7 +265,7 @@ static void set_activity(const router_core *core, router_session *s, Mesh__Activ
 
 void router_presence_attached(router_core *core, router_session *s, const Mesh__Attach *attach)
 {
-    /* Edges of earlier releases do not send the activity. */
+    /* Edges of earlier releases do not send the activity, so their sessions count as active. */
     bool said = attach->activity != MESH__ACTIVITY_STATE__ACTIVITY_NONE;
     set_activity(core, s, said ? attach->activity : MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE, attach->idle_ms);
     if (core->presence != NULL && s->verified) {
@@ -294,7 +294,7 @@ void router_presence_written(router_core *core, const char *id)
 {
     presence_user *user = presence_core_find(core->presence->core, id);
     if (user != NULL && user->watched != NULL && !user->watched->has_status) {
-        router_presence_invalidate(core, user); /* the store must supply the new last-seen time */
+        router_presence_invalidate(core, user); /* refetch the last-seen time from the store */
     }
 }
 
@@ -319,7 +319,8 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_subscription next = presence->now[edge];
     next.run++;
-    /* `run` has wrapped around. Remove the stale subscriptions before its value is reused. */
+    /* `run` is a 4-bit counter of the edge's link failures, and marks older subscriptions as stale. If it is about to
+     * wrap around to a value that stale subscriptions may still have, remove them all first. */
     if (next.run == presence->swept[edge].run) {
         while (router_presence_sweep(core)) {
         }
@@ -330,8 +331,9 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     presence->sweeps = true;
 }
 
-/* Removes the user's stale subscriptions. Also queues updates that were held back because an edge received the new ring
- * before this router did. */
+/* Called for each user by the cleanup scan. Drops subscriptions made before their edge's last link failure, or all
+ * subscriptions if the user has moved to another router. Also queues updates that were held back because an edge
+ * subscribed before this router had the ring that assigns it the user. */
 static void clean(void *arg, presence_user *user)
 {
     router_core *core = arg;

@@ -18,8 +18,8 @@
 #include "presence/permit.h"
 #include "router/state.h"
 
-#define ROUTER_PRESENCE_MS 1000        /* shortest tick */
-#define ROUTER_PRESENCE_SLOW_MS 10000  /* longest tick */
+#define ROUTER_PRESENCE_MS 1000        /* normal interval between batches of presence updates */
+#define ROUTER_PRESENCE_SLOW_MS 10000  /* longest interval between batches, under overload */
 #define ROUTER_PRESENCE_PER_TURN 5000  /* maximum timer-driven state changes per turn */
 #define ROUTER_PRESENCE_PER_TICK 60000 /* maximum users published per tick; the rest are deferred */
 #define ROUTER_PRESENCE_SWEEP 4000     /* hash chains scanned per turn after an edge loss or ring change */
@@ -27,7 +27,7 @@
 
 typedef struct router_subscription { /* one edge's subscription to a user; packed to save memory */
     uint16_t edge : 8;
-    uint16_t run : 4; /* generation of the edge's link; stale if it differs from the current one */
+    uint16_t run : 4; /* the edge's link failure count at subscription; stale once that changes */
     uint16_t may : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
     uint16_t due : 2; /* pending notifications (ROUTER_DUE_*) */
 } router_subscription;
@@ -48,12 +48,12 @@ typedef struct router_watched {        /* a user with at least one watcher */
     uint64_t version;                  /* version of the cached permissions (presence/permit.h) */
     struct router_permit_query *query; /* watchers waiting for a permission query; NULL if none */
     router_status *status;             /* NULL if the user has no status or has_status is false */
-    uint64_t last_seen_ms;             /* rounded wall-clock time; 0 if unknown */
-    uint16_t changing;                 /* visibility changes in flight to the store */
+    uint64_t last_seen_ms;             /* last-seen time (Unix ms, rounded down); 0 if unknown */
+    uint16_t changing;                 /* pending requests that change the user's visibility */
     uint16_t n_looks;
     presence_state told : 2;     /* the state last published or queued for publishing */
     bool has_status : 1;         /* `status` is current; stores send it only if a watcher may see it */
-    bool greeted : 1;            /* visibility may have widened; resubscribe once the user is online */
+    bool greeted : 1;            /* more watchers may now be permitted; recheck when the user is online */
     router_subscription looks[]; /* n_looks entries, plus spare capacity */
 } router_watched;
 
@@ -62,8 +62,8 @@ struct router_presence {
     presence_permits *permits;
     uint64_t last_version;
     size_t *of_edge;                  /* by peer: number of users that the edge watches */
-    router_subscription *now;         /* by peer: template for new subscriptions; `run` counts link failures */
-    router_subscription *swept;       /* by peer: `now` at the last full scan; no subscription is older */
+    router_subscription *now;         /* per edge: template for new subscriptions, with the current `run` */
+    router_subscription *swept;       /* per edge: value of `now` when the last cleanup scan finished */
     size_t sweep;                     /* position of the cleanup scan */
     bool sweeps;                      /* a cleanup scan is in progress, after an edge loss or ring change */
     struct router_status_list ending; /* statuses with an expiry, earliest first */
@@ -71,7 +71,7 @@ struct router_presence {
     mesh_ms next_write;
     uint64_t last_seen_step_ms; /* granularity to which last-seen times are rounded */
     struct router_watches *watches;
-    void (*forget)(router_core *core, router_watched *watched); /* router_watch_forget */
+    void (*forget)(router_core *core, router_watched *watched); /* always router_watch_forget */
 };
 
 void router_presence_new(router_core *core, mesh_time now); /* sets core->presence */
@@ -107,7 +107,8 @@ mesh_ms router_presence_turn(const mesh_turn *turn, router_core *core);
 
 /* ---- frames: router/presence_publish.c, called by router/hints.c ---- */
 mesh_ms router_presence_next(const router_core *core); /* time of the next update to publish */
-/* Adds the updates that are due to the frames. hints_ms is the current hint tick. */
+/* Adds the presence updates that are due to the edges' hint frames. `hints_ms` is the current interval between hint
+ * frames; when it grows under overload, presence updates slow down in proportion. */
 void router_presence_fill(const mesh_turn *turn, router_core *core, mesh_ms hints_ms);
 /* Checks whether the edge watches any user of this router. */
 bool router_presence_is_watched(const router_core *core, mesh_peer edge);

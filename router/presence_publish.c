@@ -129,7 +129,7 @@ static void publish_changes(const mesh_turn *turn, router_core *core, bool hurri
 {
     presence_core *people = core->presence->core;
     presence_user *user;
-    presence_user *full = NULL; /* first user that did not fit; stop when it comes up again */
+    presence_user *full = NULL; /* first user requeued because a frame was full; stop on meeting it again */
     for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, hurried)) != NULL; n++) {
         if (user->watched == NULL) {
             presence_core_release(people, user);
@@ -197,13 +197,14 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
-    if (req != NULL) { /* on failure, last seen stays at the time of the user's last ack */
+    if (req != NULL) { /* if the write is lost, the stored time remains that of the user's last ack */
         req->held = (uint8_t *)mesh_strdup(user->id);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);
 }
 
-/* Writes the last-seen times of users who went offline, up to this router's share of the rate limit for WRITE_MS. */
+/* Writes the last-seen times of users who went offline. Runs every WRITE_MS, and writes at most this router's share of
+ * the cluster-wide limit ROUTER_LAST_SEEN_PER_S. */
 static void write_last_seen_batch(const mesh_turn *turn, router_core *core)
 {
     presence_core *people = core->presence->core;

@@ -8,9 +8,9 @@
 #include "mesh/wire.h"
 
 typedef enum router_session_state {
-    ROUTER_ATTACHING, /* waiting for the store: `next` is unknown and nothing is sent */
+    ROUTER_ATTACHING, /* waiting for the store to supply the inbox position; nothing is sent */
     ROUTER_SYNCING,   /* resync: nothing is sent until the chat list is ready */
-    ROUTER_LIVE       /* entry `next` is sent as soon as it exists and credit allows */
+    ROUTER_LIVE       /* inbox entries are sent in order, subject to ROUTER_CREDIT */
 } router_session_state;
 
 typedef struct router_user router_user;
@@ -24,7 +24,7 @@ typedef struct router_session {
     router_session_state state;
     char device[MESH_ID_MAX + 1];
     uint64_t attach_corr; /* corr of the latest attach; responses to earlier ones are ignored */
-    uint64_t asked_after; /* the inbox_seq after which that attach wants to resume */
+    uint64_t asked_after; /* inbox_seq after which the latest attach asked to resume */
     mesh_ms opened_at;    /* when its socket was opened, on this node's clock */
     uint64_t attempt;     /* the device's sequence number for its hello; 0 if none */
     uint64_t generation;
@@ -33,18 +33,18 @@ typedef struct router_session {
     uint64_t acked;     /* highest inbox_seq acknowledged by the device */
     uint64_t head;      /* highest inbox_seq known to exist */
     uint64_t ack_sent;  /* highest ack sent to the store */
-    uint64_t pulling;   /* corr of the pending page read, or 0; other pages are ignored */
+    uint64_t pulling;   /* correlation ID of the pending inbox read; 0 if none */
     bool ack_in_flight; /* an ack is in flight to the store */
     bool receipts;      /* the user shares delivery receipts, as of the last ack or attach */
     bool active;        /* the client reports that it is in active use */
-    bool looked;        /* the session has become active, which the next ack reports */
+    bool looked;        /* the session just became active, so an ack must tell the store */
     bool verified;      /* a store has accepted its token; until then it affects neither presence nor other sessions */
     bool wants_state;
     Mesh__ActivityState activity;
     mesh_ms active_at;     /* while away: time of last activity; PRESENCE_LONG_AGO if none */
-    bool hides_last_seen;  /* saved while in ROUTER_SYNCING, like `name` */
+    bool hides_last_seen;  /* from the attach response; kept until the chat list is ready */
     uint64_t state_head;   /* highest known position in the user's state feed */
-    mesh_ms state_sure_at; /* state updates before this time were delivered, or the edge will reread them */
+    mesh_ms state_sure_at; /* state updates lost before this time are already being recovered */
     char *name;            /* display name, saved while syncing; NULL otherwise */
 } router_session;
 

@@ -37,19 +37,19 @@ typedef enum router_request_list {
 } router_request_list;
 
 typedef struct router_request {
-    uint64_t corr; /* assigned by this router */
+    uint64_t corr; /* correlation ID of the latest try, assigned by this router */
     router_request_kind kind;
-    uint32_t charged; /* the shard whose budget it uses, which is its initial shard */
+    uint32_t charged; /* shard whose budget the request counts against: its first `shard` */
     uint32_t shard;
     bool bound; /* pinned to `shard`; otherwise each try goes to the current owner of `slot` */
     mesh_slot slot;
     mesh_peer to;   /* the store last tried; MESH_NO_PEER if not sent yet */
-    mesh_peer from; /* recipient of the response: an edge, a store, or MESH_NO_PEER */
+    mesh_peer from; /* the requester, which gets the response: an edge, a store, or MESH_NO_PEER */
     uint64_t from_corr;
     uint64_t trace;
     mesh_ms deadline;
-    uint64_t session; /* set for an attach, ack, pull, or the chat list of a resync */
-    bool has_more;    /* chat list: has_more from step 1 */
+    uint64_t session; /* session served by an attach, ack, inbox read or resync; otherwise 0 */
+    bool has_more;    /* for a chat list: the user has more chats than this page holds */
     /* Context for the response handler, freed with the request:
      * - APPEND: the packed Deliver.
      * - FORWARD_READ, CHAT_QUOTA: the packed original request.

@@ -117,7 +117,7 @@ void router_response_leading(const mesh_turn *turn, router_core *core, mesh_peer
         mesh_stats_add(core->stats, ROUTER_STAT_MALFORMED, 1);
         return;
     }
-    router_lease_push(turn, core, from); /* the store ignored rings while it was a follower */
+    router_lease_push(turn, core, from); /* a new leader needs the ring: it ignored rings as a follower */
     if (leading->term > router_leaders_term(core->leaders, leading->shard)) {
         router_state_feed_mark_loss(core, leading->shard, turn->now);
     }
@@ -148,7 +148,7 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            router_upstream_replied(core, from, turn->now); /* DISK_FULL does not prove leadership */
+            router_upstream_replied(core, from, turn->now); /* any response but DISK_FULL shows it is the leader */
         }
         finish(turn, core, req, msg);
     }

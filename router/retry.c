@@ -21,7 +21,8 @@
 
 #include "mesh/log.h"
 
-/* Assigns a new corr to the request, and updates the session that waits for it. */
+/* Gives the request a new correlation ID for its next try. If a session refers to the request by its old ID, updates
+ * that reference too. */
 static void rename_request(router_core *core, router_request *req)
 {
     router_session *s = router_registry_find(core->registry, req->session);
@@ -97,8 +98,8 @@ static bool has_moved(const router_core *core, const router_request *req, mesh_p
     return shard_now(core, req) != req->shard;
 }
 
-/* Sends the matching requests of a list, in list order. They are collected first, because sending moves them between
- * lists. */
+/* Sends, in list order, each request in `list` for which `matches` returns true. The requests are collected first,
+ * because sending a request moves it to another list. */
 static void send_all(const mesh_turn *turn, router_core *core, router_request_list list, match *matches,
                      mesh_peer store)
 {

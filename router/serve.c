@@ -132,7 +132,8 @@ static void check_stop(serve *s, mesh_time now)
     }
 }
 
-/* Runs after the turn's messages have been sent, so that hints never delay them. */
+/* Receives hint subscriptions and publishes hints. Runs after the turn's other messages have been sent, so that hints
+ * never delay them. */
 static mesh_ms turn_hints(serve *s, mesh_time now)
 {
     bool more = mesh_hint_socket_receive(s->hints, now);

@@ -53,8 +53,8 @@ static void add_target(router_core *core, size_t n, const router_session *s, uin
     core->targets[n] = (struct router_target){ s->edge, s->id, inbox_seq, era };
 }
 
-/* Moves up to ROUTER_LIVE_TARGETS targets that share the first target's edge and era into `live`. Returns the number of
- * targets left. */
+/* Fills `live` with the recipients for one Live message: up to ROUTER_LIVE_TARGETS of the n entries in core->targets
+ * that have the same edge and era as the first. Removes them from core->targets and returns the number left. */
 static size_t pick_targets(router_core *core, size_t n, Mesh__Live *live)
 {
     struct router_target first = core->targets[0];
@@ -138,7 +138,7 @@ void router_session_pull(const mesh_turn *turn, router_core *core, router_sessio
         req->session = s->id;
         s->pulling = req->corr;
         mesh_stats_add(core->stats, ROUTER_STAT_PULLS, 1);
-    } /* if the request failed, the next append or inbox head scan retries */
+    } /* if the read could not be queued, the next new entry or the scan in router/inbox_heads.c retries */
 }
 
 void router_session_pull_user(const mesh_turn *turn, router_core *core, const char *user_qid)

@@ -13,16 +13,17 @@ void router_session_synced(const mesh_turn *turn, router_core *core, router_requ
 /* Removes a resyncing session whose chat list failed. */
 void router_session_not_synced(router_core *core, const router_request *req);
 
-/* Announces that entry inbox_seq is in the user's inbox. If have_entry is set, sessions that expect exactly this entry
- * are added to core->targets. The user's other sessions only raise their head. `n` is the current number of targets,
- * and the result is the new number. Call router_session_send before offering another entry or calling
- * router_session_pull. */
+/* Tells the user's sessions that entry inbox_seq is now in the user's inbox. If the caller has the entry
+ * (`have_entry`), sessions that expect exactly this entry next are appended to core->targets. Other sessions only
+ * record that it exists, and read it from the store later. `n` is the current length of core->targets, and the result
+ * is the new length. Call router_session_send before offering another entry or calling router_session_pull. */
 size_t router_session_offer(router_core *core, const char *user_qid, uint64_t era, uint64_t inbox_seq, bool have_entry,
                             size_t n);
 void router_session_send(const mesh_turn *turn, router_core *core, Mesh__Entry *entry, uint64_t trace,
                          size_t n_targets);
 
-/* Reads the next inbox page for a session that lags and has credit. router_session_page handles the response. */
+/* Requests the next inbox page from the store if the session is behind and has fewer than ROUTER_CREDIT unacknowledged
+ * entries. router_session_page handles the response. */
 void router_session_pull(const mesh_turn *turn, router_core *core, router_session *s);
 void router_session_pull_user(const mesh_turn *turn, router_core *core,
                               const char *user_qid); /* pulls for all sessions of the user */

@@ -32,7 +32,8 @@ void router_shard_budget_destroy(router_shard_budget **quota_p)
     *quota_p = NULL;
 }
 
-/* A shard that is not in the configuration is charged to the last one. */
+/* Returns the shard's usage counter. A shard that is not in the configuration shares the counter of the last configured
+ * shard. */
 static size_t *used_by(router_shard_budget *quota, uint32_t shard)
 {
     return &quota->used[mesh_min(shard, quota->shards - 1)];

@@ -46,7 +46,7 @@ typedef enum router_stat {
     ROUTER_STATS /* followed by one leader_known gauge per shard */
 } router_stat;
 
-typedef struct router_age { /* cached socket age; see router/attach.c */
+typedef struct router_age { /* when a session's socket was opened, cached to order a device's sessions */
     uint64_t session;
     mesh_ms opened_at;
 } router_age;
@@ -66,7 +66,7 @@ struct router_core {
     struct shard_label *shard_labels;
     mesh_arena *arena;      /* reset at the start of each turn */
     mesh_time now;          /* time of the current turn */
-    bool *up;               /* by peer */
+    bool *up;               /* indexed by peer: whether its link is up */
     mesh_ms *last_reply_at; /* by peer: when the store last responded as leader */
     mesh_ms ring_at;        /* when the current ring arrived */
     mesh_ms *ring_sent_at;  /* by peer: when the ring was last resent to a stale store */
@@ -87,7 +87,7 @@ struct router_core {
     size_t targets_cap;
     struct router_focuses *focuses; /* open chats per session */
     struct router_hints *hints;
-    struct router_edge *edges;        /* by peer: router/edge_load.h */
+    struct router_edge *edges;        /* indexed by peer: each edge's last reported load */
     struct router_presence *presence; /* NULL if presence is disabled */
 };
 

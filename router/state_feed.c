@@ -20,7 +20,8 @@ static bool wants_update(const router_session *s, mesh_peer edge, bool all)
     return (s->wants_state || all) && s->state == ROUTER_LIVE && s->edge == edge;
 }
 
-/* Sends the update to the edge of `first`, for all of the user's sessions on that edge from `first` onward. */
+/* Sends one message with the state update to the edge of session `first`. It is addressed to `first` and to the user's
+ * later sessions in the list that are on the same edge and need the update. */
 static void send_update(const mesh_turn *turn, router_core *core, const Mesh__StateNews *news,
                         const router_session *first)
 {

@@ -18,7 +18,8 @@ void router_state_feed_forward(const mesh_turn *turn, router_core *core, const M
 /* Record that state updates for the users of one shard, or of all shards, may have been lost up to now. */
 void router_state_feed_mark_loss(router_core *core, uint32_t shard, mesh_time now);
 void router_state_feed_mark_loss_all(router_core *core, mesh_time now);
-/* Returns true, once after each possible loss, if the session's edge must read the missed updates. */
+/* Returns true if state updates for the session may have been lost, so its edge must read them from the store. Returns
+ * true only once per possible loss. */
 bool router_state_feed_needs_read(const router_core *core, router_session *s, mesh_time now);
 
 #endif

@@ -27,8 +27,8 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
     mesh_out_put(turn->out, to, &msg);
 }
 
-/* Returns how long the router keeps retrying: the sender's ttl_ms, capped at core->ttl_ms. An attach always gets
- * core->ttl_ms, because its response is still needed when the edge retries it. */
+/* Returns how long the router keeps retrying a request: the sender's ttl_ms, capped at core->ttl_ms. An attach always
+ * gets the full core->ttl_ms, because an edge that times out retries the attach and can use the pending response. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
     bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;
@@ -59,7 +59,7 @@ static router_request *start_request(const mesh_turn *turn, router_core *core, r
         return NULL;
     }
     Mesh__Msg forward = *msg;
-    forward.corr = 0; /* router_retry_send sets these three for each try */
+    forward.corr = 0; /* router_retry_send sets corr, ttl_ms and term for each try */
     forward.ttl_ms = 0;
     forward.term = 0;
     forward.epoch = mesh_ring_epoch(core->ring);

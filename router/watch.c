@@ -106,7 +106,8 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
 
 /* ---- requests from edges ---- */
 
-/* Checks whether this router owns the user, or may own it under a newer ring that the edge already has. */
+/* Returns true if this router owns the user's slot. Also returns true if the edge has a newer ring, under which this
+ * router may be the owner. */
 static bool may_own(const router_core *core, const Mesh__Msg *msg, const char *user)
 {
     return msg->epoch > mesh_ring_epoch(core->ring) || mesh_ring_router_of(core->ring, user) == core->self;
@@ -155,7 +156,7 @@ static void handle_subscribe(const mesh_turn *turn, router_core *core, mesh_peer
     const Mesh__Watch *watch = msg->watch;
     size_t n = watch->n_users + 1;
     if (core->presence->watches->waiting + n > ROUTER_WATCH_WAITING) {
-        router_hints_skip(core, from); /* the edge treats this as a lost frame and resubscribes */
+        router_hints_skip(core, from); /* too many pending: simulate a lost frame, so the edge resubscribes */
         return;
     }
     router_viewer *viewer = add_viewer(core, from, watch, n);
@@ -217,7 +218,7 @@ void router_watch_edge_down(router_core *core, mesh_peer edge)
         if (viewer->edge != edge) {
             continue;
         }
-        viewer->edge = MESH_NO_PEER; /* the viewer's pairs remain until the store responds */
+        viewer->edge = MESH_NO_PEER; /* keep the viewer until its pending permission queries finish */
         if (viewer->ready) {
             TAILQ_REMOVE(&all->ready, viewer, due);
             viewer->ready = false;

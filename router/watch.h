@@ -12,7 +12,7 @@
 
 #include "router/presence.h"
 
-#define ROUTER_WATCH_WAITING 1000000 /* maximum pending watcher-user pairs; beyond it, edges must retry */
+#define ROUTER_WATCH_WAITING 1000000 /* limit on pending (watcher, user) permission lookups */
 
 void router_watch_new(router_core *core);
 void router_watch_free(router_core *core); /* call before router_presence_free */
@@ -32,11 +32,11 @@ void router_watch_edited(router_core *core, const char *user);
 void router_watch_changed(router_core *core, const char *user);
 /* Handles an unsolicited Permit, by which a store reports a visibility change. */
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit);
-/* Invalidates cached permissions if a state update affects visibility. This covers requests that went through another
- * router or timed out here. */
+/* Invalidates the user's cached permissions if a state update affects presence visibility. Needed when the request that
+ * changed visibility went through another router or timed out here. */
 void router_watch_on_state_update(router_core *core, const Mesh__StateNews *news);
 
-/* Adds the resolved permissions to the frames of this tick. */
+/* Adds newly resolved permissions (what each watcher may see) to the edges' hint frames for this tick. */
 void router_watch_fill(const mesh_turn *turn, router_core *core);
 bool router_watch_is_due(const router_core *core);
 

@@ -46,7 +46,8 @@ void router_watch_cancel(router_core *core, presence_user *user, mesh_peer edge)
     }
 }
 
-/* Removes the first n pairs. `may` has the permissions of each pair; if it is NULL, the viewers get no result. */
+/* Completes the first n watchers that wait in the query, and removes them from it. may[i] is what watcher i may see of
+ * the user. If `may` is NULL, the watchers are dropped without a result. */
 static void finish(router_core *core, router_permit_query *query, size_t n, const uint32_t *may)
 {
     for (size_t i = 0; i < n; i++) {
@@ -215,8 +216,9 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* If the user is offline, defer the watchers' resubscription until the user comes online. This avoids needless load
-     * from a bot that writes through the HTTP API, which is never online but may have many watchers. */
+    /* A Permit that lists watchers means that they may now see more of the user. If the user is offline, delay
+     * invalidating the cached permissions until the user comes online. This avoids needless load from a bot that writes
+     * through the HTTP API, which is never online but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

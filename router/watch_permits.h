@@ -10,7 +10,7 @@
 
 typedef struct router_viewer router_viewer;
 
-typedef struct router_pair { /* one viewer that waits for its permissions on one watched user */
+typedef struct router_pair { /* a pending lookup of what one watcher may see of one user */
     TAILQ_ENTRY(router_pair) of_user;
     router_viewer *viewer;
     uint8_t place; /* index of the user in the client's list */
@@ -19,7 +19,7 @@ typedef struct router_pair { /* one viewer that waits for its permissions on one
 
 TAILQ_HEAD(router_pair_list, router_pair);
 
-struct router_viewer { /* a Watch that is not fully resolved */
+struct router_viewer { /* a client's Watch request whose permissions are not all known or sent */
     TAILQ_ENTRY(router_viewer) all;
     TAILQ_ENTRY(router_viewer) due; /* link in the list of viewers with unsent results, while `ready` */
     mesh_peer edge;                 /* MESH_NO_PEER if the edge is down */
@@ -27,7 +27,7 @@ struct router_viewer { /* a Watch that is not fully resolved */
     uint32_t number;
     uint64_t session;
     unsigned n, waiting, n_known;
-    uint8_t *known; /* n list indexes, then n permissions; the first n_known of each are valid */
+    uint8_t *known; /* unsent results: n list positions, then n permissions; n_known of each are set */
     char *name;     /* user ID of the watcher */
     router_pair pairs[];
 };
@@ -37,7 +37,7 @@ typedef struct router_permit_query {      /* the permission query for one watche
     presence_user *user;                  /* NULL if the response is no longer needed */
     struct router_pair_list pairs;
     uint64_t version; /* router_watched.version when the query was sent */
-    unsigned n_asked; /* number of leading pairs that the query in flight covers; 0 if none */
+    unsigned n_asked; /* entries of `pairs` covered by the query in flight; 0 if none */
     bool queued;
 } router_permit_query;
 

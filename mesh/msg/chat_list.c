@@ -8,10 +8,10 @@
 
 #define LIST_BYTES (256u * 1024)
 #define LIST_ELEMENTS 4096u
-#define PREVIEW_BYTES 256u   /* bytes kept of each body once LIST_BYTES or LIST_ELEMENTS is exceeded */
+#define PREVIEW_BYTES 256u   /* bytes kept of each last message once the list exceeds a limit above */
 #define SUMMARY_BYTES 3072u  /* maximum size of a truncated summary; stores send less */
 #define SUMMARY_ELEMENTS 14u /* maximum elements of a truncated summary, excluding pins */
-#define LIST_PINS 5000u      /* A store lists at most 100 chats, with at most 50 pinned messages each. */
+#define LIST_PINS 5000u      /* pinned messages in one list: a store lists up to 100 chats with 50 each */
 static_assert(LIST_ELEMENTS <= LIST_PINS &&
                   LIST_PINS + MESH_CHAT_LIST_MAX * (SUMMARY_ELEMENTS + 1) + 1 <= MESH_WIRE_ELEMENTS,
               "a full list must pass mesh_wire_unpack");
@@ -41,7 +41,8 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
     size_t dropped = 0;
     size_t bytes = 0;
     size_t elements = 0;
-    /* Pins are never truncated, so they are counted first. */
+    /* Count the pinned messages first, because they cannot be truncated. A chat whose pins exceed LIST_PINS in total is
+     * marked unavailable. */
     for (size_t i = 0; i < list->n_chats; i++) {
         Mesh__Summary *s = list->chats[i];
         if (elements + s->n_pinned > LIST_PINS) {

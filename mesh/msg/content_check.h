@@ -26,7 +26,7 @@
 #define MESH_STATUS_MAX 100      /* code points of a status text */
 #define MESH_EXCEPT_MAX 100      /* presence visibility exceptions. Danger: see store/apply/validate.c */
 #define MESH_JTI_MAX 255         /* bytes of a token's jti claim */
-#define MESH_PERMIT_WATCHERS 200 /* watchers per Permit request */
+#define MESH_PERMIT_WATCHERS 200 /* maximum watchers in one presence visibility query (Permit) */
 #define MESH_ATTACHMENT_REF 1024 /* bytes */
 #define MESH_ATTACHMENT_NAME 255 /* bytes */
 

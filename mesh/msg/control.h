@@ -19,7 +19,7 @@
 
 typedef enum mesh_control {
     MESH_CONTROL_NONE,
-    MESH_CONTROL_SOME, /* mixes both kinds (earlier releases only); nothing may overtake it */
+    MESH_CONTROL_SOME, /* control and other messages, sent only by earlier releases; never overtaken */
     MESH_CONTROL_ONLY
 } mesh_control;
 

@@ -87,7 +87,8 @@ static frame *open_frame(const mesh_out *out, frames *list, mesh_peer peer)
     return list->open[peer] != NULL ? list->open[peer] : start_frame(list, peer);
 }
 
-/* Accounts for the bytes appended to f, and closes f once it reaches MESH_FRAME_SOFT_MAX. */
+/* Call after appending a message to frame `f`, whose previous size was `before`. Updates the count of queued bytes.
+ * Once `f` reaches MESH_FRAME_SOFT_MAX, the peer's next message starts a new frame. */
 static void grown(mesh_out *out, frames *list, frame *f, size_t before)
 {
     out->waiting += f->bytes.size - before;

@@ -11,12 +11,12 @@ struct mesh_ring {
     const mesh_conf *conf;
     uint64_t epoch;
     uint64_t *weights; /* per peer: hash of the node's name */
-    bool *live;        /* per peer */
-    uint64_t *boots;   /* per peer; 0 when not live */
+    bool *live;        /* per peer: true for a router that is in the ring */
+    uint64_t *boots;   /* per peer: the router's boot ID; 0 if it is not in the ring */
     size_t n_live;
-    uint32_t shard[MESH_SLOTS];  /* the slot map */
-    mesh_peer store[MESH_SLOTS]; /* the first store of that shard */
-    mesh_peer owner[MESH_SLOTS]; /* the slot's router */
+    uint32_t shard[MESH_SLOTS];  /* per slot: the shard that stores it */
+    mesh_peer store[MESH_SLOTS]; /* per slot: the first store of its shard */
+    mesh_peer owner[MESH_SLOTS]; /* per slot: the router that owns it */
 };
 
 static mesh_peer first_store(const mesh_conf *conf, uint32_t shard)

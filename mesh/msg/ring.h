@@ -27,7 +27,7 @@ uint64_t mesh_ring_epoch(const mesh_ring *ring);
  * such an epoch would reject all genuine rings afterwards. A ring at epoch 0 has nothing to compare with, so it accepts
  * any epoch. */
 bool mesh_ring_is_epoch_jump(const mesh_ring *ring, uint64_t epoch);
-#define MESH_RING_EPOCH_JUMP_MAX 100000000 /* a ring change adds 1; salvaging shard 0 adds 1,000,000 */
+#define MESH_RING_EPOCH_JUMP_MAX 100000000 /* largest plausible increase; a shard 0 salvage adds 1,000,000 */
 /* Fills set with the slot map of a new cluster: one range of equal length per shard, allocated from arena. The map
  * changes only when a slot is moved, so a shard added later starts without slots. */
 void mesh_ring_even_map(uint32_t shards, mesh_arena *arena, Mesh__RingSet *set);
