@@ -68,9 +68,8 @@ void router_registry_release(router_registry *registry, router_session *session)
 router_session *router_registry_find(const router_registry *registry, uint64_t id);       /* NULL if absent */
 router_user *router_registry_user(const router_registry *registry, const char *user_qid); /* NULL if absent */
 size_t router_registry_count(const router_registry *registry);
-router_session *router_registry_at(const router_registry *registry,
-                                   /* Returns session i, for i < count. The order is arbitrary: releasing a session
-                                    * moves the last one into its position. */
-                                   size_t i);
+/* Returns session i, for i < router_registry_count(). The order is arbitrary: releasing a session moves the last
+ * session into its position. */
+router_session *router_registry_at(const router_registry *registry, size_t i);
 
 #endif
