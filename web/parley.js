@@ -20,7 +20,7 @@ import { openSocket } from './client/transport/websocket.js';
  * @typedef {{resolve: (frame: WireObject) => void, reject: (error: Error) => void}} Callbacks
  */
 
-const TYPING_MS = 3000; // the server shows a typing indicator for 5 s
+const TYPING_MS = 3000; // Interval for resending the typing indicator, which the server shows for 5 s.
 const FOCUS_MAX = 8;
 const WATCH_MAX = 200;
 const WATCH_MS = 600; // minimum interval between watch lists; the server accepts 20 in 10 s
@@ -468,7 +468,7 @@ export class Parley extends EventTarget {
   #sendWatched() {
     clearTimeout(this.#watchTimer);
     this.#watchTimer = undefined;
-    if (!this.#ready()) return; // sent after `welcome` instead
+    if (!this.#ready()) return; // #welcome() sends the watch list after the next connect
     this.#driver.update((session) => session.forget(this.#watchId));
     this.#watchDue = Date.now() + WATCH_MS;
     // Errors are ignored: if a user ID is invalid, the previous list stays in effect.
@@ -520,7 +520,8 @@ export class Parley extends EventTarget {
     return `parley-hello-${this.#device}`;
   }
 
-  // Returns the token on the first call. There is no other, so the session ends if the server asks for a new one.
+  // Returns the token on the first call after connect(). This client has only that one token, so the session ends if
+  // the server asks for a new one.
   #nextToken() {
     if (!this.#isTokenUsed) {
       this.#isTokenUsed = true;
@@ -550,7 +551,7 @@ export class Parley extends EventTarget {
   #connected({ state, error }) {
     if (error?.code) this.#reason = error.message; // only errors from the server have a code
     if (state === 'online') this.#reason = '';
-    if (state === 'online') return; // reported together with `welcome`
+    if (state === 'online') return; // #welcome() emits the `online` state
     this.#emit('state', state === 'closed' && error ? 'offline' : state);
     if (state === 'offline' || state === 'closed') {
       this.#typed.clear();

@@ -14,8 +14,9 @@
 #include "mesh/log.h"
 #include "mesh/os_user.h"
 
-/* Opens the log for appending. If root creates the file, it is given to the directory's owner, who must be able to
- * write to it later. Symbolic links are not followed, because that user could have planted one. */
+/* Opens the audit log for appending. If root creates the file, ownership passes to the directory's owner, who must be
+ * able to write to it later. Symbolic links are not followed, because the directory's owner could use one to make root
+ * write to another file. */
 static int open_file(const char *dir, const char *path)
 {
     const int flags = O_WRONLY | O_APPEND | O_NOFOLLOW | O_CLOEXEC;

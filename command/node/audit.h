@@ -1,5 +1,6 @@
-/* Audit log (DIR/audit.log) for operator commands that modify files directly, which no node can observe. Commands sent
- * to nodes are audited in the nodes' logs, in the same format (mesh/link/link_audit.c). */
+/* Audit log (DIR/audit.log) for operator commands that modify files directly. No node sees these commands, so they
+ * record their own changes. Commands that are sent to a node are audited in that node's log, in the same format
+ * (mesh/link/link_audit.c). */
 #ifndef CMD_AUDIT_H
 #define CMD_AUDIT_H
 

@@ -34,8 +34,8 @@ static bool read_file(const char *path, edge_api_keys *keys)
     return err == MESH_OK;
 }
 
-/* Rewrites the key file. The new file keeps the owner and mode of the old one, because edges may run as another user.
- * If there is no old file, it gets the owner and mode of the token key, which the same edges read. */
+/* Rewrites the API key file. The new file keeps the owner and mode of the old one, because edges may run as another
+ * user. If there is no old file, the owner and mode are copied from the token key file, which the edges also read. */
 static bool replace_file(const mesh_conf *conf, const edge_api_keys *keys)
 {
     const char *path = mesh_conf_str(conf, FILE_SETTING);

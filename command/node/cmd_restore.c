@@ -66,9 +66,9 @@ static bool save_conf(const char *path, const store_backup *backup)
     return err == MESH_OK;
 }
 
-/* Copies the backup's hash key and tenants into the config, provided that the cluster has no data yet. Rows can only be
- * found with the hash key that they were written with. store_restore_run reports an unreadable backup later. Returns
- * false after printing an error. */
+/* Copies the backup's hash key and tenants into the config, provided that the cluster has no data yet. The cluster
+ * needs the backup's hash key, because rows can only be found with the key that they were written with. Returns false
+ * after printing an error. An unreadable backup is not reported here, but later by store_restore_run. */
 static bool adopt(mesh_conf *conf, const char *path, const store_backup *backup)
 {
     char why[5000];

@@ -23,7 +23,8 @@
 #include "mesh/loop.h"
 
 #define START_MS 30000
-/* The drain time is short: with no other edge to reconnect to, staggering the disconnects gains nothing. */
+/* Time over which the edge spreads client disconnects at shutdown. It is short, because there is no other edge that a
+ * wave of reconnects could overload. */
 #define DRAIN_MS "1000"
 
 typedef struct role_thread {
@@ -149,7 +150,8 @@ static int run_all(const char *dir, const mesh_conf *conf, mesh_admin *admin, co
         print_banner(dir, &edge, program);
         await_stop();
     }
-    int code = up || (started == n && mesh_loop_stopping()) ? 0 : 1; /* a signal may interrupt the self-check */
+    /* A stop signal during the startup self-check is not a failure, so it also yields exit status 0. */
+    int code = up || (started == n && mesh_loop_stopping()) ? 0 : 1;
     mesh_loop_stop_all();
     for (size_t i = 0; i < started; i++) {
         pthread_join(threads[i].thread, NULL);
@@ -170,8 +172,8 @@ static const char *admin_of(const mesh_conf *conf)
     return "";
 }
 
-/* Defaults media.dir to DIR/media if that directory exists. Older versions did not create it, so their installations
- * keep file storage disabled until it is configured. */
+/* Defaults media.dir to DIR/media if that directory exists. Data directories created by older versions lack it, so file
+ * storage stays disabled there until the operator configures it. */
 static bool default_media_dir(mesh_conf *conf, const char *dir)
 {
     char *media = cmd_data_path(dir, "media");
@@ -181,8 +183,8 @@ static bool default_media_dir(mesh_conf *conf, const char *dir)
     return ok;
 }
 
-/* Creates the data directory, but only if the port is free. The port is saved in the config, where other commands look
- * it up to find the edge. */
+/* Creates the data directory, but only if the client port is free. The port is checked first because it is saved in the
+ * new config, where other commands look it up to find the edge. */
 static bool make_data(const char *dir, int port)
 {
     char why[512] = "", number[24];

@@ -20,7 +20,7 @@
 #include "mesh/link/link.h"
 
 #define TOKEN_KEY_BYTES 32
-/* Routers and stores listen on loopback ports starting at the client port plus this offset. */
+/* Offset from the client port to the first of the loopback ports on which routers and stores listen. */
 #define PORTS_ABOVE 1000
 
 char *cmd_data_path(const char *dir, const char *name)
@@ -133,7 +133,8 @@ static mesh_err make_conf(const cmd_data_plan *plan, const char *conf_path, cons
     mesh_err err = put_nodes(&text, plan, keys);
     if (err == MESH_OK) {
         mesh_buf_printf(&text, "edge\n    port = %d\n    token_key_file = \"token.key\"\n", plan->port);
-        /* New clusters get these stricter values. The built-in defaults stay lenient for existing installations. */
+        /* The generated config enables stricter token checks than the built-in defaults, which stay lenient so that
+         * existing installations keep working. */
         mesh_buf_puts(&text, "    token_previous_key_file = \"token.previous.key\"\n"
                              "    token_audience = \"parley\"\n"
                              "    token_require_app_claim = on\n");

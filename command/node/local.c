@@ -18,8 +18,9 @@
 #define LOCK_TRIES 10
 #define LOCK_PAUSE_US 20000
 
-/* A Unix socket path is limited to 107 bytes, and the data directory's path may be longer. Sockets are therefore
- * addressed through this directory descriptor, which stays open until the process exits. */
+/* Opens the socket directory and returns its descriptor, which stays open until the process exits. Sockets are
+ * addressed through the descriptor, because a Unix socket path is limited to 107 bytes and the data directory's path
+ * may be longer. */
 static int open_dir(const char *path, bool serves)
 {
     if (serves && mkdir(path, 0700) != 0 && errno != EEXIST) {

@@ -8,9 +8,9 @@
 /* File in DIR that holds the edge's actual port, since --port can override the config. */
 #define CMD_LOCAL_PORT "operator/port"
 
-/* Configures conf, the single-process config of dir, to use these sockets. Call it once per process. `serves` is true
- * in the process that runs the nodes; only one such process may use a directory. Returns false after printing an
- * error. */
+/* Makes conf use the Unix sockets in dir/operator. conf is the single-process config loaded from dir. Call it once per
+ * process. `serves` is true in the process that runs the nodes; only one such process may use a directory. Returns
+ * false after printing an error. */
 bool cmd_local_open(mesh_conf *conf, const char *dir, bool serves);
 
 /* Returns the client port of the `parley serve` that is running on dir, or 0 if none is running or it belongs to

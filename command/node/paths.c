@@ -82,7 +82,8 @@ static char *find(const char *setting, const char *path, const char *conf_path)
             return here;
         }
         free(here);
-        /* The data directory may have been moved. */
+        /* If the token key is missing at its absolute path, the data directory may have been moved. Look for the key
+         * next to the config. */
     } else if (!exists(path) && strcmp(setting, "edge.token_key_file") == 0) {
         char *here = beside(conf_path, strrchr(path, '/') + 1);
         if (exists(here)) {

@@ -2,8 +2,8 @@
 #ifndef COMMAND_PUSH_FORMAT_H
 #define COMMAND_PUSH_FORMAT_H
 
-/* These two return the name of an enum value, or "?" if it is unknown. mesh.proto and client.proto use the same
- * numbers. */
+/* Return the name of a push result or a push platform, or "?" if the value is unknown. The value may come from
+ * mesh.proto or client.proto, which number these enums alike. */
 const char *cmd_push_format_result(unsigned verdict);
 const char *cmd_push_format_platform(unsigned platform);
 /* Returns a sentence that explains a result code from store/apply/read/read_push_log.c or store_pusher_test. An unknown

@@ -185,8 +185,8 @@ int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store)
     const mesh_node_conf *node = mesh_conf_node(c->conf, store);
     cmd_operator_response answer = { 0 };
     mesh_ms end = mesh_clock_now().mono + CMD_CLUSTER_CHANGE_MS;
-    /* The leader's last log index when it first reported the store as removed. The removal is final once that index is
-     * committed. */
+    /* `change` is the leader's last log index at the time it first reported the store as removed. The removal is final
+     * once that index is committed. */
     uint64_t change = 0;
     for (; !timed_out(end); cmd_operator_sleep(c->op, RETRY_MS)) {
         cmd_cluster_poll(c);

@@ -30,7 +30,8 @@ mesh_peer cmd_cluster_node(const cmd_cluster *c, const char *name, mesh_role rol
 /* The operations below return an exit status: 0 on success, 1 on failure. */
 int cmd_cluster_status(cmd_cluster *c, bool json);
 int cmd_cluster_drain(cmd_cluster *c, mesh_peer peer);
-/* If `to` is "", the follower with the longest log becomes leader. */
+/* Transfers the shard's leadership to the store named `to`. If `to` is "", the follower with the longest log becomes
+ * leader. */
 int cmd_cluster_transfer(cmd_cluster *c, uint32_t shard, const char *to);
 int cmd_cluster_remove_store(cmd_cluster *c, mesh_peer store);
 int cmd_cluster_add_store(cmd_cluster *c, mesh_peer store); /* The store must already be in the config. */

@@ -90,8 +90,8 @@ static void hint(void *arg, const char *what)
     printf("to do: %s\n", what);
 }
 
-/* Returns true if the draft config can be loaded. Cluster-wide inconsistencies are printed but accepted, because a new
- * shard is incomplete until all its stores have been added. */
+/* Returns true if the edited copy of the config, at path `draft`, can be loaded. Cluster-wide inconsistencies are
+ * printed but accepted, because a new shard is incomplete until all its stores have been added. */
 static bool check(const char *draft)
 {
     mesh_conf *conf = cmd_data_conf(draft);
@@ -103,8 +103,8 @@ static bool check(const char *draft)
     return ok;
 }
 
-/* Gives the draft the owner and mode of the old file, because nodes running as another user may read the config through
- * its group. */
+/* Gives the edited copy of the config (`draft`) the owner and mode of the original (`path`). Nodes that run as another
+ * user may depend on the file's group to read it. */
 static bool keep_access(const char *path, const char *draft)
 {
     struct stat st;

@@ -31,8 +31,8 @@ char *cmd_cluster_fill(const char *command, const char *node)
     return out;
 }
 
-/* Waits up to `ms` for the cluster to become healthy. Unless `all` is set, ignores problems caused by nodes with an
- * older config, because the roll itself resolves them. */
+/* Waits up to `ms` for the cluster to become healthy. Unless `all` is set, ignores problems caused by nodes that still
+ * run with an older config, because restarting those nodes resolves them. */
 static bool is_green(cmd_cluster *c, mesh_ms ms, bool all)
 {
     mesh_ms end = mesh_clock_now().mono + ms;

@@ -33,12 +33,12 @@ typedef struct backup_job {
     cmd_operator *op;
     const mesh_conf *conf; /* borrowed from op */
     const char *dir;
-    mesh_peer only;       /* the store given by --from; MESH_NO_PEER for any */
+    mesh_peer only;       /* the only store to copy from (--from); MESH_NO_PEER for any */
     store_backup *backup; /* The backup's manifest. Only shards whose `there` flag is set are copied. */
     const char *const *texts;
     cmd_view *view; /* built from the last metrics poll */
     backup_state state;
-    mesh_ms until; /* deadline of the next chunk */
+    mesh_ms until; /* deadline for receiving the next chunk of rows */
     size_t shard;  /* the shard being copied */
     uint64_t chunks;
     store_fetch *fetch;

@@ -130,7 +130,7 @@ static int extend(const cluster_args *g, mesh_role role)
 
 static const struct {
     const char *name;
-    int min, max;                                      /* number of positional arguments */
+    int min, max;                                      /* allowed number of positional arguments */
     int (*run)(cmd_cluster *c, const cluster_args *g); /* NULL if the subcommand only edits the config */
 } commands[] = {
     { "status", 0, 0, status },

@@ -37,8 +37,10 @@ __asm__(".section .rodata\n"
 
 typedef struct console {
     cmd_operator *op;
-    const char *const *texts;    /* metrics of each node from the last poll; borrowed from op */
-    char key[2 * KEY_BYTES + 1]; /* secret in the printed URL; keeps out other users on this host */
+    const char *const *texts; /* metrics of each node from the last poll; borrowed from op */
+    /* Secret that is part of the dashboard URL printed at startup. It keeps other users on this host from opening the
+     * dashboard. */
+    char key[2 * KEY_BYTES + 1];
 } console;
 
 /* ---- dashboard endpoints ---- */
@@ -51,7 +53,8 @@ static void put_cluster(console *c, mesh_buf *out)
     cmd_view_destroy(&view);
 }
 
-/* Appends the metrics from the last poll. They are current because the dashboard requests /cluster first. */
+/* Appends the node metrics from the last poll. No new poll is needed, because the dashboard first requests /cluster,
+ * which polls the nodes. */
 static void put_metrics(console *c, mesh_buf *out)
 {
     size_t n = 0, nodes = mesh_conf_nodes(cmd_operator_conf(c->op));

@@ -18,7 +18,8 @@
 
 typedef struct hook_line { /* status of one webhook, aggregated over all shards or all edges */
     uint64_t ok_ms, chats, failing_ms, next_ms, error_ms, answer_ms;
-    /* number of chats whose events the backend rejects, and when the oldest began to wait */
+    /* `refused` is the number of chats whose events the backend rejects. `refused_ms` is the time since which the
+     * oldest of those chats has been waiting. */
     uint64_t refused, refused_ms;
     bool known, more;
     char error[WHY_MAX + 1], refused_chat[MESH_QID_MAX + 1];
@@ -27,7 +28,7 @@ typedef struct hook_line { /* status of one webhook, aggregated over all shards 
 typedef struct hooks_query {
     const mesh_conf *conf;
     const char *retry;               /* name of the webhook to retry immediately; "" for none */
-    hook_line lines[MESH_HOOKS_MAX]; /* in config order */
+    hook_line lines[MESH_HOOKS_MAX]; /* status of each webhook, in config order */
     mesh_peer leader;
     uint64_t corr; /* correlation ID of the pending request; 0 if none */
     mesh_ms until, wall;

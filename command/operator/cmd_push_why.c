@@ -28,7 +28,7 @@ typedef struct push_query {
     mesh_ms until; /* response deadline, or the time of the next poll */
     bool over;
     uint32_t fault; /* error code of the response; 0 if none */
-    bool tests;     /* true for `push test`; results up to since_ms are older than the test */
+    bool tests;     /* true for `push test`, which prints only results newer than since_ms */
     uint64_t since_ms;
     mesh_ms test_ends;   /* deadline for the test's results; 0 until the test is sent */
     const char *problem; /* error message; NULL on success */

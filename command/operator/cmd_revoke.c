@@ -12,7 +12,8 @@
 #include "mesh/utf8.h"
 #include "mesh/wire.h"
 
-#define RETRY_MS 500 /* retry interval; no router owns the user while the ring is changing */
+/* Interval between retries. They are needed because no router owns the user while the ring is changing. */
+#define RETRY_MS 500
 #define TIMEOUT_MS 10000
 
 typedef struct revoke_request {

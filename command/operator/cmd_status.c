@@ -102,7 +102,8 @@ static bool http_metrics(int port, mesh_buf *out)
     const char *to = ok && strncmp((const char *)out->data, "HTTP/1.1 307", 12) == 0
                          ? strstr((const char *)out->data, location)
                          : NULL;
-    if (to != NULL) { /* An edge that runs as another user redirects to its admin port. */
+    /* An edge that runs as another OS user than this command redirects the request to its admin port. */
+    if (to != NULL) {
         int admin_port = atoi(to + strlen(location));
         out->size = 0;
         ok = http_get(admin_port, out);

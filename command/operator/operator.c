@@ -21,7 +21,8 @@
 #include "mesh/version.h"
 
 #define POLL_MS 2
-#define REST_MS 400 /* how long a poll waits for unconnected nodes if all others have responded */
+#define REST_MS 400 /* How long a poll waits for nodes that are not connected, if all connected nodes have responded.  \
+                     */
 
 struct cmd_operator {
     mesh_conf *conf;
@@ -30,8 +31,8 @@ struct cmd_operator {
     mesh_ms opened, polled_at;
     uint64_t round; /* incremented for each poll and each command */
     bool polling;
-    bool *up;     /* indexed by node */
-    char **texts; /* metrics, indexed by node */
+    bool *up;     /* whether the link to each node is connected */
+    char **texts; /* metrics text of each node */
     uint64_t order_corr;
     cmd_operator_response answer;
     const cmd_operator_task *task; /* set while cmd_operator_run is active */

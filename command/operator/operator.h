@@ -19,7 +19,7 @@ typedef struct cmd_operator_response {
     bool answered, done;
     uint32_t code; /* error code from mesh/fault.h */
     char detail[256];
-    char leader[MESH_NODE_NAME_MAX + 1]; /* set with FAULT_NOT_LEADER */
+    char leader[MESH_NODE_NAME_MAX + 1]; /* name of the current leader; set only with FAULT_NOT_LEADER */
 } cmd_operator_response;
 
 /* Loads dir/cluster.conf and opens the links with dir/keys/operator.key. Returns NULL after printing an error. */
@@ -36,8 +36,9 @@ cmd_operator_response cmd_operator_command(cmd_operator *op, mesh_peer to, Mesh_
 cmd_operator_response cmd_operator_move(cmd_operator *op, mesh_peer leader, mesh_slot slot, uint32_t shard);
 void cmd_operator_sleep(cmd_operator *op, mesh_ms ms); /* keeps the links alive while sleeping */
 
-/* A custom exchange over the links. `message` receives every message from the nodes. `turn` is called afterwards, and
- * at least every few milliseconds. cmd_operator_run returns when `turn` returns false. */
+/* Callbacks for a command that exchanges its own messages with the nodes. `message` receives every message from the
+ * nodes. `turn` is called after messages arrive, and at least every few milliseconds. cmd_operator_run returns when
+ * `turn` returns false. */
 typedef struct cmd_operator_task {
     void (*message)(void *arg, mesh_peer from, const Mesh__Msg *msg, mesh_time now, mesh_out *out);
     bool (*turn)(void *arg, mesh_time now, mesh_out *out);

@@ -6,7 +6,8 @@
 
 #include "command/operator/operator.h"
 
-/* Prints the results as human-readable text. user is a qualified ID. Returns NULL on success, or an error message. */
+/* Prints the delivery results of the user's push notifications to `to`, as human-readable text. user is a qualified ID
+ * (TENANT/ID). Returns NULL on success, or an error message. */
 const char *cmd_push_why(cmd_operator *op, const char *user, FILE *to);
 
 #endif

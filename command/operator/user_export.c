@@ -129,7 +129,8 @@ static mesh_fault ask_history(export *e, char *chat)
     history.user = e->user;
     history.after = e->seq;
     history.from_start = true;
-    history.limit = UINT32_MAX; /* marks the request as an export; see store/apply/read/read_history.c */
+    /* This limit tells the store that the request is an export (see store/apply/read/read_history.c). */
+    history.limit = UINT32_MAX;
     return ask(e, &msg, take_history);
 }
 
@@ -147,7 +148,8 @@ static mesh_fault write_all(export *e)
         do {
             fault = ask_history(e, e->chats[i]);
         } while (fault == FAULT_NONE && e->more);
-        /* A listed chat can be missing if its shard was restored from a backup. */
+        /* A chat in the user's chat list may not exist if the chat's shard was restored from a backup. Skip such a
+         * chat. */
         fault = fault == FAULT_NOT_FOUND ? FAULT_NONE : fault;
     }
     return fault;

@@ -12,12 +12,12 @@
 #include "mesh/alloc.h"
 
 #define PROBLEM_SIZE 160
-#define PROBLEMS_MAX 1024 /* A node has at most four problems. */
+#define PROBLEMS_MAX 1024 /* size of the problem list; each node adds at most four */
 
 struct cmd_view {
     const mesh_conf *conf;
     size_t n_nodes, n_shards, n_problems, n_serious;
-    bool others; /* at least one node runs with a different config */
+    bool others; /* at least one node's config differs from the operator's */
     cmd_node_view *nodes;
     cmd_shard_view *shards;
     uint64_t epoch; /* ring epoch reported by the store that ring_source selects */
@@ -54,7 +54,8 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
     }
 }
 
-/* Any other role is "spare", which is how a Raft group lists a removed store (see store/replica/group.h). */
+/* Parses a Raft role name. The only name besides "voter" and "standby" is "spare", which a Raft group uses for a
+ * removed store (see store/replica/group.h). */
 static cmd_member_role role_named(const char *name)
 {
     return strcmp(name, "voter") == 0 ? CMD_VOTER : strcmp(name, "standby") == 0 ? CMD_STANDBY : CMD_REMOVED_MEMBER;
@@ -161,7 +162,8 @@ static void add_problem(cmd_view *view, bool serious, const char *format, ...)
     va_end(args);
 }
 
-/* Returns true if the shard exists only in the new config. It has no slots yet, so no data is at risk. */
+/* Returns true if the shard was just added to the config and some nodes still run with the older config. Such a shard
+ * has no slots yet, so no data is at risk. */
 static bool is_new_shard(const cmd_view *view, uint32_t shard)
 {
     return view->others && shard > 0 && view->shards[shard].slots == 0;

@@ -21,15 +21,15 @@ typedef struct cmd_node_view {
     char version[32];
     uint64_t uptime_s, started_ms;
     uint64_t epoch; /* epoch of the node's ring */
-    bool live;      /* router: is in the ring, according to the leader of shard 0 */
-    bool listed;    /* router: is in the config of the leader of shard 0 */
+    bool live;      /* routers only: the leader of shard 0 has this router in the ring */
+    bool listed;    /* routers only: the leader of shard 0 has this router in its config */
     bool other;     /* runs with a config that differs from the operator's */
     bool fresh;     /* newly added to the config, while other nodes still run with an older one */
     /* stores only */
     bool leader, open, space_low;
     cmd_member_role role;
     uint64_t term, last, commit;
-    uint64_t applied; /* All entries up to this index are applied, including those that change no row. */
+    uint64_t applied; /* index of the last applied log entry, even if that entry changed no row */
     uint64_t lag;     /* number of the leader's entries that the store has not acknowledged */
 } cmd_node_view;
 
@@ -53,7 +53,8 @@ size_t cmd_view_shards(const cmd_view *view);
 const cmd_shard_view *cmd_view_shard(const cmd_view *view, uint32_t shard);
 /* Returns the shard that owns a slot according to the slot map of shard 0's leader, or CMD_VIEW_NO_SHARD if unknown. */
 uint32_t cmd_view_shard_of(const cmd_view *view, mesh_slot slot);
-/* The health problems (deviations from the config), one line of text each, in config order. */
+/* Return the number of health problems (deviations from the config) and the text of problem i. Each text is one line,
+ * and the problems are in config order. */
 size_t cmd_view_problems(const cmd_view *view);
 const char *cmd_view_problem(const cmd_view *view, size_t i);
 /* Returns the number of problems that are not caused by nodes with an older config. */

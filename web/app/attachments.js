@@ -23,7 +23,8 @@ const RETRY_MAX_MS = 300000; // upper limit of the retry delay
  */
 const unreadable = new Set();
 
-const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:'); // stored by parley, not by the application
+// True if the file is stored by parley rather than in the application's own storage.
+const isOwn = (/** @type {string} */ ref) => ref.startsWith('parley:');
 const isPicture = (/** @type {Attachment} */ { contentType = '', ref }) =>
   contentType.startsWith('image/') && contentType !== 'image/svg+xml' && !unreadable.has(ref);
 const isShown = (/** @type {Attachment} */ file) => isPicture(file) || /^(video|audio)\//.test(file.contentType ?? '');
@@ -74,7 +75,8 @@ function picture(file, shown, at) {
  */
 function one(file, small, at) {
   if (/^https?:\/\//i.test(file.ref)) return externalFile(file);
-  const isHere = at || file.address || localPreviews.has(file.ref); // an unsent image can only be shown from a local copy
+  // Until the message is sent, its image can only be shown from a local copy.
+  const isHere = at || file.address || localPreviews.has(file.ref);
   const inside = isPicture(file) && isPicture(small ?? file) && isHere ? picture(file, small ?? file, at) : row(file);
   if (!at || !isOwn(file.ref)) return html`<div class="attachment">${inside}</div>`;
   const verb = isShown(file) ? t.open : t.save;

@@ -33,8 +33,8 @@ async function drainQueue() {
       applyAvatar(user, avatar);
     } catch (error) {
       const { name } = /** @type {Error} */ (error);
-      if (name === 'offline') break; // the next call resumes with this user
-      if (name === 'rate_limited') queue.length = 0; // fall back to initials
+      if (name === 'offline') break; // the next fetchAvatars() call retries this user
+      if (name === 'rate_limited') queue.length = 0; // the remaining users are shown with their initials
     }
     queue.shift();
   }

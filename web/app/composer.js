@@ -24,7 +24,9 @@ import { senderLabel, textOf } from './format.js';
 // Key code of an Enter that confirms IME input (Japanese, Chinese). Safari reports it only by this code.
 const IME_KEY_CODE = 229;
 const SAVE_MS = 500; // debounce delay for saving a draft
-const FOUND_MS = 1000; // Delay before locally restored drafts are uploaded, so that the server's drafts arrive first.
+// Delay before drafts restored from localStorage are uploaded. It lets the server's drafts, which may be newer, arrive
+// first.
+const FOUND_MS = 1000;
 const TEXT_MAX = 100000; // maximum characters in a message
 
 const focus = () => $('text').focus();
@@ -74,7 +76,8 @@ export function startDrafts() {
     isOver = true;
     keepDrafts();
   });
-  addEventListener('pageshow', () => (isOver = false)); // restored from the back/forward cache, with its timers
+  // The page was restored from the back/forward cache, and its timers run again.
+  addEventListener('pageshow', () => (isOver = false));
   // Save when the page is hidden, because it may never become visible again.
   document.addEventListener(
     'visibilitychange',
@@ -187,7 +190,8 @@ export function resizeTextarea() {
   const box = $('text');
   if (!box) return;
   const messages = $('messages');
-  // Resetting the height briefly enlarges the message list, which changes its scroll position.
+  // Save the scroll position of the message list. Resetting the textarea's height briefly enlarges the list, which
+  // makes it scroll.
   const { scrollTop } = messages;
   const isEnd = isNearEnd();
   box.style.height = '';
@@ -205,7 +209,7 @@ function submit(chat) {
   const hasFiles = !editing && filesFor(chat.id).length > 0;
   if (!text.trim() && !hasFiles) return void (editing && showToast(t.emptyEdit));
   if (editing) return saveEdit(chat, editing);
-  // Fail before uploading the files.
+  // Check the text length now, so that no files are uploaded for a message that would be rejected.
   if (hasFiles && text.length > TEXT_MAX && [...text].length > TEXT_MAX) return showError({ name: 'text_too_long' });
   write(chat, { text: '', replyTo: 0 });
   save(chat.id);

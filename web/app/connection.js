@@ -6,9 +6,9 @@ import { t } from './texts.js';
 import { errorMessage } from './format.js';
 
 const ANSWER_MS = 5000;
-const LEAVING_MS = 3000; // a page still open after this time means the navigation was cancelled
+const LEAVING_MS = 3000; // If the page is still open this long after it began to unload, the navigation was cancelled.
 const FULL = 503;
-const TOO_MANY = 429; // per-IP rate limit
+const TOO_MANY = 429; // HTTP status of the per-IP rate limit
 
 /**
  * '' if online, or if the reason is unknown.

@@ -17,7 +17,9 @@ import { presenceText, textOf } from './format.js';
 /** @typedef {import('./types.js').Callback} Callback */
 /** @typedef {import('../client/index.js').Chat} Chat */
 
-const NEAR_WINDOWS = 1.5; // load the next page within this many viewport heights of either end
+// The next page of messages is loaded when the user scrolls within this many viewport heights of either end of the
+// list.
+const NEAR_WINDOWS = 1.5;
 const TYPING_NAMES = 2; // if more users than this are typing, only their number is shown
 
 // ---- read receipts ----
@@ -143,6 +145,6 @@ export function renderKeepingScroll(draw) {
   observeResize();
   if (reader !== model.openId) reader = '';
   if (!model.chat) return;
-  scrolled(); // the loaded messages may not fill the viewport
+  scrolled(); // Load more messages if the loaded ones do not fill the viewport.
   markReadIfVisible();
 }

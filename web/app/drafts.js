@@ -1,8 +1,9 @@
-// Per-chat drafts, synced across the user's devices through the client. composer.js decides when to save them.
+// Per-chat drafts, synced across the user's devices through the Client (web/client/). composer.js decides when to save
+// them.
 //
-// A remote draft never overwrites text that is being typed. The local text takes precedence until the client has stored
-// it, and the client never reverts to one of its own older drafts. Drafts that are too long for the server, or that
-// were unsaved when the page closed, are kept in localStorage.
+// A draft from another device never overwrites text that is being typed. The typed text takes precedence until the
+// Client has stored it, and the Client never replaces it with an older draft from this device. Drafts that are too long
+// for the server, or that were unsaved when the page closed, are kept in localStorage.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
@@ -34,7 +35,7 @@ class LocalDraft {
     const { text, replyTo, known, isLong } = this;
     return JSON.stringify({ text, replyTo, known: isLong ? null : known });
   }
-  /** True if the client has exactly this draft. A reply without text exists only locally. */
+  /** True if the Client has stored exactly this draft. Never true for a reply without text, which is not uploaded. */
   get isSynced() {
     return this.saving === 0 && this.known === keyOf(this) && !(this.replyTo && !this.text);
   }
@@ -158,7 +159,7 @@ export class Drafts {
     if (!typed) return;
     typed.saving = Math.max(0, typed.saving - 1);
     if (typed.isSynced && isTaken) this.#typed.delete(chat);
-    if (isTaken || typed.saving > 0) return; // a later save supersedes this one
+    if (isTaken || typed.saving > 0) return; // if another save is in flight, it supersedes this one
     typed.known = null;
     this.persist(chat);
   }

@@ -140,7 +140,8 @@ export function attachButton(chat) {
   const types = limits.fileTypes.split(' ').includes('*') ? nothing : limits.fileTypes.replaceAll(' ', ',');
   const given = (/** @type {Event} */ e) => {
     const input = /** @type {HTMLInputElement} */ (e.target);
-    addFiles(chat, input.files ?? []).finally(() => (input.value = '')); // lets the user select the same file again
+    // Clearing the input lets the user select the same file again.
+    addFiles(chat, input.files ?? []).finally(() => (input.value = ''));
   };
   return html`<button id="attach" class="quiet" type="button" title=${t.sendFiles} aria-label=${t.sendFiles} @click=${() => $('file').click()}><span class="sign clip"></span></button>
     <input id="file" type="file" multiple hidden accept=${types} @change=${given}>`;

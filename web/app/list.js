@@ -10,7 +10,8 @@ import { senderLabel, describe, formatTimestamp } from './format.js';
 
 let showsArchived = false;
 let focused = ''; // the chat that has keyboard focus
-let stop = ''; // the list's only Tab stop: the focused chat, or else the open chat, or else the first
+// ID of the only chat in the list that Tab can reach: the focused chat, or else the open chat, or else the first chat.
+let stop = '';
 const isMuted = (/** @type {Chat} */ chat) => chat.mutedUntilMs > Date.now();
 
 /** @param {Chat} chat */
@@ -100,7 +101,7 @@ function inOrder(chats) {
   const waiting = new Set(
     model.client.pending.filter(({ type, error }) => type === 'send' && !error).map(({ fields }) => fields.chat),
   );
-  // A chat without messages was just created.
+  // A chat without messages must have just been created, so it also counts as the newest.
   const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
   const timeOf = (/** @type {Chat} */ chat) => (isNewest(chat) ? Number.MAX_VALUE : (chat.last?.tsMs ?? 0));
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));

@@ -15,7 +15,7 @@ import { errorMessage, unsentText } from './format.js';
  */
 
 const REAUTH = new Set([200, 201]); // error codes that require a new token
-const LOGOUT_MS = 3000; // log out locally if the server has not responded by then
+const LOGOUT_MS = 3000; // How long to wait for the server's response to a logout before logging out locally.
 
 const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/v1/ws`;
 
@@ -84,7 +84,8 @@ export function userOf(token) {
 }
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 
-let used = ''; // the token that this tab last gave to the client, which all tabs share
+// The token that this tab's token callback last returned. It is used for the connection that all tabs share.
+let used = '';
 
 /** @param {Login} login */
 const clientOf = ({ user, token }) =>
@@ -130,7 +131,7 @@ function replace(user) {
   removeLogin(here.user);
   clientOf(here)
     .erase()
-    .catch(() => {}); // affects all tabs
+    .catch(() => {}); // The erase applies to all tabs of the previous user.
 }
 
 /**
@@ -140,7 +141,7 @@ function replace(user) {
  */
 async function exchange(code) {
   const id = tabStorage.getItem('entry') ?? newId();
-  tabStorage.setItem('entry', id); // makes a retry idempotent if the response is lost
+  tabStorage.setItem('entry', id); // Retries reuse this ID, so the code still works if the first response is lost.
   const { user, token } = await request('account.code', { code, client_msg_id: id });
   tabStorage.removeItem('entry');
   return { user, token };
@@ -199,14 +200,17 @@ export function logIn(login, ended) {
   storeLogin(login);
   end = ended;
   const client = clientOf(login);
-  let isOver = false; // report only once; close() emits another event without the reason
+  // Ensures that the end of the session is reported only once, because close() emits a second event that lacks the
+  // reason.
+  let isOver = false;
   client.on('connection', ({ state, error }) => {
     const needsToken = REAUTH.has(error?.code ?? 0);
     if (isOver || isLeaving || (state !== 'closed' && !needsToken)) return;
     isOver = true;
     removeLogin(login.user, needsToken ? used || login.token : undefined);
     if (needsToken) client.close(); // unsent messages are kept for the next login
-    addEventListener('storage', () => loginOf(login.user) && location.reload()); // another tab has logged in again
+    // Reload if another tab logs this user in again.
+    addEventListener('storage', () => loginOf(login.user) && location.reload());
     ended(error ? t.sessionEnded(errorMessage(error)) : '');
   });
   return client;

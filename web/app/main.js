@@ -105,7 +105,7 @@ async function start(login) {
   followUse();
   followKeyboard();
   addEventListener('resize', resizeTextarea);
-  $('viewer').addEventListener('close', () => model.changed()); // the chat is visible again
+  $('viewer').addEventListener('close', () => model.changed()); // closing the image viewer uncovers the chat
   await client.connect();
   model.changed();
   client

@@ -68,7 +68,9 @@ function copySelected(text) {
 function forward({ chat, seq }, at) {
   const { client } = model;
   const send = (/** @type {Chat} */ { id }) => {
-    openChat(id); // open it now; by the time the server responds, the user may be typing elsewhere
+    // Open the target chat now rather than on the server's response, when the user may already be typing in another
+    // chat.
+    openChat(id);
     client.send({ chat: id, forward: { chat, seq } }).catch(showError);
   };
   openMenu(
@@ -274,7 +276,7 @@ function moveInMessages(e) {
   if (!step || !box?.contains(/** @type {Node} */ (e.target))) return;
   const buttons = /** @type {HTMLElement[]} */ ([...box.querySelectorAll('.more')]);
   const now = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
-  // After a mouse click, the arrow keys scroll instead.
+  // If the list got the focus from a mouse click, let the arrow keys scroll it instead of moving the focus.
   if (now < 0 && !(/** @type {Element} */ (e.target).matches(':focus-visible'))) return;
   const next = now < 0 ? buttons.at(-1) : buttons[now + step];
   if (!next) return;

@@ -57,7 +57,8 @@ const quoted = ({
 }) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
   class="quoted" dir="auto">${quotedText({ seq, body, deleted })}</span></button>`;
 
-// Each paragraph has its own direction, so a right-to-left last paragraph could overlap an inline timestamp.
+// Matches right-to-left scripts. Each paragraph of a message has its own direction, so a right-to-left last paragraph
+// could overlap a timestamp placed on the same line.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 
 /**

@@ -34,7 +34,7 @@ export class Model {
 
   // ---- the open chat ----
   openId = '';
-  nobody = ''; // a nonexistent user ID that the user tried to open a chat with
+  nobody = ''; // The user ID that was entered to start a chat, if no such user exists.
   timeline = new Timeline();
   seen = Infinity; // number of messages already read when the chat was opened
   /** @type {string[]} */
@@ -46,7 +46,7 @@ export class Model {
    */
   place = '';
   isFollowed = true; // the newest message is visible
-  isMoving = false; // the messages at the scroll target are loading
+  isMoving = false; // true while loading the messages to scroll to
   /**
    * Returns the first visible message and how many pixels of it are scrolled out of view. scroll.js sets this function.
    */
@@ -79,7 +79,7 @@ export class Model {
   /** @type {Callback[]} */
   #views = [];
   #isDue = false;
-  #isOld = false; // the loaded messages are stale after a resync
+  #isOld = false; // a resync has made the loaded messages stale
   #askedFor = 0; // seq of the last message that #catchUp() requested
   /** @type {Promise<unknown>} The history request in flight. */
   #loading = Promise.resolve();
@@ -127,7 +127,8 @@ export class Model {
       for (const chat of chats) this.#learnChat(chat);
       if (this.#isOld && chats.some(({ id }) => id === this.openId)) this.#reload();
       this.changed();
-      setTimeout(() => this.#catchUp()); // deferred, because the message event may follow
+      // Deferred, because a `message` event may still deliver the chat's last message.
+      setTimeout(() => this.#catchUp());
     });
     client.on('message', (message) => void this.#onMessage(message));
     client.on('changed', (message) => {
@@ -145,7 +146,7 @@ export class Model {
       this.isListed = true;
       this.members.clear();
       this.pins.clear();
-      this.#isOld = true; // until the new chat list arrives
+      this.#isOld = true; // The loaded messages count as stale until the new chat list arrives.
     });
     client.on('gap', ({ chat }) => void (chat === this.openId && this.#reload()));
     client.on('typing', ({ chat, users = [] }) => {
@@ -220,8 +221,8 @@ export class Model {
   }
   /** @type {{of: unknown[], names: Set<string>}} */
   #shared = { of: [], names: new Set() };
-  // The lowercased names that several users in the chat list share. A title with such a name also shows the user ID, to
-  // prevent impersonation.
+  // Returns the lowercased display names that more than one user in the chat list has. The title of a chat with such a
+  // user also shows the user ID, to prevent impersonation.
   get #namesakes() {
     const of = [this.client.chats, this.names.version];
     if (of.some((one, i) => one !== this.#shared.of[i])) {
@@ -275,7 +276,8 @@ export class Model {
     else left.set(openId, inView);
   }
 
-  // Loads the chat at message `at`, or else at the first unread message, the saved position or the end.
+  // Loads the open chat's messages around seq `at`. If `at` is 0, starts at the first unread message, or else at the
+  // saved scroll position, or else at the end.
   async #begin(at = 0) {
     const { chat } = this;
     this.timeline = new Timeline();
@@ -284,7 +286,8 @@ export class Model {
     if (at) return void (await this.goTo(at));
     const isNew = this.seen < Infinity;
     this.isMoving = true;
-    // A chat that is marked as unread opens at the end, because a chat is marked as read only when its end is visible.
+    // Ignore the saved scroll position if the chat is marked as unread. The chat then opens at the end, which must be
+    // visible for the chat to be marked as read.
     const left = isNew || chat?.markedUnread ? undefined : this.left.get(this.openId);
     const around = isNew ? Math.max(1, chat?.readSeq ?? 1) : left?.seq;
     await this.#load(around ? { around, limit: 4 * PAGE } : {});
@@ -360,8 +363,8 @@ export class Model {
     if (isLoaded && !atEnd && last && !this.isEndMissing) await this.#load({ after: last });
   }
 
-  // Loads the chat's last message if the chat list has it but no `message` event delivered it, for example after a
-  // shard outage.
+  // Loads the open chat's last message if the chat list shows it but no `message` event has delivered it, for example
+  // after a shard outage.
   #catchUp() {
     const seq = this.chat?.last?.seq ?? 0;
     const { isLoaded, isLoading, atEnd, last } = this.timeline;
@@ -437,7 +440,7 @@ export class Model {
    * @param {string} [after] The pagination cursor; '' for the first page.
    */
   async loadMembers(id, after = '') {
-    // Fails if the user has left the chat.
+    // The request fails if the user has left the chat; `page` is then null.
     const page = await this.client.members(id, after ? { after } : {}).catch(() => null);
     if (!page || (after && after !== this.membersEnd.get(id))) return;
     const members = new Map(after ? this.members.get(id) : []);
@@ -487,7 +490,7 @@ export class Model {
       storage?.setItem(this.#refusedPrefix + item.id, JSON.stringify(item));
       if (storage) this.kept.add(item.id);
     } catch {
-      return; // storage is full; the page asks for confirmation before unloading
+      return; // Storage is full. The message stays in memory, and the page asks for confirmation before it unloads.
     }
   }
   /** Deletes the user's data from localStorage on logout. */

@@ -4,7 +4,7 @@
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\u115f\u1160\u2800\u3164\uffa0]|\u034f|\u17b4|\u17b5/gu;
 const PICTURE = /[\p{Extended_Pictographic}\p{Emoji_Modifier}]|\ufe0f/u;
 const LETTER = /[\p{L}\p{M}]/u;
-const UNJOINED = /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}]/u; // scripts without joiners
+const UNJOINED = /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}]/u; // Scripts that never use zero-width joiners.
 
 /**
  * Returns true if a zero-width joiner between these characters is legitimate, as in emoji sequences and some scripts.

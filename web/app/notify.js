@@ -12,17 +12,19 @@ import { senderLabel, describe } from './format.js';
 /** @typedef {import('../client/index.js').Message} Message */
 
 const READ_MS = 500; // delay before closing the notifications of chats that were read
-// Delay before a local notification. After a reconnect, messages can arrive before the read receipts of other devices.
+// Delay before the page itself shows a notification. After a reconnect, a message can arrive before the read receipt
+// that shows that the user has already read it on another device.
 const NOTIFY_DELAY_MS = 1000;
-const PAGE = 'page'; // device name used in the chat hashes of local notifications
+// Device name passed to hashOf() for notifications that the page triggers itself, without Web Push.
+const PAGE = 'page';
 
 let key = ''; // the server's VAPID public key; empty if Web Push is disabled
 // Hash of the chat to open, from a clicked notification.
 let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
 if (wanted !== null) history.replaceState(null, '', location.pathname);
 
-// Returns {user, devices}: the user who enabled notifications in this browser, and the device names that a chat hash
-// may be based on.
+// Returns {user, devices}, or null if notifications are off. `user` enabled notifications in this browser. `devices`
+// lists the device names to try with hashOf() when matching a notification to its chat.
 const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
 const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);
@@ -88,7 +90,8 @@ export async function setNotifications(on) {
   saveLocale();
 }
 
-// Disables notifications. It does not wait for the server, because unsubscribing already stops delivery.
+// Disables notifications. It does not wait for the server's response, because cancelling the browser's push
+// subscription already stops delivery.
 export async function stopNotifying() {
   if (!isMine()) return;
   browserStorage.removeItem('notified');

@@ -17,7 +17,7 @@ let kept = null;
 /** @type {HTMLElement | null} The element that had the focus before the panel opened. */
 let opener = null;
 let shown = 0; // history depth of the current view
-let uses = 0; // counts user input and navigations
+let uses = 0; // Counts user input and navigations, to detect whether the user did anything while a request was pending.
 
 /** @returns {Place} */
 const here = () => history.state ?? {};
@@ -68,7 +68,8 @@ export async function createAndOpen(make) {
 export function openPanel(panel) {
   if (panel === model.panel) return;
   if (!model.panel) opener = /** @type {HTMLElement | null} */ (document.activeElement);
-  // The search was opened from the chat list and led to this chat.
+  // True if the user opened the search from the chat list and reached this chat from a result. Going back would then
+  // close the chat along with the panel.
   const isOverList = here().depth === 1 && model.openId;
   if (panel || isOverList) go({ chat: model.openId, panel }, panel !== '' && !model.panel);
   else history.back();
@@ -113,7 +114,7 @@ function showPlace({ chat = '', nobody = '', panel = '' }, at = 0) {
   if (isOther || at || panel === had) model.open(model.client.chat(chat) ? chat : '', at);
   model.changed();
   setTimeout(() => {
-    // Runs after the render.
+    // Move the keyboard focus. The render has finished by now, so the target elements exist.
     if (panel && panel !== had) ($('find') ?? $('panel-title'))?.focus();
     else if (had && !panel && !isOther && opener?.isConnected) opener.focus();
     else if ((chat || nobody) && !panel && isWide()) $('text')?.focus();

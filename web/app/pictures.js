@@ -60,7 +60,8 @@ async function encode(canvas, quality = 0.8) {
     new Promise((/** @type {(blob: Blob | null) => void} */ done) => canvas.toBlob(done, type, quality));
   const webp = await made('image/webp');
   if (webp?.type === 'image/webp') return webp;
-  context.globalCompositeOperation = 'destination-over'; // Safari cannot encode WebP, and JPEG has no transparency
+  // Paint a white background behind the image. Safari cannot encode WebP, and its fallback, JPEG, has no transparency.
+  context.globalCompositeOperation = 'destination-over';
   context.fillStyle = '#fff';
   context.fillRect(0, 0, canvas.width, canvas.height);
   return made('image/jpeg');

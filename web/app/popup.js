@@ -16,7 +16,8 @@ const LONG = 15; // a menu with more items than this gets a search box
  * @typedef {import('./types.js').OnText} OnText
  */
 
-let awaitsPress = false; // the long press that opened the popup is still held; ignore its click
+// True while the long press that opened the popup is still held. The click caused by releasing it is ignored.
+let awaitsPress = false;
 /** @type {import('./types.js').View} */
 let content = () => nothing;
 const draw = () => render(content(), $('popup'));
@@ -50,7 +51,7 @@ function open({ at, title, byFinger = false }, inside) {
   awaitsPress = byFinger;
   popup.showModal();
   place(popup, at.getBoundingClientRect());
-  model.changed(); // the popup may show users whose presence is not watched yet
+  model.changed(); // Re-render, to subscribe to the presence of any users that the popup shows.
 }
 
 /** @param {Callback} run */
@@ -107,7 +108,7 @@ export function openMenu(options, items, first = []) {
       html`${isLong ? searchBox(text, look) : nothing}<div class="menu" role="menu">${row}${found().map(button)}</div>`,
   );
   if (isLong && matchMedia('(pointer: coarse)').matches)
-    // Avoid opening the on-screen keyboard over the list.
+    // Focus the first item, not the search box, so that the on-screen keyboard does not cover the list.
     menuButtons()[0].focus();
 }
 
@@ -191,7 +192,7 @@ function moveFocus(e) {
   const buttons = menuButtons();
   const at = buttons.indexOf(/** @type {HTMLElement} */ (document.activeElement));
   const to = e.key in STEPS ? Math.max(at, STEPS[e.key] < 0 ? 0 : -1) + STEPS[e.key] : ENDS[e.key];
-  // In a text input, these keys move the cursor.
+  // While a text input has the focus, only Up and Down move to the buttons. The other keys move the text cursor.
   if (buttons.length === 0 || to === undefined || (at < 0 && !/^Arrow(Up|Down)$/.test(e.key))) return;
   e.preventDefault();
   buttons.at(to % buttons.length)?.focus();

@@ -7,7 +7,7 @@ import { refreshTimeZone } from './format.js';
 /** @typedef {import('../client/index.js').Chat} Chat */
 
 const REFRESH_MS = 30000; // interval for refreshing relative times and date labels
-const WATCH_INTERVAL_MS = 600; // the server allows 20 watch requests per 10 s
+const WATCH_INTERVAL_MS = 600; // Minimum interval between watch requests; the server allows 20 per 10 s.
 
 /**
  * @param {Element | null} box

@@ -21,7 +21,8 @@ import { errorMessage, unsentText, formatTimestamp } from './format.js';
 
 const NAME_MAX = 64;
 const STATUS_MAX = 100;
-const EXCEPT_MAX = 6500; // characters; enough for 100 IDs
+// Maximum characters in the list of users excepted from a visibility setting; enough for 100 IDs.
+const EXCEPT_MAX = 6500;
 const MINUTE_MS = 60000;
 
 const nameOf = (/** @type {string} */ user) => model.names.of(user);

@@ -108,7 +108,7 @@ const sizes = new ResizeObserver(() => {
   const box = $('messages');
   if (!box) return;
   if (wasAtEnd && model.place === '') box.scrollTop = box.scrollHeight;
-  updateAtEnd(); // all messages may fit now
+  updateAtEnd(); // After the resize, the newest message may have become visible.
 });
 /** @type {Element | null} */
 let sized = null;

@@ -160,7 +160,7 @@ function submit(e) {
 export function searchPanel() {
   const { chat } = model;
   if (!chat && isHere) setQuery({ isHere: false });
-  search(); // the open chat may have changed
+  search(); // Search again if the open chat, and with it the search scope, has changed.
   const drawn = (/** @type {Message} */ message) =>
     guard([message, words, isHere, model.names.version], () => result(message));
   const choice = (/** @type {boolean} */ here, /** @type {string} */ label) =>

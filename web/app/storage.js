@@ -30,7 +30,7 @@ function allowed(name) {
   try {
     return globalThis[name] ?? undefined;
   } catch {
-    return undefined; // SecurityError
+    return undefined; // the browser blocks storage and threw a SecurityError
   }
 }
 

@@ -26,8 +26,8 @@ export const locale = wanted.find((tag) => tag.toLowerCase().split('-')[0] === l
 const table = language === 'en' ? en : (await OTHERS[language]()).default;
 export const { direction } = table;
 
-// User text may run in the opposite direction to the UI. Such arguments are wrapped in Unicode bidi isolates, so that
-// the surrounding words keep their order.
+// User-supplied text may run in the opposite direction to the UI language. When such text is an argument of a UI
+// string, it is wrapped in Unicode bidi isolates, so that the surrounding words keep their order.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}]/u;
 const RIGHTWARD =
   /[\p{Script=Latin}\p{Script=Greek}\p{Script=Cyrillic}\p{Script=Han}\p{Script=Hangul}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Devanagari}\p{Script=Thai}]/u;

@@ -100,7 +100,8 @@ export class Timeline {
     if (this.isLoading) this.#updates.set(message.seq, message);
     if (!this.atEnd || message.seq <= this.last) return;
     if (!isFollowed && this.lines.length >= WINDOW_MAX) {
-      this.atEnd = false; // do not drop messages that the user is reading
+      // The window is full and the user has scrolled up. Skip the new message rather than drop the ones being read.
+      this.atEnd = false;
       return;
     }
     this.lines = [...this.lines, message];

@@ -52,7 +52,7 @@ export function unknownUserWarning(words, users, choose) {
     data-user=${one} @click=${() => choose(user, one)}>${model.names.of(one)} (${one})</button>`,
       );
   const near = users.flatMap(offer);
-  // Retried on a later render.
+  // A lookup that fails while offline is removed from `asked`, so a later render retries it.
   for (const user of users)
     lookUpLowercase(user).catch(({ name }) => name === 'offline' && asked.delete(user.toLowerCase()));
   return html`<div class="doubt" role="status"><p>${words}${near.length > 0 ? ` ${t.didYouMean}` : nothing}</p>${near}</div>`;

@@ -70,7 +70,8 @@ export class Unread {
       return 0;
     }
     const gone = new Set(this.#deleted[id]);
-    // After a long time offline, the deletion may appear only in the chat list.
+    // After a long time offline, no event reports a deletion. It may show only in the last message from the chat list,
+    // so check that message too.
     if (last && this.#isDeleted(last)) gone.add(last.count ?? 0);
     return Math.max(0, unread - [...gone].filter((count) => count > seenIn(chat)).length);
   }

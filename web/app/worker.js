@@ -17,8 +17,8 @@ const { version, files } = worker.release ?? { version: '', files: {} };
 const PREFIX = 'parley '; // other applications on this origin may have caches too
 const openCache = () => caches.open(PREFIX + version);
 
-// Caches all files or none. During a rolling upgrade an old edge may serve a file that fails the integrity check; the
-// next attempt then fills the cache.
+// Caches all of the app's files or none. During a rolling upgrade, an edge of the old release may serve a file whose
+// hash does not match. Caching then fails, and a later attempt fills the cache.
 async function fillCache() {
   const cache = await openCache();
   await cache.addAll(
@@ -34,7 +34,8 @@ async function deleteOldCaches() {
     if (name.startsWith(PREFIX) && name !== PREFIX + version) await caches.delete(name);
 }
 
-let isServerDown = false; // the server was down at the last navigation, so serve all files from the cache
+// True if the server was down at the last page load. All files are then served from the cache.
+let isServerDown = false;
 
 /**
  * Fetches the app's HTML, falling back to the cache on a timeout, a network error or a 5xx response.

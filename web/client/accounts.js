@@ -10,7 +10,8 @@ import { newId } from './id.js';
 const TIMEOUT_MS = 30000;
 const RETRY_FOR_MS = 30000; // total time to keep retrying while the server is busy
 const RETRY_DELAY_MS = 1000; // retry delay if the server does not specify one
-const OUTCOME_UNKNOWN = new Set(['offline', 'unavailable']); // the request may or may not have been executed
+// Errors after which the request may or may not have been executed.
+const OUTCOME_UNKNOWN = new Set(['offline', 'unavailable']);
 
 export class Accounts {
   #url;

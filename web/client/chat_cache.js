@@ -117,7 +117,7 @@ export class ChatCache {
   }
   #touchMe() {
     this.#isMeChanged = true;
-    // their titles depend on contact names
+    // Mark all direct chats as changed, because their titles depend on contact names.
     for (const [id, chat] of this.#chats) if (chat.kind === 'direct') this.#changed.add(id);
   }
 
@@ -149,7 +149,7 @@ export class ChatCache {
     if (isDirect) this.setPeer(id, fields.to ?? fields.members?.[0]);
     if ((this.#chats.get(id)?.order ?? 0) > 0 || (!isDirect && type !== 'chat.create')) return;
     const chat = this.edit(id);
-    chat.order = 1; // makes the chat visible
+    chat.order = 1; // a chat is listed only if its `order` is above 0
     if (!isDirect)
       Object.assign(chat, { name: fields.name, role: 'owner', memberCount: (fields.members ?? []).length + 1 });
   }
@@ -211,7 +211,7 @@ export class ChatCache {
   /** @param {string} id @param {OutboxItem[]} items */
   show(id, items) {
     const chat = this.#chats.get(id);
-    // a chat without entries is hidden
+    // A chat that has no entries yet (`order` is 0) is hidden from the application.
     return chat && chat.order > 0 ? toPublicChat(chat, items, this.me(items).contacts) : undefined;
   }
 

@@ -109,7 +109,7 @@ function changeReactions(reactions, { reaction = '', off }, own) {
  */
 export function changeQuote(reply, entry) {
   const { quote } = reply;
-  // A deletion for this user only does not affect quotes.
+  // Quotes stay unchanged if the message was deleted only for this user, which `entry.users` indicates.
   if (quote?.seq !== entry.refSeq || !quote?.sender || entry.users?.length) return reply;
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
   return { ...reply, quote: { ...quote, deleted, body: deleted ? '' : (entry.body ?? '').slice(0, QUOTE_MAX) } };
@@ -142,7 +142,7 @@ export function applyEntry(chat, entry, me) {
     chat.pinnedMessages = chat.pinnedMessages.filter((seq) => seq !== entry.refSeq);
     if (!entry.off && entry.refSeq) chat.pinnedMessages = [...chat.pinnedMessages, entry.refSeq];
   }
-  // The chat list may already have included this entry.
+  // `chat.last` may already be this entry or a newer one, taken from the server's chat list.
   if (!isDisplayed(entry) || (chat.last && entry.seq <= chat.last.seq)) return;
   chat.last = entry;
   if (entry.kind !== 'text') applyMembership(chat, entry, me);
@@ -187,7 +187,7 @@ export function applySummary(chat, summary, me) {
   chat.unavailable = summary.unavailable ?? false;
   if (chat.unavailable) {
     chat.order = Math.max(chat.order, summary.inboxSeq ?? 0);
-    return; // keep the cached data
+    return; // An unavailable chat's summary has no details, so keep the cached ones.
   }
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
   chat.peerName = summary.peerName ?? chat.peerName;
@@ -209,11 +209,11 @@ export function applySummary(chat, summary, me) {
 
 // ---- drafts ----
 
-// The server sends a chat's state updates in order, but the response to a request can overtake them. An update that
-// arrives after a draft was confirmed may therefore hold an older draft. Applying it would put the previous text back
-// into the input box while the user is typing the next one.
+// The server sends a chat's state updates in order, but the response to a `draft` request can overtake them. A state
+// update that arrives after that response may therefore hold an older draft. Applying it would put the previous text
+// back into the input box while the user is typing.
 
-const STALE_DRAFT_MS = 60000; // an update that arrives this long after the response is always applied
+const STALE_DRAFT_MS = 60000; // How long after the response a state update may still be ignored as stale.
 
 /** @param {{draft?: string, draftReplyTo?: number}} own */
 const draftOf = ({ draft = '', draftReplyTo = 0 }) => (draft ? `${draftReplyTo} ${draft}` : '');
@@ -241,7 +241,7 @@ function isStaleDraft(chat, draft, now) {
   if (!chat.drafts) return false;
   const { told, own, untilMs } = chat.drafts;
   const at = draft === told ? -1 : own.indexOf(draft);
-  const isOwn = draft === told || at >= 0; // otherwise another device wrote it
+  const isOwn = draft === told || at >= 0; // false if another device wrote the draft
   const left = own.slice(at + 1);
   chat.drafts = left.length > 0 && now < untilMs ? { told: draft, own: left, untilMs } : undefined;
   return isOwn && chat.drafts !== undefined;

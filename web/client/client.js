@@ -30,7 +30,7 @@ const CLOCK = {
   clear: (/** @type {any} */ timer) => clearTimeout(timer),
 };
 
-const KEEP = 10000; // entries per chat that stay on the device
+const KEEP = 10000; // number of entries per chat kept in local storage
 const KEEP_IN_MEMORY = 1000;
 const CARDS_PER_REQUEST = 200; // maximum number of users per `cards` request
 
@@ -189,7 +189,8 @@ export class BaseClient {
   async erase() {
     await this.connect();
     await this.#call('erase').catch((error) => {
-      if (error.name !== 'closed') throw error; // the `erased` event can arrive before the response
+      // Erasing closes this client, and that can happen before the call returns. So `closed` is not a failure here.
+      if (error.name !== 'closed') throw error;
     });
     await this.close();
   }
@@ -269,7 +270,7 @@ export class BaseClient {
   #onEvent(event, detail) {
     const value = /** @type {any} */ (detail);
     if (event === 'erased') return void this.#stop(true);
-    if (event === 'connection' && value === this.connection) return; // already seen in a snapshot
+    if (event === 'connection' && value === this.connection) return; // a snapshot already reported this state
     if (event === 'connection') this.connection = value;
     if (event === 'me') this.me = value;
     if (event === 'pending') this.pending = value;
@@ -311,8 +312,10 @@ export class BaseClient {
   #emit(event, detail) {
     const link = this.#link;
     return this.#listeners.emit(event, detail, (error) => {
-      const isInterrupted = error?.name === 'closed' && this.#link !== link; // close() did not wait for the listener
-      if (isInterrupted && event === 'message') this.#lastEmitted.set(detail.chat, detail.seq - 1); // allow redelivery
+      // True if the listener failed only because the client was closed while it was running.
+      const isInterrupted = error?.name === 'closed' && this.#link !== link;
+      // Rewind, so that the message is emitted again after the next connect().
+      if (isInterrupted && event === 'message') this.#lastEmitted.set(detail.chat, detail.seq - 1);
       return isInterrupted;
     });
   }
@@ -359,7 +362,8 @@ export class BaseClient {
 
   /** @param {string} type @param {Record<string, any>} fields @param {string} [id] @returns {Promise<any>} */
   #write(type, fields, id = this.#platform.newId()) {
-    // This is a programming error, so the rejection is not suppressed even if the caller ignores the promise.
+    // Writing before connect() is a programming error. Unlike other rejections, this one is left unhandled if the
+    // caller ignores the promise.
     if (!this.#wasConnected)
       return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
     if (typeof fields !== 'object') return Promise.reject(new TypeError(`${type}: expected an object, got ${fields}`));

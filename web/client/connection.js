@@ -9,7 +9,7 @@ import { decode, encode } from './codec.js';
  */
 
 const TOKEN_TIMEOUT_MS = 30000;
-const SLEEP_MAX_MS = 3600000; // browser timers overflow at 2^31 ms
+const SLEEP_MAX_MS = 3600000; // Longest timer delay to use. Browser timers overflow at 2^31 ms.
 
 export class ConnectionDriver {
   #session;

@@ -24,18 +24,19 @@ import { Mutations } from './mutations.js';
  */
 
 const QUERY_TIMEOUT_MS = 30000; // timeout of a query
-const LOCAL_MS = 5000; // while connecting, history requests fall back to local data after this time
+const LOCAL_MS = 5000; // How long a history request waits for the connection before it falls back to local data.
 const FLUSH_MS = 5000; // how long close() waits for pending mutations
 // How long close() waits for a running listener. It is short because the listener may itself be waiting for close().
 const LISTENER_MS = 500;
-// Errors that another transport may avoid. After any other error, the next connection would fail in the same way.
+// Connection errors that may not recur with another transport (WebSocket or long polling). After any other error, the
+// next connection would fail in the same way.
 const TRANSPORT_ERRORS = new Set(['closed', 'no_answer']);
 const INBOX_BATCH = 256; // inbox entries persisted per write
 
 export class Engine {
   /** @type {import('./index.js').Connection} The state last reported to the application. */
   connection = { state: 'closed', live: false };
-  #connection = this.connection; // the actual state
+  #connection = this.connection; // the current state, which may not be reported yet
   #options;
   #cache = new ChatCache();
   #messages;
@@ -67,7 +68,7 @@ export class Engine {
   #isErased = false;
   // Consecutive failed connection attempts. Once this reaches ALL_TRANSPORTS_TRIED, the server counts as unreachable.
   #failures = 0;
-  #cancelWait = () => {}; // ends the wait in finish()
+  #cancelWait = () => {}; // ends finish()'s wait for pending mutations
 
   /** @param {import('./internal.js').EngineOptions} options */
   constructor(options) {
@@ -149,8 +150,8 @@ export class Engine {
     ];
   }
 
-  // True if message delivery must stop, because closing the client would interrupt an async listener. Synchronous
-  // listeners keep receiving messages until the client has closed.
+  // True if no more messages may be delivered: the client is closing, and closing would interrupt an async listener
+  // midway. If all listeners are synchronous, delivery continues until the client has closed.
   get #isDeliveryStopped() {
     return this.#isEnding && this.#hasAsyncListener;
   }
@@ -178,7 +179,7 @@ export class Engine {
       }),
     ]);
     clock.clear(timer);
-    // Let callers handle their responses before the client closes.
+    // Wait one timer tick, so that code awaiting the last responses runs before the client closes.
     await new Promise((done) => clock.set(() => done(undefined), 0));
   }
 
@@ -188,7 +189,8 @@ export class Engine {
    */
   async #flush(end) {
     const phase = this.#driver?.phase ?? 'closed';
-    // A program may only read local data and never supply a token.
+    // While the token is still missing, wait only if a caller awaits a result. A program that just reads local data may
+    // never supply a token.
     const isWanted = phase !== 'token' || this.#mutations.isAwaited;
     if (phase === 'closed' || this.#failures >= ALL_TRANSPORTS_TRIED || !isWanted || this.#mutations.isSettled) return;
     this.#update((session, now) => session.hurry(now));
@@ -271,8 +273,8 @@ export class Engine {
   async #connected(state, error, waitMs = 0) {
     if (error?.name === 'replaced') {
       await this.check();
-      // A failed check means that another tab has taken over. If the check succeeds, another program is using a copy
-      // of this device's storage.
+      // check() marks this engine as broken if another tab has taken over. Otherwise the other session of this device
+      // belongs to a program that uses a copy of its storage.
       if (this.#isBroken) return;
     }
     if (state !== 'online') this.#hints.lost();
@@ -286,12 +288,13 @@ export class Engine {
       ...(error && { error }),
       ...(state === 'offline' && { retryAtMs: this.#options.clock.wall() + waitMs }),
     };
-    if (state !== 'online') this.#emitConnection(); // `online` is reported with the `welcome` data, which follows
+    // `online` is reported later, together with the data from the `welcome` frame.
+    if (state !== 'online') this.#emitConnection();
     this.#rejectIfClosed();
   }
 
-  // Rejects pending mutations after a fatal disconnect, because a program would otherwise wait forever. The check is
-  // deferred so that a listener can call connect() first.
+  // Rejects the promises of pending mutations after a fatal disconnect, because a Node program would otherwise wait for
+  // them forever. The rejection is deferred, so that a `connection` listener can prevent it by calling connect().
   #rejectIfClosed() {
     const reason = () => (this.#connection.state === 'closed' ? this.#connection.error : undefined);
     if (!this.#options.isProgram || !reason()) return;
@@ -302,7 +305,8 @@ export class Engine {
     }, 0);
   }
 
-  // On the first login, `online` is held back until the chat list has been emitted.
+  // Reports the connection state to the application. On the first login, `online` is held back until the chat list has
+  // been emitted.
   #emitConnection() {
     if (this.#connection.state === 'online' && !this.#cursor) return;
     this.connection = this.#connection;
@@ -386,7 +390,8 @@ export class Engine {
    */
   async #emitMessages(entries) {
     let moved = Promise.resolve();
-    // The cursor after the previous message. If this message fails, the previous one must not be redelivered.
+    // `before` is the cursor just after the previous message. If the current message's listener fails, delivery
+    // restarts there, so the previous message is not repeated.
     let before = /** @type {import('./internal.js').Cursor} */ (this.#cursor);
     for (const entry of entries) {
       if (this.#isDeliveryStopped || this.#isClosed) return false;
@@ -424,7 +429,8 @@ export class Engine {
       await this.#persist({ put: [['k/failed', place]] });
     }
     errors.forEach(report);
-    // After this wait the program has exited, unless it handles uncaught errors.
+    // Wait for the reported error to end the process. Execution continues past this line only if the program handles
+    // uncaught errors.
     await new Promise((done) => this.#options.clock.set(() => done(undefined), 0));
   }
 

@@ -14,12 +14,13 @@ const STALLED_MS = 60000; // an upload without progress for this long is aborted
 const BACKOFF_BASE_MS = 500;
 const BACKOFF_CAP_MS = 10000;
 
-// A status of 400 or above means that the file or the URL is invalid. The exceptions are 5xx and the statuses in
-// RETRYABLE, which are retried.
+// Lowest HTTP status that fails an upload permanently, because the file or the URL is invalid. The exceptions are 5xx
+// and the statuses in RETRYABLE, which are retried.
 const CLIENT_ERROR = 400;
 const RETRYABLE = new Set([408, 409, 425, 429]);
-const DENIED = 403; // the signed URL has expired
-const EXISTS = 412; // a write-once URL was used already: an earlier attempt succeeded, but its response was lost
+const DENIED = 403; // HTTP status if the signed URL has expired
+// HTTP status if a write-once URL was already used. An earlier attempt then succeeded, but its response was lost.
+const EXISTS = 412;
 
 /** @param {number} ms @param {AbortSignal} [signal] */
 const sleep = (ms, signal) =>

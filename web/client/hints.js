@@ -2,7 +2,7 @@
 // subscribes to them for all tabs together, and subscribes again after each reconnect.
 import { Screens } from './screens.js';
 
-const TYPING_MS = 3000; // the server shows a typing indicator for 5 s
+const TYPING_MS = 3000; // Interval for resending the typing indicator, which the server shows for 5 s.
 const WATCH_MS = 500; // minimum interval between watch lists; the server accepts 20 in 10 s
 
 /** @typedef {import('./session.js').Session} Session */
@@ -35,7 +35,7 @@ export class Hints {
     this.#typed.clear();
   }
 
-  /** Subscribes again, because a new session has no subscriptions. */
+  /** Sends the open chats and watched users again, because a new session starts without subscriptions. */
   begin() {
     this.#opened = [];
     this.#watched = [];

@@ -9,7 +9,9 @@ import { Search } from './search.js';
  * @typedef {import('./index.js').HistoryOptions} Options
  */
 
-const PAGES_MAX = 5; // maximum server pages per result page, which matters if most entries are edits
+// Maximum server pages fetched to fill one page of results. Several are needed if most entries are edits, which are not
+// displayed.
+const PAGES_MAX = 5;
 const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
 const SEARCH_PAGE = 200; // messages per scanned page
 
@@ -76,7 +78,7 @@ export class History {
    * @returns {Promise<Found>}
    */
   async #remote(fields) {
-    // the server treats `after: 0` as absent
+    // The server treats `after: 0` as absent, so request the start of the chat with `fromStart` instead.
     const page = await this.#ask(fields.after === 0 ? { ...fields, after: undefined, fromStart: true } : fields);
     await this.#messages.storePage(page);
     const entries = page.messages ?? [];

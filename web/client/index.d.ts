@@ -148,7 +148,7 @@ export interface Chat {
   /** `none` if the user is no longer a member. Messages received until then remain readable. */
   role: Role;
   memberCount: number;
-  /** The newest message. */
+  /** The chat's newest message, or null if it has none. */
   last: Message | null;
   unread: number;
   /** The number of unread messages that mention the user. */
@@ -248,7 +248,7 @@ export interface Older {
   messages: Message[];
   /** The `seq` of the oldest message searched. Pass it to the next call to continue. */
   before: number;
-  /** The timestamp of that message. */
+  /** The timestamp of the oldest message searched. */
   beforeMs: number;
   /** True if older messages remain to be searched. */
   hasMore: boolean;

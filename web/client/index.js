@@ -15,7 +15,7 @@ export { Accounts } from './accounts.js';
 export { ParleyError } from './errors.js';
 export { marks } from './search.js';
 
-const IDLE_MS = 50; // fallback for browsers without requestIdleCallback
+const IDLE_MS = 50; // Delay used for idle work in browsers without requestIdleCallback.
 
 /** @type {import('./client.js').Platform} */
 const browser = {

@@ -94,7 +94,7 @@ export interface ChatRecord {
   /** The number of countable messages, and how many of them the user has seen. The difference is the unread count. */
   count: number;
   seen: number;
-  /** The inbox_seq of the newest entry. */
+  /** The inbox_seq of the chat's newest entry. It orders the chat list. */
   order: number;
   /** The seq of the newest entry received through the inbox. */
   noted: number;
@@ -128,7 +128,7 @@ export interface Kept {
   attempt: number;
   cursor: Cursor | null;
   me: Me;
-  /** The inbox_seq before which the chat list still has to be fetched. */
+  /** Pagination cursor of the chat list: pages before this inbox_seq are not fetched yet. 0 if it is complete. */
   listing: number;
 }
 export interface Snapshot {
@@ -287,7 +287,7 @@ export interface MutationsOptions {
 }
 export interface UploadOptions {
   headers: Record<string, string>;
-  /** The deadline for retries. */
+  /** The time after which a failed upload is no longer retried. */
   end: number;
   signal?: AbortSignal;
   onProgress: OnProgress;

@@ -72,7 +72,8 @@ export class Listeners {
       const onEvent = (/** @type {any} */ detail) => {
         stop();
         done(detail);
-        // Give a caller that loops over once() time to subscribe again, so that it misses no event.
+        // Delay the next event by one timer tick, so that a caller that awaits once() in a loop can subscribe again and
+        // misses no event.
         return new Promise((later) => setTimeout(later));
       };
       const onEnd = (
@@ -122,7 +123,8 @@ export class Listeners {
     let isReleased = false;
     const released = new Promise((/** @type {(none: unknown[]) => void} */ done) => (release = () => done(errors)));
     if (event === 'message') {
-      // Set this before the first listener runs, because that listener may call once('message') synchronously.
+      // Set #release before the first listener runs. That listener may call once('message') synchronously, which calls
+      // #release.
       this.#release = () => {
         reportsAtOnce = isReleased = true;
         clearTimeout(stuckTimer);

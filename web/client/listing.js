@@ -59,7 +59,8 @@ export class Listing {
   async #page(before, isRetry) {
     const { ask, rows, cache, show } = this.#options;
     const rest = this.take(await ask('chats', before ? { before } : {}), isRetry);
-    if (!isRetry && this.#rest === before) this.#rest = rest; // unless a resync happened in the meantime
+    // Advance the pagination cursor, unless a resync replaced it during the request.
+    if (!isRetry && this.#rest === before) this.#rest = rest;
     await rows.write({ put: [...cache.takeDirtyRows(), ['k/listing', this.#rest]] });
     show();
     return rest;

@@ -122,7 +122,8 @@ export class Messages {
     const before = chat.head;
     applyEntry(chat, entry, this.#me);
     if (before > 0 && entry.seq > before + 1) {
-      // The skipped entries may have modified stored messages, so discard those.
+      // The entries that this device missed may have edited or deleted stored messages, so discard the chat's older
+      // rows.
       this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
@@ -170,7 +171,7 @@ export class Messages {
     if (!this.#index) return;
     const { texts, next } = this.#index;
     if (clear.length > 0)
-      this.#index = null; // rare; the next search rebuilds the index
+      this.#index = null; // Rows are rarely deleted, so discard the whole index. The next search rebuilds it.
     else for (const [key, value] of put) if (key.startsWith('m/') && (!next || key < next)) putText(texts, value);
   }
 

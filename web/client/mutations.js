@@ -19,9 +19,10 @@ const OUTBOX_MAX = 10000; // maximum pending mutations
 const REFUSED_MAX = 1000; // rejected messages kept for the user to correct; the oldest are dropped
 const TEXT_MAX = 100000; // code points
 const DRAFT_MAX = 4000;
-const THROTTLE_ABOVE = 100; // above this outbox size, `pending` events are throttled, because each has the whole list
+// Outbox size above which `pending` events are throttled, because each event carries the whole outbox.
+const THROTTLE_ABOVE = 100;
 const THROTTLE_MS = 100; // interval between throttled `pending` events
-const SOON_MS = 5000; // close() does not wait for a mutation with a longer retry delay
+const SOON_MS = 5000; // close() waits for a delayed mutation only if its retry delay is shorter than this.
 
 // Request types that the server deduplicates by client_msg_id.
 const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|rules))$/;
@@ -165,8 +166,8 @@ export class Mutations {
     this.#scheduleSend();
   }
 
-  // Schedules one `pending` event and one send for a whole burst of mutations, because each of the two scans the entire
-  // outbox.
+  // Schedules a single `pending` event and a single send() for a burst of mutations. Both operations scan the entire
+  // outbox, so running them per mutation would be slow.
   #scheduleSend() {
     if (this.#isSendScheduled) return;
     this.#isSendScheduled = true;
@@ -199,7 +200,8 @@ export class Mutations {
         this.#delays.delete(item.id);
         this.#finish(item, frame);
       });
-      if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id); // it may have been rejected synchronously
+      // The item is no longer in flight if the session rejected it synchronously.
+      if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id);
     }
   }
 
@@ -249,14 +251,15 @@ export class Mutations {
       return this.#reject(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
     const isHere = item.type !== 'send' || cache.has(answer.chat, answer.seq);
     if (isHere) this.#outbox.remove(item);
-    else this.#outbox.confirm(item, /** @type {any} */ (answer)); // stays in `pending` until its entry arrives
+    // The item stays in `pending` until its inbox entry arrives.
+    else this.#outbox.confirm(item, /** @type {any} */ (answer));
     keep({ put: [rowOf(item)] });
     if (isChange(item) && !cache.has(answer.chat, answer.seq))
       optimistic.confirm({ ...item, sent: /** @type {any} */ (answer) });
     if (answer.chat) cache.begin(answer.chat, item);
     cache.confirm(item, this.#options.clock.wall());
     this.#settle(item.id, ({ done }) => done(answer));
-    cache.touch(item); // no `changed` event: the optimistic update already showed the result
+    cache.touch(item); // No `changed` event is needed, because the optimistic update already showed the result.
     this.#notify();
     this.send();
   }
@@ -274,7 +277,8 @@ export class Mutations {
     this.send();
   }
 
-  // Limits the number of rejected messages, for programs that never cancel them.
+  // Drops the oldest rejected messages beyond REFUSED_MAX, so that the outbox stays bounded if the application never
+  // cancels them.
   #trimRejected() {
     if (this.items.length <= REFUSED_MAX) return;
     const old = this.items.filter(({ error }) => error).slice(0, -REFUSED_MAX);

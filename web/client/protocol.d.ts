@@ -58,7 +58,7 @@ export interface Message {
   contentType?: string;
   body?: string;
   attachments?: Attachment[];
-  /** The number of countable messages up to and including this one. */
+  /** The number of messages in the chat up to and including this one. Unread counts are derived from it. */
   count?: number;
   /** The affected users, for the kinds created, added, removed, left and role. */
   users?: string[];
@@ -98,13 +98,13 @@ export interface ChatRules {
 
 export interface Sent {
   state?: 'sent';
-  /** Whether the message is on one disk or on a majority of the replicas. */
+  /** Where the server has stored the message: on one disk, or on a majority of the replicas. */
   durable?: 'disk' | 'quorum';
   chat: string;
   seq: number;
   messageId?: LongNumber;
   tsMs?: number;
-  /** True if an earlier attempt had already been stored. */
+  /** True if the server had already stored this message from an earlier attempt to send it. */
   dup?: boolean;
   clientMsgId?: string;
 }

@@ -4,8 +4,10 @@
 // cost per incoming message, and is independent of language. Matching ignores case, accents and character width. In
 // scripts without spaces between words, a query matches anywhere.
 
-const BLOCK = 1000; // messages per string
-const FEW = 30; // below this many candidates, further words are checked per message instead of per block
+const BLOCK = 1000; // messages concatenated into one block
+// With fewer candidate messages than this, the query's remaining words are checked in each candidate instead of by
+// scanning the whole block.
+const FEW = 30;
 const END = '\0';
 const CHARACTER = /.\p{M}*/suy; // one character with its combining marks
 const INSIDE = /[\p{L}\p{N}]/u;

@@ -25,15 +25,17 @@ const BACKOFF_BASE_MS = 200;
 const BACKOFF_CAP_MS = 10000;
 const STEADY_MS = 5000; // a connection that lasts this long resets the backoff
 const WELCOME_MS = 10000;
-const FULL_WELCOME_MS = 120000; // while the server's disk is full, `welcome` is delayed until there is space
+// Timeout for `welcome` while the server's disk is full, because the server delays `welcome` until there is space.
+const FULL_WELCOME_MS = 120000;
 const ACK_MS = 50;
 const REFRESH_MS = 60000; // a token is refreshed this long before it expires
 // Heartbeat: after `quiet` ms without data the client sends a ping. After `answer` ms more, the connection counts as
 // dead.
-// detects a dead connection within 10 s, allowing for late timers
+// Allowing for late timers, a dead connection is detected within 10 s if the user is active, and 30 s if not.
 const HEARTBEAT_ACTIVE = { quiet: 3000, answer: 5000 };
-const HEARTBEAT_IDLE = { quiet: 15000, answer: 10000 }; // 30 s
-const SLOW = 2; // a pong may take this many times as long as `welcome` did, for slow networks
+const HEARTBEAT_IDLE = { quiet: 15000, answer: 10000 };
+// On a slow network, the pong timeout is extended to this multiple of the time that `welcome` took to arrive.
+const SLOW = 2;
 
 /** @type {Record<Phase, Phase[]>} */
 const MOVES = {
@@ -57,7 +59,7 @@ export class Session {
   #random;
   #wall;
   #token = '';
-  #tokenExpiresAt = Infinity; // on this device's clock
+  #tokenExpiresAt = Infinity; // token expiry time, on this device's clock
   #refreshAt = Infinity; // when to refresh the token while online
   /** @type {Cursor | null} The position that is persisted on the device. */
   #stored;
@@ -442,7 +444,7 @@ export class Session {
     this.#planRefresh(now);
     this.#reportState();
     this.#actions.push({ do: 'welcome', frame });
-    // the state in `hello` alone does not suppress push notifications
+    // Send the activity state again, because the copy in `hello` does not suppress push notifications.
     this.sendFrame({ type: 'state', state: this.#activity });
     this.#requests.send(now);
   }
@@ -480,8 +482,10 @@ export class Session {
     if (!frame.inboxSeq || !at || frame.era !== at.era) return;
     this.#seenHere = Math.max(this.#seenHere, frame.inboxSeq);
     this.#wantAck(now);
-    if (frame.inboxSeq <= at.inboxSeq) return; // already received on the previous connection, but not persisted in time
-    if (frame.inboxSeq !== at.inboxSeq + 1) return this.#retry(now); // gap: reconnect, so that the server resends
+    // A duplicate: the entry arrived on the previous connection, but was not persisted before the reconnect.
+    if (frame.inboxSeq <= at.inboxSeq) return;
+    // An entry is missing. Reconnect, so that the server resends it.
+    if (frame.inboxSeq !== at.inboxSeq + 1) return this.#retry(now);
     at.inboxSeq = frame.inboxSeq;
     this.#actions.push({ do: 'inbox', frame });
   }
@@ -517,7 +521,8 @@ export class Session {
    */
   #checkHead(head, now) {
     const next = (this.#received?.inboxSeq ?? 0) + 1;
-    const isBusy = next - 1 > (this.#stored?.inboxSeq ?? 0); // the server is waiting for acks
+    // Some entries are not persisted yet, so the server may be waiting for their acks before it sends more.
+    const isBusy = next - 1 > (this.#stored?.inboxSeq ?? 0);
     if (!this.#live || head < next || isBusy) this.#missingSeq = 0;
     else if (this.#missingSeq === next) this.#retry(now);
     else this.#missingSeq = next;

@@ -11,13 +11,15 @@ import { locks } from './storage/locks.js';
  * @typedef {import('./internal.js').Resolve} Resolve
  */
 
-const TICK_MS = 1000; // visible tabs drive the engine's timers, which browsers throttle in hidden tabs
+// Interval at which visible tabs run the engine's timers. The leader tab may be hidden, and browsers throttle timers in
+// hidden tabs.
+const TICK_MS = 1000;
 const PAUSE_MS = 100;
 const sleep = (ms = PAUSE_MS) => new Promise((done) => setTimeout(done, ms));
 const LEADER_TIMEOUT_MS = 6000; // a tab takes over if the leader is silent for this long
-// Events that are passed on even if they come from another engine. Two engines overlap briefly during a handover. The
-// other engine has already persisted these events, so it will not repeat them. The next snapshot covers all other
-// events.
+// Events that are delivered even if they come from an engine other than the current leader's, which happens briefly
+// during a handover. That engine has already persisted the data, so the events would never be emitted again. All other
+// events can be dropped, because the next snapshot includes their effect.
 const FORWARDED = new Set(['message', 'changed']);
 
 /** Runs an engine that is not shared, as in Node. */
@@ -144,7 +146,7 @@ export class SharedEngine {
   start() {
     const begun = new Promise((/** @type {Resolve} */ done) => (this.#begun = done));
     this.#ready = begun;
-    // The handler is set only now, because until now the page's previous client may still have been closing.
+    // Start listening only now, because until this point the page's previous Client may still have been closing.
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const stays = new Promise((/** @type {Resolve} */ done) => (this.#leave = done));
     const stay = () => {

@@ -61,7 +61,8 @@ void talk_chat_destroy(talk_chat **chat_p)
 void talk_chat_set_session(talk_chat *chat, client_session *session)
 {
     chat->session = session;
-    /* A piped client reports itself as inactive, so that the user's other devices still get push notifications. */
+    /* When used through a pipe, the client reports itself as inactive, so that the user's other devices still get push
+     * notifications. */
     client_session_activity(session,
                             chat->conf.tty ? CLIENT__ACTIVITY__ACTIVITY_ACTIVE : CLIENT__ACTIVITY__ACTIVITY_INACTIVE);
 }
@@ -265,7 +266,7 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
         talk_chat_print(chat, "(logged in as %s%s%s; type /help for a list of commands)", welcome->name,
                         welcome->name[0] ? " as @" : "@", welcome->user);
         if (client_session_cursor(chat->session).known) {
-            /* The server sends the chat list unrequested only if the session has no cursor. */
+            /* A session that resumes from a cursor gets no chat list automatically, so request it. */
             talk_chat_request_list(chat, 0);
         }
     } else if (chat->offline) {
@@ -283,7 +284,8 @@ static void on_changes(void *arg, const Client__StateChanges *changes)
         bool asks = changes->chats[i]->request && !room->own.request;
         room->own = *changes->chats[i];
         room->own.chat = room->own.draft = NULL;
-        /* The user may have read the chat on another device. */
+        /* Clear the unread count if the read position has reached the last message, as it does when the user reads the
+         * chat on another device. */
         room->unread = room->last > 0 && room->own.read_seq >= room->last ? 0 : room->unread;
         if (asks) {
             talk_chat_print(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,
@@ -361,7 +363,7 @@ static void on_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent
         talk_chat_print(chat, "(%s)", ask->text);
     }
     if (ask->kind != TALK_PENDING_SEND) {
-        return; /* Other changes are displayed when their entry arrives in the inbox. */
+        return; /* Only a sent message is displayed now. Other changes are displayed when their inbox entry arrives. */
     }
     if (ask->peer[0] && strcmp(room->name, room->id) == 0) {
         char name[MESH_ID_MAX + 2];
@@ -400,7 +402,8 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         if (ask->kind == TALK_PENDING_OPEN) {
             talk_chat_open_failed(chat);
         }
-        /* For TALK_PENDING_CONFIRM, the text is a success message and must not be shown. */
+        /* The error repeats the user's input, except for TALK_PENDING_CONFIRM, where `ask->text` is a success
+         * message. */
         bool repeats = ask->text[0] && ask->kind != TALK_PENDING_CONFIRM;
         talk_chat_fail(chat, "%s (%s)%s%s", event->error->message, event->error->name, repeats ? ": " : "",
                        repeats ? ask->text : "");
@@ -468,9 +471,9 @@ const client_handler *talk_chat_handler(void)
     return &handler;
 }
 
-/* Returns true if this pending request must complete before the next input line is processed. `command` is true if that
- * line is a /command, which may depend on the response. On a terminal, plain text waits only until the open chat is
- * known. */
+/* Returns true if the pending request `ask` must complete before the next input line is processed. `command` is true if
+ * the next line is a /command, which may depend on the response. On a terminal, a plain text line waits only for
+ * requests that determine which chat is open. */
 static bool blocks_input(const talk_chat *chat, const talk_pending *ask, bool command)
 {
     if (ask->kind == TALK_PENDING_REFRESH) {
@@ -482,8 +485,8 @@ static bool blocks_input(const talk_chat *chat, const talk_pending *ask, bool co
     return !chat->conf.tty || command || opens(ask);
 }
 
-/* Returns true if the line is /open or /quit and may skip the wait, so that an unresponsive chat does not block the
- * user. */
+/* Returns true if the line is /open or /quit and may run without waiting for pending requests, so that an unresponsive
+ * chat does not block the user. */
 static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 {
     static const char open[] = "/open ", quit[] = "/quit";

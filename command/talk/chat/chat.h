@@ -9,10 +9,12 @@
 typedef struct talk_chat talk_chat;
 
 typedef struct talk_chat_conf {
-    bool tty;                                        /* interactive mode: input is already echoed on the screen */
-    void (*print)(void *arg, const char *text);      /* prints complete lines */
-    void (*stored)(void *arg, client_cursor cursor); /* everything up to the cursor was printed; may be NULL */
-    void (*hello)(void *arg, uint64_t attempt);      /* reports the attempt number of the next hello; may be NULL */
+    bool tty;                                   /* interactive mode: input is already echoed on the screen */
+    void (*print)(void *arg, const char *text); /* prints complete lines */
+    /* Called when all inbox entries up to the cursor have been printed. May be NULL. */
+    void (*stored)(void *arg, client_cursor cursor);
+    /* Called with the attempt number of the next `hello` frame, so that the caller can save it. May be NULL. */
+    void (*hello)(void *arg, uint64_t attempt);
     void *arg;
 } talk_chat_conf;
 
@@ -29,8 +31,8 @@ bool talk_chat_line(talk_chat *chat, const char *line);
 /* Returns true if the next input line must wait for a response that it may depend on, such as a new chat or name.
  * `line` includes its newline. */
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line);
-/* Marks the user as active; call it after each key press. After TALK_CHAT_AWAY_MS without one, the user is away and
- * incoming messages are not marked as read. */
+/* Marks the user as active; call it after each key press. After TALK_CHAT_AWAY_MS without a key press, the user counts
+ * as away and incoming messages are not marked as read. */
 void talk_chat_set_active(talk_chat *chat, mesh_ms now);
 void talk_chat_set_away(talk_chat *chat); /* marks the user as away until the next key press */
 /* Updates the typing indicator shown to other members who have the chat open. Call it after each key press. */
@@ -47,8 +49,9 @@ unsigned talk_chat_failed(const talk_chat *chat);
 void talk_chat_complete(const talk_chat *chat, const char *typed, mesh_buf *out, mesh_buf *choices);
 /* Sends a read receipt for the open chat if needed. Call it after each turn. */
 void talk_chat_flush(talk_chat *chat);
-/* Runs due timers; call it after each turn. While the last chat list has unavailable chats, requests it again with
- * exponential backoff. Returns the deadline for the next turn. */
+/* Runs the timers that are due; call it in each turn of the event loop. If the server reported some chats as
+ * unavailable, a timer requests the chat list again with exponential backoff. Returns the deadline for the next
+ * call. */
 mesh_ms talk_chat_turn(talk_chat *chat, mesh_ms now);
 
 #endif

@@ -109,7 +109,8 @@ static void ask_page(talk_chat *chat, const char *id, uint64_t before, uint32_t 
 
 void talk_chat_set_open(talk_chat *chat, const char *id)
 {
-    /* Focus enables typing indicators, which only interactive mode shows. */
+    /* Tell the server which chat is in focus, so that it sends that chat's typing indicators. Only interactive mode
+     * shows them. */
     if (chat->conf.tty && strcmp(chat->open, id) != 0) {
         if (chat->open[0]) {
             client_session_focus(chat->session, chat->open, true);
@@ -196,8 +197,8 @@ talk_room *talk_chat_find_room(talk_chat *chat, const char *what)
     return room;
 }
 
-/* Returns the only chat whose name starts with `what`, or NULL. Used only in interactive mode, where the user sees
- * which chat was opened. */
+/* Returns the chat whose name starts with `what`, or NULL unless exactly one matches. Used only in interactive mode,
+ * where the user sees which chat was opened. */
 static talk_room *find_by_prefix(talk_chat *chat, const char *what)
 {
     talk_room *found = NULL;
@@ -230,7 +231,8 @@ static bool do_open(talk_chat *chat, char *rest)
         snprintf(chat->open_peer, sizeof chat->open_peer, "%s", rest + 1);
         talk_presence_watch(chat);
         talk_chat_print(chat, "-- %s --", rest);
-        /* The chat may exist although it is not listed; it is opened if its history loads. */
+        /* An ID that is not in the chat list may still name a chat. Request its history, and open the chat if that
+         * succeeds. */
     } else if (mesh_id_valid(rest)) {
         ask_page(chat, rest, 0, OPEN_PAGE, TALK_PENDING_OPEN, rest);
     } else {
@@ -304,7 +306,7 @@ static const struct {
     const char *name;
     bool (*run)(talk_chat *chat, char *rest);
     const char *help;
-    bool rare; /* /help lists only the name */
+    bool rare; /* a rarely used command, which /help lists by name only */
 } commands[] = {
     { "list", do_list, "/list [all]            list your chats, most recent first", false },
     { "open", do_open, "/open [CHAT|@user|N]   open a chat (default: the most recent unread one)", false },

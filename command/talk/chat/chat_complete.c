@@ -39,8 +39,8 @@ static void consider(guess *g, const char *word)
     g->n = n;
 }
 
-/* Returns true if the name can be printed unchanged. Other users choose chat names, so only such names are
- * completed. */
+/* Returns true if sanitizing the name for the terminal leaves it unchanged. Chat names come from other users and may
+ * contain control characters, so tab completion offers only names that pass this check. */
 static bool is_harmless(const char *name)
 {
     mesh_buf clean = { 0 };

@@ -3,7 +3,9 @@
 
 #include "command/talk/chat/chat_priv.h"
 
-#define PEOPLE_MAX 1001 /* one more than the group size limit, so that the server reports the error */
+/* Maximum number of @user arguments. It is one more than the group size limit, so that an oversized list reaches the
+ * server, which reports the error. */
+#define PEOPLE_MAX 1001
 
 size_t talk_chat_parse_users(char *text, char **people, size_t max)
 {

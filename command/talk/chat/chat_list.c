@@ -9,8 +9,10 @@
 #include "mesh/num.h"
 
 #define PREVIEW 60 /* length of the last-message preview, in bytes */
-#define IN_VIEW 30 /* number of listed users whose presence is watched; a longer list scrolls off the screen */
-#define AT_ONCE 15 /* number of chats shown in interactive mode; more would scroll the newest off the screen */
+/* Presence is watched for at most this many users of the chat list, because a longer list scrolls off the screen. */
+#define IN_VIEW 30
+/* Maximum number of chats listed in interactive mode. A longer list would scroll the newest chats off the screen. */
+#define AT_ONCE 15
 
 static void ask_page(talk_chat *chat, talk_pending_kind kind, uint64_t before)
 {
@@ -48,7 +50,7 @@ static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
     talk_room *room = talk_chat_room(chat, summary->chat);
     bool news = room->unavailable && !summary->unavailable;
     room->unavailable = summary->unavailable;
-    if (summary->unavailable) { /* Keep the chat's previous name. */
+    if (summary->unavailable) { /* The summary has no details, so keep the name already known. */
         chat->n_unavailable++;
         return false;
     }

@@ -6,8 +6,8 @@
 #include "command/talk/chat/chat_priv.h"
 #include "mesh/num.h"
 
-/* Consumes a leading `#N` from *rest and returns N, or `last` if there is none. Returns 0 after printing an error if no
- * message is selected. */
+/* Consumes a leading message number `#N` from *rest and returns N. Returns `last` if *rest has no such number. Returns
+ * 0 after printing an error if no message is selected. */
 static uint64_t take_number(talk_chat *chat, char **rest, uint64_t last)
 {
     uint64_t seq = last;

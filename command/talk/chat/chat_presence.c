@@ -58,7 +58,9 @@ bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out)
         return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE && person->last_seen_ms == 0) {
-        return false; /* Show nothing: users who hide their presence look the same. */
+        /* Users who hide their presence are also reported as offline without a last seen time. They may be online, so
+         * show nothing. */
+        return false;
     }
     if (state == CLIENT__PRESENCE_STATE__PRESENCE_STATE_OFFLINE) {
         char when[7];

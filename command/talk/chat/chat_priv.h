@@ -9,8 +9,8 @@
 #include "mesh/table.h"
 
 #define TALK_CHAT_LISTED 1000           /* maximum number of chats that /open can select by number */
-#define TALK_CHAT_SHOWN 199             /* maximum number of watched users from the last list */
-#define TALK_CHAT_PRESENCE_WAIT_MS 1500 /* how long a user list waits for presence updates */
+#define TALK_CHAT_SHOWN 199             /* maximum number of users in a printed list whose presence is watched */
+#define TALK_CHAT_PRESENCE_WAIT_MS 1500 /* how long to wait for presence before printing a user list */
 #define TALK_CHAT_AWAY_MS 120000        /* idle time after which the user is away */
 #define TALK_CHAT_TYPING_MS 3000        /* interval at which the typing indicator is refreshed */
 #define TALK_CHAT_BACKOFF_MS 2000       /* initial backoff before an incomplete chat list is requested again */
@@ -19,17 +19,17 @@
 typedef struct talk_room { /* local state of one chat */
     char id[MESH_ID_MAX + 1];
     char peer[MESH_ID_MAX + 1]; /* the other user of a direct chat */
-    char *name;                 /* the ID until the name is known */
+    char *name;                 /* display name; the chat ID until the name is known */
     bool direct;
-    bool unavailable;              /* according to the last chat list */
+    bool unavailable;              /* the last chat list reported this chat as unavailable */
     uint64_t low, high;            /* range of seqs displayed so far; high is 0 if none */
     uint64_t gap_low, gap_high;    /* range within low..high that was not displayed; gap_high is 0 if none */
     uint64_t last;                 /* seq of the last known message */
     uint64_t unread;               /* messages from others received while another chat was open; terminal only */
-    uint64_t news;                 /* inbox_seq of the last entry; orders chats by recent activity */
+    uint64_t news;                 /* inbox_seq of the chat's last entry; orders chats by recent activity */
     uint64_t to_read;              /* highest seq displayed while the chat was open */
     uint64_t read;                 /* seq of the last read receipt sent */
-    uint64_t last_own, last_other; /* seqs of the last message from this user and from any other */
+    uint64_t last_own, last_other; /* seqs of this user's last message and of the last one from others */
     Client__ChatState own;         /* the user's own state in the chat, without its strings */
 } talk_room;
 
@@ -72,7 +72,7 @@ typedef struct talk_pending { /* a pending request */
     struct talk_pending *next;
     talk_pending_kind kind;
     uint64_t id;
-    char *text; /* input or confirmation text */
+    char *text; /* the user's input, or the confirmation for TALK_PENDING_CONFIRM */
     char msg_id[33];
     char peer[MESH_ID_MAX + 1];
 } talk_pending;
@@ -92,8 +92,8 @@ struct talk_chat {
     mesh_ms types_at;            /* when the typing indicator was last sent */
     char day[TALK_TERM_DAY];     /* date of the last line displayed */
     uint64_t older;              /* pagination cursor for /more: the oldest seq displayed in the open chat */
-    /* wall_ms is the last server time received. wall_at is the local time of receipt, or 0 until the next turn sets
-     * it. */
+    /* wall_ms is the last timestamp received from the server. wall_at is the local time at which it arrived; it is 0
+     * until the next turn records that time. */
     uint64_t wall_ms;
     mesh_ms wall_at;
     mesh_ms now;             /* time of the last turn */
@@ -103,12 +103,12 @@ struct talk_chat {
     Client__StatusShow show; /* the user's own status */
     char *status;
     uint64_t status_until_ms;
-    Client__Circle online, last_seen;             /* presence visibility settings */
-    size_t n_except;                              /* number of exceptions to those settings */
+    Client__Circle online, last_seen;             /* who may see the online status and the last seen time */
+    size_t n_except;                              /* number of users excepted from `online` and `last_seen` */
     mesh_table *people;                           /* user -> talk_presence */
-    char shown[TALK_CHAT_SHOWN][MESH_ID_MAX + 1]; /* users in the last list */
+    char shown[TALK_CHAT_SHOWN][MESH_ID_MAX + 1]; /* IDs of the users in the last printed list */
     size_t n_shown;
-    bool watches; /* at least one user is watched */
+    bool watches; /* the presence of at least one user is watched */
     talk_row rows[TALK_CHAT_SHOWN];
     size_t n_rows;
     mesh_ms rows_at;                 /* deadline for printing rows; 0 if not scheduled */
@@ -121,7 +121,7 @@ struct talk_chat {
     size_t n_listed;
     size_t n_unavailable; /* number of unavailable chats in the last list */
     bool asking_again;
-    mesh_ms again_at, again_ms; /* time and backoff of the next list refresh; 0 if not scheduled */
+    mesh_ms again_at, again_ms; /* when to request the chat list again, and the backoff; 0 if not scheduled */
     mesh_buf line;
 };
 
@@ -131,8 +131,9 @@ void talk_chat_end(talk_chat *chat);
 void talk_chat_print(talk_chat *chat, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Prints an error, prefixed with "!", and counts the input line as failed. */
 void talk_chat_fail(talk_chat *chat, const char *format, ...) __attribute__((format(printf, 2, 3)));
-uint64_t talk_chat_server_time(const talk_chat *chat);      /* estimated server time, in ms */
-talk_room *talk_chat_room(talk_chat *chat, const char *id); /* creates the entry if the chat is unknown */
+uint64_t talk_chat_server_time(const talk_chat *chat); /* estimated server time, in ms */
+/* Returns the local state of a chat, and creates it if the chat is unknown. */
+talk_room *talk_chat_room(talk_chat *chat, const char *id);
 void talk_chat_name_room(talk_room *room, const char *name);
 talk_pending *talk_chat_add_pending(talk_chat *chat, talk_pending_kind kind, uint64_t id, const char *text);
 
@@ -142,7 +143,7 @@ void talk_chat_show(talk_chat *chat, const talk_room *room, const Client__Messag
 void talk_chat_put_event(mesh_buf *line, const Client__Message *m);
 /* Displays a message sent from this client, after the server has acknowledged it as stored. */
 void talk_chat_show_sent(talk_chat *chat, const talk_pending *ask, const Client__Sent *sent);
-/* Records the message as the chat's latest from this user or from others. */
+/* Updates `room->last_own` or `room->last_other` with the message's seq, depending on its sender. */
 void talk_chat_note(const talk_chat *chat, talk_room *room, const Client__Message *m);
 /* Returns true if the entry only modifies another message. History pages omit such entries, because they show messages
  * in their current state. */
@@ -164,10 +165,12 @@ void talk_chat_mentions(const char *text, talk_mentions *out);
 /* Records an entry from the inbox and returns true if it should be displayed now. `own` is true if this client sent
  * it. */
 bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own);
-/* These two track the displayed messages for the history page that is shown when a chat is opened. */
+/* When a chat is opened, a page of its history is shown. talk_unread_is_on_screen returns true if a message was already
+ * displayed and can be omitted. talk_unread_opened records the page as displayed. */
 bool talk_unread_is_on_screen(const talk_chat *chat, const talk_room *room, uint64_t seq);
 void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *page);
-/* Returns the most recently active chat with unread messages whose last inbox_seq is below `before`, or NULL. */
+/* Returns the most recently active chat that has unread messages, or NULL if there is none. Considers only chats whose
+ * last inbox_seq is below `before`. */
 talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before);
 void talk_unread_put(const talk_chat *chat, mesh_buf *out); /* appends the unread chats, if any */
 
@@ -176,8 +179,8 @@ void talk_presence_fini(talk_chat *chat);
 void talk_presence_update(talk_chat *chat, const Client__Presence *presence);
 /* Appends a user's presence. Returns false if it is unknown or the user is not watched. */
 bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out);
-/* Watches the other user of the open chat and the users in the last list. For a new list, call talk_presence_begin,
- * talk_presence_add for each user, then talk_presence_watch. */
+/* Subscribes to the presence of the other user of the open chat and of the users in the last printed list. To replace
+ * that list, call talk_presence_begin, talk_presence_add for each user, then talk_presence_watch. */
 void talk_presence_watch(talk_chat *chat);
 void talk_presence_begin(talk_chat *chat);
 void talk_presence_add(talk_chat *chat, const char *user);
@@ -203,8 +206,8 @@ bool talk_chat_do_push(talk_chat *chat, char *rest);
 void talk_chat_show_pushes(talk_chat *chat, const Client__PushList *list);
 
 /* chat_group.c */
-/* Splits the @user arguments off text and returns their count. The results point into text. text keeps the part before
- * them, without trailing spaces. */
+/* Splits the @user arguments off the end of `text`, stores them in `people` and returns their count. The stored names
+ * point into `text`, which is cut to the part before the arguments, without trailing spaces. */
 size_t talk_chat_parse_users(char *text, char **people, size_t max);
 bool talk_chat_users_valid(talk_chat *chat, char **people, size_t n); /* prints an error if an ID is invalid */
 bool talk_chat_do_new(talk_chat *chat, char *rest);
@@ -236,8 +239,9 @@ bool talk_chat_need_open(talk_chat *chat);
 talk_room *talk_chat_find_room(talk_chat *chat, const char *what);
 void talk_chat_set_open(talk_chat *chat, const char *id); /* an empty ID closes the open chat */
 void talk_chat_open(talk_chat *chat, talk_room *room);    /* also prints the chat's heading */
-/* Handles a failure to open a chat. In a pipe, closes the previous chat so that it does not receive lines meant for the
- * new one. In interactive mode the previous chat stays open, because the prompt shows where lines will go. */
+/* Handles a failure to open a chat. In a pipe, closes the previously open chat, so that lines meant for the new chat
+ * are not sent to the wrong one. In interactive mode the previous chat stays open, because the prompt shows where lines
+ * will go. */
 void talk_chat_open_failed(talk_chat *chat);
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new);
 void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list);
@@ -247,7 +251,7 @@ const char *talk_chat_command(size_t i); /* returns the name of command i, or NU
 /* chat_list.c */
 void talk_chat_request_list(talk_chat *chat, uint64_t before);
 void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool has_more, bool first);
-/* list is NULL if the request failed */
+/* Handles the response to a background refresh of the chat list. `list` is NULL if the request failed. */
 void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, bool first);
 mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now); /* returns the time of the next turn */
 

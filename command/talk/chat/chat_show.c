@@ -22,7 +22,7 @@ static void put_users(mesh_buf *line, const Client__Message *m)
     }
 }
 
-/* Describes a change to message ref_seq. */
+/* Appends a description of an entry that changes an earlier message, whose seq is m->ref_seq. */
 static void put_change(mesh_buf *line, const Client__Message *m)
 {
     unsigned long long seq = m->ref_seq;
@@ -48,7 +48,7 @@ static void put_role(mesh_buf *line, const Client__Message *m)
     mesh_buf_puts(line, owner ? " the owner" : m->role == CLIENT__ROLE__ROLE_ADMIN ? " an admin" : " a regular member");
 }
 
-/* Describes the retention period, which is the only rule of a direct chat. */
+/* Appends a description of the chat's retention period. It is the only rule that a direct chat has. */
 static void put_keep(mesh_buf *line, uint32_t days)
 {
     if (days > 0) {
@@ -128,8 +128,8 @@ void talk_chat_put_event(mesh_buf *line, const Client__Message *m)
     }
 }
 
-/* Appends the message number used by commands such as /reply and /edit. Omitted in a pipe, to keep that output
- * stable. */
+/* Appends the message number used by commands such as /reply and /edit. In a pipe the number is omitted, to keep the
+ * output format stable for scripts. */
 static void put_number(const talk_chat *chat, mesh_buf *line, uint64_t seq)
 {
     if (chat->conf.tty) {
@@ -164,7 +164,7 @@ static void put_text(const talk_chat *chat, mesh_buf *line, const Client__Messag
     mesh_buf_puts(line, chat->conf.tty && m->edited_ms ? " (edited)" : "");
     for (size_t i = 0; i < m->n_attachments; i++) {
         if (m->attachments[i]->preview) {
-            continue; /* a thumbnail of the previous attachment */
+            continue; /* This attachment is only a thumbnail of the previous one. */
         }
         mesh_buf_puts(line, "\n      attached: ");
         talk_term_sanitize(m->attachments[i]->name, NULL, line);
@@ -211,7 +211,7 @@ static void show_day(talk_chat *chat, uint64_t ts_ms)
 void talk_chat_show(talk_chat *chat, const talk_room *room, const Client__Message *m, const char *mark)
 {
     if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
-        return; /* a placeholder that only keeps the sequence numbers contiguous */
+        return; /* An entry of unknown kind is a placeholder that keeps the seqs contiguous. It has nothing to show. */
     }
     show_day(chat, m->ts_ms);
     mesh_buf *line = talk_chat_begin(chat);

@@ -131,7 +131,8 @@ static void show_visible(talk_chat *chat)
                     circles[chat->last_seen], chat->n_except ? "; with exceptions" : "");
 }
 
-/* The server replaces both visibility settings at once, so both are always sent. A single argument sets both. */
+/* Handles /visible, which sets who may see the online status and the last seen time. A single argument applies to both.
+ * The request always carries both settings, because the server replaces them together. */
 bool talk_chat_do_visible(talk_chat *chat, char *rest)
 {
     char *people[MESH_EXCEPT_MAX + 1];

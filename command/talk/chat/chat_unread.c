@@ -36,8 +36,8 @@ static void count(const talk_chat *chat, talk_room *room, const Client__Message 
     }
 }
 
-/* Marks seq as displayed on the terminal. Entries between `high` and seq were skipped and form a gap. Only the latest
- * gap is tracked. */
+/* Marks seq as displayed on the terminal. Any entries between `room->high` and seq were not displayed and are recorded
+ * as a gap. Only the latest gap is tracked. */
 static void put_on_screen(talk_room *room, uint64_t seq)
 {
     if (room->high == 0) {
@@ -87,7 +87,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     if (!joins || chat->conf.tty) {
         room->high = mesh_max(room->high, last);
     }
-    /* The page includes any skipped entries, because an entry is in the history before it reaches an inbox. */
+    /* Clear the gap of undisplayed entries. The history page covers them, because the server stores an entry in the
+     * history before it delivers the entry to an inbox. */
     room->gap_low = room->gap_high = 0;
 }
 

@@ -46,7 +46,7 @@ typedef struct shell {
     mesh_ms linger;
     bool json;
     int state_fd;         /* -1 if there is no state file */
-    client_cursor cursor; /* cursor and attempt mirror the state file */
+    client_cursor cursor; /* `cursor` and `attempt` are the values saved in the state file */
     uint64_t attempt;
     uv_poll_t poll;
     uv_signal_t resumed, resized;
@@ -54,7 +54,8 @@ typedef struct shell {
 
 /* ---- output ---- */
 
-/* Exits after a write error. Continuing would acknowledge messages that were never output. */
+/* Exits the process after a write error. Otherwise the client would acknowledge messages to the server that it never
+ * printed. */
 static void exit_on_write_error(shell *sh, const char *what)
 {
     int error = errno;
@@ -309,7 +310,7 @@ static bool finished(const shell *sh, mesh_ms now)
         return true;
     }
     if (sh->eof && !sh->ended && now >= sh->end_at) {
-        return true; /* timed out waiting for the responses that the remaining input depends on */
+        return true; /* Timed out: the remaining input lines are waiting for responses that have not arrived. */
     }
     bool waiting = client_session_waiting(sh->session) > 0 && now < sh->end_at + END_WAIT_MS;
     return sh->ended && now >= sh->end_at && !waiting;
@@ -338,7 +339,7 @@ static mesh_ms turn(void *arg, mesh_time now)
         mesh_loop_stop(sh->loop);
     }
     if (!sh->watched && !sh->eof) {
-        return room ? now.mono : now.mono + 10; /* libuv cannot poll a regular file */
+        return room ? now.mono : now.mono + 10; /* libuv cannot poll a regular file, so stdin is read on a timer. */
     }
     return sh->ended ? mesh_earlier(next, now.mono + 20) : next;
 }
@@ -420,7 +421,8 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     return code;
 }
 
-/* Builds a session config that resumes at the saved cursor, with an attempt number above that of the last hello. */
+/* Builds a session config that resumes at the saved cursor. Its attempt number is higher than the saved one, which the
+ * previous `hello` frame used. */
 static client_session_conf session_conf(const shell *sh, const char *token, const char *device)
 {
     static const char *const features[] = { "edits", "state", "requests", NULL };

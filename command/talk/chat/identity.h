@@ -4,7 +4,8 @@
 
 #include "mesh/id.h"
 
-/* number of concurrent clients per user that get distinct IDs; further ones share the last ID */
+/* Number of distinct device IDs for clients of one user that run at the same time. Any further clients share the last
+ * ID. */
 #define TALK_DEVICES 16
 
 typedef struct talk_device {

@@ -64,7 +64,8 @@ void talk_json_mode_destroy(talk_json_mode **bot_p)
 void talk_json_mode_set_session(talk_json_mode *bot, client_session *session)
 {
     bot->session = session;
-    client_session_activity(session, CLIENT__ACTIVITY__ACTIVITY_INACTIVE); /* until the input sends a `state` request */
+    /* The client stays inactive until an input line sends a `state` request. */
+    client_session_activity(session, CLIENT__ACTIVITY__ACTIVITY_INACTIVE);
 }
 
 unsigned talk_json_mode_failed(const talk_json_mode *bot)
@@ -116,7 +117,8 @@ static void stored(talk_json_mode *bot)
     bot->conf.stored(bot->conf.arg, client_session_cursor(bot->session));
 }
 
-/* The session passes only the body of an event, so wrap it in a frame again before printing. */
+/* Prints an event. The session passes only the event's body to its callbacks, so this macro first wraps the body in a
+ * complete frame. */
 #define PRINT(bot, kind, member, from)                                                                                 \
     do {                                                                                                               \
         Client__Event event_ = CLIENT__EVENT__INIT;                                                                    \

@@ -9,9 +9,11 @@
 typedef struct talk_json_mode talk_json_mode;
 
 typedef struct talk_json_mode_conf {
-    void (*print)(void *arg, const char *text);      /* prints complete lines */
-    void (*stored)(void *arg, client_cursor cursor); /* everything up to the cursor was printed */
-    void (*hello)(void *arg, uint64_t attempt);      /* reports the attempt number of the next hello */
+    void (*print)(void *arg, const char *text); /* prints complete lines */
+    /* Called when all inbox entries up to the cursor have been printed. */
+    void (*stored)(void *arg, client_cursor cursor);
+    /* Called with the attempt number of the next `hello` frame, so that the caller can save it. */
+    void (*hello)(void *arg, uint64_t attempt);
     void *arg;
 } talk_json_mode_conf;
 

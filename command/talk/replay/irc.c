@@ -83,14 +83,14 @@ mesh_err talk_irc_nick(const char *id, char out[MESH_ID_MAX + 1])
 
 typedef struct nick_user {
     size_t user;
-    char nick[TALK_IRC_NICK_MAX + 1]; /* a copy, because entries move when the log grows */
+    char nick[TALK_IRC_NICK_MAX + 1]; /* a copy, because the log's entries are reallocated as it grows */
 } nick_user;
 
 typedef struct reader {
     talk_irc_log log;
     size_t users_cap;
     size_t entries_cap;
-    mesh_table *first; /* first nick -> nick_user */
+    mesh_table *first; /* the nick that each user first appeared with -> nick_user */
     mesh_table *live;  /* nick in use -> nick_user */
 } reader;
 

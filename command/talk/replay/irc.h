@@ -25,7 +25,7 @@
 #include "mesh/err.h"
 #include "mesh/id.h"
 
-#define TALK_IRC_NICK_MAX 64 /* bytes */
+#define TALK_IRC_NICK_MAX 64 /* maximum length of a nick, in bytes */
 #define TALK_IRC_FILE_MAX (64u << 20)
 
 typedef enum talk_irc_kind { TALK_IRC_TEXT, TALK_IRC_ACTION, TALK_IRC_RENAME, TALK_IRC_SKIP } talk_irc_kind;
@@ -33,7 +33,7 @@ typedef enum talk_irc_kind { TALK_IRC_TEXT, TALK_IRC_ACTION, TALK_IRC_RENAME, TA
 typedef struct talk_irc_line { /* slices point into the parsed line */
     talk_irc_kind kind;
     mesh_slice nick;
-    mesh_slice text; /* for a rename, the new nick */
+    mesh_slice text; /* the message text; for a rename, the new nick */
 } talk_irc_line;
 
 /* Parses one line, without its newline. Returns MESH_MALFORMED if it is in none of the formats above. */
@@ -53,8 +53,8 @@ typedef struct talk_irc_user {
 typedef struct talk_irc_entry {
     talk_irc_kind kind;               /* TEXT, ACTION or RENAME */
     size_t user;                      /* index into users */
-    char nick[TALK_IRC_NICK_MAX + 1]; /* the display name from this entry on */
-    char *text;                       /* NULL for a rename */
+    char nick[TALK_IRC_NICK_MAX + 1]; /* the user's display name from this entry on */
+    char *text;                       /* the message text; NULL for a rename */
 } talk_irc_entry;
 
 typedef struct talk_irc_log {

@@ -90,7 +90,8 @@ static void parse_event(mesh_slice text, talk_irc_line *out)
         text.size--;
     }
     size_t at = find(text, renamed);
-    /* Nicks contain no spaces. A space means that the line only quotes a rename. */
+    /* The text before " is now known as " must be a single nick. If it contains a space, the line only quotes a
+     * rename. */
     bool rename = at > 0 && at < text.size && find((mesh_slice){ text.data, at }, " ") == at;
     if (rename && text.size > at + sizeof renamed - 1) {
         *out = (talk_irc_line){ TALK_IRC_RENAME, { text.data, at }, cut(text, at + sizeof renamed - 1) };

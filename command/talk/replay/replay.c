@@ -173,8 +173,8 @@ static void create_group(talk_replay *r, talk_replay_group *g)
     free(others);
 }
 
-/* Returns true if the user already has this display name. Otherwise returns false, and requests the change once the
- * user has no line in flight. */
+/* Returns true if the user's display name is already `name`. Otherwise returns false and requests the name change, but
+ * only once the server has acknowledged all lines that the user has sent. */
 static bool named(talk_replay *r, talk_replay_person *p, const char *name)
 {
     if (p->profile_id != 0) {

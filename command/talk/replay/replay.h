@@ -18,7 +18,7 @@ typedef struct talk_replay_conf {
     uint64_t seed;      /* seed for message IDs; the same seed produces the same requests */
     double speed;       /* lines per second over all logs; 0 for as fast as they are acknowledged */
     unsigned cut_every; /* drop a random device's connection after this many acks; 0 for never */
-    mesh_ms patience;   /* after this long without progress, the remaining lines count as missing */
+    mesh_ms patience;   /* timeout without progress, after which undelivered lines count as missing */
 } talk_replay_conf;
 
 typedef struct talk_replay_result {
@@ -28,7 +28,7 @@ typedef struct talk_replay_result {
     uint64_t missing;
     uint64_t doubled;
     uint64_t reordered;
-    uint64_t changed; /* arrived with a different body, sender, name or kind; also counted as missing */
+    uint64_t changed; /* deliveries with a wrong body, sender, name or kind; also counted as missing */
     uint64_t reconnects;
 } talk_replay_result;
 

@@ -18,7 +18,7 @@ typedef struct talk_replay_person {
     char name[TALK_IRC_NICK_MAX + 1]; /* current display name on the server; empty if not set yet */
     char new_name[TALK_IRC_NICK_MAX + 1];
     uint64_t profile_id; /* ID of the pending profile request; 0 if none */
-    unsigned in_flight;  /* number of lines in flight */
+    unsigned in_flight;  /* number of the user's lines that are sent but not acknowledged */
     bool ready;
 } talk_replay_person;
 
@@ -42,12 +42,12 @@ typedef struct talk_replay_group {
     char name[129];
     char chat[MESH_ID_MAX + 1];
     uint64_t create_id;          /* ID of the pending create request; 0 if none */
-    talk_replay_member *members; /* in the order of log.users */
+    talk_replay_member *members; /* delivery state of each member, in the order of log.users */
     size_t next;                 /* index of the next log entry to send */
     size_t sent;                 /* number of lines acknowledged */
     uint64_t send_id;            /* ID of the pending send request; 0 if none */
     uint64_t last_seq;           /* seq of the last acknowledged line */
-    size_t next_line;            /* line index of the next message */
+    size_t next_line;            /* index of the next message to send, not counting renames */
     talk_replay_line *expect;
     size_t n_expect;
 } talk_replay_group;
@@ -74,8 +74,8 @@ struct talk_replay {
 /* Records an error message. Only the first one is kept. */
 void talk_replay_set_error(talk_replay *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-/* These two build the list of expected messages, from the log itself or from a file. On MESH_IO or MESH_MALFORMED, why
- * describes the error and its line. */
+/* Build the list of messages that every member of the group must receive, either from the log itself or from the file
+ * at `path`. On MESH_IO or MESH_MALFORMED, `why` describes the error and its line. */
 void talk_replay_expect_log(talk_replay_group *g);
 MESH_MUST mesh_err talk_replay_expect_file(talk_replay *r, talk_replay_group *g, const char *path, char *why,
                                            size_t why_size);

@@ -32,8 +32,9 @@ bool talk_draw_is_glyph_start(const char *text, size_t size, size_t at)
     return whole && !joined && mbrtowc(&c, text + at, size - at, &state) <= size - at && wcwidth(c) != 0;
 }
 
-/* Returns the width of c in columns when it follows `before`. Joined emoji count as one glyph. On a terminal that draws
- * them separately, a stale row may remain on the screen, but no other output is erased. */
+/* Returns the width in columns of character c when it follows the character `before`. Emoji linked by a zero-width
+ * joiner count as one glyph. If the terminal draws them separately, the width is too small: a stale row may then remain
+ * on the screen, but no other output is erased. */
 static int width_after(wchar_t before, wchar_t c)
 {
     return before == JOINER || wcwidth(c) < 0 ? 0 : wcwidth(c);
@@ -64,7 +65,8 @@ static place put(mesh_buf *out, place at, const char *text, size_t size, int wid
     return at;
 }
 
-/* After a full row, terminals leave the cursor in the last column. Moves it to the start of the next row. */
+/* If the row is full, moves the cursor to the start of the next row. Terminals leave the cursor in the last column
+ * after filling a row. */
 static place settle(mesh_buf *out, place at, int width)
 {
     if (at.column < width) {
@@ -111,7 +113,9 @@ static place put_cursor(const talk_view *view, place end, int width, mesh_buf *o
         return (place){ end.row, end.column - rest };
     }
     while (!talk_draw_is_glyph_start(view->text, view->size, at)) {
-        at--; /* Rewriting only part of a joined emoji would overwrite the complete one. */
+        /* Back up to the start of a joined emoji, because rewriting only its first part would replace the whole glyph
+         * on the screen. */
+        at--;
     }
     up(end.row, out);
     mesh_buf_puts(out, "\r");

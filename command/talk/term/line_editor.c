@@ -131,7 +131,9 @@ void talk_line_editor_resized(talk_line_editor *edit)
 
 void talk_line_editor_resumed(talk_line_editor *edit)
 {
-    el_set(edit->el, EL_PREP_TERM, 0); /* Toggle the mode, or libedit assumes that it is still set. */
+    /* Switch libedit's terminal mode off and on again. Otherwise libedit assumes that the mode is still set and does
+     * not apply it. */
+    el_set(edit->el, EL_PREP_TERM, 0);
     el_set(edit->el, EL_PREP_TERM, 1);
     take_ctrl_c(true);
     edit->drawn = (talk_draw){ 0 };
@@ -286,9 +288,9 @@ static size_t sequence_size(const mesh_buf *typed)
     return i < typed->size ? i + 1 : SIZE_MAX;
 }
 
-/* Normalizes a leading escape sequence, because libedit inserts the tail of unknown sequences as text. Unknown keys are
- * dropped. Shift, Ctrl and Alt are ignored, except that Ctrl or Alt with the left and right arrows moves by words.
- * Returns false if the sequence is incomplete. */
+/* Rewrites the escape sequence at the start of the input to one that libedit knows, because libedit would insert the
+ * tail of an unknown sequence as text. Sequences of unknown keys are dropped. Shift, Ctrl and Alt are ignored, except
+ * that Ctrl or Alt with the left and right arrows moves by words. Returns false if the sequence is incomplete. */
 static bool take_sequence(mesh_buf *typed)
 {
     static const char known[] = "ABCDHFIO", known_tilde[] = "134578";
@@ -322,7 +324,9 @@ static bool take_sequence(mesh_buf *typed)
 static void bind_keys(EditLine *el)
 {
     static const struct {
-        const wchar_t *name; /* a wide string, because el_set would leak two converted copies */
+        /* Name of the editor function. It is a wide string, because el_set would leak two converted copies of a narrow
+         * one. */
+        const wchar_t *name;
         unsigned char (*run)(EditLine *el, int key);
         const char *word; /* the same name as a narrow string */
         const char *keys[3];
@@ -343,7 +347,8 @@ static void bind_keys(EditLine *el)
             el_set(el, EL_BIND, all[i].keys[k], all[i].word, NULL);
         }
     }
-    /* libedit's default commands for these keys display a prompt, which would be invisible here. */
+    /* Rebind the keys whose default libedit commands display a prompt. That prompt would be invisible, because
+     * libedit's output is discarded. */
     el_set(el, EL_BIND, "^R", "ed-search-prev-history", NULL);
     el_set(el, EL_BIND, "^S", "ed-search-next-history", NULL);
     el_set(el, EL_BIND, "\\ex", "ed-ignore", NULL);

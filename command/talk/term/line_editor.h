@@ -11,12 +11,13 @@
 
 typedef struct talk_line_editor talk_line_editor;
 
-/* Tab completion callback. `text` is the input before the cursor. Appends the completion to out or, if there is none,
- * lines of candidates to choices. */
+/* Tab completion callback. `text` is the input before the cursor. The callback appends the completion to `out`. If
+ * there is no unique completion, it appends lines that list the candidates to `choices`. */
 typedef void talk_line_editor_complete(void *arg, const char *text, mesh_buf *out, mesh_buf *choices);
 
-/* Takes over stdin and stdout, which must be a terminal. page_up is the line that the Page Up key submits, without
- * affecting the line being typed; it is borrowed. Returns NULL if /dev/null cannot be opened. */
+/* Creates the editor and takes over stdin and stdout, which must be a terminal. Pressing Page Up submits the borrowed
+ * string `page_up` as an input line, without affecting the line being typed. Returns NULL if /dev/null cannot be
+ * opened. */
 talk_line_editor *talk_line_editor_new(talk_line_editor_complete *complete, const char *page_up, void *arg);
 void talk_line_editor_destroy(talk_line_editor **edit_p); /* restores the terminal */
 

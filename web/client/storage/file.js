@@ -8,7 +8,8 @@ import { claim } from './pid_file.js';
 /** @typedef {import('../internal.js').Callback} Callback */
 /** @typedef {import('../internal.js').Batch} Batch */
 
-const WASTE_BYTES = 4 * 1024 * 1024; // the file is compacted when it exceeds twice its last compacted size by this much
+// The file is compacted when it grows beyond twice its size after the last compaction plus this many bytes.
+const WASTE_BYTES = 4 * 1024 * 1024;
 const PIECE_ROWS = 1000;
 
 export class FileRows extends MemoryRows {
@@ -83,7 +84,8 @@ export class FileRows extends MemoryRows {
         for (const { done } of all) done();
         if (this.#bytes > 2 * this.#compactedBytes + WASTE_BYTES) await this.#compact();
       } catch (error) {
-        await this.#file?.truncate(this.#bytes).catch(() => {}); // a partial line would corrupt the next one
+        // Remove any partly written line, which would corrupt the next one.
+        await this.#file?.truncate(this.#bytes).catch(() => {});
         for (const { fail } of all) fail(error);
       }
     }
@@ -138,7 +140,7 @@ function readLine(line, path) {
     const batch = JSON.parse(line);
     if (Object.keys(batch).every((part) => part === 'clear' || part === 'put')) return batch;
   } catch {
-    // Reported below.
+    // The parse error is reported below as a corrupt file.
   }
   throw new Error(`${path} is corrupt or was not written by this library`);
 }

@@ -60,7 +60,7 @@ export class OwnRows {
 
   /** @param {string[]} keys @returns {Promise<any[]>} */
   get(keys) {
-    // JSON-based stores may return null
+    // A storage based on JSON may return null for a missing key. Convert that to undefined.
     return this.#serialize(async () => (await this.#storage.get(keys)).map((value) => value ?? undefined));
   }
   /** @param {string} from @param {string} to @param {number} [limit] */
@@ -75,7 +75,8 @@ export class OwnRows {
       const rows = [...new Map(put)];
       const gone = rows
         .filter(([, value]) => value === undefined)
-        // The range covers only this key, because keys contain no spaces.
+        // Delete a key by clearing the range from `key` to `key` plus a space. Keys contain no spaces, so the range
+        // covers no other key.
         .map(([key]) => /** @type {[string, string]} */ ([key, `${key} `]));
       const batch = { clear: [...clear, ...gone], put: rows.filter(([, value]) => value !== undefined) };
       if (batch.clear.length + batch.put.length > 0) await this.#storage.write(batch);

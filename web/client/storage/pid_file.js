@@ -10,7 +10,8 @@ const BEAT_MS = 2000; // interval at which the owner touches the lock file
 const SILENT_MS = 9000; // without a heartbeat for this long, the owner counts as dead
 const BLANK_MAX = 20; // a lock file that still names no owner after this many checks is stale
 
-// Identifies the host and PID namespace in which process IDs are comparable.
+// Returns a string that identifies this host and PID namespace. Another process's PID can be checked only if that
+// process has the same string.
 const pidNamespace = async () => `${hostname()} ${await readlink('/proc/self/ns/pid').catch(() => '')}`;
 
 /**

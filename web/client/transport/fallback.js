@@ -41,7 +41,8 @@ export function withFallback(openSocket, openPoll) {
       isClosed = true;
       endProbe();
       if (polls)
-        silent = hasData ? silent : Math.min(silent, TRIES - 1); // if both transports fail, they alternate
+        // If long polling also delivered no data, try a WebSocket next, so that the two transports alternate.
+        silent = hasData ? silent : Math.min(silent, TRIES - 1);
       else silent = hasData ? 0 : silent + (performance.now() - begin > SLOW_MS ? TRIES : 1);
       if (!polls && hasData) failedProbes = 0;
       if (!polls) probeAt = performance.now() + probeDelay();
@@ -66,7 +67,7 @@ export function withFallback(openSocket, openPoll) {
       timer = setTimeout(probeLater, PROBE_TIMEOUT_MS);
       probeAt = performance.now() + probeDelay();
       const socket = openSocket(url, {
-        // Any response, even the expected `hello_first` error, shows that WebSockets work.
+        // Probe with a ping. Any response, even the expected `hello_first` error, shows that WebSockets work.
         opened: () => socket.send('{"type":"ping"}'),
         text: (frames) => (socket === transport ? text(frames) : takeOver(socket)),
         closed: (code, reason) => (socket === transport ? closed(code, reason) : probeLater()),

@@ -3,7 +3,7 @@ import { request as plain } from 'node:http';
 import { request as secure } from 'node:https';
 import { pipeline } from 'node:stream/promises';
 
-const PIECE = 262144; // bytes
+const PIECE = 262144; // size of each chunk, in bytes
 
 /** @param {Blob | Uint8Array} file @param {number} size */
 async function* pieces(file, size) {

@@ -9,11 +9,13 @@
 // `ack`. The field `last` then tells the server which entries have arrived, so that it does not resend them. An older
 // edge starts a new session and resends them anyway; the session ignores the duplicates.
 
-const ARRIVED_MS = 300; // a waiting request is replaced only after this time, so that requests arrive in order
+// Minimum age of a pending HTTP request before a new one replaces it, so that the two reach the server in order.
+const ARRIVED_MS = 300;
 const AGAIN_MS = 100; // delay between requests that may return the same entries again
-// Delays that apply when each request reaches a different edge and starts a new session there. With `patient`, the edge
-// holds the response until it has more to deliver. An older edge responds at once with only GREETING frames; the delay
-// between requests then grows linearly.
+// Delays between polls for the case that a load balancer sends each request to a different edge, which starts a new
+// session. If `hello` has the `patient` flag, the edge holds its response until it has something new to deliver. An
+// older edge ignores the flag and responds at once with only GREETING frames; the delay then grows linearly up to
+// EMPTY_MAX_MS.
 const ELSEWHERE_MS = 250;
 const EMPTY_MS = 1000;
 const EMPTY_MAX_MS = 5000;
@@ -113,8 +115,8 @@ class Poll {
   }
 
   async #request() {
-    // After a `welcome`, the session resends all unanswered frames. This poll carries them, so the server may defer its
-    // next `welcome`.
+    // `patient` lets the server delay its next `welcome` until it has something else to deliver. That is safe after a
+    // `welcome`, because the session has then resent all unanswered frames, and this request carries them.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
@@ -126,7 +128,8 @@ class Poll {
     try {
       const answer = await this.#fetch(this.#address, { method: 'POST', headers, body });
       const text = await answer.text();
-      if (this.isClosed || (this.#current !== request && answer.status === 409)) return; // superseded
+      // a newer request has replaced this one
+      if (this.isClosed || (this.#current !== request && answer.status === 409)) return;
       if (this.#current === request) this.#current = null;
       if (answer.ok) this.#take(text, request.at);
       else
