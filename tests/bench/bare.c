@@ -33,7 +33,7 @@ typedef struct driver {
     const bare_conf *conf;
     conn *conns; /* the sender is at 2 * pair, the receiver at 2 * pair + 1 */
     uint32_t *sent, *got, *acked, *next_due;
-    uint32_t *dirty; /* pairs that may send */
+    uint32_t *dirty; /* indexes of the pairs that have room in their window to send */
     unsigned n_dirty;
     char *is_dirty;
     mesh_buf out;
@@ -133,7 +133,7 @@ static void send_marked(driver *d)
     d->n_dirty = 0;
 }
 
-/* Sends the messages that are due and returns the time until the next one. */
+/* Sends the messages that are due and returns the time until the next message is due. */
 static struct timespec send_due(driver *d, uint64_t now)
 {
     for (; d->next_us <= now; d->next_us += 1000000 / d->conf->per_s) {

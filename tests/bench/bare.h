@@ -25,7 +25,7 @@ typedef enum bare_kind {
     BARE_SEND, /* client -> edge */
     BARE_SENT, /* edge -> client */
     BARE_MESSAGE,
-    BARE_ACK, /* client -> edge, one for BARE_ACK_EVERY messages */
+    BARE_ACK, /* client -> edge, sent once per BARE_ACK_EVERY messages */
     BARE_MESH_SEND,
     BARE_MESH_SENT,
     BARE_DELIVER,
@@ -37,7 +37,7 @@ typedef enum bare_kind {
     BARE_KINDS
 } bare_kind;
 
-typedef struct bare_record { /* header of every record, followed by filler up to `size` */
+typedef struct bare_record { /* header of every record; filler bytes pad the record to `size` */
     uint32_t size;
     uint32_t kind;
     uint32_t pair;
@@ -48,24 +48,26 @@ typedef struct bare_keys {
     char public_key[41], secret_key[41];
 } bare_keys;
 
-typedef struct bare_shared { /* mapped into all processes */
+typedef struct bare_shared { /* memory shared by all baseline processes */
     atomic_uint_fast64_t rows, row_bytes, syncs, frames;
 } bare_shared;
 
 typedef struct bare_conf {
     unsigned pairs, window;
-    unsigned per_s; /* fixed message rate; replaces `window` */
+    unsigned per_s; /* messages per second; if set, `window` is not used */
     double warm_s, seconds;
     char dir[128];
-    char router[64], store[64]; /* endpoints */
+    char router[64], store[64]; /* ZeroMQ endpoints of the router and the store */
     bare_keys router_key, store_key, client_key;
     int listener[BARE_EDGES];
     uint16_t port[BARE_EDGES];
     bare_shared *shared;
-    unsigned commits; /* 2, or 1 to write the inbox rows in the first commit, without APPEND and APPENDED */
+    /* commits per message: 2, or 1 to write the inbox rows in the first commit and skip APPEND and APPENDED */
+    unsigned commits;
 } bare_conf;
 
-/* Returns the edge of a client. The sender and the receiver of a pair use different edges. */
+/* Returns the index of the edge that a client connects to. The sender and the receiver of a pair use different
+ * edges. */
 static inline unsigned bare_edge_of(unsigned pair, unsigned receiver)
 {
     return (pair + receiver) % BARE_EDGES;

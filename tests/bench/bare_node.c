@@ -18,7 +18,7 @@
 
 typedef struct client {
     int fd;
-    int dirty; /* is in the list of clients with pending output */
+    int dirty; /* this client is in the list of clients with pending output */
     mesh_buf in, out;
 } client;
 
@@ -94,7 +94,8 @@ static void flush_clients(edge *e)
         if (n < 0 && errno != EAGAIN) {
             exit(0);
         }
-        /* the window is much smaller than the socket buffer */
+        /* A short write is fatal: the in-flight messages are much smaller than the socket buffer, so they always
+         * fit. */
         bare_check(n == (ssize_t)c->out.size, "a client's socket is full");
         mesh_buf_clear(&c->out);
         c->dirty = 0;

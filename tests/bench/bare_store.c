@@ -17,7 +17,7 @@
 #define TRIM_EVERY 128
 #define APPLIED_SIZE 16 /* size of the applied-index row's value */
 
-typedef struct group { /* a log entry, or the rows that result from one */
+typedef struct group { /* one write batch: a log entry, or the rows produced by applying log entries */
     struct group *next;
     leveldb_writebatch_t *batch;
     mesh_buf records; /* a log entry's records, applied once it is durable */
@@ -30,8 +30,8 @@ typedef struct store {
     leveldb_t *db;
     mesh_buf gather, frame, out;
     uint64_t index, applied;
-    uint64_t *seq, *inbox, *trimmed; /* per pair */
-    group *rows;                     /* being filled */
+    uint64_t *seq, *inbox, *trimmed; /* arrays indexed by pair */
+    group *rows;                     /* the batch that is collecting the rows of applied entries */
     pthread_mutex_t lock;
     pthread_cond_t wake;
     group *todo, **todo_last;
@@ -159,7 +159,7 @@ typedef struct names {
 static names names_of(uint32_t pair, uint32_t n)
 {
     names out;
-    uint32_t spread = pair * 2654435761u; /* chat IDs are hashes */
+    uint32_t spread = pair * 2654435761u; /* scatters the keys, because real chat IDs are hashes */
     (void)snprintf(out.chat, sizeof out.chat, "default/d:%08xabcdefghijklmnopqrstuvwx", spread);
     for (unsigned i = 0; i < 2; i++) {
         (void)snprintf(out.user[i], sizeof out.user[i], "default/u%05u", 2 * pair + i);
@@ -244,7 +244,8 @@ static void apply(store *s, const mesh_buf *records)
     }
     if (pending > 0) {
         char value[64 * 1024];
-        size_t n = pending * 50 < sizeof value ? pending * 50 : sizeof value; /* chat and seq of each outbox item */
+        /* approximates the size of a chat ID and a seq per pending outbox item */
+        size_t n = pending * 50 < sizeof value ? pending * 50 : sizeof value;
         memset(value, 'o', n);
         put(s, g, key(&k, 'o', "", NULL, s->applied), value, n);
     }

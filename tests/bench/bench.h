@@ -47,7 +47,8 @@ typedef struct cluster {
  * cluster is healthy, or exits on failure. cluster_start uses one router and one store. */
 void cluster_start(cluster *c, const bench_options *options, unsigned edges);
 void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan);
-void cluster_start_stores(cluster *c, const bench_options *options, const cluster_plan *plan); /* only the stores */
+/* starts only the stores */
+void cluster_start_stores(cluster *c, const bench_options *options, const cluster_plan *plan);
 void cluster_stop(cluster *c); /* stops all nodes and removes the directory */
 driver *cluster_driver(const cluster *c, const char *prefix, unsigned clients);
 void cluster_kill(cluster *c, unsigned node); /* kill -9; waits for the process to exit */
@@ -56,14 +57,14 @@ void cluster_run(cluster *c, unsigned node);  /* starts a stopped node */
 
 /* ---- cluster_stats.c ---- */
 
-/* These functions query the metrics of every node over node links, with the operator's key. That takes under 0.1 s if
- * all nodes are up, and about 2 s otherwise. */
+/* The functions below query the metrics of every node over node links, with the operator's key. A query takes under 0.1
+ * s if all nodes are up, and about 2 s otherwise. */
 
 /* Returns the index of the shard's leader, or BENCH_NODES if it has none. */
 unsigned cluster_leader(const cluster *c, unsigned shard);
 
 typedef struct cluster_progress { /* initialize with {0} */
-    uint64_t commit[BENCH_NODES]; /* by shard: the leader's commit index at the last check */
+    uint64_t commit[BENCH_NODES]; /* the leader's commit index at the previous health check, by shard */
 } cluster_progress;
 
 /* Returns true if the cluster matches its config (command/operator/view.h) and every store is up to date. A store is up
@@ -92,7 +93,7 @@ typedef enum cluster_thread {
 } cluster_thread;
 
 typedef struct cluster_threads {
-    double cpu[CLUSTER_THREADS];      /* seconds so far */
+    double cpu[CLUSTER_THREADS];      /* CPU seconds used so far */
     double switches[CLUSTER_THREADS]; /* voluntary context switches */
 } cluster_threads;
 

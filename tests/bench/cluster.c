@@ -135,7 +135,7 @@ static void wait_until_whole(const cluster *c)
     }
 }
 
-/* Adds a webhook to the config. `job` is the setting that selects its purpose. */
+/* Adds a webhook to the config. `job` is the config setting that makes it an event webhook or a moderation webhook. */
 static void add_hook(const cluster *c, uint16_t port, const char *job)
 {
     char command[512];
@@ -207,7 +207,7 @@ void cluster_start_stores(cluster *c, const bench_options *options, const cluste
 
 void cluster_start_as(cluster *c, const bench_options *options, const cluster_plan *plan)
 {
-    (void)setenv("PARLEY_EDGE_NEW_CHATS", "0", 1); /* a few users generate the load of many */
+    (void)setenv("PARLEY_EDGE_NEW_CHATS", "0", 1); /* no quota, because a few users generate the load of many */
     (void)setenv("PARLEY_EDGE_INVITATIONS", "0", 1);
     cluster_start_stores(c, options, plan);
     run_role(c, "push");
@@ -237,7 +237,8 @@ void cluster_stop(cluster *c)
         for (unsigned i = 0; i < c->n; i++) {
             if (strcmp(c->nodes[i].role, order[r]) == 0 && c->nodes[i].pid > 0) {
                 int status;
-                kill(c->nodes[i].pid, r == 0 ? SIGKILL : SIGTERM); /* on SIGTERM, an edge would drain its clients */
+                /* edges get SIGKILL, because SIGTERM would make them wait for their clients */
+                kill(c->nodes[i].pid, r == 0 ? SIGKILL : SIGTERM);
                 waitpid(c->nodes[i].pid, &status, 0);
             }
         }

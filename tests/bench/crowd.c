@@ -159,7 +159,7 @@ static void write_out(crowd *c, crowd_node *n, uint64_t at)
         const char *reason;
         mesh_slice pending = edge_core_pending(n->edge, id, &code, &reason);
         assert(code == 0);
-        if (pending.size > 0 && pending.size < 400) { /* an ack is always shorter than this */
+        if (pending.size > 0 && pending.size < 400) { /* larger output cannot be just an ack */
             crowd_note_ack(c, id, at);
         }
         edge_core_wrote(n->edge, id, pending.size, crowd_time(c->now), n->out);
@@ -188,7 +188,7 @@ static void run(crowd *c, mesh_peer self)
     uint64_t begin = crowd_cpu_ns();
     for (unsigned i = 1; n->first != NULL && n->first->at <= c->now; i++) {
         if (i % 64 == 0 && crowd_cpu_ns() - begin >= TURN_NS) {
-            break; /* a real loop also limits its time per turn */
+            break; /* the turn's time budget is used up, as can happen in a real event loop */
         }
         crowd_frame *frame = n->first;
         n->first = frame->next;

@@ -19,8 +19,8 @@
 #define CROWD_WATCHES 30   /* users that each client watches */
 #define CROWD_CONTACTS 500 /* contacts per user, from which the watched users are drawn */
 #define CROWD_KINDS 160    /* upper bound of the Msg.body field numbers */
-#define CROWD_PROBES 200   /* users who send messages to measure latency */
-#define CROWD_PROBE_MS 100 /* send interval of each of them */
+#define CROWD_PROBES 200   /* number of probe users, who send messages to measure latency */
+#define CROWD_PROBE_MS 100 /* interval between the messages of one probe user */
 
 typedef struct crowd_plan {
     unsigned users, edges, routers;
@@ -29,7 +29,7 @@ typedef struct crowd_plan {
 
 typedef struct crowd_frame {
     struct crowd_frame *next;
-    uint64_t at; /* us */
+    uint64_t at; /* arrival time in microseconds */
     mesh_peer from;
     mesh_buf bytes;
 } crowd_frame;
@@ -41,7 +41,7 @@ typedef struct crowd_node {
     router_core *router;
     mesh_out *out, *hints;
     crowd_frame *first, **end;
-    uint64_t busy_until, next_turn; /* us */
+    uint64_t busy_until, next_turn; /* simulated times in microseconds */
     uint64_t cpu_ns;
 } crowd_node;
 
@@ -57,12 +57,12 @@ typedef struct crowd {
     mesh_arena *arena;
     crowd_node *nodes;
     size_t n_nodes;
-    crowd_user *users; /* the first CROWD_PROBES send messages and watch no users */
-    bool looks;        /* connecting clients send a watch list */
-    unsigned people;   /* population that contacts are drawn from; initially plan.users */
-    uint64_t now;      /* us */
+    crowd_user *users; /* the first CROWD_PROBES users send messages and watch no other users */
+    bool looks;        /* whether clients send a presence watch list when they connect */
+    unsigned people;   /* number of users from which contacts are drawn; initially plan.users */
+    uint64_t now;      /* simulated time in microseconds */
     uint64_t seed, generation;
-    uint64_t messages[CROWD_KINDS], bytes[CROWD_KINDS]; /* between nodes, by kind */
+    uint64_t messages[CROWD_KINDS], bytes[CROWD_KINDS]; /* traffic between nodes, by message kind */
     uint64_t hint_frames;
     uint64_t asked_at[CROWD_PROBES];
     uint32_t *took; /* ack latency of each message, us */
@@ -81,7 +81,7 @@ bool crowd_is_settled(const crowd *c);                /* no attach or presence r
 size_t crowd_watched(const crowd *c);                 /* watched users, summed over all edges */
 double crowd_user_bytes(const crowd *c);              /* router memory per user, including watchers */
 uint64_t crowd_updates(const crowd *c);               /* presence updates sent from routers to edges */
-double crowd_cpu(const crowd *c, mesh_role role);     /* seconds so far */
+double crowd_cpu(const crowd *c, mesh_role role);     /* CPU seconds that the role's nodes have used */
 double crowd_p99(crowd *c);                           /* p99 ack latency since the last call, ms */
 uint64_t crowd_random(crowd *c, uint64_t below);
 
@@ -89,7 +89,7 @@ uint64_t crowd_random(crowd *c, uint64_t below);
 mesh_slice crowd_key(void); /* the token signing key */
 mesh_time crowd_time(uint64_t us);
 uint64_t crowd_cpu_ns(void);
-void crowd_probe(crowd *c, unsigned user); /* sends a message if the previous one was acked */
+void crowd_probe(crowd *c, unsigned user); /* sends a message from a probe user, unless the user still awaits an ack */
 void crowd_note_ack(crowd *c, edge_session_id id, uint64_t at);
 
 #endif

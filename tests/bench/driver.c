@@ -19,7 +19,7 @@
 #include "tests/bench/driver_state.h"
 
 #define READ_BYTES 65536
-#define ADDRESSES 16 /* source addresses, starting at 127.0.0.2 */
+#define ADDRESSES 16 /* number of loopback source addresses for clients, starting at 127.0.0.2 */
 
 void driver_fail(const driver_conn *c, const char *what)
 {
@@ -75,7 +75,8 @@ void driver_destroy(driver **d_p)
 
 void driver_also(driver *d, int fd)
 {
-    struct epoll_event event = { .events = EPOLLIN, .data.ptr = NULL }; /* handled like the timer */
+    /* a NULL pointer marks a non-client event, as for the timer */
+    struct epoll_event event = { .events = EPOLLIN, .data.ptr = NULL };
     epoll_ctl(d->epoll, EPOLL_CTL_ADD, fd, &event);
 }
 
@@ -125,7 +126,7 @@ static void on_readable(driver *d, driver_conn *c, uint64_t now)
         driver_fail(c, "the connection was closed");
     }
     if (c->ssl != NULL && c->out.size > 0) {
-        driver_mark(d, c); /* output was waiting for the handshake */
+        driver_mark(d, c); /* schedules the output that was waiting for the handshake */
     }
     if (c->state == DRIVER_UPGRADING) {
         const uint8_t *end = memmem(c->in.data, c->in.size, "\r\n\r\n", 4);

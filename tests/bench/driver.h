@@ -64,10 +64,10 @@ void driver_want_state(driver *d); /* call before connecting to request the stat
 void driver_want_tls(driver *d);   /* call before connecting to use TLS */
 /* Connects clients from..to-1 and waits until all are live. Returns the seconds it took; exits after a minute. */
 double driver_connect(driver *d, unsigned from, unsigned to);
-/* Runs until until_us (mesh_clock_us) or until handler->turn returns false. If tick_us is not 0, the loop also wakes at
- * that interval. */
+/* Runs the event loop until the time until_us (on mesh_clock_us) or until handler->turn returns false. If tick_us is
+ * not 0, the loop also wakes every tick_us microseconds. */
 void driver_run(driver *d, const driver_handler *handler, void *arg, uint64_t until_us, unsigned tick_us);
-/* Also wakes the loop when `fd` is readable. handler->turn must read it. */
+/* Makes driver_run also wake up when `fd` is readable. handler->turn must read from `fd`. */
 void driver_also(driver *d, int fd);
 /* Idles for `seconds`, sending only heartbeats. */
 void driver_rest(driver *d, double seconds, unsigned heartbeat_ms);
@@ -80,7 +80,7 @@ uint64_t driver_send_as(driver *d, driver_conn *c, const char *client_msg_id, co
 
 /* ---- frames, for any transport ---- */
 
-/* adds a length prefix; the request must be below 16 KiB */
+/* Appends the encoded request to `out`, with a length prefix. The request must be smaller than 16 KiB. */
 void driver_put_frame(const Client__Request *request, mesh_buf *out);
 /* Decodes and consumes the first event in *rest. The result is valid until the arena is reset. Returns NULL if the
  * event is malformed. */

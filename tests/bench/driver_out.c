@@ -29,7 +29,8 @@ static void put_websocket(mesh_buf *out, const mesh_buf *payload)
     mesh_buf_put(out, payload->data, n);
 }
 
-/* Returns false for requests that have no response, or whose response is recognized by its type. */
+/* Returns true if a request of this kind needs an ID. No ID is needed if there is no response, or if the response can
+ * be recognized by its type. */
 static bool needs_id(Client__Request__BodyCase kind)
 {
     return kind != CLIENT__REQUEST__BODY_ACK && kind != CLIENT__REQUEST__BODY_PING &&

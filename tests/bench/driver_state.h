@@ -25,7 +25,7 @@ void driver_fail(const driver_conn *c, const char *what); /* prints the error an
 
 /* ---- driver_out.c ---- */
 
-void driver_mark(driver *d, driver_conn *c); /* schedules a write to its socket */
+void driver_mark(driver *d, driver_conn *c); /* schedules a write of the client's pending output */
 void driver_hello(driver *d, driver_conn *c);
 void driver_ack(driver *d, driver_conn *c);
 void driver_ping(driver *d, driver_conn *c);

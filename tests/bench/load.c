@@ -62,7 +62,7 @@ static void on_sent(void *arg, driver_conn *c, uint64_t id, const Client__Sent *
     (void)sent;
     load *l = arg;
     if (c->index >= 2 * l->n) {
-        return; /* not a client of this load */
+        return; /* the client is not one of the load's senders or recipients */
     }
     pair *p = &l->pairs[c->index / 2];
     note(&l->answers, p->sent_us[++p->answered % LOAD_TIMES]);
@@ -78,7 +78,7 @@ static void on_fault(void *arg, driver_conn *c, uint64_t id, const Client__Error
     (void)id;
     load *l = arg;
     if (c->index >= 2 * l->n && error->code == FAULT_BUSY) {
-        return; /* not a client of this load */
+        return; /* the client is not one of the load's senders or recipients */
     }
     pair *p = &l->pairs[c->index / 2];
     if (error->code != FAULT_BUSY || l->window != 1 || !l->by_answer) {
@@ -114,7 +114,7 @@ static void on_message(void *arg, driver_conn *c, const Client__Message *message
         load_read(l->d, c, message, now);
     }
     if (c->index % 2 == 0) {
-        return; /* the sender's own copy */
+        return; /* ignores the copy that is delivered to the sender */
     }
     if (sscanf(message->body, "%16" SCNx64 " %16" SCNx64, &sent_us, &number) != 2 || number != p->arrived + 1) {
         fprintf(stderr, "bench: %s: message out of order\n", c->user);

@@ -10,13 +10,13 @@
 #define LOAD_BODY 64        /* default text size in bytes */
 #define LOAD_BODY_MAX 15000 /* the driver's requests must be below 16 KiB */
 
-#define LOAD_TIMES 256 /* send times kept per pair */
+#define LOAD_TIMES 256 /* number of recent send times that are kept per pair */
 
 typedef struct pair {
     uint64_t sent, arrived, answered;
     bool marked;
     uint64_t again_us;            /* when to retry a rejected message; 0 if there is none */
-    uint64_t sent_us[LOAD_TIMES]; /* by sequence number */
+    uint64_t sent_us[LOAD_TIMES]; /* send times of recent messages, by sequence number */
 } pair;
 
 /* Latency samples, unsorted. */
@@ -27,13 +27,13 @@ typedef struct load_times {
 
 typedef struct load {
     driver *d;
-    unsigned n, window; /* a window of 0 selects the fixed rate */
+    unsigned n, window; /* window: messages in flight per pair, or 0 to send at a fixed rate */
     unsigned body;      /* text size in bytes */
     pair *pairs;
     unsigned *marked, n_marked;
     unsigned refused; /* number of pairs waiting to retry */
     bool reads;       /* clients send read receipts */
-    bool by_answer;   /* the window advances on the ack instead of the delivery */
+    bool by_answer;   /* a message leaves the window when it is acked, not when it is delivered */
     uint64_t arrived, last_us, longest_us;
     mesh_rand rand;
     /* state for sending at a fixed rate */

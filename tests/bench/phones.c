@@ -12,7 +12,8 @@
 #define AT_ONCE 5000
 #define WINDOW 500 /* maximum registrations in flight */
 
-/* Each driver numbers its clients from 0, so each batch needs its own prefix. */
+/* Returns the user ID of phone i. Phones are registered in batches, and each batch has its own name prefix because its
+ * driver numbers clients from 0. */
 phone_name phones_name(unsigned i)
 {
     phone_name name;

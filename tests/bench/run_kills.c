@@ -89,7 +89,8 @@ void figure_leader_kill(const bench_options *options)
     end(&r, "leader_kill_p50", "leader_kill_max");
 }
 
-/* Measures until all users are served again, not only those whose slots the router owned. */
+/* Kills routers and measures the time until all users are served again, including users whose slots belong to the other
+ * routers. */
 void figure_router_kill(const bench_options *options)
 {
     const cluster_plan plan = { .edges = 2, .routers = 3, .shards = 1, .replicas = 1 };

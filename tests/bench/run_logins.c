@@ -10,10 +10,10 @@
 
 #define ROUNDS 3
 #define PAIRS 100
-#define PER_S 300        /* rate of the timed messages */
-#define PER_S_QUICK 100  /* low enough for a busy machine */
+#define PER_S 300        /* messages per second while latency is measured */
+#define PER_S_QUICK 100  /* PER_S for quick runs; low enough for a busy machine */
 #define AT_ONCE 16       /* concurrent logins */
-#define PEOPLE_PER_S 2.0 /* accounts created per second of run time, so that none exceeds EDGE_LOGIN_TRIES */
+#define PEOPLE_PER_S 2.0 /* accounts to create per second of run time, so that no account exceeds EDGE_LOGIN_TRIES */
 
 typedef struct logins {
     web *w;
@@ -115,7 +115,8 @@ void figure_logins(const bench_options *options)
     l.per_s = options->quick ? PER_S_QUICK : PER_S;
     l.done = serve_logins;
     l.done_arg = &at;
-    for (int i = 0; i < ROUNDS; i++) { /* alternate, so that background noise affects both */
+    /* alternates runs with and without logins, so that background noise affects both */
+    for (int i = 0; i < ROUNDS; i++) {
         alone[i] = measure(&l, seconds);
         load_settle(&l);
         uint64_t entered = at.entered, begin = mesh_clock_us();

@@ -10,13 +10,13 @@
 #include "tests/bench/load.h"
 
 #define IDLE_CLIENTS 19000
-#define IDLE_WARM 200 /* connected before the first sample, to exclude one-time allocations */
+#define IDLE_WARM 200 /* clients connected before the first memory sample, to exclude one-time allocations */
 #define STORM_CLIENTS 5000
 #define GROUP_MEMBERS 100
 #define GROUP_SENDERS 10
 #define HEARTBEAT_MS 30000 /* the default of edge.heartbeat_ms */
 
-/* Uses one edge, so that all connections belong to one process. */
+/* Measures the cost of idle connections. There is only one edge, so that all connections belong to one process. */
 void figure_idle(const bench_options *options)
 {
     struct rlimit files;

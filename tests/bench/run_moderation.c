@@ -25,7 +25,7 @@ typedef struct stage {
     web *w;
     mesh_buf key;
     uint64_t asked_us, next_us, number; /* for the backend's messages; asked_us is 0 if none is in flight */
-    double times[KEY_TIMES];            /* ms */
+    double times[KEY_TIMES];            /* ack latencies of the backend's messages, in ms */
     size_t n;
 } stage;
 

@@ -16,12 +16,12 @@
 #define TIMES 3             /* overload as a multiple of the peak */
 #define FIRST_PER_S 4000.0  /* first rate in the search for the peak */
 #define STEP 1.25           /* rate increase per step */
-#define WORSE_MAX 2         /* the search ends after this many steps without a gain */
+#define WORSE_MAX 2         /* the search for the peak ends after this many steps without higher throughput */
 #define STEP_OF_FLOOD 3     /* the overload lasts this many times as long as a search step */
 #define REST_S 2            /* pause after each step */
 #define IN_TIME_US 1000000u /* a slower ack counts as late */
-#define SLOW_US 250000u     /* during recovery, at half the peak, a slower ack is abnormal */
-#define CALM_US 1000000u    /* time without an abnormal response that counts as recovery */
+#define SLOW_US 250000u     /* latency above which an ack counts as abnormal in the recovery phase */
+#define CALM_US 1000000u    /* the cluster has recovered after this long without an abnormal response */
 #define AFTER_S 15          /* duration of the recovery phase */
 
 typedef struct flood {
@@ -72,7 +72,7 @@ static bool on_turn(void *arg, uint64_t now)
     return true;
 }
 
-/* Offers `per_s` messages per second for `seconds`. Later responses are not counted. */
+/* Sends `per_s` messages per second for `seconds`. Responses that arrive after that period are not counted. */
 static flood offer(driver *d, double per_s, double seconds)
 {
     static const driver_handler handler = { .sent = on_sent, .fault = on_fault, .turn = on_turn };
@@ -86,9 +86,10 @@ static flood offer(driver *d, double per_s, double seconds)
     return f;
 }
 
-/* Returns the highest rate of timely acks at any offered load. It uses the same clients and sending pattern as the
- * overload phase, so their own cost is equal. The best rate of the short steps is measured again for the full duration,
- * because the maximum of several short samples would be biased upwards. */
+/* Returns the peak throughput: the highest rate of timely acks at any offered load. The search raises the load in short
+ * steps, then measures the best load again for the full duration, because the maximum of several short samples would be
+ * too high. It uses the same clients and sending pattern as the overload phase, so the clients use the same amount of
+ * CPU in both. */
 static double find_peak(driver *d, double seconds)
 {
     double peak = 0, best_per_s = 0;

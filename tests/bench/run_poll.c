@@ -13,8 +13,8 @@
 #define READERS 1000
 #define IN_FLIGHT 200   /* messages in flight at saturation */
 #define WRITERS 100     /* senders (the driver's first clients); each has READERS / WRITERS recipients per transport */
-#define PER_S 1000      /* rate of the timed messages */
-#define PER_S_QUICK 300 /* low enough for a busy machine */
+#define PER_S 1000      /* messages per second while latency is measured */
+#define PER_S_QUICK 300 /* PER_S for quick runs; low enough for a busy machine */
 #define TIMES_MAX 65536
 
 enum { BY_WEBSOCKET, BY_POLL, WAYS };

@@ -71,7 +71,8 @@ static size_t heap_of_crowd(crowd_plan plan)
 
 static void measure_memory(void)
 {
-    /* excludes only the permit cache, whose pages are mostly untouched */
+    /* Makes heap() leave out only the presence permission cache, which exceeds this threshold and whose pages are
+     * mostly untouched. */
     (void)mallopt(M_MMAP_THRESHOLD, 16 * 1024 * 1024);
     crowd_plan plan = { .users = SESSIONS, .edges = 1, .routers = 1 };
     size_t without = heap_of_crowd(plan);
@@ -160,8 +161,8 @@ static interval measure_interval(crowd *c, unsigned seconds)
     return d;
 }
 
-/* Compares `on` with `off`, the same cluster without presence. They alternate, so that background noise affects
- * both. */
+/* Compares the cluster `on`, which has presence enabled, with the otherwise identical cluster `off`. They run
+ * alternately, so that background noise affects both. */
 static void compare(crowd *on, crowd *off, unsigned seconds)
 {
     double with[ROUNDS], without[ROUNDS], ratio[ROUNDS];
@@ -199,7 +200,7 @@ static void lose_edge(crowd *c)
     crowd_kill_edge(c, 0);
     pass(c, 2000);
     crowd_report_edge_down(c, 0);
-    pass(c, 8000); /* all clients have reconnected */
+    pass(c, 8000); /* long enough for all clients to reconnect */
     result_put("presence_settle", (10000 + settle(c)) / 1000.0, "s after an edge crash");
     result_put("presence_settle_p99", crowd_p99(c), "ms");
 }

@@ -26,8 +26,8 @@ static cluster start(const bench_options *options, gateway *g)
 /* ---- an unresponsive push service ---- */
 
 #define PHONES 5000
-#define PER_S 300       /* rate of the timed messages, and of messages to offline users */
-#define PER_S_QUICK 100 /* low enough for a busy machine */
+#define PER_S 300       /* messages per second between online users, and also to offline users */
+#define PER_S_QUICK 100 /* PER_S for quick runs; low enough for a busy machine */
 
 typedef struct caller { /* an extra client that sends to each offline user in turn */
     driver *d;
@@ -55,7 +55,8 @@ static double measure(load *l, double seconds)
     return load_latency(l, 99);
 }
 
-/* Waits until a notification is sent, because the push node backs off after timeouts. */
+/* Waits until the push node sends a notification again. It backs off after timeouts, so it does not resume as soon as
+ * the push service does. */
 static void wait_for_notification(const cluster *c, driver *d)
 {
     uint64_t before = cluster_counted(c, "parley_store_push_sent_total");
@@ -83,7 +84,8 @@ void figure_push_p99(const bench_options *options)
     l.per_s = w.per_s;
     l.done = send_to_offline;
     l.done_arg = &w;
-    for (int i = 0; i < ROUNDS; i++) { /* alternate, so that background noise affects both */
+    /* alternates a healthy and a stalled push service, so that background noise affects both */
+    for (int i = 0; i < ROUNDS; i++) {
         load_run(&l, 3);
         load_settle(&l); /* deliveries during the following wait would not be counted */
         wait_for_notification(&c, d);

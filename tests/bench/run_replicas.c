@@ -11,7 +11,8 @@ typedef struct measured {
     double rate, p50, p99;
 } measured;
 
-/* Measures a new cluster while no other one runs, and adds the results to `sum`, weighted by `share`. */
+/* Starts a cluster with this plan, measures it while no other cluster runs, and adds the results to `sum`, weighted by
+ * `share`. */
 static void measure(const bench_options *options, const cluster_plan *plan, double share, measured *sum)
 {
     cluster c;
@@ -68,7 +69,8 @@ void figure_replicas(const bench_options *options)
     result_put("three_replicas_latency_p99", of_three.p99, "ms");
 }
 
-/* Placement is by hash, so a chat shares a shard with both of its inboxes in a quarter of the cases. */
+/* Measures delivery with two shards. Chats and users are placed by hash, so only a quarter of the chats are on the same
+ * shard as both of their members' inboxes. */
 void figure_cross_shard(const bench_options *options)
 {
     static const cluster_plan plan = { .edges = 2, .routers = 1, .shards = 2, .replicas = 1 };

@@ -26,7 +26,7 @@ typedef struct alone {
     unsigned pairs, window, waiting;
     mesh_qid users[2 * PAIRS_MAX], chats[PAIRS_MAX];
     uint64_t sent, answered, delivered, counted_from;
-    mesh_ms next_lease, begun, counting, end; /* 0 until that phase starts */
+    mesh_ms next_lease, begun, counting, end; /* times in ms; each is 0 until its phase of the run starts */
     mesh_ms counted_ms;
 } alone;
 

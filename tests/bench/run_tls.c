@@ -9,7 +9,7 @@
 #define ROUNDS 3
 #define CLIENTS 5000
 #define CLIENTS_QUICK 1000
-#define WARM 200 /* connected before the first sample, to exclude one-time allocations; they send the messages */
+#define WARM 200 /* clients that send messages; connected before the first sample, to exclude one-time allocations */
 #define HEARTBEAT_MS 30000
 
 enum { PLAIN, TLS, WAYS };

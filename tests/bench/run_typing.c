@@ -10,9 +10,9 @@
 
 #define PEOPLE 10000
 #define PAIRS 100       /* pairs that send messages; the driver's first clients */
-#define SAY_US 3000000  /* each user starts or stops typing once per interval */
-#define PER_S 300       /* rate of the timed messages */
-#define PER_S_QUICK 100 /* low enough for a busy machine */
+#define SAY_US 3000000  /* interval at which each user starts or stops typing */
+#define PER_S 300       /* messages per second while latency is measured */
+#define PER_S_QUICK 100 /* PER_S for quick runs; low enough for a busy machine */
 #define ASKS 100        /* maximum requests in flight while the chats are created */
 
 typedef struct typists {
@@ -118,7 +118,7 @@ void figure_typing(const bench_options *options)
     load_init(&l, d, PAIRS, 0);
     load_warm_up(&l, 1);
     l.per_s = options->quick ? PER_S_QUICK : PER_S;
-    enum { ROUNDS = 7 }; /* alternate, so that background noise affects both */
+    enum { ROUNDS = 7 }; /* runs with and without typing alternate, so that background noise affects both */
     double without[ROUNDS], with[ROUNDS], ratio[ROUNDS];
     double frames = 0;
     double told = 0;

@@ -10,8 +10,8 @@
 
 #define ROUNDS 3
 #define PAIRS 100
-#define PER_S 300       /* rate of the timed messages */
-#define PER_S_QUICK 100 /* low enough for a busy machine */
+#define PER_S 300       /* messages per second while latency is measured */
+#define PER_S_QUICK 100 /* PER_S for quick runs; low enough for a busy machine */
 #define HEARTBEAT_MS 5000
 #define BEHIND_S 120 /* time limit for the backend to catch up */
 
@@ -21,7 +21,7 @@ typedef struct stage {
     load l;
 } stage;
 
-/* `port` is the backend's port, or 0 for no webhook. */
+/* Starts a cluster whose webhook calls the backend on `port`, or a cluster without a webhook if `port` is 0. */
 static void start(stage *s, const bench_options *options, uint16_t port)
 {
     cluster_start_as(
@@ -86,7 +86,8 @@ static double measure(stage *s, double per_s, double seconds)
     return load_latency(&s->l, 99);
 }
 
-/* Compares a cluster without a webhook with one whose backend never responds. One idles while the other is measured. */
+/* Compares the latency of two clusters: the first has no webhook, and the second has a webhook backend that never
+ * responds. Each cluster idles while the other is measured. */
 static void take_p99(const bench_options *options)
 {
     backend b;

@@ -15,11 +15,11 @@
 
 typedef struct sender {
     uint64_t number, arrived;    /* numbers of the last message sent and the last one delivered */
-    uint64_t first_id;           /* request ID of the first attempt; lower IDs belong to earlier messages */
+    uint64_t first_id;           /* request ID of the current message's first attempt; lower IDs are earlier messages */
     uint64_t issued_us;          /* time of the first attempt */
     uint64_t tried_us, due_us;   /* time of the last attempt, and of the next retry or message */
     bool waiting;                /* waiting for an ack */
-    bool acked_new, arrived_new; /* a message sent after trickle_mark was acked or delivered */
+    bool acked_new, arrived_new; /* whether a message sent after trickle_mark has been acked / delivered */
 } sender;
 
 struct trickle {

@@ -18,8 +18,9 @@ void trickle_run(trickle *t, double seconds);
 
 /* Marks the current time. The trickle_until_* functions consider only messages first sent after it. */
 void trickle_mark(trickle *t);
-/* trickle_until_acked runs until any message sent after the mark is acked. trickle_until_all runs until every sender
- * has one acked and delivered. Both return that time (mesh_clock_us), or exit after 30 s. */
+/* trickle_until_acked runs until any message sent after trickle_mark is acked. trickle_until_all runs until such a
+ * message has been acked and delivered for every sender. Both return the time of that event (on mesh_clock_us), or exit
+ * the process after 30 s. */
 uint64_t trickle_until_acked(trickle *t);
 uint64_t trickle_until_all(trickle *t);
 /* Starts recording each message's latency from its first attempt to its delivery. */

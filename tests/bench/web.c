@@ -104,7 +104,8 @@ void web_post(web *w, unsigned i, const char *path, const char *token, const cha
     }
     mesh_buf_puts(&w->out, "\r\n");
     mesh_buf_put(&w->out, body.data, body.size);
-    if (send(c->fd, w->out.data, w->out.size, MSG_NOSIGNAL) != (ssize_t)w->out.size) { /* a blocking socket */
+    /* the socket is blocking, so a short write is an error */
+    if (send(c->fd, w->out.data, w->out.size, MSG_NOSIGNAL) != (ssize_t)w->out.size) {
         give_up("send");
     }
 }
@@ -145,7 +146,7 @@ static void on_readable(web *w, unsigned i)
     }
     if (read_answer(&c->in, &status, &body)) {
         c->asking = false;
-        w->answered(w->arg, i, status, body); /* may send the next request, which does not touch c->in */
+        w->answered(w->arg, i, status, body); /* the callback may send the next request; that leaves c->in intact */
         mesh_buf_clear(&c->in);
     }
 }

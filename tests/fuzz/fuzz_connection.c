@@ -23,7 +23,7 @@ enum {
     FROM_PROXY = 1,     /* the peer is a trusted proxy */
     PROXY_PROTOCOL = 2, /* trusted proxies send a PROXY header */
     NO_RESPONSE = 4,    /* API requests stay unanswered */
-    NO_ROOM = 8         /* the edge is full */
+    NO_ROOM = 8         /* the edge has reached its connection limit */
 };
 
 #define PROXY_ADDRESS 0xc0000201u /* 192.0.2.1; only a label, the transport is a socket pair */
@@ -133,7 +133,7 @@ static int remove_entry(const char *path, const struct stat *info, int type, str
     return where->level > 0 ? remove(path) : 0;
 }
 
-/* fuzz_dir does not remove subdirectories. */
+/* Removes the fuzz directory recursively, because the cleanup of fuzz_dir does not handle subdirectories. */
 static void remove_files(void)
 {
     (void)nftw(fuzz_dir(), remove_entry, 4, FTW_DEPTH | FTW_PHYS);
@@ -240,7 +240,8 @@ static void run(mesh_slice stream, size_t piece_max, trace *out)
         bool transfers = edge_media_conns_count(edge.files) > 0; /* file transfers run in other threads */
         bool answered = turn(fd, transfers ? UV_RUN_ONCE : UV_RUN_NOWAIT, idle > IDLE_TURNS ? LATER_MS : 0);
         idle = answered || transfers ? 0 : idle + 1;
-        if (idle > IDLE_TURNS && edge.caller != 0) { /* an unanswered request has no deadline here */
+        /* an API request that is never answered would not time out in this target */
+        if (idle > IDLE_TURNS && edge.caller != 0) {
             break;
         }
     }
@@ -266,14 +267,15 @@ static void expand_links(mesh_slice input, mesh_buf *out)
     mesh_buf_put(out, at, (size_t)(end - at));
 }
 
-/* Returns true if a static file was served. After such a response, the edge closes the connection if the next request
- * has already arrived, so the result depends on timing. */
+/* Returns true if the edge served a static file. After such a response, the edge closes the connection if the next
+ * request has already arrived. The responses then depend on how the input was split, and cannot be compared. */
 static bool depends_on_timing(const trace *t)
 {
     return t->responses.size > 0 && memmem(t->responses.data, t->responses.size, "\r\nETag: ", 8) != NULL;
 }
 
-size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t max) __attribute__((weak)); /* absent in the replay build */
+/* provided by libFuzzer; NULL in the replay build */
+size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t max) __attribute__((weak));
 size_t LLVMFuzzerCustomMutator(uint8_t *data, size_t size, size_t max, unsigned seed);
 
 /* Parsers tend to disagree on line endings, which random mutations rarely change. One mutation in eight therefore

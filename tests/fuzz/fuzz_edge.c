@@ -13,7 +13,7 @@ typedef struct edge_under_test {
     edge_core *core;
     mesh_out *out;
     mesh_arena *arena;
-    edge_session_id clients[2]; /* JSON, protobuf */
+    edge_session_id clients[2]; /* sessions of the JSON client and the protobuf client */
     mesh_time now;
 } edge_under_test;
 

@@ -14,7 +14,7 @@ static void interpret(const push_reply *reply, const push_response_context *fact
     push_response meaning;
     push_response_read(reply, facts, &meaning);
     for (const char *c = meaning.reason; *c != '\0'; c++) {
-        assert(*c >= ' ' && *c < 0x7f); /* the reason is logged */
+        assert(*c >= ' ' && *c < 0x7f); /* the reason is logged, so it must be printable ASCII */
     }
     assert(meaning.wait_min >= 0 && meaning.wait_min <= meaning.wait_max);
     assert(meaning.outcome != PUSH_RETRY || facts->credentials || meaning.wait_min < facts->ttl);

@@ -1,5 +1,5 @@
-/* Fuzzes the push node's other inputs. The first byte selects time zone files (z), time zone rules (r), or push service
- * responses (1 to 3, by platform). */
+/* Fuzzes the push node's parsers of time zones and response bodies. The first byte selects the input type: a time zone
+ * file (z), a time zone rule (r), or a push service response (1 to 3, by platform). */
 #include <assert.h>
 #include <string.h>
 

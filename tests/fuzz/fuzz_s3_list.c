@@ -19,7 +19,8 @@ static void decide(const edge_media_metadata *file)
     if (edge_media_retention_classify(file, 0, WALL) != EDGE_MEDIA_RETENTION_CHECK) {
         return;
     }
-    for (size_t i = 0; i < file->n_uses; i++) { /* these are sent to stores and used as the listing cursor */
+    /* the uses must be valid, because they are sent to stores and become the listing cursor */
+    for (size_t i = 0; i < file->n_uses; i++) {
         const edge_media_use *use = &file->uses[i];
         char name[EDGE_MEDIA_OBJECT_SIZE];
         assert(mesh_qid_valid(use->chat.s));

@@ -17,7 +17,7 @@ static const mesh_allow NO_PROXIES = { .n = 0 };
 
 enum {
     UPGRADE = 1,  /* send a valid upgrade first, unless one was already sent */
-    PROTOBUF = 2, /* with UPGRADE, selects protobuf; otherwise repeats the data into an oversized message */
+    PROTOBUF = 2, /* with UPGRADE: use protobuf; without: repeat the data to form an oversized message */
     HELLO = 4,    /* send a valid hello first */
     FRAME = 8,    /* wrap the data in a frame; bits 4 to 6 are the opcode, and bit 7 is FIN */
     REPEAT = PROTOBUF

@@ -15,7 +15,8 @@ static void check(const push_reply *reply)
 {
     char why[PUSH_HOOK_WHY + 1];
     size_t size = strlen(push_webhook_describe_failure(reply, why));
-    assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY)); /* the text is logged and sent to a store */
+    /* the text must be valid, because it is logged and sent to a store */
+    assert(size > 0 && mesh_content_name(why, PUSH_HOOK_WHY));
 
     push_webhook_verdict verdict = { 0 };
     if (push_webhook_json_read(reply->body, &verdict) != MESH_OK) {

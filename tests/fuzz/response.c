@@ -40,7 +40,7 @@ static void start(void)
 {
     struct sockaddr_in self = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     socklen_t size = sizeof self;
-    struct linger reset = { .l_onoff = 1 }; /* a long run must not fill the host with TIME_WAIT sockets */
+    struct linger reset = { .l_onoff = 1 }; /* closes with a reset, so that long runs leave no TIME_WAIT sockets */
     state.listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (state.listener < 0 || setsockopt(state.listener, SOL_SOCKET, SO_LINGER, &reset, sizeof reset) != 0 ||
         bind(state.listener, (struct sockaddr *)&self, size) != 0 || listen(state.listener, 4) != 0 ||

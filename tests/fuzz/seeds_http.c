@@ -16,7 +16,8 @@
 #define PROXY_V2 "\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c\xc6\x33\x64\x07\xc0\0\2\2\x30\x39\0\x50"
 #define FILE_ID "6b2c36af9098423e2de53e654019f91f"
 
-/* The first two bytes are the flags and the read boundaries of fuzz_connection.c. */
+/* Writes the seeds for fuzz_connection.c. In each seed, the first byte holds the flags and the second chooses the read
+ * boundaries. */
 static void put_connections(const char *dir)
 {
     seeds_begin(dir, "connection");
@@ -69,7 +70,8 @@ static void put_listings(const char *dir)
          ".named.0.default~g:1~default~ann~m1</Key></Contents></ListBucketResult>");
     SEED("<Key>" FILE_ID "</Key><Key>" FILE_ID ".gone.1800000000</Key><Key>" FILE_ID ".named.7.default~g:1</Key>");
     SEED("<Key>" FILE_ID ".sent.1</Key><Key>" FILE_ID ".refused.1</Key><Key>a&amp;&lt;&#233;&#x1f600;&#;</Key><Key>");
-    SEED("<Key>" FILE_ID ".gone.9223372036854775807</Key>"); /* too large in milliseconds */
+    /* this timestamp overflows when converted to milliseconds */
+    SEED("<Key>" FILE_ID ".gone.9223372036854775807</Key>");
 }
 
 void seeds_http(const char *dir)

@@ -1,5 +1,5 @@
-/* Seeds for messages between stores and for their rows. In the seeds for fuzz_store.c, the first byte of a chunk
- * encodes the sender (1 and 2 are stores) plus the elapsed time (4 per 20 ms). */
+/* Seeds for messages between stores and for their rows. In the seeds for fuzz_store.c, the first byte of a chunk is the
+ * sender (1 and 2 are the other stores) plus 4 for every 20 ms that elapse. */
 #include <string.h>
 
 #include "store.pb-c.h"
@@ -14,7 +14,8 @@ static void chunk_replica(mesh_buf *out, const char *head, Mesh__Replica *word)
     seeds_chunk_msg(out, head, &msg);
 }
 
-/* Both peers report that they have no data, so this store bootstraps the group. */
+/* Appends chunks in which both peers report that they have no data, so that the fuzzed store bootstraps the Raft
+ * group. */
 void seeds_empty_stores(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -32,7 +33,8 @@ static void chunk_hold(mesh_buf *out, const char *head, uint64_t index)
     seeds_chunk_msg(out, head, &msg);
 }
 
-/* A peer joins, follows, confirms entries, runs low on space, and then returns with a shorter log than it confirmed. */
+/* Writes seeds in which a peer joins the group, confirms entries, runs low on disk space, and then restarts with a
+ * shorter log than it had confirmed. */
 void seeds_replicas(mesh_buf *out)
 {
     Mesh__Replica word = MESH__REPLICA__INIT;
@@ -73,7 +75,7 @@ void seeds_replicas(mesh_buf *out)
     word.asks = 0;
     chunk_replica(out, "\101", &word);
     seeds_put(out->data, out->size);
-    of[0].index = 1000; /* now this store appears to have lost entries */
+    of[0].index = 1000; /* beyond the fuzzed store's log, so that it appears to have lost entries */
     chunk_replica(out, "\101", &word);
     seeds_put_buf(out);
 }

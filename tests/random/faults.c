@@ -31,7 +31,7 @@ static void any_store(plan *p, char out[32])
 
 static void any_pair(plan *p, char a[32], char b[32])
 {
-    if (p->replicas > 1 && plan_pick(p, 2)) { /* within a shard */
+    if (p->replicas > 1 && plan_pick(p, 2)) { /* picks two stores of the same shard */
         unsigned first = plan_pick(p, p->shards) * p->replicas + 1;
         unsigned i = plan_pick(p, p->replicas);
         snprintf(a, 32, "store%u", first + i);
@@ -257,7 +257,7 @@ static bool old_disk(plan *p)
     if (!may_corrupt(p, store)) {
         return false;
     }
-    sim_noise_set(p->s, (sim_noise){ 0 }); /* message loss could delay detection beyond the store's timeout */
+    sim_noise_set(p->s, (sim_noise){ 0 }); /* message loss could make the store detect the stale image too late */
     bool done = sim_disk_old_at(p->s, store);
     for (unsigned i = 0; i < EVEN_TRIES && !done; i++) {
         sim_run(p->s, 1 + plan_pick(p, 20));

@@ -79,12 +79,12 @@ static const shape shapes[] = {
 #define SHAPES (sizeof shapes / sizeof *shapes)
 #define COUNTED_MAX 9 /* the summary counts higher shard and replica numbers as this value */
 
-static bool again; /* this run repeats one that was already counted */
+static bool again; /* set while a seed is being rerun, so that it is not counted twice */
 static struct {
     uint64_t acked, received, restored, aged, erased, faults[PLAN_FAULTS];
     sim_noise_counts noise;
     uint64_t done[ASKS_MAX];                          /* successful requests, by field number in Client__Request */
-    uint64_t seeds[COUNTED_MAX + 1][COUNTED_MAX + 1]; /* by shards and replicas */
+    uint64_t seeds[COUNTED_MAX + 1][COUNTED_MAX + 1]; /* number of seeds run, by shard count and replica count */
 } total;
 
 /* Short stack traces and a small ASan quarantine run more seeds in the same time. To debug a failing seed, override
@@ -169,7 +169,7 @@ static void run_workload(plan *p)
     }
     for (unsigned i = 0; i < steps; i++) {
         if (i == backup_at) {
-            (void)sim_backup_make(p->s); /* if it fails, the run has no restore */
+            (void)sim_backup_make(p->s); /* if the backup fails, this run skips the restore */
         }
         if (i >= restore_at && p->restored == 0) {
             p->restored += sim_restore(p->s);
@@ -293,7 +293,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.routers = 1 + (unsigned)(mixed / SHAPES / 3 % 3);
     p.shards = asked_shards ? asked_shards : chosen.shards;
     p.replicas = asked_replicas ? asked_replicas : chosen.replicas;
-    p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* none in a third of the runs */
+    p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* number of push nodes; 0 in a third of the runs */
     p.keeps = asked_keep;
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0; /* half of the runs truncate their logs constantly */
     current_seed = seed;
@@ -308,7 +308,7 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .log_trail_kib = mixed / SHAPES / 9 % 3 == 0 ? 16 : 0,
                               .keep_days = p.keeps ? 1 : 0,
                               .forget_s = forget_s,
-                              /* the quota is tracked but never reached */
+                              /* Half of the runs set quotas, so high that usage is tracked but never reaches them. */
                               .new_chats = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .invitations = mixed / SHAPES / 27 % 2 == 0 ? 1000000 : 0,
                               .has_operator = p.replicas > 1,

@@ -72,7 +72,8 @@ TEST(replica_is_rebuilt_after_corruption_found_at_startup)
     }
 }
 
-/* Checks that a history request either fails or returns all n messages, never a page without the unreadable rows. */
+/* Checks that a history request either fails or returns all n messages. It must never succeed with the unreadable
+ * messages left out. */
 static void read_all(sim *s, sim_client *c, const char *chat, unsigned n)
 {
     for (int i = 0; i < 3; i++) {
@@ -165,7 +166,8 @@ TEST(stale_disk_of_a_replaced_member_is_quarantined)
     send_messages(s, ann, "bob", 3);
     sim_run(s, 1000);
     sim_kill(s, store);
-    assert_true(sim_disk_stale_at(s, store)); /* this image has the Raft ID that was removed */
+    /* the saved image still has the Raft ID that was removed from the group */
+    assert_true(sim_disk_stale_at(s, store));
     sim_start(s, store);
     rebuilt(s, store, 2);
     send_messages(s, ann, "bob", 3);
@@ -263,7 +265,7 @@ TEST(full_disk_on_one_replica_does_not_stop_the_shard)
         seed % 2 ? leader_of(s, full) : follower_of(s, full);
         sim_disk_fill_at(s, full);
         send_messages(s, ann, "bob", 10);
-        WITHIN(s, 5000, !sim_store_at(s, full)); /* closed until there is space */
+        WITHIN(s, 5000, !sim_store_at(s, full)); /* the store closes its database until there is space */
         assert_string_not_equal(leader_of(s, now), full);
         sim_disk_free_at(s, full);
         WITHIN(s, 10000, sim_store_at(s, full));
@@ -273,7 +275,7 @@ TEST(full_disk_on_one_replica_does_not_stop_the_shard)
     }
 }
 
-/* Returns how often a running store has become leader since its process started. */
+/* Returns the total number of elections that the running stores have won since they were last started. */
 static uint64_t elections(sim *s)
 {
     uint64_t n = 0;
@@ -296,7 +298,7 @@ TEST(leader_low_on_space_hands_over_to_a_replica_with_space)
         leader_of(s, leader);
         follower_of(s, follower);
         sim_space_at(s, follower, false);
-        sim_run(s, 100); /* lets the leader learn of the shortage */
+        sim_run(s, 100); /* lets the leader learn that the follower is low on space */
         sim_space_at(s, leader, false);
         scenario_acked(s, sim_send(ann, "bob", "somebody else has room"), 8000);
         leader_of(s, now);
@@ -325,7 +327,7 @@ TEST(leader_low_on_space_stays_until_a_replica_with_space_is_up)
             sim_space_at(s, name, false);
         }
     }
-    sim_run(s, 1000); /* leadership may move once before the other store's shortage is known */
+    sim_run(s, 1000); /* leadership may move once, until the stores know that both are low on space */
     leader_of(s, leader);
     uint64_t before = elections(s);
     sim_op *send = sim_send(ann, "bob", "no room");
@@ -346,7 +348,7 @@ TEST(writes_are_rejected_while_all_replicas_are_low_on_space)
     char leader[32], follower[32];
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "before"), 5000)->chat;
     sim_space(s, false);
-    sim_run(s, 1000); /* leadership may move once before the other stores' shortage is known */
+    sim_run(s, 1000); /* leadership may move once, until the stores know that all are low on space */
     leader_of(s, leader);
     uint64_t before = elections(s);
     sim_op *send = sim_send(ann, "bob", "no room");
@@ -354,7 +356,7 @@ TEST(writes_are_rejected_while_all_replicas_are_low_on_space)
     assert_int_equal(send->state, OP_WAITING);
     assert_int_equal(send->code, FAULT_DISK_FULL);
     assert_string_equal(sim_leader(s, 0), leader);
-    assert_int_equal(elections(s), before); /* no further handover */
+    assert_int_equal(elections(s), before); /* leadership has not moved again */
     sim_op *history = sim_history(ann, chat, 0, 0, false, 10);
     WITHIN(s, 1000, history->state == OP_DONE);
     follower_of(s, follower);

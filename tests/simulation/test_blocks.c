@@ -88,7 +88,8 @@ TEST(block_stops_messages_typing_and_receipts)
     scenario_end(&s);
 }
 
-/* A user who is blocked in advance gets an ack, but the message is not delivered. */
+/* A block also applies if the chat does not exist yet. The blocked sender gets an ack, but the message is not
+ * delivered. */
 TEST(block_applies_to_a_chat_created_later)
 {
     sim *s = three_shards(502);
@@ -133,7 +134,8 @@ TEST(message_request_hides_receipts_until_accepted)
     scenario_end(&s);
 }
 
-/* After declining, the user receives nothing from the chat until they write in it. The sender is not notified. */
+/* After declining a message request, the user receives nothing from that chat until they write in it. The sender is not
+ * told that the request was declined. */
 TEST(declined_message_request_stops_delivery_until_the_user_writes)
 {
     sim *s = three_shards(504);
@@ -176,8 +178,8 @@ TEST(group_invitation_from_a_non_contact_is_a_message_request)
     scenario_end(&s);
 }
 
-/* The invitation limit counts groups on all shards. At the limit, the user can still create chats and receive direct
- * messages. */
+/* The limit on groups that others can add a user to counts groups on all shards. A user at that limit can still create
+ * chats and receive direct messages. */
 TEST(invitations_cannot_exhaust_a_users_chat_limit)
 {
     sim *s = three_shards(508);

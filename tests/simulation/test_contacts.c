@@ -63,7 +63,8 @@ TEST(checker_detects_leaked_presence)
     assert_non_null(strstr(sim_violations(s), "invalid last-seen time of ann: 60001"));
     op = sim_status(ann, CLIENT__STATUS_SHOW__STATUS_SHOW_INVISIBLE, "", 0);
     WITHIN(s, 1000, op->state == OP_DONE);
-    sim_check_presence(bob, "ann", true, 0); /* the update may already have been in flight */
+    /* tolerated: this update could have been sent before ann became invisible */
+    sim_check_presence(bob, "ann", true, 0);
     assert_null(strstr(sim_violations(s), "invisible"));
     sim_run(s, 1000);
     sim_check_presence(bob, "ann", true, 0);

@@ -12,7 +12,8 @@ static void expect_limited(sim *s, sim_op *op)
     assert_in_range(op->answer->error->after_ms, 23 * 3600 * 1000, 24 * 3600 * 1000);
 }
 
-/* With one shard, the store does everything in one log entry. With three, it must query other shards. */
+/* Checks the quotas in a cluster with this many shards. With one shard, the store checks the quota and creates the chat
+ * in one log entry. With three, it must query other shards. */
 static void check_quotas(unsigned shards)
 {
     sim *s = sim_new((sim_conf){

@@ -6,9 +6,9 @@
 
 #define OUTAGE_MS 60000
 #define TALK_MS 250        /* interval between messages */
-#define LATENCY_MS 300     /* limit for an ack and a delivery, with three replicas and across two shards */
-#define WELCOME_MS 3000    /* limit for a new device, which waits 1.5 s for the unavailable shard */
-#define RECOVERED_MS 20000 /* limit after the stores have restarted */
+#define LATENCY_MS 300     /* time allowed for an ack and a delivery, with three replicas and two shards involved */
+#define WELCOME_MS 3000    /* time allowed to connect a new device, which waits 1.5 s for the unavailable shard */
+#define RECOVERED_MS 20000 /* time allowed for recovery after the stores have restarted */
 
 static sim *three_by_three(uint64_t seed)
 {
@@ -183,13 +183,13 @@ TEST(crashed_router_stays_in_the_ring_until_shard_0_recovers)
         }
         sim_kill(s, "router2");
         size_t had = fay->n_got;
-        for (int i = 0; i < 60; i++) { /* until long after its lease has expired */
+        for (int i = 0; i < 60; i++) { /* runs until long after the crashed router's lease has expired */
             post_and_check(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }
         assert_true(sim_ring_has(s, "edge1", "router2") && sim_ring_has(s, "edge2", "router2"));
         assert_int_equal(fay->n_got, had);
         assert_false(sim_live(hal));
-        sim_start(s, "router2"); /* its new boot ID cannot be added to the ring yet */
+        sim_start(s, "router2"); /* the restarted router cannot join the ring while shard 0 is down */
         for (int i = 0; i < 20; i++) {
             post_and_check(s, i % 2 ? eve : dan, i % 2 ? dan : eve, chat);
         }

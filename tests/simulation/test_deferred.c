@@ -4,7 +4,7 @@
 
 #define OUTAGE_MS 60000
 #define POST_MS 200
-#define LATENCY_MS 100 /* limit from request to delivery, about four times the normal latency */
+#define LATENCY_MS 100 /* time allowed from request to delivery, about four times the normal latency */
 
 typedef struct party {
     sim *s;
@@ -45,7 +45,7 @@ static void begin(party *p, unsigned routers, uint64_t seed)
     }
 }
 
-/* Stores 4 to 6 are shard 1. */
+/* Kills two of the three replicas of shard 1 (store4 to store6), so that it loses its quorum. */
 static void lose_quorum(party *p)
 {
     sim_kill(p->s, "store4");

@@ -71,7 +71,8 @@ TEST(removed_member_does_not_see_later_edits)
     scenario_end(&s);
 }
 
-/* The server copies the message. A retry returns the original ack even after the source is deleted. */
+/* Forwarding makes the server copy the message. A retried forward returns the original ack, even if the source message
+ * has been deleted since. */
 TEST(forward_copies_the_message_and_is_idempotent)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .seed = 83 });

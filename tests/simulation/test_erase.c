@@ -12,7 +12,8 @@ static void move(sim *s, const char *qid)
            sim_move_slot(s, sim_slot(s, qid), to) && (sim_run(s, 50), sim_moving(s) || sim_shard(s, qid) == to));
 }
 
-/* Replaces scenario_end, whose checker expects every acked text in history. */
+/* Ends a test without the checker. scenario_end cannot be used, because its checker expects every acked text to be in
+ * history, including erased ones. */
 static void end(sim **s_p)
 {
     assert_string_equal(sim_violations(*s_p), "");
@@ -49,7 +50,7 @@ static void erase_while(uint64_t seed, bool dies, bool moves)
         move(s, group);
         move(s, "default/ann");
     }
-    /* The request may be lost with a leader, so repeat it, as the command does. */
+    /* The erase request may be lost when a leader crashes, so repeat it, as `parley user erase` does. */
     WITHIN(s, 60000, sim_erased(s, "default/ann") || (sim_erase(s, "default/ann"), sim_run(s, 500), false));
     WITHIN(s, 60000, sim_rows_with(s, CANARY) == 0);
     assert_true(sim_rows_with(s, "of bob's") >= 3);

@@ -237,7 +237,7 @@ TEST(crashed_router_does_not_delay_other_recipients)
     sim_client *here = scenario_connect(s, up, "phone", "edge1");
     sim_client *there = scenario_connect(s, down, "phone", "edge1");
     const char *chat = NULL;
-    while (!chat) { /* until router2 owns the group's slot */
+    while (!chat) { /* creates groups until router2 owns the slot of one */
         char qid[128];
         const char *made = scenario_acked(s, sim_create(here, "group", down, false), 1000)->chat;
         snprintf(qid, sizeof qid, "default/%s", made);

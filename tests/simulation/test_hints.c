@@ -71,7 +71,7 @@ TEST(typing_ends_with_the_message)
     room r = open_room(scenario_new(2, 2, 302));
     sim_typing(r.ann, r.chat, true);
     EXPECT_EVENT(r.s, 500, r.bob, r.ann_types);
-    sim_typing(r.ann, r.chat, true); /* sent just before the message, so it must not arrive after it */
+    sim_typing(r.ann, r.chat, true); /* sent just before the message, and must not arrive after the message */
     scenario_acked(r.s, sim_post(r.ann, r.chat, "done"), 500);
     EXPECT_EVENT(r.s, 500, r.bob, r.nobody_types);
     sim_run(r.s, 1000);
@@ -110,7 +110,7 @@ TEST(removed_member_gets_no_hints)
     sim_typing(r.cyd, r.chat, true);
     EXPECT_EVENT(r.s, 500, r.bob, "cyd");
     scenario_acked(r.s, sim_remove(r.ann, r.chat, "cyd"), 500);
-    EXPECT_EVENT(r.s, 500, r.bob, r.nobody_types); /* his typing indicator ends too */
+    EXPECT_EVENT(r.s, 500, r.bob, r.nobody_types); /* removing cyd also ends cyd's typing indicator */
     sim_run(r.s, 500);
     sim_saw(r.cyd);
     sim_typing(r.ann, r.chat, true);
@@ -146,7 +146,7 @@ TEST(read_count_reaches_devices_with_the_chat_open)
     char want[2][200];
     room r = open_room(scenario_new(2, 2, 307));
     uint64_t seq = scenario_acked(r.s, sim_post(r.ann, r.chat, "read this"), 500)->seq;
-    sim_read(r.ann, r.chat, seq); /* the author does not count */
+    sim_read(r.ann, r.chat, seq); /* the author's own read does not raise the read count */
     sim_run(r.s, 1000);
     sim_saw(r.ann);
     sim_op *read[] = { sim_read(r.bob, r.chat, seq), sim_read(r.cyd, r.chat, seq) };
@@ -156,7 +156,8 @@ TEST(read_count_reaches_devices_with_the_chat_open)
              (unsigned long long)seq);
     sim_run(r.s, 1000);
     const char *heard = sim_saw(r.ann);
-    assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]); /* one update or two */
+    /* the reads may arrive as one update or as two */
+    assert_string_equal(heard, strcmp(heard, want[1]) == 0 ? want[1] : want[0]);
     sim_client *laptop = scenario_connect(r.s, "ann", "laptop", "edge1");
     sim_focus(laptop, r.chat, true); /* a device that opens the chat later gets the count too */
     EXPECT_EVENT(r.s, 1000, laptop, want[0]);
@@ -207,11 +208,11 @@ TEST(router_crash_clears_typing_indicators)
     EXPECT_EVENT(r.s, 5000, r.bob, r.nobody_types);
     WITHIN(r.s, 5000, strcmp(sim_owner(r.s, qid), owner) != 0);
     sim_run(r.s, 500);
-    sim_typing(r.ann, r.chat, true); /* the new owner learns the focus without help from the clients */
+    sim_typing(r.ann, r.chat, true); /* the chat's new router learns who has it open without client action */
     EXPECT_EVENT(r.s, 1000, r.bob, r.ann_types);
     sim_typing(r.ann, r.chat, false);
     EXPECT_EVENT(r.s, 1000, r.bob, r.nobody_types);
-    sim_start(r.s, owner); /* the chat moves back */
+    sim_start(r.s, owner); /* the chat moves back to its original router */
     WITHIN(r.s, 5000, strcmp(sim_owner(r.s, qid), owner) == 0);
     sim_run(r.s, 500);
     sim_typing(r.ann, r.chat, true);

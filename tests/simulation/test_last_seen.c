@@ -35,7 +35,8 @@ static void restart(sim *s)
 /* ---- mass disconnect ---- */
 
 #define MANY 50000
-/* Routers write 1,000 rows per second in batches of 100, and eleven batches can start within one second. */
+/* The most last-seen rows that can be written in one second. Routers write 1,000 rows per second in batches of 100, and
+ * eleven batches can start within one second. */
 #define MOST_PER_S 1100
 
 static void connect_all(sim *s)

@@ -99,8 +99,8 @@ static const Mesh__Msg *ask_history(sim *s, const char *name, const char *chat, 
     return answer;
 }
 
-/* The leader was paused for a second, and another one was elected. It resumes, still considers itself the leader, and
- * its first input is a read. */
+/* The leader is paused while another replica is elected. When the old leader resumes, it still considers itself the
+ * leader, and its first input is a read request. */
 TEST(deposed_leader_serves_no_stale_reads)
 {
     for (uint64_t seed = 0; seed < 5; seed++) {
@@ -112,7 +112,7 @@ TEST(deposed_leader_serves_no_stale_reads)
         scenario_leader(s, 0, old);
         sim_pause(s, old, 1900); /* shorter than the link timeout */
         scenario_acked(s, sim_send(ann, "bob", "two"), 1850);
-        /* it still considers itself the leader */
+        /* The old leader has not noticed the election yet. */
         assert_int_equal(scenario_store_metric(s, old, "parley_store_leader"), 1);
         const Mesh__Msg *answer = ask_history(s, old, chat, arena);
         assert_true(answer == NULL || answer->body_case == MESH__MSG__BODY_FAULT);
@@ -131,7 +131,7 @@ TEST(reads_waiting_for_leadership_confirmation_are_bounded)
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     const char *chat = scenario_acked(s, sim_send(ann, "bob", "one"), 1000)->chat;
     scenario_leader(s, 0, old);
-    sim_pause(s, old, 1900); /* it cannot confirm its leadership */
+    sim_pause(s, old, 1900); /* the paused leader cannot confirm its leadership */
     const Mesh__Msg *answer = NULL;
     unsigned waiting = 0;
     while (answer == NULL && waiting < STORE_READS_MAX) {
@@ -166,7 +166,7 @@ TEST(wiped_replica_rejoins_as_a_new_voter)
     WITHIN(s, 10000,
            scenario_store_metric(s, follower, "parley_store_votes") == 1 &&
                scenario_store_metric(s, leader, "parley_store_voters") == 3);
-    sim_run(s, 500); /* lets the other replicas learn of it */
+    sim_run(s, 500); /* lets the other replicas learn that the follower is a voter */
     /* The new voter and one other replica form a quorum. */
     sim_kill(s, leader);
     scenario_acked(s, sim_send(ann, "bob", "after"), FAILOVER_MS);

@@ -52,7 +52,8 @@ TEST(crashes_between_polls_lose_nothing)
     scenario_end(&s);
 }
 
-/* A session without polls is kept briefly and then closed like any other. */
+/* When a client stops polling, the edge keeps its session briefly and then closes it like a disconnected WebSocket
+ * session. */
 TEST(session_expires_when_polling_stops)
 {
     sim *s = scenario_new(1, 1, 302);

@@ -55,7 +55,8 @@ TEST(moderated_messages_stay_in_order)
     scenario_end(&s);
 }
 
-/* The webhook returns a different text each time, and a client without an ack retries the same request. */
+/* Crashes `node` while messages are moderated. A client without an ack retries the same request, and the webhook
+ * rewrites the text differently on each attempt. */
 static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
 {
     sim *s = new_mesh(replicas, seed);
@@ -75,7 +76,7 @@ static void run_with_crashes(const char *node, unsigned replicas, uint64_t seed)
     }
     for (unsigned i = 0; i < 30; i++) {
         WITHIN(s, 60000, ops[i]->state != OP_WAITING);
-        assert_int_equal(ops[i]->state, OP_DONE); /* never a conflict */
+        assert_int_equal(ops[i]->state, OP_DONE); /* a retry with a different rewritten text is not a conflict */
     }
     WITHIN(s, 60000, bob->n_got == 30);
     assert_int_equal(count(bob, SIM_CHANGED), 0);

@@ -2,7 +2,7 @@
  * from the others, and no acked message is lost. */
 #include "scenario.h"
 
-#define CONFIRMED_MS 1500 /* time until all replicas have persisted what each has confirmed */
+#define CONFIRMED_MS 1500 /* time for every replica to persist the log indexes that the others have confirmed */
 
 typedef struct trio {
     sim *s;
@@ -19,7 +19,8 @@ static void send_messages(trio *t, unsigned n)
     t->sent += n;
 }
 
-/* Saves an image of the disk of `old` and then writes more messages. */
+/* Creates three replicas, saves a disk image of the replica `old`, and then writes more messages so that the image is
+ * stale. */
 static trio trio_new(uint64_t seed)
 {
     trio t = { .s = sim_new((sim_conf){ .edges = 1, .routers = 1, .replicas = 3, .seed = seed }) };

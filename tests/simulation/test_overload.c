@@ -5,7 +5,7 @@
 #define PEOPLE 30
 #define SECONDS 6
 #define PER_S 300
-#define BODY 20000 /* bytes: 13 such messages fill a log entry, and STORE_PIPELINE entries share a sync */
+#define BODY 20000 /* message size in bytes; 13 messages fill a log entry, and STORE_PIPELINE entries share a sync */
 
 typedef struct tally {
     unsigned in_time, late, busy, unavailable;
@@ -48,7 +48,8 @@ static tally count(sim *s, mesh_ms since)
     return t;
 }
 
-/* With a disk 1,800 times slower than usual, one store logs about 130 of these messages per second. */
+/* Overloads a store whose disk is 1,800 times slower than usual. Such a store can log about 130 messages of BODY bytes
+ * per second. */
 static void flood_slow_disk(uint64_t seed, tally *sum)
 {
     sim *s = scenario_new(1, 1, seed);
@@ -84,7 +85,8 @@ TEST(overloaded_store_acks_promptly_or_rejects)
     for (uint64_t seed = 90; seed < 98; seed++) {
         flood_slow_disk(seed, &sum);
     }
-    assert_true(sum.in_time >= 4 * sum.late); /* a single sync may take a second on such a disk */
+    /* some acks may be late, because one sync can take a second on this disk */
+    assert_true(sum.in_time >= 4 * sum.late);
 }
 
 /* ---- more messages than a store and a router can process ---- */

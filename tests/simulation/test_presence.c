@@ -77,8 +77,8 @@ TEST(presence_goes_from_online_to_away_to_offline)
     scenario_end(&c.s);
 }
 
-/* bob watches ann and cyd before either has written to him, and does not subscribe again. His chat with ann already
- * exists, because he wrote to her first. */
+/* bob watches ann and cyd before either has written to him. Their first messages must make them visible without a new
+ * watch request. His chat with ann already exists, because he wrote to her first. */
 TEST(first_message_makes_its_sender_visible_to_a_watcher)
 {
     for (unsigned shards = 1; shards <= 2; shards++) {
@@ -155,7 +155,7 @@ TEST(users_of_a_paused_edge_return_online_when_it_resumes)
     expect_offline_within(&c, EDGE_DEAD_MS);
     sim_run(c.s, 10000);
     WITHIN(c.s, 5000, sim_shows(c.bob, "ann")->state == ONLINE);
-    sim_pause(c.s, "edge1", 5000); /* too short to be visible */
+    sim_pause(c.s, "edge1", 5000); /* a pause this short must not make ann appear offline */
     sim_saw(c.bob);
     sim_run(c.s, MINUTE);
     assert_null(strstr(sim_saw(c.bob), "offline"));
@@ -269,7 +269,7 @@ TEST(presence_converges_after_lost_duplicated_and_delayed_frames)
     }
     sim_bye(c.ann);
     sim_noise_set(c.s, (sim_noise){ 0 });
-    expect_offline_within(&c, CLOSED_MS + 5000); /* if the last frame was lost, the next one reveals the gap */
+    expect_offline_within(&c, CLOSED_MS + 5000); /* allows time for a later presence frame to reveal a lost one */
     scenario_end(&c.s);
 }
 

@@ -39,7 +39,8 @@ TEST(offline_device_is_notified_once_per_message)
     sim_run(s, NOTIFY_MS);
     assert_int_equal(sim_notified(s, "bob", "phone"), 2);
     ring = sim_last_notification(s, "bob", "phone");
-    assert_int_equal(ring->messages, 2); /* cumulative: a phone that was off gets only the last notification */
+    /* the count is cumulative, because a phone that was off gets only the last notification */
+    assert_int_equal(ring->messages, 2);
     assert_int_equal(ring->chats, 1);
     assert_int_equal(ring->unseen, 1);
     scenario_end(&s);
@@ -133,7 +134,7 @@ TEST(muted_chat_sends_no_notification)
     scenario_end(&s);
 }
 
-/* A phone changes hands, and the app did not log out. */
+/* A second user registers the same push token, as happens when a phone changes owner without a logout. */
 TEST(push_token_belongs_to_its_latest_user_only)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .shards = 2, .pushes = 1, .seed = 807 });
@@ -163,7 +164,8 @@ TEST(unregistered_device_is_not_notified)
     scenario_end(&s);
 }
 
-/* While no push node is running, messages are still delivered. One notification later covers all of them. */
+/* While no push node is running, messages are still delivered. When a push node starts, a single notification covers
+ * all of those messages. */
 TEST(notifications_wait_for_a_push_node)
 {
     sim *s = new_cluster(809);

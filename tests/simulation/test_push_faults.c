@@ -4,7 +4,7 @@
 
 #include "store/push/pusher.h"
 
-/* Every failure is recovered within this time. */
+/* Time within which a notification must be sent after any of the injected faults. */
 #define RECOVERY_MS (STORE_PUSH_TIMEOUT_MS + STORE_PUSH_ACTIVE_MS + 10000)
 
 static sim_client *offline_phone(sim *s, const char *user, const char *token)
@@ -17,8 +17,8 @@ static sim_client *offline_phone(sim *s, const char *user, const char *token)
 }
 
 typedef struct fault {
-    const char *node; /* NULL for the current leader */
-    mesh_ms away;     /* how long it is down or paused */
+    const char *node; /* the node to crash or pause; NULL for the current leader */
+    mesh_ms away;     /* how long the node is down or paused */
     bool stops;
 } fault;
 
@@ -72,7 +72,8 @@ static void every_step(const fault *f)
     for (size_t i = 0; i < sizeof early / sizeof *early; i++) {
         run_with_fault(f, early[i], 820 + i);
     }
-    /* covers the job, the notification, the response and its commit */
+    /* This range of fault times covers every step: sending the job, notifying the device, responding to the store and
+     * committing the response. */
     for (mesh_ms at = STORE_PUSH_WAIT_MS - 20; at < STORE_PUSH_WAIT_MS + 120; at += 10) {
         run_with_fault(f, at, 830 + (uint64_t)at);
     }
@@ -132,7 +133,8 @@ TEST(notification_survives_a_slot_move)
     }
 }
 
-/* bob's job crashes every push node that receives it. It is deferred, and all other users are still notified. */
+/* bob's push job crashes every push node that receives it. The store defers that job, and all other users are still
+ * notified. */
 TEST(poison_job_is_deferred_without_blocking_others)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .pushes = 2, .seed = 870 });

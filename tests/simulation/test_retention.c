@@ -60,7 +60,7 @@ TEST(mistyped_retention_rule_deletes_nothing_if_reverted_in_time)
     sim_client *ann = scenario_connect(s, "ann", "phone", "edge1");
     sim_client *bob = scenario_connect(s, "bob", "phone", "edge1");
     const char *g = old_group(s, ann, 5);
-    keep(s, ann, g, 1); /* a typo for 10 years */
+    keep(s, ann, g, 1); /* the user meant 10 years but sets 1 day */
     sim_age(s, 2);
     force_failover(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
@@ -68,7 +68,7 @@ TEST(mistyped_retention_rule_deletes_nothing_if_reverted_in_time)
     sim_age(s, 4);
     force_failover(s);
     assert_int_equal(texts(s, bob, g), TEXTS);
-    keep(s, ann, g, 1); /* intended this time */
+    keep(s, ann, g, 1); /* this time the user really wants 1 day */
     sim_age(s, 4);
     trigger_scan(s);
     assert_int_equal(texts(s, bob, g), 0);

@@ -38,7 +38,7 @@ TEST(owner_can_appoint_an_admin_and_transfer_ownership)
     assert_int_equal(role_of(s, ann, g, "ann"), CLIENT__ROLE__ROLE_ADMIN);
     assert_int_equal(role_of(s, ann, g, "bob"), CLIENT__ROLE__ROLE_OWNER);
     uint64_t left = scenario_acked(s, sim_leave(bob, g), 1000)->seq;
-    /* an admin takes precedence over longer-standing members */
+    /* Ownership passes to an admin, even if other members joined earlier. */
     assert_int_equal(role_of(s, ann, g, "ann"), CLIENT__ROLE__ROLE_OWNER);
     WITHIN(s, 1000, sim_find(ann, g, left + 1));
     assert_int_equal(sim_find(ann, g, left + 1)->message->role, CLIENT__ROLE__ROLE_OWNER);
@@ -46,7 +46,8 @@ TEST(owner_can_appoint_an_admin_and_transfer_ownership)
     scenario_end(&s);
 }
 
-/* Only admins may post, but all members may add and pin. The rules move with the group. */
+/* The group allows only admins to post, but all members to add users and pin messages. These rules must still apply
+ * after the group moves to another shard. */
 TEST(group_rules_survive_a_slot_move_and_failover)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .replicas = 3, .seed = 522 });

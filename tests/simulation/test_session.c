@@ -278,7 +278,8 @@ TEST(hello_delayed_by_a_stalled_edge_does_not_replace_a_later_one)
     scenario_end(&s);
 }
 
-/* As above, but only the store still knows of the later hello; the router does not. */
+/* A delayed hello arrives after a later hello from the same device. The router does not know of the later hello, so the
+ * store must reject the delayed one. */
 TEST(store_rejects_a_delayed_hello_that_the_router_cannot_detect)
 {
     sim *s = scenario_new(2, 1, 27);
@@ -304,8 +305,8 @@ TEST(store_rejects_a_delayed_hello_that_the_router_cannot_detect)
     scenario_end(&s);
 }
 
-/* Entries that every device has acked are trimmed. A lagging device keeps the entries that it needs, and a cursor
- * before the trimmed position gets a resync. */
+/* Inbox entries are trimmed once every device has acked them, so a lagging device still finds the entries that it
+ * needs. A device whose cursor is before the trimmed position gets a resync. */
 TEST(inbox_is_trimmed_only_up_to_the_slowest_device)
 {
     sim *s = sim_new((sim_conf){ .edges = 2, .routers = 2, .seed = 24, .no_readers = true });

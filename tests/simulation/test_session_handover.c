@@ -6,7 +6,8 @@
 
 #define LEASE_OVER_MS 4000
 
-/* Takes the router out of the ring for a while. The edge misses that ring and receives only the next one. */
+/* Removes the router from the ring for a while. The edge never receives the ring without the router, only the next
+ * ring, in which the router is back. */
 static sim *router_gone_and_back(sim_client **ann, sim_client **bob, unsigned lost, uint64_t seed)
 {
     sim *s = scenario_new(1, 1, seed);

@@ -52,8 +52,8 @@ TEST(unavailable_shard_affects_only_its_own_data)
     scenario_end(&s);
 }
 
-/* If a chat and an inbox are on the same shard, the inbox holds only a reference to a long text. Otherwise it needs a
- * copy. */
+/* If a chat and an inbox are on the same shard, the inbox holds only a reference to a long text. An inbox on another
+ * shard needs its own copy of the text. */
 TEST(offline_users_receive_long_texts_from_any_shard)
 {
     static char text[3000];
@@ -79,8 +79,8 @@ TEST(offline_users_receive_long_texts_from_any_shard)
     scenario_end(&s);
 }
 
-/* The store's links stay up while its disk is full. After reopening, it must learn the ring without the help of a new
- * connection. */
+/* The store's links stay up while its disk is full. After it reopens its database, it must therefore learn the ring
+ * even though no router connects anew. */
 TEST(reopened_store_learns_the_ring)
 {
     sim *s = shards_new(2, 1, 930);

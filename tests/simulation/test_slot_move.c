@@ -65,7 +65,7 @@ TEST(chat_moves_under_traffic_without_loss)
             seq++;
             WITHIN(s, 3000, sim_find(ann, chat, seq) && sim_find(hal, chat, seq) && sim_find(dan, chat, seq));
         }
-        assert_int_equal(ann->resyncs + hal->resyncs + dan->resyncs, 3); /* one per device, from its first hello */
+        assert_int_equal(ann->resyncs + hal->resyncs + dan->resyncs, 3); /* only the initial resync of each device */
         scenario_end(&s);
     }
 }
@@ -88,7 +88,7 @@ TEST(send_is_deduplicated_across_a_slot_move)
     scenario_end(&s);
 }
 
-/* The sessions stay live; only the route to the store changes. */
+/* When a connected user's slot moves, the user's sessions stay live. Only the route to the store changes. */
 TEST(connected_user_moves_without_a_reconnect)
 {
     for (uint64_t seed = 0; seed < 4; seed++) {
@@ -140,8 +140,8 @@ TEST(offline_user_moves_without_a_resync)
     scenario_end(&s);
 }
 
-/* When a chat and an inbox share a shard, only the chat stores a long text. When either one moves, the inbox needs its
- * own copy. */
+/* When a chat and an inbox share a shard, only the chat stores a long text. When the chat or the inbox moves to another
+ * shard, the inbox needs its own copy. */
 TEST(long_texts_stay_readable_when_chat_or_user_moves)
 {
     static char text[3000];
@@ -244,7 +244,8 @@ TEST(pending_deliveries_move_with_the_slot)
     scenario_end(&s);
 }
 
-/* The inboxes are on the destination shard and learn of the deletion only after the move. */
+/* A text is deleted while its chat is moving. The members' inboxes are on the destination shard and learn of the
+ * deletion only after the move. */
 TEST(text_deleted_during_a_slot_move_is_removed_from_inboxes)
 {
     sim *s = move_new(2, 1, 2, 1070);
@@ -293,7 +294,7 @@ TEST(multi_chunk_slot_move_survives_a_leader_crash)
             sim_start(s, dead);
             WITHIN(s, 20000, sim_leader(s, 0) && sim_leader(s, 1));
             WITHIN(s, 20000, !sim_moving(s));
-            move(s, chat, 1 - from); /* in case the leader crashed before it committed the request */
+            move(s, chat, 1 - from); /* repeats the move request, in case the leader crashed before committing it */
         }
         scenario_acked(s, sim_post(ann, chat, "small"), 5000);
         scenario_end(&s);

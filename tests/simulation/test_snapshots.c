@@ -9,7 +9,7 @@
 #include "store/replica/transfer.h"
 
 #define BIG 12000   /* size of a text written before the transfer */
-#define BIGS 150    /* 1.8 MB of rows in the chat alone, about two seconds at 1 MiB/s */
+#define BIGS 150    /* number of BIG texts: 1.8 MB in total, which takes about two seconds at 1 MiB/s */
 #define SMALL 1500  /* size of a text written during the transfer */
 #define EVERY_MS 20 /* write interval; fills the 16 KiB log trail several times during the transfer */
 
@@ -217,8 +217,8 @@ TEST(one_snapshot_is_enough_when_the_transfer_is_slow)
 
 #define DEATHS 24
 
-/* The next leader normally retains the log for the receiver too. If it has not started to do so, a second snapshot is
- * needed. The test allows that in at most one run of six. */
+/* After a leader crash, the next leader normally also retains the log entries that the snapshot's receiver needs. If it
+ * had not started to retain them, a second snapshot is needed. The test allows that in at most one run of six. */
 TEST(leader_crash_during_a_snapshot_rarely_needs_a_second_one)
 {
     unsigned switches = 0;
@@ -275,7 +275,7 @@ TEST(low_disk_space_releases_the_retained_log)
             sim_space_at(s, store, false);
         }
     }
-    sim_run(s, 2 * STORE_KV_HOLD_MS); /* until then, the stores may need the log for their own recovery */
+    sim_run(s, 2 * STORE_KV_HOLD_MS); /* for this long, the stores keep the log for their own crash recovery */
     assert_int_equal(sum(s, behind, "parley_store_log_held_bytes"), 0);
     assert_int_equal(sum(s, behind, "parley_store_log_holds_dropped_total"), 2);
     sim_space(s, true);

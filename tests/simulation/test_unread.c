@@ -139,8 +139,8 @@ TEST(group_receipts_wait_for_all_members)
         WITHIN(s, 1000, sim_state(ann, g)->others_read_seq == seq);
         assert_int_equal(readers(s, ann, g, seq), 2);
 
-        /* The read receipt does not wait for a member who hides read receipts. That member's read marker still syncs
-         * across their own devices. */
+        /* The sender gets a read receipt without waiting for a member who hides read receipts. That member's read
+         * marker still syncs across their own devices. */
         sim_hello(laptop, "edge2");
         sim_hide_read(cat, true);
         WITHIN(s, 2000, sim_live(laptop) && sim_settings(laptop)->hide_read);

@@ -119,7 +119,7 @@ TEST(webhook_events_survive_leader_crashes)
     run_with_crashes(NULL, 3, 907);
 }
 
-/* The backlog moves with the chat. */
+/* Webhook events that are still pending move to the new shard together with their chat. */
 TEST(webhook_backlog_survives_a_slot_move)
 {
     sim *s = sim_new((sim_conf){ .edges = 1, .routers = 1, .shards = 2, .pushes = 1, .hook = true, .seed = 908 });
@@ -185,7 +185,7 @@ TEST(undelivered_event_is_sent_once_per_absence)
     scenario_end(&s);
 }
 
-/* A new leader neither restarts the timer nor repeats the event. */
+/* After a failover, the new leader neither restarts the timer for the undelivered event nor sends the event again. */
 TEST(undelivered_event_is_sent_once_despite_leader_crashes)
 {
     sim *s = new_watching(3, 912);

@@ -14,7 +14,8 @@
 #define DAY_MS (24LL * 3600 * 1000)
 #define HOUR_MS (3600LL * 1000)
 #define LOOK_MS 1000
-#define GONE_MS 120000 /* a new leader waits a few seconds, then scans all rows */
+/* time allowed for expired rows to disappear; a new leader waits a few seconds before it scans */
+#define GONE_MS 120000
 
 /* Returns true if the retention clock of every shard has caught up with the wall clock. */
 static bool calendars_follow(sim *s)
@@ -35,7 +36,8 @@ void sim_age(sim *s, unsigned days)
     for (sim_client *c = s->clients; c; c = c->next) {
         c->resync_fine = true; /* entries that the device has not received may have expired */
     }
-    for (unsigned i = 0; i < days; i++) { /* one day at a time; the retention clock distrusts larger jumps */
+    /* advances one day at a time, because stores treat larger jumps as a clock error */
+    for (unsigned i = 0; i < days; i++) {
         sim_clock_jump(s, DAY_MS);
         if (!SIM_WAIT(s, GONE_MS, calendars_follow(s))) {
             sim_violation(s, "the clock advanced by a day, but the retention clock of a shard did not follow");
@@ -67,7 +69,7 @@ static place place_of(mesh_slice key)
 {
     place at = { (char)key.data[0], (const char *)key.data + STORE_KEY_SLOT, 0 };
     size_t size = STORE_KEY_SLOT + strnlen(at.id, key.size - STORE_KEY_SLOT) + 1;
-    bool last = at.table == 't'; /* in table 't', the number follows the thread */
+    bool last = at.table == 't'; /* table 't' has a thread before the number, so the number is the key's last 8 bytes */
     at.number = key.size >= size + 8 ? mesh_get_u64be(last ? key.data + key.size - 8 : key.data + size) : 0;
     return at;
 }

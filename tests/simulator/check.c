@@ -13,8 +13,8 @@
 
 #define LIVE_MS 30000
 #define WHOLE_MS 60000
-#define QUIET_MS 15000 /* the longest delivery retry delay, plus a margin */
-#define LAST_MS 11000  /* two inbox head checks, which recover a lost last entry */
+#define QUIET_MS 15000 /* time allowed for pending deliveries: the longest retry delay, plus a margin */
+#define LAST_MS 11000  /* time for two inbox head checks, enough to recover a lost final entry */
 
 /* ---- settling ---- */
 
@@ -57,7 +57,8 @@ unsigned long long sim_metric(sim *s, mesh_stats *stats, const char *node, const
     return 0;
 }
 
-/* Returns the amount of pending work on a node. Among the replicas of a shard, only the leader delivers. */
+/* Returns the amount of pending work on a node. Followers count as idle, because only a shard's leader delivers
+ * messages. */
 static unsigned long long pending_at(sim_node *n)
 {
     if (n->store) {
@@ -239,8 +240,8 @@ static void check_devices_of(check *k, const check_chat *chat, const check_view 
 
 /* ---- inboxes and devices ---- */
 
-/* Checks an inbox after a restore, which replaced it. Only messages sent after the reader's first hello to the restored
- * cluster are required. */
+/* Checks a user's inbox after a restore has replaced it. Older messages may be missing; only messages sent after the
+ * checker's device first connected to the restored cluster are required. */
 static void check_since(check *k, size_t u)
 {
     const sim_client *c = k->reader[u];
@@ -357,7 +358,8 @@ static void check_ledger(check *k)
             const Client__Message *m = k->chats[i].entries[e];
             bool asked = !m || m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT;
             for (const sim_op *op = k->s->ops; op && !asked; op = op->next_all) {
-                /* a rejection does not rule out an earlier attempt that may still be in flight */
+                /* A rejected send can explain this entry only if it had an earlier attempt, which may have been
+                 * stored. */
                 asked = op->request->body_case == CLIENT__REQUEST__BODY_SEND && op->tries > (op->state == OP_REFUSED) &&
                         same_send(op, m);
             }

@@ -10,7 +10,7 @@
 typedef struct check_view { /* one user's history of one chat */
     size_t user;
     uint64_t oldest, last;
-    const Client__Message **entries; /* ascending */
+    const Client__Message **entries; /* the entries that the user can see, in ascending seq order */
     size_t n;
 } check_view;
 
@@ -19,14 +19,15 @@ typedef struct check_chat {
     bool from_join;
     const Client__Message **entries; /* entries[seq - 1]; NULL if no user could read it */
     size_t n;
-    bool *entitled[SIM_CHECK_USERS];        /* [user][seq - 1] */
-    bool member[SIM_CHECK_USERS];           /* membership at the end of the run */
+    bool *entitled[SIM_CHECK_USERS];        /* entitled[user][seq - 1]: the user must receive the entry */
+    bool member[SIM_CHECK_USERS];           /* by user: is a member at the end of the run */
     Client__Role role[SIM_CHECK_USERS + 1]; /* role at the end of the run; groups only */
     bool direct;
-    size_t people[2], n_people; /* users of a direct chat; a chat with oneself has one user, stored twice */
-    /* Set if the user may have been absent from this direct chat, by leaving it or by blocking the other user. No entry
-     * records such an absence, so `entitled` is taken from the user's history and is only checked against known
-     * bounds. */
+    /* indexes of a direct chat's users; in a chat with oneself, both are equal and n_people is 1 */
+    size_t people[2], n_people;
+    /* By user: set if the user may have been absent from this direct chat, by leaving it or by blocking the other user.
+     * No entry records such an absence. The checker therefore takes `entitled` from the history that the user sees, and
+     * verifies only the entries that certainly must or must not be there. */
     bool unsure[SIM_CHECK_USERS + 1];
     check_view *views;
     size_t n_views;
@@ -35,8 +36,8 @@ typedef struct check_chat {
 typedef struct check {
     sim *s;
     const char *users[SIM_CHECK_USERS];
-    /* Per user, a device that has read the inbox from its first entry. For a user who connected late, the inbox starts
-     * after `first`; earlier entries appear only in the chat list and in history. */
+    /* For each user, the checker's device, which has read the whole inbox. If the user connected late, the inbox starts
+     * after reader->first; earlier entries appear only in the chat list and in history. */
     sim_client *reader[SIM_CHECK_USERS];
     size_t n_users;
     check_chat *chats;

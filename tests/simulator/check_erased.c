@@ -10,7 +10,7 @@
 #include "store/apply/model/fsm_state.h"
 #include "store/core_state.h"
 
-#define TEXT_MIN 8 /* shorter texts could match by accident */
+#define TEXT_MIN 8 /* minimum length of a text to search for; shorter texts could match by accident */
 #define TEXT_KEPT 64
 
 /* ---- texts that were deleted or edited ---- */
@@ -81,7 +81,8 @@ static bool is_gone(check *k, const sim_op *op)
 /* The tables to search. Table 'x' is skipped: it holds copies of texts for inboxes, and they may remain after all
  * members have moved to other shards. */
 #define TABLES "abcdefghijklmnopqrstuvwyz"
-/* The same tables without inboxes, where former members on other shards may keep a text. */
+/* TABLES without the inbox table 'i'. Used for chats with former members, whose inboxes on other shards may keep a
+ * deleted text. */
 #define TABLES_OF_CHATS "abcdefghjklmnopqrstuvwyz"
 
 /* Returns the table of a row that contains the text, or NULL if no row does. */
@@ -153,8 +154,9 @@ static const store_core *running(const sim_node *node)
     return store && store->cons ? store : NULL;
 }
 
-/* A deleted text is removed from the rows immediately, and from the Raft log after a delay. Only deletions before this
- * call are checked, because a store may expire more messages during the wait. */
+/* Checks that deleted texts leave the Raft logs within `ms`. A deleted text is removed from the rows immediately, but
+ * from the log only after a delay. Only deletions before this call are checked, because a store may expire more
+ * messages during the wait. */
 void sim_check_logs(sim *s, mesh_ms ms)
 {
     uint64_t *forgot = mesh_alloc(s->n_nodes * sizeof *forgot);

@@ -53,7 +53,8 @@ static bool is_mentioned(const Client__Message *m, const char *user)
     return is && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !m->deleted && strcmp(m->sender, user) != 0;
 }
 
-/* Returns the seq of the user's last own entry or last join. No earlier entry is unread. */
+/* Returns the seq of the last entry that the user wrote or that added the user to the chat. No earlier entry is
+ * unread. */
 static uint64_t caught_up(const check *k, const check_chat *chat, size_t u)
 {
     uint64_t seq = 0;
@@ -75,8 +76,9 @@ static bool was_edited_after(const check_chat *chat, uint64_t seq, uint64_t afte
     return i < chat->n;
 }
 
-/* Checks the mention count against a range. An edit can add a mention to an old message. If the user has written since
- * that message, the mention may or may not be counted. */
+/* Checks that the mention count is between a minimum and a maximum. It cannot be predicted exactly, because an edit can
+ * add a mention to an old message. If the user has written since that message, the mention may or may not be
+ * counted. */
 static void check_mentions(check *k, const check_chat *chat, size_t u, uint64_t counted)
 {
     const check_view *view = sim_check_view(chat, u);
@@ -145,7 +147,7 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     }
     for (size_t i = 0; i < last; i++) {
         const Client__Message *m = chat->entries[i];
-        /* the list ignores changes to messages */
+        /* Edits, reactions and other changes never appear as a chat's last message in the list. */
         shown = m->kind < CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED ? i + 1 : shown;
         bool names =
             m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_CREATED || m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_RENAMED;

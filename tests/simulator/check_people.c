@@ -79,7 +79,8 @@ static bool takes_out(const sim_op *op, const char *chat, const char *other)
     }
 }
 
-/* Returns the time of the user's first such request, or MESH_NEVER. */
+/* Returns the time of the user's first request to leave this direct chat or to block `other`, or MESH_NEVER if there is
+ * none. */
 static mesh_ms first_out(const check *k, const check_chat *chat, const char *user, const char *other)
 {
     for (const sim_op *op = k->s->ops; op; op = op->next_all) {
@@ -115,9 +116,10 @@ static bool surely_blocks(const check *k, const char *user, const char *other, m
     return on != NULL;
 }
 
-/* A message from the other user must arrive if it was stored before this user first left or blocked. It must not arrive
- * while the block is in effect. The second rule is checked with one shard only, because a chat on another shard learns
- * of a block after an unknown delay. */
+/* Checks which messages user `u` received from `other` in a direct chat. A message must arrive if it was stored before
+ * `out`, the time at which the user first left or blocked. It must not arrive while a block is in effect. The second
+ * rule is checked only in clusters with one shard, because a chat on another shard learns of a block after an unknown
+ * delay. */
 static void check_bounds(check *k, const check_chat *chat, size_t u, const char *other, mesh_ms out)
 {
     const char *user = k->users[u];
@@ -173,5 +175,5 @@ size_t sim_check_present(const check *k, const check_chat *chat)
     for (size_t u = 0; u < k->n_users; u++) {
         n += chat->member[u];
     }
-    return chat->direct ? chat->n_people : n; /* an absent user is still listed */
+    return chat->direct ? chat->n_people : n; /* a direct chat counts a user who has left as a member */
 }

@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define NOTIFIED_MS 80000 /* a job whose response was lost is retried within this time */
+#define NOTIFIED_MS 80000 /* time allowed for a notification, including the retry of a job whose response was lost */
 #define SURE_MS 15000     /* a message read this long before a notification must not be counted in it */
 #define DEATHS_MAX 2      /* with more push node crashes than this, the store may defer a job for a day */
 
@@ -20,8 +20,8 @@ static bool is_of(const sim_op *op, Client__Request__BodyCase kind, const char *
     return op->request->body_case == kind && strcmp(op->by->user, user) == 0;
 }
 
-/* Returns true if the user's read receipt up to `seq` was confirmed before `by`. If `by` is MESH_NEVER, returns true if
- * the user sent such a request at all. */
+/* Returns true if the user marked the chat as read up to `seq` and the server confirmed it before the time `by`. If
+ * `by` is MESH_NEVER, an unconfirmed read request counts too. */
 static bool has_read(const check *k, const char *user, const char *chat, uint64_t seq, mesh_ms by)
 {
     for (const sim_op *op = k->s->ops; op; op = op->next_all) {

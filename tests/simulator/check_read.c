@@ -181,13 +181,13 @@ static void put_together(check *k, check_chat *chat, const Client__Message *m, c
     if (*at && !sim_same_entry(*at, m, false)) {
         sim_violation(k->s, "%s %" PRIu64 " is a different entry for %s", chat->id, m->seq, who);
     } else if (!*at || (*at)->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_UNKNOWN) {
-        *at = m; /* private entries are opaque to other members, so prefer the full one */
+        *at = m; /* other members see a private entry without its content, so prefer the full copy */
     }
 }
 
-/* Returns true if the chat is in the chat list of a user who connected late. If `chat` is NULL, adds all listed chats
- * to the model instead. The list is the only way to find such a user's chat with themselves, which is in no other
- * inbox. */
+/* Returns true if `chat` is in the chat list of a user who connected late. If `chat` is NULL, adds all chats in that
+ * list to the model instead. The checker needs the list to find the user's chat with themselves, because no other
+ * user's inbox mentions that chat. */
 static bool is_listed(check *k, size_t user, const char *chat)
 {
     for (uint64_t before = 0;;) {

@@ -30,7 +30,8 @@ static bool manages(Client__Role role)
     return may(role, ADMIN);
 }
 
-/* Passes ownership to the longest-standing admin, or else member. The lowest user ID wins a tie. */
+/* Passes ownership to the admin who joined first or, if there is no admin, to the member who joined first. The lowest
+ * user ID wins a tie. */
 static void transfer_ownership(model *g)
 {
     const check *k = g->k;
@@ -86,7 +87,8 @@ static bool change_role(model *g, const Client__Message *m, size_t by)
     return fine;
 }
 
-/* Only the owner may change a rule from or to owner-only. */
+/* Applies new group rules and returns true if the role `by` may make this change. Only the owner may make an action
+ * owner-only or lift that restriction. */
 static bool change_rules(model *g, const Client__ChatRules *next, Client__Role by)
 {
     const Client__Role was[] = { g->rules.add, g->rules.rename, g->rules.pin, g->rules.post };

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define STATE_MS 12000 /* two inbox head checks, plus a margin */
+#define STATE_MS 12000 /* time allowed for state to reach all devices: two inbox head checks, plus a margin */
 
 /* Connects a new device, which loads the whole state from the store. */
 static sim_client *newcomer(sim *s, const char *user)
@@ -82,8 +82,8 @@ static uint64_t joined_seq(const check_chat *chat, const char *user)
     return seq;
 }
 
-/* Returns true if the user's read receipts are visible. They are hidden by the setting, by a pending message request,
- * and by a block in either direction. */
+/* Returns true if other members can see the user's read receipts. Receipts are hidden by the hide_read setting, by a
+ * pending message request, and by a block in either direction. */
 static bool shows_read(const check_chat *chat, size_t u, const sim_client *fresh)
 {
     return !sim_settings(fresh)->hide_read && !sim_state(fresh, chat->id)->request && !chat->unsure[u];

@@ -64,7 +64,7 @@ static folded fold(const sim_client *c, const char *chat, uint64_t seq)
         if (strcmp(m->chat, chat) != 0) {
             continue;
         }
-        if (m->seq == seq) { /* a lost entry is redelivered, followed by its changes */
+        if (m->seq == seq) { /* a copy of the message restarts the fold, because its changes are redelivered after it */
             f.message = m;
             f.body = m->body;
             f.edited_ms = m->edited_ms;
@@ -181,7 +181,8 @@ bool sim_same_entry(const Client__Message *a, const Client__Message *b, bool pla
     x.n_reactions = y.n_reactions = x.replies = y.replies = 0;
     x.n_user_names = y.n_user_names = 0; /* display names can change */
     x.quote = y.quote = NULL;
-    if (x.sender_name[0] == '\0' || y.sender_name[0] == '\0') { /* a sender who had no name gets the current one */
+    /* a message whose sender had no name yet may show the sender's current name */
+    if (x.sender_name[0] == '\0' || y.sender_name[0] == '\0') {
         x.sender_name = y.sender_name = (char *)(uintptr_t) "";
     }
     if (plain || may_differ(&x) || may_differ(&y)) {

@@ -33,7 +33,7 @@ typedef struct sim_node {
     uint64_t boot;
     sim_us paused_until;
     sim_us work_us;    /* processing time per message */
-    sim_us busy_until; /* the end of the last turn's work */
+    sim_us busy_until; /* time at which the node finishes the work of its last turn */
     edge_core *edge;
     router_core *router;
     store_core *store;
@@ -41,15 +41,15 @@ typedef struct sim_node {
     store_kv *kv;
     uint32_t shard; /* this and the following disk fields are for stores only */
     sim_disk *disk;
-    char disk_path[32];          /* unique in the process */
+    char disk_path[32];          /* path of the simulated disk; unique in this process */
     uint64_t kept_id, kept_last; /* Raft ID and highest possible log index of the saved disk image */
     unsigned disk_times;
     bool holding; /* a background flush of queued rows is scheduled */
     bool disk_held, disk_full, disk_broken;
-    bool disk_old;   /* runs on a stale disk image that is not yet detected or up to date */
+    bool disk_old;   /* the store started on a stale disk image and has neither detected that nor caught up */
     bool disk_broke; /* the disk failed since this boot, even if it was repaired before the process noticed */
     mesh_out *out;
-    mesh_out *hints;           /* routers only */
+    mesh_out *hints;           /* outgoing hint frames; routers only */
     struct mesh_table *opened; /* an edge's sockets by session, including closed ones */
     struct sim_input *inputs, **inputs_end;
     sim_us wake;       /* time of the next turn, or SIM_NEVER */
@@ -59,7 +59,7 @@ typedef struct sim_node {
     uint64_t *peer_boot; /* boot ID of each peer that this node sees as up; 0 if down */
 } sim_node;
 #define SIM_NEVER INT64_MAX
-#define SIM_READER "reader" /* the checker's device for each user */
+#define SIM_READER "reader" /* device ID of the checker's device for each user */
 
 typedef enum sim_input_kind {
     IN_FRAME,
@@ -84,11 +84,11 @@ typedef struct sim_side {
     bool up, timer;
     uint64_t span, tag;
 } sim_side;
-typedef struct sim_hint sim_hint; /* net.c */
+typedef struct sim_hint sim_hint; /* a hint frame in flight; defined in net.c */
 
 typedef struct sim_link {
     sim *s;
-    sim_node *end[2]; /* 0 dials, 1 listens */
+    sim_node *end[2]; /* end[0] is the dialer and end[1] the listener */
     bool cut[2];      /* cut[i] blocks the frames that end i sends */
     unsigned times;   /* latency multiplier */
     sim_side side[2];
@@ -105,8 +105,8 @@ typedef struct sim_socket { /* one WebSocket */
     uint64_t edge_boot;
     edge_session_id session;
     edge_codec_kind codec;
-    bool opened;          /* the edge's core has a session for it */
-    sim_us stalled_until; /* the client does not read */
+    bool opened;          /* the edge's core has a session for this socket */
+    sim_us stalled_until; /* time until which the client does not read from the socket */
     bool blocked;         /* the edge has output pending for a stalled client */
     mesh_buf part;        /* the part of a message that was written so far */
     sim_pipe up, down;
@@ -138,7 +138,7 @@ typedef struct sim_late { /* a delayed message */
     mesh_buf frame;
 } sim_late;
 
-typedef struct sim_pushes { /* push.c */
+typedef struct sim_pushes { /* state of the simulated push nodes (push.c) */
     sim_notification *rings;
     size_t n, cap;
     Mesh__PushVerdict verdict;
@@ -148,11 +148,11 @@ typedef struct sim_pushes { /* push.c */
     unsigned deaths; /* number of push node crashes */
 } sim_pushes;
 
-typedef struct sim_hooks { /* webhook.c */
+typedef struct sim_hooks { /* state of the simulated webhook backend (webhook.c) */
     sim_hook_chat *chats;
     size_t n, cap;
     unsigned calls, repeats, refuses;
-    unsigned asked, silent; /* moderation.c */
+    unsigned asked, silent; /* number of moderation calls, and the percentage to leave unanswered */
 } sim_hooks;
 
 struct sim {
@@ -169,15 +169,15 @@ struct sim {
     size_t n_nodes;
     sim_link *links;
     size_t n_links;
-    sim_hint *hints; /* in flight */
+    sim_hint *hints; /* hint frames in flight */
     sim_socket *sockets;
-    sim_call *calls;       /* newest first */
+    sim_call *calls;       /* single HTTP requests (call.c), newest first */
     uint64_t poll_sockets; /* number of long polling sockets opened */
     sim_client *clients, **clients_end;
     sim_op *ops, **ops_end;
     unsigned net_times;
     bool settling;
-    mesh_ms aged; /* time of sim_age, or 0 */
+    mesh_ms aged; /* time at which sim_age was called, or 0 */
     uint64_t n_msg_ids;
     sim_loss losses[SIM_LOSSES];
     size_t n_losses;
@@ -190,8 +190,8 @@ struct sim {
     mesh_ms restored;          /* time of the last restore, or 0 */
     sim_pushes push;
     sim_hooks hook;
-    mesh_arena *arena;       /* for the frame being delivered */
-    mesh_arena *event_arena; /* for the event being delivered to a client */
+    mesh_arena *arena;       /* holds the decoded frame that is being delivered to a node */
+    mesh_arena *event_arena; /* holds the decoded event that is being delivered to a client */
     mesh_buf text, complaints, events;
 };
 
@@ -263,12 +263,13 @@ void sim_socket_send(sim_socket *k, mesh_slice bytes);
 void sim_socket_close(sim_socket *k);
 void sim_sockets_of_dead(sim_node *edge);
 void sim_sockets_fini(sim *s);
-void sim_socket_input(sim_node *edge, sim_input *in, mesh_time now); /* edge I/O: input */
-void sim_socket_flush(sim_node *edge, mesh_time now);                /* edge I/O: output */
+void sim_socket_input(sim_node *edge, sim_input *in, mesh_time now); /* passes a socket event to the edge's core */
+/* writes the edge's pending output to its sockets */
+void sim_socket_flush(sim_node *edge, mesh_time now);
 sim_fn sim_socket_arrive_up, sim_socket_arrive_down;
 
 /* poll.c: a socket emulated with long polling */
-#define SIM_POLL 10 /* item kind; span is the request number, boot the HTTP status (0 if the response is lost) */
+#define SIM_POLL 10 /* sim_item kind for polls; `span` is the request number and `boot` the HTTP status (0 if lost) */
 void sim_poll_open(sim_socket *k);
 void sim_poll_fini(sim_socket *k);
 void sim_poll_send(sim_socket *k, mesh_slice bytes);
@@ -284,14 +285,14 @@ void sim_poll_answer(sim_socket *k, const sim_item *item);
 
 /* sim_client.c, request.c */
 void sim_client_event(sim_client *c, mesh_slice bytes);
-void sim_client_cut(sim_client *c, uint16_t code); /* the connection was closed */
+void sim_client_cut(sim_client *c, uint16_t code); /* notifies the client that its connection was closed */
 #define SIM_PING_MS 20000
-void sim_client_ping(sim *s, void *client, uint64_t tag); /* a scheduler event that reschedules itself */
+void sim_client_ping(sim *s, void *client, uint64_t tag); /* sends a ping and schedules the next ping */
 void sim_client_plan_ack(sim_client *c);
 void sim_client_offline(sim_client *c);
 void sim_client_connect_later(sim_client *c, mesh_ms ms);
 void sim_clients_fini(sim *s);
-void sim_op_issue_all(sim_client *c); /* after welcome */
+void sim_op_issue_all(sim_client *c); /* sends the client's waiting requests; called after the welcome event */
 void sim_op_answer(sim_client *c, const Client__Event *event);
 void sim_op_disconnected(sim_client *c);
 void sim_client_put(sim_client *c, const Client__Request *request);
@@ -307,7 +308,7 @@ void sim_state_take(sim_client *c, const Client__StateChanges *changes);
 void sim_state_forget(sim_client *c);
 
 /* watch.c */
-void sim_watch_send(sim_client *c); /* after welcome */
+void sim_watch_send(sim_client *c); /* sends the client's watch list; called after the welcome event */
 void sim_watch_update(sim_client *c, const Client__Presence *presence);
 void sim_watch_end(sim_client *c);
 
@@ -320,7 +321,7 @@ unsigned long long sim_metric(sim *s, mesh_stats *stats, const char *node, const
 void sim_check_replicas_wait(sim *s); /* waits, with a timeout, until the replicas of each shard are in sync */
 
 /* dump.c */
-void sim_dump(const ProtobufCMessage *m, mesh_buf *out); /* one line: name=value ... */
+void sim_dump(const ProtobufCMessage *m, mesh_buf *out); /* formats the message on one line: name=value ... */
 
 /* fold.c: returns true if a and b can be the same entry, seen at different times or by different users. Set `plain` for
  * a client without features, which is not notified of edits. */

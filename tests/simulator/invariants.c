@@ -30,7 +30,7 @@ typedef struct seen { /* hashes first seen at a log index; 0 if none yet */
 typedef struct shard_record {
     leadership *leaderships;
     size_t n_leaderships, leaderships_cap;
-    seen *seen; /* by index */
+    seen *seen; /* hashes of applied entries and rows, by log index */
     size_t n_seen;
 } shard_record;
 
@@ -38,7 +38,7 @@ struct sim_invariants {
     shard_record *shards;
     uint64_t *looked; /* by node: the last log index that was checked */
     mesh_arena *arena;
-    bool complained; /* only the first divergence is reported, because all later ones follow from it */
+    bool complained; /* a divergence was reported; later ones are only its consequences and are ignored */
 };
 
 void sim_invariants_init(sim *s)
@@ -129,7 +129,8 @@ static void log_key(uint64_t index, uint8_t key[10])
     }
 }
 
-/* Compares a committed entry with the first copy seen. Entries that were already trimmed are skipped. */
+/* Checks that this store's committed entry at `index` equals the entry that was first seen at that index on any
+ * replica. Entries that were already trimmed are skipped. */
 static void check_entry(sim_node *n, uint64_t index)
 {
     uint8_t key[10];

@@ -16,7 +16,7 @@
 
 #define FREE_BYTES (1ull << 40)
 
-typedef struct row { /* one block: key, then value */
+typedef struct row { /* a row in one allocation, with the key followed by the value */
     size_t key_size, value_size;
     uint64_t hash; /* of key and value */
     uint8_t bytes[];
@@ -31,22 +31,22 @@ typedef struct queued {
     struct queued *prev, *next;
     uint64_t ticket;
     bool sync;
-    bool log; /* all its rows are entries of the Raft log */
+    bool log; /* the batch writes only Raft log entries */
     size_t bytes, count;
     undo undos[];
 } queued;
 
-typedef struct incoming_rows { /* <path>.incoming */
-    store_omap *rows;          /* NULL if it does not exist */
+typedef struct incoming_rows { /* the database that receives a snapshot (<path>.incoming on a real disk) */
+    store_omap *rows;          /* NULL if there is no incoming database */
     mesh_buf note;
     bool finished;
     store_kv_incoming *open;
 } incoming_rows;
 
-#define SWITCH_STEPS 3 /* move the old database out, move the new one in, delete the old one */
+#define SWITCH_STEPS 3 /* steps of a database switch: move the old one out, move the new one in, delete the old one */
 
 struct sim_disk {
-    sim_disk *next; /* in the registry */
+    sim_disk *next; /* next disk in the registry */
     char *path;
     mesh_rand rand;
     store_omap *rows; /* each node's tag points to its `row` */
@@ -54,9 +54,9 @@ struct sim_disk {
     store_kv *open;
     mesh_err fail, refuse;
     uint64_t free_bytes;
-    uint64_t deletes; /* lets iterators detect that their node may be gone */
+    uint64_t deletes; /* number of deletes so far; tells an iterator that its map node may have been freed */
     bool there;       /* the path holds a database; otherwise rows is empty */
-    store_omap *old;  /* <path>.old, or NULL */
+    store_omap *old;  /* the database that a switch moved aside (<path>.old), or NULL */
     store_omap *kept; /* image saved by sim_disk_keep, or NULL */
     uint64_t digest;  /* sum of the row hashes, except for keys that begin with a zero byte */
     mesh_buf watched; /* the key given to sim_disk_watch */
@@ -66,7 +66,7 @@ struct sim_disk {
     bool flipped_at_open, lost;
     unsigned quarantines, reads;
     incoming_rows incoming;
-    unsigned switch_steps; /* the next switch crashes after this many steps */
+    unsigned switch_steps; /* number of steps after which the next store_kv_switch crashes */
 };
 
 struct store_kv {
@@ -257,8 +257,8 @@ bool sim_disk_has_pending(const sim_disk *disk)
            (last_synced(disk) > disk->open->logged || last_wanted(disk) > 0);
 }
 
-/* Keeps a random prefix of the queued batches and rolls back the rest. A longer prefix of the Raft log batches may
- * survive, and it always includes those up to the ticket `logged`. */
+/* Simulates the data loss of a crash: keeps a random prefix of the queued batches and rolls back the rest. Raft log
+ * batches are stored separately, so more of them may survive. Log batches up to the ticket `logged` always survive. */
 static void lose_tail(sim_disk *disk, mesh_rand *rand, uint64_t logged)
 {
     uint64_t n = 0, known = 0;
@@ -335,7 +335,7 @@ void store_kv_close(store_kv **kv_p)
     if (disk != NULL) {
         (void)sim_disk_flush_all(disk);
         disk->open = NULL;
-        lose_tail(disk, &disk->rand, kv->logged); /* nothing is queued unless the disk failed */
+        lose_tail(disk, &disk->rand, kv->logged); /* at this point, batches are still queued only if the disk failed */
     }
     free(kv);
     *kv_p = NULL;
@@ -358,7 +358,7 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     return MESH_OK;
 }
 
-static const mesh_slice begun = { (const uint8_t *)"\0F", 2 }; /* this row exists once the log is writable */
+static const mesh_slice begun = { (const uint8_t *)"\0F", 2 }; /* key of the row that marks the Raft log as started */
 
 bool store_kv_log_begun(const store_kv *kv)
 {

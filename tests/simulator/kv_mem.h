@@ -22,8 +22,8 @@ void sim_disk_destroy(sim_disk **disk_p); /* the disk must have no open handle *
 /* Makes the queued batches durable, up to and including the last one that requested a sync. After sim_disk_fail,
  * nothing becomes durable and the handle fails permanently. Returns true if any state changed. */
 bool sim_disk_flush(sim_disk *disk);
-/* Flushes as the real database does when no caller waits for other rows: Raft log entries become durable up to the last
- * batch that requested a sync, and everything else stays queued. Returns true if any state changed. */
+/* Makes Raft log entries durable, up to the last batch that requested a sync, and leaves all other rows queued. The
+ * real database does the same when no caller waits for those rows. Returns true if any state changed. */
 bool sim_disk_flush_log(sim_disk *disk);
 /* Like sim_disk_flush, but for all queued batches, whether or not they requested a sync. */
 bool sim_disk_flush_all(sim_disk *disk);
@@ -43,7 +43,7 @@ void sim_disk_kill_switch(sim_disk *disk, unsigned n);
  * the row returns MESH_CORRUPT and fails the handle. The corruption ends when the row is overwritten or the disk is
  * quarantined. Returns false if no row was corrupted. */
 bool sim_disk_flip(sim_disk *disk, mesh_rand *rand, bool at_open);
-void sim_disk_flip_row(sim_disk *disk, mesh_slice key); /* corrupts this row; detected on read */
+void sim_disk_flip_row(sim_disk *disk, mesh_slice key); /* corrupts the row with this key; the next read of it fails */
 bool sim_disk_is_flipped(const sim_disk *disk);
 /* sim_disk_keep saves an image of the durable data. sim_disk_put_back replaces the contents with that image and
  * requires that no handle is open; it returns false if no image was saved. */

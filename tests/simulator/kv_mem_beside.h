@@ -225,8 +225,8 @@ static void bring_in(sim_disk *disk, store_omap **rows_p)
     sum_up(disk);
 }
 
-/* Completes or rolls back a switch based on which databases exist, as the real code does with directories. Performs at
- * most disk->switch_steps steps. */
+/* Completes or rolls back an interrupted database switch, depending on which of the old, current and incoming databases
+ * exist. The real code does the same with directories. Performs at most disk->switch_steps steps. */
 static mesh_err settle(sim_disk *disk)
 {
     for (;;) {

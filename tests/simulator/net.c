@@ -15,7 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SLOWEST_US 1500000 /* maximum latency; beyond it, pings would declare the link dead (mesh/link/link.h) */
+/* maximum link latency; a slower link would miss its pings and be declared dead (mesh/link/link.h) */
+#define SLOWEST_US 1500000
 
 enum { HELLO = 1, DATA = 2 };
 
@@ -163,7 +164,7 @@ static bool is_receiving(const sim_link *l, int i)
     if (!peer->alive || peer->paused_until > l->s->now || l->cut[!i]) {
         return false;
     }
-    if (i == 1) { /* the dialer's socket exists from the start of the attempt */
+    if (i == 1) { /* the listener can receive from the dialer as soon as a connection attempt starts */
         return l->span == l->side[1].span && (l->side[0].up || l->trying);
     }
     return l->side[1].up && l->side[1].span == l->side[0].span;
@@ -228,7 +229,8 @@ void sim_net_send(sim_node *from, mesh_peer to, mesh_buf *frame)
             sim_us slow = latency * (sim_us)l->times;
             latency = slow < SLOWEST_US ? slow : SLOWEST_US;
         }
-        latency += from->busy_until > s->now ? from->busy_until - s->now : 0; /* sent at the end of the turn */
+        /* the frame leaves when the sender's turn ends */
+        latency += from->busy_until > s->now ? from->busy_until - s->now : 0;
         sim_item *item = sim_pipe_put(s, &l->pipe[d], DATA, latency, deliver, l, (uint64_t)d);
         item->span = l->side[d].span;
         item->bytes = *frame;
@@ -300,7 +302,8 @@ void sim_net_died(sim_node *n)
                 l->trying = false;
                 l->try_tag++;
             }
-            sim_pipe_lose_tail(s, &l->pipe[e]); /* data that the kernel had accepted is still sent */
+            /* loses only a random tail, because data that the kernel had accepted is still sent */
+            sim_pipe_lose_tail(s, &l->pipe[e]);
             sim_pipe_clear(&l->pipe[!e]);
             update_liveness(l);
         }

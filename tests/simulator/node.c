@@ -115,7 +115,8 @@ static void store_failed(sim_node *n)
         die_of_disk(n, "a write failed");
         return;
     }
-    bool read_it = store_kv_error(n->kv) == MESH_CORRUPT; /* the corrupt row may be overwritten by now */
+    /* a read hit the corrupt row, which may have been overwritten since */
+    bool read_it = store_kv_error(n->kv) == MESH_CORRUPT;
     bool flipped = err == MESH_CORRUPT && s->conf.replicas > 1 && (read_it || sim_disk_is_flipped(n->disk));
     if (err != MESH_NO_SPACE && !flipped) {
         sim_violation(s, "%s failed: %s", n->name, mesh_err_name(err));
@@ -156,7 +157,8 @@ static void reopen(sim *s, void *arg, uint64_t boot)
     sim_node_wake(n, s->now);
 }
 
-/* Reopens the store after a snapshot from another replica was completed or abandoned, or after a quarantine verdict. */
+/* Reopens the store's database. Needed after the download of a snapshot was completed or abandoned, and when the store
+ * has decided to quarantine its data. */
 static void store_replaced(sim_node *n, store_verdict verdict)
 {
     sim *s = n->s;
@@ -194,7 +196,7 @@ static void synced(sim *s, void *arg, uint64_t boot)
     sim_node_wake(n, s->now);
 }
 
-/* Flushes the rows that no caller waits for. */
+/* Makes queued rows durable in the background, even though no caller waits for them. */
 static void flush_queued(sim *s, void *arg, uint64_t boot)
 {
     sim_node *n = arg;
@@ -286,7 +288,7 @@ static void turn(sim *s, void *arg, uint64_t tag)
         sim_socket_flush(n, sim_time(s));
     }
     if (n->store && (store_core_error(n->store) || store_core_verdict(n->store) == STORE_QUARANTINE)) {
-        mesh_out_destroy(&n->out); /* the output may depend on data that could not be read */
+        mesh_out_destroy(&n->out); /* discards the output, which may be based on a failed read */
         n->out = mesh_out_new(s->n_nodes);
     }
     send_out(n);

@@ -147,8 +147,8 @@ void sim_node_drop_inputs(sim_node *n)
     }
 }
 
-/* Processes control messages before all other inputs except up and down events of their own link, as
- * mesh/link/link_receive.c does. */
+/* Processes the node's control messages ahead of its other inputs, as mesh/link/link_receive.c does. A control message
+ * never overtakes an up or down event of the link on which it arrived. */
 static void take_control(sim_node *n)
 {
     bool *changed = mesh_alloc(n->s->n_nodes * sizeof *changed);

@@ -1,7 +1,8 @@
 /* Drops, duplicates and delays individual messages on links that are up.
  *
- * mesh/link/link.h guarantees that this never happens within a span. Most message types do not depend on that
- * guarantee, and this fault injection verifies it. The table below lists the faults that each type tolerates. */
+ * A real link never does any of this while it stays connected (mesh/link/link.h). Most message types are designed not
+ * to rely on that guarantee, and these faults test the design. The table below lists the faults that each type
+ * tolerates. */
 #include "tests/simulator/impl.h"
 
 #include <stdlib.h>
@@ -253,7 +254,8 @@ unsigned sim_noise_times(sim_node *to, mesh_peer from, const Mesh__Msg *msg, mes
     return 1;
 }
 
-/* The delivery events stay scheduled, but no longer have a receiver. */
+/* Drops the delayed messages of a link that went down. Their scheduler events stay queued, but no longer have a
+ * receiver. */
 void sim_noise_down(sim_node *to, mesh_peer from)
 {
     for (sim_late *late = to->s->lates; late; late = late->next) {

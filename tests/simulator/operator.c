@@ -15,19 +15,19 @@
 
 typedef enum job_state { IDLE, HAND_OVER, TAKE_OUT, OUT, BRING_IN } job_state;
 
-typedef struct job { /* at most one per shard */
+typedef struct job { /* a membership change or leadership transfer; at most one per shard */
     job_state state;
-    sim_node *store;  /* NULL to transfer leadership to the most up-to-date replica */
+    sim_node *store;  /* the target store; NULL transfers leadership to the most up-to-date replica */
     sim_node *before; /* the previous leader */
     mesh_ms until;    /* deadline of the current state */
-    uint64_t change;  /* the leader's last index when the change first appeared; committing it ends the change */
+    uint64_t change;  /* the leader's last log index when the change was first seen; the change ends when it commits */
     mesh_ms stay_out;
     bool wipe;
 } job;
 
 struct sim_operator {
     sim_node *node;
-    job *jobs; /* by shard */
+    job *jobs; /* the current operation of each shard */
     uint64_t corr;
     bool ticking;
 };
@@ -51,7 +51,7 @@ void sim_operator_fini(sim *s)
 void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
 {
     (void)n;
-    (void)from; /* the next poll shows whether the command took effect */
+    (void)from; /* the response is ignored; the next status poll shows whether the command took effect */
     if (msg->body_case != MESH__MSG__BODY_DONE && msg->body_case != MESH__MSG__BODY_FAULT) {
         sim_violation(n->s, "the operator received an unexpected %s", mesh_msg_kind_name(msg));
     }
@@ -59,7 +59,7 @@ void sim_operator_message(sim_node *n, mesh_peer from, const Mesh__Msg *msg)
 
 /* ---- status ---- */
 
-typedef struct roles { /* a store's roles as the leader sees them; its previous replica may still be listed too */
+typedef struct roles { /* a store's Raft roles; it can have several while its old Raft ID is still a member */
     bool voter, standby, spare;
 } roles;
 
@@ -137,7 +137,8 @@ static void hand_over(sim *s, job *j, sim_node *leader)
     }
 }
 
-/* Returns true once the leader has committed all entries that were in its log at the first call. */
+/* Returns true once the leader has committed every entry that was in its log when this function was first called for
+ * the job. */
 static bool is_committed(sim *s, job *j, sim_node *leader)
 {
     mesh_stats *stats = store_core_stats(leader->store);

@@ -10,7 +10,7 @@
 #include "store/core_state.h"
 #include "store/kv/key.h"
 
-#define LATE_MS 300          /* a presence update sent before a change was acked may arrive this much later */
+#define LATE_MS 300          /* time after the ack of a change in which an older presence update may still arrive */
 #define OTHERS_LATE_MS 15000 /* maximum delay until a change to the watcher's own settings applies */
 #define MINUTE_MS 60000
 
@@ -140,8 +140,8 @@ static bool may_hide(const Client__Request *request)
     }
 }
 
-/* Returns true if a may_hide request of the user is pending or completed within the last `late` ms. A presence event
- * may then predate the change. */
+/* Returns true if the user has a request that can restrict presence visibility (see may_hide) and that is pending or
+ * completed within the last `late` ms. A presence event may then still reflect the old settings. */
 static bool just_changed(sim *s, const char *user, mesh_ms late)
 {
     for (const sim_op *op = s->ops; op; op = op->next_all) {

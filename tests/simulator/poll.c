@@ -14,15 +14,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CALLERS_EACH (UINT64_C(1) << 32) /* caller IDs reserved for each socket */
+#define CALLERS_EACH (UINT64_C(1) << 32) /* number of HTTP request IDs reserved for each socket */
 #define LOST_ONE_IN 20
 
 struct sim_polls {
     uint64_t caller; /* ID of the latest request; caller / CALLERS_EACH is the socket's number */
     mesh_buf hello;  /* the client's hello, serialized */
-    mesh_buf said;   /* frames for the next poll */
+    mesh_buf said;   /* client frames to send with the next poll */
     bool planned;
-    char session[17]; /* session and number of the last response */
+    char session[17]; /* session ID from the last poll response; `answer` is that response's number */
     uint64_t answer;
 };
 

@@ -151,7 +151,8 @@ void sim_op_answer(sim_client *c, const Client__Event *e)
     mesh_buf_fini(&bytes);
     op->answer = (Client__Event *)copy;
     op->answered = sim_now(c->s);
-    op->undone = c->connected <= c->s->restored; /* the response came from the cluster before the restore */
+    /* true if the client connected before the restore, so the old cluster responded */
+    op->undone = c->connected <= c->s->restored;
     if (e->body_case == CLIENT__EVENT__BODY_ERROR) {
         on_fault(op, e->error);
         return;

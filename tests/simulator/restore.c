@@ -16,7 +16,7 @@
 
 struct sim_backup {
     mesh_ms at;
-    sim_disk **disks; /* by shard */
+    sim_disk **disks; /* the backup copy of each shard */
 };
 
 static char *path_of(const sim *s, uint32_t shard, char out[64])

@@ -38,22 +38,23 @@ typedef struct sim sim;
 typedef struct sim_client sim_client;
 
 typedef struct sim_conf {
-    unsigned edges, routers; /* edge1.., router1.. */
-    /* 0 means 1; stores are numbered by shard: with 2 x 3, shard 1 is store4 to store6 */
+    unsigned edges, routers; /* number of edges and routers, named edge1, edge2, ... and router1, router2, ... */
+    /* Number of shards and of replicas per shard; 0 means 1. Stores are numbered shard by shard: with 2 shards of 3
+     * replicas, shard 1 is store4 to store6. */
     unsigned shards, replicas;
-    unsigned log_trail_kib;            /* 0 = the default */
-    unsigned copy_mib_s, log_hold_mib; /* 0 = the default */
-    unsigned keep_days;                /* store.keep_days */
-    unsigned forget_s;                 /* 0 = the default */
+    unsigned log_trail_kib;            /* size of the applied Raft log that stores keep; 0 for the default */
+    unsigned copy_mib_s, log_hold_mib; /* snapshot rate and log retention limits; 0 for the defaults */
+    unsigned keep_days;                /* message retention period (store.keep_days) */
+    unsigned forget_s;                 /* seconds until deleted texts leave the Raft log; 0 for the default */
     unsigned new_chats, invitations;   /* daily quotas per user; 0 means unlimited */
     uint64_t seed;
     bool trace;             /* record a readable trace (slow); the hash is always computed */
     bool echo;              /* also print the trace as it is recorded */
     bool warm_later;        /* sim_new returns without waiting for the ring */
     bool no_readers;        /* omit the checker's devices, so inboxes can be trimmed; sim_check is then unusable */
-    unsigned pushes;        /* simulated push nodes push1..; see sim_notifications */
+    unsigned pushes;        /* number of simulated push nodes; see sim_notifications */
     bool hook;              /* configure an event webhook, called by the push nodes; see sim_hook_find */
-    unsigned undelivered_s; /* the webhook also reports messages undelivered for this long; 0 disables that */
+    unsigned undelivered_s; /* seconds until the webhook reports an undelivered message; 0 disables the event */
     bool before;            /* configure a moderation webhook; see sim_moderation_silent */
     bool known;             /* set cluster.users to "known" */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
@@ -88,11 +89,11 @@ void sim_start(sim *s, const char *node); /* restarts the node with a new boot I
 bool sim_alive(sim *s, const char *node);
 void sim_pause(sim *s, const char *node, mesh_ms ms); /* the node gets no turn for `ms` */
 void sim_busy(sim *s, const char *node, mesh_ms ms);  /* each message takes `ms` to process; 0 turns this off */
-void sim_cut(sim *s, const char *a, const char *b);   /* both directions */
+void sim_cut(sim *s, const char *a, const char *b);   /* cuts the link in both directions */
 void sim_cut_one(sim *s, const char *from, const char *to);
 void sim_heal(sim *s, const char *a, const char *b);
 void sim_heal_all(sim *s);
-bool sim_linked(sim *s, const char *a, const char *b); /* up on both sides */
+bool sim_linked(sim *s, const char *a, const char *b); /* true if both nodes see the link as up */
 /* Drops the next n messages of this kind (a Mesh__Msg body case) from `from` (NULL for any sender) to `node`. A real
  * link never drops single messages. Tests use this as a shortcut to states that would otherwise need other faults.
  * sim_lose_none cancels it. */
@@ -135,11 +136,11 @@ bool sim_disk_old_at(sim *s, const char *store);
  * from a quarantine. */
 unsigned sim_disk_sound(sim *s, const char *store);
 bool sim_replicas_in_sync(sim *s, const char *store);        /* all replicas of its shard are running and in sync */
-unsigned sim_disk_quarantines_at(sim *s, const char *store); /* number of quarantines */
+unsigned sim_disk_quarantines_at(sim *s, const char *store); /* how often the store has quarantined its data */
 unsigned sim_switches_at(sim *s, const char *store);         /* number of snapshots installed */
 void sim_disk_hold_at(sim *s, const char *store, bool hold); /* nothing becomes durable while held */
 void sim_space_at(sim *s, const char *store, bool enough);   /* sets the result of the free space check */
-void sim_disk_slow(sim *s, unsigned times);                  /* these apply to all stores */
+void sim_disk_slow(sim *s, unsigned times);                  /* this and the next functions apply to all stores */
 void sim_disk_fill(sim *s);
 void sim_disk_free(sim *s);
 void sim_disk_hold(sim *s, bool hold);
@@ -173,13 +174,13 @@ size_t sim_rows_with(sim *s, const char *text);       /* counts matching rows on
 /* Membership operations, as in `parley cluster`: the operator sends a command to the leader every 200 ms until it has
  * taken effect. They return false if another operation is in progress on the shard. sim_remove_store also returns false
  * if a disk of the shard is damaged or not all stores are voters, because the removal could then lose the quorum. */
-/* "" picks the most up-to-date replica; times out after 5 s */
+/* Transfers leadership to the store `to`, or to the most up-to-date replica if `to` is "". Gives up after 5 s. */
 bool sim_transfer_leader(sim *s, uint32_t shard, const char *to);
 /* Removes a store from its Raft group for `stay_out` and then adds it back. If the removal takes more than 10 s, the
  * store is added back immediately. With `wipe`, it returns with an empty disk. */
 bool sim_remove_store(sim *s, const char *store, mesh_ms stay_out, bool wipe);
 bool sim_operation_pending(sim *s, uint32_t shard); /* a membership operation is in progress */
-/* the shard has a leader, and its members are exactly its stores, all voters */
+/* Returns true if the shard has a leader, all of its stores are voters, and its Raft group has no other members. */
 bool sim_fully_replicated(sim *s, uint32_t shard);
 bool sim_moving(sim *s);                        /* a slot move is in progress, or a shard has no leader */
 const char *sim_owner(sim *s, const char *qid); /* the router that owns this ID in the newest ring, or NULL */
@@ -199,9 +200,9 @@ typedef struct sim_op {
     uint64_t id;              /* request ID of the last attempt */
     unsigned tries;
     bool keep;   /* retry until there is a final response */
-    bool undone; /* a restore may have rolled back its effect */
+    bool undone; /* a restore from backup may have rolled back the request's effect */
     sim_op_state state;
-    uint32_t code; /* last error */
+    uint32_t code; /* code of the last error response */
     mesh_ms asked, answered;
     Client__Event *answer;   /* the last response, or NULL; borrowed */
     struct sim_op *next;     /* this client's next request */
@@ -220,10 +221,10 @@ typedef enum sim_client_state { SIM_OFFLINE, SIM_CONNECTING, SIM_HELLO, SIM_WELC
 struct sim_client { /* tests may read all fields, but write only the settings */
     sim *s;
     char user[72], device[72];
-    edge_codec_kind codec; /* setting */
+    edge_codec_kind codec; /* encoding of the connection; tests may set it */
     sim_client_state state;
-    char edge[MESH_NODE_NAME_MAX + 1]; /* connected to, or last connected to */
-    /* settings */
+    char edge[MESH_NODE_NAME_MAX + 1]; /* name of the current or most recent edge */
+    /* settings, which tests may change */
     bool sticky;                     /* reconnect only to the same edge, instead of any running edge */
     bool stay_away;                  /* do not reconnect */
     bool mute;                       /* does not ack */
@@ -239,7 +240,7 @@ struct sim_client { /* tests may read all fields, but write only the settings */
     uint64_t era, cursor; /* inbox position received so far */
     uint64_t acked;
     bool active;                /* has reported to the current edge that the user is active */
-    uint64_t looked;            /* highest cursor reached while active */
+    uint64_t looked;            /* highest inbox cursor reached while the user was active */
     uint64_t state_seq;         /* state feed position received so far */
     struct sim_state *state_of; /* local copy of the user's state; see state.c */
     uint64_t first;             /* inbox_seq of the last resync; earlier entries need not arrive */
@@ -248,10 +249,10 @@ struct sim_client { /* tests may read all fields, but write only the settings */
     struct sim_screen *screen;  /* presence of the watched users; see watch.c */
     unsigned sights;            /* number of presence updates other than offline */
     unsigned resyncs, hellos, lives, replaced, reconnects;
-    uint16_t close_code; /* of the last close by the server */
+    uint16_t close_code; /* close code of the last connection that the server closed */
     sim_got *got;
     size_t n_got;
-    Client__Resync *resync; /* the last one; borrowed */
+    Client__Resync *resync; /* the last resync event received; borrowed */
     uint64_t pong_head;
     /* private to sim_client.c */
     struct sim_socket *socket;
@@ -276,7 +277,8 @@ void sim_mute(sim_client *c, bool mute);         /* suspends or resumes acks */
 void sim_stall(sim_client *c, mesh_ms ms);       /* stops reading from the socket for `ms` */
 bool sim_live(const sim_client *c);
 
-/* Requests. Those that change something are retried until there is a final response. All strings are copied. */
+/* Functions that send a client request. Requests that modify data are retried until there is a final response. All
+ * strings are copied. */
 sim_op *sim_send(sim_client *c, const char *to_user, const char *text);
 sim_op *sim_post(sim_client *c, const char *chat, const char *text);
 sim_op *sim_create(sim_client *c, const char *name, const char *members, bool from_join); /* members: space separated */
@@ -292,10 +294,10 @@ typedef enum sim_change { SIM_EDIT, SIM_DELETE, SIM_HIDE, SIM_REACT, SIM_REACT_O
 sim_op *sim_change_message(sim_client *c, sim_change change, const char *chat, uint64_t seq, const char *more);
 sim_op *sim_reply(sim_client *c, const char *chat, uint64_t to, const char *text);
 sim_op *sim_forward(sim_client *c, const char *to_user, const char *chat, uint64_t seq);
-/* `users` is space separated; "" mentions everyone */
+/* Posts a message that mentions the space-separated `users`, or everyone if `users` is "". */
 sim_op *sim_mention(sim_client *c, const char *chat, const char *users, const char *text);
 sim_op *sim_role(sim_client *c, const char *chat, const char *user, Client__Role role);
-/* sets permissions; ROLE_NONE leaves one unchanged */
+/* Sets the role that each group action requires. ROLE_NONE leaves that action's rule unchanged. */
 sim_op *sim_rules(sim_client *c, const char *chat, Client__ChatRules rules);
 sim_op *sim_chats(sim_client *c, uint64_t before);
 sim_op *sim_profile(sim_client *c, const char *name);
@@ -312,10 +314,11 @@ sim_op *sim_report(sim_client *c, const char *chat, uint64_t seq, const char *re
 sim_op *sim_who(sim_client *c, const char *chat, uint64_t seq);
 sim_op *sim_block(sim_client *c, const char *user, bool on);
 sim_op *sim_contact(sim_client *c, const char *user, bool on);
-/* Sets presence visibility. `except` is a user who is an exception to `online`, or NULL. */
+/* Sets who may see the user's online status and last-seen time. `except` names one user who is an exception to the
+ * `online` rule, or is NULL. */
 sim_op *sim_audience(sim_client *c, Client__Circle online, Client__Circle last_seen, const char *except);
 sim_op *sim_status(sim_client *c, Client__StatusShow show, const char *text, uint64_t until_ms);
-void sim_focus(sim_client *c, const char *chat, bool on); /* these two go to the current edge and are not retried */
+void sim_focus(sim_client *c, const char *chat, bool on); /* sim_focus and sim_typing are sent once and not retried */
 void sim_typing(sim_client *c, const char *chat, bool on);
 void sim_activity(sim_client *c, Client__Activity activity);
 /* Subscribes to the presence of these space-separated users, replacing the previous list. Survives reconnects. */
@@ -329,7 +332,7 @@ typedef struct sim_shown { /* a user's presence as the client displays it */
 } sim_shown;
 const sim_shown *sim_shows(const sim_client *c, const char *user);         /* never NULL */
 sim_op *sim_ask(sim_client *c, const Client__Request *request, bool keep); /* sends any request and assigns its ID */
-/* repeats a request, with the same client_msg_id, as a new operation */
+/* Sends the request of `op` again, with the same client_msg_id, and returns it as a new operation. */
 sim_op *sim_again(sim_client *c, const sim_op *op);
 sim_op *sim_ops(sim *s); /* the ledger of all operations; iterate with ->next_all */
 
@@ -350,8 +353,8 @@ const char *sim_saw(sim_client *c);
  * no leader or the user's slot is being moved. */
 enum { SIM_MAY_ONLINE = 1, SIM_MAY_LAST_SEEN = 2, SIM_MAY_UNSURE = 4 };
 unsigned sim_may(sim *s, const char *user, const char *watcher);
-bool sim_hides_last_seen(sim *s, const char *user);     /* such a user must not see others' last seen */
-uint64_t sim_invisible_since(sim *s, const char *user); /* wall time, or 0 if the user is not invisible */
+bool sim_hides_last_seen(sim *s, const char *user);     /* a user who hides it cannot see others' last seen either */
+uint64_t sim_invisible_since(sim *s, const char *user); /* wall time at which the user became invisible, or 0 */
 /* Reports a violation if the client received presence that it is not allowed to see. Call it for each user in each
  * presence frame. Set `online` if the frame shows a status or any state other than offline. last_seen_ms is 0 if the
  * frame has no last-seen time. */
@@ -366,29 +369,32 @@ typedef struct sim_notification {
     unsigned messages, chats, badge, unseen;
     bool test;
 } sim_notification;
-size_t sim_notifications(const sim *s, const sim_notification **rings_p);  /* all notifications so far */
+/* returns the count; *rings_p gets the array */
+size_t sim_notifications(const sim *s, const sim_notification **rings_p);
 unsigned sim_notified(const sim *s, const char *user, const char *device); /* number of notifications */
 const sim_notification *sim_last_notification(const sim *s, const char *user,
-                                              const char *device); /* NULL if there is none */
+                                              const char *device); /* NULL if the device has not been notified */
 /* Sets the result of all future push jobs. Only PUSH_SENT notifies the device. For PUSH_HELD, until_ms is the wall time
  * at which the hold ends. */
 void sim_push_verdict(sim *s, Mesh__PushVerdict verdict, const char *reason, uint64_t until_ms);
-void sim_push_slow(sim *s, mesh_ms ring_ms, mesh_ms answer_ms); /* maximum delays; MESH_NEVER skips the step */
+/* maximum delays to notify and to respond; MESH_NEVER skips the step */
+void sim_push_slow(sim *s, mesh_ms ring_ms, mesh_ms answer_ms);
 void sim_push_poison(sim *s, const char *user); /* jobs for this user crash the push node; NULL turns this off */
 sim_op *sim_register(sim_client *c, const char *token); /* a NULL token unregisters */
 
 /* ---- webhooks ----
  * The simulated backend subscribes to all events and reports a violation if it sees a gap. */
 typedef struct sim_hook_chat { /* what the backend received for one chat */
-    char id[100];              /* without the tenant */
-    uint64_t seq;              /* all entries up to this seq */
+    char id[100];              /* chat ID without the tenant */
+    uint64_t seq;              /* every entry up to this seq has been received */
     unsigned reads, reports, missed;
 } sim_hook_chat;
 sim_hook_chat *sim_hook_find(sim *s, const char *chat); /* borrowed until the next call */
 void sim_hook_refuse(sim *s, unsigned of_100);          /* percentage of calls that fail with status 500 */
 unsigned sim_hook_calls(const sim *s);
 unsigned sim_hook_repeats(const sim *s); /* number of duplicate events */
-/* The moderation backend rewrites the first of these texts and rejects the second. */
+/* The simulated moderation backend rewrites messages with the text SIM_CHANGED and rejects those with the text
+ * SIM_REFUSED. */
 #define SIM_CHANGED "damn"
 #define SIM_REFUSED "spam"
 void sim_moderation_silent(sim *s, unsigned of_100); /* percentage of moderation calls without a response */
@@ -397,7 +403,7 @@ unsigned sim_moderation_calls(const sim *s);
 /* ---- single HTTP requests ---- */
 typedef struct sim_call {
     uint64_t number;
-    unsigned status; /* HTTP status; 0 until the response, or forever if the edge crashes */
+    unsigned status; /* HTTP status; 0 until the response arrives, and stays 0 if the edge crashes */
     char *text;      /* the response body */
     struct sim_call *next;
 } sim_call;

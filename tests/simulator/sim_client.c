@@ -62,8 +62,9 @@ static void leave_when_live(sim *s, void *arg, uint64_t tag)
     }
 }
 
-/* Creates the checker's device for a user. It connects once while the inbox is empty and then stays offline until the
- * end. That prevents inbox trimming, so the checker can read the whole inbox. */
+/* Creates the checker's device for a user. The device connects once while the inbox is empty and then stays offline
+ * until the final check. Because it acks nothing, the store cannot trim the inbox, and the checker can read all of
+ * it. */
 static void make_reader(sim *s, const char *user)
 {
     for (sim_client *c = s->clients; c; c = c->next) {
@@ -245,7 +246,8 @@ void sim_client_cut(sim_client *c, uint16_t code)
     sim_trace(c->s, "%s: closed by %s with %u", c->name, c->edge, code);
     sim_client_offline(c);
     c->close_code = code;
-    if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) { /* an earlier hello cannot replace a later one */
+    /* without a second client, only this client's own earlier hello could have replaced it */
+    if (code == EDGE_CLOSE_REPLACED && !has_rival(c)) {
         sim_violation(c->s, "%s was closed as replaced, but no other client uses its device ID", c->name);
     }
     c->replaced += code == EDGE_CLOSE_REPLACED;

@@ -122,7 +122,7 @@ static void take_event(sim_client *c, const Client__Event *e)
         mesh_buf_puts(c->log, "welcome\n");
         sim_op_issue_all(c);
         sim_watch_send(c);
-        if (c->activity != c->hello_activity) { /* changed since the hello */
+        if (c->activity != c->hello_activity) { /* the activity changed after the hello was sent */
             sim_activity(c, c->activity);
         }
         break;

@@ -1,6 +1,6 @@
-/* Simulated WebSockets between clients and edges, including the edge's I/O that edge/ws/ws.c does in production.
- * Messages arrive whole and in order, with latency. When an edge crashes, its sockets close shortly afterwards and some
- * messages in flight are lost. A socket that its client drops silently stays open at the edge. */
+/* Simulates WebSockets between clients and edges. Replaces the I/O in edge/ws/ws.c. Messages arrive whole and in order,
+ * with latency. When an edge crashes, its sockets close shortly afterwards and some messages in flight are lost. If a
+ * client drops a socket without closing it, the socket stays open at the edge. */
 #include "tests/simulator/impl.h"
 
 #include <assert.h>
@@ -10,7 +10,7 @@
 #include "mesh/table.h"
 
 enum { OPEN = 1, BYTES, CLOSE };
-#define FLUSH_MAX 100000 /* more writes in one turn mean that the core is looping */
+#define FLUSH_MAX 100000 /* maximum writes per turn; more mean that the edge core is in an endless loop */
 
 void sim_socket_arrive_up(sim *s, void *arg, uint64_t tag)
 {

@@ -11,7 +11,8 @@ void sim_disk_keep_at(sim *s, const char *store)
     bool runs = n->store && n->store->cons;
     sim_disk_keep(n->disk);
     n->kept_id = runs ? store_consensus_id(n->store->cons) : 0;
-    /* an upper bound: some entries may not be durable */
+    /* This is an upper bound on the image's last index, because entries that are not yet durable are missing from the
+     * image. */
     n->kept_last = runs ? store_consensus_last_index(n->store->cons) : 0;
 }
 

@@ -277,7 +277,7 @@ sim_op *sim_read_all(sim_client *c)
     return sim_ask(c, &request, true);
 }
 
-/* A settings request replaces all settings. */
+/* Sends both settings, because a settings request replaces all of them. */
 static sim_op *set(sim_client *c, bool hide, bool requests)
 {
     Client__Settings settings = CLIENT__SETTINGS__INIT;

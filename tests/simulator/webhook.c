@@ -44,7 +44,8 @@ sim_hook_chat *sim_hook_find(sim *s, const char *chat)
     return &hooks->chats[hooks->n++];
 }
 
-/* The webhook subscribes to all event types, so it must get every entry, in order except for duplicates. */
+/* Records a webhook call at the backend. The webhook subscribes to all event types, so the backend must receive every
+ * entry of the chat in order. Duplicates are allowed. */
 static void take(sim *s, const Mesh__HookJob *job)
 {
     sim_hook_chat *chat = sim_hook_find(s, mesh_qid_bare(job->chat));
@@ -90,7 +91,7 @@ static void arrive(sim *s, void *arg, uint64_t boot)
     c->ok = sim_random(s, 100) >= s->hook.refuses;
     s->hook.calls++;
     if (c->ok) {
-        take(s, c->job); /* even if the push node has crashed, because the request was already sent */
+        take(s, c->job); /* the backend gets the call even if the push node crashed after sending it */
     }
     sim_at(s, s->now + sim_between(s, 0, CALL_MS * 1000), answer, c, boot);
 }
