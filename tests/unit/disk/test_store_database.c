@@ -78,7 +78,7 @@ TEST(slow_failed_open_is_retried_after_a_delay)
     before.mono -= SLOW_MS;
     int status = store_database_open(o.database, before);
     mesh_ms first = store_database_turn(o.database, before);
-    before.mono = first; /* the second attempt */
+    before.mono = first; /* advance to the time of the second attempt to open */
     mesh_ms second = store_database_turn(o.database, before);
     bool closed = store_database_core(o.database) == NULL;
     limit_files(RLIM_INFINITY);
@@ -89,7 +89,8 @@ TEST(slow_failed_open_is_retried_after_a_delay)
     end(&o);
 }
 
-/* Otherwise the store would create an empty database, and a repeated restore would reject it as existing data. */
+/* If the store started after an interrupted restore, it would create an empty database. Repeating the restore would
+ * then fail, because a restore rejects existing data. */
 TEST(interrupted_restore_prevents_startup)
 {
     opened o;

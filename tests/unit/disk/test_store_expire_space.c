@@ -16,7 +16,7 @@
 #define AT_ONCE 200
 #define TEXT 200
 #define DAY_MS (24LL * 3600 * 1000)
-#define FREE_S 120 /* real time; the disk may be busy */
+#define FREE_S 120 /* seconds of real time to wait for the space to be freed */
 
 /* Returns the size of LevelDB's files. The Raft log is excluded, because trimming frees it. */
 static uint64_t size_of(const trio *t, size_t i)
@@ -127,7 +127,7 @@ TEST(expired_messages_free_disk_space)
     const uint64_t gone = messages - 1; /* the last entry is kept without its text */
     size_t leader = trio_leader(t);
     for (unsigned turn = 0; turn < TRIO_TURNS && trio_stat(t, leader, STORE_M_TRIMMED) < gone; turn++) {
-        trio_turn(t); /* the inbox is trimmed after the chat */
+        trio_turn(t); /* keep running, because inbox rows are trimmed after the messages expire */
     }
     assert_int_equal(trio_stat(t, leader, STORE_M_EXPIRED), gone);
     assert_int_equal(trio_stat(t, leader, STORE_M_TRIMMED), gone);

@@ -145,7 +145,8 @@ TEST(queued_batches_share_a_sync)
     store_kv_close(&kv);
 }
 
-/* Re-executes this program as the child, because LevelDB's background thread does not survive a fork. */
+/* Starts a child process that runs this program again. A plain fork is not enough, because LevelDB's background thread
+ * does not survive it. */
 static pid_t start_child(const char *what, const char *path, int fd)
 {
     pid_t child = fixture_fork();
@@ -229,7 +230,7 @@ TEST(durable_writes_survive_sigkill)
             mesh_buf_fini(&out);
             assert_int_equal(has_a, has_b); /* batches are atomic */
             assert_true(has_a || t > told); /* durable batches are present */
-            assert_false(has_a && ended);   /* the surviving batches form a prefix */
+            assert_false(has_a && ended);   /* no batch survives after a lost one */
             ended = ended || !has_a;
         }
         store_kv_close(&kv);
@@ -292,7 +293,7 @@ TEST(full_disk_fails_the_handle_permanently)
     assert_true(durable > 100);
     close(fds[0]);
     close(fds[1]);
-    store_kv *kv = kv_steps_open_ok(path); /* a torn tail is accepted, as after a crash */
+    store_kv *kv = kv_steps_open_ok(path); /* the partly written last record is ignored, as after a crash */
     mesh_buf out = { 0 };
     for (uint64_t i = 1; i <= durable; i++) {
         char key[16];

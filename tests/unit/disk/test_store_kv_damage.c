@@ -67,7 +67,7 @@ TEST(corruption_of_any_log_byte_is_detected)
     build_closed(path);
     snprintf(file, sizeof file, "%s/000003.log", path);
     assert_int_equal(mesh_file_read(file, SIZE_MAX, &bytes), MESH_OK);
-    assert_true(bytes.size > 5000 && bytes.size < 32768); /* one block, without padding */
+    assert_true(bytes.size > 5000 && bytes.size < 32768); /* the log fits in one block, so it has no padding */
     int fd = open(file, O_WRONLY);
     for (size_t at = 0; at < bytes.size; at++) {
         for (int bit = at + 60 < bytes.size ? (int)(at % 8) : 0; bit < 8; bit += at + 60 < bytes.size ? 8 : 1) {

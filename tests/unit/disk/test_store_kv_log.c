@@ -16,7 +16,7 @@ TEST(appended_entries_survive_reopening)
     store_kv *kv = kv_log_steps_new(path);
     (void)kv_log_steps_append(kv, 1, 5, "old");
     uint64_t ticket = kv_log_steps_append(kv, 4, 6, "new"); /* replaces 4 and 5 */
-    /* The result is the same whether the entries are queued or on disk. */
+    /* Reads return the same entries while the write is queued and after it has reached the disk. */
     kv_log_steps_expect_range(kv, 1, 6);
     while (store_kv_logged(kv) < ticket) {
         assert_int_equal(store_kv_error(kv), MESH_OK);
@@ -33,7 +33,7 @@ TEST(appended_entries_survive_reopening)
     kv_steps_expect(kv, "with", "it");
     assert_int_equal(store_kv_wait(kv, kv_log_steps_cut(kv, 1, 5, "all gone")), MESH_OK);
     kv_log_steps_expect(kv, 5, NULL);
-    /* as after installing a snapshot */
+    /* Skip ahead to index 100, as the log does after a snapshot is installed. */
     assert_int_equal(store_kv_wait(kv, kv_log_steps_append(kv, 100, 101, "far")), MESH_OK);
     store_kv_close(&kv);
     kv = kv_steps_open_ok(path);
@@ -160,7 +160,7 @@ TEST(torn_tail_is_truncated_and_corruption_is_rejected)
 TEST(zeroed_sector_in_the_last_frame_counts_as_a_torn_tail)
 {
     const char *path = kv_steps_dir_named("blank");
-    char whole[160], file[256], body[2020]; /* sized so that the last sector holds 16 bytes */
+    char whole[160], file[256], body[2020]; /* sized so that the frame ends 16 bytes into its last sector */
     memset(body, 'b', sizeof body - 1);
     body[sizeof body - 1] = 0;
     snprintf(file, sizeof file, "%s/" FILE_1, path);

@@ -18,13 +18,13 @@
 /* Models the page cache: writes are readable at once and reach the disk with a sync. As on Linux, a failed sync marks
  * the pages clean, so the next sync succeeds without writing them. */
 static struct {
-    atomic_int syncs_that_fail; /* applies to the log files only */
+    atomic_int syncs_that_fail; /* number of upcoming syncs of log files that fail */
     atomic_long room;           /* free bytes for the log files; negative for no limit */
     atomic_bool unreadable;     /* reads of the log files fail */
     /* Number of log writes and file syncs that succeed before all later ones fail. Negative for no limit. */
     atomic_long steps;
     mesh_buf in_memory; /* everything written to FILE_1 */
-    size_t from, to;    /* the range written since the last sync */
+    size_t from, to;    /* byte range of FILE_1 written since the last sync */
     mesh_buf on_disk;   /* contents of FILE_1 after a power failure */
 } disk = { .room = -1, .steps = -1 };
 
@@ -127,7 +127,7 @@ TEST(data_of_a_failed_sync_is_never_treated_as_durable)
     atomic_store(&disk.syncs_that_fail, 1);
     uint64_t ticket = kv_log_steps_append(kv, 2, 2, "not on disk");
     expect_end(kv, MESH_IO);
-    (void)kv_log_steps_append(kv, 3, 3, "later"); /* this sync would succeed */
+    (void)kv_log_steps_append(kv, 3, 3, "later"); /* the disk would now sync, but the handle must stay failed */
     assert_int_equal(store_kv_wait(kv, ticket + 1), MESH_IO);
     assert_true(store_kv_logged(kv) < ticket);
     store_kv_close(&kv);
@@ -175,8 +175,8 @@ static void expect_open_error(const char *path, const char *words)
     }
 }
 
-/* After this error, as after a flipped bit, a store quarantines its data. If it is the only replica, it refuses to
- * start. */
+/* An unreadable log file must be reported like a flipped bit. A store then quarantines its data, or refuses to start if
+ * it is the only replica. */
 TEST(unreadable_log_file_is_reported_as_corruption)
 {
     const char *path = kv_steps_dir_named("unreadable");

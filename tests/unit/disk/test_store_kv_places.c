@@ -20,7 +20,7 @@ static const char stamp[] = "20260101T000000Z";
 
 /* ---- killing the process before file system change number kill_at ---- */
 
-static int kill_at; /* 0: never */
+static int kill_at; /* countdown of file system changes until the kill; 0 for never */
 
 static void one_change(void)
 {
@@ -131,7 +131,8 @@ static mesh_err exchange(const char *path, bool quarantine)
     return quarantine ? store_kv_quarantine(path, stamp, why, sizeof why) : store_kv_switch(path, why, sizeof why);
 }
 
-/* Runs the exchange in a child that is killed before change n. Returns true if the child was killed. */
+/* Replaces or quarantines the database in a child process, which is killed before file system change number n. Returns
+ * true if the child was killed. */
 static bool dies_at(const char *path, bool quarantine, int n)
 {
     pid_t child = fixture_fork();
@@ -146,9 +147,9 @@ static bool dies_at(const char *path, bool quarantine, int n)
     return WIFSIGNALED(status);
 }
 
-/* The previous version opens a directory that contains CURRENT. It rejects a directory that has database files but no
- * CURRENT, and treats any other directory as a new store. To prevent an empty start, either CURRENT must exist with all
- * its files, or another database file must exist. */
+/* Asserts that the previous version of parley would not mistake the directory for a new, empty store. That version
+ * opens a directory that contains CURRENT, rejects one that has database files but no CURRENT, and treats any other as
+ * new. So either CURRENT must exist with all its files, or another database file must exist. */
 static void assert_safe_for_previous_version(const char *path)
 {
     assert_int_equal(shell("cd %s && if [ -e CURRENT ]; then [ -e \"$(cat CURRENT)\" ] && [ -e *.raft ]; "
@@ -183,7 +184,7 @@ TEST(quarantine_survives_a_kill_at_any_step)
         build(path);
         died = dies_at(path, true, n);
         char which = which_database(path);
-        if (which == 'o') { /* rolled back: the store would find the same error again */
+        if (which == 'o') { /* the quarantine was rolled back, so the old database is still in place */
             back++;
             assert_int_equal(shell("grep -q old %s/*.raft", path), 0);
             assert_int_equal(exchange(path, true), MESH_OK);

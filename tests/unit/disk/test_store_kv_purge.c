@@ -47,7 +47,7 @@ TEST(purge_removes_deleted_text_from_table_files)
     put(kv, 'i', SLOTS - 1, CANARY " in an inbox", false);
     put(kv, 'k', 7, "no draft", false); /* overwritten before the message is deleted */
     assert_false(store_kv_purge_pending(kv));
-    assert_true(store_kv_purge(kv, 1)); /* nothing to do */
+    assert_true(store_kv_purge(kv, 1)); /* no purge is pending, so it finishes at once */
     assert_true(files_with(path, CANARY) > 0);
 
     put(kv, 'm', 7, "deleted", true);
@@ -107,7 +107,8 @@ TEST(deletion_during_a_purge_is_left_for_the_next_one)
     store_kv_close(&kv);
 }
 
-/* The log continues in a new file. The old file is deleted once all of its entries have been trimmed. */
+/* A purge starts a new Raft log file. The old file, which holds the deleted text, is removed once all of its entries
+ * have been trimmed. */
 TEST(purge_removes_deleted_text_from_the_log)
 {
     const char *path = kv_steps_dir_named("log");

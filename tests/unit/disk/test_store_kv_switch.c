@@ -49,7 +49,8 @@ static void finish_ok(store_kv_incoming **in_p, const char *key, const char *val
     store_kv_batch_destroy(&extra);
 }
 
-/* Creates a database with which=old. If `incoming` is set, adds an incoming one, which has which=new if `finished`. */
+/* Creates a database in which the row "which" is "old". If `incoming` is set, also creates an incoming database. If
+ * `finished` is set too, that database is complete and its row "which" is "new". */
 static void build(const char *path, bool incoming, bool finished)
 {
     store_kv *kv = view_fixture_open_ok(path);
@@ -125,7 +126,7 @@ TEST(switch_interrupted_in_the_previous_version_is_recovered)
         bool incoming, finished;
         const char *then; /* shell commands; $p is the path */
         const char *which;
-        bool left; /* the incoming database remains */
+        bool left; /* whether the incoming database must still exist after recovery */
     } steps[] = {
         { "while receiving", true, false, ":", "old", true },
         { "finished", true, true, ":", "old", false },
@@ -161,7 +162,8 @@ TEST(switch_interrupted_in_the_previous_version_is_recovered)
 TEST(recovery_plan_covers_every_directory_state)
 {
     static const kv_step want[16] = {
-        /* bits: 1 db, 2 old, 4 incoming, 8 finished */
+        /* The index is a bitmask of what exists: 1 the database, 2 the old database, 4 the incoming database, 8 the
+         * marker that the incoming database is finished. */
         KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* no incoming */
         KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* incoming in progress */
         KV_SETTLED, KV_SETTLED,       KV_MOVE_BACK, KV_DROP_OLD, /* no incoming */

@@ -96,12 +96,13 @@ static int read_cut_tables(const char *path, bool compact)
     return 0;
 }
 
-/* Asserts that the child exits with status 1, not by a signal, and that opening the database then names the table. */
+/* Runs a child that reads damaged tables. Asserts that it exits with status 1, not by a signal, and that the next
+ * attempt to open the database fails with a message that names the table. */
 static void expect_exit_with_message(const char *path, const char *how)
 {
     char why[512] = "", command[512];
     store_kv *kv = NULL;
-    /* exec, because fork alone loses the threads */
+    /* Run this program again as the child, because LevelDB's threads do not survive a plain fork. */
     snprintf(command, sizeof command, "/proc/%d/exe %s %s", (int)getpid(), how, path);
     int status = system(command);
     assert_true(WIFEXITED(status));
@@ -176,7 +177,7 @@ TEST(fault_outside_a_table_still_crashes)
     const char *path = build("own");
     char why[512] = "", command[512];
     snprintf(command, sizeof command, "ulimit -c 0; /proc/%d/exe own %s 2>%s.said", (int)getpid(), path, path);
-    assert_int_not_equal(system(command), 0); /* a signal, or a sanitizer's report of it */
+    assert_int_not_equal(system(command), 0); /* the child dies from the signal, or a sanitizer reports the signal */
     assert_int_equal(shell("! grep table_unreadable %s.said", path), 0);
     assert_false(store_kv_unreadable(path, why, sizeof why));
 }

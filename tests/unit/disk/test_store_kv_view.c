@@ -49,7 +49,7 @@ static void read_some(reading *g, mesh_rand *r)
         memcpy(number, value.data, value.size);
         unsigned v = (unsigned)atoi(number);
         if (key.data[0] == 'a') {
-            assert_int_equal(v, ++g->as); /* none is skipped */
+            assert_int_equal(v, ++g->as); /* no "a" row is skipped */
         } else if (key.data[0] == 'b') {
             g->bs++;
             g->b = v;
@@ -207,7 +207,7 @@ TEST(incoming_database_rejects_malformed_rows)
         "\1\0\0\0\2\0\0\0xy",           /* value length too large */
         "\1\0\0\0\377\377\377\377xy",   /* huge value length */
         "\377\377\377\377\1\0\0\0xy",   /* huge key length */
-        "\377\377\377\377\2\0\0\0xy",   /* the sum overflows 32 bits */
+        "\377\377\377\377\2\0\0\0xy",   /* key length plus value length overflows 32 bits */
         "\1\0\0\0\0\0\0\0x\1\0\0\0\0\0" /* trailing bytes */
     };
     static const size_t sizes[] = { 1, 7, 9, 9, 10, 10, 10, 10, 15 };
@@ -240,7 +240,8 @@ TEST(incoming_database_rejects_malformed_rows)
     store_kv_rows_put(&rows, (mesh_slice){ (const uint8_t *)"\0I", 2 }, text("v"));
     assert_int_equal(store_kv_incoming_put(in, mesh_buf_slice(&rows), text("6")), MESH_MALFORMED);
     store_kv_incoming_close(&in);
-    /* After reopening, the stored progress note sorts after the last row and must not be taken for it. */
+    /* The incoming database stores its progress note in a row that sorts after all others. After reopening, that row
+     * must not be reported as the last key received. */
     in = view_fixture_incoming_ok(path);
     assert_int_equal(store_omap_compare(store_kv_incoming_last_key(in), (mesh_slice){ (const uint8_t *)"\0A", 2 }), 0);
     assert_int_equal(view_fixture_put_letters(in, "a", "7"), MESH_OK);

@@ -110,7 +110,7 @@ TEST(leader_writes_only_entries_that_all_voters_support)
     assert_false(has_settings(t, follower));
     set_level(t, STORE_GROUP_LEVEL);
     trio_settle(t);
-    /* the feature level that user settings require */
+    /* The follower's log is now at the feature level that user settings require. */
     assert_int_equal(t->core[follower]->fsm->level, STORE_GROUP_LEVEL_CONVERSATION);
     assert_true(has_settings(t, follower));
     set_level(t, STORE_GROUP_LEVEL_ATTACH_ONCE - 1);

@@ -43,7 +43,7 @@ TEST(entry_in_a_lost_table_is_reported_as_corruption)
     store_kv_close(&kv);
     kv = open_kv(); /* reopening turns the log into a table file */
     store_kv_close(&kv);
-    kv = open_kv(); /* this handle has not opened that file yet */
+    kv = open_kv(); /* the new handle has not opened the table file yet */
 
     mesh_conf *conf = mesh_conf_new();
     mesh_arena *arena = mesh_arena_new();

@@ -34,7 +34,8 @@ static void post(trio *t, Mesh__Msg *msg, char *key)
     assert_int_equal(t->answered, msg->corr);
 }
 
-/* Forces a compaction. LevelDB keeps overwritten data until it compacts the table, which it would do later. */
+/* Forces a compaction. LevelDB keeps overwritten data until it compacts the table, and the test cannot wait for that to
+ * happen by itself. */
 static void compact(const char *path)
 {
     char *error = NULL;
@@ -145,7 +146,7 @@ TEST(deleted_text_leaves_all_files_after_enough_writes)
 
 #define FORGET_S 12
 #define STEP_MS (FORGET_S * 1000 / STORE_PURGE_STEPS)
-#define DISK_S 60 /* time allowed for LevelDB on a busy machine */
+#define DISK_S 60 /* seconds of real time to wait for LevelDB on a busy machine */
 
 /* Advances time in steps that are too short to trigger an election. */
 static void advance(trio *t, mesh_ms ms)
@@ -157,7 +158,8 @@ static void advance(trio *t, mesh_ms ms)
     }
 }
 
-/* LevelDB compacts in the background, in real time. */
+/* Waits until the files of replica i no longer contain the deleted text. The wait is in real time, because LevelDB
+ * compacts in a background thread. */
 static void wait_until_purged(trio *t, size_t i)
 {
     char path[160];
@@ -176,7 +178,8 @@ TEST(idle_store_purges_within_the_deadline)
     begin(&k, "store.forget_s", "12");
     send_text(&k, (char[]){ "m1" }, (char[]){ CANARY " is what I said" }, sizeof CANARY + 14);
     send_text(&k, (char[]){ "m2" }, (char[]){ "this stays" }, 10);
-    advance(k.t, STORE_RETENTION_SCAN_FIRST_MS + 1000); /* after this, the leader logs the time only once an hour */
+    /* after its first retention scan, the leader logs the time only hourly */
+    advance(k.t, STORE_RETENTION_SCAN_FIRST_MS + 1000);
     uint64_t last = trio_stat(k.t, 0, STORE_M_LAST);
     advance(k.t, FORGET_S * 1000);
     for (size_t i = 0; i < TRIO; i++) { /* with nothing to purge, nothing is written */

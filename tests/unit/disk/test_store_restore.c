@@ -98,7 +98,7 @@ typedef struct pull {
     unsigned faults;
 } pull;
 
-/* Delivers the messages of one side to the other. */
+/* Delivers the messages in `out` to the store if `to_store` is set, otherwise to the downloading node. */
 static void deliver_messages(pull *p, mesh_out *out, bool to_store)
 {
     mesh_peer peer;
@@ -176,7 +176,7 @@ TEST_WITH(only_an_operator_may_download_a_backup, restore_fixture_setup, restore
     assert_int_equal(faults, 1);
     assert_int_equal(pull_rows("store1", path, INDEX, &faults), MESH_AGAIN);
     assert_int_equal(faults, 1);
-    /* the store has not reached this index */
+    /* The download must be retried if it asks for a log index that the store has not reached. */
     assert_int_equal(pull_rows("operator", path, INDEX + 1, &faults), MESH_AGAIN);
     assert_int_equal(faults, 1);
     assert_int_equal(pull_rows("operator", path, INDEX, &faults), MESH_OK);

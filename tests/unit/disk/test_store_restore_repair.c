@@ -277,7 +277,7 @@ TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fi
     put_slot(1, MESH_SLOTS - 1, STORE_SLOT_HELD);
     restore_fixture_close_shards();
     assert_int_equal(restore_fixture_save(), MESH_OK);
-    /* left by an earlier attempt */
+    /* Create an incoming directory, as if an earlier restore had left it behind. */
     shell("mkdir -p %s/store1.incoming && touch %s/store1.incoming/FINISHED", place, place);
     assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
     assert_int_equal(restore_fixture_check(), MESH_OK); /* the backup is unchanged */
@@ -292,7 +292,7 @@ TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fi
         assert_string_equal(shard->cluster, "there");
         store_key_slot(&key, MESH_SLOTS - 1);
         const Store__SlotRow *moved = get(kv, &key, &store__slot_row__descriptor, arena);
-        /* 0: the slot uses the shard's era */
+        /* An era of 0 means that the slot uses the era of its shard. */
         assert_true(i == 0 || (moved->state == STORE_SLOT_HELD && moved->era == 0));
         store_key_ring(&key);
         const Mesh__Ring *row = get(kv, &key, &mesh__ring__descriptor, arena);

@@ -67,7 +67,8 @@ TEST(torn_last_record_loses_no_earlier_record)
     assert_true(size - from > 100);
     char why[512];
     shell("cp -r %s %s", path, salvage_fixture_at_root("whole"));
-    salvage_fixture_check_untouched = false; /* the other tests check that the source is unchanged */
+    /* skip this check here; the other tests verify that the source is unchanged */
+    salvage_fixture_check_untouched = false;
     for (uint64_t cut = from; cut < size; cut++) {
         shell("rm -rf %s && cp -r %s %s && truncate -s %llu %s", path, salvage_fixture_at_root("whole"), path,
               (unsigned long long)cut, salvage_fixture_log_file);

@@ -152,7 +152,7 @@ static uint64_t epoch_after_lease(trio *t, uint64_t boot)
     return trio_stat(t, leader, STORE_M_RING_EPOCH);
 }
 
-/* The salvaged data is old, so the routers hold rings with later epochs than it contains. */
+/* Salvaged data is out of date, so the routers may hold rings with later epochs than the ring in that data. */
 TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
 {
     char from[160], to[128];
@@ -191,8 +191,8 @@ TEST_WITH(salvaged_group_starts_above_all_earlier_epochs, setup, teardown)
     trio_destroy(t);
 }
 
-/* A sole voter keeps its whole log. A replica that joins the salvaged store must get a snapshot instead of replaying
- * that log. */
+/* A sole voter never trims its log. Even so, a replica that joins the salvaged store must get a snapshot instead of
+ * replaying that log. */
 TEST_WITH(replica_joining_a_salvaged_sole_voter_gets_its_rows, setup, teardown)
 {
     char from[160], to[128];

@@ -296,8 +296,8 @@ TEST(unproven_entries_are_applied_or_cut_as_requested)
     trio_destroy(t);
 }
 
-/* The database has only the Raft data, as if the machine had crashed before writing any row. A later configuration
- * entry proves that the entries before it are committed. */
+/* The database contains only the Raft data, as if the machine had crashed before the state machine wrote any row. A
+ * configuration entry later in the log proves that the entries before it are committed. */
 TEST(salvage_rebuilds_rows_from_the_log)
 {
     trio *t = make_trio();
@@ -341,7 +341,8 @@ TEST(salvage_rebuilds_rows_from_the_log)
     trio_destroy(t);
 }
 
-/* The last frame of the log is corrupt. A store refuses to open it, but salvage cuts it off and keeps its rows. */
+/* The last frame of the Raft log is corrupt. A store refuses to open such a log, but salvage cuts the frame off and
+ * keeps the database's rows. */
 TEST(salvage_cuts_off_a_corrupt_last_raft_frame)
 {
     trio *t = make_trio();

@@ -51,7 +51,7 @@ TEST(crash_keeps_a_prefix_of_the_batches)
         sim_disk *disk = sim_disk_new("disk", seed);
         mesh_rand r = { seed };
         store_kv_batch *batch = store_kv_batch_new();
-        kv_model *m = calloc(30, sizeof *m); /* m[i]: after i batches */
+        kv_model *m = calloc(30, sizeof *m); /* m[i] holds the expected rows after i batches */
         store_kv *kv = open_ok("disk");
         uint64_t n = 1 + mesh_rand_below(&r, 28);
         for (uint64_t i = 1; i <= n; i++) {

@@ -215,7 +215,7 @@ TEST(unknown_entry_type_stops_the_state_machine)
     assert_int_equal(store_kv_open("/operate", NULL, &kv, why, sizeof why), MESH_OK);
     assert_int_equal(store_fsm_new(conf, 0, kv, stats, &fsm, why, sizeof why), MESH_OK);
     mesh_buf entry = { 0 }, frame = { 0 };
-    Mesh__Msg later = MESH__MSG__INIT; /* an unknown body decodes as no body */
+    Mesh__Msg later = MESH__MSG__INIT; /* a message of an unknown type decodes as one without a body */
     mesh_frame_put(&frame, &later);
     mesh_buf_put(&entry, "\1\0\0\0\0\0\0\0", STORE_STAMP_SIZE);
     mesh_buf_put(&entry, frame.data, frame.size);

@@ -198,7 +198,7 @@ TEST(malformed_messages_are_counted_and_dropped)
     }
     MESH_MSG(unkeyed, SEND, send, &good);
     ASSERT_FAULT(fixture_call(r, &unkeyed), FAULT_MALFORMED);
-    Mesh__Genesis genesis = MESH__GENESIS__INIT; /* internal to the store */
+    Mesh__Genesis genesis = MESH__GENESIS__INIT; /* only the store itself may create this message */
     MESH_MSG(own, GENESIS, genesis, &genesis);
     ASSERT_FAULT(fixture_call(r, &own), FAULT_MALFORMED);
     MESH_MSG(edge, SEND, send, &good);

@@ -24,10 +24,10 @@ TEST(ring_is_pushed_when_it_changes)
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
     assert_null(ring_fixture_last_ring(r, FIXTURE_R1)); /* nothing changed */
-    fixture_lease(r, FIXTURE_R1, 12, false);            /* restarted */
+    fixture_lease(r, FIXTURE_R1, 12, false);            /* router1 restarts with a new boot ID */
     fixture_run(r);
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R1)->epoch, 3);
-    fixture_lease(r, FIXTURE_R2, 22, true); /* leaves */
+    fixture_lease(r, FIXTURE_R2, 22, true); /* router2 leaves the ring */
     fixture_run(r);
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R1)->epoch, 4);
     assert_int_equal(ring_fixture_last_ring(r, FIXTURE_R1)->n_routers, 1);

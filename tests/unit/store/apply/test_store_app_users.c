@@ -1,5 +1,5 @@
-/* Tests the users of API keys: they can have any number of chats, and the rows read per request do not grow with that
- * number. */
+/* Tests app users, which connect with an API key. They can have any number of chats, and the rows read per request do
+ * not grow with that number. */
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/model/recent_chats.h"
 #include "store/core_state.h"
@@ -80,7 +80,8 @@ TEST(app_user_has_no_chat_limit)
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);
-    /* The app must not be a placeholder user, because loading one reads all its chats. */
+    /* The app must not be stored as a placeholder user (`asleep`), because loading a placeholder user reads all its
+     * chats. */
     assert_false(app_of(r)->asleep);
     ASSERT_FAULT(fixture_send(r, "app", fixture_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);

@@ -117,10 +117,10 @@ TEST(chat_cache_evicts_beyond_its_chat_limit)
         assert_true(has_chat(&c, i));
     }
     assert_string_equal(chat_name(&c, 1), CHANGED);
-    assert_string_equal(chat_name(&c, 0), CHANGED); /* just used, so 2 and 3 are now the oldest */
+    assert_string_equal(chat_name(&c, 0), CHANGED); /* chat 0 was just used, so chats 2 and 3 are now the oldest */
     add_chat(&c, STORE_CHATS_MAX, 0);
     add_chat(&c, STORE_CHATS_MAX + 1, 0);
-    assert_true(has_chat(&c, 2)); /* not evicted yet; now 3 and 4 are the oldest */
+    assert_true(has_chat(&c, 2)); /* chat 2 is still cached; this lookup makes 3 and 4 the oldest */
     store_chats_evict(c.chats);
     assert_true(has_chat(&c, 2));
     assert_false(has_chat(&c, 3));
@@ -142,7 +142,7 @@ TEST(chat_cache_evicts_beyond_its_member_limit)
 {
     enum { EACH = 1000, CHATS = STORE_CHATS_MEMBERS_MAX / EACH };
     cache c = cache_new();
-    /* Each chat counts as its number of members plus 2. These chats fill the cache exactly. */
+    /* A chat's size in the cache is its number of members plus 2. These chats fill the cache exactly. */
     for (unsigned i = 0; i < CHATS; i++) {
         add_chat(&c, i, EACH - 2);
     }
@@ -153,20 +153,20 @@ TEST(chat_cache_evicts_beyond_its_member_limit)
         assert_true(has_chat(&c, i));
     }
     assert_string_equal(chat_name(&c, 0), CHANGED);
-    add_chat(&c, CHATS, 0); /* over the limit; 1 is the oldest */
+    add_chat(&c, CHATS, 0); /* exceeds the limit; chat 1 is the oldest */
     store_chats_evict(c.chats);
     assert_false(has_chat(&c, 1));
     for (unsigned i = 2; i < CHATS; i++) {
         assert_true(has_chat(&c, i));
     }
     assert_true(has_chat(&c, CHATS));
-    add_chat(&c, CHATS + 1, EACH - 4); /* fits into the space freed by 1: no eviction */
+    add_chat(&c, CHATS + 1, EACH - 4); /* fits into the space that chat 1 freed, so nothing is evicted */
     store_chats_evict(c.chats);
     assert_string_equal(chat_name(&c, 0), CHANGED);
     for (unsigned i = 2; i <= CHATS + 1; i++) {
         assert_true(has_chat(&c, i));
     }
-    add_chat(&c, CHATS + 2, 1); /* 0 is the oldest */
+    add_chat(&c, CHATS + 2, 1); /* exceeds the limit; chat 0 is the oldest */
     store_chats_evict(c.chats);
     assert_read_back(&c, 0, EACH - 2);
     assert_true(has_chat(&c, 2));
@@ -252,7 +252,7 @@ static void put_hot(store_rows *rows, unsigned n)
     store_rows_put(rows, &key, (mesh_slice){ (const uint8_t *)"memory", 6 }, STORE_ROW_HOT);
 }
 
-/* Changes the row on disk only. Reading this value proves that the row is not cached. */
+/* Changes row n on disk, bypassing the cache. If a later read returns the new value, the row was not cached. */
 static void change_disk(harness *r, unsigned n)
 {
     store_key key;
@@ -294,13 +294,14 @@ TEST(row_cache_evicts_beyond_its_limit)
     }
     change_disk(r, STORE_ROWS_HOT - 1);
     assert_true(is_hot(fsm->rows, STORE_ROWS_HOT - 1, false));
-    assert_true(is_hot(fsm->rows, 0, false)); /* just used, so 1 is now the oldest */
+    assert_true(is_hot(fsm->rows, 0, false)); /* row 0 was just used, so row 1 is now the oldest */
     put_hot(fsm->rows, STORE_ROWS_HOT);
-    /* Rows are not evicted until the log entry ends. Row 2 is now the oldest. */
+    /* Row 1 is still cached, because rows are evicted only when the log entry ends. Reading it makes row 2 the
+     * oldest. */
     assert_true(is_hot(fsm->rows, 1, false));
     assert_true(store_rows_commit(fsm->rows) > 0);
     assert_false(is_hot(fsm->rows, 2, false)); /* 2 was evicted; this read does not cache it */
-    assert_false(is_hot(fsm->rows, 2, true));  /* caches 2, exceeding the limit until the entry ends */
+    assert_false(is_hot(fsm->rows, 2, true));  /* caches row 2; the cache is over its limit until the log entry ends */
     assert_true(is_hot(fsm->rows, 0, false));
     assert_true(is_hot(fsm->rows, 1, false));
     assert_true(is_hot(fsm->rows, 3, false));

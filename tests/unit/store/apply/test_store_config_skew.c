@@ -35,7 +35,8 @@ static void twin_open(twin *t, uint32_t shard)
     assert_int_equal(store_fsm_new(t->conf, shard, t->kv, t->stats, &t->fsm, why, sizeof why), MESH_OK);
 }
 
-/* The second replica does not know router2 yet and lists the other nodes in a different order. */
+/* Opens both replicas. The config of the second replica lacks router2 and lists the other nodes in a different
+ * order. */
 static void twins_open(twins *ts, uint32_t shard)
 {
     *ts = (twins){ .shard = shard };
@@ -184,7 +185,7 @@ TEST(ring_and_map_changes_do_not_depend_on_the_config)
     apply(&ts);
     expect_same_rows(&ts);
     expect_ring(&ts, 2, 3, 5, 1);
-    put_ring_set(&ts, 3, false); /* within one entry, each change sees the previous one */
+    put_ring_set(&ts, 3, false); /* within one log entry, each change sees the previous change */
     put_map_set(&ts, 6, 1, 1);
     put_map_set(&ts, 7, 1, 1);
     put_ring_set(&ts, 2, false);

@@ -64,7 +64,8 @@ TEST(group_name_is_validated_before_commit)
     fixture_destroy(r);
 }
 
-/* An impossibly high epoch would lock the user out, because only a router with that epoch could serve them. */
+/* If the store accepted an impossibly high ring epoch, the user would be locked out, because only a router with that
+ * epoch could then serve the user. */
 TEST(implausible_epoch_is_rejected)
 {
     harness *r = fixture_ready();
@@ -225,13 +226,14 @@ TEST(invalid_utf8_is_replaced)
     fixture_destroy(r);
 }
 
-/* Only a faulty leader writes such messages, but then all replicas have them. */
+/* Only a faulty leader writes invalid messages to the log. If it does, every replica has them, so they must not stop a
+ * store. */
 TEST(invalid_log_messages_are_skipped)
 {
     harness *r = fixture_ready();
     ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     Mesh__Send send =
-        /* the ID is longer than a key */
+        /* This client_msg_id is too long to fit in a database key. */
         fixture_send_body(r, "ann", fixture_qualify(r, "g"), NULL, repeated(r, "i", 500), "hi");
     MESH_MSG(msg, SEND, send, &send);
     msg.key = send.chat;

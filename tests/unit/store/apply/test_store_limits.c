@@ -110,7 +110,8 @@ TEST(chat_list_omits_large_user_lists)
     fixture_destroy(r);
 }
 
-/* Pins and mentions alone add up to 10,000 elements, which is more than a receiver decodes. */
+/* The pins and mentions in this chat list add up to 10,000 repeated elements, which is more than a receiver decodes in
+ * one message. */
 TEST(list_with_many_pins_and_mentions_fits_into_a_message)
 {
     enum { CHATS = 100 };
@@ -230,7 +231,7 @@ TEST(own_message_clears_the_unread_count)
     assert_int_equal(head(r, "bob", chat)->unread, 2);
     fixture_send_direct(r, "bob", "ann", "three"); /* not in bob's inbox yet, so his own_count is still 0 */
     assert_int_equal(head(r, "bob", chat)->unread, 0);
-    /* Her own messages count as unread here, because only her inbox tracks them and it is empty. */
+    /* Ann's own messages count as unread here. Only her inbox records which messages are her own, and it is empty. */
     assert_int_equal(head(r, "ann", chat)->unread, 3);
     fixture_destroy(r);
 }
@@ -340,7 +341,7 @@ TEST(chats_per_user_are_limited)
         snprintf(chat, sizeof chat, "x%u", i);
         append(r, chat, 1, "bob");
     }
-    append(r, "x7", 2, "bob"); /* not a new chat */
+    append(r, "x7", 2, "bob"); /* bob already has chat x7, so his chat count does not change */
     ASSERT_KIND(fixture_create(r, "bob", "g1", "c", "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
     fixture_close(r);
     fixture_open(r);
@@ -353,7 +354,7 @@ TEST(chats_per_user_are_limited)
     ASSERT_KIND(fixture_post_text(r, "bob", "bobs", "what is there goes on"), SENT);
     ASSERT_KIND(fixture_edit(r, "bob", "bobs", "e", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
     ASSERT_KIND(fixture_edit(r, "ann", "old", "b", MESH__EDIT_OP__EDIT_ADD, "dan"), SENT);
-    append(r, "late", 1, "bob"); /* a delivery is never rejected */
+    append(r, "late", 1, "bob"); /* a delivery is accepted even beyond bob's chat limit */
 
     Mesh__UserChats ask = MESH__USER_CHATS__INIT;
     ask.user = fixture_qualify(r, "bob");

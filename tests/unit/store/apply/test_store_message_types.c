@@ -42,7 +42,8 @@ TEST(columns_are_set_only_where_they_have_an_effect)
     }
 }
 
-/* Without the `keyed` flag, a write could be applied to a slot that has just moved to another shard. */
+/* Without the `keyed` flag, the store does not check that it still owns a write's slot. The write could then be applied
+ * to a slot that has just moved to another shard. */
 TEST(writes_are_keyed_unless_their_handler_checks_the_slot)
 {
     for (unsigned n = 0; n < BODY_CASES; n++) {

@@ -128,7 +128,7 @@ TEST(requests_for_a_missing_entry_affect_nothing_else)
     harness *r = with_messages(&chat);
     change_entry(r, chat, 2, NULL);
     uint64_t before = missing_count(r);
-    /* the ack cannot be rebuilt */
+    /* A retry of the send fails, because its ack cannot be rebuilt without the missing entry. */
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", long_text), FAULT_UNAVAILABLE);
     ASSERT_FAULT(fixture_send(r, "ann", chat, "bob", "second", "other"), FAULT_CONFLICT);
     ASSERT_KIND(mark_read(r, chat, 2), DONE);
@@ -149,7 +149,8 @@ static const fixture_seen *last_deliver(const harness *r)
     return last;
 }
 
-/* An inbox has entry 1 and receives 3 with prev=2. Because 2 is missing, 3 is resent with prev=1. */
+/* Checks delivery to an inbox that has entry 1. Entry 3 is first sent with prev=2. Because entry 2 is missing from the
+ * chat, entry 3 is then resent with prev=1. */
 static void three_follows_one(harness *r)
 {
     const fixture_seen *first = last_deliver(r);
@@ -175,7 +176,7 @@ static void three_follows_one(harness *r)
     assert_int_equal(again->users[0]->prev, 1);
 }
 
-/* Two pending deliveries arrived with a slot, and the entry of one is missing. */
+/* A slot move brought two pending deliveries to this shard. The chat entry of one of them is missing. */
 TEST(pending_deliveries_skip_a_missing_entry)
 {
     const char *chat;
@@ -217,7 +218,7 @@ TEST(pending_deliveries_skip_a_missing_entry)
     fixture_destroy(r);
 }
 
-/* An entry can also be missing for an outbox row that a new leader finds. */
+/* A new leader finds an outbox row whose chat entry is missing. */
 TEST(outbox_row_of_a_missing_entry_is_completed)
 {
     const char *chat;
@@ -260,8 +261,8 @@ TEST(slot_moves_without_a_missing_body)
     fixture_destroy(r);
 }
 
-/* Sends the same requests as the tests above, but the row exists and cannot be decoded. The store can therefore no
- * longer trust its disk. */
+/* Sends requests that need a chat entry whose row exists but cannot be decoded. Unlike a missing row, this means that
+ * the store can no longer trust its disk. */
 TEST(unreadable_entry_stops_the_store)
 {
     for (int i = 0; i < 4; i++) {

@@ -254,7 +254,8 @@ static Mesh__Msg *heads(harness *r, char **chats, size_t n)
     return fixture_call(r, &msg);
 }
 
-/* Last messages are complete until the byte limit is reached. The rest are previews, cut at a character boundary. */
+/* A chat list contains each chat's last message in full until the page reaches its byte limit. The remaining messages
+ * are shortened to previews, which end at a character boundary. */
 TEST(chat_list_uses_previews_beyond_the_byte_limit)
 {
     enum { SIZE = 120000, N = 6, WHOLE = STORE_PAGE_BYTES / SIZE };
@@ -265,7 +266,8 @@ TEST(chat_list_uses_previews_beyond_the_byte_limit)
         snprintf(chat, sizeof chat, "g%d", i);
         chats[i] = fixture_qualify(r, chat);
         char *text = fixture_body(r, SIZE);
-        memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3); /* starts at the preview's last byte */
+        /* a 3-byte character that starts at the preview's last byte */
+        memcpy(text + PREVIEW_BYTES - 1, "\xe2\x82\xac", 3);
         ASSERT_KIND(fixture_create(r, "ann", chat, chat, "", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
         ASSERT_KIND(fixture_post_text(r, "ann", chat, text), SENT);
     }
@@ -331,7 +333,7 @@ TEST(send_fields_are_limited)
     fixture_destroy(r);
 }
 
-/* Applies to the members of a request and the recipients of an append. */
+/* The limit applies both to the member list of a request and to the recipient list of an append. */
 TEST(user_lists_are_limited)
 {
     harness *r = fixture_ready();

@@ -75,7 +75,7 @@ static void seed_outbox(harness *r, char *chat, size_t n)
     }
 }
 
-/* Confirms the first unconfirmed delivery, as the router. */
+/* Acts as the router and confirms the first unconfirmed delivery. */
 static void confirm_one(harness *r)
 {
     for (size_t i = 0; i < r->n_seen; i++) {
@@ -126,7 +126,8 @@ TEST(sends_are_rejected_while_the_outbox_is_full)
     fixture_destroy(r);
 }
 
-/* A gap is filled with up to one page of bytes at a time. The next round continues from there. */
+/* When an inbox reports a gap, the store resends at most one page of bytes of the missing entries per round. The next
+ * round continues where the previous one stopped. */
 TEST(gap_is_filled_one_page_at_a_time)
 {
     enum { SIZE = 60000, N = 12 };
@@ -208,7 +209,7 @@ TEST(member_rows_per_chat_are_limited)
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "4", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
     ASSERT_KIND(fixture_edit(r, "ann", "g1", "5", MESH__EDIT_OP__EDIT_REMOVE, "dan"), SENT);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "6", MESH__EDIT_OP__EDIT_ADD, "eve"), FAULT_TOO_MANY_MEMBERS);
-    /* former members reuse their rows */
+    /* Former members can be added again at the limit, because they reuse their member rows. */
     ASSERT_KIND(fixture_edit(r, "ann", "g1", "7", MESH__EDIT_OP__EDIT_ADD, "dan f00007"), SENT);
     ASSERT_KIND(fixture_post_text(r, "f00007", "g1", "here again"), SENT);
     fixture_close(r); /* a chat at the limit can be loaded */
@@ -357,7 +358,8 @@ TEST(writes_are_rejected_while_the_write_queue_is_full)
 
 /* ---- salvage report ---- */
 
-/* Writes a device whose cursor is at n in an empty inbox. Returns the number of lines in the salvage report. */
+/* Writes a device row whose cursor is n although the inbox is empty, so that n inbox rows appear to be missing. Returns
+ * the number of lines in the salvage report. */
 static unsigned report_of(harness *r, uint64_t n, uint64_t *missing)
 {
     Store__DeviceRow device = STORE__DEVICE_ROW__INIT;

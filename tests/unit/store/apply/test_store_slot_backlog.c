@@ -40,7 +40,8 @@ static void seed(backlog *o, size_t n, size_t row_items)
     mesh_buf_fini(&value);
 }
 
-/* Creates shard 0 of two with n pending items, one of which is from a real send. No router is connected. */
+/* Creates the store of shard 0 in a cluster of two shards, with n pending outbox items. One of the items comes from a
+ * real send. No router is connected. */
 static backlog *backlog_new(size_t n, size_t row_items)
 {
     backlog *o = mesh_alloc(sizeof *o);
@@ -105,7 +106,7 @@ TEST(slot_move_is_rejected_while_the_backlog_is_large)
 
 TEST(pending_deliveries_move_with_their_slot)
 {
-    static const size_t row_items[] = { 1, 100 }; /* as in an idle store and a busy one */
+    static const size_t row_items[] = { 1, 100 }; /* items per outbox row, as in an idle store and a busy store */
     for (size_t i = 0; i < sizeof row_items / sizeof *row_items; i++) {
         backlog *o = backlog_new(STORE_SLOT_MOVE_BACKLOG_MAX - 1, row_items[i]);
         double begun = seconds();

@@ -66,12 +66,12 @@ static harness *fixture_of_shard_1(void)
     return r;
 }
 
-/* Every router sends the same ring. */
+/* Every router sends the same ring to the store, but only one copy may be written to the log. */
 TEST(repeated_ring_is_logged_once)
 {
     harness *r = fixture_of_shard_1();
     uint64_t before = store_consensus_last_index(r->core->cons);
-    for (int i = 0; i < 3; i++) { /* none is applied yet */
+    for (int i = 0; i < 3; i++) { /* three copies arrive before the first is applied */
         give_ring(r, 7, 1);
         fixture_turn(r);
     }

@@ -280,10 +280,11 @@ TEST(incoming_slot_keeps_its_order_and_era)
     assert_true(appended->appended->results[0]->era == ERA);
     const char *ann = user_with_local_chat(r);
     assert_true(fixture_send_direct(r, ann, ann, "later than all that came")->id > UINT64_C(1) << 62);
-    t = give_part(r, bob, 1, none, mesh_buf_slice(&first), true)->slot_taken; /* late and inconsistent */
+    /* a late copy of the first part, wrongly marked as the last */
+    t = give_part(r, bob, 1, none, mesh_buf_slice(&first), true)->slot_taken;
     assert_true(t->whole);
     assert_int_equal(fixture_inbox(r, bob, 0, 10)->head, 4);
-    /* the slot is already here */
+    /* A new move of the same slot is rejected, because this shard already has the slot. */
     ASSERT_FAULT(give_part(r, bob, 2, none, mesh_buf_slice(&first), true), FAULT_INVALID);
     mesh_buf_fini(&first);
     mesh_buf_fini(&second);
@@ -316,7 +317,8 @@ TEST(append_in_the_same_entry_as_the_last_part_is_rejected)
     fixture_destroy(r);
 }
 
-/* The source shard updated the map, but shard 0 lost that update. */
+/* A slot has arrived and the source shard updated the slot map, but shard 0 lost that update. The destination must
+ * announce the slot until the map is correct. */
 TEST(arrived_slot_is_announced_until_the_map_has_it)
 {
     harness *r = sharded();

@@ -32,7 +32,8 @@ TEST(entry_reaches_every_members_inbox)
     fixture_destroy(r);
 }
 
-/* The row of a completed delivery is deleted with the next log entry, or by its own entry after 200 ms. */
+/* The outbox row of a completed delivery is deleted as part of the next log entry. If no log entry follows within 200
+ * ms, one is written for the deletion. */
 TEST(completed_row_is_deleted_with_the_next_entry)
 {
     harness *r = fixture_ready_remote();
@@ -102,7 +103,7 @@ TEST(lost_delivery_is_retried_with_backoff)
     assert_int_equal(delivery_count(r), 3);
     delivery_relay_for(r, &y, 60000);
     size_t n = delivery_count(r);
-    assert_in_range(n, 9, 12); /* after 4 s, then every 8 s */
+    assert_in_range(n, 9, 12); /* the delivery is resent after 4 s, then every 8 s */
     y.deaf[FIXTURE_R1] = false;
     delivery_relay_for(r, &y, 9000);
     assert_int_equal(delivery_pending(r), 0);
@@ -132,7 +133,7 @@ static uint64_t gap_entries(harness *r)
     return mesh_stats_get(store_core_stats(r->core), STORE_M_GAP_SENT);
 }
 
-/* Confirms deliveries without appending them, so that the next delivery finds a gap. */
+/* Confirms deliveries without appending their entries to the inboxes, so that the next delivery finds a gap. */
 static void confirm_without_appending(harness *r, relay *y)
 {
     for (; y->at < r->n_seen; y->at++) {
@@ -200,7 +201,7 @@ TEST(pending_entries_are_not_resent_as_gap_fills)
     }
     delivery_relay_all(r, &y);
     y.deaf[FIXTURE_R1] = false;
-    y.at = r->n_seen; /* the first 300 are lost; later ones arrive */
+    y.at = r->n_seen; /* drop the first 300 deliveries; later ones arrive */
     for (int i = 0; i < 20; i++) {
         fixture_send_direct(r, "ann", "bob", "late");
     }
@@ -265,7 +266,7 @@ TEST(requested_retries_back_off_exponentially)
         fixture_lease(r, FIXTURE_R1, 11, false);
         fixture_sleep(r, 50);
     }
-    assert_in_range(delivery_count(r), 10, 20); /* after 50, 100, ..., 6400 ms, then every 8 s */
+    assert_in_range(delivery_count(r), 10, 20); /* retries after 50, 100, ..., 6400 ms, then every 8 s */
     fixture_destroy(r);
 }
 
@@ -280,7 +281,7 @@ TEST(deliveries_wait_until_a_router_connects)
     assert_int_equal(delivery_count(r), 0);
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     fixture_drain(r);
-    assert_int_equal(delivery_count(r), 5); /* immediately and in order */
+    assert_int_equal(delivery_count(r), 5); /* all five are sent immediately and in order */
     for (size_t i = 0; i < 5; i++) {
         assert_int_equal(delivery_at(r, i)->entry->seq, i + 1);
     }
@@ -346,7 +347,7 @@ TEST(ring_change_does_not_resend_unmoved_deliveries)
     }
     assert_true(moved > 0);
     assert_int_equal(again, 0); /* deliveries already in flight to router1 are not resent */
-    assert_int_equal(group, 0); /* neither is the group's delivery, although some of its users moved */
+    assert_int_equal(group, 0); /* the group's delivery is not resent, although some of its users moved */
     y.deaf[FIXTURE_R1] = false;
     y.at = 0;
     /* Router1 now confirms the original deliveries, which cover the users that did not move. */

@@ -57,7 +57,8 @@ TEST(unconfirmed_bytes_per_router_are_limited)
     fixture_destroy(r);
 }
 
-/* Confirmations are lost with the link, so its in-flight bytes must not count against the next link. */
+/* When a link to a router is lost, the deliveries in flight on it are never confirmed. Their bytes must not count
+ * against the in-flight limit of the next link. */
 TEST(lost_link_resets_the_in_flight_limit)
 {
     harness *r = fixture_ready_remote();

@@ -27,10 +27,10 @@ static void assert_failure_is_isolated(behaviour m)
     assert_true(post_metric(p, STORE_M_OUTBOX_ASIDE_AGE_MS) > 8000);
     assert_int_equal(p->confirmed[1], 0);
     unsigned while_sick = p->sent[1];
-    /* mostly sent before the route was marked unhealthy */
+    /* Most of these deliveries were sent before the route to shard 1 was marked unhealthy. */
     assert_in_range(while_sick, 1200, m == SILENT ? 3000 : 8000);
     post_pass(p, 60000);
-    assert_in_range(p->sent[1] - while_sick, 20, 50); /* probes, every 8 s */
+    assert_in_range(p->sent[1] - while_sick, 20, 50); /* only probe deliveries are sent, every 8 s */
     while_sick = p->sent[1];
     p->by_shard[1] = WORKS;
     post_pass(p, 12000);
@@ -49,7 +49,8 @@ TEST(rejecting_shard_does_not_delay_others)
     assert_failure_is_isolated(REFUSES);
 }
 
-/* The burst reaches the router's in-flight limit before the usual timeout would mark the shard as unhealthy. */
+/* A burst of deliveries to a silent shard fills the router's in-flight limit before the usual timeout would mark that
+ * shard as unhealthy. */
 TEST(full_router_shortens_the_health_timeout)
 {
     static char text[8001];
@@ -97,7 +98,8 @@ TEST(in_flight_deliveries_are_limited)
     post_destroy(p);
 }
 
-/* Each step is one round trip. A route that kept sending only probes would need hundreds of steps. */
+/* Each step of this test is one round trip. If the recovered route kept sending only probe deliveries, clearing its
+ * backlog would take hundreds of steps. */
 TEST(recovered_route_returns_to_full_speed)
 {
     const unsigned n = 3000;
@@ -203,12 +205,14 @@ TEST(reconnected_router_gets_its_backlog_immediately)
     store_core_up(r->core, FIXTURE_R1, 11, r->now, r->out);
     post_pass(p, 500);
     assert_int_equal(p->sent[1], 1500);
-    assert_int_equal(p->sent[0], USERS); /* local inboxes are already written, so only the last entry is sent */
+    /* local inboxes are already written, so only each inbox's last entry is sent */
+    assert_int_equal(p->sent[0], USERS);
     post_assert_all_there(p);
     post_destroy(p);
 }
 
-/* After a reconnect, the route is assumed to be healthy, but it cannot use the router's whole window at once. */
+/* After the router reconnects, a route is assumed to be healthy, but it may not use the router's whole in-flight limit
+ * at once. */
 TEST(route_starts_slowly_after_a_reconnect)
 {
     post *p = post_new(false);
@@ -304,7 +308,7 @@ TEST(large_outbox_row_is_loaded_in_batches)
     post_destroy(p);
 }
 
-/* Limiting the loaded items limits the duration of a turn. */
+/* The store loads a limited number of outbox items per turn, so that a turn cannot take too long. */
 TEST(outbox_items_loaded_per_turn_are_limited)
 {
     enum { LOAD_ITEMS = 1024, N = 3000 };
@@ -330,7 +334,8 @@ TEST(outbox_items_loaded_per_turn_are_limited)
     post_destroy(p);
 }
 
-/* The backlog is stored in rows. Only the IDs of loaded items are kept in memory. */
+/* The backlog of deliveries stays on disk in outbox rows. Memory holds only the IDs of the items that have been
+ * loaded. */
 TEST(no_rows_are_loaded_while_the_backlog_is_full)
 {
     post *p = post_new(false);

@@ -127,7 +127,8 @@ TEST(backlog_follows_a_slot_away_from_a_failed_shard)
     post_assert_whole(p, p->there[who], p->said[USERS + who]);
     post_pass(p, 3000);
     assert_int_equal(backlog_to(p, 0), 0);
-    /* The count still includes the moved user's deliveries. The old route drops them when it loads them. */
+    /* The backlog count of shard 1 still includes the moved user's deliveries. The old route discards them only when it
+     * loads them. */
     assert_int_equal(backlog_to(p, 1), 2400);
     assert_int_equal(post_metric(p, STORE_M_OUTBOX_ITEMS), 2400);
     assert_in_range(post_metric(p, STORE_M_OUTBOX_WINDOW), 1, STORE_OUTBOX_PROBES);
@@ -178,7 +179,8 @@ TEST(backlog_keeps_its_order_when_users_change_router)
     post_destroy(p);
 }
 
-/* The entry is deferred separately for each router's users, and is then delivered to all of them together. */
+/* A group's entry is deferred once for the users of each router. It is later sent to all those users in a single
+ * delivery. */
 TEST(entry_deferred_for_two_routers_is_delivered_once)
 {
     const unsigned n = 300;
@@ -229,7 +231,7 @@ TEST(emptied_route_becomes_healthy)
     post_destroy(p);
 }
 
-/* One of the route's two probes moves to another shard. */
+/* An unhealthy route has two probe deliveries in flight. The recipient of one of them moves to another shard. */
 TEST(route_with_an_unconfirmed_probe_stays_unhealthy)
 {
     post *p = post_new(false);

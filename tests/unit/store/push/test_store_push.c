@@ -46,7 +46,7 @@ TEST(message_is_pushed_only_once)
     assert_no_job(r, 2 * STORE_PUSH_TIMEOUT_MS);
     fixture_send_direct(r, "ann", "bob", "two");
     const Mesh__Msg *job = fixture_wait_job(r, SOON, NULL);
-    /* a phone that was off shows only the latest notification */
+    /* The job counts both messages, because a phone that was switched off shows only the latest notification. */
     assert_int_equal(job->push_job->chats[0]->messages, 2);
     assert_int_equal(job->push_job->devices[0]->unseen, 1);
     fixture_push_result(r, FIXTURE_P1, job, DROPPED, 0);
@@ -55,8 +55,8 @@ TEST(message_is_pushed_only_once)
     fixture_destroy(r);
 }
 
-/* A phone keeps showing a notification after the user has read the message elsewhere. It gets a clearing push, at most
- * twice an hour. */
+/* A phone keeps showing a notification after the user has read the message on another device. The store therefore sends
+ * the phone a push that clears the notification, at most twice an hour. */
 TEST(notification_is_cleared_when_read_on_another_device)
 {
     harness *r = fixture_with_phone();
@@ -76,7 +76,7 @@ TEST(notification_is_cleared_when_read_on_another_device)
     assert_int_equal(job->push_job->devices[0]->unseen, 0);
     fixture_push_result(r, FIXTURE_P1, job, SENT, 0);
     ASSERT_KIND(fixture_read(r, "bob", chat, 2), DONE);
-    assert_no_job(r, STORE_PUSH_CLEAR_MS); /* rate limited; the next message or the app clears it */
+    assert_no_job(r, STORE_PUSH_CLEAR_MS); /* clearing pushes are rate limited, so none is sent */
     fixture_create(r, "ann", "room", "c1", "bob cat", MESH__HISTORY_RULE__HISTORY_ALL);
     fixture_send_direct(r, "ann", "bob", "three");
     fixture_post_text(r, "cat", "room", "four");
@@ -179,7 +179,8 @@ TEST(changed_preferences_end_a_deferral)
     fixture_destroy(r);
 }
 
-/* The name is included even if the leader has not loaded the group, because the leader then reads only the name. */
+/* The job includes the group's name even if the group is not cached. In that case the leader reads only the name from
+ * disk. */
 TEST(job_includes_the_group_name)
 {
     harness *r = fixture_with_phone();
@@ -253,8 +254,8 @@ TEST(previews_work_for_messages_stored_by_reference)
     fixture_destroy(r);
 }
 
-/* Users open their devices many times a day. Such activity is written to the log only if it changes which notifications
- * are sent. */
+/* Users open their devices many times a day, so an ack from an active device is written to the Raft log only if it
+ * changes which notifications are sent. */
 TEST(active_ack_is_logged_only_if_it_affects_push)
 {
     harness *r = fixture_with_phone();
@@ -323,7 +324,8 @@ TEST(revocation_removes_push_registrations)
     fixture_destroy(r);
 }
 
-/* The result applies to the old push token. The new token has not received a notification yet and is kept. */
+/* The device registers a new push token while a job for its old token is in flight. The job's result must neither
+ * remove the new token nor mark it as notified. */
 TEST(result_for_an_old_token_does_not_affect_a_new_one)
 {
     harness *r = fixture_with_phone();

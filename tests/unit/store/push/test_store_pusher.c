@@ -79,8 +79,8 @@ TEST(briefly_deferred_job_is_rebuilt)
     fixture_destroy(r);
 }
 
-/* Three push nodes crash while they have the job. The store first suspects the job, then runs it in isolation, and
- * finally suspends it. */
+/* Three push nodes in a row crash while they run the same job. The store first marks the job as suspect, then runs it
+ * alone on a push node, and finally suspends it. */
 TEST(job_that_crashes_push_nodes_is_suspended)
 {
     harness *r = fixture_with_phone();
@@ -164,7 +164,8 @@ TEST(new_leader_finds_all_pending_notifications)
     fixture_destroy(r);
 }
 
-/* A user who reads everything gets no notifications, so the push position is advanced periodically instead. */
+/* The push position normally advances when a notification is sent. A user who reads everything gets no notifications,
+ * so that user's position is advanced periodically. */
 TEST(push_position_advances_for_a_user_who_reads_everything)
 {
     harness *r = fixture_with_phone();

@@ -151,7 +151,7 @@ TEST(restart_replays_unapplied_entries)
     owner_close(&o);
     o.quiet = false;
     owner_open(&o);
-    assert_int_equal(o.handed, 10); /* The entries are replayed and are no longer flagged as this replica's own. */
+    assert_int_equal(o.handed, 10); /* The entries are replayed, but no longer count as submitted by this replica. */
     assert_int_equal(o.own, 0);
     assert_int_equal(o.applied, 11);
     submit(&o, "y");
@@ -351,7 +351,8 @@ TEST(open_rejects_another_cluster_but_keeps_the_stored_id)
     assert_int_equal(owner_open_as(&o, "c2", 77, why), MESH_CONFLICT);
     assert_non_null(strstr(why, "c1"));
     owner_close(&o);
-    assert_int_equal(owner_open_as(&o, "c1", 78, why), MESH_OK); /* the ID on disk takes precedence */
+    /* the Raft ID on disk (77) overrides the one passed in */
+    assert_int_equal(owner_open_as(&o, "c1", 78, why), MESH_OK);
     assert_true(store_consensus_leader(o.cons));
     assert_int_equal(o.handed, 1);
     owner_close(&o);

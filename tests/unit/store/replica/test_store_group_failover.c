@@ -89,8 +89,8 @@ TEST(uncommitted_tail_is_replaced)
     group_destroy(g);
 }
 
-/* The leader sends an entry and loses leadership. The next leader commits the entry, so the old leader does not flag it
- * as its own. */
+/* The leader sends an entry and loses leadership. The next leader commits the entry, so the old leader must not
+ * acknowledge it to the submitter. */
 TEST(entry_committed_by_the_next_leader_is_not_acked)
 {
     group *g = group_new(3, 8);
@@ -98,7 +98,7 @@ TEST(entry_committed_by_the_next_leader_is_not_acked)
     put(g, 10);
     replica *old = leader(g);
     for (size_t i = 0; i < g->n; i++) {
-        g->cut[i][old->self] = true; /* it can send but not receive */
+        g->cut[i][old->self] = true; /* the old leader can send but not receive */
     }
     uint64_t sub = submit(old, 50);
     run(g, 10);
@@ -133,7 +133,7 @@ TEST(lagging_replica_catches_up_from_the_log)
     group_destroy(g);
 }
 
-static size_t largest, longest; /* maximum bytes of a multi-entry message, and maximum entry count */
+static size_t largest, longest; /* largest size of a multi-entry message, and most entries in a message */
 
 static bool measure(group *g, size_t to, Mesh__Raft *msg)
 {
@@ -212,7 +212,8 @@ TEST(replica_behind_the_trimmed_log_installs_a_snapshot)
     }
 }
 
-/* The download is abandoned. After a restart on the old database, the replica requests a snapshot again. */
+/* A snapshot download fails and is abandoned. The replica restarts on its old database and requests a snapshot
+ * again. */
 TEST(failed_snapshot_is_requested_again)
 {
     group *g = group_new(3, 3);
@@ -249,8 +250,8 @@ TEST(failed_snapshot_is_requested_again)
 }
 
 /* A replica can have a higher term but a shorter log than the others. This happens if it started an election for a
- * leadership transfer and its messages were lost. When the Raft core responds to a pre-vote of an earlier term, it
- * omits the higher term. Without extra handling, the only electable replica would never learn that term. */
+ * leadership transfer and its messages were lost. When it responds to a pre-vote of an earlier term, the Raft library
+ * omits the higher term. Unless we add that term, the only replica that can win the election never learns it. */
 TEST(election_succeeds_if_the_shorter_log_has_a_higher_term)
 {
     group *g = group_new(3, 21);

@@ -55,7 +55,7 @@ static void expect_rejected(replica *r, const Mesh__Raft *msg, mesh_err want, in
 typedef struct scene {
     group *g;
     replica *lead, *follower, *third;
-    Mesh__Raft from_lead, from_third; /* templates with the current term: to the follower and to the leader */
+    Mesh__Raft from_lead, from_third; /* message templates: leader to follower, and third replica to leader */
 } scene;
 
 static scene scene_new(void)
@@ -269,7 +269,7 @@ TEST(messages_that_contradict_known_state_are_rejected)
     m.index = 5;
     m.rejected = 5;
     BAD(s.lead, m);
-    /* A stale rejection: the follower has confirmed this index since. */
+    /* This rejection is outdated, because the follower has since confirmed the rejected index. */
     m.rejected = store_consensus_match(s.lead->cons, s.third->id);
     LATE(s.lead, m);
     m.index_term = 1;
@@ -292,7 +292,7 @@ TEST(messages_that_contradict_known_state_are_rejected)
     s.follower->cons->snapshot_ticket = 0;
     assert_int_equal(store_consensus_receive(s.follower->cons, &m, s.g->now), MESH_OK);
     assert_int_equal(store_consensus_role(s.follower->cons), STORE_NEEDS_SNAPSHOT);
-    LATE(s.follower, m); /* from now on it ignores all messages */
+    LATE(s.follower, m); /* a replica that needs a snapshot ignores all Raft messages */
     group_destroy(s.g);
 }
 
@@ -316,8 +316,8 @@ TEST(delayed_appends_change_nothing)
     group_destroy(s.g);
 }
 
-/* A new leader replaces entries with fewer ones while they are being written. Only the remaining entries are reported
- * as stored. */
+/* While a follower is writing entries to disk, a new leader replaces them with fewer entries. The follower must report
+ * only the remaining entries as stored. */
 TEST(entries_replaced_during_a_write_are_not_reported_as_stored)
 {
     scene s = scene_new();

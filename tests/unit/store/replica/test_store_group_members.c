@@ -98,7 +98,7 @@ TEST(group_grows_from_one_to_three_and_shrinks_again)
             put(g, 500);
         }
         assert_int_equal(store_consensus_voters(leader(g)->cons), 3);
-        replica_crash(leader(g)); /* any two of the three form a majority */
+        replica_crash(leader(g)); /* the remaining two voters form a majority */
         (void)elect(g, 3000);
         put(g, 500);
         heal(g);
@@ -180,7 +180,7 @@ TEST(invalid_membership_changes_are_rejected)
         own++;
     }
     size_t other = own == 0 ? 1 : 0;
-    assert_int_equal(try_change(g, a, n), MESH_OK); /* unchanged */
+    assert_int_equal(try_change(g, a, n), MESH_OK); /* the same member list is accepted and changes nothing */
     assert_false(store_consensus_changing(leader(g)->cons));
     assert_int_equal(try_change(g, a, 0), MESH_CONFLICT);
     a[3] = (store_replica_role){ 5, "new", STORE_VOTER };
@@ -238,7 +238,7 @@ TEST(leadership_can_be_transferred)
         for (int i = 0; i < 100 && (leader(g) == old || leader(g) == NULL); i++) {
             tick(g);
         }
-        assert_true(leader(g) != NULL && leader(g) != old); /* well within an election timeout */
+        assert_true(leader(g) != NULL && leader(g) != old); /* a new leader took over well within an election timeout */
         assert_true(seed % 2 == 0 || leader(g) == by_id(g, next->id));
         assert_true(store_consensus_leadership(old->cons) > leadership);
         put(g, 10);

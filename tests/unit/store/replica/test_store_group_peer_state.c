@@ -65,7 +65,7 @@ TEST(leader_confirms_only_its_own_durable_index)
     }
 }
 
-/* The last log entry is deleted, but the confirmed index still covers it. */
+/* The test deletes a replica's last log entry, so that its log ends before the index that it has confirmed. */
 TEST(log_ending_before_the_confirmed_index_is_rejected)
 {
     scene s = scene_new(6);
@@ -86,7 +86,8 @@ TEST(log_ending_before_the_confirmed_index_is_rejected)
     stale_destroy(s.f);
 }
 
-/* No version of parley writes such a row. Accepting it would leave too few entries for new members. */
+/* No version of parley writes a row of confirmed indexes with a duplicate or zero Raft ID. If such a row were accepted,
+ * the invalid entries would use up the space that new members need. */
 TEST(confirmed_row_with_a_duplicate_or_zero_id_is_rejected)
 {
     uint64_t other = 4711, wrong[] = { other, 0 }, indexes[] = { 1, 1 };
@@ -207,7 +208,7 @@ TEST(spare_requests_no_votes)
         vote.kind = MESH__RAFT_KIND__RAFT_VOTE;
         size_t lead = leader(f->g)->self;
         assert_true(store_group_may_send(f->fit[out], f->g->r[out].cons, (mesh_peer)lead, &vote));
-        stale_stop(f, lead); /* now its vote is needed */
+        stale_stop(f, lead); /* without the leader, the spare's vote is needed */
         stale_assert_nothing_lost(f);
         stale_destroy(f);
     }

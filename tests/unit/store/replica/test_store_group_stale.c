@@ -84,7 +84,7 @@ TEST(stale_replica_is_detected_while_the_leader_is_down)
     }
 }
 
-/* Here the stale disk is that of the former leader. */
+/* The former leader, not a follower, restarts on an old copy of its disk. */
 TEST(stale_former_leader_is_detected)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -116,7 +116,7 @@ TEST(two_outdated_replicas_do_not_elect_each_other)
         stale_cut(f, s.other, s.lead, true);
         stale_cut(f, s.other, s.old, true);
         sim_disk_keep(f->g->r[s.old].disk);
-        stale_put(f, 10); /* committed on the other two only */
+        stale_put(f, 10); /* committed only on the two replicas that are not partitioned */
         stale_run(f, 2000);
         stale_stop(f, s.old);
         stale_run(f, 2000); /* the isolated leader steps down */

@@ -106,7 +106,7 @@ TEST(hold_is_repeated_until_the_replica_catches_up)
     assert_int_equal(hold_recipients(w, 0), all);
     w->now.mono += 10 * STORE_LOG_RETENTION_SEND_MS;
     (void)store_log_retention_send(w->hold, 0, false, w->up, w->now, w->out);
-    assert_int_equal(hold_recipients(w, 0), 0); /* the release is sent once, since holds also expire */
+    assert_int_equal(hold_recipients(w, 0), 0); /* the release is not repeated; if it is lost, the hold expires */
     world_destroy(w);
 }
 
@@ -154,7 +154,7 @@ TEST(trimmed_index_cannot_be_held)
     assert_int_equal(receive_hold(w, S2, SHARD, 100, 100), MESH_OK);
     assert_int_equal(lowest(w, 100), 100);
     assert_int_equal(receive_hold(w, S2, SHARD, 5, 100),
-                     MESH_OK); /* S2 restarts at index 5, which is already trimmed, so its hold at 100 remains. */
+                     MESH_OK); /* S2 asks for index 5, which is already trimmed, so its hold at 100 remains */
     assert_int_equal(lowest(w, 100), 100);
     assert_int_equal(lowest(w, 101), STORE_LOG_RETENTION_NONE); /* index 100 was trimmed despite the hold */
     assert_int_equal(receive_hold(w, S3, SHARD, 99, 100), MESH_OK);
@@ -184,7 +184,7 @@ TEST(holds_are_limited_by_bytes_and_entries)
     assert_false(store_log_retention_fits(1, 1, 0)); /* store.log_hold_mib=0 */
 }
 
-/* Sends the same invalid holds through a store core, which counts them and takes no other action. */
+/* Sends invalid log retention requests (holds) to a store core, which counts them and takes no other action. */
 TEST(core_counts_invalid_holds)
 {
     char why[256];
@@ -220,7 +220,7 @@ TEST(core_counts_invalid_holds)
     world_destroy(w);
 }
 
-/* Counters carry over to the next core, but gauges are reset. */
+/* When a store replaces its core, the counter metrics keep their values, but the gauges are reset. */
 TEST(counters_outlive_a_core)
 {
     char why[256];

@@ -45,7 +45,7 @@ TEST(snapshot_is_transferred_completely)
     snapshot_net_destroy(w);
 }
 
-/* A view includes the writes that are still queued. */
+/* A snapshot is read from a view of the database, which must include writes that are not on disk yet. */
 TEST(snapshot_includes_queued_writes)
 {
     net *w = snapshot_net_new(2, 1);

@@ -105,7 +105,7 @@ TEST(full_disk_aborts_the_fetch)
     snapshot_run_for(w, 100);
     assert_true(store_transfer_oldest(w->nodes[0].transfer) == STORE_TRANSFER_NONE); /* the sender was notified */
     store_fetch_destroy(&n->fetch);
-    snapshot_fetch_begin(w, 1, peers, 1); /* still full */
+    snapshot_fetch_begin(w, 1, peers, 1); /* the receiver's disk is still full */
     assert_int_equal(store_fetch_state(n->fetch), MESH_NO_SPACE);
     store_fetch_destroy(&n->fetch);
     sim_disk_fail(n->disk, MESH_OK);
@@ -209,9 +209,9 @@ TEST(invalid_snapshot_requests_are_rejected)
 }
 
 typedef struct bad_chunk {
-    const char *what, *first, *second; /* keys with a capital letter are consensus rows */
-    bool lead;                         /* the chunk starts with the applied row */
-    bool sum, digest;                  /* set to corrupt the chunk's checksum or digest */
+    const char *what, *first, *second; /* the case's name and two row keys; a capital letter marks a consensus row */
+    bool lead;                         /* whether the chunk starts with the row of the applied index */
+    bool sum, digest;                  /* whether to corrupt the chunk's checksum, or its digest */
 } bad_chunk;
 
 static void row_named(mesh_buf *rows, const char *name, mesh_slice value)
@@ -299,7 +299,8 @@ TEST(invalid_chunks_are_rejected)
     mesh_buf_fini(&applied);
 }
 
-/* The switch is interrupted after each step. The next open either completes it or rolls it back. */
+/* The switch to the downloaded database is interrupted after each of its steps in turn. The next open either completes
+ * the switch or rolls it back. */
 TEST(interrupted_switch_is_completed_or_rolled_back)
 {
     for (unsigned steps = 0; steps <= 3; steps++) {

@@ -66,7 +66,8 @@ TEST(webhook_gets_only_its_subscribed_events)
     fixture_destroy(r);
 }
 
-/* Including them saves the backend a follow-up request. */
+/* A job includes the chat's members and the message that was reacted to, so that the backend needs no follow-up
+ * request. */
 TEST(job_includes_the_members_and_the_reacted_message)
 {
     harness *r = fixture_with_webhook("changed reported");
@@ -87,7 +88,7 @@ TEST(job_includes_the_members_and_the_reacted_message)
     fixture_destroy(r);
 }
 
-/* Otherwise every request could contain a list of 1,000 members. */
+/* If jobs for large groups listed the members, every webhook request could contain 1,000 of them. */
 TEST(job_for_a_large_group_has_only_the_member_count)
 {
     harness *r = fixture_with_webhook("message");
@@ -147,7 +148,8 @@ TEST(read_events_are_coalesced_per_user)
     fixture_destroy(r);
 }
 
-/* A new read advances the queued row while the job with the older read position is in flight. */
+/* A user reads further while the job with the previous read position is in flight. The queued event is updated and must
+ * be sent again. */
 TEST(read_during_a_job_causes_another_event)
 {
     harness *r = fixture_with_webhook("read");
@@ -218,8 +220,8 @@ static const Mesh__Msg *wait_long(harness *r)
     return fixture_wait_webhook_job(r, 0);
 }
 
-/* After many failures, each chat's backoff is as long as that of the whole webhook. The first success ends all these
- * backoffs. */
+/* After many failures, each chat has its own retry backoff, which is as long as the backoff of the webhook as a whole.
+ * The first successful request ends the backoff of every chat. */
 TEST(success_ends_the_backoff_of_all_chats)
 {
     harness *r = fixture_with_webhook("message");
@@ -254,8 +256,8 @@ TEST(failing_chat_backs_off_without_blocking_others)
     fixture_destroy(r);
 }
 
-/* The webhook accepts the events of other chats and counts as healthy. The operator must still be able to find the
- * failing chat. */
+/* The backend rejects the events of one chat but accepts those of others, so the webhook counts as healthy. The
+ * operator must still be able to find the failing chat. */
 TEST(status_reports_the_failing_chat_and_since_when)
 {
     harness *r = fixture_with_webhook("message");
@@ -276,7 +278,8 @@ TEST(status_reports_the_failing_chat_and_since_when)
     fixture_destroy(r);
 }
 
-/* `parley wait` sends such probe messages to itself. */
+/* `parley wait` tests the cluster by sending messages from the probe user to itself. The backend must not get events
+ * for them. */
 TEST(probe_messages_cause_no_event)
 {
     harness *r = fixture_with_webhook("message");
@@ -414,7 +417,7 @@ TEST(position_beyond_the_chats_head_does_not_block_events)
     fixture_destroy(r);
 }
 
-/* Uses more rows than one log entry deletes. */
+/* The queue has more rows than a single log entry can delete. */
 TEST(large_queue_of_a_removed_webhook_is_purged_completely)
 {
     harness *r = fixture_with_webhook("read");

@@ -51,7 +51,7 @@ TEST(tenant_webhook_gets_no_events_of_other_tenants)
     fixture_destroy(r);
 }
 
-/* The pending events were queued before the tenant was set. */
+/* The events are queued first, and the webhook is restricted to one tenant afterwards. */
 TEST(setting_a_tenant_drops_pending_events_of_other_tenants)
 {
     harness *r = fixture_with_webhook("message");
@@ -81,7 +81,8 @@ static void retry(harness *r, const char *name)
     ASSERT_KIND(fixture_call_from(r, FIXTURE_OPERATOR, &msg), HOOK_LIST);
 }
 
-/* After the backend is fixed, a retry sends one chat immediately and then all the others. */
+/* The operator requests a retry after fixing the backend. The store sends the events of one chat immediately, and those
+ * of the other chats once that job succeeds. */
 TEST(operator_retry_ends_the_backoff)
 {
     enum { CHATS = 5 };

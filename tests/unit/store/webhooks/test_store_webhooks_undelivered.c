@@ -21,7 +21,8 @@ static harness *with_undelivered(void)
     return add_undelivered(fixture_ready());
 }
 
-/* Non-contacts must not be able to trigger emails to bob. */
+/* A backend may respond to an `undelivered` event by emailing the user. A non-contact must not be able to trigger such
+ * emails. */
 TEST(message_request_causes_no_undelivered_event)
 {
     harness *r = add_undelivered(fixture_with_users("bob", "bob"));
@@ -76,7 +77,7 @@ static Mesh__Msg *send_with_app(harness *r, const char *from, const char *to)
     return fixture_call(r, &msg);
 }
 
-/* An app user has no device, and the webhook's backend is the app itself. */
+/* An app user has no device and receives its messages through the webhook, so they never count as undelivered. */
 TEST(app_user_causes_no_undelivered_event)
 {
     harness *r = with_undelivered();
@@ -94,7 +95,7 @@ TEST(app_user_causes_no_undelivered_event)
     fixture_destroy(r);
 }
 
-/* Each message has its own deadline. The check for the first message schedules one for the second. */
+/* Each message has its own delivery deadline. The check of the first message schedules the check of the second. */
 TEST(later_message_is_checked_at_its_own_deadline)
 {
     harness *r = with_undelivered();

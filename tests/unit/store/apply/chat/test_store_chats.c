@@ -175,7 +175,8 @@ TEST(ownership_passes_to_the_oldest_member_when_the_owner_leaves)
     ASSERT_FAULT(fixture_post_text(r, "ann", "g1", "x"), FAULT_DENIED);
     ASSERT_FAULT(fixture_edit(r, "ann", "g1", "l2", MESH__EDIT_OP__EDIT_LEAVE, ""), FAULT_DENIED);
     assert_true(
-        /* deduplication precedes the membership check */
+        /* A retry of the leave is acknowledged as a duplicate, because deduplication comes before the membership
+         * check. */
         fixture_edit(r, "ann", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "")->sent->dup);
     fixture_edit(r, "zoe", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, "");
     fixture_edit(r, "bob", "g1", "l", MESH__EDIT_OP__EDIT_LEAVE, ""); /* the last member leaves */
@@ -284,8 +285,8 @@ TEST(history_page_is_limited_by_bytes)
     fixture_destroy(r);
 }
 
-/* Entries: 1 created, 2 and 3 texts, 4 cat added, 5 text, 6 cat removed, 7 text. Tests then append 8 (cat added) and 9
- * (text). */
+/* Writes a group's history with these seqs: 1 group created, 2 and 3 texts, 4 cat added, 5 text, 6 cat removed, 7 text.
+ * Tests then append 8 (cat added again) and 9 (text). */
 static void write_history(harness *r, Mesh__HistoryRule rule)
 {
     fixture_create(r, "ann", "g1", "c", "bob", rule);
@@ -379,7 +380,7 @@ TEST(unread_counts_messages_after_the_read_position)
     assert_int_equal(s->inbox_seq, 70);
     assert_int_equal(s->member_count, 2);
     ASSERT_KIND(mark_read(r, "bob", chat, 3), DONE);
-    ASSERT_KIND(mark_read(r, "bob", chat, 2), DONE); /* never moves backwards */
+    ASSERT_KIND(mark_read(r, "bob", chat, 2), DONE); /* the read position never moves backwards */
     s = heads(r, "bob", &chat, 1, 0)->chats[0];
     assert_int_equal(s->unread, 2);
     assert_int_equal(s->read_seq, 3);
@@ -408,7 +409,7 @@ TEST(summaries_include_only_the_users_own_chats)
     assert_int_equal(s->last->seq, 6); /* the last visible entry is the removal */
     assert_int_equal(s->last->kind, MESH__ENTRY_KIND__ENTRY_REMOVED);
     assert_int_equal(s->role, MESH__ROLE__ROLE_NONE);
-    assert_int_equal(s->unread, 1); /* the message sent during the membership */
+    assert_int_equal(s->unread, 1); /* only the message sent while cat was a member */
     assert_int_equal(s->inbox_seq, 72);
     assert_string_equal(s->name, "the group");
     assert_string_equal(s->peer, "");

@@ -25,7 +25,7 @@ TEST(edit_adds_an_entry_and_updates_the_history)
     assert_int_equal(news->ref_seq, 1);
     assert_string_equal(change_text(r, news), "hello");
     assert_int_equal(news->count, 1); /* an edit does not count as unread */
-    /* a retry, then a different request with the same ID */
+    /* A retry is acknowledged as a duplicate. A different edit with the same client_msg_id is rejected. */
     answer = change_request(r, &edit);
     assert_true(answer->sent->dup);
     assert_int_equal(answer->sent->seq, 2);
@@ -78,7 +78,8 @@ TEST(offline_device_gets_the_edited_text)
     assert_int_equal(page->entries[2]->entry->ref_seq, 1);
 }
 
-/* Runs with two members, and with enough members that inbox rows only reference the message. */
+/* Runs twice: with two members, whose inbox rows copy the message, and with so many members that inbox rows only
+ * reference it. */
 TEST(deleted_text_is_in_no_row)
 {
     static const char *const members[] = { "bob", "bob cat dan eve fay gus hal ida" };
@@ -101,7 +102,7 @@ TEST(deleted_text_is_in_no_row)
         assert_true(page->entries[1]->entry->deleted);
         assert_true(page->entries[2]->entry->quote->deleted);
         assert_int_equal(page->entries[2]->entry->quote->body.len, 0);
-        assert_true(page->entries[3]->entry->deleted); /* the edit */
+        assert_true(page->entries[3]->entry->deleted); /* the entry of the edit is also marked as deleted */
         fixture_destroy(r);
     }
 }
@@ -244,7 +245,7 @@ TEST(edit_does_not_reveal_messages_from_before_joining)
     assert_int_equal(change_fetch(r, "ann", "g", 3)->quote->body.len, 8);
     ASSERT_KIND(fixture_edit(r, "ann", "g", "add", MESH__EDIT_OP__EDIT_ADD, "eve"), SENT);
     ASSERT_KIND(change_edit(r, "ann", "g", 2, "among us two"), SENT);
-    assert_true(change_fetch(r, "eve", "g", 5)->off); /* the edge omits the text */
+    assert_true(change_fetch(r, "eve", "g", 5)->off); /* this flag makes the edge omit the edited text */
     ASSERT_KIND(change_reply(r, "bob", "g", 2, "still"), SENT);
     assert_int_equal(change_fetch(r, "eve", "g", 6)->quote->body.len, 0);
     assert_int_equal(change_fetch(r, "eve", "g", 6)->quote->seq, 2);

@@ -74,7 +74,8 @@ TEST(file_is_referenced_until_its_message_is_deleted)
     fixture_destroy(r);
 }
 
-/* The avatar's entry is past the retention period, and its client_msg_id has been purged. */
+/* The entry that set the group's avatar has expired, and its client_msg_id has been purged. The file must still count
+ * as referenced. */
 TEST(avatar_is_referenced_while_the_group_uses_it)
 {
     harness *r = fixture_ready();

@@ -50,11 +50,12 @@ TEST(delete_for_me_does_not_reveal_which_later_messages_exist)
 {
     harness *r = fixture_ready();
     remove_bob(r, "bob cat");
-    for (uint64_t seq = 4; seq <= 5; seq++) { /* 4 exists, 5 does not */
+    for (uint64_t seq = 4; seq <= 5; seq++) { /* message 4 exists, 5 does not; bob gets the same response */
         Mesh__Change hide = change_of(r, "bob", "g", HIDE, seq);
         hide.client_msg_id = fixture_id(r);
         ASSERT_FAULT(change_request(r, &hide), FAULT_NOT_FOUND);
-        /* If the hide had written a deduplication row, reusing its ID would be a conflict. */
+        /* Reuse the client_msg_id for a pin. If the rejected hide had written a deduplication row, the error would be
+         * FAULT_CONFLICT. */
         hide.op = MESH__CHANGE_OP__CHANGE_PIN;
         ASSERT_FAULT(change_request(r, &hide), FAULT_DENIED);
     }

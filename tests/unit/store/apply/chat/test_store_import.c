@@ -136,7 +136,8 @@ TEST(invalid_import_changes_nothing)
     ASSERT_FAULT(import(r, "ann", "bob", "m1", 0), FAULT_INVALID);
     Mesh__Send send = fixture_send_body(r, "ann", fixture_direct(r, "ann", "bob"), "bob", "m1", "text");
     send.past_ms = LONG_AGO;
-    /* an older release would ignore past_ms and store the message */
+    /* A `send_more` request must not set past_ms, because an older release would ignore that field and store
+     * the message. */
     ASSERT_FAULT(change_send_more(r, &send), FAULT_INVALID);
     send.n_mentions = 1;
     send.mentions = &bob;

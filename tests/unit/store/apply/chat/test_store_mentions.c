@@ -80,7 +80,8 @@ TEST(mentions_are_counted_until_they_are_read)
     fixture_destroy(r);
 }
 
-/* Ann edits or deletes message `of`. `seq` is the seq of the change's own entry. */
+/* Appends an entry to bob's inbox in which ann edits or deletes the message with seq `of`. The new entry has the
+ * sequence number `seq`. */
 static void change(harness *r, uint64_t seq, Mesh__EntryKind kind, uint64_t of, const char *mentioned)
 {
     Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, "room"), seq, "ann", "hello");
@@ -108,7 +109,7 @@ TEST(edits_and_deletions_update_the_mention_count)
     assert_int_equal(mentions(r), 1);
     read_up_to(r, 2);
     assert_int_equal(mentions(r), 0);
-    change(r, 9, edited, 2, "bob"); /* he has already read that message */
+    change(r, 9, edited, 2, "bob"); /* bob has already read message 2, so the mention does not count */
     assert_int_equal(mentions(r), 0);
     assert_int_equal(listed(r), 0);
     fixture_destroy(r);

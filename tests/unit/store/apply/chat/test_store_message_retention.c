@@ -159,7 +159,8 @@ TEST(requests_for_expired_messages_find_nothing)
     fixture_destroy(r);
 }
 
-/* The last entry's row is kept because it holds the chat's head. The same applies to the last row of an inbox. */
+/* The row of a chat's last entry is kept after it expires, because it records the chat's last seq. The last row of an
+ * inbox is kept for the same reason. */
 TEST(last_expired_message_is_kept_without_its_text)
 {
     harness *r = fixture_ready();
@@ -263,8 +264,8 @@ TEST(group_can_have_its_own_retention_period)
     fixture_destroy(r);
 }
 
-/* If users are added to a group with a short retention period, that period must stop applying to their inboxes after
- * they leave. */
+/* A group with a short retention period also shortens the retention of its members' inboxes. That effect must end after
+ * a user has left the group and its messages have expired. */
 TEST(group_retention_stops_affecting_an_inbox_after_its_messages_expire)
 {
     Mesh__Rules rules = MESH__RULES__INIT;
@@ -399,7 +400,8 @@ TEST(copies_on_other_shards_also_expire)
     pair_settle(p);
     assert_true(fixture_rows(p->shards[1], "x") > 0);
     pass_both(p, 2);
-    assert_true(fixture_rows(p->shards[1], "x") > 0); /* it expires a day after the rows that reference it */
+    /* the shared text expires a day after the inbox rows that reference it */
+    assert_true(fixture_rows(p->shards[1], "x") > 0);
     pass_both(p, 2);
     assert_int_equal(fixture_rows(p->shards[1], "x"), 0);
     uint64_t entries = mesh_stats_get(store_core_stats(p->shards[1]->core), STORE_M_ENTRIES);

@@ -95,7 +95,8 @@ TEST(retry_of_a_moderated_edit_gets_the_first_ack)
     fixture_destroy(r);
 }
 
-/* The webhook rejects a group name. The edge checks for an earlier attempt with the request's deduplication hash. */
+/* Sends what an edge sends after the webhook has rejected a group name: a check, by the request's deduplication hash,
+ * of whether an earlier attempt was already stored. */
 static Mesh__Msg *rejected_name(harness *r, Mesh__Msg__BodyCase kind, const void *request, const char *id)
 {
     mesh_buf scratch = { 0 };
@@ -127,7 +128,7 @@ TEST(retry_of_an_accepted_group_name_is_not_rejected)
     fixture_destroy(r);
 }
 
-/* A replica of an earlier release would ignore these fields in a plain send. */
+/* The moderation fields are invalid in a plain send, because a replica of an earlier release would ignore them. */
 TEST(plain_send_with_moderation_fields_is_invalid)
 {
     harness *r = fixture_ready();

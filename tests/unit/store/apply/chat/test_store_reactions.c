@@ -27,7 +27,8 @@ TEST(reactions_are_counted_and_bounded)
     assert_true(seen->reactions[0]->mine);
     assert_false(seen->reactions[1]->mine);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "c", false), SENT);
-    ASSERT_FAULT(change_react(r, "bob", "g", 2, "d", false), FAULT_INVALID); /* exceeds the limit of three per user */
+    /* exceeds the limit of three reactions per user */
+    ASSERT_FAULT(change_react(r, "bob", "g", 2, "d", false), FAULT_INVALID);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "c", true), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, "+1", true), SENT);
     ASSERT_KIND(change_react(r, "ann", "g", 2, "+1", true), SENT);
@@ -229,7 +230,7 @@ TEST(forwarded_message_keeps_its_author)
     assert_string_equal(seen->forwarded->sender, fixture_qualify(r, "eve"));
     assert_string_equal(seen->forwarded->chat, "");
     ASSERT_FAULT(change_edit(r, "bob", "g", 3, "words of eve"), FAULT_DENIED);
-    /* a retry after the original has become unreadable */
+    /* Retry the forward as if the original message had become unreadable in the meantime. */
     send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "f1", "");
     from.sender = fixture_send_body(r, "bob", "", NULL, "", "").peer;
     send.forwarded = &from;
@@ -251,7 +252,7 @@ TEST(owner_assigns_roles)
     ASSERT_FAULT(change_role(r, "bob", "g", "cat", MESH__ROLE__ROLE_ADMIN), FAULT_DENIED);
     ASSERT_KIND(change_role(r, "ann", "g", "cat", MESH__ROLE__ROLE_ADMIN), SENT);
     ASSERT_FAULT(fixture_edit(r, "bob", "g", "e2", MESH__EDIT_OP__EDIT_REMOVE, "cat"), FAULT_DENIED);
-    ASSERT_KIND(change_role(r, "cat", "g", "cat", MESH__ROLE__ROLE_MEMBER), SENT); /* resigns */
+    ASSERT_KIND(change_role(r, "cat", "g", "cat", MESH__ROLE__ROLE_MEMBER), SENT); /* cat gives up the admin role */
     ASSERT_FAULT(change_role(r, "ann", "g", "ann", MESH__ROLE__ROLE_MEMBER), FAULT_DENIED);
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_OWNER), SENT);
     fixture_close(r);
@@ -271,7 +272,8 @@ TEST(group_rules_set_the_permissions)
     rules.add = MESH__ROLE__ROLE_MEMBER;
     rules.post = MESH__ROLE__ROLE_ADMIN;
     ASSERT_KIND(change_rules(r, "ann", "g", rules), SENT);
-    assert_int_equal(change_fetch(r, "bob", "g", 3)->rules->rename, MESH__ROLE__ROLE_ADMIN); /* unchanged */
+    /* the rename rule is unchanged */
+    assert_int_equal(change_fetch(r, "bob", "g", 3)->rules->rename, MESH__ROLE__ROLE_ADMIN);
     fixture_close(r);
     fixture_open(r);
     fixture_with_router(r);
@@ -279,7 +281,8 @@ TEST(group_rules_set_the_permissions)
     ASSERT_FAULT(fixture_edit(r, "bob", "g", "e3", MESH__EDIT_OP__EDIT_RENAME, "ours"), FAULT_DENIED);
     ASSERT_FAULT(fixture_post_text(r, "bob", "g", "may I?"), FAULT_DENIED);
     ASSERT_KIND(fixture_post_text(r, "ann", "g", "no"), SENT);
-    /* An admin cannot restrict a permission to the owner, or change a permission that is already restricted. */
+    /* An admin cannot restrict a permission to the owner, or change a permission that is already restricted to the
+     * owner. */
     ASSERT_KIND(change_role(r, "ann", "g", "bob", MESH__ROLE__ROLE_ADMIN), SENT);
     rules = (Mesh__Rules)MESH__RULES__INIT;
     rules.rename = MESH__ROLE__ROLE_OWNER;

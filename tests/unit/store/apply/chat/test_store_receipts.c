@@ -16,7 +16,8 @@ TEST(receipts_go_from_sent_to_delivered_to_read)
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_delivered_seq, 1);
     assert_int_equal(fixture_chat_state(r, "ann", chat)->others_read_seq, 0);
     uint64_t head = fixture_state(r, "ann", 0)->head;
-    ASSERT_KIND(fixture_ack_delivered(r, "bob", "laptop", 1), DONE); /* a second device causes no update */
+    /* the ack of bob's second device does not change ann's state feed */
+    ASSERT_KIND(fixture_ack_delivered(r, "bob", "laptop", 1), DONE);
     assert_int_equal(fixture_state(r, "ann", 0)->head, head);
 
     ASSERT_KIND(fixture_read(r, "bob", chat, 1), DONE);

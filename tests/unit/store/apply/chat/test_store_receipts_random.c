@@ -20,8 +20,9 @@ typedef struct model {
     mesh_rand rand;
     person people[PEOPLE];
     uint64_t head;
-    int author[MESSAGES + 1];                           /* -1 for a membership change */
-    bool all_got[MESSAGES + 1], all_read[MESSAGES + 1]; /* was true at some point */
+    int author[MESSAGES + 1]; /* author of each entry, by seq; -1 for a membership change */
+    /* whether all other members had, at some point, received or read message i */
+    bool all_got[MESSAGES + 1], all_read[MESSAGES + 1];
     unsigned edits;
 } model;
 

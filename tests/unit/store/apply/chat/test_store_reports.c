@@ -90,7 +90,8 @@ TEST(reports_are_paginated_limited_and_removable)
     ASSERT_KIND(resolve_report(r, "g1", 2), DONE);
     ASSERT_FAULT(resolve_report(r, "g1", 2), FAULT_NOT_FOUND);
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT - 1);
-    ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE); /* below the limit again */
+    /* the chat's report count is below the limit again */
+    ASSERT_KIND(report(r, "ann", "g1", STORE_REPORTS_CHAT + 3, "spam"), DONE);
     assert_int_equal(all(r)->n_items, STORE_REPORTS_CHAT);
     fixture_destroy(r);
 }

@@ -78,7 +78,8 @@ TEST(expiry_continues_while_the_clock_is_not_trusted)
     fixture_destroy(r);
 }
 
-/* The database predates the retention clock, which therefore starts from the time of the last message. */
+/* The database was written before the retention clock existed. The clock therefore starts from the time of the last
+ * message. */
 TEST(initial_clock_is_checked_against_the_last_message)
 {
     harness *r = fixture_ready();
@@ -130,7 +131,8 @@ TEST(previous_retention_applies_until_a_shorter_one_takes_effect)
     fixture_destroy(r);
 }
 
-/* Trimming removes the oldest inbox rows of all chats, which forces an offline device to resync. */
+/* Trimming an inbox removes its oldest rows, whichever chat they belong to, and forces an offline device to resync. It
+ * must therefore wait until a shorter retention period takes effect. */
 TEST(shorter_retention_trims_inboxes_only_after_the_same_delay)
 {
     harness *r = fixture_with_users("ann bob", NULL);
@@ -161,7 +163,7 @@ TEST(group_avatar_outlives_expired_messages)
     fixture_pass_days(r, 4);
     assert_int_equal(change_count_rows_with(r, CANARY), 0);
     assert_string_equal(fixture_summary(r, "bob", fixture_qualify(r, "g"))->picture->ref, "parley:one");
-    /* the lookup that a download uses */
+    /* A download of the avatar fetches the entry that set it, so that entry must keep its attachment. */
     assert_string_equal(change_fetch(r, "bob", "g", 3)->attachments[0]->ref, "parley:one");
     ASSERT_KIND(change_avatar(r, "ann", "g", "parley:two"), SENT);
     fixture_pass_days(r, 4);
@@ -190,7 +192,7 @@ TEST(both_users_can_set_the_retention_of_a_direct_chat)
     assert_null(fixture_summary(r, "ann", chat)->rules);
     ASSERT_KIND(keep(r, "ann", chat, 4), SENT);
     ASSERT_KIND(keep(r, "bob", chat, 5), SENT);
-    ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* already set */
+    ASSERT_KIND(keep(r, "ann", chat, 5), SENT); /* the retention is already 5 days */
     assert_int_equal(fixture_summary(r, "ann", chat)->rules->keep_days, 5);
     const Mesh__Entry *told = change_fetch(r, "ann", chat, 3);
     assert_int_equal(told->kind, MESH__ENTRY_KIND__ENTRY_RULES);
@@ -216,7 +218,7 @@ TEST(blocked_user_cannot_expire_messages)
     fixture_run(r);
     fixture_pass_days(r, 5);
     assert_true(change_count_rows_with(r, CANARY) > 0);
-    ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* eve must not notice the block */
+    ASSERT_KIND(keep(r, "eve", chat, 2), SENT); /* succeeds, so that eve cannot tell that she is blocked */
     ASSERT_FAULT(keep(r, "bob", chat, 3), FAULT_DENIED);
     fixture_pass_days(r, 5);
     assert_true(change_count_rows_with(r, CANARY) > 0);

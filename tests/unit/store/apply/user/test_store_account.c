@@ -53,7 +53,8 @@ static void restart(harness *r)
 TEST(user_id_can_be_registered_once)
 {
     harness *r = fixture_with_users("ann", NULL);
-    ASSERT_FAULT(register_user(r, "ann", "hash"), FAULT_CONFLICT); /* she has logged in with a token */
+    /* ann already exists, because she has logged in with a token */
+    ASSERT_FAULT(register_user(r, "ann", "hash"), FAULT_CONFLICT);
     ASSERT_KIND(register_user(r, "bob", "hash"), DONE);
     ASSERT_KIND(register_user(r, "bob", "hash"), DONE); /* retry */
     ASSERT_FAULT(register_user(r, "bob", "other"), FAULT_CONFLICT);
@@ -110,8 +111,8 @@ static Mesh__Msg *put(harness *r, const char *user, const char *hash)
     return fixture_call(r, &msg);
 }
 
-/* A password can also be set for users who log in with tokens and for deleted accounts. The backend is trusted to
- * identify them. */
+/* The backend can also set a password for a user who logs in with tokens, or for a deleted account, because it is
+ * trusted to identify the user. */
 TEST(backend_can_set_the_first_password)
 {
     harness *r = fixture_with_users("ann", NULL);
@@ -386,7 +387,7 @@ TEST(daily_quotas_are_enforced_per_kind)
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, UINT64_MAX), FAULT_RATE_LIMITED);
     fixture_sleep(r, STORE_QUOTA_PERIOD_MS - 3600000);
     ASSERT_KIND(spend(r, MESH__SPEND_KIND__SPEND_LOOKUPS, 100), DONE);
-    /* this quota's window started later */
+    /* The upload quota is still exhausted, because its window started later. */
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_UPLOADS, 1), FAULT_RATE_LIMITED);
     ASSERT_FAULT(spend(r, MESH__SPEND_KIND__SPEND_NONE, 1), FAULT_MALFORMED);
     fixture_destroy(r);

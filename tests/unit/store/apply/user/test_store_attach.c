@@ -78,7 +78,7 @@ TEST(attach_with_the_higher_attempt_wins)
     fixture_sleep(r, 61000);
     fixture_lease(r, FIXTURE_R1, 11, false);
     fixture_run(r);
-    ASSERT_GENERATION(hello(r, 11, 5), 3); /* the current session has been silent for a minute */
+    ASSERT_GENERATION(hello(r, 11, 5), 3); /* accepted, because the device's session has been silent for a minute */
     ASSERT_GENERATION(hello(r, 12, 6), 4); /* session 12 no longer owns the row */
     fixture_destroy(r);
 }
@@ -91,8 +91,8 @@ static void on_answer(void *arg, size_t at, const Mesh__Msg *msg, Mesh__Msg *ans
     *generation = answer->attached->generation;
 }
 
-/* Applies an attach in the format of older logs and returns its generation. A newer router set the name and activity,
- * which the old leader did not understand. */
+/* Applies an attach as it appears in logs of the previous version, and returns its generation. The attach includes the
+ * name and activity fields, which a newer router set but the old leader did not understand. */
 static uint64_t apply(harness *r, uint64_t session, bool once)
 {
     static const uint8_t stamp[STORE_STAMP_SIZE] = { 0, 0, 0, 0, 1 };
@@ -145,7 +145,8 @@ TEST(attach_from_an_older_log_keeps_its_old_meaning)
     assert_int_equal(apply(r, 11, false), 1);
     assert_int_equal(session_in_row(r), 0);
     assert_int_equal(apply(r, 11, false), 2);
-    assert_int_equal(apply(r, 11, true), 3); /* the row has no session to compare with */
+    /* a new generation, because the device row has no session to compare with */
+    assert_int_equal(apply(r, 11, true), 3);
     assert_int_equal(session_in_row(r), 11);
     assert_int_equal(apply(r, 11, true), 3);
     assert_int_equal(apply(r, 11, false), 4);
@@ -153,8 +154,8 @@ TEST(attach_from_an_older_log_keeps_its_old_meaning)
     fixture_destroy(r);
 }
 
-/* A leader of the older version ignores these fields. Newer replicas must ignore them too, so that all have the same
- * rows. */
+/* A leader of the previous version ignores the name and activity fields of an attach. Newer replicas must then ignore
+ * them too, so that all replicas have the same rows. */
 TEST(fields_unknown_to_an_older_leader_change_no_row)
 {
     harness *r = fixture_ready();

@@ -58,7 +58,8 @@ TEST(blocked_user_cannot_detect_the_block)
     fixture_send_direct(r, "bob", "ann", "three");
     ASSERT_KIND(fixture_block(r, "ann", "bob", false), DONE);
     assert_int_equal(fixture_state(r, "bob", 0)->head, head);
-    assert_int_equal(fixture_summary(r, "ann", chat)->unread, 0); /* messages sent during the block are not unread */
+    /* messages sent during the block do not count as unread */
+    assert_int_equal(fixture_summary(r, "ann", chat)->unread, 0);
     fixture_send_direct(r, "bob", "ann", "four");
     assert_int_equal(fixture_summary(r, "ann", chat)->unread, 1);
     fixture_destroy(r);
@@ -184,7 +185,7 @@ TEST(display_name_is_current_in_all_chats)
     fixture_destroy(r);
 }
 
-/* Bob logs in with a token that has this name. */
+/* Attaches bob with a token that carries the display name `name`. */
 static void hello_as(harness *r, const char *name)
 {
     Mesh__Attach attach = MESH__ATTACH__INIT;

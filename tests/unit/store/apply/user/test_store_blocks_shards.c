@@ -74,7 +74,7 @@ TEST(leaving_a_chat_reaches_the_users_shard)
     assert_true(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_int_equal(fixture_inbox(c.anns, c.ann, 0, 9)->head, 1);
     ASSERT_KIND(fixture_edit(c.bobs, c.ann, c.chat, "m", MESH__EDIT_OP__EDIT_LEAVE, ""), SENT);
-    fixture_send_direct(c.bobs, c.ann, c.bob, "three"); /* before the notice of her second leave arrives */
+    fixture_send_direct(c.bobs, c.ann, c.bob, "three"); /* sent before the notice that ann left again has arrived */
     pair_settle(c.p);
     assert_false(fixture_chat_state(c.anns, c.ann, c.chat)->left);
     assert_string_equal(fixture_seen_seqs(c.bobs, c.ann, c.chat), "1 3");

@@ -19,7 +19,7 @@ TEST(contacts_are_named_and_paginated)
     assert_string_equal(fixture_blocked(r, "ann", ""), "cat");
 
     uint64_t head = fixture_state(r, "ann", 0)->head;
-    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* unchanged */
+    ASSERT_KIND(fixture_contact_named(r, "ann", "bob", "Bobby"), DONE); /* bob already has this name */
     ASSERT_KIND(fixture_contact(r, "ann", "eve", false), DONE);         /* was never a contact */
     assert_int_equal(fixture_state(r, "ann", 0)->head, head);
     ASSERT_KIND(fixture_contact(r, "ann", "bob", false), DONE);
@@ -138,13 +138,14 @@ TEST(last_seen_is_updated_by_active_requests)
     harness *r = fixture_with_users("ann eve", NULL);
     char *chat = fixture_direct(r, "ann", "eve");
     ASSERT_KIND(fixture_contact(r, "ann", "eve", true), DONE);
-    assert_int_equal(fixture_last_seen(r, "ann"), 0); /* only inactive sessions so far */
+    assert_int_equal(fixture_last_seen(r, "ann"), 0); /* ann has had only inactive sessions so far */
     fixture_active(r, "ann", "laptop");
     uint64_t came = minute(r);
     assert_int_equal(fixture_last_seen(r, "ann"), came);
     fixture_sleep(r, 3 * MINUTE);
     fixture_send_direct(r, "eve", "ann", "one");
-    ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE); /* by an inactive session */
+    /* an ack from an inactive session does not update the last seen time */
+    ASSERT_KIND(fixture_ack_delivered(r, "ann", "phone", 1), DONE);
     assert_int_equal(fixture_last_seen(r, "ann"), came);
 
     Mesh__Read read = MESH__READ__INIT;
@@ -190,8 +191,8 @@ TEST(last_seen_is_updated_when_a_router_reports_offline)
     fixture_destroy(r);
 }
 
-/* Others see the time at which the user became invisible, even after that status has expired and the user is
- * offline. */
+/* The last seen time stays at the moment when the user became invisible, even after the invisible status has expired
+ * and the user has gone offline. */
 TEST(last_seen_does_not_advance_while_invisible)
 {
     harness *r = fixture_with_users("ann", NULL);

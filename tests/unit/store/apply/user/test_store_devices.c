@@ -23,7 +23,7 @@ static Mesh__AppendResult *append(harness *r, uint64_t seq, uint64_t prev, const
 TEST(inbox_accepts_each_entry_once_and_in_order)
 {
     harness *r = fixture_ready();
-    Mesh__AppendResult *result = append(r, 3, 0, "bob"); /* joined at 3 */
+    Mesh__AppendResult *result = append(r, 3, 0, "bob"); /* bob joined the chat at seq 3 */
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     assert_int_equal(result->inbox_seq, 1);
     result = append(r, 3, 0, "bob");
@@ -35,7 +35,7 @@ TEST(inbox_accepts_each_entry_once_and_in_order)
     result = append(r, 4, 3, "bob");
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     assert_int_equal(result->inbox_seq, 2);
-    result = append(r, 9, 4, "bob"); /* not a member from 5 to 8 */
+    result = append(r, 9, 4, "bob"); /* bob was not a member for seqs 5 to 8 */
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DONE);
     result = append(r, 7, 6, "bob");
     assert_int_equal(result->state, MESH__APPEND_STATE__APPEND_DUP);
@@ -179,7 +179,7 @@ TEST(older_attempt_does_not_raise_the_generation)
     assert_int_equal(generation_of(r, 7, 0), 1); /* retry after a lost response */
     fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
-    assert_int_equal(generation_of(r, 7, 1), 1); /* changes nothing, but counts as activity */
+    assert_int_equal(generation_of(r, 7, 1), 1); /* keeps the generation, but counts as activity of the device */
     fixture_sleep(r, 50000);
     ASSERT_FAULT(attach_of(r, 6, 0), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 8, 0), 2);
@@ -197,7 +197,8 @@ TEST(attach_without_an_attempt_number_is_accepted)
     harness *r = fixture_ready();
     ASSERT_KIND(attach_of(r, 7, 0), ATTACHED);
     assert_int_equal(generation_of(r, 0, 0), 2);
-    /* The row no longer has an attempt number, so the outdated generation causes the rejection. */
+    /* The last attach removed the attempt number from the device row. This attach is therefore rejected for its
+     * outdated generation, not for its attempt number. */
     ASSERT_FAULT(attach_of(r, 7, 1), FAULT_REPLACED);
     assert_int_equal(generation_of(r, 3, 0), 3);
     fixture_destroy(r);
@@ -219,8 +220,8 @@ TEST(lower_attempt_is_accepted_after_a_minute)
     fixture_destroy(r);
 }
 
-/* An older attempt attaches after a minute of silence. The newer session, which is still alive, then reclaims the
- * device. */
+/* A session with a lower attempt number takes over the device after a minute of silence. The session with the higher
+ * number is still alive and then reclaims the device. */
 TEST(higher_attempt_reclaims_the_device)
 {
     harness *r = fixture_ready();
@@ -264,7 +265,8 @@ TEST(cursors_only_move_forward)
     assert_true(fixture_inbox(r, "bob", 199, 5)->trimmed);
     assert_false(fixture_inbox(r, "bob", 200, 5)->trimmed);
     assert_int_equal(fixture_inbox(r, "bob", 200, 5)->entries[0]->inbox_seq, 201);
-    ASSERT_KIND(fixture_ack(r, "bob", "phone", 300), DONE); /* the last row is kept as the head */
+    /* the last row is kept, because it records the inbox head */
+    ASSERT_KIND(fixture_ack(r, "bob", "phone", 300), DONE);
     assert_int_equal(fixture_rows(r, "i"), 1);
     assert_false(fixture_hello(r, "bob", "phone", era, 299)->attached->resync);
     assert_true(fixture_hello(r, "bob", "phone", era, 298)->attached->resync);
@@ -300,7 +302,7 @@ TEST(slowest_device_keeps_inbox_rows_for_a_month)
     append(r, 601, 600, "bob");
     fixture_ack(r, "bob", "phone", 601);
     fixture_ack(r, "bob", "phone", 601);
-    assert_int_equal(fixture_rows(r, "i"), 470 + 1); /* no multiple of 128 was crossed */
+    assert_int_equal(fixture_rows(r, "i"), 470 + 1); /* not trimmed, because the ack crossed no multiple of 128 */
     for (uint64_t seq = 602; seq <= 650; seq++) {
         append(r, seq, seq - 1, "bob");
     }

@@ -179,7 +179,8 @@ TEST(returning_user_can_be_erased_again)
     pair_destroy(c.p);
 }
 
-/* The router reports the end of the last session a few seconds later. That must not reveal a user who was hidden. */
+/* The router reports the end of the erased user's last session a few seconds after the erasure. That report must not
+ * reveal the last seen time of a user who had hidden it. */
 TEST(erasure_does_not_reveal_the_last_seen_time)
 {
     cast c = cast_new();

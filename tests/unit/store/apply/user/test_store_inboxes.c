@@ -157,7 +157,7 @@ TEST(delivery_after_a_restart_uses_the_existing_inbox_rows)
     assert_int_equal(inbox_seq_of(r, first, "bob"), 1);
     fixture_send_direct(r, "ann", "bob", "two");
     fixture_clear_seen(r);
-    fixture_sleep(r, STORE_RESEND_MS); /* no confirmation: resending entry 2 also covers entry 1 */
+    fixture_sleep(r, STORE_RESEND_MS); /* unconfirmed, so entry 2 is resent, which also covers entry 1 */
     for (size_t i = 0; i < r->n_seen; i++) {
         const Mesh__Msg *msg = r->seen[i].msg;
         assert_true(msg->body_case != MESH__MSG__BODY_DELIVER || msg->deliver->entry->seq == 2);
@@ -198,10 +198,11 @@ TEST(inbox_writes_per_log_entry_are_limited)
     fixture_clear_seen(r);
     fixture_run(r);
     assert_int_equal(stat_of(r, STORE_M_ENTRIES), entries + 1);
-    /* The + 1 is the chat's first entry, which an earlier log entry wrote. */
+    /* The inbox has the group's creation entry, which an earlier log entry wrote, and FIT messages. */
     assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT);
 
-    /* Later messages wait for the earlier ones, which the outbox delivers in order. */
+    /* A later message is not written to the inbox directly. It waits until the outbox has delivered the earlier
+     * messages in order. */
     fixture_post_text(r, "m000", "crowd", "later");
     assert_int_equal(fixture_inbox(r, "m999", 0, 1)->head, 1 + FIT);
     assert_int_equal(inbox_seq_of(r, last_deliver(r), "m999"), 0);

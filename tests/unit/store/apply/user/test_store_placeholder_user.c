@@ -75,7 +75,8 @@ TEST(user_who_registers_later_finds_all_chats)
         assert_int_equal(inbox->entries[0]->entry->seq, 4);
         assert_true(fixture_inbox(r, "bob", 3, 10)->trimmed);
         attached = fixture_hello(r, "bob", "tablet", era, 0)->attached;
-        assert_true(attached->resync && attached->head == 5); /* a resync instead of a silent gap */
+        /* the new device must resync, so that it does not silently miss entries */
+        assert_true(attached->resync && attached->head == 5);
         fixture_destroy(r);
     }
 }
@@ -158,7 +159,7 @@ TEST(rows_do_not_depend_on_the_user_cache)
     assert_memory_equal(one, other, sizeof one);
 }
 
-/* The entry belongs to a chat on another shard. */
+/* A long entry from a chat on another shard is appended to many inboxes on this shard. */
 TEST(long_entry_is_stored_once_for_all_inboxes)
 {
     enum { USERS = 100, SIZE = 100000 };

@@ -68,8 +68,8 @@ TEST(block_hides_presence_in_both_directions)
     fixture_destroy(r);
 }
 
-/* Counts the notifications to the router that the user's visibility may have changed. Each must precede the append's
- * response. */
+/* Counts the messages that tell the router that the visibility of `user` may have changed. Each of them must be sent
+ * before the response to the append. */
 static unsigned count_notifications(harness *r, const char *user)
 {
     unsigned n = 0;
@@ -138,8 +138,8 @@ TEST(user_can_choose_the_audience)
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "1 0 0");
     ASSERT_KIND(fixture_audience(r, "ann", KNOWN, "bob", CONTACTS, ""), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "2 1 0");
-    /* Only dan may see the online status. He is also an exception to KNOWN for the last seen time, but such an
-     * exception can only exclude a user. */
+    /* Only dan may see ann's online status. Her last seen time is visible to known users, and there the exception list
+     * can only exclude users, so listing dan does not let him see it. */
     ASSERT_KIND(fixture_audience(r, "ann", NOBODY, "dan", KNOWN, "bob dan"), DONE);
     assert_string_equal(fixture_visibility(r, "ann", "bob cat dan"), "0 2 1");
     ASSERT_KIND(fixture_block_and_deliver(r, "ann", "dan", true), DONE);
@@ -149,7 +149,8 @@ TEST(user_can_choose_the_audience)
     fixture_destroy(r);
 }
 
-/* The user's own edges need this flag, because such a user cannot see the last seen time of others. */
+/* The user's own edges need the `hides_last_seen` flag, because a user who hides their last seen time may not see that
+ * of others. */
 TEST(attach_reports_that_last_seen_is_hidden)
 {
     harness *r = fixture_with_users("ann", NULL);
@@ -199,7 +200,8 @@ TEST(all_denied_responses_are_identical)
     fixture_destroy(r);
 }
 
-/* Equal disk reads keep the response time from revealing why presence is hidden. */
+/* Every denied presence lookup must need the same number of disk reads. Otherwise the response time would reveal why
+ * the presence is hidden. */
 TEST(all_denied_lookups_need_the_same_disk_reads)
 {
     harness *r = fixture_with_users("eve stranger blocker hidden", NULL);

@@ -112,7 +112,8 @@ TEST(cached_lists_are_limited)
     for (unsigned n = 0; n <= LISTS; n++) {
         if (n == LISTS) {
             assert_int_equal(store_recents_chats(all), STORE_RECENT_CHATS_MAX);
-            assert_int_equal(store_recent_page(lists[0], 0, &chat, 1), 1); /* just used, so 1 is now the oldest */
+            /* list 0 was just used, so list 1 is now the oldest */
+            assert_int_equal(store_recent_page(lists[0], 0, &chat, 1), 1);
         }
         store_recent_new(all, &lists[n]);
         for (uint64_t i = 1; i <= EACH; i++) {
@@ -130,7 +131,7 @@ TEST(cached_lists_are_limited)
     store_recent_add(lists[0], (mesh_slice){ (const uint8_t *)"c", 1 }, 1, 0);
     store_recent_begin(lists[0]);
     store_recent_keep(&lists[0]);
-    assert_null(lists[0]); /* too short to be worth caching */
+    assert_null(lists[0]); /* this list is too short to be worth caching */
     assert_int_equal(store_recents_chats(all), 0);
     store_recents_destroy(&all);
 }
