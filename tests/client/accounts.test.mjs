@@ -10,7 +10,8 @@ let real;
 before(async () => (real = await Real.up(() => ({ PARLEY_CLUSTER_ACCOUNTS: 'on', PARLEY_CLUSTER_USERS: 'known' }))));
 after(() => real.stop());
 
-// Drops the response to the first request. Returns the list of requested URLs.
+// Mocks fetch() so that the first request reaches the server but its response is lost. Returns a list that collects the
+// requested URLs.
 function loseFirst(t) {
   const { fetch } = globalThis;
   const asked = [];
@@ -40,7 +41,7 @@ test('a user can sign up, change the password while connected, log out and delet
   );
   const isOut = client.once('connection');
   account = await accounts.setPassword(account.token, { user, password: 'correct horse', newPassword: 'correct pony' });
-  assert.equal((await isOut).live, false); // the old token was revoked
+  assert.equal((await isOut).live, false); // changing the password revoked the old token, which disconnects the client
   await client.live();
   await client.close();
 

@@ -10,10 +10,10 @@ import { World } from './lib/world.mjs';
 const first = Number(process.env.SEED ?? 1);
 const seeds = process.env.SEED ? 1 : Number(process.env.SEEDS ?? 15);
 const CHAT = 'd:ann.bob';
-const SAVE_MS = 500; // as in composer.js
+const SAVE_MS = 500; // delay before a draft is saved, as in composer.js
 
-// Adds per-chat state to the fake server. Each change is sent to all devices in order, but possibly long after the
-// response.
+// Adds per-chat state, such as the draft, to the fake server. Each change is sent to all devices in order, but possibly
+// long after the response to the request that made it.
 class StateServer extends Server {
   head = 0;
   own = { chat: CHAT };

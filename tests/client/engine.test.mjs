@@ -31,7 +31,7 @@ test('a history page does not undo an edit that overtook it', async () => {
     edit(server, 20, 'new');
     return old;
   };
-  server.late = 1000; // the page arrives after the edit
+  server.late = 1000; // delay the history page, so that it arrives after the edit
   assert.deepEqual(await page({ limit: 2 }), ['19 text 19', '20 new']);
   server.history = answer;
   await world.run(1000);
@@ -452,7 +452,7 @@ test('a skipped entry causes a gap event', async () => {
   await page({ limit: 5 });
   const gaps = [];
   bob.hear = (event, detail) => void (event === 'gap' && gaps.push(detail.chat));
-  server.inbox('bob').next.set('d:ann.bob', 21); // skip the next entry
+  server.inbox('bob').next.set('d:ann.bob', 21); // bob's inbox skips the next message, which creates a gap
   server.store('ann', { type: 'send', chat: 'd:ann.bob', client_msg_id: 'away', body: 'away' });
   await world.run(1000);
   server.store('ann', { type: 'send', chat: 'd:ann.bob', client_msg_id: 'back', body: 'back' });
@@ -473,7 +473,7 @@ test('the search index is built in idle time before the first search', async () 
   const engine = await bob.start();
   await world.run(800);
   assert.equal(pieces, 1);
-  for (const seq of [300, 1190]) edit(server, seq, `new ${seq}`); // one is indexed already, the other is not
+  for (const seq of [300, 1190]) edit(server, seq, `new ${seq}`); // message 300 is already indexed; 1190 is not
   await world.run(5000);
   assert.ok(pieces > 2);
   const { range } = bob.rows;

@@ -168,9 +168,9 @@ test('a message that crashes the program is skipped after the second crash', asy
     60000,
     () => bot.out,
   );
-  bot.kill('SIGSTOP'); // so that it receives all messages in one batch
+  bot.kill('SIGSTOP'); // pause the bot, so that it receives all messages in one batch
   for (const body of ['one', 'two']) await ivy.send({ to: 'hal', body });
-  await ivy.createGroup('friends', ['hal']); // this message has no body
+  await ivy.createGroup('friends', ['hal']); // creating a group sends a message without a body
   await ivy.send({ to: 'hal', body: 'still there?' });
   bot.kill('SIGCONT');
   for (let times = 1; times <= 2; times++) {

@@ -110,7 +110,8 @@ test('a second process waits for the file lock and then sees all writes', async 
     writeFileSync(`${path}.lock`, left);
     await (await FileRows.open(path, 60000)).close();
   }
-  // Locked from another container, whose PIDs cannot be checked from here.
+  // The lock is held by a process in another container, whose PID cannot be checked from here. The holder shows that it
+  // is alive by updating the lock file's modification time.
   writeFileSync(`${path}.lock`, `${process.pid} 5 elsewhere pid:[1]`);
   const beat = setInterval(() => utimesSync(`${path}.lock`, new Date(), new Date()), 100);
   await assert.rejects(claim(path, 1500, 1000), /is used by process \d+ of elsewhere/);

@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
 
-// Fake locks that behave like the fallback in storage/locks.js: stealing does not wait or notify the previous holder.
+// Fake locks that behave like the fallback in storage/locks.js: stealing a lock neither waits for the previous holder
+// nor notifies it.
 const held = new Map(); // lock name -> promise of its last holder
 let isStolen = false;
 const locks = {

@@ -64,7 +64,7 @@ test('a direct chat has unread counts, receipts, edits, typing indicators and pr
   ann.open(chat);
   bob.open(chat);
   bob.setActivity('active');
-  await Promise.all([ann.members(chat), bob.members(chat)]); // flushes both focus frames
+  await Promise.all([ann.members(chat), bob.members(chat)]); // a round trip ensures that both focus frames were sent
   await until('ann sees bob typing', () => {
     bob.typing(chat);
     return typing.includes('bob');
@@ -91,7 +91,7 @@ test('presence arrives promptly after many rapid watch() calls', async () => {
   const rested = performance.now();
   kim.watch(['lee']);
   await until('lee is online', () => kim.presence.get('lee')?.state === 'online');
-  assert.ok(performance.now() - rested < 5000); // sending every list would take about 9 s
+  assert.ok(performance.now() - rested < 5000); // sending all 60 watch lists would take about 9 s
   await Promise.all([kim.close(), lee.close()]);
 });
 
@@ -388,7 +388,8 @@ test('no message is lost, duplicated or reordered across server crashes and clie
   };
   for (const user of users) {
     const client = await open(user);
-    await until('the client is live', () => client.connection.live); // messages before that emit no events
+    // messages that arrive before the client is live emit no events
+    await until('the client is live', () => client.connection.live);
   }
   let isOver = false;
   const talks = users.map(async (user, i) => {

@@ -80,7 +80,7 @@ test('polling starts after two failed WebSockets, and the transports alternate i
     const { name, events } = ways.at(-1);
     if (isHeard) events.text('');
     events.closed(code, '');
-    wire.close(); // the session also closes a failed transport
+    wire.close(); // like a real session, close the transport after it fails
     return name;
   };
   assert.deepEqual([next(true), next(true), next(true)], ['socket', 'socket', 'socket']);

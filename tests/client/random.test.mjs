@@ -71,7 +71,8 @@ async function play(seed) {
     else if (what < 0.2 && wire) server.cut(wire, world.pick([1006, 4101, 4200]));
     else if (what < 0.25 && wire) wire.isDead = true;
     else if (what < 0.27)
-      server.inbox(device.user).from = server.inbox(device.user).entries.length; // older cursors get a resync
+      // discard the inbox, so that devices with an older cursor get a resync
+      server.inbox(device.user).from = server.inbox(device.user).entries.length;
     else if (what < 0.3) device.change();
     else if (what < 0.37 && chat)
       device.engine

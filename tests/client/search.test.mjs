@@ -85,11 +85,11 @@ test('searching 100,000 messages takes less than 150 ms', () => {
     'zzz a',
   ].map((query) => {
     const took = Array.from({ length: 3 }, () => {
-      const begin = process.cpuUsage(); // CPU time excludes other processes
+      const begin = process.cpuUsage(); // use CPU time, which other processes do not affect
       search.find(query);
       return process.cpuUsage(begin).user / 1000;
     });
-    return { query, ms: Math.min(...took) }; // the minimum excludes garbage collection
+    return { query, ms: Math.min(...took) }; // use the fastest run, to exclude garbage collection pauses
   });
   const slowest = times.sort((a, b) => b.ms - a.ms)[0];
   console.log(`slowest of ${times.length} queries: "${slowest.query}" ${slowest.ms.toFixed(1)} ms`);

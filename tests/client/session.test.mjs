@@ -112,7 +112,7 @@ test('a connection failure without a reason refers to the browser console', () =
   session.connect(0);
   session.tokenGiven('t', 0);
   session.take();
-  session.closed(1006, '', 0); // browsers give no reason
+  session.closed(1006, '', 0); // browsers do not report why a connection failed
   assert.match(
     session.take().find((action) => action.state === 'offline').error.message,
     /cannot connect to the server; see the browser console/,
@@ -216,7 +216,7 @@ test('requests are paced in order to stay within the rate limit', () => {
     harness.frame({ type: 'ack', id: frame.id });
   };
   harness.session.take().forEach(take);
-  assert.equal(sent.length, 18); // 90% of the burst; the rest is for acks and pings
+  assert.equal(sent.length, 18); // 90% of the burst of 20; the rest is reserved for acks and pings
   harness.pass(6000, (action) => (action.frame?.type === 'ping' ? harness.frame({ type: 'pong' }) : take(action)));
   assert.deepEqual(sent, ids);
 });

@@ -17,7 +17,8 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-// A storage that keeps JSON strings in the Map `rows`. Calls take a varying time, and overlapping calls fail the test.
+// Returns a custom storage that keeps JSON strings in the Map `rows`. Its calls take a varying time, and the test fails
+// if two calls overlap.
 function slowStorage(rows, log = []) {
   let isBusy = false;
   const alone =

@@ -12,7 +12,7 @@ import { until } from '../lib/cluster.mjs';
 import { countTransactions, freeze } from '../lib/freeze.mjs';
 import { Real } from './lib/real.mjs';
 
-const PLAIN = 'chat.test'; // resolved only by the browser
+const PLAIN = 'chat.test'; // a host name for plain HTTP, which only the test's browser resolves
 const launch = {
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
   args: [
@@ -64,7 +64,7 @@ function tabTest(name, run, { host = '127.0.0.1', ownServer = false } = {}) {
   cases.push([name, runWithFixture]);
 }
 
-// Registers a test twice: with Web Locks and without.
+// Registers a test twice: on localhost, which has Web Locks, and on a plain HTTP host, which does not.
 function both(name, run, options) {
   tabTest(`${name} (localhost)`, run, options);
   tabTest(`${name} (plain http)`, run, { ...options, host: PLAIN });
@@ -135,7 +135,8 @@ both('two tabs share one connection, and closing the leader hands it over', asyn
   const waiting = two.evaluate(() => Promise.all([1, 2, 3].map((n) => client.send({ to: peer, body: `moving ${n}` }))));
   await one.close();
   await waiting;
-  await until('the other tab has a connection', () => two.sockets === 1); // the sends may all have used the first tab
+  // the first tab may have handled all sends before it closed
+  await until('the other tab has a connection', () => two.sockets === 1);
   await bob.send({ to: ann, body: 'still there?' });
   await until('the other tab receives the message', async () => (await told(two)).includes('still there?'));
   assert.deepEqual(await told(two), [...all, 'moving 1', 'moving 2', 'moving 3', 'still there?']);
@@ -222,7 +223,7 @@ both('erase() in one tab deletes the data and closes all tabs', async ({ ann, bo
       const erase = indexedDB.deleteDatabase.bind(indexedDB);
       indexedDB.deleteDatabase = (name) => {
         const request = erase(name);
-        // ignore lock databases
+        // Record only the deletion of the client's databases, not of those used for locks.
         if (name.startsWith('parley')) request.addEventListener('success', () => events.push('erased'));
         return request;
       };

@@ -52,7 +52,7 @@ test('the errors of the README are those of the protocol and of index.d.ts', () 
   const [, table] = /### Errors\n([\s\S]*?)\n## /.exec(read('web/client/README.md'));
   const [, ofServer] = /\n## Errors\n([\s\S]*?)\n## /.exec(read('docs/reference/errors.md'));
   const [, type] = /type ErrorName =([^;]*);/.exec(read('web/client/index.d.ts'));
-  // errors that the SDK prevents or handles itself
+  // Errors that the application never sees, because the SDK prevents them or handles them itself.
   const unseen = ['hello_first', 'hello_twice', 'ack_beyond', 'resync'];
   const told = rows(table);
   assert.deepEqual(

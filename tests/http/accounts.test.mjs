@@ -129,7 +129,7 @@ describe('tokens and account management', { concurrency: true }, () => {
     assert.deepEqual([await set('ann', 'her first one'), await enter('Ann', 'her first one')], [200, [200, 'ann']]);
     assert.deepEqual([await set('ann', 'a forgotten one'), (await enter('ann', 'her first one'))[0]], [200, 401]);
     assert.equal((await enter('ann', 'a forgotten one'))[0], 200);
-    // legacy IDs may have capitals
+    // An ID that the backend chose may contain capital letters, and logging in with it must work.
     assert.deepEqual([await set('Ina', 'with a capital'), await enter('Ina', 'with a capital')], [200, [200, 'Ina']]);
     assert.equal(await set('app', 'not for the app'), 400);
     assert.equal((await post('account.delete', { as: 'ann' }, admin, at)).type, 'done');

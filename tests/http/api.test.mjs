@@ -16,7 +16,7 @@ import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 
 const tokens = {};
-const NO_ACCOUNTS = 501; // accounts are disabled here; see accounts.test.mjs
+const NO_ACCOUNTS = 501; // HTTP status of account requests, which are disabled on this server
 let port, server, url, key;
 
 before(async () => {
@@ -135,7 +135,7 @@ test('the size of a request body is limited', async () => {
     ],
     { input: big, encoding: 'utf8' },
   );
-  assert.equal(JSON.parse(curl).dup, true); // chunked, after 100 Continue
+  assert.equal(JSON.parse(curl).dup, true); // curl sent the body in chunks, after 100 Continue
 });
 
 test('a keep-alive connection serves many requests', async () => {
@@ -300,7 +300,7 @@ test('requests and responses match /v1/openapi.json', async () => {
     'account.create': NO_ACCOUNTS,
     'account.login': NO_ACCOUNTS,
   };
-  // A user token cannot act as another user. Only the public requests skip this check.
+  // A user token cannot act as another user with `as`. Only requests that need no credential skip this check.
   for (const type of all)
     assert.equal((await post('cyd', type, { as: 'ann' })).status, publicStatus[type] ?? 403, type);
 
@@ -325,7 +325,8 @@ test('requests and responses match /v1/openapi.json', async () => {
   assert.throws(() => assertMatches(schemaOf('profile'), { name: 'x'.repeat(65) }, 'profile'), /64/);
 });
 
-// A new request type in client.proto gets its path automatically. The previous test fails until it calls that path.
+// A new request type in client.proto gets its HTTP path automatically. The previous test then fails until a call to the
+// new path is added to it.
 test('every request type has an HTTP path or can be sent in a poll', async () => {
   const members = /^message Request \{.*?oneof body \{\n(.*?)^ {2}\}/ms.exec(
     readFileSync('proto/client.proto', 'utf8'),
@@ -419,10 +420,11 @@ test('a third-party EventSource client receives each message exactly once', asyn
     const sent = Array.from({ length: 30 }, (_, i) => `e-${i}`);
     for (const body of sent) {
       assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: body, body })).status, 200);
-      // Each response ends after its events, so waiting here forces the client to reconnect.
+      // The server ends each event stream after it has sent its events. Waiting for a message here therefore forces the
+      // client to reconnect.
       if (body.endsWith('9')) await server.until(`${body} has arrived`, () => bodies.includes(body));
     }
-    // A duplicate would arrive before this last message.
+    // Send one more message. Any duplicate of an earlier message would arrive before it.
     assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: 'last', body: 'last' })).status, 200);
     await server.until('the last message has arrived', () => bodies.includes('last'));
     assert.deepEqual(bodies, [...sent, 'last']);

@@ -63,7 +63,7 @@ test('a backend sends and reads messages on behalf of users', async () => {
   );
   await callOk(keys.all, 'read', { as: 'bob', chat, seq });
   assert.equal((await callOk(keys.reader, 'chats', undefined, '?as=ann')).chats[0].peer, 'bob');
-  // Access depends on cyd's membership, not on the key.
+  // A key that acts as cyd can read only cyd's chats, and cyd is not a member of this one.
   assert.equal((await call(keys.reader, 'history', undefined, `?as=cyd&chat=${encodeURIComponent(chat)}`)).status, 404);
 });
 
@@ -242,7 +242,7 @@ test('SIGHUP applies a revocation, and an invalid key file is ignored', async ()
   const old = command('make', 'old', '--rights', 'read');
   await reload();
   await callOk(old, 'chats');
-  chmodSync(file, 0o640); // as needed by an edge that runs as another user
+  chmodSync(file, 0o640); // group read access, which an edge that runs as another user needs
   command('revoke', 'old');
   assert.equal(statSync(file).mode & 0o777, 0o640);
   await reload();
@@ -329,7 +329,8 @@ test('the audit log records requests on behalf of users, without message text or
     (await call(keys.reader, 'send', { as: 'bob', chat, client_msg_id: 'a-2', body: 'a canary' })).status,
     403,
   );
-  await callOk(keys.bot, 'send', { to: 'ann', client_msg_id: 'a-3', body: 'as itself' }); // not audited
+  // sending without `as` is not written to the audit log
+  await callOk(keys.bot, 'send', { to: 'ann', client_msg_id: 'a-3', body: 'as itself' });
   assert.equal(
     (await call(keys.bot, 'send', { as: 'bob', to: 'ann', client_msg_id: 'a-4', body: 'as another' })).status,
     403,

@@ -13,7 +13,7 @@ import { rows } from './authorization/requests.mjs';
 import { Server } from './authorization/server.mjs';
 import { AUTH_ID, transports } from './authorization/transports.mjs';
 
-const BATCH = 30; // requests in one message; a message with `hello` has at most 8 KiB
+const BATCH = 30; // requests per batch, few enough to fit in the 8 KiB limit of a message with `hello`
 const STATUS = {
   invalid: [400, 405],
   unauthorized: [401],
@@ -30,7 +30,7 @@ const batches = (list) =>
   Array.from({ length: Math.ceil(list.length / BATCH) }, (_, i) => list.slice(i * BATCH, (i + 1) * BATCH));
 const changedParts = (a, b) => Object.keys(a).filter((name) => !isDeepStrictEqual(a[name], b[name]));
 
-// Whether the value mentions an entry of the chat with a seq above `limit`.
+// Returns true if `value`, at any depth, mentions an entry of `chat` whose seq is above `limit`.
 function hasLaterSeq(value, chat, limit, inChat = false) {
   if (typeof value !== 'object') return false;
   const inside = value.chat ? value.chat === chat : inChat;
@@ -109,7 +109,8 @@ class Column {
     this.#checkResponse(row, request, frame);
     if (!(frame.type === 'error' ? STATUS[frame.name] : [200])?.includes(status))
       this.#fail(row.name, `status ${status} for ${brief(frame)}`);
-    // user.export returns another user's data, which the caller's own membership does not limit.
+    // Skip the leak check for user.export within the same tenant. It returns another user's data by design, whatever
+    // chats the caller belongs to.
     if (frame.type !== 'user.export' || this.credential.foreign) this.#checkLeaks(row.name, frame);
   }
 
@@ -159,7 +160,8 @@ class Column {
     this.#checkLeaks('after the allowed requests', { state, chats, ownHistory });
   }
 
-  // Shows that each write takes effect, and that the snapshot would notice it if it were wrongly allowed.
+  // Sends the rows one by one, and checks that each write changes the snapshot. This proves that the snapshot would
+  // also reveal a write that was wrongly allowed.
   async #sendAudited(list) {
     for (const row of list) {
       await this.#send([row]);
@@ -182,8 +184,9 @@ class Column {
   async run() {
     const { fixture, transport, credential } = this;
     const isPost = !transport.session && !transport.get;
-    // Hashing is slow, so only these columns set a password. An API key needs no password, but an audited key must
-    // replace an existing one, because setting a user's first password revokes no token.
+    // Password hashing is slow, so the user gets a password only if this column needs one: for POST requests with a
+    // valid user token or an audited API key. The audited key needs it because the snapshot detects a password change
+    // by the revoked tokens, and setting a first password revokes none.
     if (isPost && !credential.rejected && (!credential.permissions || credential.audited)) await fixture.setPassword();
     fixture.stored ??= await fixture.snapshot();
     if (transport.receiveOnly) return this.#receive().then(() => true);

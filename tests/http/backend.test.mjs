@@ -203,12 +203,13 @@ test('cards returns the registered users of an address book, up to the daily quo
   );
   const many = Array.from({ length: 200 }, (_, i) => `n${i}`);
   assert.equal((await callOk(userToken, 'cards', { users: many })).cards, undefined);
-  await callOk(userToken, 'cards', { users: many }); // a repeated lookup is free
+  await callOk(userToken, 'cards', { users: many }); // repeating a lookup does not count towards the quota
   const limited = await assertRejected(429, /./, userToken, 'cards', { users: many.map((id) => `${id}x`) });
   assert.ok(limited.after > 86000 && limited.after <= 86400, limited.after);
   assert.equal((await callOk(keys.all, 'cards', { users: many })).type, 'cards'); // the backend has no quota
   for (let left = 250 - 203; left > 0; left--) assert.equal((await call(userToken, `card?user=m${left}`)).status, 404);
-  for (const user of ['ann', 'zeo']) await assertRejected(429, /./, userToken, `card?user=${user}`); // same quota
+  // `card` shares the quota of `cards`
+  for (const user of ['ann', 'zeo']) await assertRejected(429, /./, userToken, `card?user=${user}`);
   await callOk(userToken, 'card?user=bob'); // the user's own profile is exempt
   await assertRejected(400, /users: must be valid IDs/, userToken, 'cards', { users: ['a b'] });
   await assertRejected(400, /users: must list 1 to 200/, userToken, 'cards', {});

@@ -9,7 +9,7 @@ import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { request } from '../lib/poller.mjs';
 
-const BURST = 100; // burst size per address, in seconds of its rate limit
+const BURST = 100; // burst allowance of an address, as a number of seconds at its rate limit
 let server, token;
 
 before(async () => {
@@ -44,7 +44,7 @@ test('an address that sends invalid tokens is rate limited, and other addresses 
   for (const { name, retry, after_ms, wait } of limited) {
     assert.deepEqual([name, retry, wait], ['rate_limited', 'same', Math.ceil(after_ms / 1000)]);
   }
-  assert.equal(curl('203.0.113.20', token)[0].status, 200); // a token that was valid before still works
+  assert.equal(curl('203.0.113.20', token)[0].status, 200); // a token that the edge has already accepted still works
   assert.equal(curl('203.0.113.21', 'bad')[0].status, 401);
 });
 
@@ -75,8 +75,8 @@ test('the connection share of a tenant is based on the file descriptor limit', a
 test('tenant limits are reloaded on SIGHUP and do not affect other tenants', async (t) => {
   const own = await startServer({ settings: { CLUSTER_TENANTS: 'default acme' } });
   t.after(() => own.stop());
-  // A new store enforces quotas only after its log has recorded the feature level. The startup self-check causes that
-  // write, so wait for it.
+  // A new store enforces quotas only after it has written the cluster's feature level to its log. The self-check that
+  // the server runs at startup causes that write, so wait for the check's session to end.
   await own.logged(/event=session_ended .*parley-probe/);
   const conf = join(own.data, 'cluster.conf');
   const plain = readFileSync(conf, 'utf8');
@@ -110,7 +110,7 @@ test('tenant limits are reloaded on SIGHUP and do not affect other tenants', asy
     assert.ok(after_ms > 0 && after_ms <= 60000, `${after_ms}`);
   }
 
-  await setLimits(['new_chats = 3']); // the chat with zoe counts as one
+  await setLimits(['new_chats = 3']); // the chat with zoe uses one of the three
   await until('acme is no longer rate limited', async () => (await send(ann, 'zoe')).status === 200);
   const responses = [];
   for (const to of ['cat', 'dan', 'eve', 'zoe']) responses.push(await send(ann, to));

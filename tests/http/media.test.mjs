@@ -36,7 +36,7 @@ const curl = (...words) =>
   execFileSync('curl', ['-s', '-S', '--max-time', '60', ...words], { encoding: 'buffer', maxBuffer: 1 << 28 });
 
 let disk;
-let weed; // SeaweedFS starts slowly, so it is started long before its tests
+let weed; // the SeaweedFS server, started long before its tests because it starts slowly
 before(async () => {
   if (!noSeaweed) weed = seaweed().catch((error) => ({ error }));
   disk = await serve((data) => ({
@@ -247,7 +247,7 @@ test('a large upload neither delays other requests nor is buffered in memory', a
   );
   assert.ok(most - start < 64, `memory grew by ${most - start} MiB`);
   const all = performance.now() - beginning;
-  // pings did not wait for the file
+  // The transfer of the large file must not have blocked the pings.
   assert.ok(slowest < Math.max(1000, all / 2), `a ping took ${slowest} of ${all} ms`);
   console.log(
     `# 256 MiB during ${pings} pings, the slowest ${slowest.toFixed(0)} ms; ${(most - start).toFixed(0)} MiB more memory`,
@@ -297,7 +297,8 @@ test('files are uploaded to and downloaded from an S3 bucket through signed URLs
   );
   assert.match(server.log, /media_overwritable/);
   assert.ok(server.log.length > 0 && !server.log.includes(bucket.key.secretAccessKey));
-  assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]); // no markers without media.s3_clean
+  // only the file: reference markers need media.s3_clean
+  assert.deepEqual(await bucket.names(), [/\w{32}/.exec(file.ref)[0]]);
 });
 
 // Returns the ID of a file uploaded `days` ago. A legacy ID is from a release that did not write reference markers.
@@ -310,7 +311,8 @@ const idOf = (days, legacy) =>
 // and `deleted`, the file that must get a `.gone` marker.
 async function fill(bucket, server) {
   const marker = async (id, deleted, legacy) => {
-    // Sends a message for the file and returns the name of its reference marker, in the current or legacy format.
+    // Sends a message that stands for a use of file `id`, and deletes the message if `deleted` is set. Returns the name
+    // of the matching reference marker, in the current or legacy format.
     const sent = await call(server, 'ann', 'send', {
       to: 'bob',
       client_msg_id: id,
@@ -322,7 +324,8 @@ async function fill(bucket, server) {
       ? `${id}.named.${sent.seq}.default~${sent.chat}`
       : `${id}.named.0.default~${sent.chat}~default~ann~${id}`;
   };
-  // Markers of messages that were never stored: more than one lookup batch, and more than one page of the fake S3.
+  // Returns reference markers for messages that were never stored. 70 markers exceed both one lookup batch and one
+  // listing page of the fake S3.
   const lostMarkers = (id) => Array.from({ length: 70 }, (_, i) => `${id}.named.0.default~a~default~ann~${i}`);
   const gone = (id, days) => `${id}.gone.${Math.floor(Date.now() / 1000 - days * 86400)}`;
   const [
@@ -358,7 +361,7 @@ async function fill(bucket, server) {
     'photos.of.the.app',
     'parley.sweep',
     ...Array.from({ length: 9 }, (_, i) => `1.cats&dogs.${i}`),
-  ]; // more than one page of the fake S3
+  ]; // enough names for more than one listing page of the fake S3
   const removed = [
     unnamed,
     refused,

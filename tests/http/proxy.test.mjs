@@ -183,7 +183,7 @@ test('the PROXY header is required from a trusted proxy and rejected from other 
   assert.match(
     await exchange('127.0.0.2', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${health}`),
     /^HTTP\/1.1 400 .*use https/s,
-  ); // a remote client must use TLS
+  ); // without TLS, a request from a remote address is rejected
   assert.match(await exchange('127.0.0.2', `PROXY UNKNOWN\r\n${health}`), /^HTTP\/1.1 200 /);
   assert.match(await exchange('127.0.0.1', health), /^HTTP\/1.1 200 /);
   assert.match(await exchange('127.0.0.1', `PROXY TCP4 203.0.113.9 10.0.0.1 1 2\r\n${health}`), /^HTTP\/1.1 400 /);

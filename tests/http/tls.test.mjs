@@ -236,8 +236,8 @@ test('a third-party WebSocket client works over TLS, even when it reads slowly',
   const { chat } = JSON.parse(curl('/v1/send', '-d', JSON.stringify({ to: 'ann', client_msg_id: 'late', body: 'x' })));
   session.socket.pause();
   for (let i = 0; i < 8; i++) session.send({ type: 'history', id: 10 + i, chat, limit: 50 });
-  // Wait for a later request on another connection. By then, the edge has queued the responses above for the paused
-  // client.
+  // Send a later request on another connection and wait for its response. By then, the edge has queued the eight
+  // history pages for the client that is not reading.
   const other = await connect('other');
   other.send({ type: 'history', id: 2, chat, limit: 50 });
   assert.equal((await other.response(2)).type, 'page');
@@ -255,7 +255,7 @@ test('a new certificate is loaded without dropping connections', async () => {
   const session = await connect('stays');
   const reload = (event) => server.reload(`event=${event}`);
   assert.equal(await servedName(), 'first');
-  copyFileSync(at('second.pem'), at('cert.pem')); // does not match the current key
+  copyFileSync(at('second.pem'), at('cert.pem')); // the new certificate does not match the current key
   await reload('tls_certificate_kept');
   assert.equal(await servedName(), 'first');
   copyFileSync(at('second.key'), at('key.pem'));

@@ -153,7 +153,7 @@ test('the log contains no token or key', () => {
 });
 
 const revoke = (...args) => server.command('revoke', ...args);
-const REVOCATION_MS = 15000; // 5 s plus a margin for load; test_edge_api_request.c checks the exact time
+const REVOCATION_MS = 15000; // revocation takes up to 5 s; the rest is a margin for a busy machine
 const closed = (session) => until('the session is closed', () => session.closed !== null, REVOCATION_MS);
 const issued = (claims) => mint('next', { iat: Math.floor(Date.now() / 1000), ...claims });
 
@@ -172,7 +172,8 @@ test('a revoked token is rejected within 5 s', async () => {
   await until('HTTP requests are rejected', async () => /revoked/.test(await tryToken(old)), REVOCATION_MS);
   const again = await connect(old);
   assert.match((await again.response(1)).message, /revoked/);
-  // `iat` has a resolution of one second.
+  // `iat` has a resolution of one second, so a token issued in the same second as the revocation would count as
+  // revoked.
   await until('the next second has begun', () => Math.floor(Date.now() / 1000) * 1000 > revokedAt);
   const fresh = await issued({ sub: 'bob' });
   assert.equal(await tryToken(fresh), 'accepted');

@@ -16,7 +16,7 @@ import { tlsServer } from '../lib/tls.mjs';
 const createSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
 const first = createSecret();
 let cluster, backend, untrusted, ann, bob, examplePort;
-let undelivered; // a message that is reported after 10 s, so it is sent before the first test
+let undelivered; // a message whose webhook event is due only after 10 s, so it is sent before the first test
 
 class Backend {
   secret = first;
@@ -97,7 +97,7 @@ before(async () => {
   await backend.listen();
   cluster = await Cluster.make({ edges: 1, routers: 1, push: 1, env: { all: { PUSH_ALLOW: '127.0.0.0/8' } } });
   examplePort = await freePort(1);
-  untrusted = await tlsServer(cluster.data, backend.port); // its CA is not trusted
+  untrusted = await tlsServer(cluster.data, backend.port); // an HTTPS server whose CA parley does not trust
   writeFileSync(join(cluster.data, 'hook.key'), `${first}\n`, { mode: 0o600 });
   appendFileSync(
     join(cluster.data, 'cluster.conf'),
@@ -201,8 +201,8 @@ test('a rejected event is retried and does not delay other chats', async () => {
   await expectStatus(/^app .*last error .* ago: answered 500$/m);
 });
 
-// This webhook's receiver has not been running so far, and that must not have delayed the other webhooks. The test runs
-// early because the retry backoff of this webhook keeps doubling.
+// The example's receiver has not been running so far, which must not have delayed the other webhooks. This test runs
+// early because the retry backoff of the example's webhook doubles for as long as its receiver is down.
 test('the receiver in the webhooks guide works and receives missed events', async () => {
   const dir = join(cluster.data, 'example');
   const code = /```js\n(.*?)```/s.exec(readFileSync('docs/guides/webhooks.md', 'utf8'))[1];
@@ -368,7 +368,7 @@ test('a secret is rotated without a restart, and requests carry both signatures 
   writeFileSync(join(cluster.data, 'hook.key'), `${second}\n${first}\n`);
   const { chat } = await ann.send({ to: 'eve' }, '0');
   const texts = ['0'];
-  // The secret file is reloaded every 5 s.
+  // The server reloads the secret file every 5 s, so keep sending until the new secret is in use.
   await until('both kinds of request carry two signatures', async () => {
     texts.push(String(texts.length));
     await ann.send({ chat }, texts.at(-1));
@@ -426,7 +426,7 @@ async function checkCrashDuringDelivery(to, crash) {
   backend.respond = async (call) => {
     if (call.chat !== chat || done) return 200;
     done = true;
-    backend.calls.push(call); // processed, but the response will be lost
+    backend.calls.push(call); // the backend processes the request, but its response will be lost
     await crash();
     return 200;
   };

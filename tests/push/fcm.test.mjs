@@ -41,11 +41,12 @@ test('concurrent notifications share one access token and have the expected payl
   assert.equal(message.token, token);
   assert.equal(message.notification.body, 'New message');
   assert.equal(message.android.priority, 'high');
-  assert.match(message.android.ttl, /^60[34]\d{3}s$/); // seven days minus the age of the message
+  assert.match(message.android.ttl, /^60[34]\d{3}s$/); // TTL: seven days minus the age of the message
   assert.equal(message.android.collapse_key, message.android.notification.tag);
   assert.ok(Object.values(message.data).every((value) => typeof value === 'string'));
 
-  await node.notify({ platform: 'fcm', token }, { badge: 2, chats: [], clear: true }); // read on another device
+  // the user read the messages on another device
+  await node.notify({ platform: 'fcm', token }, { badge: 2, chats: [], clear: true });
   const silent = JSON.parse(gateway.requests.at(-1).body).message;
   assert.equal(silent.notification, undefined);
   assert.deepEqual(silent.data, { read: '1', badge: '2' });

@@ -127,12 +127,13 @@ export class Node {
   #stats = [];
   #corr = 0;
 
-  // Starts stand.c. `settings` are those of the `push` section, without the prefix.
+  // Starts a push node with the test driver tests/push/stand.c. `settings` are those of the `push` section, without the
+  // prefix.
   constructor(settings = {}) {
     const env = { PARLEY_CLUSTER_HASH_KEY: '0'.repeat(32), ...environment(settings) };
     this.process = spawn(program, { env, stdio: ['pipe', 'pipe', 'pipe'] });
     this.process.stderr.on('data', (text) => (this.log += text));
-    // The log is complete when this promise resolves.
+    // Resolves with the exit code or signal, once the process has ended and its log is complete.
     this.ended = new Promise((done) => this.process.on('close', (code, signal) => done(code ?? signal)));
     createInterface(this.process.stdout).on('line', (line) => {
       const found = JSON.parse(line);
@@ -156,7 +157,8 @@ export class Node {
     this.process.stdin.write('\n');
     return new Promise((done) => this.#stats.push(done));
   }
-  // Waits for a log line. It can arrive after the result that it describes, because they use separate pipes.
+  // Waits for a log line. The line can arrive after the delivery result that it describes, because the log and the
+  // results use separate pipes.
   logged(line) {
     return until(
       String(line),

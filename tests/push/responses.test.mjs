@@ -54,7 +54,8 @@ async function check(row) {
     next = responseFor(row, gateway);
     const start = Date.now();
     const result = await node.notify(device(row, gateway));
-    const replaced = given.number_sent !== given.number_now; // the store, not this node, protects a newer registration
+    // the device has registered again; the push node still reports the old registration as gone
+    const replaced = given.number_sent !== given.number_now;
     const gone = replaced || row.must.registration === 'purge';
     assert.ok(replaced || verdicts[row.must.job].includes(result.verdict), `${result.verdict} ${result.reason}`);
     assert.equal(result.verdict === 'removed', gone, result.reason);
@@ -67,7 +68,7 @@ async function check(row) {
       );
     }
     if (row.must.sender === 'paused') {
-      next = ok; // the sender must pause and log the error
+      next = ok; // the push service would now accept requests, but the sender must stay paused and log the error
       const before = gateway.requests.length;
       assert.equal((await node.notify(device(row, gateway))).verdict, 'held');
       assert.equal(gateway.requests.length, before);
@@ -80,8 +81,8 @@ async function check(row) {
   }
 }
 
-// Rows that depend on the age of a token need a virtual clock. tests/unit/push/test_push_response.c covers all rows,
-// including those.
+// Skip rows that depend on the age of a token, because they need a virtual clock. tests/unit/push/test_push_response.c
+// covers all rows, including those.
 const aged = (row) => row.given?.provider_token_age_s > 60 || row.given?.access_token_age_s > 60;
 const plain = rows.filter((row) => row.status && platform(row) && !aged(row));
 

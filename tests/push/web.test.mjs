@@ -56,7 +56,7 @@ test('a push service accepts and decrypts a notification, and an expired subscri
     userVisibleOnly: 'true',
     applicationServerKey: publicKey,
   });
-  // The returned `keys` are base64-encoded twice, so read the plain ones from the model.
+  // The service's response has `keys` that are base64-encoded twice, so read the keys from its internal model instead.
   const device = {
     platform: 'web',
     endpoint,

@@ -101,7 +101,7 @@ test('a chat with an unknown ID opens immediately and suggests similar users', a
   const { page } = fay;
   const title = (text) => page.locator('#chat-title', { hasText: text }).waitFor();
   const doubt = page.locator('#conversation .doubt');
-  await startChat(page, 'zoe'); // the server knows her display name
+  await startChat(page, 'zoe'); // the server knows zoe's display name
   await title('Zoe Miller');
   await say(page, 'hello');
   assert.equal(await doubt.count(), 0);
@@ -133,7 +133,7 @@ test('a chat with an unknown ID opens immediately and suggests similar users', a
 test('bidi overrides in a file name cannot disguise its extension', async () => {
   const hal = await login('hal', 'Hal');
   const ida = await login('ida', 'Ida');
-  const name = 'holiday\u202egpj.exe'; // shown as "holidayexe.jpg"
+  const name = 'holiday\u202egpj.exe'; // without sanitizing, this would appear as "holidayexe.jpg"
   await startChat(hal.page, 'ida');
   await hal.page.evaluate(async (called) => {
     const { model } = await import('/app/model.js');

@@ -42,8 +42,8 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
   page.on('pageerror', (e) => page.problems.push(String(e)));
   const seen = []; // console output, for the timeout message
   const open = new Set();
-  // Chromium aborts its requests when a network interface appears or disappears. Tests that use tests/lib/hosts.mjs add
-  // and remove interfaces.
+  // Chromium aborts its requests when a network interface appears or disappears, which happens when tests that use
+  // tests/lib/hosts.mjs run at the same time. `isCut` records such an abort, so that the page can be reloaded.
   let isCut = false;
   page.on('console', (message) => seen.push(message.text()));
   page.on('request', (request) => open.add(request.url()));
@@ -52,7 +52,7 @@ export async function login(user, name, options = {}, prepare = async () => {}) 
     open.delete(request.url());
     isCut ||= request.failure()?.errorText === 'net::ERR_NETWORK_CHANGED';
   });
-  const state = page.locator('#state:not(.off)'); // online, in any language
+  const state = page.locator('#state:not(.off)'); // matches the online state in any language
   await page.goto(`${base}/#token=${token(user, name)}`);
   await until(
     `${name} is online`,

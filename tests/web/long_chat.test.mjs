@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { login, startChat } from './lib.mjs';
 
 const MESSAGES = 100000;
-const LINES_MAX = 400; // in the DOM
+const LINES_MAX = 400; // maximum number of message lines in the DOM
 
 // Runs in the page. Mocks `count` messages in the open chat, and defines receive(), which adds one more and returns the
 // work that this caused: the number of messages rendered and of DOM mutations.

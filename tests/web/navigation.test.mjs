@@ -207,7 +207,7 @@ test('a message that arrives while the chat is covered is not marked as read', a
   for (const [name, cover, uncover] of covers) {
     await cover();
     await say(lou.page, `behind the ${name}`);
-    // A visible message would have been marked as read by now.
+    // If the app treated the covered chat as visible, it would have marked the message as read by now.
     await bubble(max.page, `behind the ${name}`).waitFor({ state: 'attached' });
     assert.equal(
       await max.page.evaluate(() => window.reads),

@@ -25,7 +25,7 @@ test('a new tab shares the login, a link for another user asks first, and logout
   assert.deepEqual(asked, ['You’re logged in as ada in this browser. Log in as ben in this tab?']);
   await other.reload();
   await online(other);
-  await other.locator('#me', { hasText: 'Ben' }).waitFor(); // the tab keeps its own login
+  await other.locator('#me', { hasText: 'Ben' }).waitFor(); // after the reload, the tab is still logged in as Ben
   await page.click('#my-menu');
   await pick(page, 'Log out');
   for (const one of [page, second]) await one.locator('#login').waitFor();

@@ -61,7 +61,8 @@ test('a page that is unloading does not show as online', async () => {
       return document.querySelector('#state').textContent;
     });
   assert.equal(await stateAfter(), 'connecting');
-  await page.locator('#state', { hasText: 'online' }).waitFor(); // the navigation did not happen
+  // the page was not actually left, so the app reconnects
+  await page.locator('#state', { hasText: 'online' }).waitFor();
   await context.close();
 });
 
@@ -246,7 +247,7 @@ test('older messages can be loaded after a resync', async () => {
     p.routeWebSocket(/v1\/ws/, (socket) => {
       const server = socket.connectToServer();
       drop = () => socket.close({ code: 1012 });
-      // Without a cursor, the server always responds with a resync.
+      // Remove the cursor from hello, so that the server responds with a resync.
       socket.onMessage((text) => server.send(text.replace(/"cursor":\{[^}]*\},?/, '')));
     }),
   );

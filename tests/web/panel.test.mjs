@@ -35,7 +35,7 @@ test('the group panel shows pinned messages, adds members, sets roles and permis
   await page.focus('#add-people');
   await page.keyboard.press('Enter');
   await until('the input has the focus', async () => (await focused(page)) === 'add-who');
-  await page.keyboard.type('sto'); // part of his display name
+  await page.keyboard.type('sto'); // part of the display name of the user to add
   for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
   await page.locator('.chips li', { hasText: 'Bob Stone' }).waitFor();
   await page.keyboard.type('evw');
@@ -180,7 +180,8 @@ test('a re-added member sees the missed messages without reopening the chat', as
   await ivy.page.press('#add-who', 'Enter');
   await ivy.page.getByRole('button', { name: 'Add to group' }).click();
   await openChat(lea.page, 'Ivy, jon');
-  await lea.page.locator('#chat-detail', { hasText: '4 members' }).waitFor(); // her inbox entry lists no other members
+  // although the inbox entry that added lea lists no other members
+  await lea.page.locator('#chat-detail', { hasText: '4 members' }).waitFor();
   await close(ivy, jon, lea);
 });
 

@@ -97,7 +97,7 @@ test('the owner assigns roles, an admin sets permissions, and members can be men
   await row(cid, 'Lunch')
     .getByText('Ben changed the chat settings: admins can send messages, add members, edit group info, pin messages')
     .waitFor();
-  await cid.reload(); // the chat list must include the permissions too
+  await cid.reload(); // after a reload, the permissions must come from the chat list
   await openChat(cid, 'Lunch');
   await cid.locator('#answer', { hasText: 'Only admins can send messages.' }).waitFor();
   await cid.click('#about-group');

@@ -63,7 +63,7 @@ describe('presence', { concurrency: 2 }, () => {
     await reads(ann.page, 'last seen just now', 17000);
     assert.ok(Date.now() - left > 13000, 'a short outage is not reported');
     assert.equal(await row(ann.page, 'Bob').locator('.dot').count(), 0);
-    await isNow(bob.page, 'Ann', 'online', 0); // the last known state
+    await isNow(bob.page, 'Ann', 'online', 0); // while offline, bob sees ann's last known state
     await bob.context.setOffline(false);
     await isNow(ann.page, 'Bob', 'online', 10000 + TICK_MS); // allows for the reconnect backoff
     await done(ann, bob);
@@ -128,7 +128,7 @@ describe('presence', { concurrency: 2 }, () => {
     await jan.page.clock.install();
     await jan.context.setOffline(true);
     await jan.page.locator('#state.off').waitFor();
-    await isNow(jan.page, 'Kai', 'online', 0); // the last known state
+    await isNow(jan.page, 'Kai', 'online', 0); // while offline, jan sees Kai's last known state
     await jan.page.clock.fastForward('01:10');
     await row(jan.page, 'Kai').locator('.dot').waitFor({ state: 'detached' });
     await jan.context.setOffline(false);

@@ -17,7 +17,7 @@ const PLACES = [
 const find = (program) => PLACES.map((place) => join(place, program)).find(existsSync);
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf'; // the key of an element reference, as defined by WebDriver
 const ANSWER_MS = 60000;
-const START_MS = 20000; // WebKit sometimes hangs at startup, and is then restarted
+const START_MS = 20000; // timeout for starting a browser; WebKit sometimes hangs and must be restarted
 const STARTS = 4;
 const ENTER = '\ue007';
 

@@ -36,7 +36,8 @@ export class Device {
     return engine;
   }
 
-  // Opens a transport. As in transport/fallback.js, change() replaces it with a second one, at most once.
+  // Opens a transport to the fake server. As in transport/fallback.js, change() can replace the transport with a second
+  // one, at most once.
   open(events) {
     const { server } = this;
     let way = server.open(events);

@@ -34,7 +34,8 @@ export class Server {
       },
     };
   }
-  // Delivers after a random delay, in order per direction. A dead or closed connection delivers nothing.
+  // Runs `call` after a random network delay. Calls stay in order within each direction (`way`) of the connection. A
+  // dead or closed connection delivers nothing.
   later(wire, way, call) {
     const { world } = this;
     const at = Math.max(wire.way[way], world.time + world.random() * CAN_BE_LATE_MS);
@@ -151,7 +152,7 @@ export class Server {
   }
 
   history({ chat: id, before, after, from_start: fromStart, limit = 50 }) {
-    const isUp = after > 0 || fromStart; // 0 is the same as an absent field
+    const isUp = after > 0 || fromStart; // `after: 0` means the same as no `after`
     const chat = this.chats.get(id);
     const { gone = 0 } = chat; // entries up to this seq have expired
     const all = chat.entries.slice(gone).map((entry) => this.now(chat, entry));
@@ -173,7 +174,8 @@ export class Server {
     if (!this.inboxes.has(user)) this.inboxes.set(user, { entries: [], from: 0, next: new Map() });
     return this.inboxes.get(user);
   }
-  // Delivers all entries of the chat that the user lacks, because scheduled deliveries can run out of order.
+  // Appends to the user's inbox all entries of the chat that it still lacks. Appending only one entry would not work,
+  // because scheduled deliveries can run out of order.
   deliver(user, chat) {
     const inbox = this.inbox(user);
     const id = chat.entries[0].chat;

@@ -56,8 +56,9 @@ function isPermitted(row, credential) {
   return [...row.key, ...(row.noAs ? [] : ['as'])].every((name) => credential.permissions.includes(name));
 }
 
-// The errors that apply to a cell; none means that the request must succeed. If several apply, the server may return
-// any of them, because the order of its checks is not documented.
+// Returns the errors that a request (`row`) may get with this credential and transport. An empty list means that it
+// must succeed. If several errors apply, the server may return any of them, because the order of its checks is not
+// documented.
 export function expectedErrors(row, credential, transport) {
   const wrongMethod = transport.get && !row.get;
   if (row.public && !transport.session && !wrongMethod) return [];

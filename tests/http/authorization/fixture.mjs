@@ -66,7 +66,8 @@ export class Fixture {
     if (relation === 'removed') await this.#as(peer, 'read', { chat: this.chat, seq: this.late.seq });
   }
 
-  // The user is an admin at the time of the removal, so a leftover role would permit most requests.
+  // Removes the user from the chats. The user is still an admin at that time, so most requests would wrongly succeed if
+  // the server kept the role.
   async #removeUser() {
     const { user, peer } = this;
     await Promise.all(
@@ -93,7 +94,8 @@ export class Fixture {
     return this.server.sign({ sub: this.user, iat: now + 30, exp: now + 3600, ...claims }, key);
   }
 
-  // Whether an old token still works. The edge caches this for each token, so every probe has a new jti.
+  // Returns true if the server accepts a token for `sub` that was issued an hour ago. The edge caches the result for
+  // each token, so every call uses a new jti.
   async #acceptsOldToken(sub, claims) {
     const token = this.token({ sub, iat: Math.floor(Date.now() / 1000) - 3600, jti: randomUUID(), ...claims });
     return (await this.server.post(token, 'ping', {})).status === 200;
@@ -102,8 +104,10 @@ export class Fixture {
   // Reads all data in the default tenant that a request of the matrix can change.
   async snapshot() {
     const { server, user, peer } = this;
-    const read = (type, fields) => server.backend(type, fields, { tolerated: 'no_such_user' }); // after account.delete
-    // The store applies writes in order, so requests that a closed session left behind are applied before this one.
+    // the user no longer exists after account.delete
+    const read = (type, fields) => server.backend(type, fields, { tolerated: 'no_such_user' });
+    // This write is a barrier. The store applies writes in order, so once it completes, any requests still in flight
+    // from a closed session have been applied too.
     await server.backend('user.set', { user: 'barrier', name: randomUUID() });
     const parts = {
       state: read('user.export', { user }).then((page) => page.state ?? page),

@@ -58,7 +58,7 @@ export const rows = [
   row('watch', 'presence', (f) => ({ users: [f.peer] }), SESSION),
   row('device.push', 'done', (f) => ({ platform: 'apns', token: f.pushToken }), SESSION, { stores: true }),
 
-  // Reads. `early` was sent before the removal of a removed member, and `late` after it.
+  // Reads. For the credential of a removed member, the message `early` was sent before the removal and `late` after it.
   row('history', 'page', inChat(), READ, PAST_MEMBERS, { reveals: true }),
   row('history after', 'page', (f) => ({ chat: f.chat, after: f.early.seq }), READ, PAST_MEMBERS, { reveals: true }),
   row('history around', 'page', (f) => ({ chat: f.chat, around: f.late.seq }), READ, PAST_MEMBERS, { reveals: true }),
@@ -88,7 +88,8 @@ export const rows = [
   row('message.edit', 'ack', at('own', { body: 'edited' }), SEND, MEMBERS),
   row('message.react', 'ack', at('early', { reaction: 'x' }), SEND, MEMBERS),
   row('message.pin', 'ack', at('early'), SEND, MEMBERS),
-  // Reports are not part of the snapshot. The test compares them with the operator's list at its end.
+  // Reports are not part of the snapshot. Instead, the test ends by comparing the accepted reports with those that the
+  // operator sees.
   row('report', 'done', (f) => at('early', { reason: `${f.name}-early` })(f), OWN_STATE, PAST_MEMBERS, {
     stores: false,
   }),

@@ -14,7 +14,7 @@ export const OTHER_TENANT = 'other';
 
 export class Server {
   keys = new Map(); // API keys by the name of their credential
-  #backendKeys = {}; // by tenant
+  #backendKeys = {}; // API keys with all permissions, by tenant
   #agent = new Agent({ keepAlive: true });
   #server;
 
@@ -28,7 +28,7 @@ export class Server {
         EDGE_RATE: 1000000,
         EDGE_BURST: 1000000,
         MEDIA_FREE_MIN_MIB: 1,
-        ROUTER_TTL_MS: 60000, // these two prevent `unavailable` on a busy machine
+        ROUTER_TTL_MS: 60000, // long timeouts here and below prevent `unavailable` on a busy machine
         STORE_LEASE_MS: 60000,
       },
     });
@@ -66,7 +66,8 @@ export class Server {
     return this.#server.command(...args);
   }
 
-  // Creates the API keys of these credentials. A key that is to be rejected works once and is then revoked.
+  // Creates the API keys for these credentials. If a credential must be rejected, its key is used once and then
+  // revoked.
   async createKeys(credentials, allPermissions) {
     const created = new Map();
     const create = (permissions, tenant, revoke = false) => {

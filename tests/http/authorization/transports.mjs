@@ -72,7 +72,8 @@ const onSocket = (talk) => async (server, tokens, requests) => {
   }
 };
 
-// The requests go into the first poll, behind `hello`. Further polls collect the remaining responses.
+// Sends the requests by long polling. They all go into the first poll, after `hello`. Further polls collect the
+// remaining responses.
 async function poll(server, { token }, requests) {
   const first = hello();
   const frames = [];
@@ -92,7 +93,8 @@ async function poll(server, { token }, requests) {
   throw new Error(`timeout; received ${encode(frames)}`);
 }
 
-// Server-sent events carry no requests. This reads the resync, and then the whole inbox from its first entry.
+// Reads server-sent events, a transport that cannot carry requests. The first connection receives a resync. The second
+// one reads the whole inbox from its first entry.
 async function events(server, { token }) {
   const path = `/v1/events?device=${hello().device}`;
   const frames = [];
@@ -111,7 +113,8 @@ async function events(server, { token }) {
   return { frames, closed: (await readUntilLive(`${era}.0.0.0.0`)).closed };
 }
 
-// A query cannot hold lists, objects or a field named `token`. No request that GET accepts needs them.
+// Sends a request by GET. Omits lists, objects and the field `token`, which a query string cannot hold. No request type
+// that allows GET needs them.
 async function get(server, token, { type, ...fields }) {
   const fits = ([name, value]) => name !== 'token' && value !== undefined && typeof value !== 'object';
   const query = new URLSearchParams(Object.entries(fields).filter(fits));

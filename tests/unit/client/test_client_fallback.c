@@ -6,7 +6,7 @@ TEST(falls_back_to_polling_after_two_failed_websockets)
 {
     client_fallback f = { 0 };
     client_fallback_over(&f, false, 10);
-    client_fallback_over(&f, true, 10); /* a success resets the count */
+    client_fallback_over(&f, true, 10); /* a successful connection resets the failure count */
     client_fallback_over(&f, false, 10);
     assert_false(client_fallback_polls(&f));
     client_fallback_over(&f, false, 10);

@@ -12,7 +12,7 @@ static void reconnect(fixture *f)
 TEST_WITH(focus_is_resent_after_a_reconnect, client_steps_setup, client_teardown)
 {
     fixture *f = *state;
-    client_session_focus(f->s, "a", false); /* before connecting */
+    client_session_focus(f->s, "a", false); /* set the focus before connecting */
     client_session_typing(f->s, "a", false);
     dial(f);
     welcome(f);
@@ -80,7 +80,7 @@ TEST_WITH(watch_list_is_resent_after_a_reconnect, client_steps_setup, client_tea
     client_session_destroy(&f->s);
     client_session_conf conf = { .token = "t", .device = "d", .seed = 5 };
     f->s = client_session_new(&conf, &handler, f, f->now);
-    client_session_watch(f->s, first, 1); /* before connecting */
+    client_session_watch(f->s, first, 1); /* set the watch list before connecting */
     dial(f);
     welcome(f);
     take(f);
@@ -94,7 +94,7 @@ TEST_WITH(watch_list_is_resent_after_a_reconnect, client_steps_setup, client_tea
     take(f);
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->watch->n_users, 2);
-    reconnect(f); /* before the response */
+    reconnect(f); /* reconnect before the watch request is answered */
     welcome(f);
     take(f);
     assert_int_equal(f->n_requests, 1);
@@ -102,7 +102,7 @@ TEST_WITH(watch_list_is_resent_after_a_reconnect, client_steps_setup, client_tea
     people(f, f->requests[0]->id, "cat");
     assert_recorded(f, "cat:2 ");
     assert_int_equal(client_session_waiting(f->s), 0);
-    reconnect(f); /* after the response */
+    reconnect(f); /* reconnect after the watch request was answered */
     welcome(f);
     take(f);
     assert_int_equal(f->n_requests, 1);
@@ -130,7 +130,8 @@ TEST_WITH(activity_state_is_sent_in_hello_and_separately, client_steps_setup, cl
     assert_int_equal(f->requests[0]->hello->state, CLIENT__ACTIVITY__ACTIVITY_AWAY);
     welcome(f);
     take(f);
-    /* The state is sent again after hello, because only a state request suppresses push notifications. */
+    /* hello already includes the activity state, but the client sends a separate state request too, because only that
+     * request suppresses push notifications. */
     assert_int_equal(f->n_requests, 1);
     assert_int_equal(f->requests[0]->state->state, CLIENT__ACTIVITY__ACTIVITY_AWAY);
     client_session_activity(f->s, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);

@@ -21,7 +21,7 @@ static void make_group(fixture *f)
     assert_int_equal(client_session_request(f->s, &request, &ids[n_ids++]), MESH_OK);
 }
 
-/* Asserts which requests were sent since the last call. `want` lists their indexes in `ids`. */
+/* Asserts which requests were sent since the last call. `want` lists their indexes in the array `ids`. */
 static void assert_sent(fixture *f, const char *want)
 {
     char got[32] = "";
@@ -76,7 +76,8 @@ TEST_WITH(chats_do_not_wait_for_each_other, setup, client_teardown)
     assert_sent(f, "4");
 }
 
-/* A request without a chat may create one, and the next request may refer to that chat. */
+/* A request without a chat, such as chat.create, may create a chat that the next request refers to. Later requests must
+ * therefore wait for it. */
 TEST_WITH(request_without_a_chat_is_a_barrier, setup, client_teardown)
 {
     fixture *f = *state;
@@ -90,7 +91,8 @@ TEST_WITH(request_without_a_chat_is_a_barrier, setup, client_teardown)
     assert_sent(f, "2");
 }
 
-/* The client cannot know whether d:x is the direct chat with bob or the one with cat. */
+/* The client cannot know whether the chat ID d:x is its direct chat with bob or with cat, so it must assume that it
+ * could be either. */
 TEST_WITH(sends_by_user_and_by_direct_chat_id_stay_in_order, setup, client_teardown)
 {
     fixture *f = *state;
@@ -149,7 +151,8 @@ TEST_WITH(requests_without_a_chat_stay_in_order_on_retry, setup, client_teardown
     assert_sent(f, "0");
 }
 
-/* The server rejects each request that is retried too early. It closes the connection after 1,000 rejections. */
+/* The server rejects each request that is retried too early, and closes the connection after 1,000 rejections. Retrying
+ * all requests at once could reach that limit. */
 TEST_WITH(rate_limited_requests_are_retried_one_at_a_time, setup, client_teardown)
 {
     fixture *f = *state;

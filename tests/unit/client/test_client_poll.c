@@ -184,7 +184,8 @@ TEST_WITH(duplicate_response_is_ignored, setup, teardown)
     assert_true(answer(f, "s", 2));
 }
 
-/* When an edge starts a new session for a poll with the `patient` flag, it waits for events before it responds. */
+/* If a poll has the `patient` flag and starts a new session, the edge waits for events before it responds. The client
+ * sets the flag whenever the previous response started a new session. */
 TEST_WITH(polls_across_edges_stay_frequent_while_events_arrive, setup, teardown)
 {
     fixture *f = *state;
@@ -193,7 +194,8 @@ TEST_WITH(polls_across_edges_stay_frequent_while_events_arrive, setup, teardown)
     for (uint64_t i = 2; i < 5; i++) {
         f->now = client_poll_due(poll);
         next(f);
-        /* Only the first of these polls is patient, because the response before it started a session. */
+        /* Only the first poll of this loop has the `patient` flag, because only that poll follows a response that
+         * started a session. */
         assert_int_equal(f->requests[0]->hello->patient, i == 2);
         assert_true(answer_with(f, true, session, i));
     }

@@ -71,7 +71,8 @@ TEST_WITH(pong_reveals_a_lost_last_entry, client_steps_setup, client_teardown)
     take(f);
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_PING);
     pong(f, f->requests[0]->id, 4);
-    assert_int_equal(client_session_state(f->s), CLIENT_READY); /* entry 4 may still be in flight */
+    /* the pong announces entry 4, which may still be in flight */
+    assert_int_equal(client_session_state(f->s), CLIENT_READY);
     f->now += CLIENT_SUSPECT_MS;
     client_session_turn(f->s, f->now);
     take(f);
@@ -236,7 +237,8 @@ TEST_WITH(session_continues_on_a_replacement_connection, client_steps_setup, cli
     assert_int_equal(f->requests[0]->id, id);
 }
 
-/* A second welcome arrives when a poll reaches another edge. */
+/* The client receives a second welcome when one of its long polls reaches a different edge, which starts a new
+ * session. */
 TEST_WITH(second_welcome_resends_pending_requests, client_steps_setup, client_teardown)
 {
     fixture *f = *state;

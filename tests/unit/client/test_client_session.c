@@ -110,7 +110,7 @@ TEST_WITH(attempt_numbers_follow_the_clock_and_always_increase, client_steps_set
     f->s = client_session_new(&conf, &client_steps_handler, f, f->now);
     assert_int_equal(client_session_attempt(f->s), 0);
     assert_int_equal(hello_number(f), 5000);
-    for (uint64_t n = 5001; n < 5004; n++) { /* the same millisecond */
+    for (uint64_t n = 5001; n < 5004; n++) { /* reconnects in the same millisecond still get increasing numbers */
         client_session_closed(f->s, 0, f->now);
         client_session_connecting(f->s, f->now);
         client_session_opened(f->s, f->now);
@@ -221,7 +221,7 @@ TEST_WITH(unanswered_send_is_retried_unchanged, client_steps_setup, client_teard
     assert_string_equal(f->requests[0]->send->client_msg_id, msg_id);
     assert_string_equal(f->requests[0]->send->body, "hello");
     sent(f, id);
-    sent(f, id); /* both attempts get a response */
+    sent(f, id); /* a second response to the same request is ignored */
     assert_int_equal(client_session_waiting(f->s), 0);
     char want[32];
     snprintf(want, sizeof want, "answer%llu ", (unsigned long long)id);
@@ -266,7 +266,7 @@ TEST_WITH(in_order_sends_wait_for_each_other, client_steps_setup_in_order, clien
     request.history = &history;
     assert_int_equal(client_session_request(f->s, &request, &third), MESH_OK);
     take(f);
-    assert_int_equal(f->n_requests, 2); /* the first send, and the history request, which may overtake sends */
+    assert_int_equal(f->n_requests, 2); /* the first send and the history request; reads need not wait for sends */
     assert_int_equal(f->requests[0]->id, first);
     assert_int_equal(f->requests[1]->id, third);
     client_steps_error(f, first, FAULT_BUSY, CLIENT__RETRY__RETRY_SAME, 100);
@@ -283,8 +283,8 @@ TEST_WITH(in_order_sends_wait_for_each_other, client_steps_setup_in_order, clien
     assert_int_equal(f->requests[0]->id, second);
 }
 
-/* When the daily quota for new chats is exhausted, the application gets the error immediately and existing chats
- * continue. */
+/* When the daily quota for new chats is exhausted, the retry delay is too long to wait for. The application gets the
+ * error immediately, and sends to existing chats continue. */
 TEST_WITH(long_retry_delay_fails_the_request_and_unblocks_others, client_steps_setup_in_order, client_teardown)
 {
     fixture *f = *state;

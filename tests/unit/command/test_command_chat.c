@@ -108,7 +108,7 @@ static void expect_list_request_after(terminal *d, mesh_ms ms, uint64_t before)
     assert_int_equal(f->requests[0]->body_case, CLIENT__REQUEST__BODY_CHATS);
     assert_int_equal(f->requests[0]->chats->before, before);
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
-    /* the request does not block input */
+    /* The pending chat list request must not block user input. */
     assert_false(talk_chat_busy(d->chat, (mesh_slice){ (const uint8_t *)"/", 1 }));
 }
 
@@ -127,12 +127,12 @@ TEST_WITH(unavailable_chats_are_requested_again, setup, teardown)
     answer(d, "abc", false);
     assert_recorded(f, "(available again: b (3 new))\n");
     assert_int_equal(talk_chat_turn(d->chat, f->now), MESH_NEVER);
-    resync(d, "?ab"); /* the name is kept and the backoff restarts */
+    resync(d, "?ab"); /* unavailable again: the name is kept and the backoff restarts */
     assert_recorded(f, "chats:\n  1  a  (temporarily unavailable)\n  2  b (3 new)\n");
     expect_list_request_after(d, TALK_CHAT_BACKOFF_MS, 0);
 }
 
-/* Chats beyond the limit are listed without a number. */
+/* Only the first TALK_CHAT_LISTED chats get a number in the list. The others are listed without one. */
 TEST_WITH(numbered_chats_are_limited, setup, teardown)
 {
     enum { N = TALK_CHAT_LISTED + 3 };
@@ -335,7 +335,7 @@ TEST_WITH(help_fits_on_a_terminal, setup_tty, teardown)
         &d->f, "  /mute [30m|2h|3d|off]  mute the open chat on all your devices\n! unknown command /you (see /help)\n");
 }
 
-/* The newest chats must not scroll off the screen. */
+/* On a terminal, a long chat list is cut short, so that the newest chats do not scroll off the screen. */
 TEST_WITH(terminal_lists_only_the_newest_chats, setup_tty, teardown)
 {
     enum { N = 20 };

@@ -50,7 +50,7 @@ TEST_WITH(commands_apply_to_the_last_or_a_numbered_message, terminal_setup_tty, 
     terminal_done(d, r->id);
     r = terminal_type(d, "/rules write admin");
     assert_int_equal(r->chat_rules->post, CLIENT__ROLE__ROLE_ADMIN);
-    assert_int_equal(r->chat_rules->add, CLIENT__ROLE__ROLE_NONE); /* unchanged */
+    assert_int_equal(r->chat_rules->add, CLIENT__ROLE__ROLE_NONE); /* the `add` rule is left unchanged */
 }
 
 TEST_WITH(invalid_commands_print_an_error, terminal_setup_tty, terminal_teardown)
@@ -86,7 +86,7 @@ TEST_WITH(edits_reactions_and_deletions_are_printed, terminal_setup_tty, termina
     assert_recorded(&d->f, "00:00 -- bob edited #1: at nine?\n00:00 -- bob: +1 to #1\n00:00 -- bob deleted #1\n");
 }
 
-/* Scripts depend on this output format. */
+/* Scripts parse the output on a pipe, so it must not include the #N message numbers that a terminal shows. */
 TEST_WITH(pipe_output_has_no_message_numbers, terminal_setup_pipe, terminal_teardown)
 {
     terminal *d = *state;
@@ -126,7 +126,7 @@ TEST_WITH(chat_list_shows_the_receipt_of_the_last_message, terminal_setup_tty, t
 {
     terminal *d = *state;
     Client__Message last = terminal_message(4, CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT, "bye");
-    last.sender = ""; /* the fixture's own user */
+    last.sender = ""; /* a message from the fixture's own user, whose ID is empty */
     Client__Summary summary = CLIENT__SUMMARY__INIT, *list[] = { &summary };
     summary.chat = summary.name = CHAT;
     summary.last = &last;
@@ -171,7 +171,7 @@ TEST_WITH(message_request_is_accepted_or_declined, terminal_setup_tty, terminal_
     own.chat = CHAT;
     own.request = true;
     terminal_receive_state(d, &own, 1);
-    terminal_receive_state(d, &own, 2); /* announced only once */
+    terminal_receive_state(d, &own, 2); /* a repeated update does not announce the request again */
     assert_recorded(&d->f, "(" CHAT " is a message request: /open " CHAT ", then /accept, /decline or /block)\n");
     const Client__Request *r = terminal_type(d, "/accept");
     assert_int_equal(r->chat_answer->verdict, CLIENT__CHAT_VERDICT__CHAT_VERDICT_ACCEPT);
@@ -306,7 +306,8 @@ TEST_WITH(quotes_forwards_roles_and_rules_are_shown, terminal_setup_tty, termina
                "00:00 -- bob changed the rules: messages are kept for 1 day\n");
 }
 
-/* "·" replaces the right-to-left override that would reverse "gpj.exe". */
+/* The file name contains a right-to-left override, which would make "gpj.exe" appear as "exe.jpg". The client prints
+ * "·" in its place. */
 TEST_WITH(attachment_name_is_sanitized, terminal_setup_tty, terminal_teardown)
 {
     terminal *d = *state;

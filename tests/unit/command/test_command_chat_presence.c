@@ -125,7 +125,7 @@ TEST_WITH(other_chats_appear_as_unread_counts, terminal_setup_tty, terminal_tear
     terminal_receive(d, elsewhere("g:trip", 2, "one"));
     terminal_receive(d, elsewhere("g:trip", 3, "two"));
     terminal_receive(d, elsewhere("g:work", 9, "three"));
-    assert_recorded(&d->f, ""); /* other chats do not interrupt the open one */
+    assert_recorded(&d->f, ""); /* messages in other chats are not printed */
     bar_is(d, "unread: g:work 1, g:trip 3");
     static const char *const more[] = { "g:a", "g:b", "g:c", "g:d", "g:e" };
     for (size_t i = 0; i < sizeof more / sizeof *more; i++) {
@@ -155,7 +155,7 @@ TEST_WITH(other_chats_appear_as_unread_counts, terminal_setup_tty, terminal_tear
     assert_recorded(&d->f, "(no unread messages)\n");
 }
 
-/* Scripts receive the messages of every chat. */
+/* On a pipe, messages are printed even if their chat is not open, so that scripts receive all of them. */
 TEST_WITH(pipe_prints_messages_of_all_chats, terminal_setup_pipe, terminal_teardown)
 {
     terminal *d = *state;
@@ -205,7 +205,8 @@ TEST_WITH(contacts_are_added_and_removed, terminal_setup_tty, terminal_teardown)
 TEST_WITH(status_command_sets_the_status, terminal_setup_tty, terminal_teardown)
 {
     terminal *d = *state;
-    terminal_receive(d, elsewhere("g:trip", 1, "x")); /* its timestamp sets the server clock to 0 */
+    /* this message's timestamp sets the client's estimate of server time to 0 */
+    terminal_receive(d, elsewhere("g:trip", 1, "x"));
     d->f.recorded[0] = '\0';
     assert_int_equal(talk_chat_turn(d->chat, 1000), 1000 + TALK_CHAT_AWAY_MS);
     const Client__Request *r = terminal_type(d, "/status busy 2h at lunch");
@@ -220,7 +221,7 @@ TEST_WITH(status_command_sets_the_status, terminal_setup_tty, terminal_teardown)
     event(d, 0, CLIENT__EVENT__BODY_STATE, &changes);
     terminal_done(d, r->id);
     bar_is(d, "you: busy, at lunch until 02:00  |  unread: g:trip 1");
-    r = terminal_type(d, "/status auto 2 seats left"); /* 2 is not a duration */
+    r = terminal_type(d, "/status auto 2 seats left"); /* "2" has no unit, so it is part of the status text */
     assert_int_equal(r->status->until_ms, 0);
     assert_string_equal(r->status->text, "2 seats left");
     assert_null(terminal_type(d, "/status asleep"));

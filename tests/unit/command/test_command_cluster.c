@@ -61,7 +61,8 @@ static void put_node(world *w, size_t i)
     w->seen[i] = w->texts[i];
 }
 
-/* Adds the leader's metrics about the shard members. An empty role omits that member. */
+/* Adds the metrics that leader `i` reports about the three members of its shard: their roles and log indexes (`at`). A
+ * member with an empty role is omitted. */
 static void put_leader(world *w, size_t i, const char *const roles[3], const unsigned at[3])
 {
     line(w, i, "parley_store_leader{node=\"x\"} 1\nparley_store_slots{node=\"x\",shard=\"0\"} 4096\n");
@@ -168,7 +169,7 @@ TEST(ring_is_known_without_a_leader_of_shard_0)
     look(w);
     assert_int_equal(cmd_view_shard(w->view, 0)->leader, MESH_NO_PEER);
     assert_int_equal(cmd_view_shard(w->view, 0)->slots, 4096);
-    /* store3 has two epoch samples, 7 and 1, which are added up */
+    /* store3 reports two samples of its epoch, 7 and 1, and the view adds them up to 8. */
     assert_non_null(strstr(text_of(w, cmd_view_text), "ring: epoch 8\n"));
     world_destroy(w);
 }
@@ -214,7 +215,7 @@ TEST(cluster_problems_are_reported)
     world_destroy(w);
 }
 
-/* A store is listed twice while its new replica replaces the old one. */
+/* The leader's metrics list a store twice while the store's new replica replaces its old one. */
 TEST(store_listed_twice_is_reported_once)
 {
     world *w = world_new();
@@ -243,8 +244,8 @@ TEST(leader_with_the_higher_term_wins)
     world_destroy(w);
 }
 
-/* A node that exists only in the operator's configuration does not block a rolling restart. A node that is down
- * does. */
+/* A new node, which so far exists only in the operator's configuration, does not block a rolling restart. An existing
+ * node that is down does block it. */
 TEST(new_node_is_not_a_serious_problem)
 {
     world *w = world_new();
@@ -255,7 +256,7 @@ TEST(new_node_is_not_a_serious_problem)
     const char *seen[NODES + 3] = { 0 };
     memcpy(seen, w->seen, sizeof w->seen);
     w->view = cmd_view_new(w->conf, seen);
-    /* 6 nodes have another configuration, and the new ones are down */
+    /* The problems: the 6 running nodes have a different configuration, and the new nodes are down. */
     assert_true(cmd_view_problems(w->view) >= 6 + 4);
     assert_int_equal(cmd_view_serious(w->view), 0);
     assert_true(cmd_view_node(w->view, NODES)->fresh && cmd_view_node(w->view, NODES + 2)->fresh);

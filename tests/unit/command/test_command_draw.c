@@ -35,7 +35,7 @@ TEST(cursor_is_positioned_correctly)
 {
     drawn = (talk_draw){ 0 };
     draws("", "abcd", 1, 10, "\r\x1b[J> abcd\x1b[3D");
-    draws("", "abcdefghijkl", 1, 10, "\r\x1b[J> abcdefghijkl\x1b[1A\r> a"); /* in the row above */
+    draws("", "abcdefghijkl", 1, 10, "\r\x1b[J> abcdefghijkl\x1b[1A\r> a"); /* the cursor is in the upper of two rows */
     assert_int_equal(drawn.row, 0);
     draws("", FAMILY "!", 4, 10, "\r\x1b[J> " FAMILY "!\r> "); /* the cursor is never placed inside an emoji */
     draws("", FAMILY "!", strlen(FAMILY), 10, "\r\x1b[J> " FAMILY "!\x1b[1D");

@@ -121,7 +121,7 @@ TEST(user_keeps_their_id_after_a_nick_change)
 TEST(nick_can_pass_to_another_user)
 {
     talk_irc_log log;
-    /* bob takes over the nick ann. Later lines from ann belong to bob, and so do lines under his original nick. */
+    /* bob takes over the nick ann. From then on, lines under either nick, ann or bob, belong to bob. */
     read_ok("[09:00] <ann> 1\n[09:00] <bob> 2\n=== bob is now known as ann\n[09:01] <ann> 3\n[09:02] <bob> 4\n", &log);
     assert_int_equal(log.n_users, 2);
     assert_int_equal(log.entries[3].user, 1);

@@ -66,8 +66,8 @@ TEST(all_log_formats_give_the_same_entries)
     }
 }
 
-/* Copies the log to `out`, adding a byte order mark and replacing the line endings. The copy is in UTF-16 if high >= 0.
- * Returns its size. */
+/* Copies the log to `out`, adding the byte order mark `bom` and replacing each newline with `end`. `high` selects the
+ * encoding: -1 for single bytes, 0 for UTF-16BE and 1 for UTF-16LE. Returns the size of the copy. */
 static size_t save_as(const char *log, const char *bom, size_t bom_size, const char *end, int high, char *out)
 {
     size_t n = 0;
@@ -129,7 +129,7 @@ TEST(latin_1_is_accepted_where_it_is_unambiguous)
     };
     static const char *const others[] = {
         "\xcf\xf0\xe8\xe2\xe5\xf2",   /* Russian, CP1251 */
-        "\xe4\xe0",                   /* the same, a short word */
+        "\xe4\xe0",                   /* a short Russian word, CP1251 */
         "\xd0\xd2\xc9\xd7\xc5\xd4",   /* KOI8-R */
         "p\xf8\xedli\xb9 \xbelu\xbb", /* Czech, ISO 8859-2 */
         "\xc4\xe3\xba\xc3 ok",        /* Chinese, GBK */

@@ -17,7 +17,7 @@
 
 #define CAPACITY 10
 #define CALLS 40
-#define WAIT_MS 20000 /* timeout for waits */
+#define WAIT_MS 20000 /* maximum time that a test waits for an event */
 
 static const char REQUEST[] = "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n";
 

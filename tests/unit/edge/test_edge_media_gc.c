@@ -121,7 +121,8 @@ EDGE_TEST(file_is_deleted_days_after_its_message)
     assert_int_equal(run_scan(w, p, now), 0);
 }
 
-/* For example, a widely forwarded image. It is kept while any message references it. */
+/* Many messages can reference one file, such as a widely forwarded image. The file is kept until the last of them is
+ * deleted. */
 EDGE_TEST(shared_file_is_deleted_after_its_last_message)
 {
     world *w = *state;
@@ -162,10 +163,11 @@ EDGE_TEST(clock_jump_deletes_nothing_for_three_days)
     }
     now = (mesh_time){ now.mono + 2 * DAY, now.wall + 2 * DAY };
     assert_int_equal(run_scan(w, p, now), 0);
-    assert_false(is_there(p)); /* the jump is now trusted */
+    assert_false(is_there(p)); /* after three days, the new time is trusted and the file has expired */
 }
 
-/* This happens when the message's shard or the whole cluster is down. */
+/* The store does not respond if the message's shard or the whole cluster is down. That must not be mistaken for a
+ * deleted message. */
 EDGE_TEST(file_is_kept_if_the_store_does_not_respond)
 {
     world *w = *state;
@@ -211,7 +213,8 @@ static void unblock(const edge_media_dir *dir)
     }
 }
 
-/* Clients get no ack for a message until its files are marked as used. */
+/* A client gets no ack for a message until its files are marked as used, so marking must not wait for a garbage
+ * collection scan. */
 EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
 {
     world *w = *state;
@@ -240,7 +243,8 @@ EDGE_TEST(new_file_uses_the_shared_clock_if_the_local_one_is_behind)
     char ref[EDGE_MEDIA_REF_SIZE], id[EDGE_MEDIA_ID + 1];
     place *p = begin(w);
     const mesh_ms now = w->now.wall;
-    assert_int_equal(edge_media_clock_now(edge_media_get_dir(p->media), 0, now), now); /* another edge */
+    /* another edge records the correct time */
+    assert_int_equal(edge_media_clock_now(edge_media_get_dir(p->media), 0, now), now);
     edge_session_id alice = login(w);
     w->now.wall = DAY;
     (void)edge_media_gc_turn(p->keep, w->now);

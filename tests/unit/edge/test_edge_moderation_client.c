@@ -30,7 +30,8 @@ static void end(void *object)
     free(b);
 }
 
-/* Responds after one read, because the request is short enough to arrive whole. */
+/* Accepts a webhook request and sends b->answer. One read is enough, because the request is short enough to arrive
+ * whole. */
 static void serve(backend *b)
 {
     char request[4096];
@@ -114,7 +115,7 @@ EDGE_TEST(only_a_complete_response_allows_a_message)
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nContent-Length: 30\r\n\r\n{}"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n"));
-    assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n")); /* the response may have been truncated */
+    assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n")); /* an empty body without a length may have been truncated */
     assert_false(allows(b, id, "HTTP/1.0 200 OK\r\n\r\n{\"refu"));
     assert_false(allows(b, id, "HTTP/1.1 200 OK\r\n"));
 }

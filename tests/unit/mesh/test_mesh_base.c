@@ -82,7 +82,8 @@ TEST(direct_chat_id_is_the_same_for_both_users)
     assert_int_equal(strlen(mesh_qid_bare(ab.s)), 2 + 32);
     assert_true(mesh_qid_valid(ab.s));
     assert_true(mesh_id_is_direct(ab.s));
-    /* Stored on disk, so it must never change: BLAKE2b-160("default\0default/ann\0default/bob"). */
+    /* Direct chat IDs are stored on disk, so this value must never change. It is
+     * BLAKE2b-160("default\0default/ann\0default/bob"). */
     assert_string_equal(ab.s, "default/d:ob6qwldiznta7oenrrlqm532jdebxlue");
 }
 
@@ -219,7 +220,7 @@ TEST(utf8_counts_code_points)
     assert_int_equal(n, 0);
     assert_true(utf8("plain ascii, longer than one word", &n));
     assert_int_equal(n, 33);
-    assert_true(utf8("\xc3\xa4\xe2\x82\xac\xf0\x9f\x98\x80 and more", &n)); /* 2, 3 and 4 bytes */
+    assert_true(utf8("\xc3\xa4\xe2\x82\xac\xf0\x9f\x98\x80 and more", &n)); /* characters of 2, 3 and 4 bytes */
     assert_int_equal(n, 12);
     assert_true(
         utf8("\xc2\x80\xdf\xbf\xe0\xa0\x80\xed\x9f\xbf\xee\x80\x80\xef\xbf\xbf\xf0\x90\x80\x80\xf4\x8f\xbf\xbf", &n));
@@ -256,7 +257,7 @@ TEST(invalid_utf8_is_rejected)
         if (utf8(wrong[i], &n)) {
             fail_msg("row %zu was accepted although it is not UTF-8", i);
         }
-        assert_int_equal(n, 77); /* unchanged */
+        assert_int_equal(n, 77); /* the count is not written on failure */
     }
 }
 
@@ -389,7 +390,7 @@ TEST(disabled_level_is_not_evaluated_and_debug_is_not_rate_limited)
     mesh_log_node_set("other");
     assert_string_equal(mesh_log_node(), "other");
     capture_start(&c);
-    for (int i = 0; i < 450; i++) { /* a trace must be complete */
+    for (int i = 0; i < 450; i++) { /* debug lines are not rate limited, so that a trace is complete */
         mesh_log(MESH_DEBUG, "test_trace", "i=%d", evaluated(&times));
     }
     (void)capture_stop(&c, text, sizeof text);

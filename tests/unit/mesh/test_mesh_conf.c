@@ -329,7 +329,7 @@ TEST(duplicate_invalid_and_excess_nodes_are_rejected)
     }
     mesh_node_conf last = { .name = "last", .role = MESH_EDGE };
     assert_int_equal(mesh_conf_add_node(conf, &last), MESH_FULL);
-    assert_ptr_equal(mesh_conf_node(conf, 0), first); /* pointers stay valid */
+    assert_ptr_equal(mesh_conf_node(conf, 0), first); /* pointers to nodes stay valid as nodes are added */
     assert_int_equal(mesh_conf_set(conf, "edge.nothing", "1"), MESH_MALFORMED);
     assert_int_equal(mesh_conf_set(conf, "edge.host", "a\nb"), MESH_MALFORMED);
     assert_int_equal(mesh_conf_set(conf, "edge.host", "both \" and '"), MESH_MALFORMED);
@@ -341,7 +341,7 @@ TEST(duplicate_invalid_and_excess_nodes_are_rejected)
 
 TEST(file_and_value_sizes_are_limited)
 {
-    const size_t max = 1024 * 1024; /* FILE_MAX of mesh/conf/conf_file.c */
+    const size_t max = 1024 * 1024; /* largest configuration file: FILE_MAX in mesh/conf/conf_file.c */
     char *text = malloc(max + 2);
     assert_non_null(text);
     size_t n = (size_t)snprintf(text, max, "%s", KEY);

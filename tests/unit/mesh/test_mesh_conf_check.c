@@ -168,7 +168,7 @@ TEST(webhooks_require_a_push_node)
 {
 #define HOOK                                                                                                           \
     "hook\n    app\n        url = \"http://backend.test/\"\n        secret_file = key\n        events = message\n"
-    /* `parley serve` has a built-in push node */
+    /* No push node is configured, which is fine here because `parley serve` has a built-in one. */
     assert_problems(KEY "node\n" EDGE ROUTER STORE("store1", "0") TOKENS HOOK, "");
     mesh_conf *conf = mesh_conf_new();
     assert_int_equal(
@@ -219,7 +219,7 @@ TEST(stores_are_found_by_shard)
 
 #define ALL REST STORE("s1", "0")
 
-/* Each of these would prevent an edge from starting, or make it misbehave silently. */
+/* Each of these combinations of settings would prevent an edge from starting, or make it misbehave silently. */
 TEST(conflicting_settings_are_reported)
 {
     assert_problems(ALL TOKENS "media\n    s3_url = \"https://b.s3.example\"\n", "");

@@ -4,11 +4,11 @@
 
 #include "tests/fixtures/mesh/link.h"
 
-typedef struct listener { /* an edge */
+typedef struct listener { /* an edge that receives hints */
     mesh_hint_socket *hints;
     unsigned got;
     uint64_t last; /* number of the last frame */
-    char edge[64]; /* the edge that it was addressed to */
+    char edge[64]; /* name of the edge that the last frame was addressed to */
 } listener;
 
 static mesh_hint_socket *router;
@@ -131,7 +131,7 @@ static void each_edge_gets_its_own(mesh_conf *c)
         turn(ten.hints);
         poll(NULL, 0, 1);
     }
-    assert_int_equal(one.got, 1); /* although "edge1" is a prefix of "edge10" */
+    assert_int_equal(one.got, 1); /* only its own frame, although "edge1" is a prefix of "edge10" */
     assert_int_equal(one.last, 200);
     assert_string_equal(one.edge, "edge1");
     assert_int_equal(ten.last, 104);
@@ -198,7 +198,7 @@ TEST(wildcard_subscriber_gets_only_its_own_topic)
         n = zmq_recv(greedy, topic, sizeof topic, ZMQ_DONTWAIT);
         poll(NULL, 0, 1);
     }
-    assert_int_equal(n, sizeof "edge1"); /* with its NUL */
+    assert_int_equal(n, sizeof "edge1"); /* the topic includes the terminating NUL */
     assert_string_equal(topic, "edge1");
     while (hints_stat(router, "parley_hints_refused_total{") == 0) { /* the store is rejected, as it is not an edge */
         assert_true(mesh_clock_now().mono < give_up);
@@ -237,7 +237,7 @@ TEST(stalled_edge_does_not_affect_the_others)
         assert_true(mesh_clock_now().mono < give_up);
         publish(EDGE1, n, 500 * 1000); /* never read, so frames are dropped once the TCP and libzmq buffers are full */
         publish(EDGE10, n, 10);
-        for (unsigned before = good.got; good.got == before;) { /* every frame arrives */
+        for (unsigned before = good.got; good.got == before;) { /* the other edge still receives every frame */
             assert_true(mesh_clock_now().mono < give_up);
             turn(good.hints);
         }

@@ -71,7 +71,7 @@ TEST(frame_size_is_limited)
 
 /* ---- config ---- */
 
-enum { LINE = 1000 }; /* LINE_MAX_BYTES of mesh/conf/conf_file.c */
+enum { LINE = 1000 }; /* longest configuration line: LINE_MAX_BYTES in mesh/conf/conf_file.c */
 
 static char why[300];
 

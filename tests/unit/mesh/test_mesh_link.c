@@ -19,14 +19,14 @@ TEST(ten_thousand_messages_arrive_in_order)
     pair(&edge, &router);
     router.frozen = true; /* fills zmq's pipe, so that frames wait in the link's queue */
     for (uint64_t i = 0; i < 10000; i++) {
-        put_deliver(edge.out, ROUTER1, i); /* one frame each */
+        put_deliver(edge.out, ROUTER1, i); /* each message goes in its own frame */
         mesh_link_send(edge.link, edge.out, now_of(&edge));
     }
     router.frozen = false;
     TURN_UNTIL(&edge, &router, router.got == 10000);
     assert_false(router.out_of_order);
     for (uint64_t i = 0; i < 10000; i++) {
-        put_deliver(router.out, EDGE1, i); /* few large frames */
+        put_deliver(router.out, EDGE1, i); /* batched into a few large frames */
     }
     TURN_UNTIL(&edge, &router, edge.got == 10000);
     assert_false(edge.out_of_order);

@@ -5,12 +5,12 @@ static void put_lease(mesh_out *out, mesh_peer to)
 {
     Mesh__Lease lease = MESH__LEASE__INIT;
     MESH_MSG(msg, LEASE, lease, &lease);
-    msg.epoch = 7; /* fields before the body */
+    msg.epoch = 7; /* set header fields, which are encoded before the body */
     msg.key = (char *)"default/ann";
     mesh_out_put(out, to, &msg);
 }
 
-static mesh_control frame_of(const char *kinds) /* l: a lease, d: a delivery */
+static mesh_control frame_of(const char *kinds) /* in `kinds`, l is a lease and d is a delivery */
 {
     Mesh__Lease lease = MESH__LEASE__INIT;
     Mesh__Deliver deliver = MESH__DELIVER__INIT;
@@ -65,7 +65,7 @@ TEST(control_messages_are_sent_first_in_their_own_frame)
     mesh_out_destroy(&out);
 }
 
-/* Half a second of work is queued when the lease arrives. */
+/* The receiver has half a second of work queued when a lease, which is a control message, arrives. */
 TEST(busy_receiver_handles_control_messages_first)
 {
     static node edge, router;
@@ -147,7 +147,8 @@ static void send_frame(void *socket, const char *kinds)
     mesh_buf_fini(&frame);
 }
 
-/* An earlier release mixes all messages in one frame. Its later control messages must not overtake that frame. */
+/* A node of an earlier release sends control and ordinary messages in the same frame. Control messages that it sends
+ * later must not overtake such a mixed frame. */
 TEST(nothing_overtakes_a_mixed_frame)
 {
     static node router;

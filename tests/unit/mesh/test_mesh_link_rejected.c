@@ -7,7 +7,8 @@
 
 #define SILENT 100 /* connections without a handshake */
 
-/* mesh_link_setup runs a self-test that checks that an unknown key is rejected. */
+/* mesh_link_setup runs a self-test in which an unknown key is rejected. That rejection must not show up in the metrics
+ * or the log. */
 TEST(the_self_test_is_neither_counted_nor_logged)
 {
     assert_true(mesh_link_auth_refused() == 0);

@@ -235,7 +235,8 @@ TEST(even_map_divides_the_slots_equally)
     mesh_conf_destroy(&conf);
 }
 
-/* Only the first RingSet of a cluster with several shards has a map, so that stored data stays on its shard. */
+/* In a cluster with several shards, only the first RingSet includes a slot map. Later ones must not redistribute the
+ * slots, because stored data stays on its shard. */
 TEST(only_the_first_ring_has_the_map)
 {
     mesh_conf *conf = conf_new(false); /* two shards */

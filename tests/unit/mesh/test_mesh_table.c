@@ -13,10 +13,11 @@
 #include "mesh/table.h"
 #include "tests/fixtures/test.h"
 
-#define KEYS 700 /* keys in the model test: enough to grow the table often, few enough to hit existing keys */
+#define KEYS 700 /* number of keys in the model test: enough to grow the table often, few enough to hit existing keys  \
+                  */
 #define STEPS 60000
 #define MANY 1000000
-#define MANY_MS 2000 /* CPU time, because other processes may be running */
+#define MANY_MS 2000 /* time limit for the test with MANY items, in ms of CPU time */
 
 static const mesh_hash_key KEY = { { 1, 2, 3 } };
 
@@ -30,7 +31,7 @@ typedef struct item {
 /* ---- the model ---- */
 
 typedef struct model {
-    item *sorted[KEYS]; /* by name */
+    item *sorted[KEYS]; /* the items, sorted by name */
     size_t n;
 } model;
 

@@ -185,14 +185,14 @@ TEST_WITH(duplicate_fields_are_rejected, arena_setup, arena_teardown)
     REFUSED(mesh__msg__descriptor, "\x10\x01\x10\x01");
     REFUSED(mesh__msg__descriptor, "\x5a\x00\x5a\x00"); /* node_ping twice: the library would merge them */
     REFUSED(mesh__msg__descriptor, "\x5a\x00\x62\x00"); /* ping and pong */
-    TAKEN(mesh__heads__descriptor, "\x12\x00\x12\x00"); /* repeated */
+    TAKEN(mesh__heads__descriptor, "\x12\x00\x12\x00"); /* a repeated field may occur twice */
 }
 
 TEST_WITH(unknown_fields_are_skipped, arena_setup, arena_teardown)
 {
     mesh_arena *arena = *state;
     ProtobufCMessage *out;
-    static const char bytes[] = "\xa8\x3e\x05" /* 1000: varint */
+    static const char bytes[] = "\xa8\x3e\x05" /* unknown field 1000, a varint */
                                 "\xa2\x3e\x02zz"
                                 "\xa1\x3e"
                                 "12345678"
@@ -217,17 +217,17 @@ TEST_WITH(element_count_is_limited, arena_setup, arena_teardown)
     mesh_buf_put(&b, "\x12\x00", 2);
     assert_int_equal(unpack(arena, &mesh__heads__descriptor, b.data, b.size), MESH_MALFORMED);
     assert_int_equal(unpack(arena, &mesh__page__descriptor, b.data, b.size), MESH_MALFORMED);
-    mesh_buf_clear(&b); /* unknown fields */
+    mesh_buf_clear(&b); /* too many unknown fields */
     for (unsigned i = 0; i <= MESH_WIRE_ELEMENTS; i++) {
         mesh_buf_put(&b, "\xa8\x3e\x01", 3);
     }
     assert_int_equal(unpack(arena, &mesh__done__descriptor, b.data, b.size), MESH_MALFORMED);
-    mesh_buf_clear(&b); /* strings */
+    mesh_buf_clear(&b); /* too many strings */
     for (unsigned i = 0; i <= MESH_WIRE_ELEMENTS; i++) {
         mesh_buf_put(&b, "\x6a\x00", 2);
     }
     assert_int_equal(unpack(arena, &mesh__entry__descriptor, b.data, b.size), MESH_MALFORMED);
-    mesh_buf_clear(&b); /* packed numbers */
+    mesh_buf_clear(&b); /* too many packed numbers */
     mesh_buf_put(&b, "\x0a\x81\x40", 3);
     memset(mesh_buf_grow(&b, MESH_WIRE_ELEMENTS + 1), 1, MESH_WIRE_ELEMENTS + 1);
     assert_int_equal(unpack(arena, &mesh__outbox_done__descriptor, b.data, b.size), MESH_MALFORMED);
@@ -464,7 +464,8 @@ TEST(out_starts_a_new_frame_at_the_size_limit)
     mesh_out_destroy(&out);
 }
 
-/* A message from another node may grow beyond the limit when this node forwards it. */
+/* A message from another node can grow beyond MESH_MSG_MAX when this node forwards it, so an oversized message must be
+ * dropped instead of causing an assertion failure. */
 TEST(out_drops_oversized_messages)
 {
     mesh_out *out = mesh_out_new(1);

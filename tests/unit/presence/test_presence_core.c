@@ -249,7 +249,7 @@ TEST(reconnect_without_activity_does_not_set_online)
 {
     presence_core *core = core_of_all(0);
     presence_core_get(core, "default/ann", 0)->watched = (struct router_watched *)(void *)core;
-    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* the slot was only just acquired */
+    assert_int_equal(state_at(core, 0), PRESENCE_UNKNOWN); /* unknown, because the user's slot was only just acquired */
     for (mesh_ms t = 0; t <= PRESENCE_GRACE_MS; t += 500) {
         assert_int_equal(state_at(core, t), t < PRESENCE_GRACE_MS ? PRESENCE_UNKNOWN : PRESENCE_OFFLINE);
     }
@@ -300,7 +300,8 @@ TEST(work_per_turn_is_limited)
     presence_core_destroy(&core);
 }
 
-/* This excludes the router's session data, which exists even without presence. */
+/* The 200 bytes cover only the presence core. They exclude the router's session data, which exists even without
+ * presence. */
 TEST(online_user_needs_at_most_200_bytes)
 {
     if (!heap_is_known()) {

@@ -184,7 +184,7 @@ TEST(fcm_jobs_share_one_access_token)
     push_fixture_job(f);
     access = push_fixture_order(f);
     assert_null(access.device);
-    push_order ring = push_fixture_order(f); /* the old token is used until the new one arrives */
+    push_order ring = push_fixture_order(f); /* the old access token is used until the new one arrives */
     assert_non_null(ring.device);
     push_fixture_answer(f, access.ticket, 503, "");
     push_fixture_answer(f, ring.ticket, 200, "");
@@ -221,7 +221,7 @@ TEST(late_rejection_of_an_old_token_keeps_the_new_token)
     const push_reply refused = { .status = 401, .token_at = old };
     push_core_answered(f->core, first.ticket, &refused, 0, f->now, f->out);
     push_fixture_job(f);
-    push_fixture_answer(f, push_fixture_order(f).ticket, 200, ""); /* the new token */
+    push_fixture_answer(f, push_fixture_order(f).ticket, 200, ""); /* answer the request for a new access token */
     push_core_answered(f->core, second.ticket, &refused, 0, f->now, f->out);
     assert_non_null(push_fixture_order(f).device); /* no pause, and no third token */
 }

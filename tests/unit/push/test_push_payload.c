@@ -68,7 +68,8 @@ TEST(preview_requires_server_setting_user_setting_and_plain_text)
     f->entry.content_type = sealed;
     assert_string_equal(make(f, true).body, "New message");
     f->entry.content_type = plain;
-    /* In a muted chat, only a mention causes a notification, and it may not be in the newest message. */
+    /* In a muted chat, only a mention causes a notification. The mention may be in an older message, so the text of the
+     * newest message is not shown. */
     f->chat.muted_until_ms = UINT64_MAX;
     f->chat.mentions = 1;
     assert_string_equal(make(f, true).body, "You were mentioned");
@@ -83,7 +84,7 @@ TEST(the_longest_preview_fits_every_service)
     mesh_buf out = { 0 };
     push_fixture *f = push_fixture_new();
     for (int shift = 0; shift < 3; shift++) {
-        memset(body, '"', sizeof body); /* two bytes when escaped */
+        memset(body, '"', sizeof body); /* a quote takes two bytes in JSON */
         for (size_t i = (size_t)shift; i + 3 < sizeof body; i += 3) {
             memcpy(body + i, "\xe2\x82\xac", 3);
         }
@@ -113,7 +114,7 @@ TEST(ids_are_hashed_in_payloads)
     push_payload_hash("tablet", "g:team", other);
     assert_string_equal(note.chat, one);
     assert_string_not_equal(one, other);
-    /* printf 'phone\0g:team' | sha256sum */
+    /* The expected value is the start of the output of: printf 'phone\0g:team' | sha256sum */
     assert_string_equal(one, "d264068f7b1241217066f7a0eccacd2b");
     push_json_apns(&note, &out);
     push_json_fcm(&note, "token:1", false, &out);

@@ -8,7 +8,7 @@
 #define DROPPED MESH__PUSH_VERDICT__PUSH_DROPPED
 #define WEEK (7 * 24 * 3600 * 1000LL)
 #define HOUR (3600 * 1000LL)
-#define AT(day, hour, minute) ((day)*24 * 60 + (hour)*60 + (minute)) /* day 0: Monday */
+#define AT(day, hour, minute) ((day)*24 * 60 + (hour)*60 + (minute)) /* minute of the week; day 0 is Monday */
 
 static void end_zones(void *object)
 {
@@ -60,7 +60,7 @@ TEST(notifications_are_rate_limited_per_device)
     assert_int_equal(decide(f, NULL).verdict, SENT);
     f->devices[0].unseen = PUSH_IGNORED;
     assert_int_equal(decide(f, NULL).until, PUSH_FIXTURE_START - PUSH_INTERVAL_MS + PUSH_IGNORED_MS);
-    f->devices[0].rang_ms = PUSH_FIXTURE_START + 5000; /* written by a clock that was ahead */
+    f->devices[0].rang_ms = PUSH_FIXTURE_START + 5000; /* the last notification has a timestamp in the future */
     assert_int_equal(decide(f, NULL).verdict, SENT);
 }
 

@@ -82,7 +82,8 @@ static bool has(const json_t *list, const char *name)
 
 static void check_also(const char *id, const json_t *row, const json_t *also, const push_response *meaning)
 {
-    /* Rows for any provider skip the PUSH_OUR_FAULT check, because an unknown 400 always sets that flag. */
+    /* Rows whose provider is "any" skip the PUSH_OUR_FAULT check, because a 400 response with an unknown reason always
+     * sets that flag. */
     bool any = strcmp(word(row, "provider"), "any") == 0;
     bool token = has(also, "new_provider_token") || (has(also, "new_access_token") && meaning->outcome == PUSH_RETRY);
     if (!any && has(also, "our_fault") != !!(meaning->also & PUSH_OUR_FAULT)) {
@@ -108,7 +109,8 @@ static void check(const json_t *row, const push_response_context *facts, const p
     const json_t *given = json_object_get(row, "given");
     const json_t *wait = json_object_get(must, "wait_s");
     if (number(given, "number_sent", 0) != number(given, "number_now", 0)) {
-        /* `gone` applies to the registration that the job used. The store keeps the newer one. */
+        /* The device has registered again since the job was created. `gone` refers only to the old registration, and
+         * the store keeps the new one. */
         assert_true(meaning->gone);
         return;
     }
@@ -177,7 +179,8 @@ TEST(every_known_response_has_the_expected_outcome)
         if (any || strcmp(provider, "apns") == 0) {
             try_row(row, APNS);
         }
-        /* A 403 from FCM without an error code affects the whole sender, which another row covers. */
+        /* Skip the row any-refused-for-days for FCM. There, a 403 without an error code affects the whole sender, and
+         * another row covers that case. */
         bool refused = strcmp(word(row, "id"), "any-refused-for-days") == 0;
         if ((any && !refused) || strcmp(provider, "fcm") == 0 || strstr(provider, "oauth")) {
             try_row(row, FCM);

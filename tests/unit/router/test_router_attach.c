@@ -101,7 +101,8 @@ TEST_WITH(later_hello_cancels_an_earlier_attach, setup, router_teardown)
     assert_int_equal(router_only(f, STORE2, MESH__MSG__BODY_ATTACH)->attach->session, 2);
 }
 
-/* Both attaches may have been delayed, so the socket that seems newer may be the older one. */
+/* Two sockets of one device attach with similar ages. Either attach may have been delayed in transit, so the router
+ * cannot tell which socket is newer. */
 TEST_WITH(sockets_of_similar_age_must_attach_again, setup, router_teardown)
 {
     fixture *f = *state;
@@ -131,7 +132,8 @@ static void revoke(fixture *f, const char *user)
     router_feed(f, OPERATOR, &msg);
 }
 
-/* The edges attach the sessions again, and the store then validates their tokens. */
+/* When a user's tokens are revoked, the router makes the edges attach the user's sessions again, so that the store
+ * validates each session's token. */
 TEST_WITH(all_sessions_attach_again_when_tokens_are_revoked, setup, router_teardown)
 {
     fixture *f = *state;

@@ -159,7 +159,8 @@ TEST_WITH(daily_quota_is_counted_before_the_chat_limit_check, shards_fixture_set
     assert_null(again->begin);
 }
 
-/* After all checks have passed, the chat's store still needs to know which users are exempt from the limit. */
+/* After the quota checks have passed, the router resends the request to the chat's store. The request must still list
+ * the app users, who are exempt from the chat limit. */
 TEST_WITH(resent_request_keeps_the_list_of_app_users, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -217,7 +218,7 @@ TEST_WITH(exhausted_daily_quota_fails_the_request, shards_fixture_setup, router_
     Mesh__Begin begin = MESH__BEGIN__INIT;
     begin.people = 2;
     people p = create_within(f, &begin);
-    refuse(f, p.others, 0); /* all members are on the chat's shard */
+    refuse(f, p.others, 0); /* no chat limit check is needed for any member */
     expect_spend(f, &p, MESH__SPEND_KIND__SPEND_PEOPLE, 3, 2);
     answer_spend(f, FAULT_RATE_LIMITED);
     const Mesh__Msg *answer = router_only(f, EDGE, MESH__MSG__BODY_FAULT);

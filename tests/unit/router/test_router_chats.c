@@ -139,11 +139,12 @@ TEST_WITH(unresponsive_shard_times_out_and_its_chats_are_unavailable, shards_fix
     assert_int_equal(list[1]->kind, MESH__CHAT_KIND__CHAT_GROUP);
     assert_int_equal(list[2]->kind, MESH__CHAT_KIND__CHAT_DIRECT);
     assert_int_equal(metric_of(f, "parley_router_listed_unavailable_total"), 2);
-    respond_heads(f, S0A, zero, false); /* too late */
+    respond_heads(f, S0A, zero, false); /* a response after the timeout is ignored */
     assert_int_equal(f->n_sent, 0);
 }
 
-/* The list must arrive well before the requester times out. */
+/* Shards get only half of the remaining time to send their summaries, so that the merged list arrives well before the
+ * edge's request times out. */
 TEST_WITH(summary_requests_get_half_of_the_remaining_time, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -182,7 +183,8 @@ TEST_WITH(shard_error_marks_only_its_own_chats_unavailable, shards_fixture_setup
     expect_answer(f, chats, "?n");
 }
 
-/* A chat whose slot is being moved is requested again, until the usual timeout. */
+/* If a chat's slot is being moved to another shard, the router requests the chat's summary again until the usual
+ * timeout. */
 TEST_WITH(chat_in_a_moving_slot_is_requested_again, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -258,7 +260,8 @@ static void respond_many(fixture *f, mesh_peer store, uint64_t corr, char *chat,
     router_feed(f, store, &msg);
 }
 
-/* Each response fits in one message, but together they exceed the limit. */
+/* Each store's response fits in one message, but a merged list with all their summaries would exceed the message
+ * limit. */
 TEST_WITH(duplicate_and_unrequested_summaries_are_dropped, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -329,7 +332,8 @@ static Mesh__Summary **list_with_entries(fixture *f, Mesh__Entry *first, Mesh__E
     return list->chats;
 }
 
-/* Either entry alone fits in a page, but not both together. The second is therefore truncated to a preview. */
+/* The last entry of either chat fits in the list, but the two together exceed its byte limit. The second entry is
+ * therefore truncated to a preview. */
 TEST_WITH(chat_list_is_limited_in_bytes, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -388,8 +392,8 @@ static void send_reads(fixture *f, char *chat, unsigned n)
     mesh_buf_fini(&packed);
 }
 
-/* Requests for one shard fill its reserved part of the in-flight table and the shared part. The other shards keep their
- * reserved parts. */
+/* The in-flight table has a reserved part for each shard and a shared part. Requests to a stalled shard can fill its
+ * own part and the shared part, but not the parts of the other shards. */
 TEST_WITH(stalled_shard_leaves_inflight_capacity_for_the_others, shards_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -404,13 +408,15 @@ TEST_WITH(stalled_shard_leaves_inflight_capacity_for_the_others, shards_fixture_
     expect_list(router_only(f, EDGE, MESH__MSG__BODY_CHAT_LIST)->chat_list->chats, 2, chats, "?n");
     send_reads(f, chats[1], sure - 1);
     assert_int_equal(count(f, MESH__MSG__BODY_FAULT), 0);
-    /* The first step of the request takes the last in-flight entry, so the second step is rejected. */
+    /* Listing chats takes two steps: fetching the user's list, then the summaries. The first step takes the last free
+     * in-flight entry, so the second is rejected. */
     list_of(f, TTL_MS, 0, chats, 2);
     assert_int_equal(router_only(f, EDGE, MESH__MSG__BODY_FAULT)->fault->code, FAULT_BUSY);
     assert_int_equal(metric_of(f, "parley_router_busy_total"), 3);
 }
 
-/* Each chat has 50 pinned messages, and its last message has 50 mentions. */
+/* Responds with a summary of each requested chat. Each summary has 50 pinned messages and a last message with 50
+ * mentions. */
 static void respond_full_heads(fixture *f, mesh_peer store, const Mesh__Msg *ask)
 {
     uint64_t pinned[50] = { 0 };

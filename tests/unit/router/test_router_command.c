@@ -105,7 +105,7 @@ TEST_WITH(stats_request_is_relayed_to_the_edge_and_back, setup, teardown)
     assert_int_equal(r->to, OPERATOR);
     assert_int_equal(r->msg->corr, 77);
     assert_string_equal(r->msg->stats_text->text, "x 1\n");
-    assert_false(answer(r, EDGE1, corr)); /* a duplicate is ignored */
+    assert_false(answer(r, EDGE1, corr)); /* a duplicate response is ignored */
 }
 
 TEST_WITH(drain_applies_to_the_edge_or_the_router, setup, teardown)

@@ -123,7 +123,7 @@ TEST_WITH(requests_expire_at_their_own_deadlines, steps_setup, router_teardown)
     assert_true(router_core_turn(f->core, f->now, f->out) > f->now.mono);
 }
 
-/* An edge retries after two seconds. The first attach must still be in flight then. */
+/* An edge retries an attach after two seconds. The router must keep the first attach in flight beyond that time. */
 TEST_WITH(attach_outlives_the_edge_timeout, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -159,7 +159,8 @@ TEST_WITH(inflight_requests_are_limited, steps_setup, router_teardown)
     expect_fault(f, EDGE1, 99999, FAULT_BUSY);
 }
 
-/* Sends deliveries of 512 KiB each, to which the recipients' store does not respond. */
+/* Sends deliveries of 512 KiB each. The recipients' store does not respond, so they pile up until they reach
+ * ROUTER_DELIVER_BYTES_MAX. */
 TEST_WITH(pending_deliveries_are_limited_in_bytes, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -185,10 +186,12 @@ TEST_WITH(pending_deliveries_are_limited_in_bytes, steps_setup, router_teardown)
         full = count(f, MESH__MSG__BODY_DELIVERED) > 0;
         corr = full ? corr : router_only(f, STORE1, MESH__MSG__BODY_APPEND)->corr;
     }
-    assert_int_equal(fits, ROUTER_DELIVER_BYTES_MAX / size - 1); /* each is slightly larger than its body */
+    /* each delivery counts slightly more than its body size */
+    assert_int_equal(fits, ROUTER_DELIVER_BYTES_MAX / size - 1);
     Mesh__Delivered *refused = router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered;
     assert_true(refused->retry && refused->item == fits + 1);
-    steps_appended(f, corr, MESH__APPEND_STATE__APPEND_DONE, 1, 0); /* frees capacity for one more */
+    /* completing one request frees capacity for another */
+    steps_appended(f, corr, MESH__APPEND_STATE__APPEND_DONE, 1, 0);
     router_feed(f, STORE1, &msg);
     router_only(f, STORE1, MESH__MSG__BODY_APPEND);
     free(entry.body.data);
@@ -293,7 +296,8 @@ static void hello(fixture *f, mesh_peer edge, uint64_t session, uint64_t attempt
     router_feed(f, edge, &msg);
 }
 
-/* A stalled edge can accept an abandoned socket after the socket that the client opened next. */
+/* A client abandons a socket and opens another, but a stalled edge accepts the abandoned socket last, so it appears
+ * newer. The attempt number in hello gives the true order. */
 TEST_WITH(higher_attempt_wins_regardless_of_socket_age, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -342,7 +346,8 @@ TEST_WITH(socket_age_decides_if_attempts_are_equal_or_absent, steps_setup, route
     hello(f, EDGE1, 3, 0, 0, 0);
     steps_attached(f, router_only(f, STORE1, MESH__MSG__BODY_ATTACH)->corr, 3, 3, 10, 10, false);
     assert_int_equal(router_only(f, EDGE2, MESH__MSG__BODY_REPLACED)->replaced->session, 2);
-    /* The current session has no attempt number, so socket ages decide. Its socket may be even older than this one. */
+    /* The current session has no attempt number, so the router compares socket ages. It cannot trust them yet, because
+     * the current session's socket may be older than it reported, so the new attach must be retried. */
     hello(f, EDGE2, 4, 9, 9 * ROUTER_AGE_ERROR_MS, 0);
     expect_fault(f, EDGE2, 504, FAULT_BUSY);
     hello(f, EDGE1, 3, 0, 100, 3);

@@ -105,7 +105,7 @@ TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
     const Mesh__Msg *ask = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS);
     assert_string_equal(ask->members->user, "default/ann");
     assert_string_equal(ask->members->chat, CHAT);
-    assert_int_equal(hints(f, ROUTER_HINTS_MS), 1); /* an empty frame, because her membership is not confirmed yet */
+    assert_int_equal(hints(f, ROUTER_HINTS_MS), 1); /* an empty frame, because ann's membership is not confirmed yet */
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_HINTS)->hints->n_typing, 0);
     uint64_t corr = ask->corr;
     send_members(f, corr, 3);
@@ -117,7 +117,7 @@ TEST_WITH(membership_check_is_cached, steps_setup, router_teardown)
     }
     assert_int_equal(membership_checks(f, ROUTER_FOCUS_VALID_MS), 1);
     send_typing(f, EDGE1, 1, "default/ann", false);
-    assert_int_equal(hints(f, 0), 1); /* she remains a member while the check is pending */
+    assert_int_equal(hints(f, 0), 1); /* ann still counts as a member while the check is pending */
     assert_int_equal(only_typing(f, EDGE1)->n_users, 1);
 }
 
@@ -238,7 +238,8 @@ TEST_WITH(typing_is_hidden_while_a_message_request_is_pending, steps_setup, rout
     assert_int_equal(typing_updates(f, EDGE1, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", false);
     hints(f, ROUTER_HINTS_MS);
-    assert_int_equal(typing_updates(f, EDGE2, &typing), 0); /* he does not see the non-contact typing either */
+    /* bob does not see the typing of ann, a non-contact, either */
+    assert_int_equal(typing_updates(f, EDGE2, &typing), 0);
     send_typing(f, EDGE1, 1, "default/ann", true);
     send_members(f, corr, 2);
     send_typing(f, EDGE2, 2, "default/bob", false);
@@ -333,7 +334,7 @@ TEST_WITH(membership_checks_in_flight_are_limited, steps_setup, router_teardown)
     assert_int_equal(membership_checks(f, 0), ROUTER_FOCUS_CHECKS_MAX);
     uint64_t corr = f->sent[0].msg->corr;
     assert_int_equal(membership_checks(f, 0), 0);
-    send_members(f, corr, 2); /* frees capacity for one more */
+    send_members(f, corr, 2); /* completing one request frees capacity for another */
     assert_int_equal(membership_checks(f, 0), 1);
     corr = router_only(f, STORE1, MESH__MSG__BODY_MEMBERS)->corr;
     Mesh__Fault busy = MESH__FAULT__INIT;

@@ -83,7 +83,7 @@ TEST_WITH(entry_appended_by_the_store_is_delivered_immediately, steps_setup, rou
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->targets[0]->inbox_seq, 11);
     assert_int_equal(router_only(f, EDGE1, MESH__MSG__BODY_LIVE)->live->era, f->era);
     assert_false(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->retry);
-    deliver_to_two(f, 11, 3); /* a duplicate: the session is already past it */
+    deliver_to_two(f, 11, 3); /* a duplicate: bob's session has already received entry 11 */
     assert_int_equal(count(f, MESH__MSG__BODY_LIVE), 0);
     assert_int_equal(router_only(f, STORE1, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
     deliver_to_two(f, 13, 4); /* a gap: the missing entries are read immediately */
@@ -123,7 +123,7 @@ TEST_WITH(entry_beyond_next_is_pulled_in_order, steps_setup, router_teardown)
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(f->sent[i].msg->live->targets[0]->inbox_seq, 11 + i);
     }
-    assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0); /* head reached */
+    assert_int_equal(count(f, MESH__MSG__BODY_INBOX_READ), 0); /* no further read, because the inbox head was reached */
 }
 
 TEST_WITH(gap_and_rejection_are_reported_to_the_outbox, steps_setup, router_teardown)
@@ -196,7 +196,7 @@ TEST_WITH(failed_ack_is_retried, steps_setup, router_teardown)
     MESH_MSG(answer, FAULT, fault, &fault);
     answer.corr = router_only(f, STORE1, MESH__MSG__BODY_INBOX_ACK)->corr;
     router_feed(f, STORE1, &answer);
-    assert_int_equal(count(f, MESH__MSG__BODY_INBOX_ACK), 0); /* not immediately */
+    assert_int_equal(count(f, MESH__MSG__BODY_INBOX_ACK), 0); /* the retry is not sent immediately */
     size_t again = 0;
     for (mesh_ms end = f->now.mono + ROUTER_HEADS_MS; f->now.mono <= end; f->now.mono += 50) {
         router_core_turn(f->core, f->now, f->out);

@@ -50,9 +50,9 @@ TEST_WITH(leader_hint_is_followed_if_usable, retry_fixture_table_setup, retry_fi
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     router_leaders_refused(f->leaders, S2, LONE, at(0)); /* the leader hint names a store of another shard */
     assert_int_equal(router_leaders_target(f->leaders, 0), S3);
-    router_leaders_refused(f->leaders, S3, MESH_NO_PEER, at(0)); /* round robin */
+    router_leaders_refused(f->leaders, S3, MESH_NO_PEER, at(0)); /* without a leader hint, the next store is tried */
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
-    router_leaders_refused(f->leaders, S3, S2, at(0)); /* S3 is no longer the target */
+    router_leaders_refused(f->leaders, S3, S2, at(0)); /* ignored, because S3 is no longer the target */
     assert_int_equal(router_leaders_target(f->leaders, 0), S1);
 }
 
@@ -135,7 +135,7 @@ TEST_WITH(leader_of_an_old_term_is_ignored, retry_fixture_table_setup, retry_fix
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
     assert_int_equal(router_leaders_leading(f->leaders, S1, 3), MESH_STALE);
     assert_int_equal(router_leaders_target(f->leaders, 0), S2);
-    assert_int_equal(router_leaders_leading(f->leaders, S2, 4), MESH_OK); /* repeated */
+    assert_int_equal(router_leaders_leading(f->leaders, S2, 4), MESH_OK); /* a repeated field may occur twice */
     assert_int_equal(router_leaders_changes(f->leaders), 0);
     router_leaders_refused(f->leaders, S2, S1, at(0));
     assert_int_equal(router_leaders_leading(f->leaders, S3, 5), MESH_OK);
@@ -161,14 +161,15 @@ TEST_WITH(the_lease_follows_the_leader, retry_fixture_setup, router_teardown)
     retry_fixture_lone(f, S3, MESH__MSG__BODY_LEASE);
     retry_fixture_set_ring(f, S3, 2, corr);
     retry_fixture_lone(f, EDGE, MESH__MSG__BODY_RING);
-    retry_fixture_set_ring(f, S1, 1, 0); /* older */
+    retry_fixture_set_ring(f, S1, 1, 0); /* a ring with an older epoch is ignored */
     retry_fixture_expect_none(f, MESH__MSG__BODY_RING);
     down(f, S3);
     router_advance(f, FIRST_PAUSE);
     retry_fixture_lone(f, S1, MESH__MSG__BODY_LEASE);
 }
 
-/* Only shard 0 creates rings. After accepting an implausibly high epoch, the router would reject all later rings. */
+/* Only shard 0 may create rings. If the router accepted an implausibly high epoch from a faulty store, it would reject
+ * all later rings as outdated. */
 TEST_WITH(ring_from_a_faulty_store_is_rejected, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -182,7 +183,8 @@ TEST_WITH(ring_from_a_faulty_store_is_rejected, retry_fixture_setup, router_tear
     assert_int_equal(metric_of(f, "parley_router_ring_epoch"), 1 + MESH_RING_EPOCH_JUMP_MAX);
 }
 
-/* The router sends only lease requests, and the store does not respond. */
+/* The router has no requests other than its lease renewals. If the store does not respond to those, the router must
+ * still try another store. */
 TEST_WITH(lease_moves_on_from_an_unresponsive_store, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -204,7 +206,8 @@ TEST_WITH(a_store_with_an_old_ring_gets_the_new_one, retry_fixture_setup, router
     up(f, LONE);
     retry_fixture_set_ring(f, S1, 7, 0);
     retry_fixture_set_ring(f, LONE, 6, 0);
-    /* Replies are not rate limited, because the store may have reopened its database again. */
+    /* The router sends the current ring every time, without a rate limit, because the store may have reopened its
+     * database again. */
     retry_fixture_set_ring(f, LONE, 6, 0);
     assert_int_equal(router_only(f, LONE, MESH__MSG__BODY_RING)->ring->epoch, 7);
     retry_fixture_set_ring(f, LONE, 7, 0);

@@ -91,7 +91,7 @@ static void permit(fixture *f, uint64_t corr, uint32_t may)
 typedef struct updates {
     size_t frames, people, answers, again;
     Mesh__PersonNow last;
-    uint8_t may;     /* from the last permission result */
+    uint8_t may;     /* permission bits of the last permission result */
     uint64_t number; /* number of the last frame */
 } updates;
 
@@ -203,7 +203,7 @@ TEST_WITH(permission_result_is_cached, steps_setup, router_teardown)
     router_advance(f, 0);
     assert_int_equal(count(f, MESH__MSG__BODY_PERMIT), 0);
     assert_int_equal(updates_within(f, EDGE1, ROUTER_HINTS_MS).last.state, ONLINE);
-    watch(f, EDGE2, 9, "default/ann", BOB, true); /* after a lost frame */
+    watch(f, EDGE2, 9, "default/ann", BOB, true); /* the edge subscribes again after a lost frame */
     assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).people, 1);
     unwatch(f, EDGE2, BOB);
     detach(f, EDGE1, 1);
@@ -257,7 +257,8 @@ TEST_WITH(visibility_change_suspends_updates, steps_setup, router_teardown)
     assert_int_equal(t.people, 0);
 }
 
-/* bob's first message to ann lets her see his presence. While he is offline, she has nothing new to learn. */
+/* bob's first message to ann lets her see his presence. While he is offline she has nothing new to learn, so her edge
+ * is told to subscribe again only when he comes online. */
 TEST_WITH(first_message_of_an_offline_user_defers_the_resubscription, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -286,7 +287,7 @@ TEST_WITH(permission_result_from_before_a_change_is_discarded, steps_setup, rout
     steps_attach(f, EDGE1, 1, "phone", 4);
     watch(f, EDGE2, 9, "default/ann", BOB, false);
     uint64_t corr = permit_request(f)->corr;
-    Mesh__Permit news = MESH__PERMIT__INIT; /* ann has blocked him, at her own store */
+    Mesh__Permit news = MESH__PERMIT__INIT; /* ann's store reports that she has blocked bob */
     news.user = BOB;
     MESH_MSG(msg, PERMIT, permit, &news);
     router_feed(f, STORE1, &msg);
@@ -376,7 +377,7 @@ TEST_WITH(invisible_user_keeps_the_earlier_last_seen_time, steps_setup, router_t
     assert_int_equal(updates_within(f, EDGE2, MINUTE).last.last_seen_ms, 600000);
     detach(f, EDGE1, 1);
     updates_within(f, EDGE2, PRESENCE_GRACE_MS + 2000);
-    watch(f, EDGE2, 9, "default/ann", BOB, true); /* a repeated subscription gets the same time */
+    watch(f, EDGE2, 9, "default/ann", BOB, true); /* a repeated subscription gets the same last seen time */
     assert_int_equal(updates_within(f, EDGE2, ROUTER_HINTS_MS).last.last_seen_ms, 600000);
 }
 
@@ -432,7 +433,7 @@ TEST_WITH(invalid_messages_are_counted, steps_setup, router_teardown)
     assert_int_equal(metric_of(f, "parley_router_presence_users"), 0);
 }
 
-/* The loop first runs late, then on time. */
+/* The presence tick gets longer while the event loop runs late, and shorter again once the loop is on time. */
 TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
 {
     fixture *f = *state;
@@ -449,7 +450,8 @@ TEST_WITH(the_tick_gets_longer_under_load, steps_setup, router_teardown)
     router_collect(f);
 }
 
-/* After ROUTER_RUNS reconnects the link's run counter wraps around. No cleanup runs in between. */
+/* The router counts the connections of each edge, and the counter wraps around after ROUTER_RUNS reconnects. Old
+ * subscriptions that were not cleaned up in between must not become valid again. */
 TEST_WITH(edge_must_resubscribe_after_its_run_counter_wraps, steps_setup, router_teardown)
 {
     fixture *f = *state;

@@ -112,7 +112,8 @@ TEST_WITH(request_moves_on_from_an_unresponsive_store, retry_fixture_setup, rout
     retry_fixture_refuse(f, S2, corr, "s1"); /* S2 still considers S1 the leader */
     router_advance(f, 2 * FIRST_PAUSE);
     corr = expect_retry(f, S1, corr);
-    /* The router retries at once, without waiting for the pending attempt. */
+    /* When S3 announces that it is the leader, the router retries there at once, without waiting for the attempt at
+     * S1. */
     retry_fixture_announce_leader(f, S3, 0, 2);
     corr = expect_retry(f, S3, corr);
     retry_fixture_refuse(f, S1, corr, "s3"); /* a late response to an earlier attempt */
@@ -214,7 +215,7 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
 {
     fixture *f = *state;
     const size_t size = 500 * 1024;
-    /* the shared half of the limit, plus an eighth of the reserved half */
+    /* The bytes available to one shard: the shared half of the limit, plus the shard's eighth of the reserved half. */
     const size_t max = ROUTER_HELD_BYTES_MAX / 16 * 9;
     uint64_t n = 0;
     uint64_t first = 0;
@@ -230,7 +231,7 @@ TEST_WITH(requests_kept_for_retry_are_limited_in_bytes, retry_fixture_setup, rou
     assert_int_equal(n, max / size);
     expect_fault(f, n + 1, FAULT_BUSY);
     retry_fixture_sent(f, S1, first, 1);
-    retry_fixture_send_text(f, n + 2, 0, size); /* frees capacity for one more */
+    retry_fixture_send_text(f, n + 2, 0, size); /* completing one request frees capacity for another */
     retry_fixture_expect_send(f, S1);
 }
 
@@ -332,7 +333,7 @@ static void append_pull_and_ack(fixture *f)
     MESH_MSG(done, APPENDED, appended, &appended);
     done.corr = expect_resend(f, MESH__MSG__BODY_APPEND, 4);
     router_feed(f, S1, &done);
-    /* goes to the sender, not to the leader */
+    /* Delivered goes to the store that sent the delivery (S3), not to the current leader. */
     assert_int_equal(retry_fixture_lone(f, S3, MESH__MSG__BODY_DELIVERED)->delivered->item, 900);
     Mesh__InboxEntry row = MESH__INBOX_ENTRY__INIT;
     Mesh__InboxEntry *rows[] = { &row };
@@ -361,7 +362,8 @@ TEST_WITH(every_request_type_is_retried, retry_fixture_setup, router_teardown)
     append_pull_and_ack(*state);
 }
 
-/* Each attempt may raise the device's generation, so the response to an earlier one may be out of date. */
+/* Each attempt of an attach may raise the device's generation at the store, so the response to an earlier attempt may
+ * be out of date. */
 TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -377,8 +379,8 @@ TEST_WITH(attach_uses_the_response_to_its_last_attempt, retry_fixture_setup, rou
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_ATTACHED)->attached->generation, 2);
 }
 
-/* A store that leads a new term has dropped its earlier requests. A repeated announcement of the same term causes no
- * retry. */
+/* A store that becomes leader again in a new term has dropped the requests of its earlier term, so the router retries
+ * them. A repeated announcement of the same term causes no retry. */
 TEST_WITH(request_is_retried_when_the_same_store_leads_a_new_term, retry_fixture_setup, router_teardown)
 {
     fixture *f = *state;
@@ -413,7 +415,8 @@ TEST_WITH(shutdown_waits_for_pending_retries, retry_fixture_setup, router_teardo
     down(f, S1);
     assert_false(router_core_is_drained(f->core, f->now));
     router_advance(f, FIRST_PAUSE);
-    assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving); /* also sent to the next store */
+    /* the next store is also told that the router is leaving */
+    assert_true(retry_fixture_lone(f, S2, MESH__MSG__BODY_LEASE)->lease->leaving);
     corr = router_only(f, S2, MESH__MSG__BODY_SEND)->corr;
     retry_fixture_sent(f, S2, corr, 7);
     assert_true(router_core_is_drained(f->core, f->now));
@@ -442,7 +445,7 @@ TEST_WITH(pending_requests_follow_their_slot_to_the_new_shard, retry_fixture_set
             anew[n++] = f->sent[i].msg->corr;
         }
     }
-    retry_fixture_sent(f, S1, corr, 7); /* ignored; the new shard returns the same result */
+    retry_fixture_sent(f, S1, corr, 7); /* the old shard's response is ignored; the new shard returns the same result */
     retry_fixture_expect_none(f, MESH__MSG__BODY_SENT);
     retry_fixture_sent(f, LONE, anew[0], 7);
     assert_int_equal(retry_fixture_lone(f, EDGE, MESH__MSG__BODY_SENT)->corr, 42);

@@ -155,8 +155,8 @@ static size_t rings_sent_after_message(fixture *f, mesh_peer from, uint64_t epoc
     return f->n_sent;
 }
 
-/* The store may have had no database when the ring arrived, and its leader announcement may not have reached this
- * router. */
+/* A store can miss the ring if it had no database when the ring arrived. Its leader announcement may be lost too, so
+ * the router checks the epoch of the store's other messages. */
 TEST_WITH(store_with_an_old_epoch_is_sent_the_ring, setup, router_teardown)
 {
     fixture *f = *state;
@@ -170,5 +170,6 @@ TEST_WITH(store_with_an_old_epoch_is_sent_the_ring, setup, router_teardown)
                      0); /* not resent yet: the store may still be committing the ring */
     f->now.mono += 1;
     assert_int_equal(rings_sent_after_message(f, STORE2, 0), 1);
-    assert_int_equal(rings_sent_after_message(f, STORE1, f->epoch - 1), 0); /* shard 0 creates the rings */
+    /* never sent to shard 0, which creates the rings */
+    assert_int_equal(rings_sent_after_message(f, STORE1, f->epoch - 1), 0);
 }

@@ -70,8 +70,8 @@ TEST_WITH(state_update_is_sent_once_per_edge, steps_setup, router_teardown)
     assert_int_equal(count(f, MESH__MSG__BODY_STATE_NEWS), 0); /* the user has no sessions */
 }
 
-/* Runs one round of session heads and returns the session's state head. *unsure counts how often the router tells the
- * edge to read the state. */
+/* Runs one round of the router's periodic head reports, and returns the state head reported for the session. *unsure
+ * counts how often the router tells the edge to read the state because it may have missed an update. */
 static uint64_t round_of_heads(fixture *f, uint64_t session, unsigned *unsure)
 {
     uint64_t head = 0;
@@ -126,7 +126,7 @@ TEST_WITH(edges_read_the_state_when_updates_may_be_lost, steps_setup, router_tea
 {
     fixture *f = *state;
     attach(f, EDGE1, 1, "phone", true);
-    two_rounds(f); /* the ring is new */
+    two_rounds(f); /* skip the state reads that the new ring causes */
     assert_int_equal(two_rounds(f), 0);
     leading(f, 7);
     assert_int_equal(two_rounds(f), 1);

@@ -60,7 +60,8 @@ static void finish_job(world *w, edge_password_job *job, bool good)
     edge_collect(w);
 }
 
-/* Completes the job successfully, and leaves the resulting mesh message for edge_only. */
+/* Completes the password job with a match. The resulting mesh message stays queued, so that the caller can read it with
+ * edge_only. */
 static void finish_job_ok(world *w, edge_password_job *job)
 {
     job->good = true;
@@ -120,7 +121,8 @@ EDGE_TEST(login_token_is_bound_to_the_device)
     assert_true(claims.issued_ms >= w->now.wall - 1);
 }
 
-/* Responds to the lookups for the input "Alice" with the hashes of the accounts alice and Alice. */
+/* A login as "Alice" looks up two accounts, alice and Alice. Responds to these lookups with the password hashes `lower`
+ * and `typed`, and returns the resulting password job. */
 static edge_password_job *job_for_both(world *w, const char *lower, const char *typed)
 {
     const Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ACCOUNT_ASK);
@@ -164,7 +166,8 @@ EDGE_TEST(existing_account_with_capitals_keeps_its_id)
     assert_string_equal(claims_of(w, 1).user, "Alice");
 }
 
-/* The store has revoked all tokens up to a time that is ahead of the edge's clock. */
+/* The store has revoked all tokens up to a time that is ahead of the edge's clock. A token stamped with the edge's own
+ * time would be revoked from the start. */
 EDGE_TEST(new_token_is_issued_after_the_revocation_time)
 {
     world *w = *state;
@@ -404,7 +407,7 @@ EDGE_TEST(sign_up_is_rejected_if_the_backend_creates_accounts)
     expect_reply(w, 3, 200, "\"token\"");
 }
 
-/* Truncating such a name would split a character, and the token could not be encoded. */
+/* Truncating the name instead could split a UTF-8 character, and the token could then not be encoded. */
 EDGE_TEST(an_overlong_name_from_the_store_is_left_out_of_the_token)
 {
     world *w = *state;

@@ -149,7 +149,8 @@ TEST(request_class_matches_its_permission)
         edge_request_class kind = edge_request_types_get(body)->request_class;
         bool of_anybody = body == CLIENT__REQUEST__BODY_PING || body == CLIENT__REQUEST__BODY_ABOUT ||
                           body == CLIENT__REQUEST__BODY_CONNECT;
-        /* ERASE covers the erasure status query */
+        /* EDGE_RIGHT_ERASE counts as a read permission here, because it also allows querying the status of an
+         * erasure. */
         unsigned reads = EDGE_RIGHT_READ | EDGE_RIGHT_EXPORT | EDGE_RIGHT_ERASE;
         assert_true(kind != EDGE_REQUEST_READ || (right & reads) != 0 || of_anybody);
         assert_true(kind != EDGE_REQUEST_WRITE || (right & (EDGE_RIGHT_READ | EDGE_RIGHT_AS)) == 0);

@@ -137,7 +137,8 @@ TEST(invalid_claims_are_rejected)
     assert_string_equal(c.name, "");
 }
 
-/* Python's `time.time() + 3600` produces fractions. They are kept to the millisecond. */
+/* Timestamps such as Python's `time.time() + 3600` have fractions of a second. The edge keeps them to the
+ * millisecond. */
 TEST(times_may_have_fractions)
 {
     edge_jwt_claims c;
@@ -160,7 +161,7 @@ TEST(each_rejection_has_a_reason)
         { "{\"sub\":\"ann@example.org\",\"exp\":1800000100}", "sub" },
         { "{\"sub\":\"a\"}", "exp_missing" },
         { "{\"sub\":\"a\",\"exp\":\"1800000100\"}", "exp" },
-        { "{\"sub\":\"a\",\"exp\":1800000100000}", "exp" }, /* milliseconds */
+        { "{\"sub\":\"a\",\"exp\":1800000100000}", "exp" }, /* exp in milliseconds instead of seconds */
         { "{\"sub\":\"a\",\"exp\":1700000000}", "expired" },
         { "{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":\"x\"}", "nbf" },
         { "{\"sub\":\"a\",\"exp\":1800000100,\"nbf\":1800000099}", "too_early" },
@@ -256,7 +257,8 @@ TEST(critical_extensions_are_rejected)
     }
 }
 
-/* An application may read token.key with or without its line ending, or decode it from hex. */
+/* An application that signs tokens may use the contents of token.key with or without the line ending, or decode them
+ * from hex. The edge accepts all three forms. */
 TEST(key_is_accepted_with_a_line_ending_or_hex_decoded)
 {
     static const struct {

@@ -303,7 +303,7 @@ TEST(key_count_and_sizes_are_limited)
     edge_jwt_keys_destroy(&keys);
 }
 
-/* With a public key as token.key, anyone could sign valid tokens. */
+/* If token.key held a public key, the edge would use it as an HMAC secret, and anyone could sign valid tokens. */
 TEST(token_key_file_must_hold_a_secret)
 {
     static const struct {

@@ -51,7 +51,8 @@ TEST(every_frame_type_round_trips)
                 codec_fixture_encode(EDGE_JSON, m, &json);
                 assert_int_equal(json.data[json.size - 1], '\n');
                 codec_fixture_encode(EDGE_PROTOBUF, decode(EDGE_JSON, frames[f], &json), &protobuf);
-                codec_fixture_encode(EDGE_PROTOBUF, m, &protobuf2); /* must equal the encoding that went through JSON */
+                /* the direct encoding must equal the one that went through JSON */
+                codec_fixture_encode(EDGE_PROTOBUF, m, &protobuf2);
                 assert_int_equal(protobuf.size, protobuf2.size);
                 assert_memory_equal(protobuf.data, protobuf2.data, protobuf.size);
                 codec_fixture_encode(EDGE_JSON, decode(EDGE_PROTOBUF, frames[f], &protobuf), &json2);
@@ -115,7 +116,8 @@ TEST(json_output_has_the_expected_format)
     mesh_buf_fini(&out);
 }
 
-/* The optimized encoding for fan-out must decode to the same fields as the ordinary one. */
+/* When an entry goes to many sessions (fan-out), the edge uses an optimized encoding. It must decode to the same fields
+ * as the ordinary encoding. */
 TEST(fan_out_encoding_matches_the_ordinary_event)
 {
     mesh_rand r = { 7 };

@@ -108,7 +108,8 @@ static const Mesh__Msg *asked_about_token(world *w)
     return ask;
 }
 
-/* Sends a token's first request, which waits until the user's store confirms that the token is not revoked. */
+/* Sends the first request with the fixture's token, and responds as the user's store that the token is not revoked. The
+ * edge caches this result for later requests. */
 static void admit(world *w)
 {
     call(w, 1000, "ping", "", w->token);
@@ -122,7 +123,7 @@ EDGE_TEST(request_with_a_revoked_token_is_rejected)
 {
     world *w = *state;
     admit(w);
-    call(w, 1, "ping", "", w->token); /* the result is cached */
+    call(w, 1, "ping", "", w->token); /* the revocation check is cached, so the store is not asked */
     expect_reply(w, 1, 200, "\"pong\"");
     assert_mesh_idle(w);
     advance_clock(w, EDGE_REVOCATION_CHECK_MS);
@@ -134,7 +135,7 @@ EDGE_TEST(request_with_a_revoked_token_is_rejected)
     answer(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_BLOCKS)->corr, &msg);
     expect_reply(w, 2, 401, "revoked");
     assert_mesh_idle(w);
-    call(w, 3, "ping", "", w->token); /* a check that times out fails the request */
+    call(w, 3, "ping", "", w->token); /* if the revocation check times out, the request fails */
     advance_clock(w, 60000);
     expect_reply(w, 3, 503, "\"unavailable\"");
     assert_int_equal(edge_core_sessions(w->core), 0);
@@ -149,7 +150,7 @@ EDGE_TEST(http_request_does_not_count_as_activity)
     assert_false(edge_only(w, ROUTER1, MESH__MSG__BODY_READ)->read->active);
 }
 
-/* Both tokens were issued in the same second and have no jti. */
+/* The two tokens were issued in the same second and have no jti, so only the device distinguishes them in the cache. */
 EDGE_TEST(revocation_check_is_cached_per_device)
 {
     world *w = *state;
@@ -339,7 +340,7 @@ EDGE_TEST(http_requests_count_against_the_user_rate_limit)
 {
     world *w = *state;
     admit(w);
-    /* edge.burst is 500, and the request in admit() used one. */
+    /* edge.burst allows 500 requests and admit() used one, so 101 of the 600 are rate limited. */
     assert_int_equal(count_limited(w, 600, "", w->token), 101);
 }
 

@@ -51,7 +51,8 @@ EDGE_TEST(hello_without_cursor_is_welcomed_and_resynced)
              (unsigned long long)id);
     assert_string_equal(read_output(w, id), want);
     assert_mesh_idle(w);
-    /* The next entry is head + 1. The client may ack head itself, because the resync set its cursor there. */
+    /* The inbox head is 10, so the next entry is 11. The client may also ack 10, because the resync set its cursor
+     * there. */
     live(w, ROUTER1, &id, 1, 11, "hi");
     message_text(want, 11, "hi");
     assert_string_equal(read_output(w, id), want);
@@ -213,7 +214,7 @@ EDGE_TEST(invalid_token_closes_the_socket)
     free(stranger);
 }
 
-/* The client can pass the reason on to the token issuer. */
+/* The error says why the token was rejected, so that the client can pass the reason on to the token issuer. */
 EDGE_TEST(token_error_includes_the_reason)
 {
     world *w = *state;
@@ -265,7 +266,7 @@ EDGE_TEST(token_expires_unless_it_is_refreshed)
     assert_int_equal(w->close_code, 0);
     send_json(w, id, "{\"type\":\"refresh\",\"id\":2,\"token\":\"%s\"}", longer);
     assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":2}\n");
-    for (int i = 0; i < 8; i++) { /* until 150 s */
+    for (int i = 0; i < 8; i++) { /* the refreshed session is still open at 150 s */
         advance_clock(w, 10000);
         send_json(w, id, "{\"type\":\"ping\"}");
         read_output(w, id);
@@ -331,8 +332,8 @@ EDGE_TEST(transport_error_closes_the_session)
     assert_int_equal(edge_metric(w, "parley_edge_malformed_total"), 2);
 }
 
-/* The I/O layer queries the message size limit, which is low before hello. A message of exactly that size is
- * accepted. */
+/* The I/O layer asks the core for a session's message size limit, which is lower before hello than after it. A message
+ * of exactly the limit is accepted. */
 EDGE_TEST(message_size_limit_is_raised_after_hello)
 {
     world *w = *state;

@@ -186,9 +186,10 @@ EDGE_TEST(large_reads_are_paced_by_backpressure)
         assert_in_range(queued, 6 * PAGE_SIZE, 6 * PAGE_SIZE + 1000);
         edge_core_wrote(w->core, id, queued, w->now, w->out);
         assert_int_equal(closed_with(w, id, &queued), 0);
-        assert_int_equal(queued, 0); /* one response exceeds the limit, so no other was queued */
+        assert_int_equal(queued, 0); /* one response alone fills the send queue, so no other was queued */
     }
-    assert_int_equal(asked, 2 * READS - 1); /* every response but the first was discarded once */
+    /* each read but the first was sent twice, because its first response found the queue full */
+    assert_int_equal(asked, 2 * READS - 1);
     assert_mesh_idle(w);
     /* with an empty queue, a request is forwarded immediately */
     send_json(w, id, "{\"type\":\"history\",\"id\":99,\"chat\":\"room\"}");

@@ -4,10 +4,10 @@
 #include "edge/session/core_state.h"
 #include "tests/fixtures/edge/edge.h"
 
-typedef struct last { /* the client's position */
+typedef struct last { /* the client's position after its last poll */
     char session[17];
     uint64_t answer, inbox_seq;
-    uint64_t held; /* received but not stored yet */
+    uint64_t held; /* highest inbox_seq that is received but not stored yet */
 } last;
 
 static void poll(world *w, uint64_t caller, const char *token, const char *frames)
@@ -179,7 +179,7 @@ EDGE_TEST(poll_and_idle_session_time_out)
     advance_clock(w, 1500);
     assert_int_equal(reply(w, 0, NULL), 0);
     assert_int_equal(edge_core_sessions(w->core), 0);
-    size_t n = edge_collect(w); /* also has repeated attaches, because the test sends no session heads */
+    size_t n = edge_collect(w); /* includes repeated attaches, because the test sends no inbox heads */
     assert_int_equal(w->sent[n - 1].msg->body_case, MESH__MSG__BODY_DETACH);
 }
 
@@ -252,8 +252,8 @@ EDGE_TEST(polls_count_against_the_frame_rate_limit)
     assert_int_equal(edge_metric(w, "parley_edge_limited_total{node=\"edge1\"}"), limited + 1);
 }
 
-/* If every poll reached a different edge and returned right after welcome, the client would never receive any
- * events. */
+/* Each poll may reach a different edge and start a new session there. If such polls returned right after welcome, the
+ * client would never receive any events. */
 EDGE_TEST(patient_poll_waits_for_events_after_welcome)
 {
     world *w = *state;
@@ -283,7 +283,8 @@ EDGE_TEST(patient_poll_waits_for_events_after_welcome)
     }
 }
 
-/* Continues a session that has an undelivered message, with a token that the store has not seen. */
+/* Starts a session and leaves a message undelivered. Then continues the session with a new token, which the store has
+ * not checked yet. */
 static void poll_with_new_token(world *w, last *has)
 {
     edge_session_id id = begin(w, has);

@@ -50,7 +50,7 @@ EDGE_TEST(send_to_a_chat_is_forwarded_and_acked)
     uint64_t corr = msg->corr;
     sent(w, corr, "default/room");
     assert_string_equal(read_output(w, id), SENT_TEXT("1", "room"));
-    sent(w, corr, "default/room"); /* a duplicate is ignored */
+    sent(w, corr, "default/room"); /* a duplicate response is ignored */
     assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_late_answers_total"), 1);
 }

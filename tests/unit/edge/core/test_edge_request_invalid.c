@@ -134,7 +134,7 @@ EDGE_TEST(invalid_requests_are_rejected)
     "{\"type\":\"send\",\"id\":1,\"to\":\"bob\",\"client_msg_id\":\"m\",\"attachments\":[{\"ref\":\"%s\",\"name\":\"%" \
     "s\"}]}"
 
-/* REF_MAX and FILE_NAME_MAX of edge/handler/handle_message.c. */
+/* The limits are REF_MAX and FILE_NAME_MAX in edge/handler/handle_message.c. */
 EDGE_TEST(attachment_ref_and_name_are_limited)
 {
     world *w = *state;
@@ -258,7 +258,7 @@ EDGE_TEST(frames_per_message_are_limited)
 EDGE_TEST(rate_limit_allows_a_burst_and_then_refills)
 {
     world *w = *state;
-    edge_session_id id = set_inactive(w, login(w)); /* costs one token */
+    edge_session_id id = set_inactive(w, login(w)); /* the state request uses one of the 500 tokens */
     for (int i = 0; i < 499; i++) {
         send_json(w, id,
                   i % 2 == 0 ? "{\"type\":\"state\",\"state\":\"inactive\"}"
@@ -331,11 +331,13 @@ static mesh_ms flood(world *w, const char *device, unsigned times)
 EDGE_TEST(sustained_flood_is_closed)
 {
     world *w = *state;
-    /* The burst of 500 is used up at 4 tokens per step. Violations then grow by 3 per step until they reach 1,000. */
+    /* At 5 times the rate limit, each 10 ms step sends 5 frames and refills 1 token, so the burst of 500 lasts 125
+     * steps. After that, the violation count grows by 3 per step, and the session is closed when it reaches 1,000. */
     assert_in_range(flood(w, "b", 5), 4000, 5000);
     assert_in_range(flood(w, "c", 10), 1500, 2000);
     assert_in_range(flood(w, "d", 100), 100, 200);
-    /* Half of the frames are rejected, but the violation count decays as fast as it grows. */
+    /* At twice the rate limit, half of the frames are rejected. The session stays open, because the violation count
+     * decays as fast as it grows. */
     assert_int_equal(flood(w, "e", 2), 0);
     assert_int_equal(flood(w, "f", 1), 0);
     assert_int_equal(edge_metric(w, "parley_edge_closed_total{node=\"edge1\",reason=\"flood\"}"), 3);

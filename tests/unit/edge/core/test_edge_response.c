@@ -48,7 +48,7 @@ EDGE_TEST(request_times_out_as_unavailable)
     edge_collect(w);
     advance_clock(w, 1000);
     assert_error(w, id, 1, FAULT_UNAVAILABLE);
-    fault(w, ROUTER1, corr, FAULT_NOT_FOUND); /* too late */
+    fault(w, ROUTER1, corr, FAULT_NOT_FOUND); /* a response after the timeout is ignored */
     assert_string_equal(read_output(w, id), "");
     advance_clock(w, 4000);
     assert_error(w, id, 2, FAULT_UNAVAILABLE);
@@ -63,7 +63,7 @@ EDGE_TEST(requests_fail_immediately_when_their_router_goes_down)
         send_json(w, id, "{\"type\":\"chats\",\"id\":%d}", i);
     }
     edge_collect(w);
-    edge_core_down(w->core, ROUTER2, w->now, w->out); /* another router */
+    edge_core_down(w->core, ROUTER2, w->now, w->out); /* the requests went to ROUTER1, so they are unaffected */
     assert_string_equal(read_output(w, id), "");
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     const char *output = read_output(w, id);

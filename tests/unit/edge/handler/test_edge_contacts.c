@@ -138,7 +138,8 @@ EDGE_TEST(changes_are_sent_as_state_events)
                                             "\",\"state_seq\":3,\"status\":{\"show\":\"away\"}}\n");
 }
 
-/* The edge tracks this setting even for a client without the `state` feature. */
+/* The edge needs to know whether the user hides their last seen time, even if the client did not request the `state`
+ * feature. */
 EDGE_TEST(edge_tracks_whether_the_user_hides_last_seen)
 {
     world *w = *state;
@@ -154,7 +155,7 @@ EDGE_TEST(edge_tracks_whether_the_user_hides_last_seen)
     send_update(w, id, 5, &item);
     assert_true(s->hides_last_seen);
     last_seen.to = MESH__CIRCLE__CIRCLE_CONTACTS;
-    send_update(w, id, 4, &item); /* an outdated update */
+    send_update(w, id, 4, &item); /* an outdated update is ignored */
     assert_true(s->hides_last_seen);
     send_update(w, id, 6, &item);
     assert_false(s->hides_last_seen);

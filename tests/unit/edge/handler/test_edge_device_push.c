@@ -51,7 +51,7 @@ EDGE_TEST(device_registers_and_unregisters)
     assert_int_equal(to->auth.len, 16);
     assert_int_equal(to->auth.data[15], 15);
     assert_string_equal(to->key, POINT);
-    assert_null(register_device(w, id, "")->push_set->target); /* unregisters */
+    assert_null(register_device(w, id, "")->push_set->target); /* a request without a platform unregisters the device */
 }
 
 EDGE_TEST(welcome_includes_the_web_push_key)
@@ -208,7 +208,8 @@ EDGE_TEST(push_settings_go_to_the_users_store)
     done(w, msg->corr);
     assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":7}\n");
     send_json(w, id, "{\"id\":7,\"type\":\"settings\",\"hide_read\":true}");
-    assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->settings->wishes); /* left unchanged */
+    /* the notification settings are left unchanged */
+    assert_null(edge_only(w, ROUTER1, MESH__MSG__BODY_STATE_SET)->state_set->settings->wishes);
 }
 
 EDGE_TEST(invalid_push_settings_are_rejected)

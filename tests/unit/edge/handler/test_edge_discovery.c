@@ -147,7 +147,7 @@ TEST(full_or_draining_edge_is_not_listed)
     fill(n, EU2, 10);
     assert_null(strstr(ask(n, EU1, "", 200), "eu2"));
     edge_core_drain(n->edges[US1], n->now);
-    turn(n); /* takes effect immediately */
+    turn(n); /* a draining edge is removed from the list immediately */
     assert_string_equal(ask(n, EU1, "", 200), ANSWER(EDGE("eu1", "eu")));
 }
 

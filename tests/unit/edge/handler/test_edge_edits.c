@@ -99,7 +99,7 @@ static Mesh__Entry entry_of(Mesh__EntryKind kind, uint64_t seq)
     return entry;
 }
 
-/* A client without the feature gets an empty entry, so that its cursor has no gap. */
+/* A client without the `edits` feature receives an edit as an empty entry, so that its cursor has no gap. */
 EDGE_TEST(old_clients_get_changes_without_a_kind)
 {
     world *w = *state;

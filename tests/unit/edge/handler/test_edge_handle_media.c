@@ -128,7 +128,8 @@ EDGE_TEST(attachment_must_match_its_upload)
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_SEND);
 }
 
-/* Reports that the next pending usage mark was written to disk, and returns it. */
+/* Takes the next pending usage mark, which records that a message uses a file. Reports to the core that the mark was
+ * written to disk, and returns it. */
 static edge_media_named mark(world *w)
 {
     edge_media_named named;
@@ -206,12 +207,13 @@ EDGE_TEST(message_is_forwarded_after_its_file_is_marked)
     respond_sent(w, edge_only(w, ROUTER1, MESH__MSG__BODY_SEND));
     assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
     assert_false(edge_handle_media_next(w->core, &other));
-    edge_response_marked(w->core, &named, w->now, w->out); /* a duplicate is ignored */
+    edge_response_marked(w->core, &named, w->now, w->out); /* a duplicate response is ignored */
     assert_string_equal(read_output(w, id), "");
     assert_mesh_idle(w);
 }
 
-/* If the message were stored without the mark and the client did not retry, its file would be deleted after a day. */
+/* The usage mark protects a file from garbage collection. If the message were stored without it and the client did not
+ * retry, the file would be deleted after a day. */
 EDGE_TEST(message_is_rejected_if_its_file_cannot_be_marked)
 {
     world *w = *state;
@@ -234,7 +236,8 @@ static void send_text(world *w, edge_session_id id, const char *text)
               text);
 }
 
-/* For example, an image followed by a comment on it. */
+/* A message with an attachment waits until its file is marked as used. Later messages, such as a comment on an image,
+ * must wait behind it. */
 EDGE_TEST(later_messages_do_not_overtake_an_attachment)
 {
     world *w = *state;
@@ -251,7 +254,8 @@ EDGE_TEST(later_messages_do_not_overtake_an_attachment)
     assert_int_equal(edge_collect(w), 2);
     assert_int_equal(w->sent[0].msg->send->n_attachments, 1);
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "nice");
-    /* the disk stalls; later messages wait only until the timeout */
+    /* The disk stalls, so the usage mark is never written. Later messages wait for it only until the request times
+     * out. */
     assert_true(edge_handle_media_next(w->core, &lost));
     (void)advance_clock(w, w->core->ttl_ms);
     assert_string_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_SEND)->send->client_msg_id, "last");
@@ -327,7 +331,8 @@ static void respond_with_original(world *w, char *ref)
     answer(w, ROUTER1, ask->corr, &msg);
 }
 
-/* Otherwise, if the edge crashed and the client did not retry, the file would be deleted with the original message. */
+/* If the forward were sent first, the edge could crash before it marks the files as used. Unless the client retried,
+ * the files would then be deleted with the original message. */
 EDGE_TEST(forward_is_sent_after_its_files_are_marked)
 {
     world *w = *state;
@@ -347,8 +352,8 @@ EDGE_TEST(forward_is_sent_after_its_files_are_marked)
     assert_non_null(strstr(read_output(w, id), "\"type\":\"ack\""));
 }
 
-/* The edge lets the store decide: an earlier attempt may have stored the forwarded message while the original still
- * existed. */
+/* The edge sends the request on and lets the store decide, because the request may be a retry. An earlier attempt may
+ * have stored the forwarded message while the original still existed. */
 EDGE_TEST(forward_is_sent_even_if_the_original_is_not_found)
 {
     world *w = *state;

@@ -18,7 +18,7 @@ static int setup(void **state)
     return failed;
 }
 
-/* Changes before_default from allow to refuse. */
+/* Makes the edge reject messages when the webhook gives no valid verdict (before_default = refuse). */
 static void refuse_by_default(world *w)
 {
     mesh_hook_conf *hook = (mesh_hook_conf *)(uintptr_t)w->core->moderation->hook;
@@ -63,7 +63,7 @@ TEST_WITH(message_waits_for_the_verdict, setup, world_teardown)
     send(w, id, 1, "hi");
     assert_mesh_idle(w);
     respond(w, next_call(w, "hi"), EDGE_VERDICT_ALLOW, "");
-    const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND); /* the same as without a webhook */
+    const Mesh__Msg *msg = edge_only(w, ROUTER1, MESH__MSG__BODY_SEND); /* the same message type as without a webhook */
     assert_string_equal(msg->key, "default/room");
     assert_true(msg->send->said == 0 && !msg->send->refused);
     assert_string_equal(read_output(w, id), "");
@@ -90,7 +90,8 @@ TEST_WITH(session_keeps_its_order_without_blocking_others, setup, world_teardown
     assert_string_equal(w->sent[1].msg->send->client_msg_id, "m2");
 }
 
-/* A hash of the original text is included, so that the store can detect a retry. */
+/* The message to the store includes a hash of the original text, so that the store recognizes a retry even if the
+ * webhook replaces the text differently. */
 TEST_WITH(webhook_can_replace_the_text, setup, world_teardown)
 {
     world *w = *state;
@@ -236,7 +237,7 @@ TEST_WITH(closed_session_cancels_its_webhook_calls, setup, world_teardown)
     assert_int_equal(edge_metric(w, "parley_edge_before_waiting"), 0);
 }
 
-/* Otherwise the backend would be asked to moderate its own messages. */
+/* Messages with an API key come from the backend, which has no need to moderate its own messages. */
 TEST_WITH(messages_sent_with_an_api_key_are_not_moderated, setup, world_teardown)
 {
     world *w = *state;
@@ -247,7 +248,8 @@ TEST_WITH(messages_sent_with_an_api_key_are_not_moderated, setup, world_teardown
     assert_false(has_call(w));
 }
 
-/* `parley hooks` reads these metrics. The reason is a label value, so its quotes must be replaced. */
+/* `parley hooks` reads these metrics. The failure reason is a metric label value, so any quotes in it must be
+ * replaced. */
 TEST_WITH(metrics_report_failure_start_and_reason, setup, world_teardown)
 {
     world *w = *state;
@@ -302,7 +304,8 @@ static const Mesh__Msg *next_of(world *w, Mesh__Msg__BodyCase kind, uint64_t *ti
     return msg;
 }
 
-/* The store compares a rejected request with the one it has stored, so edge and store must compute the same hash. */
+/* Asserts that the edge sends the store a rejected request with the right content hash. The store uses the hash to
+ * recognize a retry of a request that it has already stored, so both must compute it the same way. */
 static void assert_refused(world *w, Mesh__Msg__BodyCase kind, const void *said)
 {
     mesh_buf scratch = { 0 };
@@ -350,11 +353,12 @@ TEST_WITH(group_names_and_avatars_are_moderated_if_configured, setup, world_tear
     send_json(w, id,
               "{\"id\":6,\"type\":\"chat.create\",\"client_msg_id\":\"c\",\"name\":\"rude\",\"members\":[\"bob\"]}");
     assert_string_equal(next_of(w, MESH__MSG__BODY_CHAT_CREATE, &ticket)->chat_create->name, "rude");
-    /* A webhook can change only messages. This verdict is invalid, so before_default applies. */
+    /* A webhook can replace the text of a message, but not the name of a chat. The "change" verdict is therefore
+     * invalid here, and before_default applies. */
     respond(w, ticket, EDGE_VERDICT_CHANGE, "kind");
     (void)edge_only(w, ROUTER1, MESH__MSG__BODY_CHAT_CREATE);
 
-    /* These requests add no visible content. */
+    /* These requests add no visible content, so they skip the webhook. */
     send_json(w, id,
               "{\"id\":7,\"type\":\"chat.update\",\"chat\":\"room\",\"client_msg_id\":\"q\",\"no_picture\":true}");
     send_json(w, id, "{\"id\":8,\"type\":\"chat.create\",\"client_msg_id\":\"d\",\"members\":[\"bob\"]}");

@@ -86,7 +86,7 @@ EDGE_TEST(message_request_is_accepted_or_declined)
     assert_string_equal(read_output(w, id), "{\"type\":\"done\",\"id\":6}\n");
 }
 
-/* Another device of alice's has blocked bob. */
+/* alice has the direct chat with bob open on one device, and blocks bob on another. */
 EDGE_TEST(block_removes_the_focus_on_the_direct_chat)
 {
     world *w = *state;

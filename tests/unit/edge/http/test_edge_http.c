@@ -142,7 +142,7 @@ TEST(every_line_of_a_head_must_end_with_crlf)
     assert_int_equal(edge_http_head_parse(text(good), &head, &size), MESH_OK);
     assert_string_equal(good + size, "{}");
     for (size_t i = 0; i < size; i++) {
-        /* Remove this byte, and parse the result with and without another empty line. */
+        /* Remove one CR or LF, and parse the result with and without an extra empty line. */
         if (good[i] == '\r' || good[i] == '\n') {
             char bad[sizeof good + 4];
             snprintf(bad, sizeof bad, "%.*s%s\r\n\r\n", (int)i, good, good + i + 1);

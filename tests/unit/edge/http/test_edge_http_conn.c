@@ -189,7 +189,8 @@ TEST_WITH(unread_response_times_out, setup, teardown)
     close(fd);
 }
 
-/* For example, a phone that loads the web app on a slow network. */
+/* A client that reads slowly but steadily, such as a phone that loads the web app on a slow network, must not be
+ * disconnected. */
 TEST_WITH(slowly_read_response_does_not_time_out, setup, teardown)
 {
     fixture *f = *state;
@@ -356,7 +357,8 @@ TEST_WITH(client_may_disconnect_during_a_long_poll, setup, teardown)
     static const char poll[] = "POST /v1/poll HTTP/1.1\r\nHost: a\r\n\r\n";
     int fd = call(f, poll, sizeof poll - 1);
     turn(f);
-    tick_after(f, 10 * EDGE_HTTP_CONN_REPLY_MS); /* does not apply: the core times out long polls */
+    /* the reply timeout does not apply to long polls, which the core times out */
+    tick_after(f, 10 * EDGE_HTTP_CONN_REPLY_MS);
     assert_true(f->open == 1 && f->n_asked == 1 && f->n_gone == 0);
     close(fd);
     turn(f);
@@ -364,7 +366,7 @@ TEST_WITH(client_may_disconnect_during_a_long_poll, setup, teardown)
     answer(f, f->asked[0], "too late");
 }
 
-/* `nc -N` shuts down its sending side and keeps reading. */
+/* Some clients, such as `nc -N`, shut down their sending side after the request and keep reading. */
 TEST_WITH(half_closed_client_gets_its_response, setup, teardown)
 {
     fixture *f = *state;

@@ -200,7 +200,7 @@ TEST(incomplete_upload_is_deleted)
     close(fd);
 }
 
-/* Each upload reserves disk space for the whole file. */
+/* Each upload reserves disk space for the whole file, so unlimited uploads to one URL could fill the disk. */
 TEST(concurrent_uploads_per_url_are_limited)
 {
     fixture *f = begin();
@@ -219,7 +219,7 @@ TEST(concurrent_uploads_per_url_are_limited)
     assert_string_equal(start, "HTTP/1.1 503");
     close(fd);
     for (size_t i = 1; i < EDGE_MEDIA_UPLOADS_PER_URL; i++) {
-        close(fds[i]); /* frees capacity */
+        close(fds[i]); /* frees capacity for further uploads */
     }
     while (f->open > 1) {
         uv_run(&f->uv, UV_RUN_ONCE);

@@ -15,20 +15,20 @@ EDGE_TEST(attach_is_retried_until_it_succeeds)
     advance_clock(w, 100); /* no response for 2 s */
     Mesh__Msg *again = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(again->attach->fresh && again->corr != first && again->attach->attempt == 9007199254740991);
-    assert_true(again->attach->age_ms == 2000); /* decides which of a device's sessions is newer */
+    assert_true(again->attach->age_ms == 2000); /* the router uses the age to find a device's newest session */
     uint64_t corr = again->corr;
     static const uint32_t faults[] = { FAULT_NOT_OWNER, FAULT_UNAVAILABLE, FAULT_BUSY, FAULT_NOT_LEADER,
                                        FAULT_DISK_FULL };
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
         fault(w, ROUTER1, corr, faults[i]);
         edge_turn(w);
-        assert_mesh_idle(w); /* not immediately */
+        assert_mesh_idle(w); /* the retry is not sent immediately */
         advance_clock(w, 3100);
         again = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
         assert_true(again->attach->fresh);
         corr = again->corr;
     }
-    /* Only disk_full is reported to the client, because an operator must fix it. */
+    /* Of these attach errors, only disk_full is reported to the client, because it lasts until an operator fixes it. */
     const char *told = read_output(w, id);
     assert_non_null(strstr(told, "\"disk_full\""));
     assert_null(strstr(strstr(told, "\"disk_full\"") + 1, "\"error\""));
@@ -76,7 +76,7 @@ EDGE_TEST(a_new_ring_moves_the_session)
                 attach->acked == 11);
     assert_true(attach->generation == 3 && attach->session == id && attach->attempt == ATTEMPT);
     uint64_t corr = ask->corr;
-    live(w, ROUTER1, &id, 1, 12, "stray"); /* from the old owner */
+    live(w, ROUTER1, &id, 1, 12, "stray"); /* an entry from the user's previous router is ignored */
     assert_string_equal(read_output(w, id), "");
     assert_int_equal(edge_metric(w, "parley_edge_strays_total"), 1);
     Mesh__Attached a = MESH__ATTACHED__INIT;
@@ -95,13 +95,13 @@ EDGE_TEST(a_new_ring_moves_the_session)
     a.session = id;
     feed_mesh(w, ROUTER2, &msg);
     assert_string_equal(read_output(w, id), ""); /* the client notices nothing */
-    edge_turn(w);                                /* the ack is resent, since the old owner may have lost it */
+    edge_turn(w);                                /* the ack is resent, since the previous router may have lost it */
     assert_true(edge_only(w, ROUTER2, MESH__MSG__BODY_INBOX_ACK)->inbox_ack->inbox_seq == 11);
     live(w, ROUTER2, &id, 1, 12, "y");
     char want[256];
     message_text(want, 12, "y");
     assert_string_equal(read_output(w, id), want);
-    set_ring(w, false, true); /* the owner is unchanged */
+    set_ring(w, false, true); /* the user stays on the same router */
     edge_turn(w);
     assert_mesh_idle(w);
 }
@@ -117,7 +117,7 @@ EDGE_TEST(session_reattaches_after_a_router_restart)
     edge_turn(w);
     Mesh__Msg *ask = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
     assert_true(!ask->attach->fresh && ask->attach->after == 10);
-    /* A restart without a down event has the same effect. */
+    /* A router that restarts without a down event also causes a new attach. */
     edge_core_up(w->core, ROUTER1, 105, w->now, w->out);
     edge_turn(w);
     attached(w, ROUTER1, (attached_as){ .head = 10, .after = 10 });
@@ -153,7 +153,8 @@ EDGE_TEST(reattach_can_cause_a_resync)
     edge_session_id id = login(w);
     edge_core_up(w->core, ROUTER1, 104, w->now, w->out);
     edge_turn(w);
-    attached(w, ROUTER1, (attached_as){ .head = 3, .resync = true }); /* the store was restored */
+    /* the store was restored from a backup, so the inbox head went back */
+    attached(w, ROUTER1, (attached_as){ .head = 3, .resync = true });
     assert_string_equal(read_output(w, id), "{\"type\":\"resync\",\"era\":\"" ERA_TEXT "\",\"inbox_seq\":3}\n"
                                             "{\"type\":\"live\",\"inbox_seq\":3,\"era\":\"" ERA_TEXT "\"}\n");
     live(w, ROUTER1, &id, 1, 4, "x");
@@ -176,14 +177,14 @@ EDGE_TEST(replaced_session_is_closed)
     edge_core_closed(w->core, id, w->now, w->out);
 
     edge_collect(w);
-    id = login(w); /* The same error can also be the response to an attach. */
+    id = login(w); /* FAULT_REPLACED can also arrive as the response to an attach. */
     edge_core_up(w->core, ROUTER1, 104, w->now, w->out);
     edge_turn(w);
     fault(w, ROUTER1, edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->corr, FAULT_REPLACED);
     assert_error(w, id, 0, FAULT_REPLACED);
     assert_int_equal(w->close_code, 4001);
 
-    id = login(w); /* any other reason causes a new attach */
+    id = login(w); /* Any code other than FAULT_REPLACED causes a new attach. */
     r.session = id;
     r.code = FAULT_NOT_OWNER;
     feed_mesh(w, ROUTER1, &msg);
@@ -226,8 +227,8 @@ EDGE_TEST(idle_session_is_closed)
     assert_mesh_idle(w);
 }
 
-/* A client that sends once every two heartbeats, like a hidden browser tab, stays connected. Before the timeout, the
- * core asks the I/O layer to check for activity. */
+/* A client that sends only once every two heartbeat intervals, like a hidden browser tab, stays connected. Before an
+ * idle session times out, the core asks the I/O layer to check the connection for activity. */
 EDGE_TEST(idle_session_is_probed_before_it_is_closed)
 {
     world *w = *state;

@@ -100,7 +100,7 @@ EDGE_TEST(session_heads_reveal_a_lost_last_entry)
     heads(w, ROUTER1, id, 10);
     heads(w, ROUTER1, id, 11);
     edge_turn(w);
-    assert_mesh_idle(w); /* after the first head, entry 11 may still be in flight */
+    assert_mesh_idle(w); /* no reattach after one head report: entry 11 may still be in flight */
     live(w, ROUTER1, &id, 1, 11, "x");
     heads(w, ROUTER1, id, 12);
     edge_turn(w);
@@ -139,7 +139,8 @@ EDGE_TEST(session_without_credit_is_not_considered_stuck)
     edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
 }
 
-/* The router may have dropped the session, and its message about that may have been lost. */
+/* The router periodically reports the inbox head of each session that it knows. If a session is missing, the router may
+ * have dropped it and the notification may have been lost, so the edge attaches again. */
 EDGE_TEST(session_missing_from_router_heads_reattaches)
 {
     world *w = *state;
@@ -346,7 +347,7 @@ EDGE_TEST(ready_list_returns_each_session_once)
     assert_int_equal(edge_core_pending(w->core, ids[1], &code, &reason).size, 10);
     edge_core_wrote(w->core, ids[1], 10, w->now, w->out);
     assert_false(edge_core_next_ready(w->core, &got));
-    /* The other two sessions were already handed to the I/O layer, so only ids[1] becomes ready. */
+    /* The I/O layer was already notified of the other two sessions' output, so only ids[1] becomes ready again. */
     live(w, ROUTER1, ids, 3, 13, "z");
     assert_true(edge_core_next_ready(w->core, &got) && got == ids[1]);
     assert_false(edge_core_next_ready(w->core, &got));

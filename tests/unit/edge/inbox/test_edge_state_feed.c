@@ -144,7 +144,7 @@ EDGE_TEST(login_reads_the_missing_state)
     assert_mesh_idle(w);
 }
 
-/* Such a cursor is invalid, so the client receives the whole state. */
+/* A state cursor beyond the store's head is invalid, so the client receives the whole state again. */
 EDGE_TEST(cursor_beyond_the_head_restarts_from_zero)
 {
     world *w = *state;
@@ -181,7 +181,7 @@ EDGE_TEST(session_heads_reveal_lost_updates)
     fault(w, ROUTER1, corr, FAULT_UNAVAILABLE);
     assert_mesh_idle(w);
     read_output(w, id);
-    state_heads(w, id, 5, false); /* the next heads trigger a retry */
+    state_heads(w, id, 5, false); /* the router's next head report triggers a retry */
     corr = reads_after(w, 4);
     advance_clock(w, 6000);
     assert_string_equal(read_output(w, id), ""); /* the client gets no error when the read times out */
@@ -189,7 +189,7 @@ EDGE_TEST(session_heads_reveal_lost_updates)
     state_heads(w, id, 5, false);
     page(w, reads_after(w, 4), (change[]){ { 5, "default/a", 1 } }, 1, 5, false);
     assert_non_null(strstr(read_output(w, id), "\"state_seq\":5"));
-    state_heads(w, id, 5, true); /* the router may have missed an update */
+    state_heads(w, id, 5, true); /* the router reports that it may have missed an update */
     page(w, reads_after(w, 5), NULL, 0, 5, false);
     assert_string_equal(read_output(w, id), "");
     assert_mesh_idle(w);

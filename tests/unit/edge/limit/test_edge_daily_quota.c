@@ -15,7 +15,7 @@ static edge_session_id login_named(world *w)
     return id;
 }
 
-/* Applies these daily quotas. */
+/* Sets the daily quotas for new chats and for invitations. */
 static void restart(world *w, const char *chats, const char *people)
 {
     assert_int_equal(mesh_conf_set(w->conf, "edge.new_chats", chats), MESH_OK);

@@ -9,7 +9,7 @@
 
 #define BURST 10000
 
-/* Opens requests until one is rejected, at most BURST. Returns the number accepted. */
+/* Starts requests to the shard until one is rejected or BURST have started. Returns the number accepted. */
 static unsigned fill(edge_load_shed *w, uint32_t shard, mesh_ms now)
 {
     unsigned n = 0;

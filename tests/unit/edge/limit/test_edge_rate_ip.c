@@ -34,8 +34,10 @@ TEST(address_gets_a_burst_and_then_the_rate)
     assert_in_range(after_ms, 1, 1000 / HELLOS + 1);
     assert_true(edge_rate_ip_allows(rates, 7, EDGE_ADDRESS_HELLO, 1, START + after_ms, &after_ms));
     assert_int_equal(spend(rates, 7, EDGE_ADDRESS_HELLO, START + 1000), HELLOS);
-    assert_int_equal(spend(rates, 8, EDGE_ADDRESS_HELLO, START), HELLOS * EDGE_ADDRESS_BURST_S); /* another address */
-    assert_int_equal(spend(rates, 7, EDGE_ADDRESS_REFUSED, START), 50 * EDGE_ADDRESS_BURST_S);   /* another kind */
+    /* each address has its own limit */
+    assert_int_equal(spend(rates, 8, EDGE_ADDRESS_HELLO, START), HELLOS * EDGE_ADDRESS_BURST_S);
+    /* each kind has its own limit */
+    assert_int_equal(spend(rates, 7, EDGE_ADDRESS_REFUSED, START), 50 * EDGE_ADDRESS_BURST_S);
     edge_rate_ip_destroy(&rates);
 }
 
@@ -43,7 +45,8 @@ TEST(address_zero_and_rate_zero_are_unlimited)
 {
     edge_rate_ip *rates = make();
     assert_int_equal(spend(rates, 0, EDGE_ADDRESS_HELLO, START), 100000);
-    assert_int_equal(spend(rates, 7, EDGE_ADDRESS_PASSWORD, START), 100000); /* the rate for this kind is 0 */
+    /* a rate of 0 means no limit for this kind */
+    assert_int_equal(spend(rates, 7, EDGE_ADDRESS_PASSWORD, START), 100000);
     edge_rate_ip_destroy(&rates);
 }
 

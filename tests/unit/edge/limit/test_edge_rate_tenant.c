@@ -50,7 +50,8 @@ EDGE_TEST(tenant_is_limited_to_its_share_of_sockets)
     edge_collect(w);
 }
 
-/* The descriptor limit allows fewer sockets than the configuration. */
+/* The process's file descriptor limit allows fewer sockets than are configured. A tenant's share is a percentage of the
+ * lower number. */
 EDGE_TEST(share_is_based_on_the_available_sockets)
 {
     world *w = *state;

@@ -3,9 +3,10 @@
 #include "edge/limit/rate_user.h"
 #include "tests/fixtures/edge/edge.h"
 
-enum { RATE = 100, BURST = 500 }; /* the default settings */
+enum { RATE = 100, BURST = 500 }; /* default rate (per second) and burst of a user */
 
-/* Responds to all pending sends and chat creations with this member count. Returns their number. */
+/* Responds to all pending sends and chat creations, reporting that the chat has `members` members. Returns the number
+ * of requests answered. */
 static unsigned answer_all(world *w, uint32_t members)
 {
     size_t n = edge_collect(w);
@@ -80,7 +81,8 @@ EDGE_TEST(sessions_of_a_user_share_one_token_bucket)
     send_burst(w, ids[0], 0);
     send_burst(w, ids[1], 0);
     send_from_both(w, ids, 20, n);
-    /* The bursts above left the token bucket below zero. */
+    /* The bursts above left the token bucket below zero, so the total may fall short of 20 seconds' worth by up to
+     * BURST. */
     assert_in_range(n[0] + n[1], 20 * RATE - BURST, 20 * RATE + RATE);
     assert_true(n[0] > 20 * RATE / 3 && n[1] > 20 * RATE / 3);
 }
@@ -112,7 +114,7 @@ EDGE_TEST(token_bucket_survives_a_reconnect)
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     id = login(w);
-    assert_true(send_burst(w, id, 0) <= 1); /* hello counts as a frame but not as a mesh request */
+    assert_true(send_burst(w, id, 0) <= 1); /* reconnecting did not refill the user's token bucket */
     edge_core_closed(w->core, id, w->now, w->out);
     edge_collect(w);
     advance_clock(w, 5000);
@@ -193,7 +195,7 @@ EDGE_TEST(cost_grows_with_the_response_size)
     assert_non_null(after);
     advance_clock(w, strtol(after + strlen("\"after_ms\":"), NULL, 10));
     send_json(w, id, "{\"type\":\"history\",\"id\":1,\"chat\":\"c\",\"limit\":200}");
-    edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY); /* accepted after after_ms */
+    edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY); /* accepted once after_ms has passed */
 }
 
 /* Connects a device with a backlog of `entries` and stores its session in *id_p. Returns false if the hello is
@@ -235,7 +237,7 @@ static unsigned connect_all(world *w, uint64_t entries)
     long wait = strtol(after + strlen("\"after_ms\":"), NULL, 10);
     edge_core_closed(w->core, id, w->now, w->out);
     advance_clock(w, wait);
-    assert_true(connects(w, "phone", 0, &id)); /* accepted after after_ms */
+    assert_true(connects(w, "phone", 0, &id)); /* accepted once after_ms has passed */
     return n;
 }
 

@@ -126,8 +126,8 @@ TEST(unreferenced_file_is_deleted_after_a_day)
     expect_file(p, "cat");
 }
 
-/* In the earlier format, "?" means that a message was sent and "-" that it was rejected. Other lines have a chat and a
- * seq. */
+/* In the usage files of earlier releases, a line with "?" means that a message with the file was sent, and "-" that
+ * such a message was rejected. Other lines hold a chat and a seq. */
 TEST(usage_records_of_earlier_releases_are_honored)
 {
     edge_media_metadata file;
@@ -156,7 +156,8 @@ TEST(usage_records_of_earlier_releases_are_honored)
     assert_string_equal(file.uses[1].client_msg_id, "m1");
 }
 
-/* A later release or a full disk can leave such lines. The file's references are then unknown. */
+/* A later release or a full disk can leave lines in a usage file that cannot be parsed. Which messages use the file is
+ * then unknown, so it must be kept. */
 TEST(unreadable_usage_lines_keep_the_file)
 {
     static const char *const broken[] = {
@@ -240,7 +241,7 @@ TEST(file_is_deleted_days_after_its_last_message)
     assert_false(edge_media_usage_settle(&p->dir, ID, false, now));
     assert_int_equal(due(p, now + EDGE_MEDIA_CHECK_MS - 1000, uses, 4), 0);
     assert_int_equal(due(p, now + EDGE_MEDIA_CHECK_MS, uses, 4), 2);
-    /* the message was restored from a backup */
+    /* The message exists again, as after a restore from backup. */
     assert_false(edge_media_usage_settle(&p->dir, ID, true, now + EDGE_MEDIA_CHECK_MS));
     mesh_ms gone = now + EDGE_MEDIA_GONE_MS;
     assert_false(edge_media_usage_settle(&p->dir, ID, false, gone));
@@ -250,7 +251,7 @@ TEST(file_is_deleted_days_after_its_last_message)
     assert_false(is_there(p, "1f/" ID) || is_there(p, "1f/" ID ".named") || is_there(p, "1f/" ID ".gone"));
 }
 
-/* More files are due than fit in one batch. */
+/* More files are due for a check than fit in one batch. Successive batches must not keep picking the same files. */
 TEST(every_due_file_is_eventually_checked)
 {
     enum { FILES = 9, AT_ONCE = 2 };
@@ -334,7 +335,8 @@ TEST(one_incorrect_clock_does_not_affect_retention)
     }
 }
 
-/* Otherwise the other edge would consider this edge's new files expired. */
+/* If an edge dated its new files by a clock that is hours behind, another edge that shares the directory would consider
+ * them expired. */
 TEST(clock_that_is_hours_behind_is_ignored)
 {
     place *p = begin();

@@ -30,7 +30,8 @@ TEST(object_names_are_extracted_from_a_listing)
     mesh_buf_fini(&far);
 }
 
-/* If a name stayed escaped, the next page could start before the current one, and the listing would never end. */
+/* The next page of a listing starts after the last name of this one. If that name stayed escaped, the next page could
+ * start too early, and the listing would never end. */
 TEST(xml_entities_in_names_are_decoded)
 {
     static const char *const names[][2] = {
@@ -94,7 +95,8 @@ TEST(file_is_referenced_unless_all_messages_were_rejected)
     }
 }
 
-/* The references of such a file are unknown, so it is neither checked nor deleted. */
+/* If a usage record cannot be parsed, the messages that use the file are unknown, so the file is neither checked nor
+ * deleted. */
 TEST(unreadable_usage_records_keep_the_file)
 {
     static const char *const broken[] = { ".named.",

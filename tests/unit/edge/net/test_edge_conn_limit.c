@@ -58,7 +58,8 @@ TEST(connections_are_limited_per_address)
     edge_conn_limit_destroy(&table);
 }
 
-/* All clients of a proxy on the edge's host come from the loopback address. */
+/* If a proxy runs on the edge's host, all of its clients come from the loopback address, so that address must not be
+ * limited. */
 TEST(loopback_has_no_limit)
 {
     edge_conn_limit_table *table = edge_conn_limit_new(1, &NO_PROXIES);

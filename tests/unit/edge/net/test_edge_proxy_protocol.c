@@ -52,7 +52,8 @@ static const header_row good[] = {
     ROW(SIGNATURE "\x21\x12\0\x0c" V4, "none"),
 };
 
-/* Each header is parsed when other data follows it, and every shorter prefix is incomplete. */
+/* Each valid header must parse even when other data follows it. Every shorter prefix of a header must be reported as
+ * incomplete. */
 TEST(proxy_headers_are_parsed)
 {
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {

@@ -17,7 +17,7 @@
 #include "mesh/alloc.h"
 #include "tests/fixtures/fixture.h"
 
-#define WAIT_S 20 /* timeout for waits */
+#define WAIT_S 20 /* maximum time that a test waits for an event */
 #define LARGE_SIZE (4u << 20)
 
 typedef struct tls_fixture {
@@ -310,7 +310,8 @@ TEST(slow_client_can_read_the_remaining_data)
     close(fd);
 }
 
-/* These clients hold descriptors that the edge no longer counts. */
+/* After the edge closes a connection, the relay keeps its descriptor open until the client has read the remaining data.
+ * The edge no longer counts these descriptors, so the relay must limit them. */
 TEST(slow_closing_connections_are_limited)
 {
     enum { MORE = 5 };
@@ -376,7 +377,8 @@ TEST(reload_keeps_a_valid_certificate_over_an_invalid_one)
     assert_int_equal(shown(f->tls), 4);
 }
 
-/* The reload fails for lack of a descriptor. The file may not change again for months, so the edge must retry. */
+/* Reloading the certificate fails because no file descriptor is free. The file may not change again for months, so the
+ * edge must retry without waiting for a change. */
 TEST(failed_certificate_reload_is_retried)
 {
     tls_fixture *f = open_pair(0);

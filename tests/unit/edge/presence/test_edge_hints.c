@@ -112,7 +112,7 @@ EDGE_TEST(at_most_8_chats_are_focused)
     }
     assert_int_equal(edge_collect(w), EDGE_FOCUS_MAX + 2);
     assert_string_equal(w->sent[EDGE_FOCUS_MAX].msg->focus->chat, "default/room0");
-    assert_true(w->sent[EDGE_FOCUS_MAX].msg->focus->off); /* the oldest is removed */
+    assert_true(w->sent[EDGE_FOCUS_MAX].msg->focus->off); /* the oldest focus is removed */
     edge_core_closed(w->core, id, w->now, w->out);
     edge_turn(w);
     assert_int_equal(edge_collect(w), 1 + EDGE_FOCUS_MAX); /* a detach, and an unfocus for each chat */
@@ -132,7 +132,7 @@ EDGE_TEST(missed_frame_causes_a_refocus)
     edge_only(w, ROUTER1, MESH__MSG__BODY_FOCUS);
     assert_int_equal(edge_metric(w, "parley_edge_hints_missed_total"), 1);
     frame.number = 9;
-    /* after another lost frame, the edge waits before it repeats the focus */
+    /* After a second lost frame, the edge waits EDGE_HINTS_RESUBSCRIBE_MS before it sends the focus again. */
     hint(w, ROUTER1, frame, NULL, 0, NULL, 0);
     advance_clock(w, EDGE_HINTS_RESUBSCRIBE_MS - 1);
     assert_mesh_idle(w);
@@ -227,7 +227,7 @@ EDGE_TEST(slow_reader_gets_no_hints)
     edge_session_id id = login_and_focus(w);
     char *body = mesh_alloc(EDGE_HINTS_QUEUE_MAX + 2);
     memset(body, 'x', EDGE_HINTS_QUEUE_MAX + 1);
-    live(w, ROUTER1, &id, 1, 11, body); /* left unread */
+    live(w, ROUTER1, &id, 1, 11, body); /* the client does not read this, so its send queue stays full */
     free(body);
     frame_of frame = { BOOT, 1, 1, w->epoch };
     hint(w, ROUTER1, frame, &id, 1, "default/bob", 77);

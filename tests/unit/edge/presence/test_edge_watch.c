@@ -11,7 +11,7 @@
 
 #define BOOT 101 /* boot ID of router1 */
 
-typedef struct frame { /* a hint frame with at most one user and one permission result */
+typedef struct frame { /* a hint frame with at most one user's presence and one permission result */
     uint64_t number;
     const char *user;
     Mesh__PresenceState state;
@@ -53,7 +53,7 @@ static void hint(world *w, frame f)
     edge_turn(w);
 }
 
-#define NOBODY "\x04" /* no permission bit is set */
+#define NOBODY "\x04" /* a permission byte that allows nothing */
 #define ALL "\x03"
 #define ONLINE MESH__PRESENCE_STATE__PRESENCE_ONLINE
 #define AWAY MESH__PRESENCE_STATE__PRESENCE_AWAY
@@ -73,7 +73,7 @@ static const Mesh__Watch *set_watch_list(world *w, edge_session_id id, const cha
     return w->sent[w->n_sent - 1].msg->watch;
 }
 
-/* Asserts that the router is sent the combined permissions of the user's remaining watchers. */
+/* Asserts that the edge sends the router `may` as the combined permissions of the sessions that still watch `user`. */
 static void assert_left(world *w, const char *user, uint8_t may)
 {
     const Mesh__Watch *watch = edge_only(w, ROUTER1, MESH__MSG__BODY_WATCH)->watch;
@@ -196,13 +196,13 @@ EDGE_TEST(watchers_of_one_user_get_only_what_each_may_see)
     edge_core_closed(w->core, ids[0], w->now, w->out);
     advance_clock(w, EDGE_WATCH_DOWNGRADE_MS);
     assert_int_equal(edge_collect(w), 2);
-    const Mesh__Watch *watch = w->sent[1].msg->watch; /* the remaining watchers may not see that he is online */
+    const Mesh__Watch *watch = w->sent[1].msg->watch; /* the remaining watchers may not see that bob is online */
     assert_int_equal(watch->left.len, 1);
     assert_int_equal(watch->left.data[0], PRESENCE_MAY_LAST_SEEN);
 }
 
-/* After a visibility change, the router confirms the permissions of one client first. The presence updates that follow
- * must not reach the other client yet. */
+/* Two clients watch bob, who changes his presence visibility. The router confirms the permissions of one client first.
+ * Updates about bob must not reach the other client until its permissions are confirmed too. */
 EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
 {
     world *w = *state;
@@ -236,7 +236,8 @@ EDGE_TEST(updates_wait_until_permissions_are_confirmed_again)
     assert_string_equal(read_output(w, ids[0]), "");
 }
 
-/* Visibility changes twice in quick succession, so the first result is outdated before it reaches the client. */
+/* The watched user's visibility changes twice in quick succession, so the first permission result is outdated before it
+ * reaches the client. */
 EDGE_TEST(undelivered_permission_change_is_sent_with_the_next_result)
 {
     world *w = *state;
@@ -390,7 +391,7 @@ EDGE_TEST(watched_user_needs_at_most_64_bytes)
     }
     mesh_rand rand = { 1 };
     const edge_session_id *ids = login_all(w);
-    watch_random_users(w, ids[0], &rand); /* exclude one-time allocations */
+    watch_random_users(w, ids[0], &rand); /* warm up, so that one-time allocations are not measured */
     settle(w);
     size_t before = heap_bytes();
     for (unsigned i = 1; i < CLIENTS; i++) {
@@ -437,7 +438,8 @@ EDGE_TEST(watch_is_rejected_if_presence_is_off)
     edge_session_id id = login(w);
     send_json(w, id, "{\"type\":\"watch\",\"id\":5,\"users\":[\"bob\"]}");
     assert_error(w, id, 5, FAULT_UNKNOWN_TYPE);
-    hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL }); /* from a router with presence enabled */
+    /* a hint from a router that has presence enabled */
+    hint(w, (frame){ 1, "default/bob", ONLINE, 0, id, 1, ALL, NULL });
     set_ring(w, false, true);
     edge_core_down(w->core, ROUTER1, w->now, w->out);
     assert_string_equal(read_output(w, id), "");

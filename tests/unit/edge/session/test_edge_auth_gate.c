@@ -83,7 +83,8 @@ EDGE_TEST(a_held_refresh_holds_the_requests_behind_it)
     assert_int_equal(w->close_code, 4300);
 }
 
-/* The router answers a repeated attach with the result of the first one, which carried the previous token. */
+/* The client refreshes its token while an attach is pending. The router answers the repeated attach with the result of
+ * the first one, which carried the old token, so that result says nothing about the new token. */
 EDGE_TEST(a_repeated_attach_does_not_verify_a_new_token)
 {
     world *w = *state;

@@ -294,7 +294,7 @@ TEST_WITH(an_upgrade_logs_nothing, shell_setup, shell_teardown)
     static char log[16384];
     edge_session_id id;
     mesh_log_level(MESH_INFO);
-    lws_set_log_level(LLL_ERR | LLL_WARN, NULL); /* a client in the same process may enable this */
+    lws_set_log_level(LLL_ERR | LLL_WARN, NULL); /* a parley client in the same process may enable this logging */
     capture_start(&c);
     int fd = connect_client(h, &id);
     (void)capture_stop(&c, log, sizeof log);
