@@ -82,7 +82,7 @@ static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool 
     } else {
         edge_media_s3_gc_read(gc->bucket, last, &file);
     }
-    *is_clear = !file.is_unclear && gc->n_more + file.n_uses <= EDGE_MEDIA_CHECKS;
+    *is_clear = !file.is_unreadable && gc->n_more + file.n_uses <= EDGE_MEDIA_CHECKS;
     if (*is_clear) {
         memcpy(gc->more + gc->n_more, file.uses, file.n_uses * sizeof *file.uses);
         gc->n_more += file.n_uses;

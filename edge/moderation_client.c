@@ -31,7 +31,7 @@ static void on_done(void *arg, void *number, const push_reply *reply)
     uint64_t ticket = (uintptr_t)number;
     push_webhook_verdict verdict = { 0 };
     char why[PUSH_HOOK_WHY + 1];
-    if (reply->trouble != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
+    if (reply->transport_error != PUSH_ANSWERED || reply->status < 200 || reply->status > 299) {
         report_verdict(client, ticket, EDGE_VERDICT_NONE, push_webhook_describe_failure(reply, why));
     } else if (!reply->is_whole) {
         report_verdict(client, ticket, EDGE_VERDICT_NONE, "the response was truncated");

@@ -334,8 +334,8 @@ static mesh_err start_sockets(serve *s)
                                            .adopt = on_adopt,
                                            .file = s->files != NULL ? on_file : NULL,
                                            .body_max = body_max,
-                                           .ask = on_api_request,
-                                           .gone = on_gone,
+                                           .submit = on_api_request,
+                                           .disconnected = on_gone,
                                            .metrics = print_stats,
                                            .ready = is_ready };
     uv_loop_t *uv = mesh_loop_uv(s->loop);

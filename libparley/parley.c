@@ -92,7 +92,7 @@ static void on_state(void *arg, client_state state)
 {
     parley *p = arg;
     if (state == CLIENT_HELLO) { /* persist the hello's attempt number, so that a restart uses a higher one */
-        p->place.attempt = p->kept.attempt = client_session_attempt(p->session);
+        p->place.attempt = p->committed.attempt = client_session_attempt(p->session);
         save(p);
     }
     p->online = p->online && state != CLIENT_STOPPED && state != CLIENT_WAITING;
@@ -240,7 +240,7 @@ parley *parley_open(const parley_options *options)
     uv_async_init(&p->loop, &p->wake, on_wake);
     p->limit.data = p->late_timer.data = p->wake.data = p;
     bool good = read_options(p, options, &url);
-    p->kept = p->place;
+    p->committed = p->place;
     if (good) {
         connect_to(p, options, &url);
     }
@@ -287,10 +287,10 @@ void parley_close(parley *p)
 static void save(parley *p)
 {
     char now[LIBPARLEY_CURSOR_SIZE];
-    libparley_cursor_print(&p->kept, now);
+    libparley_cursor_print(&p->committed, now);
     if (p->state_fd >= 0 && p->state_errno == 0 && strcmp(now, p->saved) != 0) {
         memcpy(p->saved, now, sizeof now);
-        p->state_errno = libparley_cursor_write(p->state_fd, &p->kept) ? 0 : errno;
+        p->state_errno = libparley_cursor_write(p->state_fd, &p->committed) ? 0 : errno;
     }
 }
 
@@ -338,13 +338,13 @@ static void settle(parley *p)
  * contains a list yields several events. */
 static const parley_event *next_of_current(parley *p)
 {
-    if (!p->current || p->given == libparley_event_count(p->unpacked)) {
+    if (!p->current || p->events_returned == libparley_event_count(p->unpacked)) {
         return NULL;
     }
-    libparley_event_fill(&p->event, p->unpacked, p->given, p->current->type, p->user, p->arena);
+    libparley_event_fill(&p->event, p->unpacked, p->events_returned, p->current->type, p->user, p->arena);
     p->event.frame = p->current->frame;
     p->event.frame_size = p->current->size;
-    if (++p->given == libparley_event_count(p->unpacked)) {
+    if (++p->events_returned == libparley_event_count(p->unpacked)) {
         p->place = p->current->place;
     }
     return &p->event;
@@ -360,7 +360,7 @@ static const parley_event *next_of_queue(parley *p)
     p->head = item->next;
     p->tail = p->head ? p->tail : NULL;
     p->current = item;
-    p->given = 0;
+    p->events_returned = 0;
     mesh_arena_reset(p->arena);
     mesh_err err =
         mesh_wire_unpack(&client__event__descriptor, (mesh_slice){ item->frame, item->size }, p->arena, &event);
@@ -383,7 +383,7 @@ static bool has_ended(const parley *p)
 static void on_limit(uv_timer_t *limit)
 {
     parley *p = limit->data;
-    p->late = true;
+    p->timed_out = true;
 }
 
 static void run(parley *p, int timeout_ms)
@@ -398,12 +398,12 @@ static void run(parley *p, int timeout_ms)
         }
         return;
     }
-    p->late = false;
+    p->timed_out = false;
     uv_update_time(&p->loop);
     if (timeout_ms > 0) {
         uv_timer_start(&p->limit, on_limit, (uint64_t)timeout_ms, 0);
     }
-    while (!p->head && !p->late && !p->woken && !has_ended(p)) {
+    while (!p->head && !p->timed_out && !p->woken && !has_ended(p)) {
         uv_run(&p->loop, UV_RUN_ONCE);
     }
     uv_timer_stop(&p->limit);
@@ -437,7 +437,7 @@ int parley_fd(const parley *p)
 
 int parley_timeout(parley *p)
 {
-    bool more = p->current && p->given < libparley_event_count(p->unpacked);
+    bool more = p->current && p->events_returned < libparley_event_count(p->unpacked);
     if (p->head || more || p->woken) {
         return 0;
     }

@@ -33,24 +33,24 @@ struct parley {
     libparley_item *tail;
     libparley_item *current; /* the item whose events parley_next is returning */
     Client__Event *unpacked; /* the frame of `current`, allocated in `arena` */
-    size_t given;            /* number of events of `current` that were already returned */
+    size_t events_returned;  /* number of events of `current` that were already returned */
     mesh_arena *arena;
     parley_event event;
-    libparley_cursor place; /* position after the last event returned to the program */
-    uint64_t asked;         /* highest request ID assigned before the current event was returned */
-    libparley_list pending; /* handled events whose requests await responses, oldest first */
-    libparley_list filed;   /* messages saved in the state file */
-    uint64_t filed_number;  /* highest record number in the state file */
-    uv_timer_t late_timer;  /* fires when the oldest event in `pending` may have become late */
-    libparley_cursor kept;  /* position to save; earlier events and their requests are complete */
-    int state_fd;           /* -1 if there is no state file */
-    size_t state_end;       /* offset after the file's last line */
-    int state_errno;        /* errno of a failed write, or 0 */
+    libparley_cursor place;        /* position after the last event returned to the program */
+    uint64_t last_request_id;      /* highest request ID assigned before the current event was returned */
+    libparley_list pending;        /* handled events whose requests await responses, oldest first */
+    libparley_list saved_messages; /* messages saved in the state file */
+    uint64_t filed_number;         /* highest record number in the state file */
+    uv_timer_t late_timer;         /* fires when the oldest event in `pending` may have become late */
+    libparley_cursor committed;    /* position to save; earlier events and their requests are complete */
+    int state_fd;                  /* -1 if there is no state file */
+    size_t state_end;              /* offset after the file's last line */
+    int state_errno;               /* errno of a failed write, or 0 */
     char saved[LIBPARLEY_CURSOR_SIZE];
     bool woken;
-    bool late;    /* the timeout of parley_next (`limit`) has expired */
-    bool online;  /* a welcome was received on the current connection */
-    bool offline; /* the last connection event was PARLEY_OFFLINE */
+    bool timed_out; /* the timeout of parley_next (`limit`) has expired */
+    bool online;    /* a welcome was received on the current connection */
+    bool offline;   /* the last connection event was PARLEY_OFFLINE */
     char user[65];
     char cursor[LIBPARLEY_CURSOR_SIZE];
     char error[MESH_UTF8_REPAIRED_MAX(LIBPARLEY_ERROR_SIZE)]; /* always valid UTF-8 */

@@ -39,8 +39,8 @@ void libparley_pending_fini(parley *p)
     while (p->pending.first) {
         destroy(take_first(&p->pending));
     }
-    while (p->filed.first) {
-        destroy(take_first(&p->filed));
+    while (p->saved_messages.first) {
+        destroy(take_first(&p->saved_messages));
     }
 }
 
@@ -80,7 +80,7 @@ static bool write_message(parley *p, libparley_pending *entry)
 static void write_answered(parley *p, uint64_t number)
 {
     mesh_buf line = { 0 };
-    if (p->filed.first) {
+    if (p->saved_messages.first) {
         mesh_buf_printf(&line, "-%llu\n", (unsigned long long)number);
         write_line(p, &line);
         mesh_buf_fini(&line);
@@ -93,7 +93,7 @@ static void write_answered(parley *p, uint64_t number)
 
 static libparley_pending *find_before(const parley *p, uint64_t number, libparley_pending **before_p)
 {
-    libparley_pending *entry = p->filed.first;
+    libparley_pending *entry = p->saved_messages.first;
     for (*before_p = NULL; entry && entry->number != number; entry = entry->next) {
         *before_p = entry;
     }
@@ -105,8 +105,8 @@ static void forget(parley *p, uint64_t number)
 {
     libparley_pending *before, *entry = find_before(p, number, &before);
     if (entry) {
-        *(before ? &before->next : &p->filed.first) = entry->next;
-        p->filed.last = entry->next ? p->filed.last : before;
+        *(before ? &before->next : &p->saved_messages.first) = entry->next;
+        p->saved_messages.last = entry->next ? p->saved_messages.last : before;
         destroy(entry);
     }
 }
@@ -122,7 +122,7 @@ static void read_message(parley *p, uint64_t number, const char *hex, size_t siz
         libparley_pending *entry = mesh_alloc(sizeof *entry);
         entry->number = item->number = number;
         entry->item = item;
-        append(&p->filed, entry);
+        append(&p->saved_messages, entry);
     } else {
         free(item);
     }
@@ -168,7 +168,7 @@ bool libparley_pending_load(parley *p)
 
 void libparley_pending_redeliver(parley *p)
 {
-    for (libparley_pending *entry = p->filed.first; entry; entry = entry->next) {
+    for (libparley_pending *entry = p->saved_messages.first; entry; entry = entry->next) {
         if (entry->item) {
             libparley_put(p, entry->item);
             entry->item = NULL;
@@ -187,10 +187,10 @@ static bool answered(const parley *p, const libparley_pending *entry)
 static void settle_filed(parley *p, uint64_t newest)
 {
     uint64_t number = p->current->number, id = p->unpacked->id;
-    for (libparley_pending *entry = p->filed.first, *next; entry; entry = next) {
+    for (libparley_pending *entry = p->saved_messages.first, *next; entry; entry = next) {
         next = entry->next;
         if (number != 0 && entry->number == number) {
-            entry->first = p->asked + 1;
+            entry->first = p->last_request_id + 1;
             entry->last = newest;
         } else if (id == 0 || id < entry->first || id > entry->last) {
             continue;
@@ -206,7 +206,7 @@ static void settle_filed(parley *p, uint64_t newest)
 static void add_pending(parley *p, uint64_t newest)
 {
     libparley_pending *entry = mesh_alloc(sizeof *entry);
-    entry->first = p->asked + 1;
+    entry->first = p->last_request_id + 1;
     entry->last = newest;
     entry->since = uv_now(&p->loop);
     if (p->current && p->unpacked->body_case == CLIENT__EVENT__BODY_MESSAGE) {
@@ -222,7 +222,7 @@ static void add_pending(parley *p, uint64_t newest)
 static bool skip_late(parley *p)
 {
     libparley_pending *entry = p->pending.first;
-    if (p->place.cursor.inbox_seq - p->kept.cursor.inbox_seq < LIBPARLEY_HELD ||
+    if (p->place.cursor.inbox_seq - p->committed.cursor.inbox_seq < LIBPARLEY_HELD ||
         uv_now(&p->loop) - entry->since < LIBPARLEY_LATE_MS) {
         return false;
     }
@@ -235,7 +235,7 @@ static bool skip_late(parley *p)
     }
     free(entry->item);
     entry->item = NULL;
-    append(&p->filed, take_first(&p->pending));
+    append(&p->saved_messages, take_first(&p->pending));
     return true;
 }
 
@@ -253,13 +253,13 @@ uint64_t libparley_pending_settle(parley *p)
 {
     uint64_t newest = client_session_newest(p->session);
     uv_update_time(&p->loop);
-    if (p->current && p->filed.first) {
+    if (p->current && p->saved_messages.first) {
         settle_filed(p, newest);
     }
-    if (newest > p->asked && !(p->current && p->current->number)) {
+    if (newest > p->last_request_id && !(p->current && p->current->number)) {
         add_pending(p, newest);
     }
-    p->asked = newest;
+    p->last_request_id = newest;
     if (p->pending.last) {
         p->pending.last->place = p->place;
     }
@@ -270,12 +270,12 @@ uint64_t libparley_pending_settle(parley *p)
         } else if (!skip_late(p)) {
             break;
         }
-        p->kept = place;
+        p->committed = place;
     }
     if (!p->pending.first) {
-        p->kept = p->place;
+        p->committed = p->place;
     }
-    p->kept.attempt = p->place.attempt;
-    client_session_ack_up_to(p->session, p->kept.cursor.inbox_seq);
+    p->committed.attempt = p->place.attempt;
+    client_session_ack_up_to(p->session, p->committed.cursor.inbox_seq);
     return wait_ms(p);
 }

@@ -122,7 +122,8 @@ static void set_state(presence_core *core, presence_user *user, presence_state s
  * and that of the user's slot have ended. */
 static mesh_ms offline_at(const presence_core *core, const presence_user *user)
 {
-    mesh_ms grace = user->gone_at == PRESENCE_LONG_AGO ? user->gone_at : user->gone_at + PRESENCE_GRACE_MS;
+    mesh_ms grace =
+        user->disconnected_at == PRESENCE_LONG_AGO ? user->disconnected_at : user->disconnected_at + PRESENCE_GRACE_MS;
     return mesh_later(grace, core->known_at[user->slot]);
 }
 
@@ -147,7 +148,7 @@ static void update_state(presence_core *core, presence_user *user, mesh_ms now)
     } else if (offline_at(core, user) > now) {
         due = offline_at(core, user);
     } else {
-        set_state(core, user, PRESENCE_OFFLINE, user->gone_at);
+        set_state(core, user, PRESENCE_OFFLINE, user->disconnected_at);
         user->active_at = PRESENCE_LONG_AGO;
     }
     start_timer(core, user, due);
@@ -168,7 +169,7 @@ presence_user *presence_core_get(presence_core *core, const char *id, mesh_ms no
         user = mesh_alloc(mesh_max(offsetof(presence_user, id) + size, sizeof *user));
         memcpy(user->id, id, size);
         user->slot = mesh_id_slot(core->key, id);
-        user->active_at = user->gone_at = user->since = PRESENCE_LONG_AGO;
+        user->active_at = user->disconnected_at = user->since = PRESENCE_LONG_AGO;
         presence_index_put(core->users, &user->item);
         update_state(core, user, now);
     }
@@ -213,7 +214,7 @@ void presence_core_set(presence_core *core, const char *id, presence_fact fact, 
     } else if (fact == PRESENCE_OPEN) {
         user->active_at = mesh_later(user->active_at, at);
     }
-    user->gone_at = fact == PRESENCE_GONE ? at : PRESENCE_LONG_AGO;
+    user->disconnected_at = fact == PRESENCE_GONE ? at : PRESENCE_LONG_AGO;
     user->fact = fact;
     update_state(core, user, now);
 }
@@ -281,17 +282,17 @@ mesh_ms presence_core_turn(presence_core *core, size_t max, mesh_ms now)
 presence_waiting presence_core_waiting(const presence_core *core)
 {
     const presence_user *user = TAILQ_FIRST(&core->changes);
-    return user == NULL ? PRESENCE_WAITING_NONE : user->hurried ? PRESENCE_WAITING_URGENT : PRESENCE_WAITING_SOME;
+    return user == NULL ? PRESENCE_WAITING_NONE : user->urgent ? PRESENCE_WAITING_URGENT : PRESENCE_WAITING_SOME;
 }
 
 presence_user *presence_core_take(presence_core *core, bool hurried)
 {
     presence_user *user = TAILQ_FIRST(&core->changes);
-    if (user == NULL || (hurried && !user->hurried)) {
+    if (user == NULL || (hurried && !user->urgent)) {
         return NULL;
     }
     TAILQ_REMOVE(&core->changes, user, change);
-    user->changed = user->hurried = false;
+    user->changed = user->urgent = false;
     return user;
 }
 
@@ -317,6 +318,6 @@ void presence_core_queue_urgent(presence_core *core, presence_user *user)
     if (user->changed) {
         TAILQ_REMOVE(&core->changes, user, change);
     }
-    user->changed = user->hurried = true;
+    user->changed = user->urgent = true;
     TAILQ_INSERT_HEAD(&core->changes, user, change);
 }

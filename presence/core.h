@@ -40,12 +40,12 @@ typedef struct presence_user {
     TAILQ_ENTRY(presence_user) change; /* link in the change queue, while `changed` */
     struct router_watched *watched;    /* the router's subscriptions to this user; NULL if none */
     mesh_ms active_at;                 /* last activity; PRESENCE_LONG_AGO if none since connecting */
-    mesh_ms gone_at;                   /* when the user's last session ended */
+    mesh_ms disconnected_at;           /* when the user's last session ended */
     mesh_ms since;                     /* time of the last state change */
     mesh_slot slot;
     presence_fact fact : 2;
     presence_state state : 2;
-    bool timed : 1, changed : 1, hurried : 1;
+    bool timed : 1, changed : 1, urgent : 1;
     bool left : 1; /* queued for presence_core_take_left */
     char id[];     /* stored inline to save memory: there may be a million users */
 } presence_user;
@@ -95,7 +95,7 @@ typedef enum presence_waiting {
     PRESENCE_WAITING_URGENT
 } presence_waiting;
 presence_waiting presence_core_waiting(const presence_core *core); /* whether presence_core_take has changes */
-/* Dequeues a user whose state has changed, or returns NULL. If `hurried` is set, returns only users marked as urgent by
+/* Dequeues a user whose state has changed, or returns NULL. If `urgent` is set, returns only users marked as urgent by
  * presence_core_queue_urgent. */
 presence_user *presence_core_take(presence_core *core, bool hurried);
 void presence_core_queue_urgent(presence_core *core,

@@ -53,7 +53,7 @@ static const char *credential_error(const trial *t, const push_reply *reply, pus
                                           .ttl = 1,
                                           .wall = mesh_clock_now().wall };
     push_response_read(reply, &facts, meaning);
-    return meaning->outcome == PUSH_ACCEPTED || meaning->gone ? NULL : meaning->reason;
+    return meaning->outcome == PUSH_ACCEPTED || meaning->remove_registration ? NULL : meaning->reason;
 }
 
 static void on_done(void *arg, void *ticket, const push_reply *reply)
@@ -79,11 +79,11 @@ static void try_message(check *c, trial *t, const char *app)
     static char device[65];
     Mesh__PushTarget target = MESH__PUSH_TARGET__INIT;
     Mesh__PushDevice to = MESH__PUSH_DEVICE__INIT;
-    push_order order = { .platform = t->platform, .device = t->access ? NULL : &to, .note = { .body = "test" } };
+    push_order order = { .platform = t->platform, .device = t->access ? NULL : &to, .payload = { .body = "test" } };
     uint8_t random[32];
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(device, sizeof device, random, sizeof random);
-    memcpy(order.note.tag, device, PUSH_PAYLOAD_HASH);
+    memcpy(order.payload.tag, device, PUSH_PAYLOAD_HASH);
     to.target = &target;
     target.token = t->platform == APNS ? device : fake_token;
     target.app = (char *)(uintptr_t)app;

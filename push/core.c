@@ -78,8 +78,8 @@ static void close_job(push_core *core, push_job *job, mesh_time now, mesh_out *o
 static void settle(push_core *core, push_notification *notification, Mesh__PushVerdict verdict, const char *reason,
                    mesh_ms until, mesh_time now, mesh_out *out)
 {
-    notification->fate.verdict = verdict;
-    notification->fate.until_ms = verdict == HELD ? (uint64_t)until : 0;
+    notification->result.verdict = verdict;
+    notification->result.until_ms = verdict == HELD ? (uint64_t)until : 0;
     snprintf(notification->reason, sizeof notification->reason, "%s", reason);
     push_metrics_count_result(core->stat, verdict);
     if (--notification->job->open == 0) {
@@ -140,9 +140,9 @@ static void begin(push_core *core, push_notification *notification, const Mesh__
     notification->queued_at = now.mono;
     notification->decided_at = now.wall;
     notification->expires_at = count.newest + core->conf.ttl;
-    notification->facts.registered_ms = device->registered_ms;
-    notification->facts.refusals = device->refusals;
-    notification->facts.refused_since_ms = device->refused_since_ms;
+    notification->context.registered_ms = device->registered_ms;
+    notification->context.refusals = device->refusals;
+    notification->context.refused_since_ms = device->refused_since_ms;
     mesh_ms until;
     const char *why = queue(core, notification, device, now, &until);
     if (why) {
@@ -209,8 +209,8 @@ static bool order_notification(push_core *core, push_lane *lane, mesh_time now, 
     *order = (push_order){ notification, lane->sender.platform, lane->sender.name, lane->sender.renewed_at,
                            device,       { .badge = 0 } };
     push_payload_build(message, &count, device, core->conf.previews, core->conf.ttl, notification->decided_at,
-                       &order->note);
-    lane->sender.flying++;
+                       &order->payload);
+    lane->sender.in_flight++;
     lane->sender.used_at = now.mono;
     return true;
 }
@@ -231,9 +231,9 @@ bool push_core_next(push_core *core, mesh_time now, push_order *order)
 
 static void log_service_error(const push_lane *lane, const push_response *meaning)
 {
-    if (meaning->course == PUSH_PAUSE) {
+    if (meaning->rate_action == PUSH_PAUSE) {
         mesh_log(MESH_ERROR, "push_paused", "sender=%s reason=%s", lane->sender.name, meaning->reason);
-    } else if (meaning->also & (PUSH_OUR_FAULT | PUSH_CONFIG_FAULT)) {
+    } else if (meaning->flags & (PUSH_OUR_FAULT | PUSH_CONFIG_FAULT)) {
         mesh_log(MESH_WARN, "push_refused", "sender=%s reason=%s", lane->sender.name, meaning->reason);
     }
 }
@@ -242,7 +242,7 @@ static void log_service_error(const push_lane *lane, const push_response *meanin
 static mesh_ms retry_delay(push_core *core, const push_lane *lane, const push_response *meaning)
 {
     mesh_ms middle = meaning->wait_min + (meaning->wait_max - meaning->wait_min) / 2;
-    mesh_ms least = mesh_backoff(meaning->wait_min, middle, mesh_min(lane->sender.troubles, 4));
+    mesh_ms least = mesh_backoff(meaning->wait_min, middle, mesh_min(lane->sender.failures, 4));
     return least + jitter(core, mesh_earlier(meaning->wait_max - least, mesh_later(least / 2, 1000)));
 }
 
@@ -258,9 +258,9 @@ static void settle_answered(push_core *core, push_notification *notification, co
     } else if (meaning->outcome == PUSH_KEEP) {
         until = after_pause(core, notification->lane, now);
     } else {
-        verdict = meaning->gone ? REMOVED : DROPPED;
+        verdict = meaning->remove_registration ? REMOVED : DROPPED;
     }
-    notification->fate.refused = meaning->refused;
+    notification->result.refused = meaning->refused;
     settle(core, notification, verdict, meaning->reason, until, now, out);
 }
 
@@ -274,11 +274,11 @@ static void handle_access_response(push_core *core, push_lane *lane, const push_
         lane->access_ends_at = lives > 0 ? now.mono + lives : MESH_NEVER;
         lane->fetch_at = lives > 0 ? now.mono + mesh_later(lives - PUSH_ACCESS_EARLY_MS, lives / 2) : MESH_NEVER;
         lane->access_came_at = now.mono;
-        lane->sender.troubles = 0;
+        lane->sender.failures = 0;
         return;
     }
     lane->fetch_at = now.mono + (meaning->outcome == PUSH_RETRY ? retry_delay(core, lane, meaning) : PUSH_PAUSE_MS);
-    lane->sender.troubles++;
+    lane->sender.failures++;
     if (now.mono >= lane->access_ends_at) { /* pause only if the previous token has expired */
         lane->sender.paused_until = lane->fetch_at;
     }
@@ -293,7 +293,7 @@ static void classify_response(push_core *core, push_notification *notification, 
                               push_response *meaning)
 {
     push_lane *lane = notification->lane;
-    push_response_context *facts = &notification->facts;
+    push_response_context *facts = &notification->context;
     facts->platform = lane->sender.platform;
     facts->credentials = notification->job == NULL;
     facts->accepted_lately = push_sender_accepted_lately(&lane->sender, now.mono);
@@ -320,12 +320,12 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
         return 0;
     }
     push_sender_record(&lane->sender, &meaning, now.mono);
-    if ((meaning.also & PUSH_NEW_TOKEN) && reply->token_at >= lane->access_came_at) {
+    if ((meaning.flags & PUSH_NEW_TOKEN) && reply->token_at >= lane->access_came_at) {
         lane->access_ends_at = 0; /* discard the rejected token; no newer one has arrived */
         lane->fetch_at = 0;
     }
     settle_answered(core, notification, &meaning, now, out);
-    return meaning.also;
+    return meaning.flags;
 }
 
 void push_core_request_failed(push_core *core, void *ticket, const char *why, mesh_time now, mesh_out *out)
@@ -338,7 +338,7 @@ void push_core_request_failed(push_core *core, void *ticket, const char *why, me
         handle_access_response(core, lane, &meaning, 0, now);
         return;
     }
-    lane->sender.flying--;
+    lane->sender.in_flight--;
     settle(core, notification, DROPPED, why, 0, now, out);
 }
 
@@ -380,7 +380,7 @@ void push_core_print_stats(const push_core *core, const char *node, mesh_buf *ou
     size_t flying[PUSH_PLATFORMS] = { 0 }, paused[PUSH_PLATFORMS] = { 0 };
     for (size_t i = 0; i < core->lanes.n; i++) {
         const push_sender *sender = &core->lanes.all[i]->sender;
-        flying[sender->platform] += sender->flying;
+        flying[sender->platform] += sender->in_flight;
         paused[sender->platform] += sender->paused_until > 0;
     }
     push_metrics_print(core->stat, node, core->n_jobs, flying, paused, out);

@@ -44,7 +44,7 @@ typedef struct push_order { /* a request to send; valid until the next push_core
     const char *sender;             /* service name; the origin for Web Push */
     mesh_ms renewed_at;             /* use only connections opened after this time (monotonic); 0 for any */
     const Mesh__PushDevice *device; /* the device to notify; NULL if the order requests an FCM access token */
-    push_payload note;
+    push_payload payload;
 } push_order;
 
 push_core *push_core_new(const push_core_conf *conf);

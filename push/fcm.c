@@ -96,7 +96,7 @@ const char *push_fcm_request(push_fcm *fcm, const push_order *order, bool dry, m
     if (n == 0 || n > PUSH_FCM_TOKEN_MAX) {
         return "its token is none of Firebase's";
     }
-    push_payload note = order->note;
+    push_payload note = order->payload;
     note.ttl = mesh_earlier(note.ttl, PUSH_FCM_TTL_MAX);
     request->token_at = fcm->access_at;
     mesh_buf_printf(&request->url, "%s/v1/projects/%s/messages:send", mesh_conf_str(fcm->conf, "push.fcm_url"),
@@ -110,7 +110,7 @@ const char *push_fcm_request(push_fcm *fcm, const push_order *order, bool dry, m
 mesh_ms push_fcm_take_access(push_fcm *fcm, const push_reply *reply, mesh_time now)
 {
     push_json_access found;
-    if (reply->trouble != PUSH_ANSWERED || reply->status != 200 ||
+    if (reply->transport_error != PUSH_ANSWERED || reply->status != 200 ||
         push_json_read_access(reply->body, &found) != MESH_OK) {
         return 0;
     }

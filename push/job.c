@@ -16,7 +16,7 @@ push_job *push_job_new(push_job **list, mesh_peer from, mesh_slice packed, size_
     job->open = n;
     for (size_t i = 0; i < n; i++) {
         job->notifications[i].job = job;
-        mesh__push_fate__init(&job->notifications[i].fate);
+        mesh__push_fate__init(&job->notifications[i].result);
     }
     job->next = *list;
     job->link = list;
@@ -64,7 +64,7 @@ void push_job_respond(const push_job *job, mesh_arena *arena, mesh_time now, mes
     fates.fates = mesh_arena_alloc(arena, (job->n + 1) * sizeof(Mesh__PushFate *));
     for (size_t i = 0; i < job->n; i++) {
         fates.fates[i] = mesh_arena_alloc(arena, sizeof(Mesh__PushFate));
-        *fates.fates[i] = job->notifications[i].fate;
+        *fates.fates[i] = job->notifications[i].result;
         fates.fates[i]->device = asked->devices[i]->device;
         fates.fates[i]->number = asked->devices[i]->number;
         fates.fates[i]->reason = (char *)job->notifications[i].reason;

@@ -13,8 +13,8 @@ typedef struct push_notification {  /* the notification for one device, and its 
     mesh_ms queued_at;              /* arrival time (monotonic) */
     mesh_ms decided_at;             /* when the policy was applied (wall clock); the payload uses this time */
     mesh_ms expires_at;             /* when the notification expires (wall clock) */
-    push_response_context facts;    /* context for classifying the response; completed when it arrives */
-    Mesh__PushFate fate;            /* delivery result; its strings are set when it is sent */
+    push_response_context context;  /* context for classifying the response; completed when it arrives */
+    Mesh__PushFate result;          /* delivery result; its strings are set when it is sent */
     char reason[PUSH_REASON_MAX + 1];
 } push_notification;
 

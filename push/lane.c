@@ -8,7 +8,7 @@
 
 static bool is_idle(const push_lane *lane)
 {
-    return !lane->first && lane->sender.flying == 0 && !lane->fetching;
+    return !lane->first && lane->sender.in_flight == 0 && !lane->fetching;
 }
 
 /* Returns the index for a new lane: the next free one, or that of the least recently used idle lane. Returns

@@ -190,8 +190,8 @@ static void report_clock_skew(const push_reply *reply, const push_response_conte
 static void refuse_all(push_response *meaning)
 {
     meaning->outcome = PUSH_KEEP;
-    meaning->course = PUSH_PAUSE;
-    meaning->also |= PUSH_CONFIG_FAULT;
+    meaning->rate_action = PUSH_PAUSE;
+    meaning->flags |= PUSH_CONFIG_FAULT;
 }
 
 static void set_wait(push_response *meaning, mesh_ms from, mesh_ms to)
@@ -208,7 +208,7 @@ static void classify_rejection(const push_response_context *facts, push_response
         return;
     }
     meaning->refused = true;
-    meaning->gone =
+    meaning->remove_registration =
         facts->refusals + 1 >= PUSH_REFUSALS_MAX && facts->wall - (mesh_ms)facts->refused_since_ms >= PUSH_REFUSED_MS;
 }
 
@@ -220,7 +220,7 @@ static void classify_expired(const push_response_context *facts, push_response *
         return;
     }
     set_wait(meaning, 0, 5 * SECOND);
-    meaning->also |= PUSH_NEW_TOKEN;
+    meaning->flags |= PUSH_NEW_TOKEN;
 }
 
 static void classify_retry(const rule *r, const push_reply *reply, const push_response_context *facts,
@@ -241,20 +241,22 @@ static void classify_retry(const rule *r, const push_reply *reply, const push_re
  * device. Neither does a request that the server declined to process, which is simply retried. */
 static bool is_trouble(const push_reply *reply)
 {
-    if (reply->trouble == PUSH_ANSWERED) {
+    if (reply->transport_error == PUSH_ANSWERED) {
         return reply->status >= 500 && reply->status != 507;
     }
-    return reply->trouble == PUSH_UNREACHABLE || reply->trouble == PUSH_TIMEOUT || reply->trouble == PUSH_CUT;
+    return reply->transport_error == PUSH_UNREACHABLE || reply->transport_error == PUSH_TIMEOUT ||
+           reply->transport_error == PUSH_CUT;
 }
 
 void push_response_read(const push_reply *reply, const push_response_context *facts, push_response *meaning)
 {
     push_json_answer body;
     push_json_read_answer(reply->body, &body);
-    const rule *r = reply->trouble != PUSH_ANSWERED ? &troubles[reply->trouble] : find(facts, reply->status, body.code);
-    *meaning = (push_response){ .outcome = PUSH_OVER, .course = r->course, .also = r->also };
-    meaning->trouble = is_trouble(reply);
-    if (reply->trouble != PUSH_ANSWERED) {
+    const rule *r = reply->transport_error != PUSH_ANSWERED ? &troubles[reply->transport_error]
+                                                            : find(facts, reply->status, body.code);
+    *meaning = (push_response){ .outcome = PUSH_OVER, .rate_action = r->course, .flags = r->also };
+    meaning->service_failed = is_trouble(reply);
+    if (reply->transport_error != PUSH_ANSWERED) {
         snprintf(meaning->reason, sizeof meaning->reason, "%s", r->code);
     } else {
         snprintf(meaning->reason, sizeof meaning->reason, "%d%s%.58s", reply->status, body.code[0] ? " " : "",
@@ -266,19 +268,19 @@ void push_response_read(const push_reply *reply, const push_response_context *fa
         report_short_ttl(reply, facts, meaning);
         break;
     case OURS:
-        meaning->also |= PUSH_OUR_FAULT;
+        meaning->flags |= PUSH_OUR_FAULT;
         break;
     case GONE:
         /* APNs reports when the device token became invalid. If the device has registered again since then, keep the
          * registration. */
-        meaning->gone = body.timestamp == 0 || facts->registered_ms <= body.timestamp;
-        if (!meaning->gone) {
+        meaning->remove_registration = body.timestamp == 0 || facts->registered_ms <= body.timestamp;
+        if (!meaning->remove_registration) {
             set_wait(meaning, 0, 60 * SECOND);
         }
         break;
     case MAYBE_GONE:
-        meaning->gone = facts->accepted_lately;
-        meaning->refused = !meaning->gone;
+        meaning->remove_registration = facts->accepted_lately;
+        meaning->refused = !meaning->remove_registration;
         break;
     case REFUSED:
         classify_rejection(facts, meaning);
@@ -287,7 +289,7 @@ void push_response_read(const push_reply *reply, const push_response_context *fa
         refuse_all(meaning);
         break;
     case DEVICE_CONFIG:
-        meaning->also |= PUSH_CONFIG_FAULT;
+        meaning->flags |= PUSH_CONFIG_FAULT;
         break;
     case EXPIRED:
         classify_expired(facts, meaning);
@@ -299,7 +301,7 @@ void push_response_read(const push_reply *reply, const push_response_context *fa
     default:
         break;
     }
-    if (meaning->course == PUSH_PAUSE) {
+    if (meaning->rate_action == PUSH_PAUSE) {
         report_clock_skew(reply, facts, meaning);
     }
 }

@@ -51,11 +51,11 @@ enum push_also {
 
 typedef struct push_response {
     push_outcome outcome;
-    bool gone;    /* remove the registration */
-    bool refused; /* counts as a rejection of this registration */
-    bool trouble; /* the service did not respond, or reported a server error */
-    push_course course;
-    unsigned also;              /* a set of push_also flags */
+    bool remove_registration; /* remove the registration */
+    bool refused;             /* counts as a rejection of this registration */
+    bool service_failed;      /* the service did not respond, or reported a server error */
+    push_course rate_action;
+    unsigned flags;             /* a set of push_also flags */
     mesh_ms wait_min, wait_max; /* range of the retry delay, for PUSH_RETRY */
     char reason[PUSH_REASON_MAX + 1];
 } push_response;

@@ -19,7 +19,7 @@ bool push_sender_paused(const push_sender *sender, mesh_ms now)
 
 bool push_sender_may_send(const push_sender *sender, mesh_ms now)
 {
-    return sender->flying < sender->window && !push_sender_paused(sender, now);
+    return sender->in_flight < sender->window && !push_sender_paused(sender, now);
 }
 
 bool push_sender_accepted_lately(const push_sender *sender, mesh_ms now)
@@ -40,28 +40,28 @@ static void learn_trouble(push_sender *sender, mesh_ms now)
         return; /* ignore requests that were already in flight when the pause began */
     }
     sender->window = (sender->window + 1) / 2;
-    sender->troubles++;
-    if (sender->troubles >= PUSH_FAILURES_MAX) {
+    sender->failures++;
+    if (sender->failures >= PUSH_FAILURES_MAX) {
         pause_for(sender, now,
-                  mesh_backoff(PUSH_BACKOFF_MS, PUSH_BACKOFF_MAX_MS, sender->troubles - PUSH_FAILURES_MAX));
+                  mesh_backoff(PUSH_BACKOFF_MS, PUSH_BACKOFF_MAX_MS, sender->failures - PUSH_FAILURES_MAX));
     }
 }
 
 void push_sender_record(push_sender *sender, const push_response *meaning, mesh_ms now)
 {
     bool web = sender->platform == MESH__PUSH_PLATFORM__PUSH_WEB;
-    sender->flying--;
+    sender->in_flight--;
     sender->used_at = now;
-    sender->renewed_at = meaning->also & PUSH_NEW_CONNECTION ? now : sender->renewed_at;
-    if (meaning->course == PUSH_PAUSE) {
+    sender->renewed_at = meaning->flags & PUSH_NEW_CONNECTION ? now : sender->renewed_at;
+    if (meaning->rate_action == PUSH_PAUSE) {
         pause_for(sender, now, PUSH_PAUSE_MS);
-    } else if (meaning->course == PUSH_SLOWER) {
+    } else if (meaning->rate_action == PUSH_SLOWER) {
         sender->window = (sender->window + 1) / 2;
-    } else if (meaning->trouble) {
+    } else if (meaning->service_failed) {
         learn_trouble(sender, now);
     } else if (meaning->outcome == PUSH_ACCEPTED) {
         sender->accepted_at = now;
-        sender->troubles = 0;
+        sender->failures = 0;
         sender->paused_until = 0;
         sender->down_at = 0;
         sender->window = (unsigned)mesh_min(sender->window + 1, web ? PUSH_WEB_WINDOW_MAX : PUSH_WINDOW_MAX);

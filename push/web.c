@@ -151,16 +151,16 @@ const char *push_web_request(push_web *web, const push_order *order, mesh_time n
     if (!token) {
         return "push.web_key_file cannot sign";
     }
-    mesh_err err = seal(target, &order->note, &request->body);
+    mesh_err err = seal(target, &order->payload, &request->body);
     if (err != MESH_OK) {
         return err == MESH_TOO_BIG ? "the notification is too long" : "its keys cannot be used";
     }
-    request->foreign = true;
+    request->untrusted_host = true;
     mesh_buf_puts(&request->url, target->endpoint);
     push_request_header(request, "authorization: vapid t=%s, k=%s", token, key->text);
-    push_request_header(request, "ttl: %lld", (long long)order->note.ttl / 1000);
+    push_request_header(request, "ttl: %lld", (long long)order->payload.ttl / 1000);
     push_request_header(request, "urgency: high");
-    push_request_header(request, "topic: %s", order->note.tag);
+    push_request_header(request, "topic: %s", order->payload.tag);
     push_request_header(request, "content-encoding: aes128gcm");
     push_request_header(request, "content-type: application/octet-stream");
     return NULL;

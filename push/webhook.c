@@ -47,7 +47,7 @@ static void on_done(void *arg, void *ticket, const push_reply *reply)
     push_webhooks *hooks = arg;
     call *c = ticket;
     char why[PUSH_HOOK_WHY + 1] = "";
-    bool answered = reply->trouble == PUSH_ANSWERED;
+    bool answered = reply->transport_error == PUSH_ANSWERED;
     bool ok = answered && reply->status >= 200 && reply->status < 300;
     answer(hooks, c->from, c->corr, c->chat, ok, answered, ok ? why : push_webhook_describe_failure(reply, why));
     *c->link = c->next;

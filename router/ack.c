@@ -21,7 +21,7 @@ static Mesh__InboxAck ack_of(const router_session *s)
 
 void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s)
 {
-    if (s->state != ROUTER_LIVE || s->ack_in_flight || (s->acked <= s->ack_sent && !s->looked)) {
+    if (s->state != ROUTER_LIVE || s->ack_in_flight || (s->acked <= s->ack_sent && !s->became_active)) {
         return;
     }
     Mesh__InboxAck ack = ack_of(s);
@@ -32,7 +32,7 @@ void router_ack_next(const mesh_turn *turn, router_core *core, router_session *s
         req->session = s->id;
         s->ack_in_flight = true;
         s->ack_sent = s->acked;
-        s->looked = false;
+        s->became_active = false;
     } /* if the ack could not be queued, the device's next ack or the scan in router/inbox_heads.c retries */
 }
 
@@ -45,7 +45,7 @@ void router_ack_handle(const mesh_turn *turn, router_core *core, const Mesh__Msg
         return; /* ignore stale acks and acks of entries that were never sent */
     }
     s->acked = mesh_max(s->acked, ack->inbox_seq);
-    s->looked = turns && ack->active && s->acked > 0;
+    s->became_active = turns && ack->active && s->acked > 0;
     s->active = ack->active;
     s->receipts = ack->receipts;
     router_ack_next(turn, core, s);

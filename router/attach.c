@@ -69,7 +69,7 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
     router_session_drop_attach(core, s);
     s->edge = from;
     s->state = ROUTER_ATTACHING;
-    s->pulling = 0; /* ignore any pending inbox read, which used the position before this attach */
+    s->pull_corr = 0; /* ignore any pending inbox read, which used the position before this attach */
     return s;
 }
 
@@ -201,7 +201,7 @@ static bool is_repeated(router_core *core, mesh_peer from, const Mesh__Msg *msg)
 {
     router_session *s = router_registry_find(core->registry, msg->attach->session);
     if (!s || s->state == ROUTER_LIVE || s->edge != from || !is_user(s, msg->attach->user) ||
-        s->asked_after != msg->attach->after) {
+        s->resume_after != msg->attach->after) {
         return false;
     }
     router_request *req = router_requests_find(core->requests, s->attach_corr);
@@ -256,7 +256,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     s->acked = attach->fresh ? attach->after : mesh_min(attach->acked, attach->after);
     s->opened_at = at;
     s->attempt = attach->attempt;
-    s->asked_after = attach->after;
+    s->resume_after = attach->after;
     s->receipts = attach->receipts;
     s->active = attach->active;
     s->wants_state = attach->state;
@@ -264,7 +264,7 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     if (!attach->fresh) {
         set_verified(turn, core, s); /* a reattach: a store has already accepted its token */
     }
-    s->state_sure_at = turn->now.mono; /* the attach response lets the edge detect state updates lost so far */
+    s->state_synced_at = turn->now.mono; /* the attach response lets the edge detect state updates lost so far */
     send_to_store(turn, core, s, &forward, from);
 }
 
@@ -342,7 +342,7 @@ void router_attach_revoke(const mesh_turn *turn, router_core *core, mesh_peer fr
     } else {
         router_request *req = router_upstream_store(turn, core, ROUTER_REVOKE, msg, from);
         if (req) {
-            req->held = (uint8_t *)mesh_strdup(msg->revoke->user);
+            req->context = (uint8_t *)mesh_strdup(msg->revoke->user);
         }
     }
 }
@@ -350,7 +350,7 @@ void router_attach_revoke(const mesh_turn *turn, router_core *core, mesh_peer fr
 void router_attach_revoked(const mesh_turn *turn, router_core *core, const router_request *req,
                            const Mesh__Msg *response)
 {
-    const router_user *user = router_registry_user(core->registry, (const char *)req->held);
+    const router_user *user = router_registry_user(core->registry, (const char *)req->context);
     bool done = response->body_case == MESH__MSG__BODY_DONE;
     router_session *next;
     for (router_session *s = done && user ? user->sessions : NULL; s; s = next) {

@@ -46,8 +46,8 @@ static void save_context(router_request *req, const Mesh__Msg *request, const Me
     mesh_buf_put(&held, &size, sizeof size);
     mesh_wire_pack(request, &held);
     mesh_wire_pack(open, &held);
-    req->held = held.data;
-    req->held_size = held.size;
+    req->context = held.data;
+    req->context_size = held.size;
 }
 
 static void *unpack_own(mesh_arena *arena, const ProtobufCMessageDescriptor *type, const uint8_t *bytes, size_t size)
@@ -61,9 +61,9 @@ static void *unpack_own(mesh_arena *arena, const ProtobufCMessageDescriptor *typ
 static Mesh__Msg *held_request(mesh_arena *arena, const router_request *req, const Mesh__Room **open)
 {
     uint32_t size;
-    memcpy(&size, req->held, sizeof size);
-    const uint8_t *first = req->held + sizeof size;
-    *open = unpack_own(arena, &mesh__room__descriptor, first + size, req->held_size - sizeof size - size);
+    memcpy(&size, req->context, sizeof size);
+    const uint8_t *first = req->context + sizeof size;
+    *open = unpack_own(arena, &mesh__room__descriptor, first + size, req->context_size - sizeof size - size);
     return unpack_own(arena, &mesh__msg__descriptor, first, size);
 }
 
@@ -137,7 +137,7 @@ static Mesh__Msg *refused_request(const mesh_turn *turn, const router_request *r
                                   const Mesh__Room **open)
 {
     ProtobufCMessage *message;
-    mesh_slice kept = { req->kept, req->kept_size };
+    mesh_slice kept = { req->packed, req->packed_size };
     if (mesh_wire_unpack(&mesh__msg__descriptor, kept, turn->arena, &message) != MESH_OK) {
         return NULL;
     }

@@ -24,8 +24,8 @@ static router_request *request_rows(const mesh_turn *turn, router_core *core, Me
     msg->key = msg->user_chats->user;
     router_request *req = router_upstream_store(turn, core, ROUTER_CHATS_ROWS, msg, from);
     if (req) {
-        req->held_size = strlen(msg->key) + 1;
-        req->held = mesh_memdup(msg->key, req->held_size);
+        req->context_size = strlen(msg->key) + 1;
+        req->context = mesh_memdup(msg->key, req->context_size);
     }
     return req;
 }
@@ -102,9 +102,9 @@ static void save_progress(router_request *list, const Mesh__Heads *open, const M
     mesh_buf_put(&held, &size, sizeof size);
     mesh_wire_pack(open, &held);
     mesh_wire_pack(got, &held);
-    free(list->held);
-    list->held = held.data;
-    list->held_size = held.size;
+    free(list->context);
+    list->context = held.data;
+    list->context_size = held.size;
 }
 
 static const void *unpack_own(mesh_arena *arena, const ProtobufCMessageDescriptor *type, const uint8_t *bytes,
@@ -121,10 +121,10 @@ static void load_progress(mesh_arena *arena, const router_request *list, const M
                           const Mesh__ChatList **got)
 {
     uint32_t size;
-    memcpy(&size, list->held, sizeof size);
-    const uint8_t *first = list->held + sizeof size;
+    memcpy(&size, list->context, sizeof size);
+    const uint8_t *first = list->context + sizeof size;
     *open = unpack_own(arena, &mesh__heads__descriptor, first, size);
-    *got = unpack_own(arena, &mesh__chat_list__descriptor, first + size, list->held_size - sizeof size - size);
+    *got = unpack_own(arena, &mesh__chat_list__descriptor, first + size, list->context_size - sizeof size - size);
 }
 
 static bool has(Mesh__HeadAsk *const *chats, size_t n, const char *chat)
@@ -297,7 +297,7 @@ void router_chats_rows(const mesh_turn *turn, router_core *core, router_request 
         return;
     }
     req->has_more = page->has_more;
-    heads.user = (char *)req->held;
+    heads.user = (char *)req->context;
     begin_list(turn, core, req, &heads);
 }
 
@@ -329,7 +329,7 @@ void router_chats_heads(const mesh_turn *turn, router_core *core, const router_r
     if (!list) {
         return; /* the list timed out and was sent without this response */
     }
-    const Mesh__Msg *asked = unpack_own(turn->arena, &mesh__msg__descriptor, req->kept, req->kept_size);
+    const Mesh__Msg *asked = unpack_own(turn->arena, &mesh__msg__descriptor, req->packed, req->packed_size);
     if (response->body_case != MESH__MSG__BODY_CHAT_LIST) {
         add_summaries(turn, core, list, asked->heads, unavailable(turn, core, asked->heads));
         return;

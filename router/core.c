@@ -188,7 +188,7 @@ static void forward(const mesh_turn *turn, router_core *core, mesh_peer from, co
     Mesh__Msg marked = router_chat_quota_mark(core, msg);
     router_request *req = router_upstream_store(turn, core, ROUTER_FORWARD, &marked, from);
     if (edits && req != NULL) {
-        req->held = (uint8_t *)mesh_strdup(msg->key);
+        req->context = (uint8_t *)mesh_strdup(msg->key);
     } else if (edits) {
         router_response_edited(core, msg->key);
     }

@@ -59,10 +59,10 @@ static bool deliver_valid(const Mesh__Deliver *deliver)
 /* Frees the Deliver that was saved for an Append, and returns its bytes to the quota. */
 static void drop_held(router_core *core, router_request *req)
 {
-    router_shard_budget_release(core->held_bytes, req->charged, req->held_size);
-    free(req->held);
-    req->held = NULL;
-    req->held_size = 0;
+    router_shard_budget_release(core->held_bytes, req->charged, req->context_size);
+    free(req->context);
+    req->context = NULL;
+    req->context_size = 0;
 }
 
 /* Checks whether the entry is already in the user's inbox. A store updates the inboxes of its own shard together with
@@ -119,8 +119,8 @@ static void send_append(const mesh_turn *turn, router_core *core, mesh_peer from
         return;
     }
     req->from = from;
-    req->held = mesh_memdup(packed.data, packed.size);
-    req->held_size = packed.size;
+    req->context = mesh_memdup(packed.data, packed.size);
+    req->context_size = packed.size;
 }
 
 void router_fanout_deliver(const mesh_turn *turn, router_core *core, mesh_peer from, const Mesh__Msg *msg,
@@ -210,7 +210,7 @@ void router_fanout_appended(const mesh_turn *turn, router_core *core, router_req
 {
     ProtobufCMessage *held = NULL;
     mesh_err err =
-        mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->held, req->held_size }, turn->arena, &held);
+        mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->context, req->context_size }, turn->arena, &held);
     assert(err == MESH_OK); /* the same bytes were unpacked on arrival */
     const Mesh__Deliver *deliver = ((const Mesh__Msg *)held)->deliver;
     Mesh__Delivered result = MESH__DELIVERED__INIT;

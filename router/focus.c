@@ -7,11 +7,11 @@
 router_focuses *router_focus_new(const mesh_conf *conf)
 {
     router_focuses *all = mesh_alloc(sizeof *all);
-    all->shown = mesh_table_new(mesh_conf_hash_key(conf));
+    all->open_chats = mesh_table_new(mesh_conf_hash_key(conf));
     all->focuses = mesh_table_new(mesh_conf_hash_key(conf));
     all->of_edge = mesh_alloc(mesh_conf_nodes(conf) * sizeof *all->of_edge);
     TAILQ_INIT(&all->queue);
-    TAILQ_INIT(&all->good);
+    TAILQ_INIT(&all->confirmed);
     TAILQ_INIT(&all->typing);
     TAILQ_INIT(&all->changes);
     return all;
@@ -29,11 +29,11 @@ void router_focus_free(router_focuses **all_p)
     while ((item = mesh_table_take(all->focuses)) != NULL) {
         free(item);
     }
-    while ((item = mesh_table_take(all->shown)) != NULL) {
+    while ((item = mesh_table_take(all->open_chats)) != NULL) {
         free(item);
     }
     mesh_table_destroy(&all->focuses);
-    mesh_table_destroy(&all->shown);
+    mesh_table_destroy(&all->open_chats);
     free(all->of_edge);
     free(all);
     *all_p = NULL;
@@ -41,7 +41,7 @@ void router_focus_free(router_focuses **all_p)
 
 router_open_chat *router_focus_find_chat(const router_core *core, const char *chat)
 {
-    return mesh_table_get(core->focuses->shown, mesh_table_str(chat));
+    return mesh_table_get(core->focuses->open_chats, mesh_table_str(chat));
 }
 
 router_focus *router_focus_find(const router_core *core, const router_open_chat *shown, uint64_t session)
@@ -63,8 +63,8 @@ void router_focus_stop_typing(router_core *core, router_focus *f)
     if (f->typing_until != 0) {
         f->typing_until = 0;
         TAILQ_REMOVE(&core->focuses->typing, f, typing);
-        f->shown->typing_version++;
-        router_focus_changed(core, f->shown);
+        f->open_chat->typing_version++;
+        router_focus_changed(core, f->open_chat);
     }
 }
 
@@ -96,7 +96,7 @@ static router_open_chat *add_shown(router_core *core, const char *chat)
     shown->slot = mesh_ring_slot(core->ring, chat);
     shown->typing_version = 1;
     TAILQ_INIT(&shown->focuses);
-    mesh_table_put(core->focuses->shown, mesh_table_str(shown->chat), shown);
+    mesh_table_put(core->focuses->open_chats, mesh_table_str(shown->chat), shown);
     return shown;
 }
 
@@ -107,7 +107,7 @@ static router_focus *add_focus(router_core *core, router_open_chat *shown, mesh_
     memcpy(f->user, from->user, size);
     f->key.session = from->session;
     f->key.chat = shown->number;
-    f->shown = shown;
+    f->open_chat = shown;
     f->edge = edge;
     core->focuses->of_edge[edge]++;
     TAILQ_INSERT_TAIL(&shown->focuses, f, of_chat);
@@ -118,7 +118,7 @@ static router_focus *add_focus(router_core *core, router_open_chat *shown, mesh_
 
 void router_focus_drop(router_core *core, router_focus *f)
 {
-    router_open_chat *shown = f->shown;
+    router_open_chat *shown = f->open_chat;
     router_focus_stop_typing(core, f);
     router_focus_suspend(core, f);
     core->focuses->of_edge[f->edge]--;
@@ -130,7 +130,7 @@ void router_focus_drop(router_core *core, router_focus *f)
         if (shown->changed) {
             TAILQ_REMOVE(&core->focuses->changes, shown, changes);
         }
-        mesh_table_remove(core->focuses->shown, mesh_table_str(shown->chat));
+        mesh_table_remove(core->focuses->open_chats, mesh_table_str(shown->chat));
         free(shown);
     }
 }
@@ -165,7 +165,7 @@ void router_focus_handle(router_core *core, mesh_peer from, const Mesh__Msg *msg
         router_focus_queue(core, f);
     }
     f->typing_sent = f->read_sent = 0; /* resend the state: the edge may have missed a frame */
-    router_focus_changed(core, f->shown);
+    router_focus_changed(core, f->open_chat);
 }
 
 /* Drops all matching focuses. A chat is freed with its last focus. */
@@ -189,7 +189,7 @@ static bool is_of_edge(const router_core *core, const router_focus *f, mesh_peer
 static bool has_moved(const router_core *core, const router_focus *f, mesh_peer edge)
 {
     (void)edge;
-    return mesh_ring_router(core->ring, f->shown->slot) != core->self;
+    return mesh_ring_router(core->ring, f->open_chat->slot) != core->self;
 }
 
 void router_focus_edge_down(router_core *core, mesh_peer edge)

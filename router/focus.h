@@ -31,12 +31,12 @@ struct router_focus { /* one chat that is open in one session */
     struct {
         uint64_t session, chat; /* chat is router_open_chat.number */
     } key;
-    router_open_chat *shown;
+    router_open_chat *open_chat;
     mesh_peer edge;
     bool member; /* result of the last membership check */
     bool silent; /* the chat is an unaccepted message request, so typing is not shared */
-    router_focus_check_state ask;
-    unsigned asked;                  /* while ROUTER_FOCUS_ASKED: index into router_focuses.asks */
+    router_focus_check_state check_state;
+    unsigned check_index;            /* while ROUTER_FOCUS_ASKED: index into router_focuses.asks */
     mesh_ms until;                   /* when membership must be checked again, if `member` */
     mesh_ms typing_until;            /* 0 if not typing */
     uint64_t typing_sent, read_sent; /* the chat's versions last sent to this session; 0 if none */
@@ -61,17 +61,17 @@ struct router_open_chat { /* a chat that is open in at least one session */
 };
 
 typedef struct router_focuses { /* part of the core state */
-    mesh_table *shown, *focuses;
+    mesh_table *open_chats, *focuses;
     uint64_t last_number;
-    struct router_focus_list queue; /* focuses that wait for a membership check */
-    struct router_focus_list good;  /* focuses whose membership is confirmed, next recheck first */
+    struct router_focus_list queue;     /* focuses that wait for a membership check */
+    struct router_focus_list confirmed; /* focuses whose membership is confirmed, next recheck first */
     struct router_focus_list typing;
     struct router_open_chat_list changes;
     struct {
         bool open;
         router_focus *focus; /* NULL if the response is no longer needed */
-    } asks[ROUTER_FOCUS_CHECKS_MAX];
-    unsigned n_asks;
+    } checks[ROUTER_FOCUS_CHECKS_MAX];
+    unsigned n_checks;
     mesh_ms pause_until;
     size_t *of_edge; /* number of focuses per edge, indexed by peer */
 } router_focuses;

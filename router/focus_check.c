@@ -11,14 +11,14 @@
 void router_focus_suspend(router_core *core, router_focus *f)
 {
     router_focuses *all = core->focuses;
-    if (f->ask == ROUTER_FOCUS_QUEUED) {
+    if (f->check_state == ROUTER_FOCUS_QUEUED) {
         TAILQ_REMOVE(&all->queue, f, due);
-    } else if (f->ask == ROUTER_FOCUS_ASKED) {
-        all->asks[f->asked].focus = NULL;
+    } else if (f->check_state == ROUTER_FOCUS_ASKED) {
+        all->checks[f->check_index].focus = NULL;
     } else if (f->member) {
-        TAILQ_REMOVE(&all->good, f, due);
+        TAILQ_REMOVE(&all->confirmed, f, due);
     }
-    f->ask = ROUTER_FOCUS_NONE;
+    f->check_state = ROUTER_FOCUS_NONE;
     f->member = false;
 }
 
@@ -27,7 +27,7 @@ void router_focus_queue(router_core *core, router_focus *f)
     bool member = f->member;
     router_focus_suspend(core, f); /* discard any check in flight: its result would be stale */
     f->member = member;
-    f->ask = ROUTER_FOCUS_QUEUED;
+    f->check_state = ROUTER_FOCUS_QUEUED;
     TAILQ_INSERT_TAIL(&core->focuses->queue, f, due);
 }
 
@@ -41,57 +41,57 @@ static void send_check(const mesh_turn *turn, router_core *core, router_focus *f
 {
     router_focuses *all = core->focuses;
     unsigned place = 0;
-    while (all->asks[place].open) {
+    while (all->checks[place].open) {
         place++;
     }
     Mesh__Members members = MESH__MEMBERS__INIT;
     members.user = f->user;
-    members.chat = f->shown->chat;
+    members.chat = f->open_chat->chat;
     members.limit = 1; /* one member is enough: only success and the total count matter */
     MESH_MSG(msg, MEMBERS, members, &members);
-    msg.key = f->shown->chat;
+    msg.key = f->open_chat->chat;
     msg.corr = place + 1;
     if (router_upstream_store(turn, core, ROUTER_FOCUS, &msg, MESH_NO_PEER) == NULL) {
         pause_checks(turn, core);
         return;
     }
     TAILQ_REMOVE(&all->queue, f, due);
-    f->ask = ROUTER_FOCUS_ASKED;
-    f->asked = place;
-    all->asks[place].open = true;
-    all->asks[place].focus = f;
-    all->n_asks++;
+    f->check_state = ROUTER_FOCUS_ASKED;
+    f->check_index = place;
+    all->checks[place].open = true;
+    all->checks[place].focus = f;
+    all->n_checks++;
 }
 
 mesh_ms router_focus_turn(const mesh_turn *turn, router_core *core)
 {
     router_focuses *all = core->focuses;
     router_focus *f;
-    while ((f = TAILQ_FIRST(&all->good)) != NULL && f->until <= turn->now.mono) {
+    while ((f = TAILQ_FIRST(&all->confirmed)) != NULL && f->until <= turn->now.mono) {
         router_focus_queue(core, f);
     }
-    while (all->n_asks < ROUTER_FOCUS_CHECKS_MAX && turn->now.mono >= all->pause_until &&
+    while (all->n_checks < ROUTER_FOCUS_CHECKS_MAX && turn->now.mono >= all->pause_until &&
            (f = TAILQ_FIRST(&all->queue)) != NULL) {
         send_check(turn, core, f);
     }
     bool paused = !TAILQ_EMPTY(&all->queue) && turn->now.mono < all->pause_until;
     mesh_ms next = paused ? all->pause_until : MESH_NEVER;
-    return (f = TAILQ_FIRST(&all->good)) != NULL ? mesh_earlier(next, f->until) : next;
+    return (f = TAILQ_FIRST(&all->confirmed)) != NULL ? mesh_earlier(next, f->until) : next;
 }
 
 static void accept(const mesh_turn *turn, router_core *core, router_focus *f, const Mesh__MemberList *list)
 {
-    f->shown->members = list->member_count;
+    f->open_chat->members = list->member_count;
     f->silent = list->silent;
     if (f->silent) {
         router_focus_stop_typing(core, f);
     }
     f->until = turn->now.mono + ROUTER_FOCUS_VALID_MS;
-    TAILQ_INSERT_TAIL(&core->focuses->good, f, due);
+    TAILQ_INSERT_TAIL(&core->focuses->confirmed, f, due);
     if (!f->member) {
         f->member = true;
-        f->shown->typing_version += f->typing_until != 0; /* now publish typing that began before this check */
-        router_focus_changed(core, f->shown);
+        f->open_chat->typing_version += f->typing_until != 0; /* now publish typing that began before this check */
+        router_focus_changed(core, f->open_chat);
     }
     router_focus_read_by(core, list->read_by);
 }
@@ -106,18 +106,18 @@ static bool is_temporary(const Mesh__Msg *response)
 void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response)
 {
     router_focuses *all = core->focuses;
-    router_focus *f = all->asks[asked - 1].focus;
-    all->asks[asked - 1].open = false;
-    all->asks[asked - 1].focus = NULL;
-    all->n_asks--;
+    router_focus *f = all->checks[asked - 1].focus;
+    all->checks[asked - 1].open = false;
+    all->checks[asked - 1].focus = NULL;
+    all->n_checks--;
     if (f == NULL) {
         return; /* the focus was dropped or suspended while the check was in flight */
     }
-    f->ask = ROUTER_FOCUS_NONE;
+    f->check_state = ROUTER_FOCUS_NONE;
     if (response->body_case == MESH__MSG__BODY_MEMBER_LIST) {
         accept(turn, core, f, response->member_list);
     } else if (is_temporary(response)) {
-        f->ask = ROUTER_FOCUS_QUEUED;
+        f->check_state = ROUTER_FOCUS_QUEUED;
         TAILQ_INSERT_TAIL(&all->queue, f, due);
         pause_checks(turn, core);
     } else {

@@ -26,9 +26,9 @@ void router_forward_start(const mesh_turn *turn, router_core *core, mesh_peer fr
     ask.history = &history;
     router_request *req = router_upstream_store(turn, core, ROUTER_FORWARD_READ, &ask, from);
     if (req) {
-        req->held_size = mesh_wire_size(msg);
-        req->held = mesh_alloc(req->held_size + 1);
-        mesh_wire_pack_to(msg, req->held, req->held_size);
+        req->context_size = mesh_wire_size(msg);
+        req->context = mesh_alloc(req->context_size + 1);
+        mesh_wire_pack_to(msg, req->context, req->context_size);
     }
 }
 
@@ -61,7 +61,7 @@ void router_forward_read(const mesh_turn *turn, router_core *core, const router_
     ProtobufCMessage *message;
     bool failed = response->body_case == MESH__MSG__BODY_FAULT && response->fault->code != FAULT_NOT_FOUND &&
                   response->fault->code != FAULT_DENIED;
-    if (failed || mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->held, req->held_size }, turn->arena,
+    if (failed || mesh_wire_unpack(&mesh__msg__descriptor, (mesh_slice){ req->context, req->context_size }, turn->arena,
                                    &message) != MESH_OK) {
         router_upstream_respond(turn, core, req, response);
         return;

@@ -72,7 +72,7 @@ void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__M
         return;
     }
     if (f->silent) {
-        if (f->member && f->ask == ROUTER_FOCUS_NONE) {
+        if (f->member && f->check_state == ROUTER_FOCUS_NONE) {
             router_focus_queue(core, f);
         }
         return;
@@ -80,8 +80,8 @@ void router_hints_typing(const mesh_turn *turn, router_core *core, const Mesh__M
     if (f->typing_until != 0) {
         TAILQ_REMOVE(&core->focuses->typing, f, typing);
     } else {
-        f->shown->typing_version++;
-        router_focus_changed(core, f->shown);
+        f->open_chat->typing_version++;
+        router_focus_changed(core, f->open_chat);
     }
     f->typing_until = turn->now.mono + ROUTER_TYPING_MS;
     TAILQ_INSERT_TAIL(&core->focuses->typing, f, typing);

@@ -10,7 +10,7 @@
 #define LOOKS_FIRST 1 /* initial capacity, chosen to fill a malloc size class exactly */
 
 static_assert(MESH_NODES_MAX <= 256, "a router_subscription has 8 bits for the edge");
-static_assert((offsetof(router_watched, looks) + LOOKS_FIRST * sizeof(router_subscription)) % 16 == 8,
+static_assert((offsetof(router_watched, subscriptions) + LOOKS_FIRST * sizeof(router_subscription)) % 16 == 8,
               "see LOOKS_FIRST");
 
 void router_presence_new(router_core *core, mesh_time now)
@@ -21,15 +21,15 @@ void router_presence_new(router_core *core, mesh_time now)
     presence->permits = presence_permit_new(key);
     presence->last_version = core->boot;
     presence->of_edge = mesh_alloc(mesh_conf_nodes(core->conf) * sizeof *presence->of_edge);
-    presence->now = mesh_alloc(mesh_conf_nodes(core->conf) * sizeof *presence->now);
+    presence->templates = mesh_alloc(mesh_conf_nodes(core->conf) * sizeof *presence->templates);
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
-        presence->now[i].edge = (uint8_t)i;
+        presence->templates[i].edge = (uint8_t)i;
     }
     presence->swept = mesh_alloc(mesh_conf_nodes(core->conf) * sizeof *presence->swept);
     presence->next_tick = presence->next_write = now.mono;
     presence->tick_ms = ROUTER_PRESENCE_MS;
     presence->last_seen_step_ms = (uint64_t)mesh_conf_int(core->conf, "store.last_seen_step_s") * 1000;
-    TAILQ_INIT(&presence->ending);
+    TAILQ_INIT(&presence->expiring);
     core->presence = presence;
 }
 
@@ -39,7 +39,7 @@ static void drop_status(router_core *core, router_watched *watched)
 {
     router_status *status = watched->status;
     if (status != NULL && status->until != 0) {
-        TAILQ_REMOVE(&core->presence->ending, status, ending);
+        TAILQ_REMOVE(&core->presence->expiring, status, ending);
     }
     free(status);
     watched->status = NULL;
@@ -47,7 +47,7 @@ static void drop_status(router_core *core, router_watched *watched)
 
 bool router_presence_is_stale(const router_core *core, const router_subscription *look)
 {
-    return look->run != core->presence->now[look->edge].run;
+    return look->link_generation != core->presence->templates[look->edge].link_generation;
 }
 
 static void uncount(router_core *core, const router_subscription *look)
@@ -60,8 +60,8 @@ static void unwatch(router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;
     if (watched != NULL) {
-        for (unsigned i = 0; i < watched->n_looks; i++) {
-            uncount(core, &watched->looks[i]);
+        for (unsigned i = 0; i < watched->n_subscriptions; i++) {
+            uncount(core, &watched->subscriptions[i]);
         }
         core->presence->forget(core, watched);
         drop_status(core, watched);
@@ -85,7 +85,7 @@ void router_presence_free(router_core *core)
     presence_core_destroy(&core->presence->core);
     presence_permit_destroy(&core->presence->permits);
     free(core->presence->of_edge);
-    free(core->presence->now);
+    free(core->presence->templates);
     free(core->presence->swept);
     free(core->presence);
     core->presence = NULL;
@@ -93,7 +93,7 @@ void router_presence_free(router_core *core)
 
 static size_t watched_size(size_t looks)
 {
-    return offsetof(router_watched, looks) + looks * sizeof(router_subscription);
+    return offsetof(router_watched, subscriptions) + looks * sizeof(router_subscription);
 }
 
 router_watched *router_presence_watch(router_core *core, presence_user *user)
@@ -101,16 +101,16 @@ router_watched *router_presence_watch(router_core *core, presence_user *user)
     if (user->watched == NULL) {
         user->watched = mesh_alloc(watched_size(LOOKS_FIRST));
         user->watched->version = ++core->presence->last_version;
-        user->watched->told = user->state;
+        user->watched->published_state = user->state;
     }
     return user->watched;
 }
 
 static router_subscription *find_subscription(const router_core *core, router_watched *watched, mesh_peer edge)
 {
-    for (unsigned i = 0; watched != NULL && i < watched->n_looks; i++) {
-        if (watched->looks[i].edge == edge && !router_presence_is_stale(core, &watched->looks[i])) {
-            return &watched->looks[i];
+    for (unsigned i = 0; watched != NULL && i < watched->n_subscriptions; i++) {
+        if (watched->subscriptions[i].edge == edge && !router_presence_is_stale(core, &watched->subscriptions[i])) {
+            return &watched->subscriptions[i];
         }
     }
     return NULL;
@@ -119,13 +119,13 @@ static router_subscription *find_subscription(const router_core *core, router_wa
 static router_subscription *add_subscription(router_core *core, presence_user *user, mesh_peer edge)
 {
     router_watched *watched = router_presence_watch(core, user);
-    if (watched->n_looks % LOOKS_STEP == LOOKS_FIRST) { /* the array may be full */
-        watched = mesh_realloc(watched, watched_size(watched->n_looks + LOOKS_STEP));
+    if (watched->n_subscriptions % LOOKS_STEP == LOOKS_FIRST) { /* the array may be full */
+        watched = mesh_realloc(watched, watched_size(watched->n_subscriptions + LOOKS_STEP));
         user->watched = watched;
     }
     core->presence->of_edge[edge]++;
-    watched->looks[watched->n_looks] = core->presence->now[edge];
-    return &watched->looks[watched->n_looks++];
+    watched->subscriptions[watched->n_subscriptions] = core->presence->templates[edge];
+    return &watched->subscriptions[watched->n_subscriptions++];
 }
 
 void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer edge, unsigned may, bool tell)
@@ -134,8 +134,8 @@ void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer
     if (look == NULL) {
         look = add_subscription(core, user, edge);
     }
-    if (may != 0 && (tell || (look->may | may) != look->may)) {
-        look->may = (look->may | may) & PRESENCE_MAY_ALL;
+    if (may != 0 && (tell || (look->permissions | may) != look->permissions)) {
+        look->permissions = (look->permissions | may) & PRESENCE_MAY_ALL;
         look->due |= ROUTER_DUE_NOW;
         presence_core_queue_urgent(core->presence->core, user);
     }
@@ -143,7 +143,7 @@ void router_presence_subscribe(router_core *core, presence_user *user, mesh_peer
 
 void router_presence_release_unused(router_core *core, presence_user *user)
 {
-    if (user->watched == NULL || (user->watched->n_looks == 0 && user->watched->query == NULL)) {
+    if (user->watched == NULL || (user->watched->n_subscriptions == 0 && user->watched->query == NULL)) {
         unwatch(core, user);
     }
 }
@@ -152,7 +152,7 @@ static void drop_subscription(router_core *core, presence_user *user, router_sub
 {
     router_watched *watched = user->watched;
     uncount(core, look);
-    *look = watched->looks[--watched->n_looks];
+    *look = watched->subscriptions[--watched->n_subscriptions];
     router_presence_release_unused(core, user);
 }
 
@@ -162,7 +162,7 @@ void router_presence_restrict(router_core *core, presence_user *user, mesh_peer 
     if (look != NULL && nobody) {
         drop_subscription(core, user, look);
     } else if (look != NULL) {
-        look->may = look->may & may & PRESENCE_MAY_ALL;
+        look->permissions = look->permissions & may & PRESENCE_MAY_ALL;
     }
 }
 
@@ -171,9 +171,9 @@ void router_presence_invalidate(router_core *core, presence_user *user)
     router_watched *watched = user->watched;
     watched->version = ++core->presence->last_version;
     watched->has_status = false;
-    for (unsigned i = 0; i < watched->n_looks; i++) {
-        watched->looks[i].may = 0;
-        watched->looks[i].due = ROUTER_DUE_AGAIN;
+    for (unsigned i = 0; i < watched->n_subscriptions; i++) {
+        watched->subscriptions[i].permissions = 0;
+        watched->subscriptions[i].due = ROUTER_DUE_AGAIN;
     }
     presence_core_queue_urgent(core->presence->core, user);
 }
@@ -182,21 +182,21 @@ void router_presence_invalidate(router_core *core, presence_user *user)
 
 void router_presence_notify_all(presence_user *user)
 {
-    for (unsigned i = 0; i < user->watched->n_looks; i++) {
-        user->watched->looks[i].due |= user->watched->looks[i].may != 0 ? ROUTER_DUE_NOW : 0;
+    for (unsigned i = 0; i < user->watched->n_subscriptions; i++) {
+        user->watched->subscriptions[i].due |= user->watched->subscriptions[i].permissions != 0 ? ROUTER_DUE_NOW : 0;
     }
 }
 
 static void schedule_expiry(router_core *core, router_status *status)
 {
-    router_status *at = TAILQ_LAST(&core->presence->ending, router_status_list);
+    router_status *at = TAILQ_LAST(&core->presence->expiring, router_status_list);
     while (at != NULL && at->until > status->until) {
         at = TAILQ_PREV(at, router_status_list, ending);
     }
     if (at != NULL) {
-        TAILQ_INSERT_AFTER(&core->presence->ending, at, status, ending);
+        TAILQ_INSERT_AFTER(&core->presence->expiring, at, status, ending);
     } else {
-        TAILQ_INSERT_HEAD(&core->presence->ending, status, ending);
+        TAILQ_INSERT_HEAD(&core->presence->expiring, status, ending);
     }
 }
 
@@ -226,7 +226,7 @@ void router_presence_set_status(router_core *core, presence_user *user, unsigned
 void router_presence_end_statuses(router_core *core)
 {
     router_status *status;
-    while ((status = TAILQ_FIRST(&core->presence->ending)) != NULL && status->until <= core->now.wall) {
+    while ((status = TAILQ_FIRST(&core->presence->expiring)) != NULL && status->until <= core->now.wall) {
         presence_user *user = status->user;
         drop_status(core, user->watched);
         router_presence_notify_all(user);
@@ -311,24 +311,24 @@ void router_presence_ring(router_core *core)
     }
     presence_core_ring(people, own, core->now.mono);
     core->presence->sweep = 0;
-    core->presence->sweeps = true;
+    core->presence->sweeping = true;
 }
 
 void router_presence_edge_down(router_core *core, mesh_peer edge)
 {
     struct router_presence *presence = core->presence;
-    router_subscription next = presence->now[edge];
-    next.run++;
+    router_subscription next = presence->templates[edge];
+    next.link_generation++;
     /* `run` is a 4-bit counter of the edge's link failures, and marks older subscriptions as stale. If it is about to
      * wrap around to a value that stale subscriptions may still have, remove them all first. */
-    if (next.run == presence->swept[edge].run) {
+    if (next.link_generation == presence->swept[edge].link_generation) {
         while (router_presence_sweep(core)) {
         }
     }
-    presence->now[edge] = next;
+    presence->templates[edge] = next;
     presence->of_edge[edge] = 0;
     presence->sweep = 0;
-    presence->sweeps = true;
+    presence->sweeping = true;
 }
 
 /* Called for each user by the cleanup scan. Drops subscriptions made before their edge's last link failure, or all
@@ -343,14 +343,14 @@ static void clean(void *arg, presence_user *user)
         unwatch(core, user);
         return;
     }
-    for (unsigned i = watched != NULL ? watched->n_looks : 0; i-- > 0;) {
-        if (router_presence_is_stale(core, &watched->looks[i])) {
-            watched->looks[i] = watched->looks[--watched->n_looks];
+    for (unsigned i = watched != NULL ? watched->n_subscriptions : 0; i-- > 0;) {
+        if (router_presence_is_stale(core, &watched->subscriptions[i])) {
+            watched->subscriptions[i] = watched->subscriptions[--watched->n_subscriptions];
         } else {
-            due |= watched->looks[i].due;
+            due |= watched->subscriptions[i].due;
         }
     }
-    if (due != 0 && !user->hurried) {
+    if (due != 0 && !user->urgent) {
         presence_core_queue_urgent(core->presence->core, user);
     }
     router_presence_release_unused(core, user);
@@ -359,13 +359,13 @@ static void clean(void *arg, presence_user *user)
 bool router_presence_sweep(router_core *core)
 {
     struct router_presence *presence = core->presence;
-    if (presence->sweeps) {
+    if (presence->sweeping) {
         presence->sweep =
             presence_core_sweep(presence->core, presence->sweep, ROUTER_PRESENCE_SWEEP, clean, core, core->now.mono);
-        presence->sweeps = presence->sweep != 0;
-        if (!presence->sweeps) {
-            memcpy(presence->swept, presence->now, mesh_conf_nodes(core->conf) * sizeof *presence->swept);
+        presence->sweeping = presence->sweep != 0;
+        if (!presence->sweeping) {
+            memcpy(presence->swept, presence->templates, mesh_conf_nodes(core->conf) * sizeof *presence->swept);
         }
     }
-    return presence->sweeps;
+    return presence->sweeping;
 }

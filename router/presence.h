@@ -27,9 +27,9 @@
 
 typedef struct router_subscription { /* one edge's subscription to a user; packed to save memory */
     uint16_t edge : 8;
-    uint16_t run : 4; /* the edge's link failure count at subscription; stale once that changes */
-    uint16_t may : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
-    uint16_t due : 2; /* pending notifications (ROUTER_DUE_*) */
+    uint16_t link_generation : 4; /* the edge's link failure count at subscription; stale once that changes */
+    uint16_t permissions : 2;     /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
+    uint16_t due : 2;             /* pending notifications (ROUTER_DUE_*) */
 } router_subscription;
 #define ROUTER_RUNS 16                             /* `run` wraps around at this value */
 enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* NOW: send the state. AGAIN: request a resubscribe. */
@@ -49,24 +49,24 @@ typedef struct router_watched {        /* a user with at least one watcher */
     struct router_permit_query *query; /* watchers waiting for a permission query; NULL if none */
     router_status *status;             /* NULL if the user has no status or has_status is false */
     uint64_t last_seen_ms;             /* last-seen time (Unix ms, rounded down); 0 if unknown */
-    uint16_t changing;                 /* pending requests that change the user's visibility */
-    uint16_t n_looks;
-    presence_state told : 2;     /* the state last published or queued for publishing */
-    bool has_status : 1;         /* `status` is current; stores send it only if a watcher may see it */
-    bool greeted : 1;            /* more watchers may now be permitted; recheck when the user is online */
-    router_subscription looks[]; /* n_looks entries, plus spare capacity */
+    uint16_t pending_changes;          /* pending requests that change the user's visibility */
+    uint16_t n_subscriptions;
+    presence_state published_state : 2;  /* the state last published or queued for publishing */
+    bool has_status : 1;                 /* `status` is current; stores send it only if a watcher may see it */
+    bool recheck_when_online : 1;        /* more watchers may now be permitted; recheck when the user is online */
+    router_subscription subscriptions[]; /* n_looks entries, plus spare capacity */
 } router_watched;
 
 struct router_presence {
     presence_core *core;
     presence_permits *permits;
     uint64_t last_version;
-    size_t *of_edge;                  /* by peer: number of users that the edge watches */
-    router_subscription *now;         /* per edge: template for new subscriptions, with the current `run` */
-    router_subscription *swept;       /* per edge: value of `now` when the last cleanup scan finished */
-    size_t sweep;                     /* position of the cleanup scan */
-    bool sweeps;                      /* a cleanup scan is in progress, after an edge loss or ring change */
-    struct router_status_list ending; /* statuses with an expiry, earliest first */
+    size_t *of_edge;                    /* by peer: number of users that the edge watches */
+    router_subscription *templates;     /* per edge: template for new subscriptions, with the current `run` */
+    router_subscription *swept;         /* per edge: value of `templates` when the last cleanup scan finished */
+    size_t sweep;                       /* position of the cleanup scan */
+    bool sweeping;                      /* a cleanup scan is in progress, after an edge loss or ring change */
+    struct router_status_list expiring; /* statuses with an expiry, earliest first */
     mesh_ms next_tick, tick_ms;
     mesh_ms next_write;
     uint64_t last_seen_step_ms; /* granularity to which last-seen times are rounded */

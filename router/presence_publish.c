@@ -79,7 +79,7 @@ static bool publish_state(const mesh_turn *turn, router_core *core, const presen
 {
     Mesh__Hints *frame = router_hints_frame(turn, core, look->edge, 1);
     if (frame != NULL) {
-        frame->people[frame->n_people++] = person_now(turn, core, user, look->may);
+        frame->people[frame->n_people++] = person_now(turn, core, user, look->permissions);
         mesh_stats_add(core->stats, ROUTER_STAT_PRESENCE_UPDATES, 1);
     }
     return frame != NULL;
@@ -89,25 +89,25 @@ static bool publish_state(const mesh_turn *turn, router_core *core, const presen
 static bool publish_user(const mesh_turn *turn, router_core *core, presence_user *user)
 {
     router_watched *watched = user->watched;
-    if (watched->greeted && user->state > PRESENCE_OFFLINE) {
-        watched->greeted = false;
+    if (watched->recheck_when_online && user->state > PRESENCE_OFFLINE) {
+        watched->recheck_when_online = false;
         router_watch_changed(core, user->id);
     }
-    if (watched->told != user->state) {
-        watched->told = user->state;
-        if (user->state == PRESENCE_OFFLINE && user->gone_at != PRESENCE_LONG_AGO && watched->has_status &&
+    if (watched->published_state != user->state) {
+        watched->published_state = user->state;
+        if (user->state == PRESENCE_OFFLINE && user->disconnected_at != PRESENCE_LONG_AGO && watched->has_status &&
             !is_invisible(watched)) {
-            uint64_t seen = wall_of(core, user->gone_at);
+            uint64_t seen = wall_of(core, user->disconnected_at);
             watched->last_seen_ms = seen - seen % core->presence->last_seen_step_ms;
         }
         router_presence_notify_all(user);
     }
-    if (watched->changing > 0 || !presence_core_owns(core->presence->core, user)) {
+    if (watched->pending_changes > 0 || !presence_core_owns(core->presence->core, user)) {
         return true; /* nothing to publish during a visibility change, or if the user has moved */
     }
     bool all = true;
-    for (unsigned i = 0; i < watched->n_looks; i++) {
-        router_subscription *look = &watched->looks[i];
+    for (unsigned i = 0; i < watched->n_subscriptions; i++) {
+        router_subscription *look = &watched->subscriptions[i];
         if (router_presence_is_stale(core, look)) {
             continue;
         }
@@ -116,7 +116,7 @@ static bool publish_user(const mesh_turn *turn, router_core *core, presence_user
             continue;
         }
         look->due = look->due & ROUTER_DUE_NOW;
-        if (look->due != 0 && look->may != 0 && user->state != PRESENCE_UNKNOWN) {
+        if (look->due != 0 && look->permissions != 0 && user->state != PRESENCE_UNKNOWN) {
             bool told = publish_state(turn, core, user, look);
             look->due = told ? 0 : look->due;
             all = all && told;
@@ -193,12 +193,12 @@ static void write_last_seen(const mesh_turn *turn, router_core *core, const pres
 {
     Mesh__LastSeen last_seen = MESH__LAST_SEEN__INIT;
     last_seen.user = (char *)(uintptr_t)user->id;
-    last_seen.ms = wall_of(core, user->gone_at);
+    last_seen.ms = wall_of(core, user->disconnected_at);
     MESH_MSG(msg, LAST_SEEN, last_seen, &last_seen);
     msg.key = last_seen.user;
     router_request *req = router_upstream_store(turn, core, ROUTER_LAST_SEEN, &msg, MESH_NO_PEER);
     if (req != NULL) { /* if the write is lost, the stored time remains that of the user's last ack */
-        req->held = (uint8_t *)mesh_strdup(user->id);
+        req->context = (uint8_t *)mesh_strdup(user->id);
     }
     mesh_stats_add(core->stats, ROUTER_STAT_LAST_SEEN, 1);
 }
@@ -211,7 +211,8 @@ static void write_last_seen_batch(const mesh_turn *turn, router_core *core)
     size_t share = mesh_max(ROUTER_LAST_SEEN_PER_S * WRITE_MS / 1000 / routers_of(core), 1);
     presence_user *user;
     for (size_t n = 0; n < share && (user = presence_core_take_left(people)) != NULL; n++) {
-        if (user->state == PRESENCE_OFFLINE && user->gone_at != PRESENCE_LONG_AGO && presence_core_owns(people, user)) {
+        if (user->state == PRESENCE_OFFLINE && user->disconnected_at != PRESENCE_LONG_AGO &&
+            presence_core_owns(people, user)) {
             write_last_seen(turn, core, user);
         }
         presence_core_release(people, user);

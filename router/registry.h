@@ -23,29 +23,29 @@ typedef struct router_session {
     mesh_peer edge;
     router_session_state state;
     char device[MESH_ID_MAX + 1];
-    uint64_t attach_corr; /* corr of the latest attach; responses to earlier ones are ignored */
-    uint64_t asked_after; /* inbox_seq after which the latest attach asked to resume */
-    mesh_ms opened_at;    /* when its socket was opened, on this node's clock */
-    uint64_t attempt;     /* the device's sequence number for its hello; 0 if none */
+    uint64_t attach_corr;  /* corr of the latest attach; responses to earlier ones are ignored */
+    uint64_t resume_after; /* inbox_seq after which the latest attach asked to resume */
+    mesh_ms opened_at;     /* when its socket was opened, on this node's clock */
+    uint64_t attempt;      /* the device's sequence number for its hello; 0 if none */
     uint64_t generation;
     uint64_t era;
     uint64_t next;      /* next inbox_seq to send */
     uint64_t acked;     /* highest inbox_seq acknowledged by the device */
     uint64_t head;      /* highest inbox_seq known to exist */
     uint64_t ack_sent;  /* highest ack sent to the store */
-    uint64_t pulling;   /* correlation ID of the pending inbox read; 0 if none */
+    uint64_t pull_corr; /* correlation ID of the pending inbox read; 0 if none */
     bool ack_in_flight; /* an ack is in flight to the store */
     bool receipts;      /* the user shares delivery receipts, as of the last ack or attach */
     bool active;        /* the client reports that it is in active use */
-    bool looked;        /* the session just became active, so an ack must tell the store */
+    bool became_active; /* the session just became active, so an ack must tell the store */
     bool verified;      /* a store has accepted its token; until then it affects neither presence nor other sessions */
     bool wants_state;
     Mesh__ActivityState activity;
-    mesh_ms active_at;     /* while away: time of last activity; PRESENCE_LONG_AGO if none */
-    bool hides_last_seen;  /* from the attach response; kept until the chat list is ready */
-    uint64_t state_head;   /* highest known position in the user's state feed */
-    mesh_ms state_sure_at; /* state updates lost before this time are already being recovered */
-    char *name;            /* display name, saved while syncing; NULL otherwise */
+    mesh_ms active_at;       /* while away: time of last activity; PRESENCE_LONG_AGO if none */
+    bool hides_last_seen;    /* from the attach response; kept until the chat list is ready */
+    uint64_t state_head;     /* highest known position in the user's state feed */
+    mesh_ms state_synced_at; /* state updates lost before this time are already being recovered */
+    char *name;              /* display name, saved while syncing; NULL otherwise */
 } router_session;
 
 struct router_user {

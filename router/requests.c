@@ -116,7 +116,7 @@ router_request *router_requests_add(router_requests *requests, router_request_ki
     req->deadline = deadline;
     req->to = MESH_NO_PEER;
     req->from = MESH_NO_PEER;
-    req->kept_size = kept_size;
+    req->packed_size = kept_size;
     insert_by_deadline(requests, req);
     list_insert(requests, req, ROUTER_PARKED, MESH_NEVER);
     mesh_table_put(requests->by_corr, mesh_table_u64(&req->corr), req);
@@ -141,9 +141,9 @@ void router_requests_remove(router_requests *requests, router_request *req)
     *(req->newer ? &req->newer->older : &requests->newest) = req->older;
     list_remove(requests, req);
     router_shard_budget_release(requests->places, req->charged, 1);
-    router_shard_budget_release(requests->bytes, req->charged, req->kept_size);
+    router_shard_budget_release(requests->bytes, req->charged, req->packed_size);
     mesh_table_remove(requests->by_corr, mesh_table_u64(&req->corr));
-    free(req->held);
+    free(req->context);
     free(req);
 }
 

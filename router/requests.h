@@ -56,14 +56,14 @@ typedef struct router_request {
      * - CHATS_ROWS: the user's ID.
      * - CHATS_LIST: the partial list.
      * - FORWARD: the chat that loses members, or the user whose presence visibility changes. */
-    uint8_t *held;
-    size_t held_size;
+    uint8_t *context;
+    size_t context_size;
     struct router_request *older, *newer;
     router_request_list list;
     mesh_ms due;
     struct router_request *prev, *next; /* links in `list` */
-    size_t kept_size;
-    uint8_t kept[]; /* the packed message to send, without corr, ttl_ms and term */
+    size_t packed_size;
+    uint8_t packed[]; /* the packed message to send, without corr, ttl_ms and term */
 } router_request;
 
 typedef struct router_requests router_requests;

@@ -40,8 +40,8 @@ static void forwarded(const mesh_turn *turn, router_core *core, const router_req
         return;
     }
     router_upstream_respond(turn, core, req, response);
-    if (req->held != NULL) {
-        router_response_edited(core, (const char *)req->held);
+    if (req->context != NULL) {
+        router_response_edited(core, (const char *)req->context);
     }
     if (response->body_case == MESH__MSG__BODY_DONE) {
         router_focus_read_by(core, response->done->read_by);
@@ -95,7 +95,7 @@ static void finish(const mesh_turn *turn, router_core *core, router_request *req
         router_watch_on_response(turn, core, req->from_corr, response);
         break;
     case ROUTER_LAST_SEEN:
-        router_presence_written(core, (const char *)req->held);
+        router_presence_written(core, (const char *)req->context);
         break;
     }
     router_requests_remove(core->requests, req);

@@ -31,8 +31,8 @@ static void rename_request(router_core *core, router_request *req)
     if (s && s->attach_corr == old) {
         s->attach_corr = req->corr;
     }
-    if (s && s->pulling == old) {
-        s->pulling = req->corr;
+    if (s && s->pull_corr == old) {
+        s->pull_corr = req->corr;
     }
 }
 
@@ -49,7 +49,7 @@ static void send_now(const mesh_turn *turn, router_core *core, router_request *r
     }
     req->to = store;
     mesh_out_put_kept(turn->out, store, req->corr, (uint32_t)left, router_leaders_term(core->leaders, req->shard),
-                      (mesh_slice){ req->kept, req->kept_size });
+                      (mesh_slice){ req->packed, req->packed_size });
     router_requests_move(core->requests, req, ROUTER_TRIED, turn->now.mono + ROUTER_TRY_MS);
 }
 

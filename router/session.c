@@ -123,7 +123,7 @@ size_t router_session_offer(router_core *core, const char *user_qid, uint64_t er
 
 void router_session_pull(const mesh_turn *turn, router_core *core, router_session *s)
 {
-    if (s->state != ROUTER_LIVE || s->pulling != 0 || s->next > s->head || !may_send(s, s->next)) {
+    if (s->state != ROUTER_LIVE || s->pull_corr != 0 || s->next > s->head || !may_send(s, s->next)) {
         return;
     }
     Mesh__InboxRead read = MESH__INBOX_READ__INIT;
@@ -136,7 +136,7 @@ void router_session_pull(const mesh_turn *turn, router_core *core, router_sessio
     router_request *req = router_upstream_store(turn, core, ROUTER_PULL, &msg, MESH_NO_PEER);
     if (req) {
         req->session = s->id;
-        s->pulling = req->corr;
+        s->pull_corr = req->corr;
         mesh_stats_add(core->stats, ROUTER_STAT_PULLS, 1);
     } /* if the read could not be queued, the next new entry or the scan in router/inbox_heads.c retries */
 }
@@ -152,10 +152,10 @@ void router_session_pull_user(const mesh_turn *turn, router_core *core, const ch
 void router_session_page(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     router_session *s = router_registry_find(core->registry, req->session);
-    if (!s || s->pulling != req->corr) {
+    if (!s || s->pull_corr != req->corr) {
         return; /* the session is gone, or has attached again since the read was sent */
     }
-    s->pulling = 0;
+    s->pull_corr = 0;
     if (response->body_case != MESH__MSG__BODY_INBOX_PAGE) {
         return; /* the store is slow or down; the next scan in router/inbox_heads.c retries */
     }

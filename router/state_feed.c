@@ -83,7 +83,7 @@ bool router_state_feed_needs_read(const router_core *core, router_session *s, me
         return false;
     }
     mesh_ms sure_from = core->state_lost_at[shard] + ROUTER_STATE_SETTLE_MS;
-    bool unsure = now.mono >= sure_from && s->state_sure_at < sure_from;
-    s->state_sure_at = unsure ? now.mono : s->state_sure_at;
+    bool unsure = now.mono >= sure_from && s->state_synced_at < sure_from;
+    s->state_synced_at = unsure ? now.mono : s->state_synced_at;
     return unsure;
 }

@@ -71,7 +71,7 @@ static router_request *start_request(const mesh_turn *turn, router_core *core, r
         router_upstream_fault(turn, core, from, msg->corr, msg->trace, FAULT_BUSY);
         return NULL;
     }
-    mesh_wire_pack_to(&forward, req->kept, size);
+    mesh_wire_pack_to(&forward, req->packed, size);
     req->bound = to.bound;
     req->slot = to.slot;
     req->from = from;

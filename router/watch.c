@@ -36,7 +36,7 @@ void router_watch_free(router_core *core)
         destroy(core, TAILQ_FIRST(&all->viewers));
     }
     for (unsigned i = 0; i < ROUTER_WATCH_QUERIES_MAX; i++) {
-        free(all->asks[i]);
+        free(all->queries[i]);
     }
     free(all);
 }
@@ -56,8 +56,8 @@ void router_watch_resolve(router_core *core, router_viewer *viewer, presence_use
         return; /* the edge is down */
     }
     router_presence_subscribe(core, user, viewer->edge, may, viewer->again);
-    viewer->known[viewer->n_known] = (uint8_t)place;
-    viewer->known[viewer->n + viewer->n_known++] = (uint8_t)may;
+    viewer->results[viewer->n_results] = (uint8_t)place;
+    viewer->results[viewer->n + viewer->n_results++] = (uint8_t)may;
     if (!viewer->ready) {
         viewer->ready = true;
         TAILQ_INSERT_TAIL(&core->presence->watches->ready, viewer, due);
@@ -91,13 +91,13 @@ void router_watch_fill(const mesh_turn *turn, router_core *core)
         mesh__may_know__init(item);
         item->session = viewer->session;
         item->number = viewer->number;
-        item->places.len = item->may.len = viewer->n_known;
-        item->places.data = mesh_arena_alloc_uninit(turn->arena, 2 * viewer->n_known + 1);
-        item->may.data = item->places.data + viewer->n_known;
-        memcpy(item->places.data, viewer->known, viewer->n_known);
-        memcpy(item->may.data, viewer->known + viewer->n, viewer->n_known);
+        item->places.len = item->may.len = viewer->n_results;
+        item->places.data = mesh_arena_alloc_uninit(turn->arena, 2 * viewer->n_results + 1);
+        item->may.data = item->places.data + viewer->n_results;
+        memcpy(item->places.data, viewer->results, viewer->n_results);
+        memcpy(item->may.data, viewer->results + viewer->n, viewer->n_results);
         frame->may_know[frame->n_may_know++] = item;
-        viewer->n_known = 0;
+        viewer->n_results = 0;
         viewer->ready = false;
         TAILQ_REMOVE(&all->ready, viewer, due);
         free_if_done(core, viewer);
@@ -122,8 +122,8 @@ static router_viewer *add_viewer(router_core *core, mesh_peer from, const Mesh__
     viewer->number = watch->number;
     viewer->again = watch->again;
     viewer->n = (unsigned)n;
-    viewer->known = (uint8_t *)(viewer->pairs + n);
-    viewer->name = memcpy(viewer->known + 2 * n, watch->watchers[0], name);
+    viewer->results = (uint8_t *)(viewer->pairs + n);
+    viewer->name = memcpy(viewer->results + 2 * n, watch->watchers[0], name);
     TAILQ_INSERT_TAIL(&core->presence->watches->viewers, viewer, all);
     return viewer;
 }
@@ -134,14 +134,14 @@ static void watch_user(const mesh_turn *turn, router_core *core, router_viewer *
     presence_user *user = presence_core_get(presence->core, id, turn->now.mono);
     const router_watched *watched = router_presence_watch(core, user);
     unsigned may;
-    if (watched->changing == 0 &&
+    if (watched->pending_changes == 0 &&
         presence_permit_get(presence->permits, watched->version, viewer->name, turn->now.mono, &may)) {
         router_watch_resolve(core, viewer, user, place, may);
         return;
     }
     router_pair *pair = &viewer->pairs[viewer->waiting++];
     pair->viewer = viewer;
-    pair->place = (uint8_t)place;
+    pair->list_index = (uint8_t)place;
     presence->watches->waiting++;
     router_watch_permits(core, user, pair);
 }

@@ -11,7 +11,7 @@
 
 static void queue(router_core *core, router_permit_query *query)
 {
-    if (!query->queued && query->n_asked == 0 && query->user->watched->changing == 0) {
+    if (!query->queued && query->n_asked == 0 && query->user->watched->pending_changes == 0) {
         query->queued = true;
         TAILQ_INSERT_TAIL(&core->presence->watches->queue, query, due);
     }
@@ -54,7 +54,7 @@ static void finish(router_core *core, router_permit_query *query, size_t n, cons
         router_pair *pair = TAILQ_FIRST(&query->pairs);
         TAILQ_REMOVE(&query->pairs, pair, of_user);
         if (may != NULL && !pair->off) {
-            router_watch_resolve(core, pair->viewer, query->user, pair->place, may[i]);
+            router_watch_resolve(core, pair->viewer, query->user, pair->list_index, may[i]);
         }
         router_watch_pair_done(core, pair);
     }
@@ -81,7 +81,7 @@ static bool send_query(const mesh_turn *turn, router_core *core, router_permit_q
 {
     struct router_watches *all = core->presence->watches;
     unsigned place = 0;
-    while (all->asks[place] != NULL) {
+    while (all->queries[place] != NULL) {
         place++;
     }
     Mesh__Permit permit = MESH__PERMIT__INIT;
@@ -101,8 +101,8 @@ static bool send_query(const mesh_turn *turn, router_core *core, router_permit_q
     unqueue(core, query);
     query->n_asked = (unsigned)permit.n_watchers;
     query->version = query->user->watched->version;
-    all->asks[place] = query;
-    all->n_asks++;
+    all->queries[place] = query;
+    all->n_queries++;
     return true;
 }
 
@@ -112,7 +112,8 @@ mesh_ms router_watch_turn(const mesh_turn *turn, router_core *core)
         return MESH_NEVER;
     }
     struct router_watches *all = core->presence->watches;
-    while (all->n_asks < ROUTER_WATCH_QUERIES_MAX && turn->now.mono >= all->pause_until && !TAILQ_EMPTY(&all->queue)) {
+    while (all->n_queries < ROUTER_WATCH_QUERIES_MAX && turn->now.mono >= all->pause_until &&
+           !TAILQ_EMPTY(&all->queue)) {
         if (!send_query(turn, core, TAILQ_FIRST(&all->queue))) {
             all->pause_until = turn->now.mono + ROUTER_WATCH_PAUSE_MS;
         }
@@ -140,10 +141,10 @@ static void accept(const mesh_turn *turn, router_core *core, router_permit_query
 void router_watch_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response)
 {
     struct router_watches *all = core->presence->watches;
-    router_permit_query *query = all->asks[asked - 1];
+    router_permit_query *query = all->queries[asked - 1];
     size_t n = query->n_asked;
-    all->asks[asked - 1] = NULL;
-    all->n_asks--;
+    all->queries[asked - 1] = NULL;
+    all->n_queries--;
     query->n_asked = 0;
     presence_user *user = query->user;
     if (user == NULL) {
@@ -151,7 +152,7 @@ void router_watch_on_response(const mesh_turn *turn, router_core *core, uint64_t
         return;
     }
     bool good = response->body_case == MESH__MSG__BODY_PERMITS && response->permits->n_may == n;
-    if (good && query->version == user->watched->version && user->watched->changing == 0) {
+    if (good && query->version == user->watched->version && user->watched->pending_changes == 0) {
         accept(turn, core, query, n, response->permits);
     } else if (!good) {
         all->pause_until = turn->now.mono + ROUTER_WATCH_PAUSE_MS;
@@ -194,7 +195,7 @@ bool router_watch_edit(router_core *core, const Mesh__Msg *msg)
     }
     presence_user *user = presence_core_find(core->presence->core, msg->key);
     if (user != NULL && user->watched != NULL) {
-        user->watched->changing++;
+        user->watched->pending_changes++;
         if (user->watched->query != NULL) {
             unqueue(core, user->watched->query);
         }
@@ -222,7 +223,7 @@ void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {
-        user->watched->greeted = true;
+        user->watched->recheck_when_online = true;
     }
 }
 
@@ -240,7 +241,8 @@ void router_watch_edited(router_core *core, const char *id)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, id) : NULL;
     if (user != NULL && user->watched != NULL) {
-        user->watched->changing = (uint16_t)(user->watched->changing - (user->watched->changing > 0));
+        user->watched->pending_changes =
+            (uint16_t)(user->watched->pending_changes - (user->watched->pending_changes > 0));
         router_watch_changed(core, id);
     }
 }

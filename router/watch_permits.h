@@ -13,8 +13,8 @@ typedef struct router_viewer router_viewer;
 typedef struct router_pair { /* a pending lookup of what one watcher may see of one user */
     TAILQ_ENTRY(router_pair) of_user;
     router_viewer *viewer;
-    uint8_t place; /* index of the user in the client's list */
-    bool off;      /* the edge has unsubscribed from the user */
+    uint8_t list_index; /* index of the user in the client's list */
+    bool off;           /* the edge has unsubscribed from the user */
 } router_pair;
 
 TAILQ_HEAD(router_pair_list, router_pair);
@@ -26,9 +26,9 @@ struct router_viewer { /* a client's Watch request whose permissions are not all
     bool ready, again;
     uint32_t number;
     uint64_t session;
-    unsigned n, waiting, n_known;
-    uint8_t *known; /* unsent results: n list positions, then n permissions; n_known of each are set */
-    char *name;     /* user ID of the watcher */
+    unsigned n, waiting, n_results;
+    uint8_t *results; /* unsent results: n list positions, then n permissions; n_known of each are set */
+    char *name;       /* user ID of the watcher */
     router_pair pairs[];
 };
 
@@ -49,8 +49,8 @@ struct router_watches {
     struct router_viewer_list ready;
     struct router_permit_query_list queue;
     size_t waiting; /* number of pending pairs */
-    router_permit_query *asks[ROUTER_WATCH_QUERIES_MAX];
-    unsigned n_asks;
+    router_permit_query *queries[ROUTER_WATCH_QUERIES_MAX];
+    unsigned n_queries;
     mesh_ms pause_until;
 };
 

@@ -260,7 +260,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     core->arena = mesh_arena_new();
     core->batch = store_batch_new();
     core->up = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->up);
-    core->told_at = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->told_at);
+    core->announced_at = mesh_alloc(mesh_conf_peers(core->conf) * sizeof *core->announced_at);
     core->enough_space = true;
     core->done_since = MESH_NEVER;
     core->reads_end = &core->reads;
@@ -344,7 +344,7 @@ void store_core_destroy(store_core **core_p)
     mesh_buf_fini(&core->scratch);
     free(core->path);
     free(core->up);
-    free(core->told_at);
+    free(core->announced_at);
     free(core);
     *core_p = NULL;
 }
@@ -410,7 +410,7 @@ static void count(store_core *core)
     mesh_stats_set(core->stats, STORE_M_SLOT_LEAVING, store_slot_leaving(core->fsm) < MESH_SLOTS ? 1 : 0);
     mesh_stats_set(core->stats, STORE_M_APPLIED, core->fsm->applied);
     mesh_stats_set(core->stats, STORE_M_LEADER, core->leads ? 1 : 0);
-    mesh_stats_set(core->stats, STORE_M_FORGETTING, core->forgetting.pending ? 1 : 0);
+    mesh_stats_set(core->stats, STORE_M_FORGETTING, core->purge.pending ? 1 : 0);
     if (core->cons != NULL) {
         mesh_stats_set(core->stats, STORE_M_TERM, store_consensus_term(core->cons));
         mesh_stats_set(core->stats, STORE_M_VOTERS, store_consensus_voters(core->cons));

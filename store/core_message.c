@@ -188,8 +188,8 @@ static bool is_leap(const store_core *core, const Mesh__Msg *msg)
 static void on_late(store_core *core, mesh_peer from)
 {
     mesh_stats_add(core->stats, STORE_M_LATE, 1);
-    if (core->now.mono >= core->told_at[from] + TELL_AGAIN_MS) {
-        core->told_at[from] = core->now.mono;
+    if (core->now.mono >= core->announced_at[from] + TELL_AGAIN_MS) {
+        core->announced_at[from] = core->now.mono;
         store_core_notify_router(core, from);
     }
 }

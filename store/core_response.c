@@ -112,7 +112,7 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
     char *user = news->user;
     permit.user = user;
     permit.watchers = &user; /* a non-empty list means that visibility only increased */
-    permit.n_watchers = news->more ? 1 : 0;
+    permit.n_watchers = news->only_widened ? 1 : 0;
     MESH_MSG(msg, PERMIT, permit, &permit);
     msg.key = news->user;
     msg.epoch = mesh_ring_epoch(core->fsm->ring);
@@ -123,7 +123,7 @@ static void send_watcher(store_core *core, const store_presence_update *news, me
 
 void store_core_watchers(store_core *core, mesh_peer from)
 {
-    for (const store_presence_update *news = core->fsm->watchers; news != NULL && core->out != NULL;
+    for (const store_presence_update *news = core->fsm->presence_updates; news != NULL && core->out != NULL;
          news = news->next) {
         mesh_peer owner = mesh_ring_router_of(core->fsm->ring, news->user);
         send_watcher(core, news, from);
@@ -131,7 +131,7 @@ void store_core_watchers(store_core *core, mesh_peer from)
             send_watcher(core, news, owner);
         }
     }
-    core->fsm->watchers = NULL;
+    core->fsm->presence_updates = NULL;
 }
 
 void store_core_send_state_updates(store_core *core)

@@ -44,14 +44,14 @@ struct store_core {
     store_transfer *transfer;
     store_fetch *fetch; /* NULL unless a snapshot is being fetched */
     store_log_retention *retain;
-    bool retain_dropped;         /* a lagging replica needs more log than may be retained */
-    store_transfer_counts given; /* counters of sent snapshots, as last added to the stats */
-    store_fetch_counts taken;
+    bool retain_dropped;                   /* a lagging replica needs more log than may be retained */
+    store_transfer_counts transfer_counts; /* counters of sent snapshots, as last added to the stats */
+    store_fetch_counts fetch_counts;
     store_verdict verdict;
     mesh_rand rand;
-    mesh_arena *arena; /* scratch memory for one message or turn */
-    uint64_t *up;      /* boot ID by peer; 0 if the link is down */
-    mesh_ms *told_at;  /* by router: when `Leading` was last sent in response to a late request */
+    mesh_arena *arena;     /* scratch memory for one message or turn */
+    uint64_t *up;          /* boot ID by peer; 0 if the link is down */
+    mesh_ms *announced_at; /* by router: when `Leading` was last sent in response to a late request */
     bool enough_space, leaving, lost_logged;
     mesh_ms next_handover;
     /* log compaction */
@@ -59,7 +59,7 @@ struct store_core {
     uint64_t sample_applied, sample_ticket; /* once this ticket is durable, safe_applied becomes sample_applied */
     uint64_t trimmed;                       /* the index passed to the last store_consensus_trim */
     mesh_ms forget_ms;                      /* time limit for purging deleted text (store.forget_s) */
-    store_purge_state forgetting;
+    store_purge_state purge;
     mesh_err error;
     mesh_buf scratch;
     /* leader state; leader.c resets all of it when leadership changes */

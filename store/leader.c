@@ -275,7 +275,7 @@ static void applied_own(store_core *core, uint64_t index)
         store_webhooks_scan(core->hooks);
         store_outbox_slots(core->outbox);
     }
-    if (core->fsm->slots_changed || core->fsm->took_owed) {
+    if (core->fsm->slots_changed || core->fsm->adopted_outbox_row) {
         store_slot_move_applied(core->slot_move);
     }
     if (core->fsm->ring_changed) {

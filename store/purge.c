@@ -9,21 +9,21 @@
 
 static bool log_has_deleted_text(const store_core *core)
 {
-    return core->fsm->forgot >= store_consensus_first(core->cons);
+    return core->fsm->purge_index >= store_consensus_first(core->cons);
 }
 
 /* Step 2: rewrites the last entry into a new file and starts the LevelDB compaction. The leader first appends a no-op,
  * so that every replica has an entry that can become the start of its log. Returns the delay until the next step. */
 static mesh_ms renew(store_core *core, mesh_ms step)
 {
-    store_purge_state *f = &core->forgetting;
+    store_purge_state *f = &core->purge;
     bool log = log_has_deleted_text(core);
     if (log && core->leads && core->ready && !f->asked) {
         f->asked = true;
         store_leader_log_noop(core);
         return RETRY_MS;
     }
-    f->first = log ? store_consensus_renew(core->cons, core->fsm->forgot) : 0;
+    f->first = log ? store_consensus_renew(core->cons, core->fsm->purge_index) : 0;
     if (!log || f->first != 0) {
         f->merging = true;
         return step;
@@ -35,7 +35,7 @@ static mesh_ms renew(store_core *core, mesh_ms step)
 /* Step 3: compacts the log up to the rewritten entry. Returns the delay until the next step. */
 static mesh_ms cut(store_core *core, mesh_ms step)
 {
-    store_purge_state *f = &core->forgetting;
+    store_purge_state *f = &core->purge;
     if (!f->held && store_snapshot_retain(core) < f->first) {
         f->held = true;
         return step;
@@ -50,7 +50,7 @@ static mesh_ms cut(store_core *core, mesh_ms step)
 
 static mesh_ms merge(store_core *core)
 {
-    store_purge_state *f = &core->forgetting;
+    store_purge_state *f = &core->purge;
     if (f->merging && core->now.mono >= f->merge_at) {
         f->merging = !store_kv_purge(core->kv, (uint64_t)core->forget_ms / 3);
         f->merge_at = core->now.mono + RETRY_MS;
@@ -60,7 +60,7 @@ static mesh_ms merge(store_core *core)
 
 mesh_ms store_purge_turn(store_core *core)
 {
-    store_purge_state *f = &core->forgetting;
+    store_purge_state *f = &core->purge;
     mesh_ms now = core->now.mono, step = core->forget_ms / STORE_PURGE_STEPS;
     f->pending = log_has_deleted_text(core) || store_kv_purge_pending(core->kv);
     if (step == 0 || !f->pending) {

@@ -82,7 +82,7 @@ static void end(store_core *core, mesh_err err)
              (unsigned long long)store_fetch_index(core->fetch), mesh_err_name(err));
     mesh_stats_add(core->stats, err == MESH_OK ? STORE_M_COPIES : STORE_M_COPIES_FAILED, 1);
     store_snapshot_count(core);
-    core->taken = (store_fetch_counts){ 0 };
+    core->fetch_counts = (store_fetch_counts){ 0 };
     core->verdict = err == MESH_OK ? STORE_SWITCH : STORE_REOPEN_LATER;
     store_fetch_destroy(&core->fetch);
 }
@@ -163,18 +163,18 @@ void store_snapshot_count(store_core *core)
 {
     store_transfer_counts given =
         core->transfer != NULL ? store_transfer_counted(core->transfer) : (store_transfer_counts){ 0 };
-    store_fetch_counts taken = core->fetch != NULL ? store_fetch_counted(core->fetch) : core->taken;
-    mesh_stats_add(core->stats, STORE_M_COPY_SESSIONS, given.sessions - core->given.sessions);
-    mesh_stats_add(core->stats, STORE_M_COPY_GIVEN, given.bytes - core->given.bytes);
-    mesh_stats_add(core->stats, STORE_M_COPY_REFUSED, given.refused - core->given.refused);
-    mesh_stats_add(core->stats, STORE_M_COPY_BAD_ASKS, given.bad - core->given.bad);
-    mesh_stats_add(core->stats, STORE_M_COPY_BEGUN, taken.begun - core->taken.begun);
-    mesh_stats_add(core->stats, STORE_M_COPY_TAKEN, taken.bytes - core->taken.bytes);
-    mesh_stats_add(core->stats, STORE_M_COPY_BAD, taken.rows_bad - core->taken.rows_bad);
+    store_fetch_counts taken = core->fetch != NULL ? store_fetch_counted(core->fetch) : core->fetch_counts;
+    mesh_stats_add(core->stats, STORE_M_COPY_SESSIONS, given.sessions - core->transfer_counts.sessions);
+    mesh_stats_add(core->stats, STORE_M_COPY_GIVEN, given.bytes - core->transfer_counts.bytes);
+    mesh_stats_add(core->stats, STORE_M_COPY_REFUSED, given.refused - core->transfer_counts.refused);
+    mesh_stats_add(core->stats, STORE_M_COPY_BAD_ASKS, given.bad - core->transfer_counts.bad);
+    mesh_stats_add(core->stats, STORE_M_COPY_BEGUN, taken.begun - core->fetch_counts.begun);
+    mesh_stats_add(core->stats, STORE_M_COPY_TAKEN, taken.bytes - core->fetch_counts.bytes);
+    mesh_stats_add(core->stats, STORE_M_COPY_BAD, taken.rows_bad - core->fetch_counts.rows_bad);
     mesh_stats_set(core->stats, STORE_M_COPY_INDEX, core->fetch != NULL ? store_fetch_index(core->fetch) : 0);
     mesh_stats_set(core->stats, STORE_M_COPY_BYTES, core->fetch != NULL ? taken.bytes : 0);
-    core->given = given;
-    core->taken = taken;
+    core->transfer_counts = given;
+    core->fetch_counts = taken;
 }
 
 mesh_ms store_snapshot_turn(store_core *core)

@@ -96,7 +96,7 @@ static int make_key(const key_args *cli, const mesh_conf *conf, edge_api_keys *k
     strcpy(key.name, cli->name);
     strcpy(key.user, cli->user);
     strcpy(key.tenant, cli->tenant);
-    today(key.made);
+    today(key.created);
     edge_api_key_generate(&key, text);
     keys->all[keys->n++] = key;
     bool done = write_file(cli, "key-make", conf, keys);
@@ -124,7 +124,7 @@ static int list_keys(const edge_api_keys *keys)
         const edge_api_key *key = &keys->all[i];
         mesh_buf rights = { 0 };
         edge_permissions_print(key->rights, &rights);
-        printf("%-20s %s  %s/%s  %.*s\n", key->name, key->made, key->tenant, key->user, (int)rights.size,
+        printf("%-20s %s  %s/%s  %.*s\n", key->name, key->created, key->tenant, key->user, (int)rights.size,
                (const char *)rights.data);
         mesh_buf_fini(&rights);
     }

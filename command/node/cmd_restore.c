@@ -30,7 +30,7 @@ static int restore(const mesh_conf *conf, const char *dir, const char *data)
     if (mesh_conf_shards(conf) > 1) {
         printf("reconciled shards: %" PRIu64 " inbox positions rewound, %" PRIu64
                " of these chats removed from a user's list; %" PRIu64 " entries queued for redelivery\n",
-               counts.back, counts.left, counts.owed);
+               counts.rewound, counts.chats_removed, counts.redelivered);
     }
     printf("restore done: %" PRIu64 " rows, %zu shards in %s; start the cluster\n", counts.rows, mesh_conf_shards(conf),
            data);

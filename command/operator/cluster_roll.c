@@ -96,7 +96,7 @@ static mesh_peer next_of(const cmd_cluster *c, mesh_role role, const bool *done)
     mesh_peer leader = MESH_NO_PEER;
     for (size_t i = 0; i < mesh_conf_nodes(c->conf); i++) {
         if (done[i] || mesh_conf_node(c->conf, (mesh_peer)i)->role != role ||
-            cmd_view_node(c->view, (mesh_peer)i)->fresh) {
+            cmd_view_node(c->view, (mesh_peer)i)->newly_added) {
             continue; /* A newly added node is already running with the new config. */
         }
         if (!cmd_view_node(c->view, (mesh_peer)i)->leader) {

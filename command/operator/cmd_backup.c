@@ -107,7 +107,7 @@ static void begin_shard(backup_job *c, mesh_time now)
 static void next_shard(backup_job *c, size_t from, mesh_time now)
 {
     for (c->shard = from; c->shard < c->backup->n_shards; c->shard++) {
-        if (c->backup->shards[c->shard].there) {
+        if (c->backup->shards[c->shard].present) {
             c->state = BACKUP_COPYING;
             begin_shard(c, now);
             return;
@@ -171,7 +171,7 @@ static bool can_begin(const backup_job *c)
 {
     bool can = c->only == MESH_NO_PEER || c->texts[c->only] != NULL;
     for (size_t i = 0; i < c->backup->n_shards && can; i++) {
-        can = !c->backup->shards[i].there || leader_applied(c, i) > 0;
+        can = !c->backup->shards[i].present || leader_applied(c, i) > 0;
     }
     return can;
 }
@@ -214,7 +214,7 @@ static void print_shards(const store_backup *backup)
 {
     for (size_t i = 0; i < backup->n_shards; i++) {
         const store_backup_shard *s = &backup->shards[i];
-        if (s->there) {
+        if (s->present) {
             printf("shard %zu  index %" PRIu64 "  rows %" PRIu64 "  bytes %" PRIu64 "\n", i, s->index, s->rows,
                    s->bytes);
         }
@@ -227,8 +227,8 @@ static bool finish(backup_job *c)
     mesh_err err = MESH_OK;
     bool all = true;
     for (size_t i = 0; i < c->backup->n_shards && err == MESH_OK; i++) {
-        all = all && c->backup->shards[i].there;
-        if (c->backup->shards[i].there) {
+        all = all && c->backup->shards[i].present;
+        if (c->backup->shards[i].present) {
             err = store_backup_read(c->dir, i, &c->backup->shards[i], c->why, sizeof c->why);
         }
     }
@@ -273,7 +273,7 @@ static bool choose(backup_job *c, const char *shard, const char *from)
         }
     }
     for (size_t i = 0; i < c->backup->n_shards; i++) {
-        c->backup->shards[i].there = number < 0 || (int64_t)i == number;
+        c->backup->shards[i].present = number < 0 || (int64_t)i == number;
     }
     return true;
 }

@@ -21,8 +21,8 @@
 #include "mesh/version.h"
 
 #define POLL_MS 2
-#define REST_MS 400 /* How long a poll waits for nodes that are not connected, if all connected nodes have responded.  \
-                     */
+/* How long a poll waits for nodes that are not connected, if all connected nodes have responded. */
+#define REST_MS 400
 
 struct cmd_operator {
     mesh_conf *conf;

@@ -35,7 +35,7 @@ static void read_node(cmd_node_view *n, const char *text, const char *sum)
     n->up = text != NULL;
     if (cmd_metrics_next(&at, "parley_build_info", &sample)) {
         (void)cmd_metrics_label(&sample, "version", n->version, sizeof n->version);
-        n->other = strcmp(cmd_metrics_label(&sample, "config", config, sizeof config), sum) != 0;
+        n->config_differs = strcmp(cmd_metrics_label(&sample, "config", config, sizeof config), sum) != 0;
     }
     n->uptime_s = cmd_metrics_sum(text, "parley_uptime_seconds", NULL);
     n->started_ms = cmd_metrics_sum(text, "parley_start_time_ms", NULL);
@@ -95,7 +95,7 @@ static void read_ring(cmd_view *view, const char *text)
     while (cmd_metrics_next(&at, "parley_store_router_live", &sample)) {
         mesh_peer peer = mesh_conf_find(view->conf, cmd_metrics_label(&sample, "router", name, sizeof name));
         if (peer != MESH_NO_PEER) {
-            view->nodes[peer].live = sample.value != 0;
+            view->nodes[peer].in_ring = sample.value != 0;
             view->nodes[peer].listed = true;
         }
     }
@@ -171,7 +171,7 @@ static bool is_new_shard(const cmd_view *view, uint32_t shard)
 
 static bool is_fresh(const cmd_view *view, const cmd_node_view *n)
 {
-    if (n->other) {
+    if (n->config_differs) {
         return false;
     }
     switch (n->node->role) {
@@ -206,7 +206,7 @@ static void check_member(cmd_view *view, const cmd_node_view *n)
     uint32_t shard = n->node->shard;
     switch (n->role) {
     case CMD_NO_MEMBER:
-        add_problem(view, !n->fresh, "%s is not a member of shard %u", name, shard);
+        add_problem(view, !n->newly_added, "%s is not a member of shard %u", name, shard);
         break;
     case CMD_REMOVED_MEMBER:
         add_problem(view, true, "%s was removed from shard %u (add-store %s adds it back)", name, shard, name);
@@ -224,23 +224,23 @@ static void check_member(cmd_view *view, const cmd_node_view *n)
 
 static void check_ring(cmd_view *view, const cmd_node_view *n)
 {
-    if (n->node->role == MESH_ROUTER && !n->live) {
-        add_problem(view, !n->fresh, "%s is not in the ring", n->node->name);
+    if (n->node->role == MESH_ROUTER && !n->in_ring) {
+        add_problem(view, !n->newly_added, "%s is not in the ring", n->node->name);
     } else if ((n->node->role != MESH_STORE || n->leader) && n->epoch != view->epoch) {
-        add_problem(view, !n->fresh, "%s has ring epoch %" PRIu64 ", not %" PRIu64, n->node->name, n->epoch,
+        add_problem(view, !n->newly_added, "%s has ring epoch %" PRIu64 ", not %" PRIu64, n->node->name, n->epoch,
                     view->epoch);
     }
 }
 
 static void check_node(cmd_view *view, cmd_node_view *n)
 {
-    n->fresh = is_fresh(view, n);
+    n->newly_added = is_fresh(view, n);
     if (!n->up) {
-        add_problem(view, !n->fresh, "%s is down", n->node->name);
+        add_problem(view, !n->newly_added, "%s is down", n->node->name);
     } else if (n->node->role == MESH_STORE) {
         check_store(view, n);
     }
-    if (n->other) {
+    if (n->config_differs) {
         add_problem(view, false, "%s runs with a different config (run parley cluster roll)", n->node->name);
     }
     if (n->node->role == MESH_STORE && view->shards[n->node->shard].leader != MESH_NO_PEER) {
@@ -254,7 +254,7 @@ static void check_node(cmd_view *view, cmd_node_view *n)
 static void check_cluster(cmd_view *view)
 {
     for (size_t i = 0; i < view->n_nodes; i++) {
-        view->others = view->others || view->nodes[i].other;
+        view->others = view->others || view->nodes[i].config_differs;
     }
     for (size_t i = 0; i < view->n_shards; i++) {
         const cmd_shard_view *s = &view->shards[i];

@@ -20,11 +20,11 @@ typedef struct cmd_node_view {
     bool up;
     char version[32];
     uint64_t uptime_s, started_ms;
-    uint64_t epoch; /* epoch of the node's ring */
-    bool live;      /* routers only: the leader of shard 0 has this router in the ring */
-    bool listed;    /* routers only: the leader of shard 0 has this router in its config */
-    bool other;     /* runs with a config that differs from the operator's */
-    bool fresh;     /* newly added to the config, while other nodes still run with an older one */
+    uint64_t epoch;      /* epoch of the node's ring */
+    bool in_ring;        /* routers only: the leader of shard 0 has this router in the ring */
+    bool listed;         /* routers only: the leader of shard 0 has this router in its config */
+    bool config_differs; /* runs with a config that differs from the operator's */
+    bool newly_added;    /* newly added to the config, while other nodes still run with an older one */
     /* stores only */
     bool leader, open, space_low;
     cmd_member_role role;

@@ -43,7 +43,7 @@ static void text_node(const cmd_node_view *n, mesh_buf *out)
                     n->up ? "up" : "down", n->up ? n->version : "-", n->up ? uptime(n->uptime_s, up) : "-");
     if (n->up && n->node->role != MESH_PUSH) {
         mesh_buf_printf(out, " epoch %" PRIu64, n->epoch);
-        mesh_buf_puts(out, n->live ? ", in the ring" : n->leader ? ", leader" : "");
+        mesh_buf_puts(out, n->in_ring ? ", in the ring" : n->leader ? ", leader" : "");
     }
     if (n->node->admin[0] != '\0') {
         char at[MESH_ADMIN_MAX + 16];
@@ -109,7 +109,7 @@ static void json_node(const cmd_node_view *n, mesh_buf *out)
                     n->node->name, mesh_role_name(n->node->role), n->up ? "true" : "false", n->version, n->uptime_s,
                     n->started_ms, n->epoch);
     if (n->node->role == MESH_ROUTER) {
-        mesh_buf_printf(out, ",\"live\":%s", n->live ? "true" : "false");
+        mesh_buf_printf(out, ",\"live\":%s", n->in_ring ? "true" : "false");
     }
     if (n->node->admin[0] != '\0') {
         char at[MESH_ADMIN_MAX + 16];

@@ -35,7 +35,7 @@ static void put_job(edge_core *core, edge_session *s)
     job->session = s->id;
     job->password = makes || in->resets ? NULL : mesh_strdup(in->password);
     const char *fresh = makes ? in->password : in->new_password;
-    job->fresh = fresh != NULL ? mesh_strdup(fresh) : NULL;
+    job->new_password = fresh != NULL ? mesh_strdup(fresh) : NULL;
     memcpy(job->hash, in->hash, sizeof job->hash);
     TAILQ_INSERT_TAIL(&core->logins->jobs, job, next);
 }
@@ -182,13 +182,13 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
     if (s != NULL && s->state == EDGE_SINGLE_REQUEST) { /* otherwise the client has disconnected */
         const edge_ctx ctx = { &turn, core, s, EDGE_JSON_CALL_ID };
         const struct edge_login_request *in = s->web->login;
-        if (job->starved) {
+        if (job->out_of_memory) {
             edge_ctx_error(&ctx, FAULT_BUSY, NULL);
         } else if (in->resets && !in->exists && in->kind == CLIENT__REQUEST__BODY_ACCOUNT_DELETE) {
             edge_ctx_error(&ctx, FAULT_NOT_FOUND, "This user has no account.");
-        } else if (in->resets && !in->exists && job->good) {
-            set_first_password(&ctx, job->made);
-        } else if (!job->good || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
+        } else if (in->resets && !in->exists && job->matches) {
+            set_first_password(&ctx, job->new_hash);
+        } else if (!job->matches || (!in->exists && in->kind != CLIENT__REQUEST__BODY_ACCOUNT_CREATE)) {
             refuse(&ctx);
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN && edge_app_user_needs_claim(core, s->user)) {
             refuse(&ctx); /* the ID is reserved for an API key, even if the account is older than the key */
@@ -197,12 +197,12 @@ void edge_login_job_done(edge_core *core, edge_password_job **job_p, mesh_time n
                    edge_api_keys_have_user(&core->api_keys, s->user, true)) {
             refuse(&ctx);
         } else if (in->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE && !in->exists) {
-            create_account(&ctx, job->made);
+            create_account(&ctx, job->new_hash);
             /* a repeated sign-up with the correct password logs in */
         } else if (in->kind <= CLIENT__REQUEST__BODY_ACCOUNT_LOGIN) {
             issue_token(&ctx);
         } else {
-            change_account(&ctx, job->made);
+            change_account(&ctx, job->new_hash);
         }
     }
     core->logins->n--;

@@ -125,10 +125,10 @@ static bool read_line(const char *line, edge_api_key *key)
     char rights[65], hash[2 * EDGE_API_KEY_HASH + 1], more;
     edge_api_key read = { 0 };
     size_t n = 0;
-    if (sscanf(line, "%32s %32s %64s %64s %10s %64s %c", read.name, read.tenant, read.user, rights, read.made, hash,
+    if (sscanf(line, "%32s %32s %64s %64s %10s %64s %c", read.name, read.tenant, read.user, rights, read.created, hash,
                &more) != 6 ||
         !mesh_tenant_valid(read.name) || !mesh_tenant_valid(read.tenant) || !mesh_id_valid(read.user) ||
-        !edge_permissions_parse(rights, &read.rights) || !is_day(read.made) ||
+        !edge_permissions_parse(rights, &read.rights) || !is_day(read.created) ||
         sodium_hex2bin(read.hash, sizeof read.hash, hash, strlen(hash), NULL, &n, NULL) != 0 || n != sizeof read.hash) {
         return false;
     }
@@ -193,7 +193,7 @@ void edge_api_keys_print(const edge_api_keys *keys, mesh_buf *out)
         sodium_bin2hex(hash, sizeof hash, key->hash, sizeof key->hash);
         mesh_buf_printf(out, "%s %s %s ", key->name, key->tenant, key->user);
         edge_permissions_print(key->rights, out);
-        mesh_buf_printf(out, " %s %s\n", key->made, hash);
+        mesh_buf_printf(out, " %s %s\n", key->created, hash);
     }
     for (size_t i = 0; i < keys->n_reserved; i++) {
         mesh_buf_printf(out, RESERVED "%s\n", keys->reserved[i].s);

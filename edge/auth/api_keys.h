@@ -27,7 +27,7 @@ typedef struct edge_api_key {
     char tenant[MESH_TENANT_MAX + 1];
     char user[MESH_ID_MAX + 1]; /* user ID without the tenant */
     unsigned rights;            /* permission bits (edge/auth/permissions.h) */
-    char made[11];              /* creation date, such as 2026-01-31 */
+    char created[11];           /* creation date, such as 2026-01-31 */
     uint8_t hash[EDGE_API_KEY_HASH];
 } edge_api_key;
 

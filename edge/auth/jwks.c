@@ -73,7 +73,7 @@ static mesh_err read_all(const json_t *root, edge_jwt_keys *keys, edge_jwks_foun
         if (err == MESH_OK) {
             found->added++;
         } else {
-            found->left_out++;
+            found->skipped++;
             snprintf(found->why, sizeof found->why, "key %zu: %s", i + 1,
                      err == MESH_UNSUPPORTED ? "not for RS256, ES256, EdDSA or HS256" : "invalid or too short");
         }

@@ -14,7 +14,7 @@
 
 typedef struct edge_jwks_found {
     size_t added;
-    size_t left_out;
+    size_t skipped;
     bool secret;             /* the set has an HS256 key, so it must be kept secret */
     char why[EDGE_JWKS_WHY]; /* why parsing failed or the last key was skipped; never contains key material */
 } edge_jwks_found;

@@ -97,8 +97,8 @@ static mesh_err take_set(const char *setting, const char *from, mesh_slice text,
     if (err != MESH_OK) {
         return refuse(setting, from, found.why, err);
     }
-    if (found.left_out > 0) {
-        mesh_log(MESH_WARN, "token_keys_left_out", "file=%s keys=%zu last=%s", from, found.left_out, found.why);
+    if (found.skipped > 0) {
+        mesh_log(MESH_WARN, "token_keys_left_out", "file=%s keys=%zu last=%s", from, found.skipped, found.why);
     }
     *secret = found.secret;
     return MESH_OK;

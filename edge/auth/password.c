@@ -21,15 +21,15 @@ void edge_password_work(edge_password_job *job)
 {
     mesh_ms began = mesh_clock_now().mono;
     errno = 0;
-    job->good = job->password == NULL ||
-                crypto_pwhash_argon2id_str_verify(job->hash, job->password, strlen(job->password)) == 0;
-    if (job->good && job->fresh != NULL) {
-        int rc = crypto_pwhash_argon2id_str(job->made, job->fresh, strlen(job->fresh),
+    job->matches = job->password == NULL ||
+                   crypto_pwhash_argon2id_str_verify(job->hash, job->password, strlen(job->password)) == 0;
+    if (job->matches && job->new_password != NULL) {
+        int rc = crypto_pwhash_argon2id_str(job->new_hash, job->new_password, strlen(job->new_password),
                                             crypto_pwhash_argon2id_OPSLIMIT_INTERACTIVE,
                                             crypto_pwhash_argon2id_MEMLIMIT_INTERACTIVE);
-        job->good = rc == 0;
+        job->matches = rc == 0;
     }
-    job->starved = !job->good && errno == ENOMEM;
+    job->out_of_memory = !job->matches && errno == ENOMEM;
     job->took_ms = (uint32_t)(mesh_clock_now().mono - began);
 }
 
@@ -46,7 +46,7 @@ void edge_password_free(edge_password_job *job)
 {
     if (job != NULL) {
         edge_password_wipe(&job->password);
-        edge_password_wipe(&job->fresh);
+        edge_password_wipe(&job->new_password);
         free(job);
     }
 }

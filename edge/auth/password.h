@@ -20,11 +20,11 @@ typedef struct edge_password_job {
     uint64_t session;              /* the session that waits for the result */
     char *password;                /* password to verify against `hash`; NULL skips verification */
     char hash[EDGE_PASSWORD_HASH]; /* the stored hash */
-    char *fresh;                   /* new password to hash, or NULL; not hashed if verification fails */
+    char *new_password;            /* new password to hash, or NULL; not hashed if verification fails */
     /* Results. */
-    bool good;
-    bool starved; /* the job failed because memory ran out */
-    char made[EDGE_PASSWORD_HASH];
+    bool matches;
+    bool out_of_memory; /* the job failed because memory ran out */
+    char new_hash[EDGE_PASSWORD_HASH];
     uint32_t took_ms;
     TAILQ_ENTRY(edge_password_job) next;
 } edge_password_job;

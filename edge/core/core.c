@@ -127,7 +127,7 @@ void edge_core_destroy(edge_core **core_p)
     edge_focus_fini(core);
     edge_watch_fini(core);
     free(core->hint_sources);
-    mesh_buf_fini(&core->named);
+    mesh_buf_fini(&core->files_to_mark);
     mesh_buf_fini(&core->file_use_results);
     mesh_table_destroy(&core->requests);
     mesh_table_destroy(&core->callers);

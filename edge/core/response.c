@@ -311,12 +311,12 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     bool attach = edge_pending_is_attach(r);
     /* if true, r is a forward that is not sent yet, and msg holds its source message */
     const bool was_unsent = r->unsent;
-    if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->answer)) ||
+    if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->response_type)) ||
         (attach && !fault && msg->attached->session != s->id)) {
         mesh_stats_add(core->stats, EDGE_METRIC_MESH_MALFORMED, 1);
         return;
     }
-    if (!fault && edge_pending_is_read(r->answer) && edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
+    if (!fault && edge_pending_is_read(r->response_type) && edge_sendq_size(&s->queue) > EDGE_SENDQ_MAX) {
         edge_pending_postpone(core, r);
         return;
     }

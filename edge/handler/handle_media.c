@@ -277,7 +277,7 @@ static bool shift(mesh_buf *list, void *to, size_t size)
 
 bool edge_handle_media_next(edge_core *core, edge_media_named *named)
 {
-    return shift(&core->named, named, sizeof *named);
+    return shift(&core->files_to_mark, named, sizeof *named);
 }
 
 /* ---- file usage queries ---- */

@@ -37,7 +37,7 @@ void edge_moderation_init(edge_core *core)
     edge_moderation *b = core->moderation = mesh_alloc(sizeof *b);
     b->hook = mesh_conf_moderation_hook(core->conf);
     b->tickets = mesh_table_new(mesh_conf_hash_key(core->conf));
-    TAILQ_INIT(&b->asked);
+    TAILQ_INIT(&b->awaiting_verdict);
     TAILQ_INIT(&b->calls);
 }
 
@@ -93,7 +93,7 @@ static bool is_paused(const edge_moderation *b, mesh_ms now)
  * has passed, one call at a time is allowed, to test whether the webhook has recovered. */
 static bool may_ask(const edge_moderation *b, mesh_ms now)
 {
-    return b->failures < EDGE_MODERATION_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->asked));
+    return b->failures < EDGE_MODERATION_FAILURES || (now >= b->paused_until && TAILQ_EMPTY(&b->awaiting_verdict));
 }
 
 static void report_error(edge_core *core, const char *why, mesh_time now)
@@ -275,7 +275,7 @@ static void settle(edge_core *core, edge_held_message *held, edge_verdict_kind k
 {
     edge_moderation *b = core->moderation;
     mesh_table_remove(b->tickets, mesh_table_u64(&held->ticket));
-    TAILQ_REMOVE(&b->asked, held, asked);
+    TAILQ_REMOVE(&b->awaiting_verdict, held, asked);
     if (!held->called) {
         TAILQ_REMOVE(&b->calls, held, call);
     }
@@ -341,7 +341,7 @@ static void hold(const edge_ctx *ctx, const Mesh__Msg *msg)
     held->ticket = ++b->last_ticket;
     held->deadline = ctx->turn->now.mono + b->hook->before_ms;
     mesh_table_put(b->tickets, mesh_table_u64(&held->ticket), held);
-    TAILQ_INSERT_TAIL(&b->asked, held, asked);
+    TAILQ_INSERT_TAIL(&b->awaiting_verdict, held, asked);
     TAILQ_INSERT_TAIL(&b->calls, held, call);
     TAILQ_INSERT_TAIL(&ctx->session->held, held, of_session);
     ctx->session->n_held++;
@@ -459,7 +459,7 @@ bool edge_moderation_next(edge_core *core, uint64_t *ticket_p, const Mesh__Msg *
 mesh_ms edge_moderation_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_held_message *held;
-    while ((held = TAILQ_FIRST(&core->moderation->asked)) != NULL && held->deadline <= turn->now.mono) {
+    while ((held = TAILQ_FIRST(&core->moderation->awaiting_verdict)) != NULL && held->deadline <= turn->now.mono) {
         edge_session *s = held->session;
         settle(core, held, EDGE_VERDICT_NONE, "");
         fail(core, "timed out", turn->now);

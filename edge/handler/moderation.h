@@ -34,11 +34,11 @@
 typedef struct edge_held_message edge_held_message;
 TAILQ_HEAD(edge_held_message_list, edge_held_message);
 
-typedef struct edge_moderation {         /* moderation state; one instance per edge core */
-    const struct mesh_hook_conf *hook;   /* NULL if moderation is disabled */
-    mesh_table *tickets;                 /* messages without a verdict, by ticket */
-    struct edge_held_message_list asked; /* messages without a verdict, ordered by deadline */
-    struct edge_held_message_list calls; /* the messages not yet passed to the I/O layer */
+typedef struct edge_moderation {                    /* moderation state; one instance per edge core */
+    const struct mesh_hook_conf *hook;              /* NULL if moderation is disabled */
+    mesh_table *tickets;                            /* messages without a verdict, by ticket */
+    struct edge_held_message_list awaiting_verdict; /* messages without a verdict, ordered by deadline */
+    struct edge_held_message_list calls;            /* the messages not yet passed to the I/O layer */
     uint64_t last_ticket;
     size_t n, bytes;   /* number and size of held messages */
     unsigned failures; /* consecutive failures */

@@ -50,7 +50,7 @@ static void submit_request(edge_http_conn *c, const edge_http_head *head, mesh_s
 {
     edge_http_conns *set = c->set;
     bool accepted = !set->draining && !c->refuse &&
-                    set->conf.handler->ask(set->conf.handler_arg, c->call->caller, head, body) == MESH_OK;
+                    set->conf.handler->submit(set->conf.handler_arg, c->call->caller, head, body) == MESH_OK;
     set->bodies -= c->call->body.bytes.size; /* free the body now, because a long poll may wait a long time */
     edge_http_body_close(&c->call->body);
     mesh_buf kept = { 0 };

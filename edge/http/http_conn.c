@@ -80,7 +80,7 @@ void edge_http_conn_close(edge_http_conn *c)
     edge_conn_limit *address = c->address;
     int fd = c->fd;
     if (c->state == EDGE_HTTP_WAITING) {
-        set->conf.handler->gone(set->conf.handler_arg, c->call->caller);
+        set->conf.handler->disconnected(set->conf.handler_arg, c->call->caller);
     }
     end(c);
     close(fd);

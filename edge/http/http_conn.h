@@ -53,8 +53,8 @@ typedef struct edge_http_conn_handler {
     size_t (*body_max)(void *arg, const edge_http_head *head);
     /* Submits an API request; head and body are borrowed. MESH_FULL results in a 503 response. Otherwise the handler
      * responds through edge_http_conns_reply, unless the connection closes first. */
-    mesh_err (*ask)(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body);
-    void (*gone)(void *arg, uint64_t caller);
+    mesh_err (*submit)(void *arg, uint64_t caller, const edge_http_head *head, mesh_slice body);
+    void (*disconnected)(void *arg, uint64_t caller);
     void (*metrics)(void *arg, mesh_buf *out); /* prints the /metrics page */
     bool (*ready)(void *arg);                  /* false makes /healthz return 503; NULL means always ready */
 } edge_http_conn_handler;

@@ -185,7 +185,7 @@ static mesh_err take_header(reading *r)
         return set_once(&r->upgrade, value);
     } else if (edge_http_head_is(name, "connection")) {
         r->connection = r->connection || list_has(value, "upgrade");
-        head->says_keep_alive = head->says_keep_alive || list_has(value, "keep-alive");
+        head->explicit_keep_alive = head->explicit_keep_alive || list_has(value, "keep-alive");
     } else if (edge_http_head_is(name, "x-forwarded-for")) {
         take_forwarded_for(head, value);
     } else if (edge_http_head_is(name, "forwarded")) {

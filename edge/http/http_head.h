@@ -40,14 +40,14 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     edge_codec_kind kind;
     mesh_slice forwarded_for[EDGE_HTTP_HEAD_FORWARDED]; /* the last X-Forwarded-For lines */
     size_t n_forwarded_for;
-    uint64_t address;     /* client address key (edge_conn_limit_key), set by the caller */
-    bool forwarded;       /* has a Forwarded or X-Forwarded-For header */
-    bool body;            /* the request has a body */
-    uint64_t length;      /* Content-Length, or 0 if absent */
-    bool keep_alive;      /* another request may follow on the connection */
-    bool says_keep_alive; /* explicit Connection: keep-alive, as browsers send */
-    bool awaits_continue; /* Expect: 100-continue */
-    bool preflight;       /* CORS preflight request */
+    uint64_t address;         /* client address key (edge_conn_limit_key), set by the caller */
+    bool forwarded;           /* has a Forwarded or X-Forwarded-For header */
+    bool body;                /* the request has a body */
+    uint64_t length;          /* Content-Length, or 0 if absent */
+    bool keep_alive;          /* another request may follow on the connection */
+    bool explicit_keep_alive; /* explicit Connection: keep-alive, as browsers send */
+    bool awaits_continue;     /* Expect: 100-continue */
+    bool preflight;           /* CORS preflight request */
     bool http10;
     const char *why; /* why edge_http_head_route rejected the request; NULL for the status's default text */
 } edge_http_head;

@@ -383,7 +383,7 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
     bool known = edge_http_head_is(head->if_none_match, etag);
     /* Keep the connection open only if the client explicitly sent Connection: keep-alive. Simple clients read the
      * response until EOF without sending Connection: close, and would otherwise hang. */
-    reply->keep_alive = head->keep_alive && head->says_keep_alive && !head->body && asker->ready && !asker->more;
+    reply->keep_alive = head->keep_alive && head->explicit_keep_alive && !head->body && asker->ready && !asker->more;
     put_start(out, known ? 304 : 200, known ? "Not Modified" : "OK", reply->keep_alive);
     mesh_buf_printf(out, "Cache-Control: no-cache\r\nETag: %s\r\nVary: Accept-Encoding\r\n", etag);
     if (!known) {

@@ -20,7 +20,7 @@ edge_media_clock edge_media_clock_tick(edge_media_clock c, mesh_ms own, mesh_ms 
     if (wall - now <= EDGE_MEDIA_CLOCK_JUMP_MS && now - wall <= EDGE_MEDIA_CLOCK_JUMP_MS) {
         return (edge_media_clock){ .now = mesh_later(c.now, wall) };
     }
-    const mesh_ms from = c.doubted_from != 0 ? c.doubted_from : now;
+    const mesh_ms from = c.distrusted_since != 0 ? c.distrusted_since : now;
     return now - from < EDGE_MEDIA_CLOCK_DISTRUST_MS ? (edge_media_clock){ now, from }
                                                      : (edge_media_clock){ .now = wall };
 }
@@ -36,10 +36,10 @@ mesh_ms edge_media_clock_now(const edge_media_dir *dir, mesh_ms own, mesh_ms wal
     if (pread(fd, line, LINE, 0) == LINE) {
         char *rest = line;
         c.now = (mesh_ms)strtoll(line, &rest, 10);
-        c.doubted_from = (mesh_ms)strtoll(rest, NULL, 10);
+        c.distrusted_since = (mesh_ms)strtoll(rest, NULL, 10);
     }
     const edge_media_clock next = edge_media_clock_tick(c, own, wall);
-    snprintf(line, sizeof line, "%020" PRId64 " %020" PRId64 "\n", (int64_t)next.now, (int64_t)next.doubted_from);
+    snprintf(line, sizeof line, "%020" PRId64 " %020" PRId64 "\n", (int64_t)next.now, (int64_t)next.distrusted_since);
     bool written = pwrite(fd, line, LINE, 0) == LINE;
     (void)close(fd);
     return written ? next.now : wall;

@@ -20,8 +20,8 @@
 #define EDGE_MEDIA_CLOCK_DISTRUST_MS ((mesh_ms)72 * 3600 * 1000) /* how long a jump is distrusted: a weekend */
 
 typedef struct edge_media_clock {
-    mesh_ms now;          /* 0 if the clock has not been initialized */
-    mesh_ms doubted_from; /* when the system clock started to disagree; 0 while it is trusted */
+    mesh_ms now;              /* 0 if the clock has not been initialized */
+    mesh_ms distrusted_since; /* when the system clock started to disagree; 0 while it is trusted */
 } edge_media_clock;
 
 /* Returns the next state of the retention clock c, given the system time `wall`. Does no I/O. `own` is this edge's

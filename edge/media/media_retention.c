@@ -3,7 +3,7 @@
 
 bool edge_media_retention_is_referenced(const edge_media_metadata *file)
 {
-    return file->n_uses > 0 || file->open != 0 || file->is_unclear;
+    return file->n_uses > 0 || file->n_in_flight != 0 || file->is_unreadable;
 }
 
 edge_media_retention edge_media_retention_classify(const edge_media_metadata *file, mesh_ms keep_ms, mesh_ms wall)
@@ -14,10 +14,10 @@ edge_media_retention edge_media_retention_classify(const edge_media_metadata *fi
     if (!edge_media_id_is_settled(file->id, wall)) {
         return EDGE_MEDIA_RETENTION_KEEP;
     }
-    if (!file->is_there || !edge_media_retention_is_referenced(file)) {
+    if (!file->exists || !edge_media_retention_is_referenced(file)) {
         return EDGE_MEDIA_RETENTION_DELETE;
     }
-    return file->n_uses > 0 && !file->is_unclear ? EDGE_MEDIA_RETENTION_CHECK : EDGE_MEDIA_RETENTION_KEEP;
+    return file->n_uses > 0 && !file->is_unreadable ? EDGE_MEDIA_RETENTION_CHECK : EDGE_MEDIA_RETENTION_KEEP;
 }
 
 edge_media_found edge_media_retention_decide(mesh_ms gone, bool is_used, mesh_ms wall)

@@ -29,11 +29,11 @@ typedef struct edge_media_use {
 
 typedef struct edge_media_metadata { /* a file and its metadata; zero-initialize it */
     char id[EDGE_MEDIA_ID + 1];
-    bool is_there;
-    bool is_unclear; /* some metadata is unreadable */
-    int open;        /* from earlier releases' records: number of "sent" markers minus "rejected" markers */
-    mesh_ms gone;    /* when all of the file's messages were found missing (wall clock), or 0 */
-    size_t n_uses;   /* number of references read; the file may have more */
+    bool exists;
+    bool is_unreadable;      /* some metadata is unreadable */
+    int n_in_flight;         /* from earlier releases' records: number of "sent" markers minus "rejected" markers */
+    mesh_ms unreferenced_at; /* when all of the file's messages were found missing (wall clock), or 0 */
+    size_t n_uses;           /* number of references read; the file may have more */
     edge_media_use uses[EDGE_MEDIA_USES];
 } edge_media_metadata;
 

@@ -19,7 +19,7 @@ struct edge_media_s3_client {
 void edge_media_call_fini(edge_media_call *call)
 {
     mesh_buf_fini(&call->url);
-    mesh_buf_fini(&call->answer);
+    mesh_buf_fini(&call->response);
 }
 
 static CURL *begin(edge_media_call *call, push_curl_request *request, struct curl_slist *headers)
@@ -27,7 +27,7 @@ static CURL *begin(edge_media_call *call, push_curl_request *request, struct cur
     *request = (push_curl_request){ .plain = true,
                                     .connect_ms = EDGE_MEDIA_S3_CLIENT_CONNECT_MS,
                                     .timeout_ms = EDGE_MEDIA_S3_CLIENT_ANSWER_MS,
-                                    .body = &call->answer,
+                                    .body = &call->response,
                                     .body_max = EDGE_MEDIA_S3_CLIENT_MAX };
     CURL *easy = push_curl_request_new(request, (const char *)call->url.data);
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, call->method);

@@ -20,7 +20,7 @@ typedef struct edge_media_call {
     const char *body;   /* request body of a PUT, otherwise NULL */
     mesh_buf url;       /* NUL-terminated */
     long status;        /* HTTP status; 0 if no complete response arrived */
-    mesh_buf answer;
+    mesh_buf response;
 } edge_media_call;
 void edge_media_call_fini(edge_media_call *call);
 

@@ -119,7 +119,7 @@ static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_call *call
     if (!list(b, id, "", call)) {
         return false;
     }
-    for (mesh_slice xml = mesh_buf_slice(&call->answer); edge_media_s3_list_next(&xml, name);) {
+    for (mesh_slice xml = mesh_buf_slice(&call->response); edge_media_s3_list_next(&xml, name);) {
         (void)edge_media_s3_list_add(file, name);
     }
     return file->id[0] != '\0';
@@ -134,14 +134,14 @@ static bool drop_all(edge_media_s3_gc *b, edge_media_call *listing, const char *
     edge_media_metadata own = { 0 }; /* used to check that each listed object really belongs to this file */
     bool good = edge_media_s3_list_add(&own, id);
     for (bool has_more = true; good && has_more;) {
-        mesh_slice xml = mesh_buf_slice(&listing->answer);
+        mesh_slice xml = mesh_buf_slice(&listing->response);
         has_more = edge_media_s3_list_is_truncated(xml);
         while (good && edge_media_s3_list_next(&xml, name)) {
             if (edge_media_s3_list_add(&own, name) && strncmp(name + EDGE_MEDIA_ID, note, strlen(note)) == 0) {
                 good = drop(b, name);
             }
         }
-        mesh_buf_clear(&listing->answer);
+        mesh_buf_clear(&listing->response);
         good = good && (!has_more || list(b, id, name, listing));
     }
     return good;
@@ -152,7 +152,7 @@ static bool delete_if_expired(edge_media_s3_gc *b, const char *id, mesh_ms wall)
     edge_media_call call = { 0 };
     edge_media_metadata file;
     bool gone = list_file(b, id, &call, &file) && decide_retention(b, &file, wall) == EDGE_MEDIA_RETENTION_DELETE &&
-                drop_all(b, &call, id, "") && file.is_there;
+                drop_all(b, &call, id, "") && file.exists;
     edge_media_call_fini(&call);
     return gone;
 }
@@ -164,8 +164,8 @@ void edge_media_s3_gc_read(edge_media_s3_gc *b, const edge_media_use *last, edge
     snprintf(prefix, sizeof prefix, "%s.named.", last->id);
     edge_media_s3_list_put_use(last, name);
     *file = (edge_media_metadata){ 0 };
-    file->is_unclear = !list(b, prefix, name, &call);
-    for (mesh_slice xml = mesh_buf_slice(&call.answer); edge_media_s3_list_next(&xml, name);) {
+    file->is_unreadable = !list(b, prefix, name, &call);
+    for (mesh_slice xml = mesh_buf_slice(&call.response); edge_media_s3_list_next(&xml, name);) {
         (void)edge_media_s3_list_add(file, name);
     }
     edge_media_call_fini(&call);
@@ -181,8 +181,9 @@ bool edge_media_s3_gc_settle(edge_media_s3_gc *b, const char *id, bool is_used, 
     char name[EDGE_MEDIA_OBJECT_SIZE];
     bool deleted = false;
     /* if the file is missing, another edge is deleting it */
-    bool known = list_file(b, id, &call, &file) && file.is_there;
-    edge_media_found found = known ? edge_media_retention_decide(file.gone, is_used, wall) : EDGE_MEDIA_UNCHANGED;
+    bool known = list_file(b, id, &call, &file) && file.exists;
+    edge_media_found found =
+        known ? edge_media_retention_decide(file.unreferenced_at, is_used, wall) : EDGE_MEDIA_UNCHANGED;
     if (found == EDGE_MEDIA_FORGET_GONE) {
         (void)drop_all(b, &call, id, ".gone.");
     } else if (found == EDGE_MEDIA_NOTE_GONE) {
@@ -211,10 +212,10 @@ static bool read_cursor(sweep *s)
 {
     edge_media_call call = { 0 };
     long status = send_request(s->b, &call, "GET", EDGE_MEDIA_S3_GC_CURSOR, NULL);
-    mesh_buf_put(&call.answer, "", 1);
+    mesh_buf_put(&call.response, "", 1);
     if (status == 200) {
         char *rest = NULL;
-        s->begun = (mesh_ms)strtoll((const char *)call.answer.data, &rest, 10);
+        s->begun = (mesh_ms)strtoll((const char *)call.response.data, &rest, 10);
         snprintf(s->after, sizeof s->after, "%s", *rest == ' ' ? rest + 1 : "");
     }
     edge_media_call_fini(&call);
@@ -240,7 +241,7 @@ static bool scan_file(sweep *s, const edge_media_metadata *file)
         }
         memcpy(s->uses + s->n_uses, file->uses, file->n_uses * sizeof *file->uses);
         s->n_uses += file->n_uses;
-        mesh_buf_put(&s->b->gone, file->id, file->gone > 0 ? sizeof file->id : 0);
+        mesh_buf_put(&s->b->gone, file->id, file->unreferenced_at > 0 ? sizeof file->id : 0);
     }
     return true;
 }
@@ -288,10 +289,10 @@ size_t edge_media_s3_gc_sweep(edge_media_s3_gc *b, mesh_ms wall, edge_media_use 
         bool listed = false;
         s.begun = s.after[0] == '\0' ? wall : s.begun;
         for (int i = 0; i < EDGE_MEDIA_S3_GC_PAGES && has_more; i++) {
-            mesh_buf_clear(&call.answer);
+            mesh_buf_clear(&call.response);
             has_more = list(b, "", s.after, &call);
             listed = listed || has_more;
-            has_more = has_more && scan_page(&s, mesh_buf_slice(&call.answer));
+            has_more = has_more && scan_page(&s, mesh_buf_slice(&call.response));
         }
         if (listed) {
             save_cursor(&s);

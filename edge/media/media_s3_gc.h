@@ -34,7 +34,7 @@ bool edge_media_s3_gc_is_cleaned(const edge_media_s3_gc *bucket);
 /* Records n references from messages to files, as marker objects in the bucket. Sets errs[i] to MESH_OK or MESH_IO for
  * each reference. */
 void edge_media_s3_gc_mark(edge_media_s3_gc *bucket, const edge_media_named *named, size_t n, mesh_err *errs);
-/* Reads the file's references that follow `last`. Sets file->is_unclear if the request fails. */
+/* Reads the file's references that follow `last`. Sets file->is_unreadable if the request fails. */
 void edge_media_s3_gc_read(edge_media_s3_gc *bucket, const edge_media_use *last, edge_media_metadata *file);
 /* Continues scanning the bucket, fills `uses` with up to `max` message references that the stores should check, and
  * returns their number. A file's batch of references is never split: it is added whole or left for the next sweep. Sets

@@ -157,22 +157,22 @@ bool edge_media_s3_list_add(edge_media_metadata *file, const char *name)
     snprintf(file->id, sizeof file->id, "%s", id);
     const char *end = name + EDGE_MEDIA_ID;
     if (*end == '\0') {
-        file->is_there = true;
+        file->exists = true;
     } else if (after(end, ".sent.") != NULL) {
-        file->open++;
+        file->n_in_flight++;
     } else if (after(end, ".refused.") != NULL) {
-        file->open--;
+        file->n_in_flight--;
     } else if ((rest = after(end, ".named.")) != NULL) {
         if (file->n_uses < EDGE_MEDIA_USES) {
             edge_media_use use = { 0 };
             snprintf(use.id, sizeof use.id, "%s", id);
-            file->is_unclear = !read_use(rest, &use) || file->is_unclear;
+            file->is_unreadable = !read_use(rest, &use) || file->is_unreadable;
             file->uses[file->n_uses++] = use;
         }
     } else if ((rest = after(end, ".gone.")) != NULL) {
         int64_t seconds = strtoll(rest, NULL, 10);
         if (seconds > 0 && seconds <= INT64_MAX / 1000) {
-            file->gone = mesh_later(file->gone, seconds * 1000);
+            file->unreferenced_at = mesh_later(file->unreferenced_at, seconds * 1000);
         }
     }
     return true;

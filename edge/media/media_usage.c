@@ -69,13 +69,13 @@ static void read_lines(char *text, size_t size, uint64_t from, edge_media_metada
             continue;
         }
         if (strcmp(line, "?") == 0) {
-            file->open++;
+            file->n_in_flight++;
         } else if (strcmp(line, "-") == 0) {
-            file->open--;
+            file->n_in_flight--;
         } else {
             edge_media_use use = { .next = from + (uint64_t)(end + 1 - text) };
             snprintf(use.id, sizeof use.id, "%s", file->id);
-            file->is_unclear = file->is_unclear || !read_use(line, &use);
+            file->is_unreadable = file->is_unreadable || !read_use(line, &use);
             file->uses[file->n_uses++] = use;
         }
     }
@@ -87,16 +87,16 @@ void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t f
     *file = (edge_media_metadata){ 0 };
     snprintf(file->id, sizeof file->id, "%s", id);
     edge_media_dir_path(id, "", name);
-    file->is_there = faccessat(dir->fd, name, F_OK, 0) == 0;
+    file->exists = faccessat(dir->fd, name, F_OK, 0) == 0;
     ssize_t size = read_text(dir, id, from, text);
     if (size > 0) {
         bool is_whole = text[size - 1] == '\n';
         read_lines(text, (size_t)size, from, file);
         /* Flag the metadata as unreadable if the file ends in an incomplete line, or if a full buffer yielded no
          * reference. A line that is merely cut off by the end of the buffer is read in the next batch. */
-        file->is_unclear = file->is_unclear || (size < TEXT_MAX ? !is_whole : file->n_uses == 0);
+        file->is_unreadable = file->is_unreadable || (size < TEXT_MAX ? !is_whole : file->n_uses == 0);
     }
-    file->is_unclear = file->is_unclear || size < 0;
+    file->is_unreadable = file->is_unreadable || size < 0;
 }
 
 typedef struct due {

@@ -55,12 +55,12 @@ static int write_client(edge_tls_client *c, const uint8_t *from, size_t size)
     if (c->ssl == NULL) {
         int taken = write_plain(c->outside, from, size);
         c->broken = taken == END;
-        c->taken += taken > 0 ? (uint64_t)taken : 0;
+        c->bytes_written += taken > 0 ? (uint64_t)taken : 0;
         return taken;
     }
     ERR_clear_error();
     int n = SSL_write(c->ssl, from, (int)size);
-    c->taken += n > 0 ? (uint64_t)n : 0;
+    c->bytes_written += n > 0 ? (uint64_t)n : 0;
     return n > 0 ? n : handle_ssl_error(c, n);
 }
 
@@ -72,7 +72,7 @@ static int read_edge(edge_tls_client *c, uint8_t *to)
 static int write_edge(edge_tls_client *c, const uint8_t *from, size_t size)
 {
     int taken = write_plain(c->inside, from, size);
-    c->left = c->left || taken == END;
+    c->edge_closed = c->edge_closed || taken == END;
     return taken;
 }
 
@@ -83,8 +83,8 @@ typedef int write_to(edge_tls_client *c, const uint8_t *from, size_t size);
 
 static void clear_buffer(edge_tls_direction *w)
 {
-    free(w->rest);
-    w->rest = NULL;
+    free(w->buffer);
+    w->buffer = NULL;
     w->at = w->size = 0;
 }
 
@@ -92,7 +92,7 @@ static void clear_buffer(edge_tls_direction *w)
 static bool write_rest(edge_tls_client *c, edge_tls_direction *w, write_to *give)
 {
     while (w->at < w->size) {
-        int n = give(c, w->rest + w->at, w->size - w->at);
+        int n = give(c, w->buffer + w->at, w->size - w->at);
         if (n == END) {
             clear_buffer(w);
             w->ended = true;
@@ -125,7 +125,7 @@ static bool move(edge_tls_client *c, edge_tls_direction *w, read_from *take, wri
         w->ended = taken == END;
         if (taken >= 0 && taken < n) {
             w->size = (size_t)(n - taken);
-            w->rest = mesh_memdup(piece + taken, w->size);
+            w->buffer = mesh_memdup(piece + taken, w->size);
         }
     }
     return false;
@@ -148,7 +148,7 @@ static void handshake(edge_tls_client *c)
     ERR_clear_error();
     int rc = SSL_accept(c->ssl);
     if (rc == 1) {
-        c->open = c->up.ready = true;
+        c->handshake_done = c->up.ready = true;
     } else if (handle_ssl_error(c, rc) == END) {
         c->broken = true;
         if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) {
@@ -172,7 +172,7 @@ static bool pass_header(edge_tls_client *c)
     if (err == MESH_AGAIN) {
         return false;
     }
-    c->how = client.ss_family == AF_UNSPEC ? c->how & EDGE_TLS_PLAIN_TOO : 0; /* a proxied client must use TLS */
+    c->flags = client.ss_family == AF_UNSPEC ? c->flags & EDGE_TLS_PLAIN_TOO : 0; /* a proxied client must use TLS */
     c->broken = err != MESH_OK || recv(c->outside, bytes, size, 0) != (ssize_t)size ||
                 write_plain(c->inside, bytes, size) != (int)size;
     return !c->broken;
@@ -181,20 +181,20 @@ static bool pass_header(edge_tls_client *c)
 /* Starts a connection. If plaintext is allowed, the first byte determines whether the client uses TLS. */
 static void begin(edge_tls_client *c)
 {
-    if ((c->how & EDGE_TLS_PROXY) != 0 && !pass_header(c)) {
+    if ((c->flags & EDGE_TLS_PROXY) != 0 && !pass_header(c)) {
         return;
     }
-    if ((c->how & EDGE_TLS_PLAIN_TOO) != 0) {
+    if ((c->flags & EDGE_TLS_PLAIN_TOO) != 0) {
         uint8_t first;
         ssize_t n = recv(c->outside, &first, 1, MSG_PEEK);
         if (n < 0 && errno == EAGAIN) {
             return;
         }
-        c->how = 0;
+        c->flags = 0;
         if (n == 1 && first != TLS_HANDSHAKE) {
             SSL_free(c->ssl);
             c->ssl = NULL;
-            c->open = c->up.ready = true;
+            c->handshake_done = c->up.ready = true;
             return;
         }
     }
@@ -204,15 +204,15 @@ static void begin(edge_tls_client *c)
 /* Forwards EOF in each direction once all preceding data has been written. */
 static void forward_eof(edge_tls_client *c)
 {
-    if (c->up.ended && c->up.size == 0 && !c->up.told) {
-        c->up.told = true;
+    if (c->up.ended && c->up.size == 0 && !c->up.eof_forwarded) {
+        c->up.eof_forwarded = true;
         shutdown(c->inside, SHUT_WR);
     }
-    if (c->down.ended && c->down.size == 0 && !c->down.told && !c->broken) {
+    if (c->down.ended && c->down.size == 0 && !c->down.eof_forwarded && !c->broken) {
         ERR_clear_error();
         int rc = c->ssl != NULL ? SSL_shutdown(c->ssl) : 0;
-        c->down.told = rc >= 0 || handle_ssl_error(c, rc) == END;
-        if (c->down.told) {
+        c->down.eof_forwarded = rc >= 0 || handle_ssl_error(c, rc) == END;
+        if (c->down.eof_forwarded) {
             shutdown(c->outside, SHUT_WR);
         }
     }
@@ -221,16 +221,16 @@ static void forward_eof(edge_tls_client *c)
 edge_tls_next edge_tls_client_relay(edge_tls_client *c)
 {
     bool done = true;
-    if (!c->open) {
+    if (!c->handshake_done) {
         begin(c);
     }
-    if (c->open) {
+    if (c->handshake_done) {
         done = move(c, &c->up, read_client, write_edge);
         done = move(c, &c->down, read_edge, write_client) && done;
         forward_eof(c);
     }
-    bool served = c->down.told && (c->up.told || c->left);
-    if (c->broken || served || (c->left && !c->open)) {
+    bool served = c->down.eof_forwarded && (c->up.eof_forwarded || c->edge_closed);
+    if (c->broken || served || (c->edge_closed && !c->handshake_done)) {
         return EDGE_TLS_OVER;
     }
     return done ? EDGE_TLS_WAIT : EDGE_TLS_MORE;

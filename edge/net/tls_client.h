@@ -15,11 +15,11 @@
 #define EDGE_TLS_PIECES 8    /* reads per direction in one turn */
 
 typedef struct edge_tls_direction { /* state of one direction */
-    uint8_t *rest;                  /* data read but not yet written; empty if size is 0 */
+    uint8_t *buffer;                /* data read but not yet written; empty if size is 0 */
     size_t at, size;
-    bool ready; /* there may be more to read */
-    bool ended; /* the source has reached EOF */
-    bool told;  /* the EOF has been forwarded */
+    bool ready;         /* there may be more to read */
+    bool ended;         /* the source has reached EOF */
+    bool eof_forwarded; /* the EOF has been forwarded */
 } edge_tls_direction;
 
 enum {                         /* flags for how a connection may start */
@@ -31,10 +31,10 @@ typedef struct edge_tls_client {
     SSL *ssl;                    /* NULL for a plaintext client */
     int outside, inside;         /* the client's socket, and the relay's end of the socket pair */
     edge_tls_direction up, down; /* client to edge, and edge to client */
-    uint64_t taken;              /* bytes written to the client so far */
-    unsigned how;                /* the EDGE_TLS_PLAIN_TOO and EDGE_TLS_PROXY flags that still apply */
-    bool open;                   /* the handshake is done */
-    bool left;                   /* the edge has closed its end */
+    uint64_t bytes_written;      /* bytes written to the client so far */
+    unsigned flags;              /* the EDGE_TLS_PLAIN_TOO and EDGE_TLS_PROXY flags that still apply */
+    bool handshake_done;         /* the handshake is done */
+    bool edge_closed;            /* the edge has closed its end */
     bool broken;                 /* the client connection has failed */
 } edge_tls_client;
 

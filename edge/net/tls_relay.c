@@ -59,7 +59,7 @@ struct edge_tls_relay {
 
 static void end_client(edge_tls_relay *r, entry *e)
 {
-    if (!e->client.open) {
+    if (!e->client.handshake_done) {
         atomic_fetch_add(&r->failed, 1);
     }
     if (e->waits) {
@@ -98,7 +98,7 @@ static void watch_writable(edge_tls_relay *r, entry *e)
 /* Sets the flush deadline of a connection that the edge has closed. Any progress by the client extends it. */
 static void await_end(edge_tls_relay *r, entry *e)
 {
-    if (e->close_at != 0 && e->taken == e->client.taken) {
+    if (e->close_at != 0 && e->taken == e->client.bytes_written) {
         return;
     }
     if (e->close_at != 0) {
@@ -106,7 +106,7 @@ static void await_end(edge_tls_relay *r, entry *e)
     } else {
         r->n_ending++;
     }
-    e->taken = e->client.taken;
+    e->taken = e->client.bytes_written;
     e->close_at = mesh_clock_now().mono + r->flush_ms;
     TAILQ_INSERT_TAIL(&r->ending, e, end);
     if (r->n_ending > EDGE_TLS_ENDING_MAX) {
@@ -116,9 +116,9 @@ static void await_end(edge_tls_relay *r, entry *e)
 
 static void serve_client(edge_tls_relay *r, entry *e)
 {
-    bool was_open = e->client.open;
+    bool was_open = e->client.handshake_done;
     edge_tls_next next = edge_tls_client_relay(&e->client);
-    if (e->client.open && !was_open) {
+    if (e->client.handshake_done && !was_open) {
         atomic_fetch_add(e->client.ssl != NULL ? &r->handshakes : &r->plain, 1);
     }
     if (next == EDGE_TLS_OVER) {
@@ -129,7 +129,7 @@ static void serve_client(edge_tls_relay *r, entry *e)
     if (next == EDGE_TLS_MORE) {
         wait_for_turn(r, e);
     }
-    if (e->client.left) {
+    if (e->client.edge_closed) {
         await_end(r, e);
     }
 }
@@ -147,11 +147,11 @@ static void on_event(edge_tls_relay *r, const watched *w, uint32_t events)
     bool readable = (events & ~(uint32_t)EPOLLOUT) != 0; /* EOF and errors are also detected by reading */
     if (w->inside) {
         e->client.down.ready = e->client.down.ready || readable;
-        e->client.left = e->client.left || (events & (EPOLLHUP | EPOLLERR)) != 0;
+        e->client.edge_closed = e->client.edge_closed || (events & (EPOLLHUP | EPOLLERR)) != 0;
     } else {
         e->client.up.ready = e->client.up.ready || readable;
     }
-    if (e->client.open) {
+    if (e->client.handshake_done) {
         serve_client(r, e);
     } else {
         wait_for_turn(r, e);
@@ -260,7 +260,7 @@ void edge_tls_relay_destroy(edge_tls_relay **relay_p)
 void edge_tls_relay_add(edge_tls_relay *r, SSL *ssl, int client, int plain, unsigned how)
 {
     entry *e = mesh_alloc(sizeof *e);
-    e->client = (edge_tls_client){ .ssl = ssl, .outside = client, .inside = plain, .how = how };
+    e->client = (edge_tls_client){ .ssl = ssl, .outside = client, .inside = plain, .flags = how };
     e->outside.entry = e->inside.entry = e;
     e->inside.inside = true;
     atomic_fetch_add(&r->open, 1);

@@ -15,7 +15,7 @@
 void edge_hints_up(edge_core *core, mesh_peer router, uint64_t boot, mesh_time now)
 {
     core->hint_sources[router] = (edge_hint_source){ .boot = boot,
-                                                     .heard_at = now.mono,
+                                                     .checked_at = now.mono,
                                                      .frame_at = now.mono,
                                                      .silent_ms = EDGE_HINTS_SILENT_MS,
                                                      .resubscribe_at = MESH_NEVER };
@@ -172,7 +172,7 @@ void edge_hints_take(const mesh_turn *turn, edge_core *core, mesh_peer from, con
     }
     source->number = hints->number;
     source->epoch = hints->epoch;
-    source->heard_at = source->frame_at = turn->now.mono;
+    source->checked_at = source->frame_at = turn->now.mono;
     source->silent_ms = EDGE_HINTS_SILENT_MS;
     forward(turn, core, hints);
     edge_presence_take(turn, core, from, hints);
@@ -192,7 +192,7 @@ static bool is_used(const edge_core *core, mesh_peer router)
 static void check_silence(const mesh_turn *turn, edge_core *core, mesh_peer router)
 {
     edge_hint_source *source = &core->hint_sources[router];
-    source->heard_at = turn->now.mono;
+    source->checked_at = turn->now.mono;
     bool idle = edge_watch_uses(core, router) && turn->now.mono >= source->frame_at + EDGE_HINTS_IDLE_MS;
     if (is_used(core, router) || idle) {
         source->silent_ms = mesh_earlier(2 * source->silent_ms, EDGE_HINTS_SILENT_MAX_MS);
@@ -213,7 +213,7 @@ mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core)
         if (source->boot == 0) {
             continue;
         }
-        if (turn->now.mono >= source->heard_at + source->silent_ms) {
+        if (turn->now.mono >= source->checked_at + source->silent_ms) {
             check_silence(turn, core, i);
         }
         if (turn->now.mono >= source->resubscribe_at) {
@@ -222,7 +222,7 @@ mesh_ms edge_hints_turn(const mesh_turn *turn, edge_core *core)
             edge_focus_resubscribe(core, i);
             edge_watch_resubscribe(core);
         }
-        next = mesh_earlier(next, mesh_earlier(source->resubscribe_at, source->heard_at + source->silent_ms));
+        next = mesh_earlier(next, mesh_earlier(source->resubscribe_at, source->checked_at + source->silent_ms));
     }
     deliver_batch(turn, core);
     return core->focuses->n_notify == 0 ? next : mesh_earlier(next, core->focuses->pacer.next);

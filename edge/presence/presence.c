@@ -19,13 +19,13 @@
 static unsigned may_of(edge_subscription *sub)
 {
     bool hides = edge_watch_of(sub)->session->hides_last_seen;
-    return sub->may & (hides ? (unsigned)PRESENCE_MAY_ONLINE : (unsigned)PRESENCE_MAY_ALL);
+    return sub->permissions & (hides ? (unsigned)PRESENCE_MAY_ONLINE : (unsigned)PRESENCE_MAY_ALL);
 }
 
 static bool is_reportable(const edge_core *core, const edge_subscription *sub)
 {
-    bool visible = (sub->may & PRESENCE_MAY_ONLINE) != 0;
-    bool has_presence = sub->may == 0 || (sub->person->has_presence && (!visible || sub->person->state != 0));
+    bool visible = (sub->permissions & PRESENCE_MAY_ONLINE) != 0;
+    bool has_presence = sub->permissions == 0 || (sub->user->has_presence && (!visible || sub->user->state != 0));
     return has_presence && edge_watch_has_permissions(core, sub);
 }
 
@@ -33,7 +33,7 @@ static bool is_reportable(const edge_core *core, const edge_subscription *sub)
 static void queue_notify(edge_core *core, edge_watch *watch)
 {
     watch->notify_queued = true;
-    TAILQ_INSERT_TAIL(&core->watches->telling, watch, notify_queue);
+    TAILQ_INSERT_TAIL(&core->watches->notify_queue, watch, notify_queue);
     core->watches->n_notify++;
 }
 
@@ -52,7 +52,7 @@ static void mark_changed(edge_core *core, edge_subscription *sub)
 /* Fills `now` with the user's presence as this subscriber may see it. */
 static void put_person(const edge_core *core, edge_subscription *sub, Client__PersonNow *now)
 {
-    const edge_watched_user *person = sub->person;
+    const edge_watched_user *person = sub->user;
     unsigned may = may_of(sub);
     client__person_now__init(now);
     now->user = edge_client_event_bare(person->id);
@@ -108,7 +108,7 @@ void edge_presence_watch(const edge_ctx *ctx, const Client__Watch *watch)
 void edge_presence_hides(edge_core *core, edge_session *s)
 {
     for (unsigned i = 0; s->watch != NULL && i < s->watch->n; i++) {
-        if ((s->watch->subs[i].may & PRESENCE_MAY_LAST_SEEN) != 0) {
+        if ((s->watch->subs[i].permissions & PRESENCE_MAY_LAST_SEEN) != 0) {
             mark_changed(core, &s->watch->subs[i]);
         }
     }
@@ -126,7 +126,7 @@ mesh_ms edge_presence_turn(const mesh_turn *turn, edge_core *core)
 {
     edge_watch *watch;
     size_t n = edge_pacer_take(&core->watches->pacer, core->watches->n_notify, turn->now.mono);
-    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->telling)) != NULL; n--) {
+    for (; n > 0 && (watch = TAILQ_FIRST(&core->watches->notify_queue)) != NULL; n--) {
         edge_watch_cancel_notify(core, watch);
         watch->slow = edge_sendq_size(&watch->session->queue) > EDGE_HINTS_QUEUE_MAX;
         if (!watch->slow) { /* skip a slow client; edge_presence_resume queues its list again later */
@@ -152,13 +152,13 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
     }
     for (size_t i = 0; i < answer->places.len; i++) {
         edge_subscription *sub = answer->places.data[i] < watch->n ? &watch->subs[answer->places.data[i]] : NULL;
-        if (sub == NULL || !is_of(core, sub->person, from)) {
+        if (sub == NULL || !is_of(core, sub->user, from)) {
             continue;
         }
-        bool same = sub->delivered && sub->may == answer->may.data[i];
-        sub->known_round = core->watches->slots[sub->person->slot].round;
-        sub->may = answer->may.data[i] & PRESENCE_MAY_ALL;
-        sub->person->may = (sub->person->may | sub->may) & PRESENCE_MAY_ALL;
+        bool same = sub->delivered && sub->permissions == answer->may.data[i];
+        sub->known_round = core->watches->slots[sub->user->slot].round;
+        sub->permissions = answer->may.data[i] & PRESENCE_MAY_ALL;
+        sub->user->permissions = (sub->user->permissions | sub->permissions) & PRESENCE_MAY_ALL;
         if (!same) {
             sub->delivered = false; /* stays false even if the response becomes stale before delivery */
             mark_changed(core, sub);
@@ -174,7 +174,7 @@ static void invalidate_permissions(edge_core *core, mesh_peer from, const char *
     if (person == NULL || !is_of(core, person, from)) {
         return;
     }
-    person->may = 0;
+    person->permissions = 0;
     for (edge_subscription *sub = edge_watch_newest(core, person); sub != NULL; sub = edge_watch_older(core, sub)) {
         edge_watch_request_permissions(core, sub);
     }
@@ -223,14 +223,14 @@ static void apply_presence(const mesh_turn *turn, edge_core *core, mesh_peer fro
             mark_changed(core, sub);
         }
     }
-    person->may |= now->state != 0 ? PRESENCE_MAY_ONLINE : 0;
-    person->may |= now->last_seen_ms != 0 ? PRESENCE_MAY_LAST_SEEN : 0;
+    person->permissions |= now->state != 0 ? PRESENCE_MAY_ONLINE : 0;
+    person->permissions |= now->last_seen_ms != 0 ? PRESENCE_MAY_LAST_SEEN : 0;
     edge_watch_check(core, person);
 }
 
 void edge_presence_take(const mesh_turn *turn, edge_core *core, mesh_peer from, const Mesh__Hints *hints)
 {
-    if (core->watches->people == NULL) {
+    if (core->watches->users == NULL) {
         return;
     }
     for (size_t i = 0; i < hints->n_may_know; i++) {

@@ -20,7 +20,7 @@ void edge_watch_cancel_notify(edge_core *core, edge_watch *watch)
 {
     if (watch->notify_queued) {
         watch->notify_queued = false;
-        TAILQ_REMOVE(&core->watches->telling, watch, notify_queue);
+        TAILQ_REMOVE(&core->watches->notify_queue, watch, notify_queue);
         core->watches->n_notify--;
     }
 }
@@ -28,12 +28,12 @@ void edge_watch_cancel_notify(edge_core *core, edge_watch *watch)
 void edge_watch_init(edge_core *core)
 {
     edge_watches *all = core->watches = mesh_alloc(sizeof *all);
-    TAILQ_INIT(&all->asking);
-    TAILQ_INIT(&all->telling);
+    TAILQ_INIT(&all->subscribe_queue);
+    TAILQ_INIT(&all->notify_queue);
     if (mesh_conf_int(core->conf, "cluster.presence") == 0) {
         return;
     }
-    all->people = presence_index_new(mesh_conf_hash_key(core->conf), offsetof(edge_watched_user, id));
+    all->users = presence_index_new(mesh_conf_hash_key(core->conf), offsetof(edge_watched_user, id));
     all->statuses = mesh_table_new(mesh_conf_hash_key(core->conf));
     all->slots = mesh_alloc(MESH_SLOTS * sizeof *all->slots);
     for (size_t i = 0; i < MESH_SLOTS; i++) {
@@ -43,7 +43,7 @@ void edge_watch_init(edge_core *core)
 
 edge_watched_user *edge_watch_find(const edge_core *core, const char *id)
 {
-    return (edge_watched_user *)(void *)presence_index_get(core->watches->people, id);
+    return (edge_watched_user *)(void *)presence_index_get(core->watches->users, id);
 }
 
 edge_watch *edge_watch_of(edge_subscription *sub)
@@ -53,7 +53,7 @@ edge_watch *edge_watch_of(edge_subscription *sub)
 
 bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub)
 {
-    return sub->known_round == core->watches->slots[sub->person->slot].round;
+    return sub->known_round == core->watches->slots[sub->user->slot].round;
 }
 
 /* ---- watched users ---- */
@@ -66,18 +66,18 @@ static edge_watched_user *find_or_add(edge_core *core, const char *id)
         person = mesh_alloc(mesh_max(offsetof(edge_watched_user, id) + size, sizeof *person));
         memcpy(person->id, id, size);
         person->slot = mesh_ring_slot(core->ring, id);
-        presence_index_put(core->watches->people, &person->item);
-        mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->people));
-        core->watches->slots[person->slot].people++;
+        presence_index_put(core->watches->users, &person->item);
+        mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->users));
+        core->watches->slots[person->slot].n_users++;
     }
     return person;
 }
 
 void edge_watch_remove(edge_core *core, edge_watched_user *person)
 {
-    core->watches->slots[person->slot].people--;
-    presence_index_remove(core->watches->people, &person->item);
-    mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->people));
+    core->watches->slots[person->slot].n_users--;
+    presence_index_remove(core->watches->users, &person->item);
+    mesh_stats_set(core->stats, EDGE_METRIC_WATCHED, presence_index_size(core->watches->users));
     edge_watch_set_status(core, person, "", 0);
     free(person);
 }
@@ -85,15 +85,15 @@ void edge_watch_remove(edge_core *core, edge_watched_user *person)
 void edge_watch_fini(edge_core *core)
 {
     edge_watches *all = core->watches;
-    if (all->people == NULL) {
+    if (all->users == NULL) {
         free(all);
         return;
     }
-    for (presence_item *next, *item = presence_index_next(all->people, NULL); item != NULL; item = next) {
-        next = presence_index_next(all->people, item);
+    for (presence_item *next, *item = presence_index_next(all->users, NULL); item != NULL; item = next) {
+        next = presence_index_next(all->users, item);
         edge_watch_remove(core, (edge_watched_user *)(void *)item);
     }
-    presence_index_destroy(&all->people);
+    presence_index_destroy(&all->users);
     mesh_table_destroy(&all->statuses);
     free(all->lists);
     free(all->slots);
@@ -114,7 +114,7 @@ void edge_watch_request_permissions(edge_core *core, edge_subscription *sub)
 static void end(edge_core *core, edge_watch *watch)
 {
     if (watch->subscribe_queued) {
-        TAILQ_REMOVE(&core->watches->asking, watch, subscribe_queue);
+        TAILQ_REMOVE(&core->watches->subscribe_queue, watch, subscribe_queue);
         core->watches->n_subscribe--;
     }
     edge_watch_cancel_notify(core, watch);
@@ -122,7 +122,7 @@ static void end(edge_core *core, edge_watch *watch)
         edge_watch_unlink(core, &watch->subs[i]);
     }
     for (unsigned i = 0; i < watch->n; i++) {
-        edge_watch_check(core, watch->subs[i].person);
+        edge_watch_check(core, watch->subs[i].user);
     }
     edge_watch_free_index(core, watch);
     free(watch);
@@ -149,9 +149,9 @@ static void keep(const edge_core *core, const edge_watch *old, edge_watch *watch
 {
     for (unsigned i = 0; old != NULL && i < old->n; i++) {
         const edge_subscription *was = &old->subs[i];
-        if (is_in(core, watch, was->person)) {
-            edge_subscription *sub = edge_watch_newest(core, was->person);
-            sub->may = was->may;
+        if (is_in(core, watch, was->user)) {
+            edge_subscription *sub = edge_watch_newest(core, was->user);
+            sub->permissions = was->permissions;
             sub->known_round = was->known_round;
             sub->delivered = was->delivered;
         }
@@ -164,14 +164,14 @@ static void replace(edge_core *core, edge_session *s, char *const *ids, size_t n
     edge_watch *watch = mesh_alloc(sizeof *watch + n * sizeof *watch->subs);
     watch->session = s;
     watch->number = old != NULL ? old->number + 1 : 1;
-    watch->times = old != NULL ? old->times : 0;
+    watch->n_requests = old != NULL ? old->n_requests : 0;
     watch->period = old != NULL ? old->period : 0;
     edge_watch_assign_index(core, watch);
     for (size_t i = 0; i < n; i++) {
         edge_watched_user *person = find_or_add(core, ids[i]);
         if (!is_in(core, watch, person)) {
             edge_subscription *sub = &watch->subs[watch->n];
-            sub->person = person;
+            sub->user = person;
             sub->position = (uint8_t)watch->n++;
             edge_watch_link(core, sub);
         }
@@ -197,10 +197,10 @@ static bool is_too_often(const edge_ctx *ctx, uint32_t *after_ms)
     }
     if (ctx->turn->now.mono >= watch->period + EDGE_WATCH_PERIOD_MS) {
         watch->period = ctx->turn->now.mono;
-        watch->times = 0;
+        watch->n_requests = 0;
     }
     *after_ms = (uint32_t)(watch->period + EDGE_WATCH_PERIOD_MS - ctx->turn->now.mono);
-    return watch->times == EDGE_WATCH_TIMES;
+    return watch->n_requests == EDGE_WATCH_TIMES;
 }
 
 bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
@@ -208,7 +208,7 @@ bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
     edge_session *s = ctx->session;
     uint32_t after_ms;
     char *ids[EDGE_WATCH_MAX];
-    if (ctx->core->watches->people == NULL) {
+    if (ctx->core->watches->users == NULL) {
         edge_ctx_error(ctx, FAULT_UNKNOWN_TYPE, NULL);
         return false;
     }
@@ -231,7 +231,7 @@ bool edge_watch_take(const edge_ctx *ctx, const Client__Watch *from)
         edge_hint_source_begin(ctx->core, ctx->turn->now);
     }
     replace(ctx->core, s, ids, from->n_users);
-    s->watch->times++;
+    s->watch->n_requests++;
     s->watch->period = s->watch->period != 0 ? s->watch->period : ctx->turn->now.mono;
     return true;
 }

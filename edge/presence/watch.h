@@ -32,11 +32,11 @@ typedef struct edge_watched_user { /* a user with subscribers on this edge */
     edge_subscription_number newest; /* head of the list of subscriptions */
     uint32_t since_s, last_seen_s;
     mesh_slot slot;
-    uint8_t state : 4;      /* Mesh__PresenceState; NONE if unknown, or hidden from all subscribers here */
-    uint8_t may : 4;        /* PRESENCE_MAY_* bits that the router assumes for this edge */
-    bool has_presence : 1;  /* the router has sent the user's presence */
-    bool downgrade_due : 1; /* listed in edge_watches.downgrades */
-    bool has_status : 1;    /* has a status message; see edge_watch_status */
+    uint8_t state : 4;       /* Mesh__PresenceState; NONE if unknown, or hidden from all subscribers here */
+    uint8_t permissions : 4; /* PRESENCE_MAY_* bits that the router assumes for this edge */
+    bool has_presence : 1;   /* the router has sent the user's presence */
+    bool downgrade_due : 1;  /* listed in edge_watches.downgrades */
+    bool has_status : 1;     /* has a status message; see edge_watch_status */
     char id[];
 } edge_watched_user;
 
@@ -47,13 +47,13 @@ typedef struct edge_status_message {
 } edge_status_message;
 
 typedef struct edge_subscription { /* one session's subscription to one user */
-    edge_watched_user *person;
+    edge_watched_user *user;
     edge_subscription_number older, newer; /* other subscriptions to the same user */
-    /* the slot's round (see edge_watch_slot) when the router reported `may`; 0: never */
+    /* the slot's round (see edge_watch_slot) when the router reported `permissions`; 0: never */
     uint16_t known_round;
-    uint16_t requested_round; /* the slot's round when `may` was last requested from the router */
+    uint16_t requested_round; /* the slot's round when `permissions` was last requested from the router */
     uint8_t position;         /* position in the watch list */
-    uint8_t may;              /* PRESENCE_MAY_* bits: what the subscriber may see */
+    uint8_t permissions;      /* PRESENCE_MAY_* bits: what the subscriber may see */
     bool delivered;           /* the client has received the current value */
     bool changed;             /* an update must be sent to the client */
 } edge_subscription;
@@ -63,13 +63,13 @@ typedef struct edge_watch { /* the watch list of one session */
     TAILQ_ENTRY(edge_watch) subscribe_queue; /* linked while subscribe_queued is true */
     TAILQ_ENTRY(edge_watch) notify_queue;    /* linked while notify_queued is true */
     uint32_t number;                         /* sequence number among the session's lists, from 1 */
-    uint32_t at;                             /* index in edge_watches.lists */
+    uint32_t index;                          /* index in edge_watches.lists */
     uint16_t n;
     bool subscribe_queued, notify_queued;
-    bool again; /* also request presence that the router has already sent */
-    bool slow;  /* updates are deferred because the send queue is too long */
-    uint8_t times;
-    mesh_ms period; /* start of the rate limit period; `times` counts the `watch` requests in it */
+    bool resend_all; /* also request presence that the router has already sent */
+    bool slow;       /* updates are deferred because the send queue is too long */
+    uint8_t n_requests;
+    mesh_ms period; /* start of the rate limit period; `n_requests` counts the `watch` requests in it */
     edge_subscription subs[];
 } edge_watch;
 
@@ -81,7 +81,7 @@ TAILQ_HEAD(edge_watch_list, edge_watch);
 typedef struct edge_watch_slot {
     mesh_peer router; /* MESH_NO_PEER if none is up */
     uint16_t round;   /* starts at 1 */
-    uint32_t people;  /* watched users in this slot */
+    uint32_t n_users; /* watched users in this slot */
 } edge_watch_slot;
 
 typedef union edge_watch_place {
@@ -90,18 +90,18 @@ typedef union edge_watch_place {
 } edge_watch_place;
 
 typedef struct edge_watches { /* all presence subscriptions; one per edge core, unused if presence is disabled */
-    presence_index *people;
+    presence_index *users;
     mesh_table *statuses;    /* edge_status_message by user ID */
     edge_watch_place *lists; /* all watch lists, indexed from 1 */
     uint32_t n_lists, free_list;
     edge_watch_slot *slots;
-    struct edge_watch_list asking;  /* lists to send to routers */
-    struct edge_watch_list telling; /* lists with updates for their client */
+    struct edge_watch_list subscribe_queue; /* lists to send to routers */
+    struct edge_watch_list notify_queue;    /* lists with updates for their client */
     size_t n_subscribe, n_notify, per_tick;
     edge_watched_user **downgrades; /* users with a pending downgrade */
     size_t n_downgrades, cap_downgrades;
     mesh_ms next_subscribe, next_downgrade;
-    edge_pacer pacer; /* limits how fast the lists in `telling` are delivered */
+    edge_pacer pacer; /* limits how fast the lists in `notify_queue` are delivered */
 } edge_watches;
 
 void edge_watch_init(edge_core *core);

@@ -26,15 +26,15 @@ void edge_watch_assign_index(edge_core *core, edge_watch *watch)
         }
         all->free_list = first;
     }
-    watch->at = all->free_list;
-    all->free_list = (uint32_t)all->lists[watch->at].next_free;
-    all->lists[watch->at].watch = watch;
+    watch->index = all->free_list;
+    all->free_list = (uint32_t)all->lists[watch->index].next_free;
+    all->lists[watch->index].watch = watch;
 }
 
 void edge_watch_free_index(edge_core *core, edge_watch *watch)
 {
-    core->watches->lists[watch->at].next_free = core->watches->free_list;
-    core->watches->free_list = watch->at;
+    core->watches->lists[watch->index].next_free = core->watches->free_list;
+    core->watches->free_list = watch->index;
 }
 
 static edge_subscription *subscription_of(const edge_core *core, edge_subscription_number number)
@@ -56,12 +56,12 @@ edge_subscription *edge_watch_older(const edge_core *core, const edge_subscripti
 
 void edge_watch_link(edge_core *core, edge_subscription *sub)
 {
-    edge_subscription *second = edge_watch_newest(core, sub->person);
-    sub->older = sub->person->newest;
+    edge_subscription *second = edge_watch_newest(core, sub->user);
+    sub->older = sub->user->newest;
     sub->newer = 0;
-    sub->person->newest = edge_watch_of(sub)->at * PLACES + sub->position;
+    sub->user->newest = edge_watch_of(sub)->index * PLACES + sub->position;
     if (second != NULL) {
-        second->newer = sub->person->newest;
+        second->newer = sub->user->newest;
     }
 }
 
@@ -72,7 +72,7 @@ void edge_watch_unlink(edge_core *core, edge_subscription *sub)
     if (older != NULL) {
         older->newer = sub->newer;
     }
-    *(newer != NULL ? &newer->older : &sub->person->newest) = sub->older;
+    *(newer != NULL ? &newer->older : &sub->user->newest) = sub->older;
 }
 
 /* ---- status messages ---- */

@@ -54,7 +54,7 @@ static unsigned may_of(const edge_core *core, const edge_watched_user *person)
     unsigned may = 0;
     for (const edge_subscription *sub = edge_watch_newest(core, person); sub != NULL && may != PRESENCE_MAY_ALL;
          sub = edge_watch_older(core, sub)) {
-        may |= edge_watch_has_permissions(core, sub) ? sub->may : (unsigned)PRESENCE_MAY_ALL;
+        may |= edge_watch_has_permissions(core, sub) ? sub->permissions : (unsigned)PRESENCE_MAY_ALL;
     }
     return may;
 }
@@ -63,7 +63,7 @@ void edge_watch_check(edge_core *core, edge_watched_user *person)
 {
     edge_watches *all = core->watches;
     bool nobody = person->newest == 0;
-    if (person->downgrade_due || (!nobody && (may_of(core, person) & person->may) == person->may)) {
+    if (person->downgrade_due || (!nobody && (may_of(core, person) & person->permissions) == person->permissions)) {
         return;
     }
     if (all->n_downgrades == all->cap_downgrades) {
@@ -99,12 +99,12 @@ static void add_downgrade(const mesh_turn *turn, edge_core *core, watch_batch **
     mesh_peer router = router_of(core, person);
     bool nobody = person->newest == 0;
     unsigned may = may_of(core, person);
-    if (router == MESH_NO_PEER || (!nobody && (may & person->may) == person->may)) {
+    if (router == MESH_NO_PEER || (!nobody && (may & person->permissions) == person->permissions)) {
         return; /* the router is down, or a new subscriber has made the downgrade unnecessary */
     }
-    person->may &= (uint8_t)may & PRESENCE_MAY_ALL;
+    person->permissions &= (uint8_t)may & PRESENCE_MAY_ALL;
     watch_batch *batch = batch_of(turn, open, router, nobody);
-    add(batch, person, person->may);
+    add(batch, person, person->permissions);
     if (batch->n == EDGE_WATCH_MAX) {
         send_downgrades(turn, core, router, nobody, batch);
     }
@@ -147,7 +147,7 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
 {
     if (!watch->subscribe_queued) {
         watch->subscribe_queued = true;
-        TAILQ_INSERT_TAIL(&core->watches->asking, watch, subscribe_queue);
+        TAILQ_INSERT_TAIL(&core->watches->subscribe_queue, watch, subscribe_queue);
         core->watches->n_subscribe++;
     }
 }
@@ -155,7 +155,7 @@ void edge_watch_queue(edge_core *core, edge_watch *watch)
 /* Returns the router to request this subscription from, or MESH_NO_PEER if no request is needed or possible. */
 static mesh_peer router_to_query(const edge_core *core, const edge_subscription *sub)
 {
-    const edge_watch_slot *slot = &core->watches->slots[sub->person->slot];
+    const edge_watch_slot *slot = &core->watches->slots[sub->user->slot];
     return sub->known_round != slot->round && sub->requested_round != slot->round ? slot->router : MESH_NO_PEER;
 }
 
@@ -170,29 +170,29 @@ static void subscribe(const mesh_turn *turn, edge_core *core, edge_watch *watch)
     batch->watch.n_watchers = 1;
     batch->watch.session = watch->session->id;
     batch->watch.number = watch->number;
-    batch->watch.again = watch->again;
+    batch->watch.again = watch->resend_all;
     for (unsigned first = 0; first < watch->n; first++) {
         mesh_peer router = router_to_query(core, &watch->subs[first]);
         for (unsigned i = first; i < watch->n && router != MESH_NO_PEER; i++) {
             edge_subscription *sub = &watch->subs[i];
             if (router_to_query(core, sub) == router) {
-                sub->requested_round = core->watches->slots[sub->person->slot].round;
-                add(batch, sub->person, i);
+                sub->requested_round = core->watches->slots[sub->user->slot].round;
+                add(batch, sub->user, i);
             }
         }
         batch->watch.places = (ProtobufCBinaryData){ batch->n, batch->bytes };
         mesh_stats_add(core->stats, EDGE_METRIC_WATCHES, batch->n > 0);
         put(turn, core, router, batch);
     }
-    watch->again = false;
+    watch->resend_all = false;
 }
 
 static void subscribe_batch(const mesh_turn *turn, edge_core *core)
 {
     edge_watches *all = core->watches;
     edge_watch *watch;
-    for (size_t n = 0; n < all->per_tick && (watch = TAILQ_FIRST(&all->asking)) != NULL; n++) {
-        TAILQ_REMOVE(&all->asking, watch, subscribe_queue);
+    for (size_t n = 0; n < all->per_tick && (watch = TAILQ_FIRST(&all->subscribe_queue)) != NULL; n++) {
+        TAILQ_REMOVE(&all->subscribe_queue, watch, subscribe_queue);
         all->n_subscribe--;
         watch->subscribe_queued = false;
         subscribe(turn, core, watch);
@@ -221,7 +221,7 @@ bool edge_watch_uses(const edge_core *core, mesh_peer router)
 {
     const edge_watch_slot *slots = core->watches->slots;
     size_t i = 0;
-    while (slots != NULL && i < MESH_SLOTS && (slots[i].router != router || slots[i].people == 0)) {
+    while (slots != NULL && i < MESH_SLOTS && (slots[i].router != router || slots[i].n_users == 0)) {
         i++;
     }
     return slots != NULL && i < MESH_SLOTS;
@@ -229,7 +229,7 @@ bool edge_watch_uses(const edge_core *core, mesh_peer router)
 
 bool edge_watch_is_used(const edge_core *core)
 {
-    return core->watches->people != NULL && presence_index_size(core->watches->people) > 0;
+    return core->watches->users != NULL && presence_index_size(core->watches->users) > 0;
 }
 
 static void next_round(edge_watch_slot *slot)
@@ -254,7 +254,7 @@ void edge_watch_resubscribe(edge_core *core)
     }
     for (edge_session *s = TAILQ_FIRST(&core->all); s != NULL; s = TAILQ_NEXT(s, all)) {
         if (s->watch != NULL) {
-            s->watch->again = true;
+            s->watch->resend_all = true;
             edge_watch_queue(core, s->watch);
         }
     }

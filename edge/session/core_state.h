@@ -30,7 +30,7 @@ struct edge_core {
     const mesh_table *zones;        /* valid time zone names; NULL accepts any name */
     const struct edge_media *media; /* NULL if file storage is disabled */
     mesh_time media_clock;          /* clock for file timestamps; if wall is 0, the edge's clock is used */
-    mesh_buf named;                 /* queue of edge_media_named: attachments to mark as in use */
+    mesh_buf files_to_mark;         /* queue of edge_media_named: attachments to mark as in use */
     mesh_buf file_use_results;      /* queue of edge_media_use_result: results of file usage queries */
     edge_jwt_keys *keys;
     edge_jwt_rules token_rules;

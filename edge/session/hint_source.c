@@ -12,6 +12,6 @@ edge_hint_source *edge_hint_source_new(const mesh_conf *conf)
 void edge_hint_source_begin(edge_core *core, mesh_time now)
 {
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
-        core->hint_sources[i].heard_at = core->hint_sources[i].frame_at = now.mono;
+        core->hint_sources[i].checked_at = core->hint_sources[i].frame_at = now.mono;
     }
 }

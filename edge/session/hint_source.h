@@ -11,7 +11,7 @@
 typedef struct edge_hint_source {
     uint64_t boot;          /* boot ID of the router; 0 while its link is down */
     uint64_t number, epoch; /* number and ring epoch of the last frame; number is 0 before the first */
-    mesh_ms heard_at;       /* time of the last frame or silence check */
+    mesh_ms checked_at;     /* time of the last frame or silence check */
     mesh_ms frame_at;
     mesh_ms silent_ms;
     mesh_ms resubscribe_at;  /* when to resend the subscriptions; MESH_NEVER if not needed */

@@ -49,7 +49,7 @@ void edge_pending_stamp(edge_core *core, Mesh__Msg *msg, const char *key)
 
 bool edge_pending_is_attach(const edge_request *r)
 {
-    return r->answer == MESH__MSG__BODY_ATTACHED;
+    return r->response_type == MESH__MSG__BODY_ATTACHED;
 }
 
 static void count_waiting(edge_core *core, bool more)
@@ -167,7 +167,7 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     edge_request *r = mesh_alloc(sizeof *r);
     r->session = s;
     r->client_id = client_id;
-    r->answer = answer;
+    r->response_type = answer;
     r->peer = peer;
     r->shard = shard;
     if (!edge_pending_is_attach(r)) {

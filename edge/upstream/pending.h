@@ -18,7 +18,7 @@ struct edge_request {
     edge_session *session;
     uint64_t client_id;
     uint64_t trace;
-    Mesh__Msg__BodyCase answer; /* expected type of a successful response */
+    Mesh__Msg__BodyCase response_type; /* expected type of a successful response */
     mesh_peer peer;
     uint32_t shard; /* shard of the key when the request was sent */
     mesh_ms sent_at, deadline;

@@ -111,7 +111,7 @@ static bool write_piece(edge_ws *ws, edge_ws_socket *s, mesh_slice pending, mesh
     /* The core returns the rest of the same message until all of it is written. */
     size_t size = mesh_min(pending.size, EDGE_WS_PIECE);
     bool last = size == pending.size;
-    int how = s->begun ? LWS_WRITE_CONTINUATION : s->kind == EDGE_JSON ? LWS_WRITE_TEXT : LWS_WRITE_BINARY;
+    int how = s->mid_message ? LWS_WRITE_CONTINUATION : s->kind == EDGE_JSON ? LWS_WRITE_TEXT : LWS_WRITE_BINARY;
     if (!last) {
         how |= LWS_WRITE_NO_FIN;
     }
@@ -119,7 +119,7 @@ static bool write_piece(edge_ws *ws, edge_ws_socket *s, mesh_slice pending, mesh
     if (lws_write(s->wsi, ws->piece + LWS_PRE, size, (enum lws_write_protocol)how) < (int)size) {
         return false;
     }
-    s->begun = !last;
+    s->mid_message = !last;
     mesh_stats_add(ws->stats, EDGE_WS_STAT_BYTES_OUT, size);
     mesh_stats_add(ws->stats, EDGE_WS_STAT_MESSAGES_OUT, last);
     edge_core_wrote(ws->conf.core, s->id, size, now, ws->conf.out);

@@ -34,9 +34,9 @@ typedef struct edge_ws_socket { /* per-connection data, allocated by libwebsocke
     edge_ws_reassembly partial; /* the partially received message */
     uint32_t turn;              /* the last turn that wrote to this socket */
     uint8_t kind;
-    uint8_t begun;    /* part of the outgoing message has been written */
-    uint8_t skipping; /* the incoming message was rejected; discard the rest */
-    uint8_t waiting;  /* waiting for the WRITEABLE callback */
+    uint8_t mid_message; /* part of the outgoing message has been written */
+    uint8_t skipping;    /* the incoming message was rejected; discard the rest */
+    uint8_t waiting;     /* waiting for the WRITEABLE callback */
     uint8_t paused;
     uint8_t closing; /* in the `closing` list */
     mesh_ms close_at;

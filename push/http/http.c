@@ -59,7 +59,7 @@ void push_request_clear(push_request *request)
     mesh_buf_clear(&request->url);
     mesh_buf_clear(&request->headers);
     mesh_buf_clear(&request->body);
-    request->foreign = false;
+    request->untrusted_host = false;
     request->token_at = 0;
     request->renewed_at = 0;
 }
@@ -101,7 +101,7 @@ static void transfer_destroy(transfer *t)
 
 static void finish(transfer *t, push_transport_error trouble, int status)
 {
-    const push_reply reply = { .trouble = trouble,
+    const push_reply reply = { .transport_error = trouble,
                                .status = status,
                                .tls = t->tls_failed ? t->error : NULL,
                                .is_whole = t->is_whole,
@@ -352,7 +352,7 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
                                       .timeout_ms = http->conf.answer_ms,
                                       .body = &t->answer,
                                       .body_max = http->conf.body_max,
-                                      .public_only = request->foreign,
+                                      .public_only = request->untrusted_host,
                                       .allow = http->conf.allow };
     t->easy = push_curl_request_new(&t->options, url);
     t->next = http->transfers;
@@ -363,7 +363,7 @@ void push_http_post(push_http *http, const push_request *request, void *ticket)
     http->transfers = t;
     set_connection(t->easy);
     set_request(t, request);
-    if (request->foreign) {
+    if (request->untrusted_host) {
         start_foreign(t, url);
     } else {
         start(t);

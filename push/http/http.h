@@ -4,8 +4,9 @@
  * It uses no redirects, proxies or cookies, verifies certificates, and requires HTTPS unless push_http_conf.plain is
  * set.
  *
- * To prevent server-side request forgery (SSRF), requests marked `foreign` go only to addresses that mesh/ip_filter.h
- * allows. All addresses of the host are checked before connecting, and each is checked again when its socket is opened.
+ * To prevent server-side request forgery (SSRF), requests marked `untrusted_host` go only to addresses that
+ * mesh/ip_filter.h allows. All addresses of the host are checked before connecting, and each is checked again when its
+ * socket is opened.
  *
  * libcurl retries a request on a new connection if the server reports that it did not process it (REFUSED_STREAM, or a
  * stream ID above the last one in a GOAWAY). */
@@ -29,7 +30,7 @@ typedef struct push_request { /* owned by the caller; push_http_post copies what
     mesh_buf body;
     mesh_ms token_at;   /* creation time of the auth token (monotonic); copied to the reply */
     mesh_ms renewed_at; /* use only connections opened after this time (monotonic); 0 for any */
-    bool foreign;
+    bool untrusted_host;
 } push_request;
 void push_request_clear(push_request *request); /* resets it for reuse and keeps the memory */
 void push_request_fini(push_request *request);

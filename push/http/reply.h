@@ -15,7 +15,7 @@ typedef enum push_transport_error {
 } push_transport_error;
 
 typedef struct push_reply { /* valid during the callback only */
-    push_transport_error trouble;
+    push_transport_error transport_error;
     int status;
     const char *tls;         /* TLS or certificate error message, or NULL */
     bool is_whole;           /* the complete body was received */

@@ -37,7 +37,7 @@ const char *push_webhook_request(const mesh_hook_conf *hook, push_webhook_secret
 {
     char id[PUSH_HOOK_ID];
     mesh_buf signature = { 0 };
-    request->foreign = true;
+    request->untrusted_host = true;
     mesh_buf_puts(&request->url, hook->url);
     push_webhook_id(mesh_buf_slice(&request->body), id);
     mesh_err err = push_webhook_sign(read_secret(hook, secret, now), id, now.wall / 1000,
@@ -77,12 +77,12 @@ static const char *hint_of(int status)
 
 const char *push_webhook_describe_failure(const push_reply *reply, char text[PUSH_HOOK_WHY + 1])
 {
-    if (reply->trouble == PUSH_ANSWERED) {
+    if (reply->transport_error == PUSH_ANSWERED) {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "answered %d%s", reply->status, hint_of(reply->status));
     } else if (reply->tls != NULL) {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "TLS failed: %s", reply->tls);
     } else {
-        (void)snprintf(text, PUSH_HOOK_WHY + 1, "%s", describe_failure(reply->trouble));
+        (void)snprintf(text, PUSH_HOOK_WHY + 1, "%s", describe_failure(reply->transport_error));
     }
     return text;
 }

@@ -286,7 +286,7 @@ static mesh_err adopt_outbox_items(store_fsm *fsm, mesh_slice value)
         if (err != MESH_OK || rewrite_inbox_copies(fsm, entry) != MESH_OK) {
             return MESH_CORRUPT;
         }
-        fsm->owed[fsm->n_owed++] = (store_pending_entry){ .entry = entry };
+        fsm->pending[fsm->n_pending++] = (store_pending_entry){ .entry = entry };
     }
     return MESH_OK;
 }
@@ -296,7 +296,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     (void)answer;
     mesh_slot slot = (mesh_slot)msg->slot_owed->slot;
     store_key key;
-    if (fsm->took_owed || !store_fsm_owns(fsm, slot)) {
+    if (fsm->adopted_outbox_row || !store_fsm_owns(fsm, slot)) {
         return;
     }
     store_key_slot_rows(&key, 'w', slot);
@@ -307,7 +307,7 @@ void store_apply_slot_owed(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_key_moved_delivery(&key, slot, store_key_number(store_kv_iter_key(it)));
         err = adopt_outbox_items(fsm, store_kv_iter_value(it));
         store_rows_delete(fsm->rows, &key);
-        fsm->took_owed = true;
+        fsm->adopted_outbox_row = true;
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);

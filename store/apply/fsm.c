@@ -40,23 +40,23 @@ static void pack_notices(store_fsm *fsm, const Mesh__Entry *entry, Store__Outbox
 
 static void write_outbox_row(store_fsm *fsm, uint64_t index)
 {
-    if (fsm->n_owed == 0) {
+    if (fsm->n_pending == 0) {
         return;
     }
-    Store__OutboxItem *items = mesh_arena_alloc(fsm->arena, fsm->n_owed * sizeof *items);
-    Store__OutboxItem **list = mesh_arena_alloc(fsm->arena, fsm->n_owed * sizeof *list);
-    for (size_t i = 0; i < fsm->n_owed; i++) {
+    Store__OutboxItem *items = mesh_arena_alloc(fsm->arena, fsm->n_pending * sizeof *items);
+    Store__OutboxItem **list = mesh_arena_alloc(fsm->arena, fsm->n_pending * sizeof *list);
+    for (size_t i = 0; i < fsm->n_pending; i++) {
         store__outbox_item__init(&items[i]);
-        if (fsm->owed[i].entry->n_marks > 0) {
-            pack_notices(fsm, fsm->owed[i].entry, &items[i]);
+        if (fsm->pending[i].entry->n_marks > 0) {
+            pack_notices(fsm, fsm->pending[i].entry, &items[i]);
         } else {
-            items[i].chat = fsm->owed[i].entry->chat;
-            items[i].seq = fsm->owed[i].entry->seq;
+            items[i].chat = fsm->pending[i].entry->chat;
+            items[i].seq = fsm->pending[i].entry->seq;
         }
         list[i] = &items[i];
     }
     Store__OutboxRow row = STORE__OUTBOX_ROW__INIT;
-    row.n_items = fsm->n_owed;
+    row.n_items = fsm->n_pending;
     row.items = list;
     store_key key;
     store_key_outbox(&key, index);
@@ -72,9 +72,9 @@ static void write_applied_row(store_fsm *fsm)
     row.term = fsm->term;
     row.last_id = fsm->last_id;
     row.level = fsm->level;
-    row.calendar_ms = fsm->calendar.ms;
-    row.doubted_from_ms = fsm->calendar.doubted_from_ms;
-    row.forgot = fsm->forgot;
+    row.calendar_ms = fsm->retention_clock.ms;
+    row.doubted_from_ms = fsm->retention_clock.untrusted_since_ms;
+    row.forgot = fsm->purge_index;
     store_key key;
     store_key_applied(&key);
     store_rows_pack(fsm->rows, &key, &row, STORE_ROW_ONLY);
@@ -93,10 +93,10 @@ static void apply_message(store_fsm *fsm, const Mesh__Msg *msg, const store_mess
         store_entry_respond_elsewhere(fsm->arena, answer);
     } else {
         fsm->trace = msg->trace;
-        fsm->room = msg->room;
-        fsm->begin = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL;
+        fsm->quota_check = msg->room;
+        fsm->quotas = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION ? msg->begin : NULL;
         fsm->quota_fault = NULL;
-        fsm->known = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
+        fsm->registered_only = msg->known && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
         type->apply(fsm, msg, answer);
         store_former_member_limit_ack(fsm, msg, answer);
         if (answer->body_case == MESH__MSG__BODY_FAULT &&
@@ -155,19 +155,19 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         return fsm->error;
     }
     mesh_arena_reset(fsm->arena);
-    fsm->n_owed = 0;
+    fsm->n_pending = 0;
     fsm->states = NULL;
-    fsm->watchers = NULL;
-    fsm->rings = NULL;
+    fsm->presence_updates = NULL;
+    fsm->push_candidates = NULL;
     fsm->erasing = NULL;
     fsm->expiring = NULL;
-    fsm->hooked = NULL;
+    fsm->webhook_chats = NULL;
     fsm->n_notices = fsm->notice_work = fsm->notice_bytes = 0;
     fsm->needs_purge = false;
     fsm->ring_changed = false;
     fsm->slots_changed = false;
     fsm->n_moved = 0;
-    fsm->took_owed = false;
+    fsm->adopted_outbox_row = false;
     if (index <= fsm->applied) {
         return MESH_OK;
     }
@@ -187,9 +187,9 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
         store_push_settle(fsm);
         err = fsm->error;
     }
-    for (size_t i = 0; i < fsm->n_owed; i++) {
+    for (size_t i = 0; i < fsm->n_pending; i++) {
         /* Sanitize the entries that go to recipients. The chat's rows keep the original content. */
-        mesh_content_repair(fsm->owed[i].entry, fsm->arena);
+        mesh_content_repair(fsm->pending[i].entry, fsm->arena);
     }
     if (err != MESH_OK) {
         return fsm->error = err;
@@ -204,7 +204,7 @@ mesh_err store_fsm_apply(store_fsm *fsm, uint64_t index, uint64_t term, mesh_sli
     if (fsm->needs_purge) {
         /* `forgot` is stored in the applied row, which must be identical on all replicas. Older versions do not write
          * the field, so it stays 0 until every voter supports it. */
-        fsm->forgot = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
+        fsm->purge_index = fsm->level >= STORE_GROUP_LEVEL_APPS ? index : 0;
         store_rows_needs_purge(fsm->rows);
     }
     write_applied_row(fsm);

@@ -37,8 +37,8 @@ static mesh_err load_applied(store_fsm *fsm, char *why, size_t why_size)
         fsm->term = applied->term;
         fsm->last_id = applied->last_id;
         fsm->level = applied->level;
-        fsm->forgot = applied->forgot;
-        fsm->calendar = (store_retention_clock){ applied->calendar_ms, applied->doubted_from_ms };
+        fsm->purge_index = applied->forgot;
+        fsm->retention_clock = (store_retention_clock){ applied->calendar_ms, applied->doubted_from_ms };
     }
     if (fsm->level > STORE_GROUP_LEVEL) {
         snprintf(why, why_size,
@@ -123,7 +123,7 @@ mesh_err store_fsm_new(const mesh_conf *conf, uint32_t shard, store_kv *kv, mesh
     fsm->sharded = mesh_conf_shards(conf) > 1;
     fsm->arena = mesh_arena_new();
     fsm->row_arena = mesh_arena_new();
-    fsm->owed = mesh_alloc((STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS) * sizeof *fsm->owed);
+    fsm->pending = mesh_alloc((STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS) * sizeof *fsm->pending);
 
     snprintf(why, why_size, "a row of the shard does not read back");
     mesh_err err = load_shard(fsm, why, why_size);
@@ -168,7 +168,7 @@ void store_fsm_destroy(store_fsm **fsm_p)
     }
     free(fsm->slots);
     free(fsm->moved);
-    free(fsm->owed);
+    free(fsm->pending);
     free(fsm->notices);
     free(fsm);
     *fsm_p = NULL;

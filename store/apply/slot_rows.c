@@ -168,11 +168,11 @@ static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : err;
     store_kv_iter_destroy(&it);
-    for (size_t i = 0; i < fsm->n_owed; i++) {
-        if (fsm->owed[i].entry->n_marks > 0) {
+    for (size_t i = 0; i < fsm->n_pending; i++) {
+        if (fsm->pending[i].entry->n_marks > 0) {
             continue;
         }
-        collect(c, fsm->owed[i].entry->chat, fsm->owed[i].entry->seq);
+        collect(c, fsm->pending[i].entry->chat, fsm->pending[i].entry->seq);
     }
     write_pending(c);
     return err;

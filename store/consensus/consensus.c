@@ -21,7 +21,7 @@
 
 static bool stopped(const store_consensus *cons)
 {
-    return consensus_failed(cons) || cons->wants_state;
+    return consensus_failed(cons) || cons->needs_snapshot;
 }
 
 mesh_err store_consensus_submit(store_consensus *cons, mesh_slice payload, mesh_time now, uint64_t *index_p)
@@ -254,7 +254,7 @@ bool store_consensus_follows(const store_consensus *cons)
 
 store_role store_consensus_role(const store_consensus *cons)
 {
-    if (cons->wants_state) {
+    if (cons->needs_snapshot) {
         return STORE_NEEDS_SNAPSHOT;
     }
     enum raft_state state = raft_state(consensus_core(cons));

@@ -40,7 +40,7 @@ size_t store_consensus_confirmed_all(const store_consensus *cons, store_confirme
 
 uint64_t store_consensus_learnt(const store_consensus *cons)
 {
-    return cons->learnt;
+    return cons->confirmed_version;
 }
 
 bool store_consensus_lost_entries(const store_consensus *cons)
@@ -70,7 +70,7 @@ void store_consensus_learn(store_consensus *cons, uint64_t raft_id, uint64_t ind
     }
     c = c != NULL ? c : add(cons);
     *c = (store_confirmed){ raft_id, index };
-    cons->learnt++;
+    cons->confirmed_version++;
 }
 
 void store_consensus_update_confirmed(store_consensus *cons)
@@ -133,7 +133,7 @@ mesh_err consensus_confirmed_load(store_consensus *cons)
 
 mesh_ms consensus_confirmed_due(const store_consensus *cons)
 {
-    return cons->learnt != cons->learnt_saved ? cons->save_at : MESH_NEVER;
+    return cons->confirmed_version != cons->saved_confirmed_version ? cons->save_at : MESH_NEVER;
 }
 
 void consensus_confirmed_save(store_consensus *cons, mesh_time now)
@@ -141,7 +141,7 @@ void consensus_confirmed_save(store_consensus *cons, mesh_time now)
     if (now.mono >= consensus_confirmed_due(cons)) {
         consensus_confirmed_put(cons, cons->batch);
         (void)store_kv_write(cons->kv, cons->batch, true);
-        cons->learnt_saved = cons->learnt;
+        cons->saved_confirmed_version = cons->confirmed_version;
         cons->save_at = now.mono + STORE_CONFIRMED_SAVE_MS;
     }
 }

@@ -354,7 +354,7 @@ void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *
     const char *address = NULL;
     raft_leader(&cons->raft, &id, &address);
     struct raft_buffer buf = encode(&metadata->configuration); /* also closes the configuration */
-    cons->wants_state = true;
+    cons->needs_snapshot = true;
     cons->wanted.index = metadata->index;
     cons->wanted.term = metadata->term;
     cons->wanted.conf_index = metadata->configuration_index;
@@ -365,17 +365,17 @@ void consensus_want_state(store_consensus *cons, struct raft_snapshot_metadata *
 
 bool store_consensus_needs_snapshot(const store_consensus *cons, store_manifest *manifest, const char **leader_address)
 {
-    if (cons->wants_state) {
+    if (cons->needs_snapshot) {
         const consensus_snapshot *w = &cons->wanted;
         *manifest = (store_manifest){ w->index, w->term, w->conf_index, mesh_buf_slice(&w->conf) };
         *leader_address = cons->wanted_from;
     }
-    return cons->wants_state;
+    return cons->needs_snapshot;
 }
 
 void store_consensus_install_put(const store_consensus *cons, store_kv *own, store_kv_batch *batch)
 {
-    assert(cons->wants_state);
+    assert(cons->needs_snapshot);
     consensus_hard hard = { raft_current_term(&cons->raft), raft_voted_for(&cons->raft), cons->raft.id };
     if (own != NULL) {
         consensus_log_clear(own, batch);

@@ -65,13 +65,14 @@ struct store_consensus {
     uint64_t ready_at;      /* leader only: all entries of earlier leaders are delivered once `passed` reaches this */
     bool led;               /* this replica was the leader after the last event */
     uint64_t caught_up;     /* a member that already had the whole log when its catch-up was requested; 0 if none */
-    bool wants_state;
+    bool needs_snapshot;
     consensus_snapshot wanted; /* metadata of the snapshot to install */
     char *wanted_from;         /* the address of the leader that offered it */
     store_confirmed confirmed[STORE_MEMBERS_MAX];
     size_t n_confirmed;
-    uint64_t learnt, learnt_saved; /* number of changes to `confirmed`, and how many of them are persisted */
-    mesh_ms save_at;               /* earliest time of the next write of `confirmed` */
+    uint64_t confirmed_version,
+        saved_confirmed_version; /* number of changes to `confirmed`, and how many of them are persisted */
+    mesh_ms save_at;             /* earliest time of the next write of `confirmed` */
 };
 
 static inline bool consensus_failed(const store_consensus *cons)

@@ -143,7 +143,7 @@ static mesh_err check_from_leader(const store_consensus *cons, const Mesh__Raft 
 
 static mesh_err check(const store_consensus *cons, const Mesh__Raft *msg)
 {
-    if (msg->shard != cons->shard || msg->to != cons->raft.id || cons->wants_state) {
+    if (msg->shard != cons->shard || msg->to != cons->raft.id || cons->needs_snapshot) {
         return MESH_STALE;
     }
     if (!well_formed(msg)) {
@@ -256,7 +256,7 @@ static mesh_err on_append(store_consensus *cons, const Mesh__Raft *msg, mesh_tim
         }
     }
     mesh_err err = feed_entries(cons, msg, from, now);
-    cons->follows = cons->follows || (err == MESH_OK && !cons->wants_state && msg->commit > 0 &&
+    cons->follows = cons->follows || (err == MESH_OK && !cons->needs_snapshot && msg->commit > 0 &&
                                       raft_commit_index(&cons->raft) >= msg->commit);
     return err;
 }

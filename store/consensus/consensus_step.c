@@ -89,7 +89,7 @@ static mesh_err execute_update(store_consensus *cons)
 
 mesh_err consensus_step(store_consensus *cons, struct raft_event *event, mesh_time now)
 {
-    assert(!cons->wants_state); /* the core must not be stepped during a snapshot install */
+    assert(!cons->needs_snapshot); /* the core must not be stepped during a snapshot install */
     cons->now = mesh_later(cons->now, now.mono);
     event->time = (raft_time)cons->now;
     cons->update = (struct raft_update){ 0 };
@@ -217,7 +217,7 @@ static void no_longer_ahead(store_consensus *cons)
 
 bool store_consensus_is_behind(const store_consensus *cons)
 {
-    return cons->passed < raft_commit_index(&cons->raft) && !cons->wants_state;
+    return cons->passed < raft_commit_index(&cons->raft) && !cons->needs_snapshot;
 }
 
 void consensus_deliver(store_consensus *cons, size_t most)

@@ -148,7 +148,7 @@ mesh_err store_kv_get(store_kv *kv, mesh_slice key, mesh_buf *out)
     if (node == NULL) {
         return get_from_leveldb(kv, key, out);
     }
-    if (node->gone) {
+    if (node->tombstone) {
         return MESH_NOT_FOUND;
     }
     mesh_buf_put(out, node->value.data, node->value.size);

@@ -61,7 +61,7 @@ size_t store_kv_batch_rows(const store_kv_batch *batch)
 
 void store_kv_batch_needs_purge(store_kv_batch *batch)
 {
-    batch->forgets = true;
+    batch->needs_purge = true;
 }
 
 bool store_kv_batch_next(const mesh_buf *rows, size_t *at, store_kv_row *row)

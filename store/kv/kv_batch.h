@@ -7,7 +7,7 @@
 struct store_kv_batch {
     mesh_buf rows; /* per row: u32 key size, u32 value size with KV_ADDED or KV_DELETED, key, value */
     size_t count;
-    bool forgets; /* set by store_kv_batch_needs_purge */
+    bool needs_purge; /* set by store_kv_batch_needs_purge */
 };
 
 typedef struct store_kv_row {

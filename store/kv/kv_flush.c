@@ -17,10 +17,10 @@ static mesh_err write_part(store_kv *kv, const kv_part *part)
 {
     leveldb_writebatch_clear(kv->group);
     for (const store_omap_node *n = store_omap_first(part->map); n != NULL; n = store_omap_next(n)) {
-        if (!n->gone) {
+        if (!n->tombstone) {
             leveldb_writebatch_put(kv->group, (const char *)n->key.data, n->key.size, (const char *)n->value.data,
                                    n->value.size);
-        } else if (!n->alone) {
+        } else if (!n->no_older_row) {
             leveldb_writebatch_delete(kv->group, (const char *)n->key.data, n->key.size);
         }
     }

@@ -156,7 +156,7 @@ static bool read_entry(store_kv_iter *it)
 static void settle(store_kv_iter *it)
 {
     it->at = choose(it);
-    while (it->at < LOG && it->nodes[it->at]->gone) {
+    while (it->at < LOG && it->nodes[it->at]->tombstone) {
         step_source(it, it->at);
         it->at = choose(it);
     }

@@ -78,7 +78,7 @@ struct store_kv {
     uint64_t log_file;     /* first log file still needed; 0 if entries are LevelDB rows (kv_log_begin.c) */
     bool new_file;         /* the next entry goes into a new file */
     kv_slots purge_slots;  /* slots with deleted text to purge (kv_purge.c) */
-    uint64_t forgot;       /* ticket of the last batch that deleted message text */
+    uint64_t purge_ticket; /* ticket of the last batch that deleted message text */
     kv_pending *entries;   /* log batches not yet known to be synced, oldest first */
     kv_pending *entries_last;
     kv_pending *spare; /* empty batches for reuse */

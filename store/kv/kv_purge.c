@@ -91,7 +91,7 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch)
     size_t at = 0;
     store_kv_row row;
     bool more = false;
-    if (!batch->forgets) {
+    if (!batch->needs_purge) {
         return;
     }
     while (store_kv_batch_next(&batch->rows, &at, &row)) {
@@ -100,8 +100,8 @@ void store_kv_purge_note(store_kv *kv, store_kv_batch *batch)
     if (more) {
         put_slots(kv, batch);
     }
-    kv->forgot = kv->next_ticket;
-    batch->forgets = false;
+    kv->purge_ticket = kv->next_ticket;
+    batch->needs_purge = false;
 }
 
 /* ---- compaction ---- */
@@ -150,7 +150,7 @@ bool store_kv_purge(store_kv *kv, uint64_t within_ms)
     if (state == KV_MERGE_NONE && is_empty(&kv->purge_slots)) {
         return true;
     }
-    if (state != KV_MERGE_RUNS && kv->views == 0 && store_kv_durable(kv) >= kv->forgot) {
+    if (state != KV_MERGE_RUNS && kv->views == 0 && store_kv_durable(kv) >= kv->purge_ticket) {
         for (size_t i = 0; i < sizeof kv->merging.bits; i++) {
             kv->merging.bits[i] |= kv->purge_slots.bits[i];
         }

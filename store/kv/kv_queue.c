@@ -310,13 +310,13 @@ static void put_row(store_kv *kv, const store_kv_row *row)
 {
     bool added;
     store_omap_node *node = store_omap_put(kv->filling->map, row->key, &added);
-    if (row->deleted && node->alone && kv->iterators == 0) {
+    if (row->deleted && node->no_older_row && kv->iterators == 0) {
         store_omap_delete(kv->filling->map, node); /* the row never reached LevelDB, so no tombstone is needed */
         return;
     }
-    node->alone = added ? row->added : node->alone;
+    node->no_older_row = added ? row->added : node->no_older_row;
     node->value = row->value;
-    node->gone = row->deleted;
+    node->tombstone = row->deleted;
 }
 
 static void put_rows(store_kv *kv, kv_pending *p)

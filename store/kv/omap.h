@@ -22,8 +22,8 @@ typedef struct store_omap_node {
     /* the caller sets the next four fields; the map does not read them */
     mesh_slice value; /* borrowed */
     uint64_t tag;
-    bool gone;  /* tombstone: hides older rows with this key */
-    bool alone; /* no older row with this key exists anywhere */
+    bool tombstone;    /* tombstone: hides older rows with this key */
+    bool no_older_row; /* no older row with this key exists anywhere */
     /* private to the map */
     uint32_t priority;
     uint64_t begin; /* the first 8 key bytes as a number; decides most comparisons without reading the key */

@@ -49,19 +49,19 @@ static void dispatch(store_outbox *ob, store_outbox_row *row, size_t position, c
 void store_outbox_enqueue(store_outbox *ob, uint64_t index, mesh_time now, mesh_out *out)
 {
     const store_fsm *fsm = ob->fsm;
-    if (!ob->started || fsm->n_owed == 0) {
+    if (!ob->started || fsm->n_pending == 0) {
         return;
     }
-    ob->backlog += fsm->n_owed;
+    ob->backlog += fsm->n_pending;
     if (ob->unread > 0) {
         ob->unread++;
         return;
     }
-    store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_owed);
-    row->ts_ms = store_retention_rules_stored_ms(fsm->owed[0].entry);
-    for (size_t i = 0; i < fsm->n_owed && fsm->error == MESH_OK; i++) {
-        if (fsm->owed[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->owed[i].entry->chat)) {
-            dispatch(ob, row, i, &fsm->owed[i], now, out);
+    store_outbox_row *row = store_outbox_row_new(ob, index, fsm->n_pending);
+    row->ts_ms = store_retention_rules_stored_ms(fsm->pending[0].entry);
+    for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
+        if (fsm->pending[i].entry->n_marks > 0 || store_fsm_owns_id(fsm, fsm->pending[i].entry->chat)) {
+            dispatch(ob, row, i, &fsm->pending[i], now, out);
         }
         skip_if_no_recipients(ob, row, i);
     }
@@ -257,7 +257,7 @@ mesh_ms store_outbox_turn(store_outbox *ob, mesh_time now, mesh_out *out)
     store_outbox_send_due(ob, now, out);
     more = store_outbox_advance(ob, now, out) || more;
     count(ob, now);
-    return more ? now.mono + 1 : mesh_earlier(ob->next_due, ob->next_look);
+    return more ? now.mono + 1 : mesh_earlier(ob->next_due, ob->next_stall_check);
 }
 
 size_t store_outbox_take_done(store_outbox *ob, uint64_t *indexes, size_t max)
@@ -292,7 +292,7 @@ store_outbox *store_outbox_new(store_fsm *fsm)
     ob->slot_route = mesh_alloc(MESH_SLOTS * sizeof *ob->slot_route);
     ob->split = store_split_new(fsm->ring, ob->n_routers, fsm->eras);
     ob->next_due = MESH_NEVER;
-    ob->next_look = MESH_NEVER;
+    ob->next_stall_check = MESH_NEVER;
     /* so that responses to an earlier leader's deliveries never match ours */
     ob->last_number = (uint32_t)(fsm->applied << 12);
     ob->arena = mesh_arena_new();

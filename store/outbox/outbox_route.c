@@ -156,7 +156,7 @@ void store_outbox_progress(store_outbox *ob, size_t which, mesh_time now)
     route *r = &ob->routes[which];
     r->since = now.mono;
     r->limit += r->limit < STORE_OUTBOX_OPEN_MAX ? 1 : 0;
-    ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_STALL_MS);
+    ob->next_stall_check = mesh_earlier(ob->next_stall_check, now.mono + STORE_OUTBOX_STALL_MS);
 }
 
 static void mark_stalled(store_outbox *ob, size_t which)
@@ -196,10 +196,10 @@ static bool some_router_is_full(const store_outbox *ob)
 
 void store_outbox_detect_stalls(store_outbox *ob, mesh_time now)
 {
-    if (now.mono < ob->next_look && !some_router_is_full(ob)) {
+    if (now.mono < ob->next_stall_check && !some_router_is_full(ob)) {
         return;
     }
-    ob->next_look = MESH_NEVER;
+    ob->next_stall_check = MESH_NEVER;
     for (size_t i = 0; i < ob->n_routes; i++) {
         const route *r = &ob->routes[i];
         if (r->n_open == 0 || r->limit == STORE_OUTBOX_PROBES) {
@@ -209,7 +209,7 @@ void store_outbox_detect_stalls(store_outbox *ob, mesh_time now)
         if (now.mono >= end) {
             mark_stalled(ob, i);
         } else {
-            ob->next_look = mesh_earlier(ob->next_look, end);
+            ob->next_stall_check = mesh_earlier(ob->next_stall_check, end);
         }
     }
 }

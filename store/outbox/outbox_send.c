@@ -56,7 +56,7 @@ static store_delivery *open_one(store_outbox *ob, size_t route, store_outbox_row
     ob->n_open++;
     if (r->n_open++ == 0) {
         r->since = now.mono;
-        ob->next_look = mesh_earlier(ob->next_look, now.mono + STORE_OUTBOX_STALL_MS);
+        ob->next_stall_check = mesh_earlier(ob->next_stall_check, now.mono + STORE_OUTBOX_STALL_MS);
     }
     return d;
 }

@@ -74,7 +74,7 @@ struct store_outbox {
     store_outbox_row *part; /* the partly loaded row; loading continues at position next_item */
     size_t next_item;
     uint32_t last_number;
-    mesh_ms next_due, next_look;
+    mesh_ms next_due, next_stall_check;
     uint64_t *done; /* indexes of rows to be deleted */
     size_t n_done, cap_done;
     store_split *split;

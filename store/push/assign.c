@@ -8,11 +8,11 @@
 mesh_peer store_push_choose_node(const store_pusher *p, const uint64_t *up, bool idle)
 {
     mesh_peer best = MESH_NO_PEER;
-    bool any = idle || p->kept == MESH_NO_PEER || up[p->kept] == 0;
+    bool any = idle || p->reserved_node == MESH_NO_PEER || up[p->reserved_node] == 0;
     for (size_t i = 0; i < mesh_conf_nodes(p->fsm->conf); i++) {
         const push_node *node = &p->nodes[i];
         if (up[i] != 0 && mesh_conf_node(p->fsm->conf, (mesh_peer)i)->role == MESH_PUSH && !node->alone &&
-            (any || i != p->kept) && node->n < (idle ? 1 : STORE_PUSH_OUT_MAX) &&
+            (any || i != p->reserved_node) && node->n < (idle ? 1 : STORE_PUSH_OUT_MAX) &&
             (best == MESH_NO_PEER || node->n < p->nodes[best].n)) {
             best = (mesh_peer)i;
         }
@@ -75,10 +75,10 @@ static void assign_isolated_job(store_pusher *p, const uint64_t *up, mesh_time n
         assign_job(p, user, node, now, arena, out);
     }
     if (user == NULL || node != MESH_NO_PEER) {
-        p->kept = MESH_NO_PEER;
-        p->keep_at = now.mono + STORE_PUSH_ALONE_MS;
-    } else if (p->kept == MESH_NO_PEER && now.mono >= p->keep_at) {
-        p->kept = store_push_choose_node(p, up, false);
+        p->reserved_node = MESH_NO_PEER;
+        p->reserve_at = now.mono + STORE_PUSH_ALONE_MS;
+    } else if (p->reserved_node == MESH_NO_PEER && now.mono >= p->reserve_at) {
+        p->reserved_node = store_push_choose_node(p, up, false);
     }
 }
 

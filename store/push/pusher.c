@@ -26,10 +26,10 @@ store_pusher *store_pusher_new(store_fsm *fsm, uint64_t seed)
     TAILQ_INIT(&p->asks);
     TAILQ_INIT(&p->ready);
     TAILQ_INIT(&p->alone);
-    TAILQ_INIT(&p->aside);
+    TAILQ_INIT(&p->to_suspend);
     TAILQ_INIT(&p->idle);
     p->scan_at = MESH_NEVER;
-    p->kept = MESH_NO_PEER;
+    p->reserved_node = MESH_NO_PEER;
     return p;
 }
 
@@ -109,7 +109,7 @@ void store_pusher_add(store_pusher *p, const char *id, mesh_time now)
 
 void store_pusher_noted(store_pusher *p, mesh_time now)
 {
-    for (const store_push_candidate *ring = p->fsm->rings; ring != NULL; ring = ring->next) {
+    for (const store_push_candidate *ring = p->fsm->push_candidates; ring != NULL; ring = ring->next) {
         store_pusher_add(p, ring->id, now);
     }
 }
@@ -130,7 +130,7 @@ void store_pusher_inactive(store_pusher *p, const Mesh__PushAwake *awake)
  * (store_pusher_suspend_next). */
 static void make_ready(store_pusher *p, push_user *user, mesh_time now)
 {
-    struct push_list *list = user->crashes < 2 ? &p->ready : user->crashes == 2 ? &p->alone : &p->aside;
+    struct push_list *list = user->crashes < 2 ? &p->ready : user->crashes == 2 ? &p->alone : &p->to_suspend;
     user->state = PUSH_READY;
     user->since = now.mono;
     TAILQ_INSERT_TAIL(list, user, link);
@@ -270,14 +270,14 @@ void store_pusher_up(store_pusher *p, mesh_peer node, uint64_t boot)
 
 bool store_pusher_suspend_next(store_pusher *p, mesh_time now, mesh_arena *arena, Mesh__PushFates *log)
 {
-    push_user *user = TAILQ_FIRST(&p->aside);
+    push_user *user = TAILQ_FIRST(&p->to_suspend);
     Mesh__PushJob *job = NULL;
     uint64_t later;
     bool looked;
     if (user == NULL) {
         return false;
     }
-    TAILQ_REMOVE(&p->aside, user, link);
+    TAILQ_REMOVE(&p->to_suspend, user, link);
     if (store_read_push_job(p->fsm, arena, user->id, (uint64_t)now.wall, false, &job, &later, &looked) != MESH_OK) {
         p->fsm->error = MESH_CORRUPT;
     }

@@ -24,8 +24,8 @@ typedef struct push_user {
     bool looked;      /* OUT: the user has seen all messages of earlier notifications */
     bool test;        /* WAITS, READY: the next job is an operator's test notification */
     bool unasked;     /* WAITS: in `asks`, because the router has not been queried yet */
-    /* Links the user into one list: `asks` while `unasked` is set; `ready`, `alone` or `aside` in state READY; the push
-     * node's `out` list in state OUT. */
+    /* Links the user into one list: `asks` while `unasked` is set; `ready`, `alone` or `to_suspend` in state READY; the
+     * push node's `out` list in state OUT. */
     TAILQ_ENTRY(push_user) link;
     char id[];
 } push_user;
@@ -47,13 +47,13 @@ struct store_pusher {
     store_fsm *fsm;
     mesh_table *users; /* owns the users, keyed by ID */
     push_heap heap;
-    struct push_list asks, ready, alone, aside;
+    struct push_list asks, ready, alone, to_suspend;
     struct push_list idle; /* users with nothing pending; see store_pusher_idle */
     push_node *nodes;      /* the push nodes, indexed by peer */
     size_t n_nodes;
     uint64_t corr;
-    mesh_peer kept; /* the node reserved for an isolated job; MESH_NO_PEER if none */
-    mesh_ms keep_at;
+    mesh_peer reserved_node; /* the node reserved for an isolated job; MESH_NO_PEER if none */
+    mesh_ms reserve_at;
     /* scan.c */
     bool scanning;   /* a scan is in progress */
     bool rescan;     /* users may have been missed, so another scan is needed */

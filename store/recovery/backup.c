@@ -139,7 +139,7 @@ static mesh_err read_rows(store_kv_view *view, store_backup_shard *found)
 mesh_err store_backup_read(const char *dir, size_t shard, store_backup_shard *found, char *why, size_t why_size)
 {
     store_kv *kv = NULL;
-    *found = (store_backup_shard){ .there = true };
+    *found = (store_backup_shard){ .present = true };
     mesh_err err = store_backup_open(dir, shard, &kv, why, why_size);
     if (err != MESH_OK) {
         return err;
@@ -161,7 +161,7 @@ mesh_err store_backup_check(const store_backup *backup, const char *dir, char *w
     for (size_t i = 0; i < backup->n_shards && err == MESH_OK; i++) {
         const store_backup_shard *want = &backup->shards[i];
         store_backup_shard found;
-        if (!want->there) {
+        if (!want->present) {
             continue;
         }
         err = store_backup_read(dir, i, &found, why, why_size);
@@ -201,7 +201,7 @@ static void print_manifest(const store_backup *backup, mesh_buf *text)
     mesh_buf_printf(text, "data_format %u\nshards %zu\n", backup->data_format, backup->n_shards);
     for (size_t i = 0; i < backup->n_shards; i++) {
         const store_backup_shard *s = &backup->shards[i];
-        if (s->there) {
+        if (s->present) {
             sodium_bin2hex(hex, sizeof hex, s->digest, sizeof s->digest);
             mesh_buf_printf(
                 text, "shard %zu index %" PRIu64 " era %016" PRIx64 " rows %" PRIu64 " bytes %" PRIu64 " digest %s\n",
@@ -260,10 +260,10 @@ static bool take_shard(store_backup *backup, const char *rest)
 {
     size_t i;
     char hex[HEX];
-    store_backup_shard s = { .there = true };
+    store_backup_shard s = { .present = true };
     if (sscanf(rest, "%zu index %" SCNu64 " era %" SCNx64 " rows %" SCNu64 " bytes %" SCNu64 " digest %64[0-9a-f]", &i,
                &s.index, &s.era, &s.rows, &s.bytes, hex) != 6 ||
-        i >= backup->n_shards || backup->shards[i].there ||
+        i >= backup->n_shards || backup->shards[i].present ||
         sodium_hex2bin(s.digest, sizeof s.digest, hex, strlen(hex), NULL, NULL, NULL) != 0) {
         return false;
     }

@@ -22,7 +22,7 @@
 #define STORE_BACKUP_MANIFEST_MAX (1024 * 1024)
 
 typedef struct store_backup_shard {
-    bool there;     /* the shard is in the backup */
+    bool present;   /* the shard is in the backup */
     uint64_t index; /* the applied index of its rows */
     uint64_t era;   /* the shard's era at the time of the backup */
     uint64_t rows, bytes;

@@ -85,7 +85,7 @@ static mesh_err check_manifest(restore *r, const store_backup *backup)
         if (restore_first_store(r->conf, i) == NULL) {
             return restore_refuse(r, MESH_CONFLICT, "the config has a shard without stores", r->dir);
         }
-        if (!backup->shards[i].there) {
+        if (!backup->shards[i].present) {
             return restore_refuse(r, MESH_CONFLICT, "the backup does not contain all shards", r->dir);
         }
     }

@@ -21,10 +21,10 @@
 #include "store/recovery/backup.h"
 
 typedef struct store_restore_counts {
-    uint64_t rows; /* total over all shards */
-    uint64_t back; /* inbox positions rewound */
-    uint64_t left; /* rewinds that removed a chat from a member's list */
-    uint64_t owed; /* entries added to the outbox again */
+    uint64_t rows;          /* total over all shards */
+    uint64_t rewound;       /* inbox positions rewound */
+    uint64_t chats_removed; /* rewinds that removed a chat from a member's list */
+    uint64_t redelivered;   /* entries added to the outbox again */
 } store_restore_counts;
 
 /* Checks that the shards in dir can be restored together. dir does not need a manifest yet. Errors: MESH_CONFLICT if

@@ -158,7 +158,7 @@ static mesh_err end_user(repairer *m)
         row->asked -= (uint32_t)mesh_min(m->asked, row->asked);
         restore_put_row(shard, &key, row);
     }
-    m->counts->left += m->left;
+    m->counts->chats_removed += m->left;
     m->left = 0;
     m->answered = m->asked = 0;
     return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -232,7 +232,7 @@ static mesh_err on_position(repairer *m, const char *user, const char *chat, con
     }
     store_key key;
     store_key_user_chat(&key, mesh_ring_slot(m->ring, user), user, chat);
-    m->counts->back++;
+    m->counts->rewound++;
     if (end == 0) {
         store_kv_batch_delete(m->shards[m->at].extra, store_key_slice(&key));
         m->left++;
@@ -258,7 +258,7 @@ static void flush_redeliveries(repairer *m)
         row.items = m->owed;
         store_key_outbox(&key, ++shard->index);
         restore_put_row(shard, &key, &row);
-        m->counts->owed += m->n_owed;
+        m->counts->redelivered += m->n_owed;
     }
     m->n_owed = 0;
     mesh_arena_reset(m->redelivery_arena);

@@ -195,7 +195,7 @@ static void send_request(store_fetch *fetch, mesh_time now, mesh_out *out)
     msg.corr = fetch->corr;
     mesh_out_put(out, fetch->peers[fetch->at], &msg);
     fetch->tries++;
-    fetch->counts.asks++;
+    fetch->counts.requests++;
     fetch->deadline = now.mono + STORE_FETCH_TIMEOUT_MS;
 }
 

@@ -37,7 +37,7 @@ typedef struct store_fetch_conf {
 typedef struct store_fetch_counts {
     uint64_t chunks, bytes; /* chunks written to disk, and the size of their rows */
     uint64_t rows_bad;      /* invalid chunks */
-    uint64_t asks;          /* requests sent */
+    uint64_t requests;      /* requests sent */
     uint64_t begun;         /* times that the fetch started from the first chunk */
     uint64_t resumed;       /* 1 if resumed from the note of an earlier process */
 } store_fetch_counts;

@@ -366,7 +366,7 @@ static void send_chunk(store_transfer *transfer, session *s, mesh_time now, mesh
     s->asked = 0;
     s->used_at = now.mono;
     transfer->counts.chunks++;
-    transfer->counts.again += again;
+    transfer->counts.retransmitted += again;
     transfer->counts.bytes += s->rows.size;
     if (transfer->conf.rate > 0) {
         transfer->free_at = now.mono + (mesh_ms)(s->rows.size * 1000 / transfer->conf.rate);

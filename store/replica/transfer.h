@@ -48,10 +48,10 @@ typedef struct store_transfer_conf {
 } store_transfer_conf;
 
 typedef struct store_transfer_counts {
-    uint64_t sessions;      /* sessions opened */
-    uint64_t chunks, again; /* chunks sent, and how many of them were retransmissions */
-    uint64_t bytes;         /* row bytes sent */
-    uint64_t refused, bad;  /* requests rejected with a fault; malformed requests dropped */
+    uint64_t sessions;              /* sessions opened */
+    uint64_t chunks, retransmitted; /* chunks sent, and how many of them were retransmissions */
+    uint64_t bytes;                 /* row bytes sent */
+    uint64_t refused, bad;          /* requests rejected with a fault; malformed requests dropped */
 } store_transfer_counts;
 
 /* kv is borrowed. Destroy the transfer object before closing kv. */

@@ -125,7 +125,7 @@ static void sync_queues(store_webhooks *h)
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         if (h->queues[i].name[0] != '\0' && store_webhook_queue_find(h->fsm, h->queues[i].name) == NULL) {
             queue_close(&h->queues[i]);
-            h->cleans = true;
+            h->cleaning = true;
             mesh_buf_clear(&h->clean_after);
         }
     }
@@ -159,10 +159,10 @@ void store_webhooks_destroy(store_webhooks **h_p)
         queue_close(&h->queues[i]);
     }
     mesh_buf_fini(&h->clean_after);
-    mesh_buf_fini(&h->gone);
+    mesh_buf_fini(&h->cleanup_msg);
     mesh_buf_fini(&h->missed_after);
     for (size_t i = 0; i < STORE_WEBHOOKS_TURN; i++) {
-        mesh_buf_fini(&h->missed[i]);
+        mesh_buf_fini(&h->undelivered[i]);
     }
     free(h);
     *h_p = NULL;
@@ -170,7 +170,7 @@ void store_webhooks_destroy(store_webhooks **h_p)
 
 void store_webhooks_noted(store_webhooks *h)
 {
-    for (const store_webhook_pending *hooked = h->fsm->hooked; hooked != NULL; hooked = hooked->next) {
+    for (const store_webhook_pending *hooked = h->fsm->webhook_chats; hooked != NULL; hooked = hooked->next) {
         hook_queue *q = find(h, hooked->hook);
         if (q != NULL) { /* otherwise the next turn opens the queue and its scan finds this row */
             store_webhooks_add(h, q, hooked->chat);
@@ -295,13 +295,13 @@ void store_webhooks_down(store_webhooks *h, mesh_peer node)
 
 bool store_webhooks_log(store_webhooks *h, mesh_slice *packed_p)
 {
-    if (h->gone.size > 0) {
-        *packed_p = mesh_buf_slice(&h->gone);
-        h->gone.size = 0; /* the bytes stay valid until the next scan step */
+    if (h->cleanup_msg.size > 0) {
+        *packed_p = mesh_buf_slice(&h->cleanup_msg);
+        h->cleanup_msg.size = 0; /* the bytes stay valid until the next scan step */
         return true;
     }
-    if (h->n_missed > 0) {
-        *packed_p = mesh_buf_slice(&h->missed[--h->n_missed]);
+    if (h->n_undelivered > 0) {
+        *packed_p = mesh_buf_slice(&h->undelivered[--h->n_undelivered]);
         return true;
     }
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {

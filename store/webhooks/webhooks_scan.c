@@ -10,7 +10,7 @@ void store_webhooks_scan(store_webhooks *h)
     for (size_t i = 0; i < MESH_HOOKS_MAX; i++) {
         h->queues[i].rescan = true; /* starts after the current scan */
     }
-    h->cleans = true;
+    h->cleaning = true;
     mesh_buf_clear(&h->clean_after);
 }
 
@@ -93,17 +93,17 @@ static void log_gone(store_webhooks *h, const char *chat, const char *hook)
     done.gone = true;
     MESH_MSG(msg, HOOK_DONE, hook_done, &done);
     msg.key = done.chat;
-    mesh_buf_clear(&h->gone);
-    mesh_wire_pack(&msg, &h->gone);
+    mesh_buf_clear(&h->cleanup_msg);
+    mesh_wire_pack(&msg, &h->cleanup_msg);
 }
 
 mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
 {
-    if (!h->cleans || h->gone.size > 0) {
+    if (!h->cleaning || h->cleanup_msg.size > 0) {
         return MESH_NEVER;
     }
     store_kv_iter *it = store_webhooks_rows_after(h, &h->clean_after);
-    for (size_t n = 0; n < STORE_WEBHOOKS_SCAN_ROWS && h->gone.size == 0 && store_kv_iter_valid(it); n++) {
+    for (size_t n = 0; n < STORE_WEBHOOKS_SCAN_ROWS && h->cleanup_msg.size == 0 && store_kv_iter_valid(it); n++) {
         mesh_slice key = store_kv_iter_key(it);
         const char *hook;
         const char *chat = store_webhooks_chat_of(key, &hook);
@@ -116,11 +116,11 @@ mesh_ms store_webhooks_clean_turn(store_webhooks *h, mesh_time now)
         }
         store_kv_iter_next(it);
     }
-    h->cleans = !store_webhooks_close_rows(h, &it);
-    if (!h->cleans && h->cleaned) { /* each log entry deletes only a limited number of rows, so scan again */
+    h->cleaning = !store_webhooks_close_rows(h, &it);
+    if (!h->cleaning && h->cleaned) { /* each log entry deletes only a limited number of rows, so scan again */
         h->cleaned = false;
-        h->cleans = true;
+        h->cleaning = true;
         mesh_buf_clear(&h->clean_after);
     }
-    return h->cleans ? now.mono + 1 : MESH_NEVER;
+    return h->cleaning ? now.mono + 1 : MESH_NEVER;
 }

@@ -50,14 +50,14 @@ struct store_webhooks {
     size_t turn; /* round-robin position among the push nodes */
     hook_queue queues[MESH_HOOKS_MAX];
     /* webhooks_scan.c: cleanup of removed webhooks */
-    bool cleans, cleaned; /* a cleanup scan is running; it found rows, so another must follow */
+    bool cleaning, cleaned; /* a cleanup scan is running; it found rows, so another must follow */
     mesh_buf clean_after;
-    mesh_buf gone; /* a packed Msg for the Raft log that deletes a removed webhook's events */
+    mesh_buf cleanup_msg; /* a packed Msg for the Raft log that deletes a removed webhook's events */
     /* webhooks_undelivered.c */
-    mesh_ms missed_at;                    /* time of the next scan */
-    mesh_buf missed_after;                /* scan position */
-    mesh_buf missed[STORE_WEBHOOKS_TURN]; /* packed Msgs for the Raft log, one per chat that is due */
-    size_t n_missed;
+    mesh_ms missed_at;                         /* time of the next scan */
+    mesh_buf missed_after;                     /* scan position */
+    mesh_buf undelivered[STORE_WEBHOOKS_TURN]; /* packed Msgs for the Raft log, one per chat that is due */
+    size_t n_undelivered;
 };
 
 /* webhooks.c */

@@ -27,7 +27,7 @@ static const char *due_chat(const store_webhooks *h, const store_webhook *hook, 
 static void log_missed(store_webhooks *h, const char *chat)
 {
     Mesh__HookMissed missed = MESH__HOOK_MISSED__INIT;
-    mesh_buf *to = &h->missed[h->n_missed++];
+    mesh_buf *to = &h->undelivered[h->n_undelivered++];
     missed.chat = (char *)(uintptr_t)chat;
     MESH_MSG(msg, HOOK_MISSED, hook_missed, &missed);
     msg.key = missed.chat;
@@ -42,8 +42,8 @@ mesh_ms store_webhooks_undelivered_turn(store_webhooks *h, mesh_time now)
         return hook == NULL ? MESH_NEVER : h->missed_at;
     }
     store_kv_iter *it = store_webhooks_rows_after(h, &h->missed_after);
-    for (size_t n = 0; n < STORE_WEBHOOKS_SCAN_ROWS && h->n_missed < STORE_WEBHOOKS_TURN && store_kv_iter_valid(it);
-         n++) {
+    for (size_t n = 0;
+         n < STORE_WEBHOOKS_SCAN_ROWS && h->n_undelivered < STORE_WEBHOOKS_TURN && store_kv_iter_valid(it); n++) {
         const char *chat = due_chat(h, hook, it, now);
         if (chat != NULL) {
             log_missed(h, chat);

@@ -382,7 +382,7 @@ size_t crowd_watched(const crowd *c)
 {
     size_t n = 0;
     for (unsigned i = 0; i < c->plan.edges; i++) {
-        n += presence_index_size(c->nodes[i].edge->watches->people);
+        n += presence_index_size(c->nodes[i].edge->watches->users);
     }
     return n;
 }
@@ -433,7 +433,7 @@ bool crowd_is_settled(const crowd *c)
     for (size_t i = 0; i < c->n_nodes && settled; i++) {
         const crowd_node *n = &c->nodes[i];
         if (n->role == MESH_EDGE && !n->dead) {
-            settled = TAILQ_EMPTY(&n->edge->watches->asking) && TAILQ_EMPTY(&n->edge->watches->telling) &&
+            settled = TAILQ_EMPTY(&n->edge->watches->subscribe_queue) && TAILQ_EMPTY(&n->edge->watches->notify_queue) &&
                       TAILQ_EMPTY(&n->edge->attach_queue);
         } else if (n->role == MESH_ROUTER && n->router->presence != NULL) {
             const struct router_watches *watches = n->router->presence->watches;

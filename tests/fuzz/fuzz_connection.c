@@ -169,8 +169,8 @@ static int connect_client(void)
                                                     .adopt = on_adopt,
                                                     .file = on_file,
                                                     .body_max = body_max,
-                                                    .ask = on_ask,
-                                                    .gone = on_gone,
+                                                    .submit = on_ask,
+                                                    .disconnected = on_gone,
                                                     .metrics = on_metrics };
     int fds[2];
     uint32_t from = (edge.flags & FROM_PROXY) != 0 ? PROXY_ADDRESS : INADDR_LOOPBACK;

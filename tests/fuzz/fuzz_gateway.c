@@ -18,7 +18,7 @@ static void interpret(const push_reply *reply, const push_response_context *fact
     }
     assert(meaning.wait_min >= 0 && meaning.wait_min <= meaning.wait_max);
     assert(meaning.outcome != PUSH_RETRY || facts->credentials || meaning.wait_min < facts->ttl);
-    assert(!meaning.gone || (reply->status >= 400 && reply->status < 500 && !facts->credentials));
+    assert(!meaning.remove_registration || (reply->status >= 400 && reply->status < 500 && !facts->credentials));
 }
 
 static void check(const push_reply *reply)

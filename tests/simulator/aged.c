@@ -23,7 +23,7 @@ static bool calendars_follow(sim *s)
     for (uint32_t shard = 0; shard < s->conf.shards; shard++) {
         const char *leader = sim_leader(s, shard);
         const sim_node *n = leader ? sim_node_find(s, leader) : NULL;
-        if (!n || !n->store || n->store->fsm->calendar.ms + HOUR_MS < (uint64_t)sim_time(s).wall) {
+        if (!n || !n->store || n->store->fsm->retention_clock.ms + HOUR_MS < (uint64_t)sim_time(s).wall) {
             return false;
         }
     }

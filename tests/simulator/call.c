@@ -46,8 +46,8 @@ void sim_call_work(sim_node *edge, mesh_time now)
 {
     edge_password_job *job;
     while ((job = edge_login_next(edge->edge))) {
-        job->good = !job->password || strcmp(job->password, job->hash) == 0;
-        snprintf(job->made, sizeof job->made, "%s", job->fresh ? job->fresh : "");
+        job->matches = !job->password || strcmp(job->password, job->hash) == 0;
+        snprintf(job->new_hash, sizeof job->new_hash, "%s", job->new_password ? job->new_password : "");
         edge_login_job_done(edge->edge, &job, now, edge->out);
     }
 }

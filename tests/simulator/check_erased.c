@@ -162,7 +162,7 @@ void sim_check_logs(sim *s, mesh_ms ms)
     uint64_t *forgot = mesh_alloc(s->n_nodes * sizeof *forgot);
     for (size_t i = 0; i < s->n_nodes; i++) {
         const store_core *store = running(&s->nodes[i]);
-        forgot[i] = store ? store->fsm->forgot : 0;
+        forgot[i] = store ? store->fsm->purge_index : 0;
     }
     sim_run(s, ms);
     for (size_t i = 0; i < s->n_nodes; i++) {

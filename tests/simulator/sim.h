@@ -272,7 +272,7 @@ sim_client *sim_clients(sim *s);                                          /* the
 void sim_hello(sim_client *c, const char *edge); /* connects (to any edge if NULL) and keeps reconnecting */
 void sim_bye(sim_client *c);                     /* closes the connection and stays offline */
 void sim_vanish(sim_client *c);                  /* drops the connection without the edge noticing */
-void sim_forget(sim_client *c, uint64_t back);   /* simulates losing the last `back` entries from local storage */
+void sim_forget(sim_client *c, uint64_t back);   /* simulates losing the last `rewound` entries from local storage */
 void sim_mute(sim_client *c, bool mute);         /* suspends or resumes acks */
 void sim_stall(sim_client *c, mesh_ms ms);       /* stops reading from the socket for `ms` */
 bool sim_live(const sim_client *c);

@@ -26,7 +26,7 @@ talk_chat *talk_chat_new(const talk_chat_conf *conf)
     chat->conf = *conf;
     chat->rooms = mesh_table_new(NULL);
     chat->own = mesh_table_new(NULL);
-    chat->people = mesh_table_new(NULL);
+    chat->presence = mesh_table_new(NULL);
     return chat;
 }
 
@@ -47,11 +47,11 @@ void talk_chat_destroy(talk_chat **chat_p)
     mesh_table_destroy(&chat->own);
     talk_presence_fini(chat);
     free(chat->status);
-    while (chat->asks) {
-        talk_pending *next = chat->asks->next;
-        free(chat->asks->text);
-        free(chat->asks);
-        chat->asks = next;
+    while (chat->pending) {
+        talk_pending *next = chat->pending->next;
+        free(chat->pending->text);
+        free(chat->pending);
+        chat->pending = next;
     }
     mesh_buf_fini(&chat->line);
     free(chat);
@@ -84,7 +84,7 @@ static void update_server_time(talk_chat *chat, uint64_t wall_ms)
 
 void talk_chat_set_active(talk_chat *chat, mesh_ms now)
 {
-    chat->touched_at = now;
+    chat->last_key_at = now;
     chat->away = false;
     client_session_activity(chat->session, CLIENT__ACTIVITY__ACTIVITY_ACTIVE);
 }
@@ -100,9 +100,9 @@ static mesh_ms check_idle(talk_chat *chat, mesh_ms now)
     if (!chat->conf.tty || chat->away) {
         return MESH_NEVER;
     }
-    chat->touched_at = chat->touched_at ? chat->touched_at : now;
-    if (now < chat->touched_at + TALK_CHAT_AWAY_MS) {
-        return chat->touched_at + TALK_CHAT_AWAY_MS;
+    chat->last_key_at = chat->last_key_at ? chat->last_key_at : now;
+    if (now < chat->last_key_at + TALK_CHAT_AWAY_MS) {
+        return chat->last_key_at + TALK_CHAT_AWAY_MS;
     }
     talk_chat_set_away(chat);
     return MESH_NEVER;
@@ -220,8 +220,8 @@ static void on_message(void *arg, const Client__Message *m)
     bool show = talk_unread_record(chat, room, m, own);
     talk_chat_note(chat, room, m);
     update_server_time(chat, m->ts_ms);
-    if (strcmp(chat->typer, m->sender) == 0) {
-        chat->typer[0] = '\0'; /* Clear the typing indicator now; the server's update arrives later. */
+    if (strcmp(chat->typing_user, m->sender) == 0) {
+        chat->typing_user[0] = '\0'; /* Clear the typing indicator now; the server's update arrives later. */
     }
     if (show) {
         talk_chat_show(chat, room, m, "");
@@ -244,7 +244,7 @@ static void on_state(void *arg, client_state state)
         chat->conf.hello(chat->conf.arg, client_session_attempt(chat->session));
     }
     if (state == CLIENT_WAITING) {
-        chat->typer[0] = '\0'; /* While offline, no event would clear the typing indicator. */
+        chat->typing_user[0] = '\0'; /* While offline, no event would clear the typing indicator. */
     }
     if (state == CLIENT_WAITING && !chat->offline) {
         chat->offline = true;
@@ -298,7 +298,7 @@ static void on_typing(void *arg, const Client__TypingNow *typing)
 {
     talk_chat *chat = arg;
     if (strcmp(typing->chat, chat->open) == 0) {
-        snprintf(chat->typer, sizeof chat->typer, "%s", typing->n_users > 0 ? typing->users[0] : "");
+        snprintf(chat->typing_user, sizeof chat->typing_user, "%s", typing->n_users > 0 ? typing->users[0] : "");
     }
 }
 
@@ -309,10 +309,10 @@ static void on_presence(void *arg, const Client__Presence *presence)
 
 void talk_chat_typing(talk_chat *chat, bool on, mesh_ms now)
 {
-    if (on != chat->types || (on && now >= chat->types_at + TALK_CHAT_TYPING_MS)) {
+    if (on != chat->is_typing || (on && now >= chat->typing_sent_at + TALK_CHAT_TYPING_MS)) {
         client_session_typing(chat->session, chat->open, !on);
-        chat->types = on;
-        chat->types_at = now;
+        chat->is_typing = on;
+        chat->typing_sent_at = now;
     }
 }
 
@@ -331,7 +331,7 @@ talk_pending *talk_chat_add_pending(talk_chat *chat, talk_pending_kind kind, uin
     ask->kind = kind;
     ask->id = id;
     ask->text = mesh_strdup(text);
-    talk_pending **end = &chat->asks;
+    talk_pending **end = &chat->pending;
     while (*end) {
         end = &(*end)->next;
     }
@@ -341,7 +341,7 @@ talk_pending *talk_chat_add_pending(talk_chat *chat, talk_pending_kind kind, uin
 
 static talk_pending *take_ask(talk_chat *chat, uint64_t id)
 {
-    for (talk_pending **p = &chat->asks; *p; p = &(*p)->next) {
+    for (talk_pending **p = &chat->pending; *p; p = &(*p)->next) {
         if ((*p)->id == id) {
             talk_pending *ask = *p;
             *p = ask->next;
@@ -491,7 +491,7 @@ static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 {
     static const char open[] = "/open ", quit[] = "/quit";
     bool free = chat->conf.tty && chat->greeted && chat->listed_once;
-    for (const talk_pending *ask = chat->asks; ask; ask = ask->next) {
+    for (const talk_pending *ask = chat->pending; ask; ask = ask->next) {
         free = free && !opens(ask);
     }
     return (free && line.size >= sizeof open && memcmp(line.data, open, sizeof open - 1) == 0) ||
@@ -501,7 +501,7 @@ static bool bypasses_wait(const talk_chat *chat, mesh_slice line)
 bool talk_chat_busy(const talk_chat *chat, mesh_slice line)
 {
     bool busy = !chat->greeted || !chat->listed_once;
-    for (const talk_pending *ask = chat->asks; ask && !busy; ask = ask->next) {
+    for (const talk_pending *ask = chat->pending; ask && !busy; ask = ask->next) {
         busy = blocks_input(chat, ask, line.size > 0 && line.data[0] == '/');
     }
     return busy && !bypasses_wait(chat, line);

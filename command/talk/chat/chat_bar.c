@@ -14,8 +14,8 @@ static void put_other(const talk_chat *chat, mesh_buf *out)
 {
     const talk_room *room = chat->open[0] ? mesh_table_get(chat->rooms, mesh_table_str(chat->open)) : NULL;
     const char *peer = room ? room->peer : chat->open_peer;
-    if (chat->typer[0]) {
-        mesh_buf_printf(out, "@%s is typing", chat->typer);
+    if (chat->typing_user[0]) {
+        mesh_buf_printf(out, "@%s is typing", chat->typing_user);
     } else if (peer[0]) {
         mesh_buf_printf(out, "@%s: ", peer);
         if (!talk_presence_put(chat, peer, out)) {

@@ -27,7 +27,7 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
         talk_chat_print(chat, "(/more shows older messages)");
     }
     if (strcmp(chat->open, room->id) == 0) {
-        chat->older = page->has_more && page->n_messages > 0 ? page->messages[0]->seq : 0;
+        chat->history_cursor = page->has_more && page->n_messages > 0 ? page->messages[0]->seq : 0;
     }
     for (size_t i = 0; i < page->n_messages; i++) {
         const Client__Message *m = page->messages[i];
@@ -120,8 +120,8 @@ void talk_chat_set_open(talk_chat *chat, const char *id)
         }
     }
     snprintf(chat->open, sizeof chat->open, "%s", id);
-    chat->open_peer[0] = chat->typer[0] = '\0';
-    chat->older = 0;
+    chat->open_peer[0] = chat->typing_user[0] = '\0';
+    chat->history_cursor = 0;
     talk_presence_watch(chat);
 }
 
@@ -270,8 +270,8 @@ static bool do_history(talk_chat *chat, char *rest)
 static bool do_more(talk_chat *chat, char *rest)
 {
     (void)rest;
-    if (talk_chat_need_open(chat) && chat->older > 0) {
-        ask_page(chat, chat->open, chat->older, OPEN_PAGE, TALK_PENDING_HISTORY, "");
+    if (talk_chat_need_open(chat) && chat->history_cursor > 0) {
+        ask_page(chat, chat->open, chat->history_cursor, OPEN_PAGE, TALK_PENDING_HISTORY, "");
     } else if (chat->open[0]) {
         talk_chat_print(chat, "| (start of the chat)");
     }

@@ -25,7 +25,7 @@ static void ask_page(talk_chat *chat, talk_pending_kind kind, uint64_t before)
     uint64_t id;
     if (client_session_request(chat->session, &request, &id) == MESH_OK) {
         talk_chat_add_pending(chat, kind, id, before ? "more" : "");
-        chat->asking_again = chat->asking_again || kind == TALK_PENDING_REFRESH;
+        chat->refreshing = chat->refreshing || kind == TALK_PENDING_REFRESH;
     }
 }
 
@@ -56,7 +56,7 @@ static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
     }
     room->own.request = summary->request;
     room->unread = strcmp(room->id, chat->open) == 0 ? 0 : summary->unread;
-    room->news = mesh_max(room->news, summary->inbox_seq);
+    room->last_inbox_seq = mesh_max(room->last_inbox_seq, summary->inbox_seq);
     if (summary->last && summary->last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
         room->last = mesh_max(room->last, summary->last->seq);
     }
@@ -195,7 +195,7 @@ void talk_chat_show_list(talk_chat *chat, Client__Summary **list, size_t n, bool
 
 void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, bool first)
 {
-    chat->asking_again = false;
+    chat->refreshing = false;
     if (list == NULL) {
         return; /* The request was rejected. */
     }
@@ -222,20 +222,21 @@ void talk_chat_list_refreshed(talk_chat *chat, const Client__ChatList *list, boo
 mesh_ms talk_chat_list_turn(talk_chat *chat, mesh_ms now)
 {
     if (chat->n_unavailable == 0) {
-        chat->again_at = chat->again_ms = 0;
+        chat->refresh_at = chat->refresh_backoff_ms = 0;
         return MESH_NEVER;
     }
-    if (chat->asking_again || client_session_state(chat->session) != CLIENT_READY) {
+    if (chat->refreshing || client_session_state(chat->session) != CLIENT_READY) {
         return MESH_NEVER; /* No timer is needed: the response or the reconnect triggers a turn. */
     }
-    if (chat->again_at == 0) {
-        chat->again_ms = mesh_backoff_next(TALK_CHAT_BACKOFF_MS, TALK_CHAT_BACKOFF_MAX_MS, chat->again_ms);
-        chat->again_at = now + chat->again_ms;
+    if (chat->refresh_at == 0) {
+        chat->refresh_backoff_ms =
+            mesh_backoff_next(TALK_CHAT_BACKOFF_MS, TALK_CHAT_BACKOFF_MAX_MS, chat->refresh_backoff_ms);
+        chat->refresh_at = now + chat->refresh_backoff_ms;
     }
-    if (now < chat->again_at) {
-        return chat->again_at;
+    if (now < chat->refresh_at) {
+        return chat->refresh_at;
     }
-    chat->again_at = 0;
+    chat->refresh_at = 0;
     ask_page(chat, TALK_PENDING_REFRESH, 0);
     return MESH_NEVER;
 }

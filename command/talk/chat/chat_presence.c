@@ -20,10 +20,10 @@ static void free_person(talk_presence *person)
 
 void talk_presence_fini(talk_chat *chat)
 {
-    for (talk_presence *person; (person = mesh_table_take(chat->people));) {
+    for (talk_presence *person; (person = mesh_table_take(chat->presence));) {
         free_person(person);
     }
-    mesh_table_destroy(&chat->people);
+    mesh_table_destroy(&chat->presence);
     while (chat->n_rows > 0) {
         free(chat->rows[--chat->n_rows].text);
     }
@@ -41,8 +41,8 @@ void talk_presence_update(talk_chat *chat, const Client__Presence *presence)
         person->last_seen_ms = now->last_seen_ms;
         person->until_ms = now->until_ms;
         person->text = mesh_strdup(now->text);
-        free_person(mesh_table_remove(chat->people, mesh_table_str(person->user)));
-        mesh_table_put(chat->people, mesh_table_str(person->user), person);
+        free_person(mesh_table_remove(chat->presence, mesh_table_str(person->user)));
+        mesh_table_put(chat->presence, mesh_table_str(person->user), person);
     }
 }
 
@@ -52,7 +52,7 @@ bool talk_presence_put(const talk_chat *chat, const char *user, mesh_buf *out)
                                           [CLIENT__PRESENCE_STATE__PRESENCE_STATE_AWAY] = "away",
                                           [CLIENT__PRESENCE_STATE__PRESENCE_STATE_ONLINE] = "online",
                                           [CLIENT__PRESENCE_STATE__PRESENCE_STATE_BUSY] = "busy" };
-    const talk_presence *person = mesh_table_get(chat->people, mesh_table_str(user));
+    const talk_presence *person = mesh_table_get(chat->presence, mesh_table_str(user));
     size_t state = person ? (size_t)person->state : 0;
     if (state == 0 || state >= sizeof states / sizeof *states) {
         return false;
@@ -97,16 +97,16 @@ void talk_presence_watch(talk_chat *chat)
     }
     mesh_table *kept = mesh_table_new(NULL);
     for (size_t i = 0; i < n; i++) {
-        talk_presence *person = mesh_table_remove(chat->people, mesh_table_str(users[i]));
+        talk_presence *person = mesh_table_remove(chat->presence, mesh_table_str(users[i]));
         if (person) {
             mesh_table_put(kept, mesh_table_str(person->user), person);
         }
     }
-    for (talk_presence *person; (person = mesh_table_take(chat->people));) {
+    for (talk_presence *person; (person = mesh_table_take(chat->presence));) {
         free_person(person);
     }
-    mesh_table_destroy(&chat->people);
-    chat->people = kept;
+    mesh_table_destroy(&chat->presence);
+    chat->presence = kept;
     if (n > 0 || chat->watches) {
         client_session_watch(chat->session, users, n);
     }
@@ -175,7 +175,7 @@ mesh_ms talk_presence_turn(talk_chat *chat, mesh_ms now)
 {
     size_t known = 0;
     while (known < chat->n_rows &&
-           (!chat->rows[known].user[0] || mesh_table_get(chat->people, mesh_table_str(chat->rows[known].user)))) {
+           (!chat->rows[known].user[0] || mesh_table_get(chat->presence, mesh_table_str(chat->rows[known].user)))) {
         known++;
     }
     if (chat->n_rows == 0) {

@@ -26,7 +26,7 @@ typedef struct talk_room { /* local state of one chat */
     uint64_t gap_low, gap_high;    /* range within low..high that was not displayed; gap_high is 0 if none */
     uint64_t last;                 /* seq of the last known message */
     uint64_t unread;               /* messages from others received while another chat was open; terminal only */
-    uint64_t news;                 /* inbox_seq of the chat's last entry; orders chats by recent activity */
+    uint64_t last_inbox_seq;       /* inbox_seq of the chat's last entry; orders chats by recent activity */
     uint64_t to_read;              /* highest seq displayed while the chat was open */
     uint64_t read;                 /* seq of the last read receipt sent */
     uint64_t last_own, last_other; /* seqs of this user's last message and of the last one from others */
@@ -87,17 +87,17 @@ struct talk_chat {
     bool list_all;   /* show the next chat list in full */
     size_t n_hidden; /* number of chats omitted from the displayed list */
     bool offline;
-    char typer[MESH_ID_MAX + 1]; /* user who is typing in the open chat; empty if none */
-    bool types;                  /* this user's typing indicator is on */
-    mesh_ms types_at;            /* when the typing indicator was last sent */
-    char day[TALK_TERM_DAY];     /* date of the last line displayed */
-    uint64_t older;              /* pagination cursor for /more: the oldest seq displayed in the open chat */
+    char typing_user[MESH_ID_MAX + 1]; /* user who is typing in the open chat; empty if none */
+    bool is_typing;                    /* this user's typing indicator is on */
+    mesh_ms typing_sent_at;            /* when the typing indicator was last sent */
+    char day[TALK_TERM_DAY];           /* date of the last line displayed */
+    uint64_t history_cursor;           /* pagination cursor for /more: the oldest seq displayed in the open chat */
     /* wall_ms is the last timestamp received from the server. wall_at is the local time at which it arrived; it is 0
      * until the next turn records that time. */
     uint64_t wall_ms;
     mesh_ms wall_at;
     mesh_ms now;             /* time of the last turn */
-    mesh_ms touched_at;      /* time of the last key press; 0 if none yet */
+    mesh_ms last_key_at;     /* time of the last key press; 0 if none yet */
     bool away;               /* the user is idle or in another window */
     unsigned failed;         /* number of input lines that failed */
     Client__StatusShow show; /* the user's own status */
@@ -105,7 +105,7 @@ struct talk_chat {
     uint64_t status_until_ms;
     Client__Circle online, last_seen;             /* who may see the online status and the last seen time */
     size_t n_except;                              /* number of users excepted from `online` and `last_seen` */
-    mesh_table *people;                           /* user -> talk_presence */
+    mesh_table *presence;                         /* user -> talk_presence */
     char shown[TALK_CHAT_SHOWN][MESH_ID_MAX + 1]; /* IDs of the users in the last printed list */
     size_t n_shown;
     bool watches; /* the presence of at least one user is watched */
@@ -116,12 +116,13 @@ struct talk_chat {
     char open_peer[MESH_ID_MAX + 1]; /* the other user, if the open direct chat does not exist yet */
     mesh_table *rooms;               /* chat ID -> talk_room */
     mesh_table *own;                 /* client_msg_ids of sent messages whose inbox entry has not arrived */
-    talk_pending *asks;
+    talk_pending *pending;
     char listed[TALK_CHAT_LISTED][MESH_ID_MAX + 1]; /* chat IDs in the order of the last list */
     size_t n_listed;
     size_t n_unavailable; /* number of unavailable chats in the last list */
-    bool asking_again;
-    mesh_ms again_at, again_ms; /* when to request the chat list again, and the backoff; 0 if not scheduled */
+    bool refreshing;
+    mesh_ms refresh_at,
+        refresh_backoff_ms; /* when to request the chat list again, and the backoff; 0 if not scheduled */
     mesh_buf line;
 };
 

@@ -29,7 +29,7 @@ static bool take_for_pipe(talk_room *room, const Client__Message *m, bool own)
 
 static void count(const talk_chat *chat, talk_room *room, const Client__Message *m)
 {
-    room->news = m->inbox_seq;
+    room->last_inbox_seq = m->inbox_seq;
     if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
         room->last = mesh_max(room->last, m->seq);
         room->unread = is_open(chat, room) || strcmp(m->sender, chat->user) == 0 ? 0 : room->unread + 1;
@@ -96,7 +96,7 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
 
 static bool has_unread(const talk_chat *chat, const talk_room *room, uint64_t before)
 {
-    return room->unread > 0 && room->news < before && !is_open(chat, room) && !room->own.archived &&
+    return room->unread > 0 && room->last_inbox_seq < before && !is_open(chat, room) && !room->own.archived &&
            room->own.muted_until_ms <= talk_chat_server_time(chat);
 }
 
@@ -104,7 +104,7 @@ talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before)
 {
     talk_room *newest = NULL;
     for (talk_room *room = mesh_table_first(chat->rooms); room; room = mesh_table_next(chat->rooms)) {
-        if (has_unread(chat, room, before) && (!newest || room->news > newest->news)) {
+        if (has_unread(chat, room, before) && (!newest || room->last_inbox_seq > newest->last_inbox_seq)) {
             newest = room;
         }
     }
@@ -116,7 +116,7 @@ void talk_unread_put(const talk_chat *chat, mesh_buf *out)
     uint64_t before = UINT64_MAX;
     const talk_room *room;
     for (unsigned n = 0; n < NAMES && (room = talk_unread_newest(chat, before)); n++) {
-        before = room->news;
+        before = room->last_inbox_seq;
         mesh_buf_puts(out, n ? ", " : "unread: ");
         talk_term_truncate(room->name, NAME, out);
         mesh_buf_printf(out, " %llu", (unsigned long long)room->unread);

@@ -72,8 +72,8 @@ static int report(const talk_replay *replay, mesh_ms took)
             (double)r.deliveries * 1000 / (double)(took > 0 ? took : 1), (unsigned long long)r.reconnects);
     printf("replayed %llu lines, %llu deliveries, %llu missing, %llu doubled, %llu reordered\n",
            (unsigned long long)r.lines, (unsigned long long)r.deliveries, (unsigned long long)r.missing,
-           (unsigned long long)r.doubled, (unsigned long long)r.reordered);
-    return r.unsent || r.missing || r.doubled || r.reordered || r.changed ? 1 : 0;
+           (unsigned long long)r.duplicated, (unsigned long long)r.reordered);
+    return r.unsent || r.missing || r.duplicated || r.reordered || r.changed ? 1 : 0;
 }
 
 static int play(player *p, talk_replay_conf *conf, const char **files, int n_files, const char *expect)
@@ -161,8 +161,8 @@ int cmd_replay_run(int argc, char **argv)
     conf.arg = &p;
     conf.speed = (double)n_speed;
     conf.seed = seed ? (uint64_t)n_seed : mesh_rand_seed();
-    conf.cut_every = (unsigned)n_cut;
-    conf.patience = n_patience * 1000;
+    conf.disconnect_every = (unsigned)n_cut;
+    conf.stall_timeout_ms = n_patience * 1000;
     code = play(&p, &conf, files, n, expect);
     mesh_buf_fini(&p.key);
     return code;

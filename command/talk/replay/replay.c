@@ -22,10 +22,10 @@
 
 void talk_replay_set_error(talk_replay *r, const char *format, ...)
 {
-    if (!r->trouble[0]) {
+    if (!r->error[0]) {
         va_list list;
         va_start(list, format);
-        vsnprintf(r->trouble, sizeof r->trouble, format, list);
+        vsnprintf(r->error, sizeof r->error, format, list);
         va_end(list);
     }
 }
@@ -35,12 +35,12 @@ static void on_message(void *arg, const Client__Message *m)
     talk_replay_person *p = arg;
     talk_replay *r = p->replay;
     talk_replay_group *g = mesh_table_get(r->by_chat, mesh_table_str(m->chat));
-    r->moved = true;
+    r->progressed = true;
     if (!g || m->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
         return;
     }
     for (size_t i = 0; i < g->log.n_users; i++) {
-        if (g->members[i].who == p) {
+        if (g->members[i].user == p) {
             talk_replay_check_message(r, g, &g->members[i], m);
         }
     }
@@ -51,7 +51,7 @@ static void on_live(void *arg, const Client__Live *live)
     (void)live;
     talk_replay_person *p = arg;
     p->ready = true;
-    p->replay->moved = true;
+    p->replay->progressed = true;
 }
 
 static void on_resync(void *arg, const Client__Resync *resync)
@@ -99,8 +99,8 @@ static void on_line_acked(talk_replay *r, talk_replay_group *g, talk_replay_pers
     g->next++;
     r->result.lines++;
     r->acks++;
-    if (r->conf.cut_every && r->acks % r->conf.cut_every == 0) {
-        client_conn_cut(r->people[mesh_rand_below(&r->rand, r->n_people)]->conn);
+    if (r->conf.disconnect_every && r->acks % r->conf.disconnect_every == 0) {
+        client_conn_cut(r->users[mesh_rand_below(&r->rand, r->n_users)]->conn);
     }
 }
 
@@ -108,7 +108,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
 {
     talk_replay_person *p = arg;
     talk_replay *r = p->replay;
-    r->moved = true;
+    r->progressed = true;
     if (id == p->profile_id) {
         p->profile_id = 0;
         snprintf(p->name, sizeof p->name, "%s", p->new_name);
@@ -120,7 +120,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
     for (size_t i = 0; i < r->n_groups; i++) {
         talk_replay_group *g = &r->groups[i];
         /* Request IDs are unique only per session, so also compare the user. */
-        if (id == g->create_id && r->people[g->people[0]] == p) {
+        if (id == g->create_id && r->users[g->user_indexes[0]] == p) {
             g->create_id = 0;
             if (event->body_case != CLIENT__EVENT__BODY_ACK) {
                 refused(r, g->name, event);
@@ -132,7 +132,8 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
             }
             return;
         }
-        if (id == g->send_id && g->next < g->log.n_entries && r->people[g->people[g->log.entries[g->next].user]] == p) {
+        if (id == g->send_id && g->next < g->log.n_entries &&
+            r->users[g->user_indexes[g->log.entries[g->next].user]] == p) {
             on_line_acked(r, g, p, event);
             return;
         }
@@ -155,7 +156,7 @@ static void create_group(talk_replay *r, talk_replay_group *g)
     snprintf(msg_id, sizeof msg_id, "r%016llx-group%zu", (unsigned long long)r->conf.seed, (size_t)(g - r->groups));
     char **others = mesh_alloc((g->log.n_users + 1) * sizeof *others);
     for (size_t i = 1; i < g->log.n_users; i++) {
-        others[i - 1] = r->people[g->people[i]]->user.id;
+        others[i - 1] = r->users[g->user_indexes[i]]->user.id;
     }
     Client__ChatCreate create = CLIENT__CHAT_CREATE__INIT;
     create.client_msg_id = msg_id;
@@ -165,7 +166,7 @@ static void create_group(talk_replay *r, talk_replay_group *g)
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_CHAT_CREATE;
     request.chat_create = &create;
-    mesh_err err = client_session_request(r->people[g->people[0]]->session, &request, &g->create_id);
+    mesh_err err = client_session_request(r->users[g->user_indexes[0]]->session, &request, &g->create_id);
     if (err != MESH_OK) {
         talk_replay_set_error(r, "cannot send the request: %s", mesh_err_name(err));
         r->phase = PHASE_DONE;
@@ -224,7 +225,7 @@ static void step_group(talk_replay *r, talk_replay_group *g, mesh_ms now)
 {
     while (g->send_id == 0 && g->next < g->log.n_entries && r->phase == PHASE_PLAY) {
         const talk_irc_entry *e = &g->log.entries[g->next];
-        talk_replay_person *p = r->people[g->people[e->user]];
+        talk_replay_person *p = r->users[g->user_indexes[e->user]];
         if (r->conf.speed > 0 && (double)(now - r->play_at) * r->conf.speed / 1000 < (double)r->started) {
             return;
         }
@@ -243,8 +244,8 @@ static void step_group(talk_replay *r, talk_replay_group *g, mesh_ms now)
 
 static bool all_ready(const talk_replay *r)
 {
-    for (size_t i = 0; i < r->n_people; i++) {
-        if (!r->people[i]->ready) {
+    for (size_t i = 0; i < r->n_users; i++) {
+        if (!r->users[i]->ready) {
             return false;
         }
     }
@@ -303,13 +304,13 @@ static void step(talk_replay *r, mesh_ms now)
 
 mesh_ms talk_replay_turn(talk_replay *r, mesh_ms now)
 {
-    if (r->moved) {
-        r->moved = false;
+    if (r->progressed) {
+        r->progressed = false;
         r->progress_at = now;
     }
     step(r, now);
-    if (r->phase != PHASE_DONE && now - r->progress_at > r->conf.patience) {
-        talk_replay_set_error(r, "no progress for %lld s (%s)", (long long)(r->conf.patience / 1000),
+    if (r->phase != PHASE_DONE && now - r->progress_at > r->conf.stall_timeout_ms) {
+        talk_replay_set_error(r, "no progress for %lld s (%s)", (long long)(r->conf.stall_timeout_ms / 1000),
                               r->phase == PHASE_CONNECT  ? "connecting"
                               : r->phase == PHASE_CREATE ? "creating groups"
                                                          : "playing");
@@ -330,7 +331,7 @@ bool talk_replay_done(const talk_replay *r)
 
 const char *talk_replay_error(const talk_replay *r)
 {
-    return r->trouble;
+    return r->error;
 }
 
 talk_replay_result talk_replay_result_get(const talk_replay *r)
@@ -338,8 +339,8 @@ talk_replay_result talk_replay_result_get(const talk_replay *r)
     talk_replay_result result = r->result;
     result.unsent = all_lines(r) - result.lines;
     result.missing = expected_deliveries(r) - result.deliveries;
-    for (size_t i = 0; i < r->n_people; i++) {
-        result.reconnects += client_session_counts(r->people[i]->session)->connects - 1;
+    for (size_t i = 0; i < r->n_users; i++) {
+        result.reconnects += client_session_counts(r->users[i]->session)->connects - 1;
     }
     return result;
 }
@@ -374,8 +375,8 @@ static talk_replay_person *add_person(talk_replay *r, const talk_irc_user *user)
     p->conn = client_socket_open(r->conf.socket, &r->conf.url, NULL, &conf, &handler, p);
     p->session = client_conn_session(p->conn);
     free(token);
-    r->people = mesh_realloc(r->people, (r->n_people + 1) * sizeof *r->people);
-    r->people[r->n_people++] = p;
+    r->users = mesh_realloc(r->users, (r->n_users + 1) * sizeof *r->users);
+    r->users[r->n_users++] = p;
     mesh_table_put(r->by_id, mesh_table_str(p->user.id), p);
     return p;
 }
@@ -384,10 +385,10 @@ static size_t person_index(talk_replay *r, const talk_irc_user *user)
 {
     const talk_replay_person *p = mesh_table_get(r->by_id, mesh_table_str(user->id));
     if (!p) {
-        return add_person(r, user) ? r->n_people - 1 : NONE;
+        return add_person(r, user) ? r->n_users - 1 : NONE;
     }
     size_t i = 0;
-    while (r->people[i] != p) {
+    while (r->users[i] != p) {
         i++;
     }
     return i;
@@ -401,15 +402,15 @@ mesh_err talk_replay_add(talk_replay *r, talk_irc_log *log, const char *name, co
     *g = (talk_replay_group){ .log = *log };
     *log = (talk_irc_log){ 0 };
     snprintf(g->name, sizeof g->name, "%s", name);
-    g->people = mesh_alloc((g->log.n_users + 1) * sizeof *g->people);
+    g->user_indexes = mesh_alloc((g->log.n_users + 1) * sizeof *g->user_indexes);
     g->members = mesh_alloc((g->log.n_users + 1) * sizeof *g->members);
     for (size_t i = 0; i < g->log.n_users; i++) {
-        g->people[i] = person_index(r, &g->log.users[i]);
-        if (g->people[i] == NONE) {
+        g->user_indexes[i] = person_index(r, &g->log.users[i]);
+        if (g->user_indexes[i] == NONE) {
             snprintf(why, why_size, "cannot create a token for %s", g->log.users[i].id);
             return MESH_MALFORMED;
         }
-        g->members[i].who = r->people[g->people[i]];
+        g->members[i].user = r->users[g->user_indexes[i]];
         g->members[i].seen = mesh_alloc(g->log.lines / 8 + 1);
     }
     if (g->log.lines == 0) {
@@ -433,7 +434,7 @@ static void group_fini(talk_replay_group *g)
     }
     free(g->expect);
     free(g->members);
-    free(g->people);
+    free(g->user_indexes);
     talk_irc_fini(&g->log);
 }
 
@@ -446,13 +447,13 @@ void talk_replay_destroy(talk_replay **r_p)
     for (size_t i = 0; i < r->n_groups; i++) {
         group_fini(&r->groups[i]);
     }
-    for (size_t i = 0; i < r->n_people; i++) {
-        client_conn_close(&r->people[i]->conn);
-        free(r->people[i]);
+    for (size_t i = 0; i < r->n_users; i++) {
+        client_conn_close(&r->users[i]->conn);
+        free(r->users[i]);
     }
     mesh_table_destroy(&r->by_id);
     mesh_table_destroy(&r->by_chat);
-    free(r->people);
+    free(r->users);
     free(r->groups);
     free(r);
     *r_p = NULL;

@@ -15,10 +15,10 @@ typedef struct talk_replay_conf {
     /* Returns a token for the user, which the replay frees. Returning NULL aborts the replay. */
     char *(*token)(void *arg, const char *user);
     void *arg;
-    uint64_t seed;      /* seed for message IDs; the same seed produces the same requests */
-    double speed;       /* lines per second over all logs; 0 for as fast as they are acknowledged */
-    unsigned cut_every; /* drop a random device's connection after this many acks; 0 for never */
-    mesh_ms patience;   /* timeout without progress, after which undelivered lines count as missing */
+    uint64_t seed;             /* seed for message IDs; the same seed produces the same requests */
+    double speed;              /* lines per second over all logs; 0 for as fast as they are acknowledged */
+    unsigned disconnect_every; /* drop a random device's connection after this many acks; 0 for never */
+    mesh_ms stall_timeout_ms;  /* timeout without progress, after which undelivered lines count as missing */
 } talk_replay_conf;
 
 typedef struct talk_replay_result {
@@ -26,7 +26,7 @@ typedef struct talk_replay_result {
     uint64_t unsent;     /* lines never acknowledged */
     uint64_t deliveries; /* correct deliveries */
     uint64_t missing;
-    uint64_t doubled;
+    uint64_t duplicated;
     uint64_t reordered;
     uint64_t changed; /* deliveries with a wrong body, sender, name or kind; also counted as missing */
     uint64_t reconnects;

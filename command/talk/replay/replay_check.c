@@ -20,7 +20,7 @@ void talk_replay_expect_log(talk_replay_group *g)
         const talk_irc_entry *e = &g->log.entries[i];
         if (e->kind != TALK_IRC_RENAME) {
             talk_replay_line *l = &g->expect[g->n_expect++];
-            l->person = g->people[e->user];
+            l->person = g->user_indexes[e->user];
             l->action = e->kind == TALK_IRC_ACTION;
             snprintf(l->nick, sizeof l->nick, "%s", e->nick);
             l->body = mesh_strdup(e->text);
@@ -61,8 +61,8 @@ static bool expect_row(talk_replay *r, talk_replay_group *g, char *row)
     }
     talk_replay_line l = { .action = action, .body = unhex(cell[4]) };
     snprintf(l.nick, sizeof l.nick, "%s", cell[2]);
-    for (size_t i = 0; i < r->n_people; i++) {
-        l.person = r->people[i] == who ? i : l.person;
+    for (size_t i = 0; i < r->n_users; i++) {
+        l.person = r->users[i] == who ? i : l.person;
     }
     if (!l.body) {
         return false;
@@ -106,7 +106,7 @@ static bool line_same(const talk_replay *r, const talk_replay_line *l, const Cli
     const char *type = l->action ? TALK_REPLAY_ACTION : "text/plain";
     bool typed = strcmp(m->content_type, type) == 0 || (!l->action && m->content_type[0] == '\0');
     return typed && strcmp(m->body, l->body) == 0 && strcmp(m->sender_name, l->nick) == 0 &&
-           strcmp(m->sender, r->people[l->person]->user.id) == 0;
+           strcmp(m->sender, r->users[l->person]->user.id) == 0;
 }
 
 void talk_replay_check_message(talk_replay *r, const talk_replay_group *g, talk_replay_member *to,
@@ -116,18 +116,18 @@ void talk_replay_check_message(talk_replay *r, const talk_replay_group *g, talk_
     size_t i = dash ? strtoull(dash + 1, NULL, 10) : NONE;
     if (i >= g->n_expect || !line_same(r, &g->expect[i], m)) {
         r->result.changed++;
-        talk_replay_set_error(r, "%s received wrong content for line %zu: seq %llu '%.60s'", to->who->user.id, i,
+        talk_replay_set_error(r, "%s received wrong content for line %zu: seq %llu '%.60s'", to->user->user.id, i,
                               (unsigned long long)m->seq, m->body);
         return;
     }
     if (to->seen[i / 8] & (1u << (i % 8))) {
-        r->result.doubled++;
-        talk_replay_set_error(r, "%s received line %zu twice", to->who->user.id, i);
+        r->result.duplicated++;
+        talk_replay_set_error(r, "%s received line %zu twice", to->user->user.id, i);
         return;
     }
     if (i < to->next || m->seq <= to->seq) {
         r->result.reordered++;
-        talk_replay_set_error(r, "%s received line %zu (seq %llu) after line %zu (seq %llu)", to->who->user.id, i,
+        talk_replay_set_error(r, "%s received line %zu (seq %llu) after line %zu (seq %llu)", to->user->user.id, i,
                               (unsigned long long)m->seq, to->next, (unsigned long long)to->seq);
     }
     to->seen[i / 8] = (uint8_t)(to->seen[i / 8] | 1u << (i % 8));

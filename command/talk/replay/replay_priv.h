@@ -30,7 +30,7 @@ typedef struct talk_replay_line { /* a message that every member must receive */
 } talk_replay_line;
 
 typedef struct talk_replay_member {
-    talk_replay_person *who;
+    talk_replay_person *user;
     uint8_t *seen; /* bitmap of received lines */
     size_t next;   /* index of the highest line received, plus 1 */
     uint64_t seq;  /* highest seq received in the chat */
@@ -38,7 +38,7 @@ typedef struct talk_replay_member {
 
 typedef struct talk_replay_group {
     talk_irc_log log;
-    size_t *people; /* user index in the log -> index into talk_replay.people */
+    size_t *user_indexes; /* user index in the log -> index into talk_replay.people */
     char name[129];
     char chat[MESH_ID_MAX + 1];
     uint64_t create_id;          /* ID of the pending create request; 0 if none */
@@ -56,8 +56,8 @@ struct talk_replay {
     talk_replay_conf conf;
     talk_replay_phase phase;
     mesh_rand rand;
-    talk_replay_person **people;
-    size_t n_people;
+    talk_replay_person **users;
+    size_t n_users;
     mesh_table *by_id; /* user ID -> talk_replay_person */
     talk_replay_group *groups;
     size_t n_groups;
@@ -66,9 +66,9 @@ struct talk_replay {
     mesh_ms play_at;
     uint64_t started; /* number of lines sent; used for pacing */
     uint64_t acks;
-    bool moved; /* there was progress since the last turn */
+    bool progressed; /* there was progress since the last turn */
     talk_replay_result result;
-    char trouble[200];
+    char error[200];
 };
 
 /* Records an error message. Only the first one is kept. */

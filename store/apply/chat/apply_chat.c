@@ -66,7 +66,7 @@ static void create_direct(store_fsm *fsm, const Mesh__ChatCreate *create, uint64
     store_chat *chat;
     Mesh__Entry *first;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
-    if (err == MESH_OK && chat->gone > 0) {
+    if (err == MESH_OK && chat->expired_seq > 0) {
         store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
     } else if (err == MESH_OK) {
         err = store_entry_read(fsm, fsm->arena, chat->slot, create->chat, 1, &first);
@@ -107,7 +107,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     store_chat *chat;
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
-    if (err == MESH_OK && chat->gone > 0 && strcmp(chat->creator, create->user) == 0) {
+    if (err == MESH_OK && chat->expired_seq > 0 && strcmp(chat->creator, create->user) == 0) {
         /* a retry after the chat's first entry has expired */
         store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
         return;
@@ -350,7 +350,7 @@ static void change_members(store_fsm *fsm, const edit *e, const Mesh__Entry *ent
     }
     store_member *successor = owner_leaves ? pass_ownership(fsm, e->chat) : NULL;
     if (successor != NULL && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION &&
-        fsm->n_owed <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
+        fsm->n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         announce_owner(fsm, e, successor);
     }
     if (e->request->op == MESH__EDIT_OP__EDIT_RENAME) {

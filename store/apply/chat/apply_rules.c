@@ -125,7 +125,7 @@ void store_apply_rules_change(store_fsm *fsm, store_chat *chat, store_member *by
     }
     for (store_action a = 0; a < STORE_ACTIONS; a++) {
         Mesh__Role next = wanted(edit->rules, a);
-        chat->may[a] = next != MESH__ROLE__ROLE_NONE ? next : chat->may[a];
+        chat->required_role[a] = next != MESH__ROLE__ROLE_NONE ? next : chat->required_role[a];
     }
     if (wanted_days(chat, edit->rules) != chat->keep_days) {
         store_message_retention_set_rule(fsm, chat, wanted_days(chat, edit->rules));

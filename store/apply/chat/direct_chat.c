@@ -36,7 +36,7 @@ static store_member *find(const store_chat *chat, const char *user)
 
 static void go_away(store_chat *chat, store_member *member)
 {
-    member->held_seq = member->read_seq;
+    member->frozen_read_seq = member->read_seq;
     store_chat_part(chat, member, chat->head_seq);
     const store_span *last = &member->spans[member->n_spans - 1];
     member->n_spans -= last->from > last->to ? 1 : 0; /* drop the span if no entry was added during it */
@@ -228,9 +228,9 @@ void store_direct_chat_apply_notice(store_fsm *fsm, store_chat *chat, const Mesh
     if (member != NULL && marks->request > member->request) {
         set_request(fsm, chat, member, marks->request);
     }
-    if (member != NULL && marks->named > member->named) {
+    if (member != NULL && marks->named > member->name_version) {
         store_member_rename(member, marks->name);
-        member->named = marks->named;
+        member->name_version = marks->named;
         fsm->needs_purge = fsm->needs_purge || marks->name[0] == '\0'; /* purge the name of an erased user */
         store_chat_save_member(chat, member, fsm->rows);
     }

@@ -150,7 +150,7 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
     if (at.from > 0 && store_group_avatar_is_retained(chat, chat->picture_seq)) {
         erase_entry(fsm, chat, marks->user, chat->picture_seq, left);
     }
-    at.from = at.from > 0 ? mesh_max(at.from, chat->gone + 1) : 0; /* earlier entries have already expired */
+    at.from = at.from > 0 ? mesh_max(at.from, chat->expired_seq + 1) : 0; /* earlier entries have already expired */
     while (at.from > 0 && at.from <= at.upto && fsm->error == MESH_OK && left->rows > 0 && left->bytes > 0 &&
            left->texts > 0 && left->copies > 0) {
         erase_entry(fsm, chat, marks->user, at.from++, left);
@@ -166,7 +166,7 @@ void store_erase_chat_settle(store_fsm *fsm)
 {
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
     /* the outbox row might overflow: each deletion or departure can add two entries */
-    if (fsm->n_owed + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
+    if (fsm->n_pending + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
         left.texts = 0;
     }
     for (const store_erase_job *job = fsm->erasing; job != NULL && fsm->error == MESH_OK; job = job->next) {

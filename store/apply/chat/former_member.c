@@ -52,7 +52,7 @@ void store_former_member_limit_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__M
     if (end >= sent->seq) {
         return;
     }
-    bool found = end > chat->gone && store_entry_read_row(fsm, fsm->arena, chat->id, end, &entry) == MESH_OK;
+    bool found = end > chat->expired_seq && store_entry_read_row(fsm, fsm->arena, chat->id, end, &entry) == MESH_OK;
     sent->seq = mesh_max(end, 1); /* every chat has an entry 1, and clients expect a seq */
     sent->id = found ? entry->id : 0;
     sent->ts_ms = found ? entry->ts_ms : 0;

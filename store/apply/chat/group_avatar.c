@@ -10,7 +10,7 @@ bool store_group_avatar_is_entry(const Mesh__Entry *entry)
 
 bool store_group_avatar_is_retained(const store_chat *chat, uint64_t seq)
 {
-    return seq != 0 && seq == chat->picture_seq && seq <= chat->gone;
+    return seq != 0 && seq == chat->picture_seq && seq <= chat->expired_seq;
 }
 
 void store_group_avatar_set(store_fsm *fsm, store_chat *chat, uint64_t seq, const char *ref)
@@ -34,7 +34,7 @@ void store_group_avatar_deleted(store_fsm *fsm, store_chat *chat, uint64_t seq, 
     store_chat_save(chat, fsm->rows);
     /* Announce the avatar's removal in an extra entry, if the outbox row has space for it. An erasure always has space,
      * because store/apply/chat/erase_chat.c reserves it. */
-    if (by->erased || fsm->n_owed <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
+    if (by->erased || fsm->n_pending <= fsm->at + STORE_ENTRY_EXTRA_ITEMS) {
         Mesh__Entry *entry = store_entry_new(fsm, MESH__ENTRY_KIND__ENTRY_RENAMED, by->sender, by->sender_name, none);
         entry->name = mesh_arena_strdup(fsm->arena, chat->name);
         entry->off = true;

@@ -23,7 +23,7 @@ typedef struct store_message_retention_job {
 
 static uint32_t rule_of(const store_chat *chat, uint64_t now_ms)
 {
-    return store_retention_rules_period(chat->keep_days, chat->keep_was, chat->keep_from_ms, now_ms);
+    return store_retention_rules_period(chat->keep_days, chat->previous_keep_days, chat->keep_from_ms, now_ms);
 }
 
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days)
@@ -32,7 +32,7 @@ void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t
     uint32_t counts = rule_of(chat, now);
     bool waits = days != 0 && (counts == 0 || days < counts);
     chat->keep_days = days;
-    chat->keep_was = waits ? counts : 0;
+    chat->previous_keep_days = waits ? counts : 0;
     chat->keep_from_ms = waits ? now + STORE_RETENTION_RULES_GRACE_MS : 0;
 }
 
@@ -63,8 +63,8 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
  * its iterators cannot see the rows that the current log entry wrote and would leave them behind. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
-    for (size_t i = 0; i < fsm->n_owed; i++) {
-        const Mesh__Entry *entry = fsm->owed[i].entry;
+    for (size_t i = 0; i < fsm->n_pending; i++) {
+        const Mesh__Entry *entry = fsm->pending[i].entry;
         if ((entry->ref_seq != 0 || entry->thread != 0) && strcmp(entry->chat, chat) == 0) {
             return true;
         }
@@ -132,8 +132,8 @@ static void drop_entry(store_fsm *fsm, store_chat *chat, const Mesh__Entry *entr
         drop_row(fsm, &key, 0);
     }
     drop_thread_row(fsm, chat, entry);
-    chat->gone = entry->seq;
-    chat->gone_count = entry->count;
+    chat->expired_seq = entry->seq;
+    chat->expired_count = entry->count;
     mesh_stats_add(fsm->stats, STORE_M_EXPIRED, 1);
 }
 
@@ -143,8 +143,8 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     fsm->needs_purge = true;
     store_retention_rules_tombstone(entry);
     store_entry_save(fsm, chat, entry);
-    chat->gone_count = entry->count;
-    chat->plain_seq = chat->head_seq;
+    chat->expired_count = entry->count;
+    chat->preview_seq = chat->head_seq;
 }
 
 /* Deletes one batch of expired entries, oldest first. Returns false if nothing changed. The iterators do not see
@@ -155,13 +155,13 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
     store_key prefix, first;
     size_t rows = 0, bytes = 0, noted = 0;
     bool changed = false;
-    store_key_note(&first, chat->slot, chat->id, chat->gone + 1);
+    store_key_note(&first, chat->slot, chat->id, chat->expired_seq + 1);
     notes all = notes_from(fsm, &first);
-    store_key_own_notes(&first, chat->slot, chat->id, chat->gone + 1);
+    store_key_own_notes(&first, chat->slot, chat->id, chat->expired_seq + 1);
     notes own = notes_from(fsm, &first);
     store_key_entries(&prefix, chat->slot, chat->id);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
-    store_key_entry(&first, chat->slot, chat->id, chat->gone + 1);
+    store_key_entry(&first, chat->slot, chat->id, chat->expired_seq + 1);
     store_kv_iter_seek(it, store_key_slice(&first));
     for (; store_kv_iter_valid(it) && rows < STORE_MESSAGE_RETENTION_ROWS && bytes < STORE_MESSAGE_RETENTION_BYTES &&
            noted < STORE_MESSAGE_RETENTION_REACTIONS;
@@ -182,7 +182,7 @@ static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
         }
         changed = true;
         stays ? tombstone_head(fsm, chat, entry) : drop_entry(fsm, chat, entry, value.size);
-        noted += drop_notes(fsm, &all, chat->gone) + drop_notes(fsm, &own, chat->gone);
+        noted += drop_notes(fsm, &all, chat->expired_seq) + drop_notes(fsm, &own, chat->expired_seq);
         rows++;
         bytes += value.size;
     }
@@ -208,7 +208,7 @@ static void expire_chat(store_fsm *fsm, const Mesh__Expire *ask)
     }
     store_receipts_chat_expired(fsm, chat);
     for (size_t i = chat->n_pinned; i-- > 0;) {
-        if (chat->pinned[i] <= chat->gone) {
+        if (chat->pinned[i] <= chat->expired_seq) {
             store_chat_unpin(chat, chat->pinned[i]);
         }
     }
@@ -226,7 +226,7 @@ static void expire_inbox(store_fsm *fsm, const Mesh__Expire *ask)
     }
     const store_inbox_retention rules = { user->n_rules, user->rule_days, user->rule_until_ms, user->rule_from_ms };
     uint64_t before = store_inbox_retention_cutoff(store_retention_clock_now(fsm), ask->keep_days, rules);
-    if (before > 0 && !user->asleep) {
+    if (before > 0 && !user->is_placeholder) {
         store_inbox_expire(fsm, user, before, STORE_MESSAGE_RETENTION_INBOX);
     }
 }

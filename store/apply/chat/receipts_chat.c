@@ -260,11 +260,11 @@ void store_receipts_chat_expired(store_fsm *fsm, const store_chat *chat)
 {
     Mesh__Marks marks = MESH__MARKS__INIT;
     marks.chat = chat->id;
-    marks.read_seq = chat->gone_count == chat->head_count ? chat->head_seq : chat->gone;
-    marks.read_count = chat->gone_count;
+    marks.read_seq = chat->expired_count == chat->head_count ? chat->head_seq : chat->expired_seq;
+    marks.read_count = chat->expired_count;
     for (size_t i = 0; i < chat->n_members; i++) {
         const store_member *member = chat->members[i];
-        if (store_member_present(member) && member->read_count < chat->gone_count) {
+        if (store_member_present(member) && member->read_count < chat->expired_count) {
             marks.to = (char *)(uintptr_t)member->user;
             store_notice_send(fsm, &marks);
         }

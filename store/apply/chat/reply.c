@@ -12,7 +12,7 @@ mesh_fault store_reply_entry(store_fsm *fsm, const store_chat *chat, const store
                              Mesh__Entry **entry_p)
 {
     bool may_see = store_chat_is_open(chat) || store_member_entitled(by, seq);
-    if ((seq <= chat->gone && !store_group_avatar_is_retained(chat, seq)) || seq > chat->head_seq || !may_see) {
+    if ((seq <= chat->expired_seq && !store_group_avatar_is_retained(chat, seq)) || seq > chat->head_seq || !may_see) {
         return FAULT_NOT_FOUND;
     }
     mesh_err err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, entry_p);

@@ -62,7 +62,8 @@ static void add_reason(store_fsm *fsm, Mesh__ReportItem *item, const Mesh__Repor
 static bool may_report(const store_chat *chat, const Mesh__Report *report)
 {
     const store_member *member = store_chat_member(chat, report->user);
-    return member != NULL && report->seq > chat->gone && report->seq <= store_member_end(member, chat->head_seq) &&
+    return member != NULL && report->seq > chat->expired_seq &&
+           report->seq <= store_member_end(member, chat->head_seq) &&
            (store_chat_is_open(chat) || store_member_entitled(member, report->seq));
 }
 

@@ -25,7 +25,7 @@ typedef struct late {
 static mesh_err find_late(store_fsm *fsm, const store_chat *chat, const store_webhook *hook, uint64_t seq, late *l)
 {
     size_t bytes = 0;
-    seq = seq > chat->gone ? seq : chat->gone + 1;
+    seq = seq > chat->expired_seq ? seq : chat->expired_seq + 1;
     for (unsigned n = 0; seq <= chat->head_seq; seq++, n++) {
         Mesh__Entry *entry;
         mesh_arena_reset(fsm->row_arena);

@@ -231,8 +231,8 @@ Mesh__Entry *store_entry_new(store_fsm *fsm, Mesh__EntryKind kind, const char *s
 
 void store_entry_enqueue(store_fsm *fsm, Mesh__Entry *entry)
 {
-    assert(fsm->n_owed < STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS);
-    fsm->owed[fsm->n_owed++] = (store_pending_entry){ entry, fsm->trace, NULL };
+    assert(fsm->n_pending < STORE_ENTRY_OUTBOX_ITEMS + STORE_ENTRY_NOTICE_ITEMS);
+    fsm->pending[fsm->n_pending++] = (store_pending_entry){ entry, fsm->trace, NULL };
 }
 
 void store_entry_save(store_fsm *fsm, const store_chat *chat, const Mesh__Entry *entry)
@@ -259,9 +259,9 @@ void store_entry_append(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
     chat->head_id = entry->id;
     chat->head_ts = entry->ts_ms;
     if (entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED) {
-        entry->plain = chat->plain_seq;
+        entry->plain = chat->preview_seq;
     } else {
-        chat->plain_seq = entry->seq;
+        chat->preview_seq = entry->seq;
     }
     store_retention_rules_copy_to_entry(fsm, chat, entry);
     entry->shared = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION && chat->n_members >= STORE_COPY_USERS;

@@ -23,7 +23,7 @@ void store_names_record_sender(store_fsm *fsm, store_chat *chat, const Mesh__Ent
 {
     store_member *member = store_chat_member(chat, entry->sender);
     const char *name = entry->sender_name;
-    if (member != NULL && member->named == 0 && name[0] != '\0' &&
+    if (member != NULL && member->name_version == 0 && name[0] != '\0' &&
         (member->name == NULL || strcmp(member->name, name) != 0)) {
         store_member_rename(member, name);
         store_chat_save_member(chat, member, fsm->rows);

@@ -9,7 +9,7 @@
 
 uint64_t store_retention_clock_now(const store_fsm *fsm)
 {
-    return fsm->calendar.ms != 0 ? fsm->calendar.ms : fsm->stamp;
+    return fsm->retention_clock.ms != 0 ? fsm->retention_clock.ms : fsm->stamp;
 }
 
 /* Returns the starting time for the first tick. An existing database starts from the time of its last message. */
@@ -29,15 +29,15 @@ static void log_clock_jump(const store_fsm *fsm, uint64_t ahead_ms)
 void store_apply_tick(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     (void)answer;
-    store_retention_clock c = fsm->calendar;
+    store_retention_clock c = fsm->retention_clock;
     c.ms = (c.ms != 0 ? c.ms : first_ms(fsm)) + msg->tick->ran_ms;
     uint64_t ahead = fsm->stamp > c.ms ? fsm->stamp - c.ms : 0;
     bool jumped = ahead > STORE_RETENTION_CLOCK_JUMP_MS;
-    if (jumped && c.doubted_from_ms == 0) {
-        c.doubted_from_ms = c.ms;
+    if (jumped && c.untrusted_since_ms == 0) {
+        c.untrusted_since_ms = c.ms;
         log_clock_jump(fsm, ahead);
     }
-    bool untrusted = jumped && c.ms - c.doubted_from_ms < STORE_RETENTION_CLOCK_DISTRUST_MS;
-    fsm->calendar = untrusted ? c : (store_retention_clock){ .ms = fsm->stamp };
+    bool untrusted = jumped && c.ms - c.untrusted_since_ms < STORE_RETENTION_CLOCK_DISTRUST_MS;
+    fsm->retention_clock = untrusted ? c : (store_retention_clock){ .ms = fsm->stamp };
     mesh_stats_set(fsm->stats, STORE_M_CLOCK_AHEAD_MS, untrusted ? ahead : 0);
 }

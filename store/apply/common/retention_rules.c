@@ -49,7 +49,7 @@ bool store_retention_rules_copy_expired(const Mesh__Entry *entry, uint64_t now_m
 bool store_retention_rules_is_expired(store_fsm *fsm, const char *chat_id, uint64_t seq)
 {
     store_chat *chat;
-    return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->gone;
+    return store_chats_get(fsm->chats, chat_id, &chat) == MESH_OK && seq <= chat->expired_seq;
 }
 
 /* Edits, reactions and other changes (ENTRY_EDITED and later kinds) count as content too, because they describe a

@@ -48,7 +48,7 @@ static void chat_free(store_chat *chat)
 static void evict_oldest(store_chats *chats)
 {
     store_chat *chat = mesh_table_take(chats->table);
-    chats->members -= chat->counted;
+    chats->members -= chat->cache_weight;
     chat_free(chat);
 }
 
@@ -71,9 +71,9 @@ void store_chats_destroy(store_chats **chats_p)
 /* Recounts the chat's share of the cache. This runs on every use, because a cached chat can gain members. */
 static void count_members(store_chats *chats, store_chat *chat)
 {
-    chats->members -= chat->counted;
-    chat->counted = chat->n_members + 2;
-    chats->members += chat->counted;
+    chats->members -= chat->cache_weight;
+    chat->cache_weight = chat->n_members + 2;
+    chats->members += chat->cache_weight;
 }
 
 void store_chats_evict(store_chats *chats)
@@ -89,7 +89,7 @@ void store_chats_evict_slot(store_chats *chats, mesh_slot slot)
     for (store_chat *chat = mesh_table_first(chats->table); chat != NULL; chat = mesh_table_next(chats->table)) {
         if (chat->slot == slot) {
             mesh_table_remove(chats->table, mesh_table_str(chat->id));
-            chats->members -= chat->counted;
+            chats->members -= chat->cache_weight;
             chat_free(chat);
         }
     }
@@ -242,7 +242,7 @@ uint64_t store_member_visible_read_seq(const store_member *member, const char *t
     if (strcmp(member->user, to) == 0) {
         return member->read_seq;
     }
-    uint64_t seq = store_member_present(member) ? member->read_seq : member->held_seq;
+    uint64_t seq = store_member_present(member) ? member->read_seq : member->frozen_read_seq;
     return member->hide % 2 == 0 && member->request % 2 == 0 ? seq : 0;
 }
 
@@ -315,17 +315,17 @@ void store_chat_save(const store_chat *chat, store_rows *rows)
     row.creator = chat->creator;
     row.member_count = chat->member_count;
     row.created_ms = chat->created_ms;
-    row.may_add = (uint32_t)chat->may[STORE_ADD];
-    row.may_rename = (uint32_t)chat->may[STORE_RENAME];
-    row.may_pin = (uint32_t)chat->may[STORE_PIN];
-    row.may_post = (uint32_t)chat->may[STORE_POST];
+    row.may_add = (uint32_t)chat->required_role[STORE_ADD];
+    row.may_rename = (uint32_t)chat->required_role[STORE_RENAME];
+    row.may_pin = (uint32_t)chat->required_role[STORE_PIN];
+    row.may_post = (uint32_t)chat->required_role[STORE_POST];
     row.n_pinned = chat->n_pinned;
     row.pinned = chat->pinned;
     row.keep_days = chat->keep_days;
-    row.keep_was = chat->keep_was;
+    row.keep_was = chat->previous_keep_days;
     row.keep_from_ms = chat->keep_from_ms;
-    row.gone = chat->gone;
-    row.gone_count = chat->gone_count;
+    row.gone = chat->expired_seq;
+    row.gone_count = chat->expired_count;
     row.picture_seq = chat->picture_seq;
     row.picture = chat->picture != NULL ? chat->picture : row.picture;
     store_key key;
@@ -355,9 +355,9 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
     row.block = member->block;
     row.request = member->request;
     row.left = member->left;
-    row.held_seq = member->held_seq;
+    row.held_seq = member->frozen_read_seq;
     row.name = member->name != NULL ? member->name : row.name;
-    row.named = member->named;
+    row.named = member->name_version;
     row.app = member->app;
     store_key key;
     store_key_member(&key, chat->slot, chat->id, member->user);
@@ -389,15 +389,15 @@ static mesh_err load_meta(store_chats *chats, const char *id, store_chat *chat)
     chat->creator = mesh_strdup(row->creator);
     chat->member_count = row->member_count;
     chat->created_ms = row->created_ms;
-    chat->may[STORE_ADD] = (Mesh__Role)row->may_add;
-    chat->may[STORE_RENAME] = (Mesh__Role)row->may_rename;
-    chat->may[STORE_PIN] = (Mesh__Role)row->may_pin;
-    chat->may[STORE_POST] = (Mesh__Role)row->may_post;
+    chat->required_role[STORE_ADD] = (Mesh__Role)row->may_add;
+    chat->required_role[STORE_RENAME] = (Mesh__Role)row->may_rename;
+    chat->required_role[STORE_PIN] = (Mesh__Role)row->may_pin;
+    chat->required_role[STORE_POST] = (Mesh__Role)row->may_post;
     chat->keep_days = row->keep_days;
-    chat->keep_was = row->keep_was;
+    chat->previous_keep_days = row->keep_was;
     chat->keep_from_ms = row->keep_from_ms;
-    chat->gone = row->gone;
-    chat->gone_count = row->gone_count;
+    chat->expired_seq = row->gone;
+    chat->expired_count = row->gone_count;
     store_chat_set_avatar(chat, row->picture_seq, row->picture);
     for (size_t i = 0; i < row->n_pinned; i++) {
         store_chat_pin(chat, row->pinned[i]);
@@ -424,7 +424,7 @@ static mesh_err load_head(store_chats *chats, store_chat *chat, const char **sen
             chat->head_count = entry->count;
             chat->head_id = entry->id;
             chat->head_ts = entry->ts_ms;
-            chat->plain_seq = entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED ? entry->plain : chat->head_seq;
+            chat->preview_seq = entry->kind >= MESH__ENTRY_KIND__ENTRY_EDITED ? entry->plain : chat->head_seq;
             *sender_p = entry->sender;
         }
     } else {
@@ -454,9 +454,9 @@ static mesh_err load_member(store_chats *chats, store_chat *chat, mesh_slice use
     member->block = row->block;
     member->request = row->request;
     member->left = row->left;
-    member->held_seq = row->held_seq;
+    member->frozen_read_seq = row->held_seq;
     member->name = row->name[0] != '\0' ? mesh_strdup(row->name) : NULL;
-    member->named = row->named;
+    member->name_version = row->named;
     member->app = row->app;
     for (size_t i = 0; i < row->n_spans; i++) {
         span_add(member, row->spans[i]->from, row->spans[i]->to);

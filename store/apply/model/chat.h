@@ -38,14 +38,14 @@ typedef struct store_member {
     uint64_t delivered_seq; /* at least one device has received everything up to here; read implies delivered */
     uint64_t hide;          /* increasing counter; odd while the member hides read receipts */
     /* Blocking and message requests; see store/apply/user/blocks.h. */
-    uint32_t block;    /* increasing counter; odd while the member blocks the peer of this direct chat */
-    uint32_t request;  /* increasing counter; odd while the chat is an unanswered message request */
-    bool left;         /* the member has left this direct chat */
-    uint64_t held_seq; /* read_seq when the member left or blocked this direct chat; the peer sees this value */
-    char *name;        /* display name; NULL if unknown */
-    uint32_t named;    /* version of the profile name; 0 if the name came from the member's own entries */
-    bool app;          /* the user belongs to an API key, so undelivered messages are not reported */
-    unsigned n_spans;  /* 0 if never a member: the user blocked the peer before the chat was created */
+    uint32_t block;           /* increasing counter; odd while the member blocks the peer of this direct chat */
+    uint32_t request;         /* increasing counter; odd while the chat is an unanswered message request */
+    bool left;                /* the member has left this direct chat */
+    uint64_t frozen_read_seq; /* read_seq when the member left or blocked this direct chat; the peer sees this value */
+    char *name;               /* display name; NULL if unknown */
+    uint32_t name_version;    /* version of the profile name; 0 if the name came from the member's own entries */
+    bool app;                 /* the user belongs to an API key, so undelivered messages are not reported */
+    unsigned n_spans;         /* 0 if never a member: the user blocked the peer before the chat was created */
     store_span *spans;
     char user[];
 } store_member;
@@ -66,27 +66,27 @@ typedef struct store_chat {
     uint32_t member_count; /* current members only */
     uint64_t created_ms;
     uint64_t head_seq, head_count, head_id, head_ts; /* fields of the last entry; 0 if there is none */
-    uint64_t plain_seq; /* last entry that is not an edit, reaction or other change; previewed in the chat list */
+    uint64_t preview_seq; /* last entry that is not an edit, reaction or other change; previewed in the chat list */
     /* The role required for each action. ROLE_NONE selects the default (store/apply/model/permissions.h). */
-    Mesh__Role may[STORE_ACTIONS];
+    Mesh__Role required_role[STORE_ACTIONS];
     size_t n_pinned;
     uint64_t *pinned; /* in pinning order; NULL until the first pin, then STORE_PINNED_MAX elements */
     /* Message retention (store/apply/chat/message_retention.h). keep_days is the chat's retention period, or 0 if it
      * has none. */
     uint32_t keep_days;
-    uint32_t keep_was; /* the retention period that applies until keep_from_ms */
+    uint32_t previous_keep_days; /* the retention period that applies until keep_from_ms */
     uint64_t keep_from_ms;
-    uint64_t gone;        /* entries up to this seq have expired; the last entry is always kept */
-    uint64_t gone_count;  /* the message `count` of the last expired entry */
-    uint64_t picture_seq; /* the entry that set the group's avatar; 0 if there is none */
-    char *picture;        /* file ref of the avatar; NULL if there is none */
+    uint64_t expired_seq;   /* entries up to this seq have expired; the last entry is always kept */
+    uint64_t expired_count; /* the message `count` of the last expired entry */
+    uint64_t picture_seq;   /* the entry that set the group's avatar; 0 if there is none */
+    char *picture;          /* file ref of the avatar; NULL if there is none */
     /* Seq and author of the last message (last_by is NULL if the author is not a member). After the chat is loaded,
      * they describe its last entry of any kind until the next message is stored. */
     uint64_t last_seq;
     const store_member *last_by;
     size_t n_members, cap_members;
     store_member **members; /* current and former members, sorted by user ID */
-    size_t counted;         /* the amount that this chat counts toward STORE_CHATS_MEMBERS_MAX */
+    size_t cache_weight;    /* the amount that this chat counts toward STORE_CHATS_MEMBERS_MAX */
     bool lowest_known;      /* `delivered` and `read` are valid; see store/apply/chat/receipts_chat.c */
     store_lowest delivered, read;
 } store_chat;

@@ -77,8 +77,8 @@ typedef struct store_webhook {
 
 /* The retention clock; see store/apply/common/retention_clock.h. */
 typedef struct store_retention_clock {
-    uint64_t ms;              /* Unix time at the last tick; 0 before the first */
-    uint64_t doubted_from_ms; /* when the leader's clock became untrusted; 0 while it is trusted */
+    uint64_t ms;                 /* Unix time at the last tick; 0 before the first */
+    uint64_t untrusted_since_ms; /* when the leader's clock became untrusted; 0 while it is trusted */
 } store_retention_clock;
 
 typedef struct store_fsm {
@@ -97,9 +97,9 @@ typedef struct store_fsm {
     store_users *users;
     uint64_t era; /* 0 until genesis is applied */
     uint64_t applied, term, last_id;
-    store_retention_clock calendar;
-    uint64_t forgot; /* index of the last log entry that deleted text, or 0; see store/purge.h */
-    uint32_t level;  /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
+    store_retention_clock retention_clock;
+    uint64_t purge_index; /* index of the last log entry that deleted text, or 0; see store/purge.h */
+    uint32_t level;       /* highest STORE_GROUP_LEVEL needed by an applied entry; initially 0 */
     uint64_t fences[MESH_SLOTS], fence_max;
     store_slot *slots;         /* indexed by slot */
     uint64_t eras[MESH_SLOTS]; /* inbox era of each slot that moved here; 0 means the shard's `era` */
@@ -111,9 +111,9 @@ typedef struct store_fsm {
     mesh_arena *arena;
     uint64_t stamp;
     uint64_t trace;                 /* trace ID of the current message */
-    Mesh__RoomCheck room;           /* how to check the chat limits of users on other shards */
-    bool known;                     /* the current message may only add registered users to a chat */
-    const Mesh__Begin *begin;       /* daily quotas of the current message; NULL if none apply */
+    Mesh__RoomCheck quota_check;    /* how to check the chat limits of users on other shards */
+    bool registered_only;           /* the current message may only add registered users to a chat */
+    const Mesh__Begin *quotas;      /* daily quotas of the current message; NULL if none apply */
     const Mesh__Fault *quota_fault; /* the error to return for an exhausted daily quota, or NULL */
     char **fault_users;             /* users to report in an ask_room or no_such_user error */
     size_t n_fault_users;
@@ -124,18 +124,18 @@ typedef struct store_fsm {
     bool slots_changed; /* a slot started to leave, arrived, or had rows deleted */
     mesh_slot *moved;   /* slots for store_slot_settle to process after the last message */
     size_t n_moved, cap_moved;
-    bool took_owed; /* this log entry has already taken one row of a moved slot's pending deliveries */
+    bool adopted_outbox_row; /* this log entry has already taken one row of a moved slot's pending deliveries */
     bool absent_logged;
-    store_pending_entry *owed; /* chat entries for the outbox, in creation order */
-    size_t n_owed;
-    size_t at;                              /* index of the current message, counting those inside a send_many */
-    struct store_push_candidate *rings;     /* users who may need a push notification; store/apply/user/push.h */
-    struct store_webhook_pending *hooked;   /* chats with new webhook events; store/apply/common/webhook_queue.h */
-    struct store_state *states;             /* state feeds read or changed; store/apply/common/state_feed.h */
-    struct store_presence_update *watchers; /* presence visibility changes; store/apply/user/presence.h */
-    struct store_erase_job *erasing;        /* pending erasure steps; store/apply/user/erase.h */
-    struct store_message_retention_job *expiring; /* pending expiry; store/apply/chat/message_retention.h */
-    Mesh__Marks **notices;                        /* queued notices; store/apply/common/notice.h */
+    store_pending_entry *pending; /* chat entries for the outbox, in creation order */
+    size_t n_pending;
+    size_t at;                                    /* index of the current message, counting those inside a send_many */
+    struct store_push_candidate *push_candidates; /* users who may need a push notification; store/apply/user/push.h */
+    struct store_webhook_pending *webhook_chats; /* chats with new webhook events; store/apply/common/webhook_queue.h */
+    struct store_state *states;                  /* state feeds read or changed; store/apply/common/state_feed.h */
+    struct store_presence_update *presence_updates; /* presence visibility changes; store/apply/user/presence.h */
+    struct store_erase_job *erasing;                /* pending erasure steps; store/apply/user/erase.h */
+    struct store_message_retention_job *expiring;   /* pending expiry; store/apply/chat/message_retention.h */
+    Mesh__Marks **notices;                          /* queued notices; store/apply/common/notice.h */
     size_t n_notices, cap_notices;
     size_t notice_work, notice_bytes; /* notice budget used by this entry */
     mesh_arena *row_arena;            /* scratch space for one row at a time */

@@ -15,7 +15,8 @@ bool store_chat_is_open(const store_chat *chat)
 
 Mesh__Role store_permissions_role(const store_chat *chat, store_action action)
 {
-    return chat->may[action] != MESH__ROLE__ROLE_NONE ? chat->may[action] : default_role(chat, action);
+    return chat->required_role[action] != MESH__ROLE__ROLE_NONE ? chat->required_role[action]
+                                                                : default_role(chat, action);
 }
 
 bool store_permissions_may(const store_chat *chat, const store_member *by, store_action action)

@@ -31,8 +31,8 @@ static mesh_err load_positions(store_kv *kv, mesh_arena *arena, store_user *user
             const Store__UserChatRow *row = (const Store__UserChatRow *)message;
             user->head = row->inbox_seq > user->head ? row->inbox_seq : user->head;
             user->chats++;
-            user->asked += row->standing == STORE_STANDING_ASKED ? 1 : 0;
-            user->answered += row->standing == STORE_STANDING_ANSWERED ? 1 : 0;
+            user->unanswered_chats += row->standing == STORE_STANDING_ASKED ? 1 : 0;
+            user->answered_chats += row->standing == STORE_STANDING_ANSWERED ? 1 : 0;
         }
     }
     err = err == MESH_OK ? store_kv_iter_status(it) : MESH_CORRUPT;
@@ -49,16 +49,16 @@ mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user
     if (err != MESH_OK || came) {
         return err;
     }
-    user->asleep = true;
+    user->is_placeholder = true;
     return load_positions(kv, arena, user);
 }
 
 void store_placeholder_user_wake(store_user *user, store_rows *rows)
 {
-    if (!user->asleep) {
+    if (!user->is_placeholder) {
         return;
     }
-    user->asleep = false;
+    user->is_placeholder = false;
     if (user->head == 0) {
         return;
     }

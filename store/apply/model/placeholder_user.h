@@ -22,7 +22,7 @@
 #define STORE_PLACEHOLDER_USER_CHATS_MAX 5000
 
 /* Loads a user who has neither a user row nor an inbox row. If the user also has no device, marks the user as a
- * placeholder (`asleep`) and derives `head` and `chats` from the user's per-chat rows. Errors: MESH_CORRUPT. */
+ * placeholder (`is_placeholder`) and derives `head` and `chats` from the user's per-chat rows. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_placeholder_user_load(store_kv *kv, mesh_arena *arena, store_user *user);
 /* Converts a placeholder to a regular user with rows. Does nothing for other users. */
 void store_placeholder_user_wake(store_user *user, store_rows *rows);

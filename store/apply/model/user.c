@@ -112,9 +112,10 @@ static void load_erasing(store_user *user, const Store__UserRow *row)
     const Store__ErasingRow *of = row->erasing;
     if (of != NULL) {
         user->erasing = mesh_alloc(sizeof *user->erasing);
-        *user->erasing = (store_erasing){
-            .number = of->number, .phase = (store_erase_phase)of->phase, .chats = of->chats, .left = of->left
-        };
+        *user->erasing = (store_erasing){ .number = of->number,
+                                          .phase = (store_erase_phase)of->phase,
+                                          .chats = of->chats,
+                                          .unfinished_chats = of->left };
         snprintf(user->erasing->after, sizeof user->erasing->after, "%s", of->after);
     }
 }
@@ -139,13 +140,13 @@ static mesh_err load_row(store_users *users, store_user *user, bool *known_p)
     user->name = mesh_strdup(row->name);
     user->trimmed = row->trimmed;
     user->chats = row->chats;
-    user->answered = row->answered;
-    user->asked = row->asked;
-    user->named = row->named;
-    user->people = row->people;
-    user->rung = row->rung;
+    user->answered_chats = row->answered;
+    user->unanswered_chats = row->asked;
+    user->name_version = row->named;
+    user->blocked_ever = row->people;
+    user->n_push_devices = row->rung;
     user->seen = row->seen;
-    user->lent_name = row->lent_name;
+    user->name_from_token = row->lent_name;
     user->contacts = row->contacts;
     user->contacts_ever = row->contacts_ever;
     user->seen_ms = row->seen_ms;
@@ -243,7 +244,7 @@ static mesh_err load_device(store_users *users, store_user *user, mesh_slice id,
         *device->push = (store_push){ .number = row->push->number,
                                       .first = row->push->first,
                                       .notified_upto = row->push->notified_upto,
-                                      .rang_ms = row->push->rang_ms,
+                                      .notified_ms = row->push->rang_ms,
                                       .held_until_ms = row->push->held_until_ms,
                                       .unseen = row->push->unseen,
                                       .refusals = row->push->refusals,
@@ -289,7 +290,7 @@ static void put_erasing(const store_user *user, Store__UserRow *row, Store__Eras
         erasing->number = user->erasing->number;
         erasing->phase = user->erasing->phase;
         erasing->chats = user->erasing->chats;
-        erasing->left = user->erasing->left;
+        erasing->left = user->erasing->unfinished_chats;
         erasing->after = user->erasing->after;
         row->erasing = erasing;
     }
@@ -301,13 +302,13 @@ void store_user_save(const store_user *user, store_rows *rows)
     row.name = user->name;
     row.trimmed = user->trimmed;
     row.chats = user->chats;
-    row.answered = user->answered;
-    row.asked = user->asked;
-    row.named = user->named;
-    row.people = user->people;
-    row.rung = user->rung;
+    row.answered = user->answered_chats;
+    row.asked = user->unanswered_chats;
+    row.named = user->name_version;
+    row.people = user->blocked_ever;
+    row.rung = user->n_push_devices;
     row.seen = user->seen;
-    row.lent_name = user->lent_name;
+    row.lent_name = user->name_from_token;
     row.contacts = user->contacts;
     row.contacts_ever = user->contacts_ever;
     row.seen_ms = user->seen_ms;
@@ -341,7 +342,7 @@ void store_user_save_device(const store_user *user, const store_device *device, 
         push.number = device->push->number;
         push.first = device->push->first;
         push.notified_upto = device->push->notified_upto;
-        push.rang_ms = device->push->rang_ms;
+        push.rang_ms = device->push->notified_ms;
         push.held_until_ms = device->push->held_until_ms;
         push.unseen = device->push->unseen;
         push.refusals = device->push->refusals;
@@ -371,7 +372,7 @@ void store_user_unregister(store_user *user, store_device *device, store_rows *r
     if (device->push != NULL) {
         free(device->push);
         device->push = NULL;
-        user->rung--;
+        user->n_push_devices--;
         store_key_target(&key, user->slot, user->id, device->id);
         store_rows_delete(rows, &key);
     }
@@ -384,7 +385,7 @@ static void drop_device(store_user *user, size_t i, store_rows *rows)
         user->seen_ms = user->devices[i].seen_ms;
         store_user_save(user, rows);
     }
-    if (user->rung > 0) {
+    if (user->n_push_devices > 0) {
         user->seen = user->devices[i].seen > user->seen ? user->devices[i].seen : user->seen;
         store_user_unregister(user, &user->devices[i], rows);
         store_user_save(user, rows);

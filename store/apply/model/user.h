@@ -39,7 +39,7 @@ typedef struct store_push {
     uint64_t number;        /* identifies the registration */
     uint64_t first;         /* `number` of the earliest registration since the target last changed */
     uint64_t notified_upto; /* inbox entries up to here have had their notification or need none */
-    uint64_t rang_ms, held_until_ms;
+    uint64_t notified_ms, held_until_ms;
     uint32_t unseen;   /* notifications sent since the user was last active */
     uint32_t refusals; /* consecutive rejections by the push provider */
     uint64_t refused_since_ms;
@@ -85,8 +85,8 @@ typedef enum store_erase_phase {
 typedef struct store_erasing {
     uint64_t number; /* identifies the erasure: its start time in ms, always increasing */
     store_erase_phase phase;
-    uint32_t chats, left;         /* chats notified, and how many of them are unfinished */
-    char after[MESH_QID_MAX + 1]; /* the last contact or chat processed */
+    uint32_t chats, unfinished_chats; /* chats notified, and how many of them are unfinished */
+    char after[MESH_QID_MAX + 1];     /* the last contact or chat processed */
 } store_erasing;
 
 typedef struct store_user {
@@ -97,10 +97,10 @@ typedef struct store_user {
     uint64_t trimmed; /* inbox rows up to this inbox_seq were deleted or never written */
     uint64_t chats;   /* chats in the user's list ('u' rows) */
     /* numbers of chats that the user has and has not answered; see store/apply/user/blocks.h */
-    uint32_t answered, asked;
-    uint32_t named;         /* number of name changes */
-    bool lent_name;         /* the name comes from a token */
-    uint32_t people;        /* number of users ever blocked */
+    uint32_t answered_chats, unanswered_chats;
+    uint32_t name_version;  /* number of name changes */
+    bool name_from_token;   /* the name comes from a token */
+    uint32_t blocked_ever;  /* number of users ever blocked */
     uint32_t contacts;      /* current contacts */
     uint32_t contacts_ever; /* current plus removed contacts */
     uint64_t seen_ms;       /* last-seen time, apart from the devices' own seen_ms */
@@ -113,13 +113,13 @@ typedef struct store_user {
     uint64_t rule_until_ms[STORE_USER_RULES];
     uint64_t rule_from_ms[STORE_USER_RULES];
     store_erasing *erasing;    /* NULL if the user was never erased; see store/apply/user/erase.h */
-    uint32_t rung;             /* number of devices registered for push notifications */
+    uint32_t n_push_devices;   /* number of devices registered for push notifications */
     uint64_t seen;             /* highest `seen` among deleted devices */
-    bool rings;                /* the user is already listed in fsm->rings */
-    bool fates_known;          /* `fates` is loaded */
-    uint64_t fates;            /* number of the last line in the notification log */
+    bool push_scheduled;       /* the user is already listed in fsm->rings */
+    bool push_log_loaded;      /* `push_log_head` is loaded */
+    uint64_t push_log_head;    /* number of the last line in the notification log */
     store_recent *recent;      /* chats, newest first; NULL if not loaded */
-    bool asleep;               /* placeholder user; see store/apply/model/placeholder_user.h */
+    bool is_placeholder;       /* placeholder user; see store/apply/model/placeholder_user.h */
     bool state_known;          /* `state_head` is loaded */
     uint64_t state_head;       /* state_seq of the last change in the state feed */
     struct store_state *state; /* feed items read by the current log entry, or NULL */

@@ -92,7 +92,7 @@ static mesh_err last_entry(store_fsm *fsm, mesh_arena *arena, const store_chat *
 {
     uint64_t end = store_member_end(member, chat->head_seq);
     mesh_err err = store_entry_read(fsm, arena, chat->slot, chat->id, end, last_p);
-    if (err == MESH_OK && (*last_p)->plain != 0 && (*last_p)->plain <= chat->gone) {
+    if (err == MESH_OK && (*last_p)->plain != 0 && (*last_p)->plain <= chat->expired_seq) {
         store_retention_rules_tombstone(*last_p);
     } else if (err == MESH_OK && (*last_p)->plain != 0) {
         end = (*last_p)->plain;
@@ -138,7 +138,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     }
     mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
-    seen = mesh_max(seen, chat->gone_count); /* expired messages are not unread */
+    seen = mesh_max(seen, chat->expired_count); /* expired messages are not unread */
     /* If the user wrote the last entry, nothing is unread. ask->own_count may not show this yet, because it comes from
      * the user's inbox, which receives the entry later. */
     bool own = strcmp(summary->last->sender, member->user) == 0;

@@ -38,7 +38,7 @@ static void add_range(view *v, uint64_t from, uint64_t to)
     if (from <= picture && picture <= to && store_group_avatar_is_retained(v->chat, picture)) {
         v->ranges[v->n_ranges++] = (store_span){ picture, picture };
     }
-    from = mesh_max(from, v->chat->gone + 1);
+    from = mesh_max(from, v->chat->expired_seq + 1);
     if (from <= to) {
         v->ranges[v->n_ranges++] = (store_span){ from, to };
     }
@@ -143,7 +143,7 @@ static uint64_t skip_missing(const view *v, store_kv_iter *it, uint64_t seq, boo
 static mesh_err name_author(const view *v, Mesh__Entry *entry)
 {
     Mesh__Entry *message;
-    if (entry->ref_seq <= v->chat->gone || entry->quote != NULL || strcmp(entry->sender, v->user) == 0) {
+    if (entry->ref_seq <= v->chat->expired_seq || entry->quote != NULL || strcmp(entry->sender, v->user) == 0) {
         return MESH_OK;
     }
     mesh_arena_reset(v->fsm->row_arena);

@@ -290,7 +290,7 @@ static mesh_err put_device(const builder *m, const store_device *device, bool lo
     to->device = mesh_arena_strdup(m->arena, device->id);
     to->number = device->push->number;
     to->target = (Mesh__PushTarget *)(uintptr_t)target;
-    to->rang_ms = device->push->rang_ms;
+    to->rang_ms = device->push->notified_ms;
     to->unseen = looked ? 0 : device->push->unseen;
     to->registered_ms = device->push->number;
     to->refusals = device->push->refusals;
@@ -392,7 +392,7 @@ static mesh_err load_preferences(builder *m, Mesh__PushJob *job)
 static mesh_err get_user(store_fsm *fsm, const char *id, store_user **user_p)
 {
     mesh_err err = store_users_get(fsm->users, id, user_p);
-    return err == MESH_OK && (*user_p)->rung > 0 ? store_users_load_devices(fsm->users, *user_p) : err;
+    return err == MESH_OK && (*user_p)->n_push_devices > 0 ? store_users_load_devices(fsm->users, *user_p) : err;
 }
 
 mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, bool test,
@@ -404,7 +404,7 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
     *later_ms = 0;
     *looked = false;
     mesh_err err = get_user(fsm, id, &user);
-    if (err != MESH_OK || user->rung == 0 || !store_fsm_owns(fsm, user->slot)) {
+    if (err != MESH_OK || user->n_push_devices == 0 || !store_fsm_owns(fsm, user->slot)) {
         return err;
     }
     builder m = { .fsm = fsm, .arena = arena, .user = user, .now_ms = now_ms };
@@ -449,7 +449,7 @@ mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const char *id, 
 bool store_read_push_idle(store_fsm *fsm, mesh_arena *arena, const char *id, uint64_t now_ms, Mesh__PushFates *log)
 {
     store_user *user;
-    if (get_user(fsm, id, &user) != MESH_OK || user->rung == 0 || !store_fsm_owns(fsm, user->slot) ||
+    if (get_user(fsm, id, &user) != MESH_OK || user->n_push_devices == 0 || !store_fsm_owns(fsm, user->slot) ||
         user->head - notified_all(user) < STORE_PUSH_BEHIND) {
         return false;
     }
@@ -479,7 +479,7 @@ bool store_read_push_ack_is_redundant(store_fsm *fsm, const Mesh__InboxAck *ack)
     }
     const store_device *device = store_user_device(user, ack->device);
     return device != NULL && ack->inbox_seq <= device->cursor &&
-           (!ack->active || user->rung == 0 || ack->inbox_seq <= device->seen);
+           (!ack->active || user->n_push_devices == 0 || ack->inbox_seq <= device->seen);
 }
 
 mesh_err store_read_push_may_be_pending(store_fsm *fsm, const char *id, bool *may)
@@ -487,7 +487,7 @@ mesh_err store_read_push_may_be_pending(store_fsm *fsm, const char *id, bool *ma
     store_user *user;
     *may = false;
     mesh_err err = get_user(fsm, id, &user);
-    if (err != MESH_OK || user->rung == 0 || !store_fsm_owns(fsm, user->slot) ||
+    if (err != MESH_OK || user->n_push_devices == 0 || !store_fsm_owns(fsm, user->slot) ||
         store_push_seen_upto(user) >= user->head) {
         return err;
     }

@@ -66,7 +66,7 @@ static mesh_err read_devices(query *q)
         to->device = mesh_arena_strdup(q->arena, device->id);
         to->number = to->registered_ms = device->push->number;
         to->target = target;
-        to->rang_ms = device->push->rang_ms;
+        to->rang_ms = device->push->notified_ms;
         to->unseen = device->push->unseen;
         to->refusals = device->push->refusals;
         to->refused_since_ms = device->push->refused_since_ms;
@@ -134,7 +134,7 @@ static const char *why_silent(query *q, const Store__UserChatRow *row, const Mes
                               const Mesh__Entry *entry, uint64_t inbox_seq, bool gone)
 {
     uint64_t seen = q->user->seen;
-    if (q->user->rung == 0) {
+    if (q->user->n_push_devices == 0) {
         return "not_registered";
     }
     for (size_t i = 0; i < q->user->n_devices; i++) {

@@ -69,8 +69,8 @@ static bool has_activity(store_fsm *fsm, const store_user *user)
     store_key key;
     mesh_slice row; /* the account row; only the user and the backend cause it to be written */
     store_key_person(&key, user->slot, user->id);
-    return store_rows_get(fsm->rows, &key, false, &row) != MESH_NOT_FOUND || user->answered > 0 ||
-           user->name[0] != '\0' || user->people > 0 || user->contacts_ever > 0;
+    return store_rows_get(fsm->rows, &key, false, &row) != MESH_NOT_FOUND || user->answered_chats > 0 ||
+           user->name[0] != '\0' || user->blocked_ever > 0 || user->contacts_ever > 0;
 }
 
 static bool has_acted(store_fsm *fsm, const store_user *user)

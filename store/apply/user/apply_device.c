@@ -288,7 +288,7 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_respond_fault(fsm->arena, answer, FAULT_BUSY);
         return;
     }
-    bool looks = ack->seen && user->rung > 0 && ack->inbox_seq > device->seen;
+    bool looks = ack->seen && user->n_push_devices > 0 && ack->inbox_seq > device->seen;
     if (looks) {
         store_push_seen(user, device, ack->inbox_seq);
     }

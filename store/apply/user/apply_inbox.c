@@ -250,7 +250,7 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
         return MESH_OK;
     }
     bool many = fsm->level >= STORE_GROUP_LEVEL_APPS && user->chats >= STORE_PLACEHOLDER_USER_CHATS_MAX;
-    bool asleep = user->asleep && fsm->level >= STORE_GROUP_LEVEL_SPARSE && !many;
+    bool asleep = user->is_placeholder && fsm->level >= STORE_GROUP_LEVEL_SPARSE && !many;
     if (!asleep) {
         store_placeholder_user_wake(user, fsm->rows);
     }
@@ -267,7 +267,8 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
         store_receipts_user_on_entry(fsm, user, entry, &position);
         position.count = entry->count;
     }
-    if (user->rung > 0 && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && strcmp(entry->sender, user->id) != 0) {
+    if (user->n_push_devices > 0 && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT &&
+        strcmp(entry->sender, user->id) != 0) {
         store_push_schedule(fsm, user);
     }
     position.last_seq = entry->seq;
@@ -425,12 +426,12 @@ static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const stor
 void store_apply_inboxes(store_fsm *fsm)
 {
     size_t room = STORE_ENTRY_APPENDS_MAX;
-    for (size_t i = 0; i < fsm->n_owed && fsm->error == MESH_OK; i++) {
+    for (size_t i = 0; i < fsm->n_pending && fsm->error == MESH_OK; i++) {
         store_chat *chat;
-        mesh_err err = store_chats_get(fsm->chats, fsm->owed[i].entry->chat, &chat);
+        mesh_err err = store_chats_get(fsm->chats, fsm->pending[i].entry->chat, &chat);
         if (err == MESH_OK && chat->n_members <= room) {
             room -= chat->n_members;
-            err = append_own(fsm, &fsm->owed[i], chat);
+            err = append_own(fsm, &fsm->pending[i], chat);
         } else {
             mesh_stats_add(fsm->stats, STORE_M_LEFT, 1);
         }

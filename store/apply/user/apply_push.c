@@ -13,20 +13,20 @@
 
 void store_push_schedule(store_fsm *fsm, store_user *user)
 {
-    if (user->rings) {
+    if (user->push_scheduled) {
         return;
     }
     store_push_candidate *ring = mesh_arena_alloc(fsm->arena, sizeof *ring);
-    user->rings = true;
+    user->push_scheduled = true;
     ring->user = user;
     ring->id = mesh_arena_strdup(fsm->arena, user->id);
-    ring->next = fsm->rings;
-    fsm->rings = ring;
+    ring->next = fsm->push_candidates;
+    fsm->push_candidates = ring;
 }
 
 void store_push_read(store_fsm *fsm, store_user *user)
 {
-    if (user->rung == 0) {
+    if (user->n_push_devices == 0) {
         return;
     }
     if (store_users_load_devices(fsm->users, user) != MESH_OK) {
@@ -43,15 +43,15 @@ void store_push_read(store_fsm *fsm, store_user *user)
 
 void store_push_settle(store_fsm *fsm)
 {
-    for (store_push_candidate *ring = fsm->rings; ring != NULL; ring = ring->next) {
-        ring->user->rings = false;
+    for (store_push_candidate *ring = fsm->push_candidates; ring != NULL; ring = ring->next) {
+        ring->user->push_scheduled = false;
         ring->user = NULL;
     }
 }
 
 void store_push_seen(store_user *user, store_device *device, uint64_t upto)
 {
-    if (user->rung > 0) {
+    if (user->n_push_devices > 0) {
         device->seen = mesh_max(device->seen, upto);
     }
 }
@@ -68,7 +68,7 @@ uint64_t store_push_seen_upto(const store_user *user)
 uint64_t store_push_needs(const store_user *user)
 {
     uint64_t needs = UINT64_MAX;
-    for (size_t i = 0; i < user->n_devices && user->rung > 0; i++) {
+    for (size_t i = 0; i < user->n_devices && user->n_push_devices > 0; i++) {
         if (user->devices[i].push != NULL) {
             needs = mesh_min(needs, user->devices[i].push->notified_upto);
         }
@@ -82,7 +82,7 @@ uint64_t store_push_needs(const store_user *user)
 
 void store_push_release(store_fsm *fsm, store_user *user)
 {
-    if (user->rung == 0) {
+    if (user->n_push_devices == 0) {
         return;
     }
     if (store_users_load_devices(fsm->users, user) != MESH_OK) {
@@ -102,17 +102,17 @@ void store_push_release(store_fsm *fsm, store_user *user)
 
 static mesh_err load_log_head(store_fsm *fsm, store_user *user)
 {
-    if (user->fates_known) {
+    if (user->push_log_loaded) {
         return MESH_OK;
     }
     store_key prefix;
     store_key_push_results(&prefix, user->slot, user->id);
     store_kv_iter *it = store_kv_iter_new(fsm->kv, store_key_slice(&prefix));
     store_kv_iter_last(it);
-    user->fates = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
+    user->push_log_head = store_kv_iter_valid(it) ? store_key_number(store_kv_iter_key(it)) : 0;
     mesh_err err = store_kv_iter_status(it);
     store_kv_iter_destroy(&it);
-    user->fates_known = err == MESH_OK;
+    user->push_log_loaded = err == MESH_OK;
     return err;
 }
 
@@ -123,10 +123,10 @@ static void write_line(store_fsm *fsm, store_user *user, const Mesh__PushLine *l
         fsm->error = MESH_CORRUPT;
         return;
     }
-    store_key_push_result(&key, user->slot, user->id, ++user->fates);
+    store_key_push_result(&key, user->slot, user->id, ++user->push_log_head);
     store_rows_pack(fsm->rows, &key, line, STORE_ROW_ONLY);
-    if (user->fates > STORE_PUSH_LOG_MAX) {
-        store_key_push_result(&key, user->slot, user->id, user->fates - STORE_PUSH_LOG_MAX);
+    if (user->push_log_head > STORE_PUSH_LOG_MAX) {
+        store_key_push_result(&key, user->slot, user->id, user->push_log_head - STORE_PUSH_LOG_MAX);
         store_rows_delete(fsm->rows, &key);
     }
 }
@@ -264,7 +264,7 @@ static void unregister(store_fsm *fsm, store_user *user, store_device *device)
 
 void store_push_unregister(store_fsm *fsm, store_user *user, const char *device)
 {
-    if (user->rung == 0) {
+    if (user->n_push_devices == 0) {
         return;
     }
     if (store_users_load_devices(fsm->users, user) != MESH_OK) {
@@ -289,12 +289,12 @@ void store_push_drop(store_fsm *fsm, store_user *user)
         fsm->error = MESH_CORRUPT;
         return;
     }
-    for (uint64_t n = 0; n < STORE_PUSH_LOG_MAX && user->fates > 0; n++, user->fates--) {
+    for (uint64_t n = 0; n < STORE_PUSH_LOG_MAX && user->push_log_head > 0; n++, user->push_log_head--) {
         store_key key;
-        store_key_push_result(&key, user->slot, user->id, user->fates);
+        store_key_push_result(&key, user->slot, user->id, user->push_log_head);
         store_rows_delete(fsm->rows, &key);
     }
-    user->fates = 0;
+    user->push_log_head = 0;
 }
 
 /* Returns true if the target is unchanged. Apps register at every start, usually with the same target. */
@@ -322,7 +322,7 @@ static void register_device(store_fsm *fsm, store_user *user, store_device *devi
     if (device->push == NULL) {
         device->push = mesh_alloc(sizeof *device->push);
         device->push->notified_upto = user->head; /* do not notify for earlier messages */
-        user->rung++;
+        user->n_push_devices++;
     }
     device->push->number = mesh_max(fsm->stamp, before + 1);
     device->push->first = same ? device->push->first : device->push->number;
@@ -347,14 +347,14 @@ void store_apply_push_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
         store_entry_respond_fault(fsm->arena, answer, device == NULL ? FAULT_NOT_FOUND : FAULT_BUSY);
         return;
     }
-    uint32_t rung = user->rung;
+    uint32_t rung = user->n_push_devices;
     if (set->target != NULL) {
         register_device(fsm, user, device, set->target);
     } else {
         unregister(fsm, user, device);
     }
     store_user_save_device(user, device, fsm->rows);
-    if (user->rung != rung) {
+    if (user->n_push_devices != rung) {
         store_user_save(user, fsm->rows);
     }
     store_entry_respond_done(fsm->arena, answer);
@@ -408,7 +408,7 @@ static bool apply_result(store_fsm *fsm, store_user *user, store_device *device,
         push->notified_upto = mesh_max(push->notified_upto, upto);
         return false;
     case MESH__PUSH_VERDICT__PUSH_SENT:
-        push->rang_ms = mesh_max(push->rang_ms, fates->at_ms);
+        push->notified_ms = mesh_max(push->notified_ms, fates->at_ms);
         push->unseen = fates->looked ? 1 : push->unseen + 1;
         push->notified_upto = mesh_max(push->notified_upto, upto);
         push->held_until_ms = 0;

@@ -41,10 +41,10 @@ static void set_standing(store_fsm *fsm, store_user *user, Store__UserChatRow *p
         return;
     }
     position->wrote = store_blocks_has_written(position);
-    count(&user->answered, position->standing == STORE_STANDING_ANSWERED, standing == STORE_STANDING_ANSWERED);
-    count(&user->asked, position->standing == STORE_STANDING_ASKED, standing == STORE_STANDING_ASKED);
+    count(&user->answered_chats, position->standing == STORE_STANDING_ANSWERED, standing == STORE_STANDING_ANSWERED);
+    count(&user->unanswered_chats, position->standing == STORE_STANDING_ASKED, standing == STORE_STANDING_ASKED);
     position->standing = (uint32_t)standing;
-    if (!user->asleep) { /* a placeholder has no user row; its chats are counted when it is loaded */
+    if (!user->is_placeholder) { /* a placeholder has no user row; its chats are counted when it is loaded */
         store_user_save(user, fsm->rows);
     }
 }
@@ -63,7 +63,7 @@ static void notify_request(store_fsm *fsm, const store_user *user, const char *c
 /* Updates the chat's `request` and `left` flags in the state feed. */
 static void update_feed(store_fsm *fsm, store_user *user, const char *chat, bool request, bool left)
 {
-    store_state_item *item = user->asleep ? NULL : store_state_feed_chat(fsm, user, chat);
+    store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, chat);
     if (item != NULL && (item->row.chat->request != request || item->row.chat->left != left)) {
         item->row.chat->request = request;
         item->row.chat->left = left;
@@ -106,7 +106,7 @@ static bool is_stranger(store_fsm *fsm, const store_user *user, const char *pers
 /* Handles a chat that another user has added this user to, and marks it as a message request if needed. */
 static void ask(store_fsm *fsm, store_user *user, const Mesh__Entry *entry, Store__UserChatRow *position)
 {
-    const store_state_item *item = user->asleep ? NULL : store_state_feed_settings(fsm, user);
+    const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
     set_standing(fsm, user, position, STORE_STANDING_ASKED);
     if (item != NULL && item->row.settings->requests && !is_odd(position->request) &&
         is_stranger(fsm, user, entry->sender)) {
@@ -124,7 +124,7 @@ static void notify_name(store_fsm *fsm, const store_user *user, const char *chat
         marks.to = (char *)(uintptr_t)chat;
         marks.user = user->id;
         marks.name = user->name;
-        marks.named = user->named > 0 ? user->named : 1;
+        marks.named = user->name_version > 0 ? user->name_version : 1;
         store_notice_enqueue(fsm, &marks);
     }
 }
@@ -204,7 +204,7 @@ mesh_fault store_blocks_accept_request(store_fsm *fsm, store_user *user, const c
     if (row.standing == STORE_STANDING_ANSWERED || row.standing == STORE_STANDING_LEFT) {
         return FAULT_NONE;
     }
-    if (user->answered >= STORE_USER_CHATS_MAX) {
+    if (user->answered_chats >= STORE_USER_CHATS_MAX) {
         return FAULT_TOO_MANY_CHATS;
     }
     answer(fsm, user, chat, &row, STORE_STANDING_ANSWERED);
@@ -216,7 +216,7 @@ static void set_blocked(store_fsm *fsm, store_user *user, store_state_item *item
 {
     if (item->row.person->block == 0) {
         store_placeholder_user_wake(user, fsm->rows);
-        user->people++;
+        user->blocked_ever++;
         store_user_save(user, fsm->rows);
     }
     item->row.person->blocked = on;
@@ -234,7 +234,7 @@ mesh_fault store_blocks_set(store_fsm *fsm, store_user *user, const char *person
     if (item == NULL) {
         return FAULT_UNAVAILABLE;
     }
-    if (item->row.person->block == 0 && on && user->people >= STORE_USER_BLOCKS_MAX) {
+    if (item->row.person->block == 0 && on && user->blocked_ever >= STORE_USER_BLOCKS_MAX) {
         return FAULT_INVALID;
     }
     if (item->row.person->blocked != on) {
@@ -262,7 +262,7 @@ void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name
     bool tells = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (tells) {
         /* A name that was set before the `named` counter existed counts as version 1. */
-        user->named += user->named == 0 && user->name[0] != '\0' ? 2 : 1;
+        user->name_version += user->name_version == 0 && user->name[0] != '\0' ? 2 : 1;
     }
     store_user_rename(user, name);
     store_user_save(user, fsm->rows);
@@ -271,14 +271,14 @@ void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name
     }
     Mesh__Sweep sweep = MESH__SWEEP__INIT;
     sweep.name = user->name;
-    sweep.named = user->named;
+    sweep.named = user->name_version;
     store_receipts_scan(fsm, user, &sweep);
 }
 
 void store_blocks_set_profile_name(store_fsm *fsm, store_user *user, const char *name)
 {
-    if (strcmp(user->name, name) != 0 || user->lent_name) {
-        user->lent_name = false;
+    if (strcmp(user->name, name) != 0 || user->name_from_token) {
+        user->name_from_token = false;
         store_placeholder_user_wake(user, fsm->rows);
         store_blocks_rename_user(fsm, user, name);
     }
@@ -286,8 +286,8 @@ void store_blocks_set_profile_name(store_fsm *fsm, store_user *user, const char 
 
 void store_blocks_set_token_name(store_fsm *fsm, store_user *user, const char *name)
 {
-    if (name[0] != '\0' && strcmp(name, user->name) != 0 && (user->lent_name || user->name[0] == '\0')) {
-        user->lent_name = true;
+    if (name[0] != '\0' && strcmp(name, user->name) != 0 && (user->name_from_token || user->name[0] == '\0')) {
+        user->name_from_token = true;
         store_placeholder_user_wake(user, fsm->rows);
         store_blocks_rename_user(fsm, user, name);
     }

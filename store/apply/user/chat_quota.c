@@ -13,7 +13,7 @@ static bool is_below_limit(const store_fsm *fsm, const store_user *user, bool ow
         return user->chats < STORE_USER_CHATS_MAX;
     }
     uint32_t asked_max = group ? STORE_USER_INVITED_MAX : STORE_USER_ASKED_MAX;
-    return own ? user->answered < STORE_USER_CHATS_MAX : user->asked < asked_max;
+    return own ? user->answered_chats < STORE_USER_CHATS_MAX : user->unanswered_chats < asked_max;
 }
 
 /* Checks whether a user on this shard may be added to the chat. Returns FAULT_UNAVAILABLE if a row is unreadable. */
@@ -34,9 +34,9 @@ static mesh_fault check_user(store_fsm *fsm, mesh_arena *arena, const char *id, 
 
 bool store_chat_quota_is_app(const store_fsm *fsm, const char *user)
 {
-    size_t n = fsm->begin != NULL && fsm->begin->apps_known ? fsm->begin->n_apps : 0;
+    size_t n = fsm->quotas != NULL && fsm->quotas->apps_known ? fsm->quotas->n_apps : 0;
     size_t i = 0;
-    while (i < n && strcmp(fsm->begin->apps[i], user) != 0) {
+    while (i < n && strcmp(fsm->quotas->apps[i], user) != 0) {
         i++;
     }
     return i < n;
@@ -65,26 +65,27 @@ static mesh_fault charge_quotas(store_fsm *fsm, const char *by, const char *cons
     }
     uint64_t people = !group ? 0 : strcmp(users[0], by) == 0 ? n - 1 : n;
     mesh_fault fault = FAULT_NONE;
-    if (fsm->begin->chats > 0) {
-        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->begin->chats);
+    if (fsm->quotas->chats > 0) {
+        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_CHATS, 1, fsm->quotas->chats);
     }
-    if (fault == FAULT_NONE && fsm->begin->people > 0 && people > 0) {
-        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->begin->people);
+    if (fault == FAULT_NONE && fsm->quotas->people > 0 && people > 0) {
+        fault = store_account_charge_quota(fsm, by, MESH__SPEND_KIND__SPEND_PEOPLE, people, fsm->quotas->people);
     }
     return fault;
 }
 
 mesh_fault store_chat_quota_check(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group)
 {
-    bool asks = fsm->room == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
+    bool asks = fsm->quota_check == MESH__ROOM_CHECK__ROOM_ASK && fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     list_remote_users(fsm, users, n);
-    bool counts = fsm->begin != NULL && (!fsm->begin->apps_known || fsm->begin->chats > 0 || fsm->begin->people > 0);
+    bool counts =
+        fsm->quotas != NULL && (!fsm->quotas->apps_known || fsm->quotas->chats > 0 || fsm->quotas->people > 0);
     mesh_fault fault = counts && n > 0 ? charge_quotas(fsm, by, users, n, group, asks) : FAULT_NONE;
     for (size_t i = 0; i < n && fault == FAULT_NONE; i++) {
         if (!store_fsm_owns_id(fsm, users[i]) || store_chat_quota_is_app(fsm, users[i])) {
             continue;
         }
-        fault = check_user(fsm, fsm->arena, users[i], by, group, fsm->known);
+        fault = check_user(fsm, fsm->arena, users[i], by, group, fsm->registered_only);
         if (fault == FAULT_NO_SUCH_USER) {
             fsm->fault_users[0] = (char *)(uintptr_t)users[i];
             fsm->n_fault_users = 1;

@@ -89,7 +89,7 @@ static void notify_chat(store_fsm *fsm, store_user *user, char *chat)
         row.erase = user->erasing->number;
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
         user->erasing->chats++;
-        user->erasing->left++;
+        user->erasing->unfinished_chats++;
     }
     drop_draft(fsm, user, chat);
     erasing.number = user->erasing->number;
@@ -133,7 +133,7 @@ static void run_batch(store_fsm *fsm, store_user *user)
         drop_contacts(fsm, user);
         break;
     case STORE_ERASE_IN_CHATS:
-        if (user->erasing->left == 0) {
+        if (user->erasing->unfinished_chats == 0) {
             notify_chats(fsm, user);
         }
         break;
@@ -160,7 +160,7 @@ static void chat_done(store_fsm *fsm, store_user *user, const char *chat)
     } else if (row.erase == user->erasing->number && row.erased < row.erase) {
         row.erased = row.erase;
         store_rows_pack(fsm->rows, &key, &row, STORE_ROW_HOT);
-        user->erasing->left -= user->erasing->left > 0 ? 1 : 0;
+        user->erasing->unfinished_chats -= user->erasing->unfinished_chats > 0 ? 1 : 0;
         store_user_save(user, fsm->rows);
     }
 }
@@ -212,7 +212,7 @@ static void begin(store_fsm *fsm, store_user *user)
     store_user_drop_devices(user, fsm->rows);
     drop_settings(fsm, user);
     user->seen_ms = user->hidden_from_ms = user->hidden_until_ms = 0;
-    user->lent_name = false;
+    user->name_from_token = false;
     store_blocks_rename_user(fsm, user, "");
     store_account_erase(fsm, user);
     run_batch(fsm, user);
@@ -225,7 +225,7 @@ static void respond_progress(store_fsm *fsm, const store_user *user, Mesh__Msg *
     if (user->erasing != NULL) {
         progress->number = user->erasing->number;
         progress->chats = user->erasing->chats;
-        progress->left = user->erasing->left;
+        progress->left = user->erasing->unfinished_chats;
         progress->done = user->erasing->phase == STORE_ERASE_DONE;
     }
     answer->body_case = MESH__MSG__BODY_ERASE_TOLD;

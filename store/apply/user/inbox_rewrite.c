@@ -132,8 +132,8 @@ mesh_err store_inbox_rewrite_inbox(store_inbox_rewrite *w, const char *id)
 
 void store_inbox_rewrite_pending(store_inbox_rewrite *w, const store_chat *chat)
 {
-    for (size_t i = 0; i < w->fsm->n_owed; i++) {
-        Mesh__Entry *entry = w->fsm->owed[i].entry;
+    for (size_t i = 0; i < w->fsm->n_pending; i++) {
+        Mesh__Entry *entry = w->fsm->pending[i].entry;
         if (strcmp(entry->chat, w->now.chat) == 0 && store_entry_resolve_concerns(entry, &w->now)) {
             store_entry_resolve_update_copy(w->fsm->arena, entry, &w->now);
             store_entry_resolve_send(w->fsm->arena, chat, entry);

@@ -22,7 +22,7 @@ void store_last_seen_update(store_fsm *fsm, store_user *user, uint64_t ms)
 {
     uint64_t had;
     ms = mesh_min(ms, fsm->stamp);
-    if (user->asleep || !store_presence_visible(user, ms)) {
+    if (user->is_placeholder || !store_presence_visible(user, ms)) {
         return;
     }
     if (store_last_seen_get(fsm, user, &had) != MESH_OK) {

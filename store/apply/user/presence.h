@@ -42,7 +42,7 @@
 typedef struct store_presence_update {
     struct store_presence_update *next;
     char *user;
-    bool more; /* visibility only widened, so the update can be skipped while the user is offline */
+    bool only_widened; /* visibility only widened, so the update can be skipped while the user is offline */
 } store_presence_update;
 
 enum { STORE_MAY_ONLINE = 1, STORE_MAY_LAST_SEEN = 2 }; /* bits of Permits.may */

@@ -109,9 +109,9 @@ void store_presence_notify_router(store_fsm *fsm, const char *user, bool more)
 {
     store_presence_update *news = mesh_arena_alloc(fsm->arena, sizeof *news);
     news->user = mesh_arena_strdup(fsm->arena, user);
-    news->more = more;
-    news->next = fsm->watchers;
-    fsm->watchers = news;
+    news->only_widened = more;
+    news->next = fsm->presence_updates;
+    fsm->presence_updates = news;
 }
 
 void store_presence_apply_block(store_fsm *fsm, const Mesh__Marks *marks)

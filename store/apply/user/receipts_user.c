@@ -94,7 +94,7 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
         store_blocks_apply_leave(fsm, user, marks);
         return;
     }
-    store_state_item *item = user->asleep ? NULL : store_state_feed_chat(fsm, user, marks->chat);
+    store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, marks->chat);
     if (item == NULL) {
         return; /* a placeholder user has not written or read anything */
     }
@@ -155,7 +155,7 @@ static uint64_t message_of(const Mesh__Entry *entry)
 /* If the user hides read receipts, reports that to a chat that the user has just joined. */
 static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char *chat)
 {
-    const store_state_item *item = user->asleep ? NULL : store_state_feed_settings(fsm, user);
+    const store_state_item *item = user->is_placeholder ? NULL : store_state_feed_settings(fsm, user);
     if (item != NULL && item->row.settings->hide_read) {
         Mesh__Marks marks = MESH__MARKS__INIT;
         marks.to = (char *)(uintptr_t)chat;
@@ -192,7 +192,7 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
         drop_mentions(position, entry->seq);
     }
     /* Mentions are tracked for placeholder users too, because their first chat list shows them. */
-    store_state_item *item = user->asleep ? NULL : store_state_feed_chat(fsm, user, entry->chat);
+    store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, entry->chat);
     uint64_t read_seq = item != NULL ? item->row.chat->read_seq : 0;
     if (!own && message_of(entry) > read_seq && (mentioned || is_change(entry))) {
         set_mention(fsm, position, message_of(entry), mentioned);
@@ -284,7 +284,7 @@ static uint32_t request_of(store_fsm *fsm, const store_user *user, const char *c
 {
     Store__UserChatRow row;
     store_key key;
-    if (user->asked == 0 || fsm->level < STORE_GROUP_LEVEL_APPS) {
+    if (user->unanswered_chats == 0 || fsm->level < STORE_GROUP_LEVEL_APPS) {
         return 0;
     }
     store_key_user_chat(&key, user->slot, user->id, chat);

@@ -373,7 +373,7 @@ TEST_WITH(user_can_switch_away_from_an_unresponsive_chat, setup_tty, teardown)
     talk_chat_name_room(talk_chat_room(d->chat, "g:2"), "two");
     d->chat->greeted = d->chat->listed_once = true;
     assert_true(talk_chat_line(d->chat, "/open one"));
-    uint64_t page = d->chat->asks->id;
+    uint64_t page = d->chat->pending->id;
     assert_true(accepts_line(d, "hello\n"));
     assert_false(accepts_line(d, "/edit hi\n"));
     assert_true(accepts_line(d, "/open two\n") && accepts_line(d, "/quit\n"));

@@ -259,8 +259,8 @@ TEST(new_node_is_not_a_serious_problem)
     /* The problems: the 6 running nodes have a different configuration, and the new nodes are down. */
     assert_true(cmd_view_problems(w->view) >= 6 + 4);
     assert_int_equal(cmd_view_serious(w->view), 0);
-    assert_true(cmd_view_node(w->view, NODES)->fresh && cmd_view_node(w->view, NODES + 2)->fresh);
-    assert_false(cmd_view_node(w->view, STORE3)->fresh);
+    assert_true(cmd_view_node(w->view, NODES)->newly_added && cmd_view_node(w->view, NODES + 2)->newly_added);
+    assert_false(cmd_view_node(w->view, STORE3)->newly_added);
     char lone[512]; /* a single-store shard elects itself but has no ring yet */
     snprintf(lone, sizeof lone,
              "parley_build_info{config=\"%08x\"} 1\nparley_store_open{x=\"\"} 1\nparley_store_leader{x=\"\"} 1\n"
@@ -271,7 +271,7 @@ TEST(new_node_is_not_a_serious_problem)
     w->view = cmd_view_new(w->conf, seen);
     assert_int_equal(cmd_view_shard(w->view, 1)->leader, NODES);
     assert_int_equal(cmd_view_serious(w->view), 0);
-    assert_true(cmd_view_node(w->view, NODES)->fresh);
+    assert_true(cmd_view_node(w->view, NODES)->newly_added);
     seen[STORE3] = NULL;
     cmd_view_destroy(&w->view);
     w->view = cmd_view_new(w->conf, seen);

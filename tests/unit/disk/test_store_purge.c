@@ -253,7 +253,7 @@ static bool has_renewed(const trio *t)
 {
     bool has = false;
     for (size_t i = 0; i < TRIO; i++) {
-        has = has || t->core[i]->forgetting.first != 0;
+        has = has || t->core[i]->purge.first != 0;
     }
     return has;
 }
@@ -279,7 +279,7 @@ TEST(text_deleted_during_a_purge_is_purged_in_time)
         advance(k.t, FORGET_S * 1000);
         for (size_t i = 0; i < TRIO; i++) {
             const store_core *core = k.t->core[i];
-            assert_true(store_consensus_first(core->cons) > core->fsm->forgot);
+            assert_true(store_consensus_first(core->cons) > core->fsm->purge_index);
             wait_until_purged(k.t, i);
         }
         end(&k);

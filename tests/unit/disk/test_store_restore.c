@@ -39,7 +39,7 @@ TEST_WITH(manifest_describes_the_backup, restore_fixture_setup, restore_fixture_
         store_backup_shard found;
         assert_int_equal(store_backup_read(restore_fixture_backup_dir, i, &found, restore_fixture_why, WHY), MESH_OK);
         assert_memory_equal(found.digest, backup->shards[i].digest, sizeof found.digest);
-        assert_true(backup->shards[i].there);
+        assert_true(backup->shards[i].present);
         assert_int_equal(backup->shards[i].index, INDEX);
         assert_int_equal(backup->shards[i].era, 11 + i);
         assert_int_equal(backup->shards[i].rows, 4);

@@ -204,9 +204,9 @@ TEST_WITH(inbox_ahead_of_its_chat_is_rolled_back, restore_fixture_setup, restore
     restore_fixture_close_shards();
     assert_int_equal(restore_fixture_save(), MESH_OK);
     assert_int_equal(restore_fixture_restore(restore_fixture_conf, &counts), MESH_OK);
-    assert_int_equal(counts.back, 2);
-    assert_int_equal(counts.left, 1);
-    assert_int_equal(counts.owed, 0);
+    assert_int_equal(counts.rewound, 2);
+    assert_int_equal(counts.chats_removed, 1);
+    assert_int_equal(counts.redelivered, 0);
     mesh_arena *arena = mesh_arena_new();
     store_kv *kv = open_made("store2");
     assert_int_equal(position(kv, ann, chat, arena)->last_seq, 5);
@@ -251,8 +251,8 @@ TEST_WITH(inbox_behind_its_chat_is_delivered_again, restore_fixture_setup, resto
     restore_fixture_close_shards();
     assert_int_equal(restore_fixture_save(), MESH_OK);
     assert_int_equal(restore_fixture_restore(restore_fixture_conf, &counts), MESH_OK);
-    assert_int_equal(counts.back, 0);
-    assert_int_equal(counts.owed, 2);
+    assert_int_equal(counts.rewound, 0);
+    assert_int_equal(counts.redelivered, 2);
     mesh_arena *arena = mesh_arena_new();
     store_kv *kv = open_made("store2");
     store_key_outbox(&key, INDEX + 1);

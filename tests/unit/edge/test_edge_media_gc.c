@@ -224,7 +224,7 @@ EDGE_TEST(files_are_marked_while_a_scan_is_stalled)
     block(dir);
     mesh_time now = { .mono = w->now.mono, .wall = mesh_clock_now().wall + 365 * DAY };
     (void)edge_media_gc_turn(p->keep, now);
-    mesh_buf_put(&w->core->named, &named, sizeof named);
+    mesh_buf_put(&w->core->files_to_mark, &named, sizeof named);
     bool is_marked = false;
     for (int i = 0; i < 1000 && !is_marked; i++) {
         (void)edge_media_gc_turn(p->keep, now);

@@ -50,7 +50,7 @@ static mesh_ms turn(void *arg, mesh_time now)
     backend *b = arg;
     serve(b);
     edge_moderation_client_turn(b->call, now);
-    if (TAILQ_EMPTY(&b->w->core->moderation->asked)) {
+    if (TAILQ_EMPTY(&b->w->core->moderation->awaiting_verdict)) {
         mesh_loop_stop(b->loop);
     }
     return now.mono + 5;

@@ -1,4 +1,5 @@
 /* Tests growable arrays. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "mesh/array.h"
@@ -12,6 +13,7 @@ TEST(array_doubles_only_when_full_and_keeps_its_elements)
     for (; n < sizeof caps / sizeof *caps; n++) {
         MESH_ARRAY_GROW(items, n, cap, 3);
         assert_int_equal(cap, caps[n]);
+        assert(items != NULL);
         items[n] = 100 + n;
     }
     for (size_t i = 0; i < n; i++) {

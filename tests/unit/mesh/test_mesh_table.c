@@ -13,8 +13,8 @@
 #include "mesh/table.h"
 #include "tests/fixtures/test.h"
 
-#define KEYS 700 /* number of keys in the model test: enough to grow the table often, few enough to hit existing keys  \
-                  */
+/* number of keys in the model test: enough to grow the table often, few enough to hit existing keys */
+#define KEYS 700
 #define STEPS 60000
 #define MANY 1000000
 #define MANY_MS 2000 /* time limit for the test with MANY items, in ms of CPU time */

@@ -86,16 +86,16 @@ static void check_also(const char *id, const json_t *row, const json_t *also, co
      * sets that flag. */
     bool any = strcmp(word(row, "provider"), "any") == 0;
     bool token = has(also, "new_provider_token") || (has(also, "new_access_token") && meaning->outcome == PUSH_RETRY);
-    if (!any && has(also, "our_fault") != !!(meaning->also & PUSH_OUR_FAULT)) {
+    if (!any && has(also, "our_fault") != !!(meaning->flags & PUSH_OUR_FAULT)) {
         fail_msg("%s: unexpected value of PUSH_OUR_FAULT", id);
     }
-    if (has(also, "config_fault") != !!(meaning->also & PUSH_CONFIG_FAULT)) {
+    if (has(also, "config_fault") != !!(meaning->flags & PUSH_CONFIG_FAULT)) {
         fail_msg("%s: unexpected value of PUSH_CONFIG_FAULT", id);
     }
-    if (token != !!(meaning->also & PUSH_NEW_TOKEN)) {
+    if (token != !!(meaning->flags & PUSH_NEW_TOKEN)) {
         fail_msg("%s: unexpected value of PUSH_NEW_TOKEN", id);
     }
-    if (has(also, "new_connection") && !(meaning->also & PUSH_NEW_CONNECTION)) {
+    if (has(also, "new_connection") && !(meaning->flags & PUSH_NEW_CONNECTION)) {
         fail_msg("%s: PUSH_NEW_CONNECTION is not set", id);
     }
 }
@@ -111,7 +111,7 @@ static void check(const json_t *row, const push_response_context *facts, const p
     if (number(given, "number_sent", 0) != number(given, "number_now", 0)) {
         /* The device has registered again since the job was created. `gone` refers only to the old registration, and
          * the store keeps the new one. */
-        assert_true(meaning->gone);
+        assert_true(meaning->remove_registration);
         return;
     }
     /* For access token requests, the row's outcome describes the waiting jobs and not the response itself. */
@@ -122,11 +122,11 @@ static void check(const json_t *row, const push_response_context *facts, const p
     if (strcmp(outcomes[meaning->outcome], word(must, "job")) != 0) {
         fail_msg("%s: %s, not %s", id, outcomes[meaning->outcome], word(must, "job"));
     }
-    if (meaning->gone != (strcmp(word(must, "registration"), "purge") == 0)) {
+    if (meaning->remove_registration != (strcmp(word(must, "registration"), "purge") == 0)) {
         fail_msg("%s: the registration must be: %s", id, word(must, "registration"));
     }
-    if (strcmp(courses[meaning->course], word(must, "sender")) != 0) {
-        fail_msg("%s: the sender is %s, not %s", id, courses[meaning->course], word(must, "sender"));
+    if (strcmp(courses[meaning->rate_action], word(must, "sender")) != 0) {
+        fail_msg("%s: the sender is %s, not %s", id, courses[meaning->rate_action], word(must, "sender"));
     }
     if (meaning->outcome == PUSH_RETRY && (meaning->wait_min < 1000 * json_integer_value(json_array_get(wait, 0)) ||
                                            meaning->wait_max > 1000 * json_integer_value(json_array_get(wait, 1)))) {
@@ -151,7 +151,7 @@ static void try_row(const json_t *row, Mesh__PushPlatform platform)
         retry_after = date;
     }
     int trouble = trouble_of(word(row, "id"));
-    const push_reply reply = { .trouble = (push_transport_error)trouble,
+    const push_reply reply = { .transport_error = (push_transport_error)trouble,
                                .status = (int)number(row, "status", 0),
                                .retry_after = retry_after[0] ? retry_after : NULL,
                                .body = text(packed) };
@@ -243,7 +243,7 @@ TEST(status_above_999_ends_the_notification)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         push_response_read(&reply, &cases[i], &meaning);
         assert_int_equal(meaning.outcome, PUSH_OVER);
-        assert_false(meaning.gone);
+        assert_false(meaning.remove_registration);
     }
     push_response_read(&reply, &(push_response_context){ .platform = FCM, .credentials = true }, &meaning);
     assert_int_equal(meaning.outcome, PUSH_KEEP);

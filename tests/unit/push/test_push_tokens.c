@@ -64,7 +64,7 @@ TEST(apns_token_is_reused_for_half_an_hour)
     push_fixture *f = push_fixture_new();
     push_fixture_job(f);
     push_order order = push_fixture_order(f);
-    push_request request = { .foreign = false };
+    push_request request = { .untrusted_host = false };
     push_apns *apns = push_apns_new(k.conf, &why);
     assert_null(why);
     mesh_time now = mesh_clock_now();
@@ -99,7 +99,7 @@ TEST(web_push_token_is_per_service_and_reused_for_six_hours)
     f->targets[0].auth = (ProtobufCBinaryData){ sizeof auth, auth };
     push_fixture_job(f);
     push_order order = push_fixture_order(f);
-    push_request request = { .foreign = false };
+    push_request request = { .untrusted_host = false };
     push_web *web = push_web_new(k.conf, &why);
     assert_null(why);
     mesh_time now = mesh_clock_now();

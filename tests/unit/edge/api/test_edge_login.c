@@ -55,7 +55,7 @@ static edge_password_job *job_for(world *w, const char *hash)
 
 static void finish_job(world *w, edge_password_job *job, bool good)
 {
-    job->good = good;
+    job->matches = good;
     edge_login_job_done(w->core, &job, w->now, w->out);
     edge_collect(w);
 }
@@ -64,8 +64,8 @@ static void finish_job(world *w, edge_password_job *job, bool good)
  * edge_only. */
 static void finish_job_ok(world *w, edge_password_job *job)
 {
-    job->good = true;
-    strcpy(job->made, "new hash");
+    job->matches = true;
+    strcpy(job->new_hash, "new hash");
     edge_login_job_done(w->core, &job, w->now, w->out);
 }
 
@@ -249,7 +249,7 @@ static void by_key(world *w, uint64_t caller, const char *type, const char *body
 {
     edge_api_keys keys = { .n = 1 };
     edge_api_key *key = &keys.all[0];
-    *key = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
+    *key = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .created = "2026-01-31" };
     assert_true(edge_permissions_parse("users,as", &key->rights));
     char secret[EDGE_API_KEY_MAX + 1];
     edge_api_key_generate(key, secret);
@@ -269,7 +269,7 @@ EDGE_TEST(api_key_request_needs_no_old_password)
     by_key(w, 1, "account.password", "{\"as\":\"ann\",\"new_password\":\"long enough\"}", true);
     edge_password_job *job = job_for(w, "a hash");
     assert_null(job->password);
-    assert_string_equal(job->fresh, "long enough");
+    assert_string_equal(job->new_password, "long enough");
     finish_job_ok(w, job);
     const Mesh__Revoke *revoke = edge_only(w, ROUTER1, MESH__MSG__BODY_REVOKE)->revoke;
     assert_string_equal(revoke->user, "default/ann");

@@ -14,7 +14,7 @@ static mesh_slice slice(const char *s)
 
 static edge_api_key named(const char *name, unsigned rights)
 {
-    edge_api_key key = { .tenant = "default", .user = "app", .made = "2026-01-31", .rights = rights };
+    edge_api_key key = { .tenant = "default", .user = "app", .created = "2026-01-31", .rights = rights };
     strcpy(key.name, name);
     return key;
 }

@@ -268,7 +268,7 @@ TEST(unsupported_keys_are_skipped)
     edge_jwks_found found;
     assert_int_equal(edge_jwks_read((mesh_slice){ (const uint8_t *)text, sizeof text - 1 }, keys, &found), MESH_OK);
     assert_int_equal(found.added, 1);
-    assert_int_equal(found.left_out, 2);
+    assert_int_equal(found.skipped, 2);
     assert_false(found.secret);
     assert_string_equal(found.why, "key 3: invalid or too short");
     assert_string_equal(reason_of(keys, p256_token), "good");

@@ -27,7 +27,7 @@ static void on_worked(void *arg, edge_password_job **job_p)
     fixture *d = arg;
     assert_true(edge_password_worker_idle(d->run));
     d->done++;
-    d->good += (*job_p)->good ? 1 : 0;
+    d->good += (*job_p)->matches ? 1 : 0;
     edge_password_free(*job_p);
     *job_p = NULL;
 }

@@ -180,7 +180,7 @@ static void expect_sent_as(world *w, const char *name)
 static void make_key(world *w, char key[EDGE_API_KEY_MAX + 1])
 {
     edge_api_keys keys = { .n = 1 };
-    keys.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
+    keys.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .created = "2026-01-31" };
     assert_true(edge_permissions_parse("read,send,as", &keys.all[0].rights));
     edge_api_key_generate(&keys.all[0], key);
     edge_core_set_api_keys(w->core, &keys);
@@ -219,7 +219,7 @@ EDGE_TEST(identity_provider_token_cannot_claim_the_app_user)
     world *w = *state;
     static const char provider[] = "a secret of the identity provider, long enough";
     edge_api_keys apps = { .n = 1 };
-    apps.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .made = "2026-01-31" };
+    apps.all[0] = (edge_api_key){ .name = "backend", .tenant = "default", .user = "app", .created = "2026-01-31" };
     edge_core_set_api_keys(w->core, &apps);
     edge_jwt_keys *keys = edge_jwt_keys_of_text(world_key);
     assert_int_equal(edge_jwt_keys_add_secret(keys, "theirs", text(provider)), MESH_OK);

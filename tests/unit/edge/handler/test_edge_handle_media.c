@@ -272,7 +272,7 @@ EDGE_TEST(pending_marks_are_limited)
     edge_session_id id = login(w);
     upload(w, id, ref);
     for (size_t i = 0; i < EDGE_ATTACHMENTS_QUEUE_MAX; i++) {
-        mesh_buf_put(&w->core->named, &named, sizeof named);
+        mesh_buf_put(&w->core->files_to_mark, &named, sizeof named);
     }
     send_file(w, id, "c1", ref, 9);
     size_t n = 0;

@@ -73,7 +73,7 @@ static void release(void *arg, edge_conn_limit *address)
 static int setup(void **state)
 {
     static const edge_http_conn_handler handler = {
-        .open = refuse_upgrade, .body_max = body_max, .ask = take_call, .gone = caller_gone
+        .open = refuse_upgrade, .body_max = body_max, .submit = take_call, .disconnected = caller_gone
     };
     fixture *f = mesh_alloc(sizeof *f);
     char path[96];

@@ -150,7 +150,7 @@ TEST(usage_records_of_earlier_releases_are_honored)
     assert_int_equal(sweep(p, MADE + 10000 * HOUR), 0);
     expect_file(p, "cat");
     edge_media_usage_read(&p->dir, ID, 0, &file);
-    assert_true(file.is_there && !file.is_unclear && file.n_uses == 2);
+    assert_true(file.exists && !file.is_unreadable && file.n_uses == 2);
     assert_int_equal(file.uses[0].seq, 7);
     assert_int_equal(file.uses[1].seq, 0);
     assert_string_equal(file.uses[1].client_msg_id, "m1");
@@ -188,7 +188,7 @@ TEST(usage_records_are_read_in_batches)
     int n = 0;
     do {
         edge_media_usage_read(&p->dir, ID, from, &file);
-        assert_false(file.is_unclear);
+        assert_false(file.is_unreadable);
         for (size_t i = 0; i < file.n_uses; i++) {
             assert_int_equal(atoi(file.uses[i].client_msg_id), n++);
             from = file.uses[i].next;

@@ -67,10 +67,10 @@ TEST(usage_record_round_trips_through_its_name)
         assert_int_equal(file.n_uses, i + 1);
         assert_memory_equal(&file.uses[i], &uses[i], sizeof *uses);
     }
-    assert_false(file.is_there || file.is_unclear);
+    assert_false(file.exists || file.is_unreadable);
     edge_media_s3_list_put_gone(ID, 1798059697108, name);
     assert_true(edge_media_s3_list_add(&file, name));
-    assert_int_equal(file.gone, 1798059697000);
+    assert_int_equal(file.unreferenced_at, 1798059697000);
 }
 
 static edge_media_metadata read(const char *const *ends, size_t n)
@@ -91,7 +91,7 @@ TEST(file_is_referenced_unless_all_messages_were_rejected)
     for (size_t i = 0; i < 4; i++) {
         edge_media_metadata file = read(ends, i + 1);
         assert_int_equal(edge_media_retention_is_referenced(&file), named[i]);
-        assert_true(file.is_there);
+        assert_true(file.exists);
     }
 }
 
@@ -112,7 +112,7 @@ TEST(unreadable_usage_records_keep_the_file)
     for (size_t i = 0; i < sizeof broken / sizeof *broken; i++) {
         edge_media_metadata file = read(&broken[i], 1);
         assert_true(edge_media_retention_is_referenced(&file));
-        assert_true(file.is_unclear);
+        assert_true(file.is_unreadable);
     }
 }
 

@@ -80,9 +80,9 @@ TEST(app_user_has_no_chat_limit)
     ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, UINT64_MAX), ATTACHED);
     assert_int_equal(r->core->fsm->level, STORE_GROUP_LEVEL);
     fill(r, MANY);
-    /* The app must not be stored as a placeholder user (`asleep`), because loading a placeholder user reads all its
-     * chats. */
-    assert_false(app_of(r)->asleep);
+    /* The app must not be stored as a placeholder user (`is_placeholder`), because loading a placeholder user reads all
+     * its chats. */
+    assert_false(app_of(r)->is_placeholder);
     ASSERT_FAULT(fixture_send(r, "app", fixture_direct(r, "app", "bob"), "bob", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_FAULT(fixture_send(r, "bob", fixture_direct(r, "app", "bob"), "app", "m", "hi"), FAULT_TOO_MANY_CHATS);
     ASSERT_KIND(send_with_app(r, "app", "bob"), SENT);

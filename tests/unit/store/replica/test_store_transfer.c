@@ -76,7 +76,7 @@ TEST(transfer_completes_on_a_faulty_network)
         begun += store_fetch_counted(w->nodes[3].fetch).begun;
         bad += store_fetch_counted(w->nodes[3].fetch).rows_bad;
         for (int i = 0; i < 3; i++) {
-            again += store_transfer_counted(w->nodes[i].transfer).again;
+            again += store_transfer_counted(w->nodes[i].transfer).retransmitted;
         }
         snapshot_finish_and_check(w, 3);
         snapshot_net_destroy(w);
@@ -151,7 +151,7 @@ TEST(transfer_resumes_after_a_receiver_restart)
         assert_int_equal(store_transfer_counted(w->nodes[1].transfer).sessions, 0);
         assert_true(how == 2 ? got.chunks == 0
                              : got.chunks + had == store_transfer_counted(w->nodes[0].transfer).chunks -
-                                                       store_transfer_counted(w->nodes[0].transfer).again);
+                                                       store_transfer_counted(w->nodes[0].transfer).retransmitted);
         snapshot_finish_and_check(w, 2);
         snapshot_net_destroy(w);
     }
