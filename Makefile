@@ -135,7 +135,7 @@ upgrade: $(B)/parley
 	PARLEY=$(B)/parley node --test tests/live/long/upgrade.test.mjs
 
 check: check-build
-	$(RUN) build/asan lint scripts unit simulation random corpus nodes
+	$(RUN) build/asan scripts unit random corpus lint background:simulation nodes
 
 check-build:
 	$(MAKE) -s -j2 MODE=asan all libparley build-unit build-simulation build-random build-corpus build-push build-bench

@@ -5,12 +5,14 @@
 # usage: run-tests.sh BUILD_DIR STAGE…
 # stages: lint scripts unit simulation random corpus nodes live-long fuzz valgrind
 #         `nodes` combines the stages live, push, http, web and client.
-#         `lint` runs in the background during the stages that follow it.
+#         `lint` runs in the background during the stages that follow it. So does `background:STAGE`, which suits only
+#         tests that do not depend on real time.
 #
 # A failure is final, with one exception: a Node test file that started real processes is rerun once, alone.
 #
 # TEST_JOBS (2)         number of C test programs that run in parallel
-# NODE_JOBS (3)         number of Node test files that run in parallel
+# NODE_JOBS (4)         number of Node test files that run in parallel
+# TEST_SECONDS (300)    time limit for one C test program
 # FILE_SECONDS (480)    time limit for one Node test file
 # UNIT_SKIP             names of unit test programs to skip
 # RANDOM_SECONDS (60)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
@@ -24,7 +26,7 @@ mkdir -p "$build/log"
 logs=$(realpath "$build/log")
 
 TEST_JOBS=${TEST_JOBS:-2}
-NODE_JOBS=${NODE_JOBS:-3}
+NODE_JOBS=${NODE_JOBS:-4}
 RERUN_MAX=5 # if more files fail in one stage, machine load is an unlikely cause, so none is rerun
 node_dirs=(live push http web client)
 # These slow test files start first. CPU-heavy browser tests alternate with tests that mostly wait.
@@ -43,7 +45,7 @@ export PARLEY
 passed=0 failed=0 skipped=() reruns=() failures=()
 rerun_candidates=()   # failed Node test files that started real processes
 declare -A running=() # "HANDLER NAME START_TIME" by process ID
-background=0          # 1 while lint is running; it does not count against the job limits
+background=0          # number of background jobs, which do not count against the job limits
 
 trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
 trap 'exit 130' INT
@@ -66,19 +68,23 @@ start_job() { # JOBS HANDLER NAME TIME_LIMIT COMMAND…
     running[$!]="$handler $name $SECONDS"
 }
 
-wait_for_jobs() { # REMAINING: waits until at most this many foreground jobs are running
+wait_for_any_job() {
     local pid status handler name start
-    while [ $((${#running[@]} - background)) -gt "$1" ]; do
-        wait -n -p pid
+    wait -n -p pid
+    status=$?
+    if [ -z "${pid:-}" ]; then # `wait -n` does not report a job that was already killed by a signal
+        for pid in "${!running[@]}"; do break; done
+        wait "$pid"
         status=$?
-        if [ -z "${pid:-}" ]; then # `wait -n` does not report a job that was already killed by a signal
-            for pid in "${!running[@]}"; do break; done
-            wait "$pid"
-            status=$?
-        fi
-        read -r handler name start <<<"${running[$pid]}"
-        unset "running[$pid]"
-        "$handler" "$name" "$status" $((SECONDS - start))
+    fi
+    read -r handler name start <<<"${running[$pid]}"
+    unset "running[$pid]"
+    "$handler" "$name" "$status" $((SECONDS - start))
+}
+
+wait_for_jobs() { # REMAINING: waits until at most this many foreground jobs are running
+    while [ $((${#running[@]} - background)) -gt "$1" ]; do
+        wait_for_any_job
     done
 }
 
@@ -122,8 +128,20 @@ command_done() { # NAME STATUS SECONDS: the whole command counts as one test
 }
 
 lint_done() { # NAME STATUS SECONDS
-    background=0
+    background=$((background - 1))
     command_done "$@"
+}
+
+background_stage_done() { # NAME STATUS SECONDS: adds the results of a nested run of this script
+    local log ok bad
+    background=$((background - 1))
+    log=$(log_of "$1")
+    read -r ok bad < <(sed -nE '$s/^([0-9]+) passed, ([0-9]+) failed$/\1 \2/p' "$log")
+    if [ "$2" -eq 0 ]; then
+        record_pass "$1" "$ok" "$3"
+    else
+        record_failure "$1" "${ok:-0}" "${bad:-0}"
+    fi
 }
 
 cmocka_done() { # NAME STATUS SECONDS
@@ -161,10 +179,11 @@ node_first_run_done() { # FILE STATUS SECONDS
 
 # ---- stages ----
 
-# Lint is CPU-bound, while the Node tests mostly wait. It therefore runs at the lowest priority alongside all later stages.
-start_lint() {
-    start_job 1 lint_done lint 7200 nice -n 19 scripts/lint.sh
-    background=1
+# Lint and the simulation tests are CPU-bound, while the Node tests mostly wait. They can therefore run at the lowest
+# priority alongside later stages.
+start_in_background() { # HANDLER NAME COMMAND…
+    start_job 1 "$1" "$2" 7200 nice -n 19 "${@:3}"
+    background=$((background + 1))
     echo "  running in the background"
 }
 
@@ -225,12 +244,15 @@ for stage in "$@"; do
     stage_start=$SECONDS
     echo "== $stage"
     case "$stage" in
-    lint) start_lint ;;
+    lint) start_in_background lint_done lint scripts/lint.sh ;;
+    background:*)
+        start_in_background background_stage_done "${stage#*:}" env TEST_SECONDS=3600 scripts/run-tests.sh "$build" "${stage#*:}"
+        ;;
     unit | simulation)
         for t in $(find tests/"$stage" -name 'test_*.c' | sort); do
             t=${t%.c}
             [[ " ${UNIT_SKIP:-} " != *" ${t##*/} "* ]] || continue
-            start_job "$TEST_JOBS" cmocka_done "${t##*/}" 300 "$build/$t"
+            start_job "$TEST_JOBS" cmocka_done "${t##*/}" "${TEST_SECONDS:-300}" "$build/$t"
         done
         ;;
     valgrind) # only the pure cores: tests that use threads, child processes or the clock do not suit valgrind
@@ -262,8 +284,9 @@ for stage in "$@"; do
     wait_for_jobs 0
     echo "   ($((SECONDS - stage_start)) s)"
 done
-background=0
-wait_for_jobs 0
+while [ ${#running[@]} -gt 0 ]; do
+    wait_for_any_job
+done
 echo "total: $SECONDS s"
 
 [ ${#skipped[@]} -eq 0 ] || printf 'skipped: %s\n' "${skipped[@]}"

@@ -151,3 +151,15 @@ test('slow Node files start first, and each file runs once', (t) => {
   const { stdout } = tree.run('web');
   assert.deepEqual(stdout.match(/\w+(?=\.test\.mjs)/g), ['page', 'avatars', 'fast']);
 });
+
+test('the results of a background stage are counted, and its failure is final', (t) => {
+  const tree = new Tree(t);
+  tree.program('simulation', 'test_flaky');
+  tree.program('simulation', 'test_stable', 'true');
+  tree.program('unit', 'test_other', 'true');
+  const first = tree.run('background:simulation', 'unit');
+  assert.deepEqual([first.status, first.summary, tree.runs('test_flaky')], [1, '2 passed, 1 failed', 1]);
+  assert.match(first.stdout, /^failed: simulation: flaky$/m);
+  const second = tree.run('background:simulation', 'unit');
+  assert.deepEqual([second.status, second.summary], [0, '3 passed, 0 failed']);
+});
