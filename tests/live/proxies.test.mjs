@@ -171,7 +171,12 @@ async function filesBehind(to, host, token) {
   const part = await curl(to, host, url, '-r', '20000000-20999999');
   assert.deepEqual([part.status, hash(part.body)], [206, hash(bytes.subarray(20000000, 21000000))]);
   // The 403 for a tampered URL must reach the client despite the large body.
-  assert.equal((await put(up.url.replace('size=3', 'size=4'), bigFile)).status, 403);
+  // Caddy can truncate the response body when it aborts the upload, which curl reports with exit status 18.
+  const rejected = await put(up.url.replace('size=3', 'size=4'), bigFile).catch((error) => {
+    assert.equal(error.code, 18, error.message);
+    return { status: Number(error.stderr.toString().slice(-3)) };
+  });
+  assert.equal(rejected.status, 403);
 }
 
 // Sends the start of a request and then aborts the connection.
