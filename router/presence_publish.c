@@ -1,5 +1,5 @@
-/* Adds presence updates to the frames of router/hints.c. Each edge receives only changes, and only those that one of
- * its clients may see. Also writes last-seen times to the stores. */
+/* Adds presence changes to the hint frames that router/hints.c builds. An edge receives a change only if one of its
+ * clients may see it. This module also writes last-seen times to the stores. */
 #include "mesh/alloc.h"
 #include "router/hints.h"
 #include "router/presence.h"

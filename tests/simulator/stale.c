@@ -1,5 +1,5 @@
-/* Restarts a store on an old image of its disk. store/replica/group.h guarantees that the store detects the stale image
- * as soon as it is contacted by a replica that has seen it confirm a longer log. */
+/* Restarts a store from an old disk image, which lacks log entries that the store had confirmed. The store must detect
+ * this as soon as a replica that knows of those confirmations contacts it (store/replica/group.h). */
 #include "store/core_state.h"
 #include "tests/simulator/impl.h"
 
