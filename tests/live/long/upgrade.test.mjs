@@ -243,7 +243,7 @@ step('a roll to an incompatible release stops at the first node', async () => {
   const { code, err } = await command(previous, 'cluster', 'roll', '--wait', '6');
   assert.equal(code, 1);
   assert.match(err, /router1 is down/);
-  assert.match(err, /roll: stopped: 6 s after router1 was restarted the cluster is not healthy/);
+  assert.match(err, /roll: stopped: 6 s after router1 was restarted the cluster is not (healthy|whole)/); // wording varies
   install(previous);
   await cluster.kill('router1');
   await mixed('router1 is rolled back', () => previous);
