@@ -205,4 +205,4 @@ for (const file of files.filter((name) => name.startsWith('monitoring/'))) {
 }
 
 for (const problem of problems) console.error(problem);
-process.exit(problems.length > 0 ? 1 : 0);
+process.exitCode = problems.length > 0 ? 1 : 0; // process.exit() would drop output that is still queued for a pipe

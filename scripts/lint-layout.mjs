@@ -109,4 +109,4 @@ for (const marker of ['clock_gettime', 'gettimeofday', 'time(NULL)', 'zclock_'])
   checkConfined(marker, ['mesh/clock.c']);
 
 for (const problem of problems) console.error(problem);
-process.exit(problems.length > 0 ? 1 : 0);
+process.exitCode = problems.length > 0 ? 1 : 0; // process.exit() would drop output that is still queued for a pipe
