@@ -7,7 +7,9 @@ PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libjwt libsodium libu
 WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Werror
 HARDEN := -fstack-protector-strong -fPIE
 CFLAGS_release := -O2 -g -D_FORTIFY_SOURCE=2
-CFLAGS_asan := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
+# -g1 is enough for stack traces and builds faster. For a debugger, add `DEBUG=-g`.
+DEBUG ?= -g1
+CFLAGS_asan := -O1 $(DEBUG) -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 CFLAGS_tsan := -O1 -g -fsanitize=thread
 CFLAGS_fuzz := -O1 -g -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 LDFLAGS_release := -pie -Wl,-z,relro,-z,now
@@ -71,6 +73,9 @@ $(B)/libparley.a: $(LIB_O) $(PROTO_O) $(LLHTTP_O)
 
 $(B)/parley: $(B)/command/main.o $(B)/libparley.a
 	$(LINK) $(LDLIBS)
+
+# Optimizing the test cases takes longer than running them.
+build/asan/tests/unit/%.o build/asan/tests/simulation/%.o: private CFLAGS += -O0
 
 # Fixtures have short names. Hide them so that they cannot override symbols in shared libraries.
 $(B)/tests/fixtures/%.o: CFLAGS += -fvisibility=hidden

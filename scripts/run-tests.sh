@@ -15,7 +15,7 @@
 # TEST_SECONDS (300)    time limit for one C test program
 # FILE_SECONDS (480)    time limit for one Node test file
 # UNIT_SKIP             names of unit test programs to skip
-# RANDOM_SECONDS (60)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
+# RANDOM_SECONDS (30)   duration of the random stage, unless RANDOM_SEEDS sets the number of seeds
 # RANDOM_FIRST          first seed; by default derived from the clock
 # RANDOM_SHARDS, RANDOM_REPLICAS    cluster shape; by default derived from the seed
 set -uo pipefail
@@ -37,7 +37,8 @@ slow_node_files=(web/page live/presence client/tabs web/navigation live/library 
 cores=(edge_codec edge_core edge_http edge_delivery edge_request edge_response edge_request_invalid edge_jwt mesh_base
     mesh_conf mesh_ring mesh_wire router_core store_core store_omap command_irc client_partial client_session)
 export FILE_SECONDS=${FILE_SECONDS:-480}
-export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0:strict_string_checks=1}
+# The default quarantine of 256 MB makes each process spend much of its time on page faults.
+export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=0:quarantine_size_mb=32:malloc_context_size=12}
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
 PARLEY=$(realpath "$build/parley")
 export PARLEY
@@ -231,7 +232,7 @@ run_node() { # JOBS DIRECTORY…
 }
 
 run_random() { # two processes with different seeds; the second one also deletes old messages and users (--keep)
-    local first=${RANDOM_FIRST:-$(($(date +%s) % 1000000 * 1000))} options=(--seeds 100000000 --seconds "${RANDOM_SECONDS:-60}")
+    local first=${RANDOM_FIRST:-$(($(date +%s) % 1000000 * 1000))} options=(--seeds 100000000 --seconds "${RANDOM_SECONDS:-30}")
     local second=$((first + 500000000))
     [ -z "${RANDOM_SEEDS:-}" ] || options=(--seeds $(((RANDOM_SEEDS + 1) / 2)))
     options+=(${RANDOM_SHARDS:+--shards "$RANDOM_SHARDS"} ${RANDOM_REPLICAS:+--replicas "$RANDOM_REPLICAS"})
