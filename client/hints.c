@@ -154,7 +154,7 @@ void client_session_activity(client_session *s, Client__Activity activity)
 
 void client_session_open_again(client_session *s)
 {
-    if (s->activity_said) { /* resend it: the activity in `hello` does not suppress push notifications */
+    if (s->activity_said) { /* `hello` carries the activity too, but only this request suppresses push notifications */
         put_activity(s);
     }
     for (unsigned i = 0; i < s->n_open; i++) {

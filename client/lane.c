@@ -52,7 +52,8 @@ client_lane client_lane_of(const Client__Request *request)
     if (is_read_only(request->body_case)) {
         return (client_lane){ .kind = CLIENT_LANE_NONE };
     }
-    const ProtobufCMessage *body = &request->send->base; /* all bodies are messages in one union */
+    /* The bodies share a union, so `send` gives access to any of them. */
+    const ProtobufCMessage *body = &request->send->base;
     const char *chat = string_field(body, "chat");
     if (chat[0]) {
         bool direct = strncmp(chat, DIRECT_PREFIX, strlen(DIRECT_PREFIX)) == 0;

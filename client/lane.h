@@ -20,7 +20,8 @@ typedef enum client_lane_kind {
 typedef struct client_lane {
     client_lane_kind kind;
     /* The request failed with `unavailable` and awaits a retry. A stuck request blocks only later requests in its own
-     * lane. A message addressed to a user and one addressed to that user's direct chat may therefore be reordered. */
+     * lane. A user and the direct chat with that user are separate lanes, so a message in one may overtake a stuck
+     * message in the other. */
     bool stuck;
     bool limited; /* the request was rate limited; later ones wait, since they would be rejected too */
     uint64_t key; /* hash of the chat or user ID; all CLIENT_LANE_ALL requests share one key */

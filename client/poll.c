@@ -141,7 +141,8 @@ static void put_hello(client_poll *p, client_cursor at, mesh_arena *arena, mesh_
     hello->attempt = p->attempt;
     hello->cursor = at.known ? &cursor : NULL;
     hello->last = p->session ? &last : NULL;
-    hello->patient = p->begun > 0; /* the last poll started a new session, so wait for real events */
+    /* If the last poll started a new session, ask the server not to respond with only a welcome. */
+    hello->patient = p->begun > 0;
     client_frame_put(body, request);
 }
 

@@ -5,17 +5,17 @@
  * session's acks are omitted.
  *
  * One poll is in flight at a time. If that poll contains a request, the server responds promptly, so new frames wait
- * for the response. If the poll only waits for events, a new poll with the new frames replaces it. The client first
- * allows CLIENT_POLL_ARRIVED_MS for the old poll to reach the server. The server resends any events that were in the
+ * for the response. If the poll only waits for events, a new poll with the new frames replaces it. Before replacing a
+ * poll, the client gives it CLIENT_POLL_ARRIVED_MS to reach the server. The server resends any events that were in the
  * abandoned response.
  *
  * The session's pings are omitted too: the server responds to each poll within 25 s and detects lost entries from the
  * cursor. A poll with no response for CLIENT_POLL_LIMIT_MS means that the connection is dead.
  *
  * A poll that reaches a different edge starts a new server session. The client then sets `hello.patient`, which lets
- * the server hold its response until there are events besides the welcome. Starting a session is expensive, so such
- * polls are CLIENT_POLL_ELSEWHERE_MS apart. Edges of earlier releases respond at once with only the welcome; the delay
- * then grows up to CLIENT_POLL_PAUSE_MAX_MS. */
+ * the server hold its response until there are events besides the welcome. Starting a session is expensive, so the
+ * client also waits CLIENT_POLL_ELSEWHERE_MS between such polls. Edges of earlier releases ignore `patient` and respond
+ * at once with only the welcome. In that case the wait grows up to CLIENT_POLL_PAUSE_MAX_MS. */
 #ifndef CLIENT_POLL_H
 #define CLIENT_POLL_H
 

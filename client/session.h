@@ -8,13 +8,14 @@
  * Receiving. Each inbox entry must be cursor + 1. A lower one is a duplicate and is dropped. A higher one reveals a
  * gap: the session reconnects, and the server resends everything after the cursor. The owner receives each (era, chat,
  * seq) once. An entry counts as stored when the `message` callback returns. Acks are cumulative and are sent every
- * CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. To detect the loss of the newest entry, each pong carries the inbox
- * head; if the head is ahead of an unchanged cursor twice in a row, that is also a gap.
+ * CLIENT_ACK_ENTRIES entries or CLIENT_ACK_MS. To detect the loss of the newest entry, each pong carries the server's
+ * newest inbox_seq. If two pongs in a row are ahead of the cursor and the cursor has not moved, the session treats that
+ * as a gap too.
  *
  * Sending. A request is kept until it gets a final response. It is retried unchanged (with the same client_msg_id)
- * after a reconnect, and after the after_ms of an error whose retry is `same` or `later`. At most CLIENT_WINDOW
- * requests are in flight. If after_ms exceeds CLIENT_WAIT_MAX_MS, as with an exhausted daily quota, the error is final:
- * it is passed to the owner and blocks no other request.
+ * after a reconnect. It is also retried if it fails with an error whose `retry` field is `same` or `later`, once the
+ * error's after_ms has passed. At most CLIENT_WINDOW requests are in flight. If after_ms exceeds CLIENT_WAIT_MAX_MS, as
+ * with an exhausted daily quota, the error is final: it is passed to the owner and blocks no other request.
  *
  * Failures:
  * - Lost or silent connection: reconnect with full-jitter backoff (Brooker, "Exponential Backoff And Jitter", 2015).

@@ -1,7 +1,7 @@
 /* Moves one session's frames over a WebSocket, unchanged, or over long polls built by client/poll.c.
  *
- * Work caused by a callback is deferred to the next turn (`changed`). A poll acknowledges everything received so far,
- * so this ensures that the owner has processed those events first.
+ * Callbacks call `changed` to defer their follow-up work to the next turn. A poll acknowledges everything received so
+ * far, so the owner must have processed those events before the next poll is sent.
  *
  * When a connection ends, the session is notified once: end_connection() records the outcome for client/fallback.c, and
  * release_connection() frees the connection's state. A single lost poll does not end the connection, because proxies

@@ -5,8 +5,8 @@
  * - HTTP with TLS: libwebsockets writes the head and parses the response, until COMPLETED.
  * A connection ends with the first of a CLOSE, CONNECTION_ERROR, or the destruction of its wsi.
  *
- * The opaque data of a wsi points to its wire. It is set to NULL when the wsi is released, and later callbacks are
- * ignored. */
+ * A wsi is the libwebsockets handle of a connection. Its opaque data points to the client_wire. Releasing the wsi sets
+ * that pointer to NULL, so later callbacks are ignored. */
 #include "client/wire.h"
 
 #include <libwebsockets.h>

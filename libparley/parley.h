@@ -119,8 +119,8 @@ typedef struct parley_options { /* only url and token are required; the rest may
 parley *parley_open(const parley_options *options);
 /* Closes the handle and discards pending requests. p may be NULL.
  *
- * If the `state` option is set, the next start redelivers the messages that you were handling when you made those
- * requests. Otherwise, wait for the responses that matter before closing. */
+ * If you made a discarded request while handling a message, the next start redelivers that message. This requires the
+ * `state` option. Without it, wait for the responses that matter before closing. */
 void parley_close(parley *p);
 /* Returns a description of the last error, or "" if there was none. It is valid until the next call with p. */
 const char *parley_error(const parley *p);
@@ -130,9 +130,9 @@ const char *parley_error(const parley *p);
 /* Returns the next event, waiting up to timeout_ms (0 does not wait, -1 waits indefinitely). Returns NULL on timeout,
  * after parley_wake, or once PARLEY_ENDED has been delivered.
  *
- * Each call acknowledges the previous event. That event is not redelivered after a restart, provided that all requests
- * made up to then have received their responses. If it is redelivered and you repeat the same requests in the same
- * order, the server deduplicates them. */
+ * Each call acknowledges the previous event. A restart can still redeliver that event, until all requests that you made
+ * before the call have received their responses. If you then repeat the same requests in the same order, the server
+ * deduplicates them. */
 const parley_event *parley_next(parley *p, int timeout_ms);
 /* Interrupts the current or next wait in parley_next, which then returns NULL. Safe in signal handlers and other
  * threads. */

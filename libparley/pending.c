@@ -1,4 +1,4 @@
-/* Tracks messages with pending requests, and advances the saved position (`kept`) as those requests complete. */
+/* Tracks messages with pending requests, and advances the saved position (p->committed) as those requests complete. */
 #include "libparley/pending.h"
 
 #include <errno.h>
@@ -216,9 +216,10 @@ static void add_pending(parley *p, uint64_t newest)
     append(&p->pending, entry);
 }
 
-/* Lets the saved inbox position move past the oldest event whose requests are still pending. This happens only once the
- * event has waited LIBPARLEY_LATE_MS and LIBPARLEY_HELD entries are unacknowledged. A message is first copied to the
- * state file, if there is one. Returns false if the event must keep waiting. */
+/* Lets the saved inbox position move past the oldest event whose requests are still pending. Two conditions must hold:
+ * the event has waited for LIBPARLEY_LATE_MS, and at least LIBPARLEY_HELD entries are unacknowledged. If the event is a
+ * message and there is a state file, the message is first copied to that file. Returns false if the event must keep
+ * waiting. */
 static bool skip_late(parley *p)
 {
     libparley_pending *entry = p->pending.first;

@@ -41,9 +41,9 @@ typedef struct libparley_list {
 bool libparley_pending_load(struct parley *p);
 /* Queues the saved messages for redelivery, once. Call it after the welcome, when the user's ID is known. */
 void libparley_pending_redeliver(struct parley *p);
-/* Advances the saved inbox position (p->kept) past the events whose requests are complete. Call it when the program has
- * handled the current event, and when p->late_timer fires. Returns the delay in ms for that timer, or 0 if it is not
- * needed. */
+/* Advances the saved inbox position (p->committed) past the events whose requests are complete. Call it when the
+ * program has handled the current event, and when p->late_timer fires. Returns the delay in ms for that timer, or 0 if
+ * it is not needed. */
 uint64_t libparley_pending_settle(struct parley *p);
 void libparley_pending_fini(struct parley *p);
 

@@ -69,9 +69,9 @@ mesh_err mesh_lws_open(mesh_lws *lws, uv_loop_t *loop, const struct lws_context_
 }
 
 /* Sets the descriptor stored in `wsi` to -1, so that libwebsockets does not close it again. There is no setter for that
- * field, and the layout of struct lws is private, so this function searches for it. It overwrites each int that equals
- * the descriptor, and restores the int if lws_get_socket_fd() is unaffected. The search stops at the field, so it never
- * leaves the struct. */
+ * field, and the layout of struct lws is private, so this function searches for the field. It sets each int that equals
+ * the descriptor to -1. If lws_get_socket_fd() still returns the descriptor, that int was another field and is
+ * restored. The search stops at the field, so it never leaves the struct. */
 static void forget_descriptor(struct lws *wsi)
 {
     const int fd = lws_get_socket_fd(wsi);

@@ -147,9 +147,9 @@ export class Parley extends EventTarget {
    * `storage` keeps the attempt number of the last `hello` across reloads. If it is null or blocked, the number is
    * lost.
    *
-   * `features` lists the protocol features that the application supports. With 'edits', it receives edits, deletions
-   * and reactions as entries to pass to change(); without it, each arrives as an entry without a kind. With 'state', it
-   * receives "changes" events.
+   * `features` lists the protocol features that the application supports. With 'edits', edits, deletions and reactions
+   * arrive as entries to pass to change(). Without 'edits', they arrive as entries that have no kind. With 'state', the
+   * application receives "changes" events.
    * @param {{url: string, token: string, device: string, storage?: Storage | null, features?: string[]}} options
    */
   constructor({ url, token, device, storage = sessionStorageIfAny(), features }) {

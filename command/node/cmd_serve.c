@@ -23,8 +23,8 @@
 #include "mesh/loop.h"
 
 #define START_MS 30000
-/* Time over which the edge spreads client disconnects at shutdown. It is short, because there is no other edge that a
- * wave of reconnects could overload. */
+/* Time over which the edge spreads client disconnects at shutdown. Spreading them protects other edges from a wave of
+ * reconnects. There are no other edges here, so the time is short. */
 #define DRAIN_MS "1000"
 
 typedef struct role_thread {

@@ -10,8 +10,8 @@ bool cmd_paths_web_dir(char *out, size_t size);
 /* Resolves the paths in conf, which was loaded from conf_path. Returns false after printing an error.
  *
  * Relative paths are resolved against the config's directory, so that the directory can be moved or copied. A path
- * stays relative to the working directory in two cases: it comes from an environment variable, or the file exists only
- * there (for backward compatibility).
+ * stays relative to the working directory if it comes from an environment variable. For backward compatibility, it also
+ * does if the file exists relative to the working directory but not relative to the config.
  *
  * If the web app is missing, it is looked up next to the executable. If the token key is missing, it is looked up next
  * to the config. */

@@ -129,7 +129,7 @@ static mesh_fault ask_history(export *e, char *chat)
     history.user = e->user;
     history.after = e->seq;
     history.from_start = true;
-    /* This limit tells the store that the request is an export (see store/apply/read/read_history.c). */
+    /* The store recognizes an export by the special limit UINT32_MAX (see store/apply/read/read_history.c). */
     history.limit = UINT32_MAX;
     return ask(e, &msg, take_history);
 }

@@ -149,8 +149,8 @@ static void check_links(check *c)
     }
 }
 
-/* Returns true if `address` (HOST:PORT or PORT) conflicts with `hints`, a router's hint endpoint: the ports are equal,
- * and `address` has the same host name or none. */
+/* Returns true if `address` (HOST:PORT or PORT) conflicts with `hints`, a router's hint endpoint: they conflict if the
+ * ports are equal and `address` has either the same host name or no host name. */
 static bool takes_port(const char *address, const char *hints)
 {
     mesh_host mine;

@@ -35,7 +35,7 @@ typedef struct source { /* an edge's SUB socket to one router, or a router's own
     bool connected;
     void *socket, *monitor; /* monitor is NULL for the XPUB */
     int fd, monitor_fd;
-    uint64_t tries; /* attempts to open the socket since it last connected or became wanted */
+    uint64_t tries; /* attempts to open the socket since it last connected or `wanted` was set */
     mesh_ms retry_at;
 } source;
 
@@ -227,7 +227,9 @@ static void publish(mesh_hint_socket *hints, void *socket, const char *edge, mes
     mesh_stats_add(hints->stats, STAT_BYTES, bytes->size);
     int rc = zmq_msg_init_data(&frame, bytes->data, bytes->size, free_frame, NULL);
     assert(rc == 0);
-    do { /* cannot block: libzmq accepted the topic part, and its limit counts whole messages */
+    /* The queue limit counts whole messages. libzmq accepted this message's first part (the topic), so it also accepts
+     * the second. */
+    do {
         n = zmq_msg_send(&frame, socket, ZMQ_DONTWAIT);
     } while (n < 0 && zmq_errno() == EINTR);
     zmq_msg_close(&frame);

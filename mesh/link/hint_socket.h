@@ -6,8 +6,9 @@
  * alone would also match "edge10".
  *
  * Access control: TCP uses CURVE with the same ZAP handler as the links (mesh/link/link_auth.h). The XPUB is in manual
- * mode, so an edge gets the topic that belongs to its key, whatever it requests, and other roles get none. Over inproc,
- * which no other process can reach, the requested topic identifies the edge.
+ * mode, so the router chooses the subscriptions. It identifies an edge by its key and subscribes it to its own topic,
+ * whatever the edge requested. Other roles get no topic. Over inproc there are no keys, and the router trusts the
+ * requested topic, because no other process can connect.
  *
  * Loss: a frame is dropped if its edge is disconnected or already has MESH_HINT_SOCKET_HWM frames queued. Nothing is
  * retransmitted here. Frames are numbered, and an edge that detects a gap requests the state again

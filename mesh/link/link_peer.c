@@ -7,7 +7,7 @@
  * A late frame from an earlier connection must not be mistaken for one from the current connection. Each identity
  * (name.boot.number) is therefore used by only one socket:
  * - The dialer closes its old socket before the new one sends a hello.
- * - The listener accepts only a higher number for the same boot ID, or a boot ID that has not been superseded.
+ * - The listener accepts a new identity only if it has the current boot ID and a higher number, or a new boot ID.
  *
  * If only the listener takes a peer down, it stops responding. The dialer then times out and redials. */
 #include <assert.h>

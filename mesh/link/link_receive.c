@@ -192,7 +192,7 @@ static const char *user_of(const mesh_link *link, zmq_msg_t *frame)
     if (link->secure) {
         return zmq_msg_gets(frame, "User-Id");
     }
-    /* only Unix socket frames have it, not inproc */
+    /* Frames from a Unix socket have the Socket-Type property; inproc frames do not. */
     return zmq_msg_gets(frame, "Socket-Type") != NULL ? "operator" : NULL;
 }
 

@@ -41,8 +41,8 @@ size_t mesh_chat_list_fit(Mesh__ChatList *list)
     size_t dropped = 0;
     size_t bytes = 0;
     size_t elements = 0;
-    /* Count the pinned messages first, because they cannot be truncated. A chat whose pins exceed LIST_PINS in total is
-     * marked unavailable. */
+    /* Count the pinned messages first, because they cannot be truncated. A chat is marked unavailable if its pins would
+     * take the list's total above LIST_PINS. */
     for (size_t i = 0; i < list->n_chats; i++) {
         Mesh__Summary *s = list->chats[i];
         if (elements + s->n_pinned > LIST_PINS) {

@@ -1,8 +1,8 @@
 /* Limits and validation for user content: message text, names, attachments and group size.
  *
- * The edge validates client requests, and the store validates again before committing, because a committed text that
- * clients cannot parse would be sent to all members forever. Entries committed without these checks are repaired on
- * every read, identically on all replicas. Their rows are not changed.
+ * The edge validates client requests, and the store validates them again before committing. A committed entry is
+ * permanent, so text that clients cannot parse would keep reaching every member. Entries committed without these checks
+ * are repaired on every read, identically on all replicas. Their rows are not changed.
  *
  * Limits marked "Danger" affect how log entries are applied. To change one, see proto/README.md, rule 6. */
 #ifndef MESH_CONTENT_CHECK_H

@@ -6,10 +6,11 @@
  * (mesh/link/link_receive.c) handles such frames immediately and queues all others. Order is preserved among control
  * messages, and among the other messages.
  *
- * A message must not overtake one that it depends on. A kind may therefore be a control message only if it is safe to
- * handle before anything sent earlier. That is true of all Raft messages, with or without entries. Replica status is a
- * control message because Raft messages must not overtake it. Responses (including the rejection of a lease) and
- * `leading` are ordinary messages, so that they stay in order with each other. */
+ * A message must not overtake one that it depends on. A message type may therefore count as control traffic only if the
+ * receiver can safely handle it before ordinary messages that were sent earlier. That is true of all Raft messages,
+ * with or without entries. Replica status is a control message because Raft messages must not overtake it. Responses
+ * (including the rejection of a lease) and the `leading` message must stay in order with each other, so they are all
+ * ordinary messages. */
 #ifndef MESH_CONTROL_H
 #define MESH_CONTROL_H
 

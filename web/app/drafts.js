@@ -2,8 +2,8 @@
 // them.
 //
 // A draft from another device never overwrites text that is being typed. The typed text takes precedence until the
-// Client has stored it, and the Client never replaces it with an older draft from this device. Drafts that are too long
-// for the server, or that were unsaved when the page closed, are kept in localStorage.
+// Client has stored it. After that, the Client ignores any older draft of this device that the server sends back.
+// Drafts that are too long for the server, or that were unsaved when the page closed, are kept in localStorage.
 
 /** @typedef {{text: string, replyTo: number}} Draft */
 /** @typedef {{id: string, draft: string, draftReplyTo: number}} Chat */
@@ -22,7 +22,7 @@ const keptKey = ({ draft, draftReplyTo }) => keyOf({ text: draft, replyTo: draft
 class LocalDraft {
   text = '';
   replyTo = 0;
-  /** @type {string | null} Key of the client's draft once all saves have finished; null if unknown. */
+  /** @type {string | null} The keyOf() value of the Client's draft once all saves finish; null if unknown. */
   known = null;
   saving = 0; // number of saves in flight
   isRestored = false; // restored from localStorage and not edited since

@@ -198,7 +198,7 @@ export function startFiles() {
 // ---- uploads ----
 
 /**
- * Returns the messages of all chats that are not in the client's outbox, and would be lost with this tab.
+ * Returns the unsent messages that are not in the client's outbox, for all chats. Closing this tab would lose them.
  * @returns {Pending[]}
  */
 const unsavedMessages = () => [...uploads.map(({ item }) => item), ...model.written];

@@ -84,7 +84,7 @@ export function userOf(token) {
 }
 const expiryOf = (/** @type {Login | null} */ login) => claimsOf(login?.token ?? '').exp ?? 0;
 
-// The token that this tab's token callback last returned. It is used for the connection that all tabs share.
+// The token that this tab last gave to its Client, for the connection that all tabs share.
 let used = '';
 
 /** @param {Login} login */
@@ -131,7 +131,7 @@ function replace(user) {
   removeLogin(here.user);
   clientOf(here)
     .erase()
-    .catch(() => {}); // The erase applies to all tabs of the previous user.
+    .catch(() => {}); // erase() also closes the previous user's clients in other tabs.
 }
 
 /**

@@ -57,8 +57,8 @@ const quoted = ({
 }) => html`<button class="quote" type="button" data-go=${seq}><span class="who">${sender ? call(sender) : t.reply}</span><span
   class="quoted" dir="auto">${quotedText({ seq, body, deleted })}</span></button>`;
 
-// Matches right-to-left scripts. Each paragraph of a message has its own direction, so a right-to-left last paragraph
-// could overlap a timestamp placed on the same line.
+// Matches right-to-left scripts. A message with several paragraphs and such a script gets its timestamp on a separate
+// line. Each paragraph has its own direction, so the last one could otherwise overlap the timestamp.
 const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 
 /**

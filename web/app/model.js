@@ -423,8 +423,8 @@ export class Model {
   // ---- members ----
 
   /**
-   * Returns a group's member count. For a user who was just added, `memberCount` includes only that user, so the loaded
-   * members are counted too.
+   * Returns a group's member count. If the current user was just added to the group, `memberCount` counts only that
+   * user. The result therefore also takes the loaded members into account.
    * @param {Chat} chat
    * @returns {number} 0 if unknown.
    */
@@ -470,7 +470,7 @@ export class Model {
     return [...this.client.pending, ...this.#written].filter(isHere);
   }
 
-  /** Messages of all chats that are not in the client's outbox. */
+  /** The unsent messages that are not in the client's outbox, for all chats. */
   get written() {
     return this.#written;
   }

@@ -23,8 +23,8 @@ let key = ''; // the server's VAPID public key; empty if Web Push is disabled
 let wanted = new URLSearchParams(location.hash.slice(1)).get('chat');
 if (wanted !== null) history.replaceState(null, '', location.pathname);
 
-// Returns {user, devices}, or null if notifications are off. `user` enabled notifications in this browser. `devices`
-// lists the device names to try with hashOf() when matching a notification to its chat.
+// Returns {user, devices}, or null if notifications are off. `user` is the ID of the user who enabled notifications in
+// this browser. `devices` lists the device names to try with hashOf() when matching a notification to its chat.
 const readRegistration = () => JSON.parse(browserStorage.getItem('notified') ?? 'null');
 
 const canNotify = () => Boolean(hasStorage && globalThis.Notification && navigator.serviceWorker);

@@ -76,8 +76,8 @@ export function openPanel(panel) {
 }
 
 /**
- * Closes only the open dialog (a menu or the viewer) on Back, and restores the history entry. Most browsers close the
- * dialog themselves, without a popstate event.
+ * Handles Back while a dialog (a menu or the viewer) is open: closes the dialog and undoes the navigation. Most
+ * browsers never get here, because they close the dialog themselves and send no popstate event.
  * @param {HTMLDialogElement} cover
  * @param {number} depth
  */
@@ -88,9 +88,9 @@ function stay(cover, depth) {
 }
 
 /**
- * Handles popstate. The previous entry may hold a chat that was open before the panel. Back must not switch to it, or
- * the user's next message would go to the wrong chat. So Back closes only the panel, or skips that entry if the panel
- * is already closed.
+ * Handles popstate. The user may have switched chats while the panel was open, so the previous history entry may name a
+ * different chat. Back must not switch to that chat, or the user's next message would go there by mistake. If the panel
+ * is open, Back only closes it. Otherwise Back skips that history entry.
  * @param {Place} place
  */
 function onPopState(place) {

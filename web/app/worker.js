@@ -81,8 +81,8 @@ async function show({ title = 'parley', body, tag, chat }) {
 }
 
 /**
- * Asks a tab whether it belongs to the notified user. With {chat}, such a tab also opens that chat. With {looks}, it
- * answers true only if the user is looking at it.
+ * Asks a tab whether the user who gets the notifications is logged in there. If so, and `question` is {chat}, the tab
+ * also opens that chat. If `question` is {looks}, the tab answers true only if the user is also looking at the tab.
  * @param {Client} page
  * @param {{chat: string} | {looks: true}} question
  * @returns {Promise<boolean>}

@@ -34,8 +34,8 @@ export class Accounts {
     return this.#request('account.login', { user, password, tenant });
   }
   /**
-   * Logs in with a single-use code. Every retry has the same request ID, because the server repeats its response only
-   * for the request that used the code first.
+   * Logs in with a single-use code. Every retry reuses the request ID. Once the code is used, the server accepts it
+   * again only with the same ID.
    * @param {string} code
    * @returns {Promise<Account>}
    */

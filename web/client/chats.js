@@ -54,7 +54,7 @@ export function newChat(id) {
  * @returns {StoredMessage}
  */
 export function changeMessage(message, entry, me) {
-  // An edit with `off` carries no text; the text must be fetched from the server.
+  // An `edited` entry with the `off` flag lacks the new text, which must be fetched from the server.
   if ((message.asOf ?? 0) >= entry.seq || (entry.kind === 'edited' && entry.off)) return message;
   const asOf = entry.seq;
   if (message.deleted) return { ...message, asOf };

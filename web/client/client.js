@@ -59,7 +59,7 @@ export class BaseClient {
   #files;
   /** @type {LocalEngine | SharedEngine | null} */
   #link = null;
-  /** @type {LocalEngine | SharedEngine | null} The link that is stopping; a running listener may still call it. */
+  /** @type {LocalEngine | SharedEngine | null} The old #link while it stops; a running listener may still call it. */
   #stoppingLink = null;
   #wasConnected = false; // connect() has been called at least once
   /** @type {Promise<void>} */

@@ -273,8 +273,8 @@ export class Engine {
   async #connected(state, error, waitMs = 0) {
     if (error?.name === 'replaced') {
       await this.check();
-      // check() marks this engine as broken if another tab has taken over. Otherwise the other session of this device
-      // belongs to a program that uses a copy of its storage.
+      // Another session of this device replaced ours. If that session is in another tab, check() has marked this engine
+      // as broken. Otherwise it belongs to a program that uses a copy of this device's storage.
       if (this.#isBroken) return;
     }
     if (state !== 'online') this.#hints.lost();
@@ -384,7 +384,8 @@ export class Engine {
 
   /**
    * Emits `message` events. The cursor moves past a message when its listener has finished, so a restart redelivers
-   * only unprocessed messages. The next listener does not wait for the disk: its writes are ordered after the cursor.
+   * only unprocessed messages. The next message is emitted without waiting for the cursor to reach the disk. That is
+   * safe, because anything that its listener writes is stored after the cursor.
    * @param {Message[]} entries
    * @returns {Promise<boolean>} False if the engine stopped first.
    */
@@ -414,8 +415,8 @@ export class Engine {
   }
 
   /**
-   * Handles a listener error that ends the program. The message is redelivered once after a restart, but never a third
-   * time. Otherwise one poison message would keep the program from starting.
+   * Handles a listener error that ends the program. The message is redelivered after the restart. If the listener fails
+   * again, the message is skipped, so that one poison message cannot keep the program from starting.
    * @param {Message} entry
    * @param {import('./internal.js').Cursor} before
    * @param {unknown[]} errors
@@ -488,7 +489,8 @@ export class Engine {
   }
 
   /**
-   * Fetches the other user of a direct chat. The entries of a chat started on another own device do not name that user.
+   * Fetches the other user of a direct chat. If the current user started the chat on another device, its entries do not
+   * name the other user.
    * @param {string} chat
    */
   async #fetchPeer(chat) {

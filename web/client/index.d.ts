@@ -347,9 +347,9 @@ export declare class Client {
   on<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): () => void;
   off<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): void;
   /**
-   * Adds a listener that is called once. Without a listener, resolves with the next event, and rejects if the
-   * connection closes first. A `message` listener may await `once('message')`; the next message then does not wait for
-   * that listener.
+   * Adds a listener that is called once. If you omit the listener, returns a promise for the next event, which rejects
+   * if the connection closes first. A `message` listener may await `once('message')`. The next message is then
+   * delivered without waiting for that listener to finish.
    */
   once<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): () => void;
   once<E extends keyof Events>(event: E): Promise<Events[E]>;
@@ -460,14 +460,16 @@ export declare class Client {
   registerPush(registration?: DevicePush | PushSubscriptionLike): Promise<void>;
 
   /**
-   * Lists the user's push devices, and the delivery results of the last days or of the notification for one message.
+   * Lists the user's push devices and the delivery results of the last few days. If `message` is given, the results are
+   * those of the notification for that message.
    */
   pushes(message?: MessageAt): Promise<PushList>;
   /** Sends any protocol request that has no method of its own. Fields and response use camelCase. */
   request(type: string, fields?: Record<string, Json>): Promise<Json>;
 
   /**
-   * Declares that this tab displays the chat, which enables its `typing` and `readBy` events. At most 8 in all tabs.
+   * Declares that this tab displays the chat, which enables its `typing` and `readBy` events. At most 8 chats can be
+   * open across all tabs.
    */
   open(chat: string, on?: boolean): void;
   /** Sends a typing indicator in an open chat. Call it on every keystroke. */

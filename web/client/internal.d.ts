@@ -91,7 +91,7 @@ export interface ChatRecord {
   role: 'none' | 'owner' | 'admin' | 'member';
   memberCount: number;
   last: StoredMessage | null;
-  /** The number of countable messages, and how many of them the user has seen. The difference is the unread count. */
+  /** The chat's message count, and how many of those the user has seen. The difference is the unread count. */
   count: number;
   seen: number;
   /** The inbox_seq of the chat's newest entry. It orders the chat list. */
@@ -119,7 +119,7 @@ export interface ChatRecord {
 export interface OutboxItem extends Pending {
   /** The position in the outbox. */
   n: number;
-  /** For `read`: the number of countable messages up to the read position. */
+  /** For `read`: the `count` of the message at the read position. */
   count?: number;
 }
 

@@ -59,7 +59,8 @@ export class Listeners {
   }
 
   /**
-   * Resolves with the next event. If a running `message` listener awaits this, the next message does not wait for it.
+   * Resolves with the next event. A running `message` listener may await the result. The next message is then delivered
+   * without waiting for that listener to finish.
    * @param {keyof Events} event
    * @returns {Promise<any>} Rejects when the connection is closed.
    */

@@ -179,7 +179,8 @@ export class Mutations {
   }
 
   /**
-   * Returns the number of countable messages up to the one that a `read` item refers to.
+   * Returns the `count` of the message that a `read` item refers to: the number of messages in the chat up to and
+   * including that message. Unread counts are derived from it.
    * @param {OutboxItem} item
    */
   async #countAt({ fields: { chat, seq } }) {

@@ -124,7 +124,8 @@ export class SharedEngine {
   /** @type {Resolve} */
   #arrive = () => {};
   /**
-   * Resolves when this tab holds its own lock, which lets the leader detect when the tab closes.
+   * Resolves once this tab holds its per-tab lock. The leader detects that the tab has closed when that lock is
+   * released.
    * @type {Promise<void>}
    */
   #hasOwnLock = new Promise((done) => (this.#arrive = done));
@@ -146,7 +147,7 @@ export class SharedEngine {
   start() {
     const begun = new Promise((/** @type {Resolve} */ done) => (this.#begun = done));
     this.#ready = begun;
-    // Start listening only now, because until this point the page's previous Client may still have been closing.
+    // Listen here rather than in the constructor, when the page's previous Client may still be closing.
     this.#channel.onmessage = ({ data }) => this.#receive(data);
     const stays = new Promise((/** @type {Resolve} */ done) => (this.#leave = done));
     const stay = () => {

@@ -4,7 +4,7 @@
  *
  * Every message is displayed exactly once:
  * - The session reports each inbox entry once.
- * - A message sent from here is displayed when it is acknowledged, so its inbox entry is skipped (see `own`).
+ * - A message sent by this client is displayed on its ack, so its inbox entry is skipped (see talk_chat.own).
  * - The history page loaded by /open omits messages that were already displayed, and a later inbox entry for a message
  *   on that page is skipped (chat_unread.c). */
 #include "command/talk/chat/chat.h"

@@ -87,8 +87,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
     if (!joins || chat->conf.tty) {
         room->high = mesh_max(room->high, last);
     }
-    /* Clear the gap of undisplayed entries. The history page covers them, because the server stores an entry in the
-     * history before it delivers the entry to an inbox. */
+    /* The entries between gap_low and gap_high were received but not displayed. The history page includes them, because
+     * the server stores an entry in the history before it delivers the entry. So no gap remains. */
     room->gap_low = room->gap_high = 0;
 }
 

@@ -421,8 +421,8 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
     return code;
 }
 
-/* Builds a session config that resumes at the saved cursor. Its attempt number is higher than the saved one, which the
- * previous `hello` frame used. */
+/* Builds a session config that resumes at the saved cursor. The attempt number must be higher than that of the previous
+ * `hello` frame, which is saved in the state file. */
 static client_session_conf session_conf(const shell *sh, const char *token, const char *device)
 {
     static const char *const features[] = { "edits", "state", "requests", NULL };

@@ -15,9 +15,9 @@
  *   HexChat  Dec 25 09:14:01 <nick> TAB text        ... * TAB nick text          ... * TAB nick is now ...
  *
  * Each user keeps one ID for the whole log, derived from their first nick. Their current nick is their display name. A
- * rename assigns the new nick to the user even if another user held it before. A nick that is not currently in use
- * belongs to the user who first appeared with it, or else to a new user. scripts/irc-list.mjs implements the same rules
- * independently, as a cross-check. */
+ * rename assigns the new nick to the user even if another user held it before. If a line uses a nick that no user
+ * currently holds, the line belongs to the user whose first nick it was. If there is no such user, a new one is
+ * created. scripts/irc-list.mjs implements the same rules independently, as a cross-check. */
 #ifndef COMMAND_IRC_H
 #define COMMAND_IRC_H
 

@@ -38,7 +38,7 @@ typedef struct talk_replay_member {
 
 typedef struct talk_replay_group {
     talk_irc_log log;
-    size_t *user_indexes; /* user index in the log -> index into talk_replay.people */
+    size_t *user_indexes; /* user index in the log -> index into talk_replay.users */
     char name[129];
     char chat[MESH_ID_MAX + 1];
     uint64_t create_id;          /* ID of the pending create request; 0 if none */

@@ -33,8 +33,8 @@ bool talk_draw_is_glyph_start(const char *text, size_t size, size_t at)
 }
 
 /* Returns the width in columns of character c when it follows the character `before`. Emoji linked by a zero-width
- * joiner count as one glyph. If the terminal draws them separately, the width is too small: a stale row may then remain
- * on the screen, but no other output is erased. */
+ * joiner count as one glyph. If the terminal draws them separately, the result is too small. That is the safer error: a
+ * redraw may leave an old row on the screen, but never erases other output. */
 static int width_after(wchar_t before, wchar_t c)
 {
     return before == JOINER || wcwidth(c) < 0 ? 0 : wcwidth(c);

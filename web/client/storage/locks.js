@@ -1,10 +1,10 @@
 // Locks shared by the tabs of a browser. Uses the Web Locks API, or an IndexedDB fallback where that is unavailable, as
 // on plain HTTP.
 //
-// In the fallback, a lock is an empty database, held by the tab that created it until that tab closes it. A database
-// can be deleted only when no tab has it open, and the browser closes the databases of a tab that exits or crashes. To
-// acquire the lock, a tab requests the deletion, which may block for days, and then races the other tabs to create the
-// database.
+// In the fallback, a lock is an empty database. The tab that creates the database holds the lock while it stays open. A
+// database can be deleted only when no tab has it open, and the browser closes the databases of a tab that exits or
+// crashes. To acquire the lock, a tab requests the deletion, which may block for days, and then races the other tabs to
+// create the database.
 import { resultOf } from './indexeddb.js';
 
 const PREFIX = 'lock ';

@@ -1,13 +1,14 @@
 // HTTP long polling transport, for networks that block WebSockets. Each request carries the queued frames, and the
 // server responds when it has something to deliver.
 //
-// Every request includes the session's `hello`. Its cursor may cover only what the device has persisted, because the
-// server discards everything up to it. After a response with entries, the next request therefore waits for the
-// session's `ack`.
+// Every request includes the session's `hello`. The server discards all entries up to the cursor in that `hello`, so
+// the cursor must not pass what the device has persisted. After a response with entries, the next request therefore
+// waits for the session's `ack`.
 //
-// The exception is when the session is waiting for a response, because a listener may await that before it allows the
-// `ack`. The field `last` then tells the server which entries have arrived, so that it does not resend them. An older
-// edge starts a new session and resends them anyway; the session ignores the duplicates.
+// There is one exception: polling continues without the `ack` while the session expects a response. A listener may be
+// awaiting that response, and the `ack` comes only after the listener finishes. The field `last` then tells the server
+// which entries have arrived, so that the server does not resend them. An older edge starts a new session and resends
+// them anyway; the session ignores the duplicates.
 
 // Minimum age of a pending HTTP request before a new one replaces it, so that the two reach the server in order.
 const ARRIVED_MS = 300;
@@ -115,8 +116,9 @@ class Poll {
   }
 
   async #request() {
-    // `patient` lets the server delay its next `welcome` until it has something else to deliver. That is safe after a
-    // `welcome`, because the session has then resent all unanswered frames, and this request carries them.
+    // `patient` lets the server delay its next `welcome` until it has something else to deliver. A `welcome` makes the
+    // session resend its unanswered frames. If the last response was a `welcome`, this request already carries those
+    // frames, so the next `welcome` can wait.
     const patient = this.#welcomes > 0;
     const last = this.#last && { ...this.#last, inbox_seq: this.#entry };
     const hello = { ...this.#hello, attempt: this.#attempt++, last, patient };
