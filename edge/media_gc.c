@@ -72,8 +72,8 @@ static void mark(uv_work_t *request)
 }
 
 /* Queues the next batch of a file's references, those after `last`, for checking. Call this when none of the messages
- * up to `last` exists any more. Returns true if it queued any references. Sets *is_clear to false if they are
- * unreadable or do not fit in the batch. */
+ * up to `last` exists any more. Returns true if it queued any references. Sets *is_clear to false if the remaining
+ * references are unreadable or do not fit in the batch. */
 static bool queue_more_uses(edge_media_gc *gc, const edge_media_use *last, bool *is_clear)
 {
     edge_media_metadata file;

@@ -45,11 +45,10 @@ static void try_message(check *c, trial *t, const char *app);
 /* Returns why the credentials were rejected, or NULL if they work. A rejection of the fake device counts as success. */
 static const char *credential_error(const trial *t, const push_reply *reply, push_response *meaning)
 {
+    /* Set accepted_lately, so that the rejection of the fake device is not classified as a configuration error. */
     const push_response_context facts = { .platform = t->platform,
                                           .credentials = t->access,
-                                          .accepted_lately =
-                                              /* so that a rejected device token is not blamed on our configuration */
-                                          true,
+                                          .accepted_lately = true,
                                           .ttl = 1,
                                           .wall = mesh_clock_now().wall };
     push_response_read(reply, &facts, meaning);

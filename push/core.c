@@ -321,7 +321,7 @@ unsigned push_core_answered(push_core *core, void *ticket, const push_reply *rep
     }
     push_sender_record(&lane->sender, &meaning, now.mono);
     if ((meaning.flags & PUSH_NEW_TOKEN) && reply->token_at >= lane->access_came_at) {
-        lane->access_ends_at = 0; /* discard the rejected token; no newer one has arrived */
+        lane->access_ends_at = 0; /* the rejected token is still the current one, so discard it */
         lane->fetch_at = 0;
     }
     settle_answered(core, notification, &meaning, now, out);

@@ -36,8 +36,9 @@ static void put_text(char *out, size_t max, const char *text, size_t n)
     out[used + fits] = '\0';
 }
 
-/* Returns true if the newest message can be previewed: it must be plain text, not encrypted or structured content.
- * Muted chats get no preview, because their newest message may not be the mention that triggered the notification. */
+/* Returns true if the newest message can be previewed: it must be plain text, not encrypted or structured content. A
+ * muted chat gets no preview: only a mention triggers its notification, and the newest message may be a different
+ * one. */
 static bool shows(const Mesh__PushChat *chat, mesh_ms wall)
 {
     const Mesh__Entry *entry = chat->last;

@@ -86,7 +86,9 @@ static mesh_ms next_allowed_at(const Mesh__PushDevice *device)
 push_verdict push_policy_device(const Mesh__PushJob *job, const push_count *count, const Mesh__PushDevice *device,
                                 const push_zone *zone, mesh_ms ttl, mesh_ms wall)
 {
-    if (job->test || job->clear) { /* never defer these: an operator waits for a test job, and a clear job is silent */
+    /* Never defer these jobs. An operator is waiting for a test job. A clear job only sends a silent notification that
+     * the messages were read. */
+    if (job->test || job->clear) {
         return (push_verdict){ MESH__PUSH_VERDICT__PUSH_SENT, "", 0 };
     }
     if (!count->last) {

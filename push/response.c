@@ -20,7 +20,7 @@ typedef enum kind {
     OURS,          /* permanent failure caused by our request */
     GONE,          /* the registration is no longer valid */
     MAYBE_GONE,    /* invalid registration or our misconfiguration; GONE only if other devices succeed */
-    REFUSED,       /* a rejection of this device if other devices succeed; otherwise treated as CONFIG */
+    REFUSED,       /* a rejection of this device if the service accepts other devices; otherwise CONFIG */
     CONFIG,        /* configuration error that affects all devices */
     DEVICE_CONFIG, /* configuration error that affects devices of this kind */
     EXPIRED,       /* our auth token has expired */

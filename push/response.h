@@ -1,8 +1,9 @@
 /* Classifies the response of a push service. The result determines whether to retry the notification, remove the device
  * registration or throttle the service. Does no I/O.
  *
- * A registration is removed only if the response clearly refers to it. An error that our own configuration could also
- * cause (an incorrect key, environment or project) removes it only while the service accepts other notifications.
+ * A registration is removed only if the response clearly refers to it. Some errors could also come from our own
+ * configuration, such as an incorrect key, environment or project. Such an error removes the registration only while
+ * the service accepts other notifications.
  *
  * References: each service's documentation; RFC 8030 (Web Push), RFC 8292 (VAPID), RFC 9110, 10.2.3 (Retry-After).
  * tests/data/push_answers.json lists the known responses and their sources. */

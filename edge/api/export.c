@@ -112,8 +112,8 @@ static bool is_full(const struct edge_export_page *e, const place *next)
 
 static edge_on_response on_response;
 
-/* Sends the store read for the export position `at`. `first` is true for the first read of a page. Later reads are
- * skipped, and false is returned, if the router is down or the shard is overloaded. */
+/* Sends the store read for the export position `at`. `first` is true for the first read of a page. If `first` is false
+ * and the router is down or the shard is overloaded, sends nothing and returns false. */
 static bool ask(const edge_ctx *ctx, Client__UserExport *export, const place *at, bool first)
 {
     static char none[] = "";

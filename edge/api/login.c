@@ -122,8 +122,8 @@ static bool reject_if_throttled(const edge_ctx *ctx)
     return true;
 }
 
-/* Rejects an attempt to set a password for an API key's own user, and returns true if it did. Otherwise a backend that
- * forgot the field `as` would create a login with access to all of the backend's chats. */
+/* Rejects the request and returns true if it would set a password for an API key's own user. A backend that forgot the
+ * field `as` would otherwise create a login with access to all of the backend's chats. */
 static bool reject_app_user(const edge_ctx *ctx)
 {
     bool app = edge_api_keys_have_user(&ctx->core->api_keys, ctx->session->user, false) ||
@@ -279,7 +279,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     edge_session_schedule(ctx->core, s);
     struct edge_login_request *own = s->web->login = mesh_alloc(sizeof *own);
     own->kind = CLIENT__REQUEST__BODY_ACCOUNT_CODE;
-    own->job_started = true; /* no password job is counted, so edge_login_drop must not decrement logins->n */
+    /* A code exchange is not counted in logins->n. Setting job_started keeps edge_login_drop from decrementing it. */
+    own->job_started = true;
     own->device = mesh_strdup(claims.device[0] != '\0' ? claims.device : code->device);
     own->name = mesh_strdup(claims.name);
     own->code = claims;
@@ -290,7 +291,8 @@ void edge_login_exchange_code(const edge_ctx *ctx, const Client__AccountCode *co
     use.user = s->user;
     use.token = &token;
     /* The store accepts a used code again only as a retry with the same request ID. Include the device in that ID, so
-     * that the code cannot be reused on a second device, whose token would survive a logout of the first device. */
+     * that a second device cannot reuse the code. The second device's token would otherwise stay valid after the first
+     * device logs out. */
     char request[EDGE_LOGIN_DIGEST];
     edge_login_digest(code->client_msg_id, own->device, request);
     use.by = own->device[0] != '\0' ? request : code->client_msg_id;
@@ -318,7 +320,9 @@ void edge_login_about(const edge_ctx *ctx, const Client__About *request)
 static uint64_t revocation_end_ms(const edge_core *core, const edge_session *s)
 {
     if (strncmp(s->jti, EDGE_LOGIN_CODE_JTI, strlen(EDGE_LOGIN_CODE_JTI)) == 0) {
-        return 0; /* Keep the revocation forever: a retried code exchange issues the same jti with a later expiry. */
+        /* Keep the revocation forever, because a retried code exchange issues a token with the same jti and a later
+         * expiry. */
+        return 0;
     }
     return (uint64_t)(s->web->token_ends_ms + core->token_rules.skew_s * 1000);
 }

@@ -15,9 +15,11 @@ struct edge_login_request { /* state of one account request */
     char *typed_id;                /* the user ID as typed, if it has capitals; otherwise NULL */
     bool typed_id_queried;         /* the store was also queried for typed_id */
     char hash[EDGE_PASSWORD_HASH];
-    bool exists;      /* the account exists */
-    bool resets;      /* the backend is resetting the password without the old one */
-    bool job_started; /* true: finishing the password job decrements core->logins->n; false: edge_login_drop does */
+    bool exists; /* the account exists */
+    bool resets; /* the backend is resetting the password without the old one */
+    /* Selects who decrements core->logins->n for this request: the completion of the password job if true, and
+     * edge_login_drop if false. */
+    bool job_started;
     mesh_ms revoked_ms;
     edge_jwt_claims code; /* claims of the one-time code being exchanged */
 };

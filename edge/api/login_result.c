@@ -41,8 +41,8 @@ static void put_job(edge_core *core, edge_session *s)
 }
 
 /* Handles the result of an account query. The first query uses the lower-case ID. If the client typed capitals, a
- * second query uses the ID as typed, because older accounts may have capitals. That query is always sent, so that the
- * response time does not reveal which account exists. */
+ * second query uses the ID as typed, because older accounts may have capitals. The second query is sent even if the
+ * first one found an account, so that the response time does not reveal which account exists. */
 static void on_account(const edge_ctx *ctx, const Mesh__Account *account)
 {
     edge_session *s = ctx->session;
@@ -130,7 +130,7 @@ static void refuse(const edge_ctx *ctx)
         return;
     }
     bool makes = ctx->session->web->login->kind == CLIENT__REQUEST__BODY_ACCOUNT_CREATE;
-    /* the caller has a token, so it is not a sign-up or login */
+    /* true for requests other than sign-up and login, whose client is already authenticated */
     bool known = ctx->session->web->login->kind > CLIENT__REQUEST__BODY_ACCOUNT_LOGIN;
     edge_ctx_error(ctx,
                    makes   ? FAULT_CONFLICT

@@ -4,11 +4,12 @@
  * The store's response also contains the user's display name, which messages carry. The edge therefore queries the
  * store for writes with an API key as well.
  *
- * With `cluster.users = known`, the query also checks that the user that an API key acts as exists, so that a mistyped
- * ID causes an error.
+ * With `cluster.users = known`, the query also checks the existence of the user that an API key acts as. A mistyped
+ * user ID then causes an error.
  *
- * With that setting, or with accounts enabled, a user's first request registers the user. Otherwise anyone could sign
- * up with the ID of a user who only uses HTTP, or for whom only the backend acts. */
+ * With `cluster.users = known`, or with accounts enabled, a user's first request registers the user. Some users never
+ * attach, because they only use HTTP or only the backend acts for them. Without this registration, anyone could sign up
+ * with such a user's ID. */
 #ifndef EDGE_REVOCATION_CHECK_H
 #define EDGE_REVOCATION_CHECK_H
 
@@ -22,8 +23,8 @@
  * key also queries the user's store. */
 bool edge_revocation_check_adds(const edge_core *core);
 /* Returns true if the token of s is cached and the request can run now. Otherwise saves a copy of the request for
- * edge_revocation_check_take and queries the store, whose response goes to on_response. If that fails, responds with an
- * error. */
+ * edge_revocation_check_take and queries the store, whose response goes to on_response. If the query cannot be sent,
+ * responds with an error. */
 bool edge_revocation_check_ask(const mesh_turn *turn, edge_core *core, edge_session *s, const edge_api_request *call,
                                edge_on_response *on_response);
 /* Registers an unknown user before the request runs, if edge_revocation_check_adds is true. Call this when the store

@@ -168,8 +168,9 @@ static edge_jwt_reason validate_header(const json_t *head, const json_t *claims,
     edge_jwt_keys_verdict verdict =
         edge_jwt_keys_find_signer(rules->keys, alg, json_string_value(kid), text, signature, signer);
     edge_jwt_reason reason = reasons[verdict];
-    /* Decide whether the application itself signed the token. A key in a JWK Set that looks like a token.key may
-     * instead be an identity provider's secret. A provider's tokens have an iss claim, and the application's do not. */
+    /* Decide whether the application itself signed the token. A key in a JWK Set that looks like a token.key may be the
+     * application's previous key or an identity provider's secret. The iss claim tells them apart: a provider's tokens
+     * have it, and the application's tokens do not. */
     *ours = verdict == EDGE_JWT_KEYS_SIGNED_TEXT ||
             (verdict == EDGE_JWT_KEYS_SIGNED && signer->like_token_key && json_object_get(claims, "iss") == NULL);
     if (reason != EDGE_JWT_GOOD) {

@@ -43,9 +43,11 @@ MESH_MUST mesh_err edge_jwt_keys_add_previous(edge_jwt_keys *keys, mesh_slice se
 
 /* Where the keys of a JWK Set came from, and the restrictions on the tokens that they sign. */
 typedef struct edge_jwt_keys_set {
-    bool local;             /* read from the operator's file, not fetched from a provider */
-    const char *tenants;    /* tenants that the keys may sign for, space separated; empty or "*" allows all */
-    bool audience_required; /* if false, only the aud claim is checked, and it may be absent */
+    bool local;          /* read from the operator's file, not fetched from a provider */
+    const char *tenants; /* tenants that the keys may sign for, space separated; empty or "*" allows all */
+    /* If true, a token must have one of `audience_claims`. If false, only the aud claim is checked, and a token may
+     * omit it. */
+    bool audience_required;
     /* names of the claims that may hold the audience, space separated, in order of precedence */
     const char *audience_claims;
 } edge_jwt_keys_set;

@@ -3,8 +3,9 @@
  * The core knows a connection only by its session ID. The I/O layer (edge/serve.c, edge/ws/) owns the sockets, passes
  * their messages in, and writes what edge_core_pending returns. edge/session/session.h describes the session states.
  *
- * Routers push inbox entries. The edge forwards the entry that follows the last one forwarded, and drops earlier ones.
- * A later one indicates a gap, which the edge repairs with an attach, the same request that a login uses.
+ * Routers push inbox entries. The edge forwards an entry to the client only if it is the next one in the session's
+ * inbox, and drops entries that it has already forwarded. An entry from further ahead indicates a gap. The edge repairs
+ * a gap by sending an attach, the same request that a login uses.
  *
  * Invalid input causes one documented error (mesh/fault.h) or close code, increments one metric, and changes nothing
  * else. */

@@ -9,8 +9,9 @@
 void edge_dispatch(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
 /* Calls the handler without the checks of edge_dispatch. Used for HTTP requests that need no token. */
 void edge_dispatch_to_handler(const edge_ctx *ctx, const Client__Request *request);
-/* Called after a successful attach, which proves that the token it carried is not revoked. If that is still the
- * session's token, runs the requests that were held during the check (edge/session/auth_gate.h). Resets turn->arena. */
+/* Called after a successful attach, which proves that the token in that attach is not revoked. If the session still
+ * uses the same token, runs the requests that were held during the revocation check (edge/session/auth_gate.h). Resets
+ * turn->arena. */
 void edge_dispatch_held(const mesh_turn *turn, edge_core *core, edge_session *s);
 
 #endif

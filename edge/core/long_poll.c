@@ -51,8 +51,8 @@ static bool is_events(const edge_api_request *call)
     return call->get;
 }
 
-/* Returns true if the poll's `hello` acknowledges one of the session's last two responses, and its inbox cursor is the
- * one that the client had after that response. */
+/* Returns true if the poll continues session s. Its `hello` must acknowledge one of the session's last two responses,
+ * and must have the inbox cursor that the client had after that response. */
 static bool is_next(const edge_session *s, const Client__Hello *hello)
 {
     const edge_http_session *web = s->web;

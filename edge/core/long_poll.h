@@ -2,19 +2,20 @@
  *
  * Every poll begins with `hello`, so any edge can serve it. To make that cheap, the edge keeps the session for
  * EDGE_LONG_POLL_GAP_MS after each response. The next poll resumes it without an attach if it acknowledges the last
- * response (`hello.last`) and has the matching cursor. If it acknowledges the response before that, the edge repeats
- * the last one: either it was lost, or the client sent more frames before it arrived.
+ * response (`hello.last`) and has the matching cursor. If the poll acknowledges the second-to-last response instead,
+ * the edge repeats the last response. That happens when the last response was lost, or when the client sent more frames
+ * before receiving it.
  *
  * Any other poll starts a new session from the client's cursor, for example after an edge restart or on another edge.
  * The router then replaces the old session, as on any reconnect, so correctness never depends on an edge's memory.
  *
- * If every poll reaches a different edge, each starts a session. Responding at once with only `welcome` would then keep
- * the client from ever receiving the entries and responses that follow. A client that expects new sessions therefore
- * sets `hello.patient`, and the edge defers `welcome` until it has another event. Each response then costs an attach,
- * but messages arrive as quickly as with a single edge.
+ * If every poll reaches a different edge, every poll starts a new session. If each edge then responded at once with
+ * only `welcome`, the client would never receive the entries and responses that follow `welcome`. To avoid this, a
+ * client that expects new sessions sets `hello.patient`, and the edge defers `welcome` until it has another event to
+ * send. Each response then costs an attach, but messages arrive as quickly as with a single edge.
  *
- * A session holds its send queue (EDGE_SENDQ_MAX, EDGE_SENDQ_HARD_MAX) and its last response, which can be as large,
- * for at most EDGE_LONG_POLL_GAP_MS.
+ * Between polls, a session keeps its send queue (EDGE_SENDQ_MAX, EDGE_SENDQ_HARD_MAX) and its last response, which can
+ * be as large as the queue. It holds this memory for at most EDGE_LONG_POLL_GAP_MS.
  *
  * A poll returns as soon as there is an event, or after EDGE_LONG_POLL_WAIT_MS, because proxies time out after 30 to 60
  * s. A newer poll of the same session ends the open one with the error `replaced`. */

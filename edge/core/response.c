@@ -309,7 +309,8 @@ void edge_response_take(const mesh_turn *turn, edge_core *core, mesh_peer from, 
     edge_session *s = r->session;
     bool fault = msg->body_case == MESH__MSG__BODY_FAULT;
     bool attach = edge_pending_is_attach(r);
-    /* if true, r is a forward that is not sent yet, and msg holds its source message */
+    /* If true, r forwards a message and has not been sent yet. msg is then the response to the read of the source
+     * message. */
     const bool was_unsent = r->unsent;
     if (r->peer != from || (!fault && msg->body_case != (was_unsent ? MESH__MSG__BODY_PAGE : r->response_type)) ||
         (attach && !fault && msg->attached->session != s->id)) {

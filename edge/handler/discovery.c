@@ -102,7 +102,7 @@ static int compare(const void *a, const void *b)
     return (one->rank > other->rank) - (one->rank < other->rank);
 }
 
-/* Fills `to` with the edges that accept clients, best first. Returns how many of them the response should list. */
+/* Fills `to` with the edges that accept clients, best first. Returns the number of edges to list in the response. */
 static size_t choose(edge_core *core, mesh_time now, const char *region, choice *to)
 {
     size_t n = 0;

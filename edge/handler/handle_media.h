@@ -1,13 +1,13 @@
 /* File attachments. `upload` and `download` respond with a signed URL (edge/media/media.h).
  *
- * `upload` first checks membership with the chat's store, so that a client does not upload a large file in vain. This
- * is skipped for `to`, because that direct chat may not exist yet. With `media.user_mib`, the user's store then charges
- * the size to the daily quota.
+ * `upload` first checks membership with the chat's store, so that a client does not upload a large file in vain. The
+ * check is skipped if the request names a recipient (`to`) instead of a chat, because their direct chat may not exist
+ * yet. With `media.user_mib`, the user's store then charges the size to the daily quota.
  *
- * In `send`, an attachment with a ref issued by this server must match its `upload` request. The edge marks the file as
- * used by the message (edge/media/media_usage.h), and sends the message only once that mark is durable. No crash can
- * therefore cause a file of a stored message to be deleted. For a forward, the edge first reads the source message to
- * find its attachments.
+ * In `send`, an attachment whose ref this server issued must match the `upload` request that created the ref. The edge
+ * marks the file as used by the message (edge/media/media_usage.h), and sends the message only once that mark is
+ * durable. Garbage collection therefore never deletes a file that a stored message uses, even after a crash. For a
+ * forward, the edge first reads the source message to find its attachments.
  *
  * `download` reads the message from the chat's store. A user gets a URL only if they can read the message and it still
  * references the file. That excludes deleted messages, and messages sent after the user was removed from the group. */

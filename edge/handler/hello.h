@@ -12,8 +12,8 @@
  * responds with an error and returns false. */
 bool edge_hello_authenticate_http(const mesh_turn *turn, edge_core *core, edge_session *s);
 /* Continues the long-polling session s with the token of its next poll. Returns false if the token is invalid or
- * belongs to another user, or if a different token of s is still being checked for revocation. A poll with a new token
- * gets no response until the store has accepted that token. */
+ * belongs to another user. Also returns false while the store is still checking a different token of s for revocation.
+ * A poll with a new token gets no response until the store has accepted that token. */
 bool edge_hello_renew(const mesh_turn *turn, edge_core *core, edge_session *s, const char *token);
 
 #endif

@@ -114,7 +114,9 @@ static void fail(edge_core *core, const char *why, mesh_time now)
         mesh_stats_set(core->stats, EDGE_METRIC_BEFORE_FAILS_FROM, (uint64_t)now.wall / 1000);
     }
     if (is_paused(b, now.mono) || ++b->failures < EDGE_MODERATION_FAILURES) {
-        return; /* too few failures, or a call from before the current backoff, which must not extend it */
+        /* Either there are too few failures to open the circuit breaker, or it is already open. In the second case,
+         * this call started before the current backoff and must not extend it. */
+        return;
     }
     if (b->failures == EDGE_MODERATION_FAILURES) {
         mesh_log(MESH_WARN, "before_hook_failing", "hook=%s reason=%s next=%s", b->hook->name, why,
@@ -153,9 +155,9 @@ static edge_request *pass(const edge_ctx *ctx, Mesh__Msg *msg)
     return edge_upstream_send(ctx, msg, chat, MESH__MSG__BODY_SENT);
 }
 
-/* Sends a request that the webhook rejected to the store, as send_judged. The store does not store it, but only checks
- * by its hash whether an earlier attempt was stored. A Send can therefore stand in for any request type, provided that
- * it has the hash that the store computes for that type. */
+/* Sends a request that the webhook rejected to the store, as send_judged. The store does not save the request. It only
+ * uses the request's hash to check whether an earlier attempt was saved. `send` can therefore represent any request
+ * type, as long as it carries the hash that the store computes for that type. */
 static edge_request *pass_refused(const edge_ctx *ctx, Mesh__Send *send)
 {
     static char none[] = "";
@@ -430,8 +432,8 @@ void edge_moderation_on_verdict(edge_core *core, uint64_t ticket, const edge_ver
     mesh_ms asked_at = held->deadline - core->moderation->hook->before_ms;
     settle(core, held, taken.kind, taken.text);
     if (unusable) {
-        /* A user can provoke an unusable verdict, by forwarding a text that the webhook then tries to change. Report
-         * the error, but do not count it towards opening the circuit breaker. */
+        /* A user can provoke an unusable verdict: the user forwards a message, and the webhook tries to change its
+         * text. Report the error, but do not count it towards opening the circuit breaker. */
         report_error(core, taken.text, now);
     } else if (taken.kind == EDGE_VERDICT_NONE) {
         fail(core, taken.text, now);

@@ -1,17 +1,18 @@
 /* Holds messages while the moderation webhook checks them (docs/guides/moderation.md). The webhook allows a message,
  * changes its text, or rejects it.
  *
- * It checks users' messages and edits and, with `before_chats`, the names and avatars of groups. Requests with an API
- * key are exempt. The held messages of a session are sent to the mesh in their original order. Other requests and other
- * sessions do not wait for them.
+ * The webhook checks users' messages and edits. With the setting `before_chats`, it also checks the names and avatars
+ * of groups. Requests with an API key are exempt. The held messages of a session are sent to the mesh in their original
+ * order. Other requests and other sessions do not wait for them.
  *
  * A handler calls edge_moderation_submit. The I/O layer (edge/moderation_client.c) gets the message from
  * edge_moderation_next, calls the webhook, and passes the verdict to edge_moderation_on_verdict. The message is then
  * sent unchanged, or as send_judged if it was changed or rejected.
  *
- * A client that gets no response retries, and the webhook may then decide differently. The stored result must win.
- * send_judged therefore carries the hash of the client's original message (mesh/msg/dedupe_hash.h), and even a rejected
- * message goes to the store, which knows whether an earlier attempt was stored.
+ * A client that gets no response retries, and the webhook may then decide differently. If the first attempt was stored,
+ * the retry must return that result, whatever the new verdict is. To let the store recognize a retry, send_judged
+ * carries the hash of the client's original message (mesh/msg/dedupe_hash.h). Even a rejected message goes to the
+ * store, because only the store knows whether an earlier attempt was stored.
  *
  * Failures:
  * - Without a valid response within before_ms, before_default decides.

@@ -11,8 +11,8 @@
  * - LINGER: waiting up to EDGE_HTTP_CONN_LINGER_MS for the peer to close. Closing earlier could reset the connection
  *   and lose the response.
  *
- * Per-address limits apply to the client address that a trusted proxy reports: for the whole connection with the PROXY
- * protocol, and from the current request on with X-Forwarded-For.
+ * Behind a trusted proxy, per-address limits apply to the client address that the proxy reports. An address from the
+ * PROXY protocol applies to the whole connection. An address from X-Forwarded-For applies from that request on.
  *
  * Across all connections, incomplete heads may use EDGE_HTTP_CONN_HELD_MAX bytes and incomplete bodies
  * EDGE_HTTP_CONN_BODIES_MAX. Requests beyond that get 503. All functions run on the event loop thread. */

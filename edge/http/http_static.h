@@ -1,8 +1,8 @@
 /* Static HTTP responses: the web app's files, /healthz and /metrics.
  *
  * A local reverse proxy can forward public requests without marking them, so a loopback address is not enough to access
- * /metrics. It is served only to processes of the edge's own OS user (edge/net/peer_uid.h). Other local clients are
- * redirected to the admin port on loopback, which a proxy's clients cannot reach.
+ * /metrics. The page is served only to processes of the edge's own OS user (edge/net/peer_uid.h). Other local clients
+ * are redirected to the admin port on loopback, which the proxy's remote clients cannot reach.
  *
  * Files are loaded into memory at startup and looked up by exact name. Requests never reach the file system, so path
  * traversal is impossible. Browsers get the files with gzip and keep-alive, because the web app has about 80 of them.

@@ -45,7 +45,8 @@ void edge_attach_revoked(const mesh_turn *turn, edge_core *core, edge_session *s
     mesh_stats_add(core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", s->id,
              s->device != NULL ? s->device : "none", refusal->name);
-    /* the waiting poll's token was never accepted, so it gets only the error */
+    /* The store never accepted the token of the waiting long poll. Drop the queued events, so that the poll gets only
+     * the error. */
     if (s->web != NULL && s->web->unverified) {
         edge_sendq_drop(&s->queue);
         s->web->unverified = false;
@@ -107,13 +108,13 @@ void edge_attach_send(const mesh_turn *turn, edge_core *core, edge_session *s)
     }
     edge_attach_move(core, s, EDGE_ATTACH_SENT);
     /* Clear token_new, because this attach carries the current token to the store. The exception is when an earlier
-     * attach is still pending: the router then treats this one as a repeat, and the store may check only the earlier
-     * token. */
+     * attach is still pending: the router then treats the new attach as a repeat, and the store may check only the
+     * earlier attach's token. */
     s->token_new = s->token_new && s->attach_pending;
     s->attach_pending = true;
     s->attach_corr = r->corr;
     s->router = r->peer;
-    /* unless the attach is fresh, resend the last ack, which a failed router may have lost */
+    /* On a re-attach (`fresh` is false), send the last ack again, because a failed router may have lost it. */
     s->acked_sent = attach.fresh ? s->acked : 0;
     mesh_stats_add(core->stats, EDGE_METRIC_ATTACHES, 1);
 }

@@ -1,8 +1,9 @@
 /* Attach: subscribes a session to its user's inbox at the router, at login and again after any interruption.
  *
  * An attach that fails or times out is retried with backoff for as long as the connection is open. Only FAULT_REPLACED
- * and a revoked token end the session. Attaches are `fresh` until one succeeds. If a response is lost, the device's
- * generation is incremented more than once, which is harmless. */
+ * and a revoked token end the session. Until the session's first attach succeeds, every attach has the flag `fresh`,
+ * which marks a new session and increments the device's generation number. If a response is lost, the retry increments
+ * that number again, which is harmless. */
 #ifndef EDGE_ATTACH_H
 #define EDGE_ATTACH_H
 

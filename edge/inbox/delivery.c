@@ -109,7 +109,9 @@ void edge_delivery_acks(const mesh_turn *turn, edge_core *core)
         s->ack_queued = false;
         if (s->router == MESH_NO_PEER ||
             (s->attach_state != EDGE_ATTACH_DONE && s->attach_state != EDGE_ATTACH_STARVED)) {
-            continue; /* not attached: the next attach carries the ack, and queues it again on success */
+            /* The session is not attached. Its next attach carries the ack, and the ack is queued again when that
+             * attach succeeds. */
+            continue;
         }
         Mesh__InboxAck ack = MESH__INBOX_ACK__INIT;
         ack.user = s->user;

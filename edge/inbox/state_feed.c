@@ -150,7 +150,9 @@ void edge_state_feed_page(const mesh_turn *turn, edge_core *core, edge_session *
     }
     uint64_t upto = page->has_more && page->n_items > 0 ? page->items[page->n_items - 1]->state_seq : page->head;
     if (page->era != s->era || upto <= s->state_seq) {
-        return; /* nothing new; the next SessionHeads will reveal any missed update */
+        /* The page has nothing new. If an update was missed, the router's next periodic SessionHeads message reveals
+         * it. */
+        return;
     }
     apply_to_session(core, s, page->items, page->n_items);
     forward(turn, core, s, page->items, page->n_items, upto, page->has_more);

@@ -2,8 +2,8 @@
  * `rate_limited` before any signature or password is checked. The retry delay is jittered over
  * EDGE_AUTH_THROTTLE_JITTER_MS.
  *
- * Many users can share an address with one program that retries an invalid token forever. A token that this edge has
- * accepted before is therefore exempt from the limit on rejected tokens. */
+ * One program that keeps retrying an invalid token could lock out all other users at the same address. To prevent this,
+ * a token that this edge has accepted before is exempt from the limit on rejected tokens. */
 #ifndef EDGE_AUTH_THROTTLE_H
 #define EDGE_AUTH_THROTTLE_H
 

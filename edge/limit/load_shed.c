@@ -11,8 +11,8 @@
 typedef struct shard {
     size_t open;
     size_t served; /* responses in the current window, which began at `since` */
-    /* Number of responses in the previous window, but at least half of this field's earlier value. That smoothing keeps
-     * a brief pause, such as a leader failover, from making the shard look slow. */
+    /* Number of responses in the previous window, smoothed so that the value falls by at most half per window. That
+     * smoothing keeps a brief pause, such as a leader failover, from making the shard look slow. */
     size_t served_before;
     mesh_ms since;
     mesh_ms heard_at; /* time of the last response, or of the first request after being idle */

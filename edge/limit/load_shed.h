@@ -3,7 +3,7 @@
  *
  * The queue is bounded by time rather than length. While a shard responds slowly, it may have only as many requests in
  * flight as it serves in EDGE_LOAD_SHED_MS, so a new request waits about that long. Each edge counts only its own
- * requests; together they add up to the shard's throughput.
+ * requests and responses. The response rates of all edges add up to the shard's throughput.
  *
  * A shard that responds quickly has no limit, because a burst after an idle period is not overload. */
 #ifndef EDGE_LOAD_SHED_H

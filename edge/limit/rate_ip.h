@@ -4,8 +4,8 @@
  * office can share one address and connect at once, for example after an edge restart.
  *
  * The limiter is the generic cell rate algorithm (GCRA, ITU-T I.371), which needs one number per bucket. The table has
- * a fixed size of EDGE_ADDRESS_ROWS. A new address evicts the one whose buckets would be full again soonest, so
- * millions of light users cannot displace one heavy user. */
+ * a fixed size of EDGE_ADDRESS_ROWS. A new address evicts the address whose buckets would be full again soonest.
+ * Millions of addresses with little traffic therefore cannot evict one address with heavy traffic. */
 #ifndef EDGE_RATE_IP_H
 #define EDGE_RATE_IP_H
 

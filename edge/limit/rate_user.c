@@ -211,7 +211,7 @@ bool edge_rate_user_login(const mesh_turn *turn, edge_core *core, const edge_ses
 void edge_rate_user_backlog(const mesh_turn *turn, edge_core *core, const edge_session *s, uint64_t rows)
 {
     edge_rate_user *a = find_or_add(turn, core, s->user);
-    /* cap the charge at what takes a full bucket to its lowest balance */
+    /* Cap the charge at 2 * burst messages, which takes a full bucket to its lowest balance, -burst. */
     int64_t most = 2 * core->burst * EDGE_COST_ROWS;
     int64_t paid = rows < (uint64_t)most ? (int64_t)rows : most;
     edge_token_bucket_charge(&a->logins, core->burst, paid * EDGE_TOKEN_BUCKET_REQUEST / EDGE_COST_ROWS);

@@ -1,8 +1,9 @@
 /* Per-user rate limit: a token bucket that charges each request by the load that it causes.
  *
- * An ordinary message costs 1,000. A request is charged when it is sent to the mesh, by its size and the number of
- * users that it lists. Costs that only the response reveals are charged afterwards: the rows and bytes of a page, and
- * the recipients of a message. The balance can therefore be negative, but by no more than edge.burst.
+ * Costs are in thousandths of a request, so an ordinary message costs 1,000. A request is charged when it is sent to
+ * the mesh, by its size and the number of users that it lists. Costs that only the response reveals are charged
+ * afterwards: the rows and bytes of a page, and the recipients of a message. The balance can therefore be negative, but
+ * by no more than edge.burst.
  *
  * A user's sessions on this edge share one bucket, which refills at edge.rate per second up to edge.burst. Routers
  * report how many sessions the user has on all edges (SessionHeads), and this edge's bucket gets a proportional part of

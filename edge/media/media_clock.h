@@ -4,10 +4,11 @@
  * <media.dir>/clock, which each edge advances when it sweeps. Uploads are timestamped with it too. Otherwise a host
  * that boots in 1970 and synchronizes later would create files that expire immediately.
  *
- * The retention clock follows the system clock but does not follow small steps backwards. If the two differ by more
- * than EDGE_MEDIA_CLOCK_JUMP_MS in either direction, it advances only by the edge's elapsed running time. Any edge
- * whose system clock agrees with it ends this state. If none does for EDGE_MEDIA_CLOCK_DISTRUST_MS, the system clock is
- * trusted: either the hosts were down that long, or the retention clock was incorrect.
+ * The retention clock follows the system clock but does not follow small steps backwards. If the two clocks differ by
+ * more than EDGE_MEDIA_CLOCK_JUMP_MS in either direction, the system clock is distrusted, and the retention clock
+ * advances only by the edge's elapsed running time. The distrust ends as soon as the system clock of any edge agrees
+ * with the retention clock. It also ends after EDGE_MEDIA_CLOCK_DISTRUST_MS. The edge then assumes that the hosts
+ * really were down during the jump, or that the retention clock was incorrect.
  *
  * Messages use similar rules (store/apply/common/retention_clock.h). A bucket does not need them, because S3 rejects
  * signatures that have expired or are dated more than 15 minutes ahead. */

@@ -4,7 +4,7 @@
  *
  * The ID has 32 hex digits: 8 for the Unix time of the upload request in seconds, and 24 random ones. For a bucket with
  * garbage collection, the ninth character is EDGE_MEDIA_CLEANED instead. Every edge must record the messages that
- * reference such a file, and releases that cannot do so reject those messages.
+ * reference such a file, and older parley releases, which cannot record them, reject those messages.
  *
  * The proof is 32 hex digits of an HMAC over the ID, user, chat, content type and size. A client can therefore attach a
  * file only to its own messages, in the chat that it requested the upload for, and with the declared type and size. A

@@ -15,9 +15,9 @@
 #define EDGE_MEDIA_CHECK_MS ((mesh_ms)24 * 3600 * 1000)
 #define EDGE_MEDIA_GONE_MS ((mesh_ms)3 * 24 * 3600 * 1000)
 
-/* A reference from a message to the file `id`. It is recorded before the message leaves the edge and has a seq, so it
- * identifies the message by sender and client_msg_id. The message might never have been stored; only the chat's store
- * knows. References written by earlier releases identify the message by seq instead. */
+/* A reference from a message to the file `id`. The edge records it before sending the message, when the message has no
+ * seq yet. The reference therefore uses the sender and client_msg_id. The message might never have been stored;
+ * only the chat's store knows. References written by earlier releases identify the message by seq instead. */
 typedef struct edge_media_use {
     char id[EDGE_MEDIA_ID + 1];
     mesh_qid chat;

@@ -125,8 +125,8 @@ static bool list_file(edge_media_s3_gc *b, const char *id, edge_media_call *call
     return file->id[0] != '\0';
 }
 
-/* Deletes the objects of the file `id` whose name continues with `note` after the ID. An empty `note` deletes the file
- * and all its marker objects. `listing` is the bucket's listing of the file's objects, starting with the file
+/* Deletes the objects of the file `id` whose names start with the ID followed by `note`. An empty `note` deletes the
+ * file and all its marker objects. `listing` is the bucket's listing of the file's objects, starting with the file
  * itself. */
 static bool drop_all(edge_media_s3_gc *b, edge_media_call *listing, const char *id, const char *note)
 {

@@ -1,10 +1,10 @@
 /* Garbage collection for an S3-compatible bucket, with the same retention rules as for a directory
  * (edge/media/media_retention.h).
  *
- * It requires `media.s3_clean`, which can be left off for buckets that already contain files and for credentials that
- * may only read and write. Without it, nothing is deleted, and the only requests record references to files whose ID
- * has the EDGE_MEDIA_CLEANED marker. A file without that marker has no recorded references and is deleted only by
- * `media.keep_days`.
+ * Garbage collection requires `media.s3_clean`. Operators can leave that setting off if the bucket already contains
+ * files, or if the credentials may only read and write. Nothing is deleted then, and the edge sends requests only to
+ * record references to files whose ID has the EDGE_MEDIA_CLEANED marker. A file without that marker has no recorded
+ * references, so it is deleted only when it is older than `media.keep_days`.
  *
  * A file's metadata is stored in the names of empty objects (edge/media/media_s3_list.h). All objects are scanned once
  * a day. The scan cursor is also stored in the bucket (EDGE_MEDIA_S3_GC_CURSOR), so edges share the work and a restart

@@ -1,5 +1,5 @@
-/* Tracks which messages reference each file in `media.dir`. A file is deleted once each of them has been deleted for
- * everyone, was erased with its author, has expired or was never stored.
+/* Tracks which messages reference each file in `media.dir`. A file is deleted once every such message has been deleted
+ * for everyone, was erased with its author, has expired or was never stored.
  *
  *   <media.dir>/3f/<id>.named   one line per referencing message: chat, sender and client_msg_id
  *   <media.dir>/3f/<id>.gone    marker; its mtime is when all those messages were found missing
@@ -11,9 +11,9 @@
  * edge/media_gc.h queries the stores for each file's messages once a day, least recently checked files first. The
  * retention rules are in edge/media/media_retention.h.
  *
- * Earlier releases wrote "?" when a message was sent, then its chat and seq if it was stored, or "-" if it was
- * rejected. A file with only a "?" is kept until its retention period ends. Those releases keep files whose lines they
- * cannot parse.
+ * Earlier releases used another format. They wrote "?" when a message was sent. They then added the message's chat and
+ * seq if it was stored, or "-" if it was rejected. A file with only a "?" is kept until its retention period ends.
+ * Those releases keep files whose lines they cannot parse.
  *
  * All functions block on disk I/O. */
 #ifndef EDGE_MEDIA_USAGE_H

@@ -45,7 +45,7 @@ typedef enum edge_tls_next {
 } edge_tls_next;
 
 /* Relays the available data. After a socket event, the caller first sets `ready` on the direction that reads from that
- * socket, and sets `left` if the edge has closed its end. */
+ * socket, and sets `edge_closed` if the edge has closed its end. */
 edge_tls_next edge_tls_client_relay(edge_tls_client *client);
 void edge_tls_client_close(edge_tls_client *client); /* closes both sockets and frees the buffers */
 

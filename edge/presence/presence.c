@@ -160,7 +160,9 @@ static void apply_permissions(edge_core *core, mesh_peer from, const Mesh__MayKn
         sub->permissions = answer->may.data[i] & PRESENCE_MAY_ALL;
         sub->user->permissions = (sub->user->permissions | sub->permissions) & PRESENCE_MAY_ALL;
         if (!same) {
-            sub->delivered = false; /* stays false even if the response becomes stale before delivery */
+            /* `delivered` stays false until the client gets the update, even if these permissions are invalidated
+             * first. */
+            sub->delivered = false;
             mark_changed(core, sub);
         }
     }

@@ -5,8 +5,8 @@
  * one batch per router. If router state or updates may have been lost, the edge resubscribes to all users, spread over
  * one second; meanwhile clients keep showing the last values.
  *
- * The edge also sends a downgrade to the router when a user has no subscribers left here, or when the remaining ones
- * may see less than before. */
+ * A downgrade tells the router to send less of a user's presence, or none. The edge sends one when the user has no
+ * subscribers left on this edge, or when the remaining subscribers may see less than before. */
 #ifndef EDGE_WATCH_H
 #define EDGE_WATCH_H
 
@@ -75,9 +75,9 @@ typedef struct edge_watch { /* the watch list of one session */
 
 TAILQ_HEAD(edge_watch_list, edge_watch);
 
-/* Permissions reported by a router are valid for one round of the slot. A new round begins when the slot moves to
- * another router, or when a missed frame might have changed permissions. Invalidation thus takes constant time per
- * slot; each list is scanned only when it is resubscribed. */
+/* Each slot has a counter, `round`. The permissions that a router reports are valid only while this counter is
+ * unchanged. The edge increments it when the slot moves to another router, or when a missed frame might have changed
+ * permissions. Invalidation thus takes constant time per slot; each list is scanned only when it is resubscribed. */
 typedef struct edge_watch_slot {
     mesh_peer router; /* MESH_NO_PEER if none is up */
     uint16_t round;   /* starts at 1 */
@@ -113,8 +113,8 @@ void edge_watch_forget(edge_core *core, edge_session *s);                  /* re
 edge_watched_user *edge_watch_find(const edge_core *core, const char *id); /* NULL if the user is not watched */
 void edge_watch_remove(edge_core *core, edge_watched_user *person);        /* the user must have no subscribers */
 edge_watch *edge_watch_of(edge_subscription *sub);
-/* Returns true if sub->may is up to date: the router has reported it since the permissions for the watched user's slot
- * were last invalidated. */
+/* Returns true if sub->permissions is up to date: the router has reported it since the permissions for the watched
+ * user's slot were last invalidated. */
 bool edge_watch_has_permissions(const edge_core *core, const edge_subscription *sub);
 /* Requests the subscriber's permissions from the router. */
 void edge_watch_request_permissions(edge_core *core, edge_subscription *sub);

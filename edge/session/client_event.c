@@ -140,8 +140,8 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->rules = entry->rules != NULL ? rules(arena, entry->rules) : NULL;
 }
 
-/* Converts a change entry (such as an edit) to an empty placeholder without a kind. Clients that must not get the
- * change get the placeholder instead, so that they see no gap in seq or inbox_seq. */
+/* Converts a change entry (such as an edit) to an empty placeholder without a kind. A client that must not receive the
+ * change receives this placeholder, so that it sees no gap in seq or inbox_seq. */
 static void put_placeholder(const Mesh__Entry *entry, Client__Message *out)
 {
     out->chat = edge_client_event_bare(entry->chat);

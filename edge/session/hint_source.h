@@ -20,9 +20,7 @@ typedef struct edge_hint_source {
 
 /* Returns an array indexed by peer. The caller frees it. */
 edge_hint_source *edge_hint_source_new(const mesh_conf *conf);
-void edge_hint_source_begin(edge_core *core,
-                            /* Restarts the silence timers of all routers. Called when the first subscription is
-                             * created. */
-                            mesh_time now);
+/* Restarts the silence timers of all routers. Called when the first subscription is created. */
+void edge_hint_source_begin(edge_core *core, mesh_time now);
 
 #endif

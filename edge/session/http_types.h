@@ -45,7 +45,7 @@ typedef struct edge_http_session {
     uint64_t caller;             /* ID of the HTTP request that is waiting for a response; 0: none */
     unsigned status;             /* HTTP status of the last error since the last response; 0: none */
     uint32_t after_ms;           /* retry delay of the error in `status` */
-    mesh_ms until;               /* poll: when the open poll times out; between polls, when the session ends */
+    mesh_ms until;               /* poll: while a poll is open, its timeout; between polls, the end of the session */
     uint64_t attempt;            /* poll: attempt number of the last hello */
     uint64_t n_responses;        /* poll: responses sent so far */
     edge_poll_cursor cursors[2]; /* poll: cursors after the last two responses; the last is at n_responses & 1 */

@@ -9,10 +9,11 @@
  *  DRAINING        `reconnect` was sent. Delivery continues.
  *  CLOSED          Input is ignored. The close code is sent after the queued events.
  *
- * The attach has its own state machine: WAIT -> QUEUED -> SENT -> DONE. WAIT ends at attach_at, when a router comes up,
- * or when the ring changes. A QUEUED attach is sent in this turn or a later one. From DONE, the session attaches again
- * after a gap, a ring change or the loss of its router. It goes to STARVED when the send queue is full, and from there
- * to SENT once half of the queue is written. The state is NONE before hello and after closing. */
+ * The attach has its own state machine: WAIT -> QUEUED -> SENT -> DONE. The attach leaves WAIT at the time attach_at,
+ * or earlier if a router comes up or the ring changes. A QUEUED attach is sent in this turn or a later one. From DONE,
+ * the session attaches again after a gap, a ring change or the loss of its router. It goes to STARVED when the send
+ * queue is full, and from there to SENT once half of the queue is written. The state is NONE before hello and after
+ * closing. */
 #ifndef EDGE_SESSION_H
 #define EDGE_SESSION_H
 
@@ -35,8 +36,8 @@
 #define EDGE_LIMITED_MAX 1000
 #define EDGE_CLOSE_MS 30000 /* time to flush the queue of a closed session */
 #define EDGE_PINGS_PER_HEARTBEAT 3
-/* Time after which a session re-attaches if its router has not mentioned it. It covers three of the router's periodic
- * SessionHeads messages. */
+/* A session re-attaches if its router has sent nothing about it for this long. The time spans three of the router's
+ * periodic SessionHeads messages. */
 #define EDGE_ROUTER_SILENCE_MS 15000
 
 typedef enum edge_state {

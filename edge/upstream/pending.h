@@ -28,7 +28,8 @@ struct edge_request {
     /* Number of attachments that are not yet marked as in use, plus 1 while the source message of a forward is being
      * read. See edge/handler/handle_media.h. */
     unsigned n_unmarked;
-    bool unsent;    /* not sent yet, because its attachments or an earlier request's are still being marked */
+    /* Not sent yet, because the attachments of this request or of an earlier one are still being marked as in use. */
+    bool unsent;
     bool postponed; /* a read that waits for the client's send queue to drain; only in the session's list */
     bool resumed;   /* a postponed read that is now in flight */
     bool uncharged; /* the response does not count towards the user's rate limit */

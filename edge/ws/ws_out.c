@@ -26,8 +26,8 @@ void edge_ws_leave(edge_ws *ws, edge_ws_socket *s, mesh_time now)
     }
 }
 
-/* Adds s to the list of closing sockets, which is sorted by close_at. If close_at is the current time, `first` must be
- * true, which puts s at the front of the list. */
+/* Adds s to the list of closing sockets, which is sorted by close_at. The caller must pass true for `first` if close_at
+ * is the current time; s then goes to the front of the list. */
 static void wait_for_close(edge_ws *ws, edge_ws_socket *s, mesh_ms close_at, bool first)
 {
     s->closing = 1;
@@ -160,8 +160,8 @@ void edge_ws_write(edge_ws *ws, edge_ws_socket *s, mesh_time now)
         if (pending.size == 0 && code != 0) {
             start_close(ws, s, code, reason, now);
         } else if (pending.size == 0) {
-            edge_core_wrote(ws->conf.core, s->id, 0, now,
-                            ws->conf.out); /* nothing to write; lets s become ready again */
+            /* There is nothing to write. Report 0 bytes, so that the core can mark the session as ready again. */
+            edge_core_wrote(ws->conf.core, s->id, 0, now, ws->conf.out);
             return;
         } else if (!write_piece(ws, s, pending, now)) {
             kill_socket(ws, s, now);
