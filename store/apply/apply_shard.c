@@ -1,8 +1,9 @@
 /* Handlers for genesis, ring_set, ring and outbox_done, which the leader itself writes to the log (store/leader.c).
  *
- * Danger: all replicas must write the same ring row. Their configs differ during a rollout, and fsm->ring omits the
- * routers that are missing from this replica's config. The routers in the row must therefore come from the log or from
- * the previous row. Only the epoch and the map, which do not depend on the config, are taken from fsm->ring. */
+ * Danger: all replicas must write the same ring row. The row's routers must therefore come from the log or from the
+ * previous row, never from fsm->ring. fsm->ring omits routers that are missing from this replica's config, and configs
+ * differ between replicas during a rollout. Only the epoch and the map, which do not depend on the config, are taken
+ * from fsm->ring. */
 #include "store/apply/apply_shard.h"
 
 #include <string.h>

@@ -243,8 +243,8 @@ void store_apply_slot_rows(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
     respond_taken(fsm, part, part->last, answer);
 }
 
-/* If the entry edits or deletes a message, updates the copies of that message in this shard's inboxes. The change was
- * made on the slot's previous shard, which could not reach these inboxes. */
+/* If the entry edits or deletes a message, updates the copies of that message in this shard's inboxes. The slot's
+ * previous shard applied the edit or deletion, but could not update inboxes on this shard. */
 static mesh_err rewrite_inbox_copies(store_fsm *fsm, const Mesh__Entry *entry)
 {
     bool edited = entry->kind == MESH__ENTRY_KIND__ENTRY_EDITED;

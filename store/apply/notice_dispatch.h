@@ -7,7 +7,7 @@
 /* Applies a notice whose recipient is on this shard. Modules in subfolders call it through fsm->apply_notice. */
 void store_notice_dispatch(store_fsm *fsm, const Mesh__Marks *marks);
 
-/* Runs at the end of a log entry. Applies the queued notices for this shard and moves the rest to fsm->owed. */
+/* Runs at the end of a log entry. Applies the queued notices for this shard and moves the rest to fsm->pending. */
 void store_notice_dispatch_settle(store_fsm *fsm);
 
 #endif

@@ -145,7 +145,7 @@ static mesh_err first_number(store_fsm *fsm, mesh_slot slot, uint64_t *number_p)
 
 /* Copies the pending outbox items of the slot's chats into 'w' rows, which move with the slot. The new shard delivers
  * them, including any that were already sent but not confirmed. Items created by the current log entry have no outbox
- * row yet, so they are taken from fsm->owed. */
+ * row yet, so they are taken from fsm->pending. */
 static mesh_err collect_pending(store_fsm *fsm, mesh_slot slot)
 {
     collector *c = mesh_arena_alloc(fsm->arena, sizeof *c);

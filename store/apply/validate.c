@@ -105,7 +105,8 @@ static bool check_send(const char *key, const Mesh__Send *m)
            attachments(m->attachments, m->n_attachments);
 }
 
-/* No message may set `peer`, which would create a direct chat. A send_many only imports into an existing chat. */
+/* A send_many only imports into an existing chat. None of its messages may set `peer`, because that would create a
+ * direct chat. */
 bool store_validate_send_many(const Mesh__Msg *msg)
 {
     const Mesh__SendMany *m = msg->send_many;

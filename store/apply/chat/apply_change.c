@@ -121,9 +121,9 @@ static mesh_fault erase(store_fsm *fsm, change *c)
     return FAULT_NONE;
 }
 
-/* Deletes the message for the requesting user only. The resulting entry goes to all members, because devices rely on
- * gapless seqs, but the edge shows its content only to the requester. No entry is created for a former member, who
- * would not receive it. */
+/* Deletes the message for the requesting user only. The resulting entry still goes to all members, because devices rely
+ * on gapless seqs. The edge shows the entry's content only to the requester. If the requester is a former member, no
+ * entry is created, because the requester would not receive it. */
 static mesh_fault hide(store_fsm *fsm, change *c)
 {
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;

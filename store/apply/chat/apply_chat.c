@@ -108,7 +108,7 @@ static void create_group(store_fsm *fsm, const Mesh__ChatCreate *create, uint64_
     size_t n;
     mesh_err err = store_chats_get(fsm->chats, create->chat, &chat);
     if (err == MESH_OK && chat->expired_seq > 0 && strcmp(chat->creator, create->user) == 0) {
-        /* a retry after the chat's first entry has expired */
+        /* The creator is retrying the request, and retention has already deleted the chat's first entry. */
         store_entry_respond_head(fsm, chat, create->client_msg_id, answer);
         return;
     }
@@ -430,8 +430,8 @@ void store_apply_chat_edit(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
         store_entry_new(fsm, kind_of(request->op), request->user, request->user_name, request->client_msg_id);
     entry->users = e.users;
     entry->n_users = e.n_users;
-    /* Record the chat's current name in the entry. A new member may see no other entry that has the name. A removed
-     * member keeps seeing this name, because later renames must stay hidden from them. */
+    /* Record the chat's current name in the entry. For a new member, this may be the only visible entry that contains
+     * the name. A removed member keeps seeing this name, because later renames must stay hidden from them. */
     entry->name =
         request->op == MESH__EDIT_OP__EDIT_RENAME ? request->name : mesh_arena_strdup(fsm->arena, e.chat->name);
     if (request->op == MESH__EDIT_OP__EDIT_ROLE || request->op == MESH__EDIT_OP__EDIT_RULES) {

@@ -132,8 +132,8 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     answer->sent->bytes = send->forwarded != NULL ? (uint32_t)send->body.len : 0;
 }
 
-/* Applies each message of the batch as a separate send_past, so that a retry is recognized as a duplicate whether it
- * arrives alone or in a batch. */
+/* Applies each message of the batch as a separate send_past. A retried message is therefore recognized as a duplicate,
+ * whether the client resends it alone or in a batch. */
 void store_apply_send_many(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__SendMany *many = msg->send_many;

@@ -20,8 +20,8 @@ static bool is_direct(const store_chat *chat)
     return chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;
 }
 
-/* Like store_chat_member, but also finds a user who has a record without ever having been a member. Returns NULL if the
- * user has no record in this chat. */
+/* Like store_chat_member, but also finds a user who was never a member and has a record only because they blocked the
+ * peer. Returns NULL if the user has no record in this chat. */
 static store_member *find(const store_chat *chat, const char *user)
 {
     for (size_t i = 0; i < chat->n_members; i++) {

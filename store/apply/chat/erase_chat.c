@@ -101,7 +101,7 @@ static void erase_entry(store_fsm *fsm, store_chat *chat, const char *user, uint
     }
     left->bytes = subtract(left->bytes, mesh_wire_size(entry));
     if (has_content(entry) && is_of(entry, user)) {
-        /* The entry goes on being used after row_arena is reset, so read it again into fsm->arena. */
+        /* The entry must stay valid after row_arena is reset, so read it again into fsm->arena. */
         err = store_entry_read_row(fsm, fsm->arena, chat->id, seq, &entry);
         fsm->error = err == MESH_OK ? fsm->error : MESH_CORRUPT;
         left->copies = err == MESH_OK ? subtract(left->copies, store_apply_change_erase(fsm, chat, user, entry)) : 0;
@@ -165,7 +165,8 @@ static void erase_chat(store_fsm *fsm, const Mesh__Marks *marks, budget *left)
 void store_erase_chat_settle(store_fsm *fsm)
 {
     budget left = { STORE_ERASE_ROWS, STORE_ERASE_BYTES, STORE_ERASE_TEXTS, STORE_ERASE_COPIES };
-    /* the outbox row might overflow: each deletion or departure can add two entries */
+    /* Each deletion or departure can add two entries to the outbox row. If they might not fit, leave them to a later
+     * log entry. */
     if (fsm->n_pending + 2 * STORE_ERASE_TEXTS > STORE_ENTRY_OPS) {
         left.texts = 0;
     }

@@ -1,9 +1,9 @@
 /* Group avatars. The entry that set the avatar references the file, and any user who may see the entry may download the
- * file. That entry is therefore kept for as long as it is the current avatar, even past the chat's retention period
+ * file. The entry of the current avatar is therefore kept, even past the chat's retention period
  * (store/apply/chat/message_retention.h).
  *
- * A user who may delete messages may also delete such an entry for everyone, which removes the file from it. If it was
- * the current avatar, the group is left without one. */
+ * A user who may delete messages may also delete an avatar's entry for everyone, which removes the entry's file
+ * reference. Deleting the current avatar's entry leaves the group without an avatar. */
 #ifndef STORE_GROUP_AVATAR_H
 #define STORE_GROUP_AVATAR_H
 

@@ -59,8 +59,9 @@ static void drop_row(store_fsm *fsm, const store_key *key, size_t bytes)
     store_kv_deleted(fsm->kv, store_key_slice(key), key->size + bytes);
 }
 
-/* Returns true if the current log entry has changed or replied to a message of the chat. Expiry must then wait, because
- * its iterators cannot see the rows that the current log entry wrote and would leave them behind. */
+/* Returns true if the current log entry has changed or replied to a message of the chat. Expiry must then wait for a
+ * later log entry. Iterators cannot see the rows that the current log entry wrote, so expiry would fail to delete those
+ * rows. */
 static bool is_changing(const store_fsm *fsm, const char *chat)
 {
     for (size_t i = 0; i < fsm->n_pending; i++) {
@@ -148,8 +149,8 @@ static void tombstone_head(store_fsm *fsm, store_chat *chat, Mesh__Entry *entry)
 }
 
 /* Deletes one batch of expired entries, oldest first. Returns false if nothing changed. The iterators do not see
- * entries created by the current log entry, but those are too new to have expired. They start after chat->gone, because
- * LevelDB would otherwise step over every previously deleted row. */
+ * entries created by the current log entry, but those are too new to have expired. The iterators start after
+ * chat->expired_seq, because LevelDB would otherwise step over every previously deleted row. */
 static bool drop_entries(store_fsm *fsm, store_chat *chat, uint64_t before)
 {
     store_key prefix, first;

@@ -6,12 +6,13 @@
  * the leader repeats until nothing is left.
  *
  * Danger: an owner may mistype a period, and deleted messages cannot be restored. A shorter period therefore takes
- * effect only after STORE_RETENTION_RULES_GRACE_MS, while a longer one applies immediately. An entry informs the
- * members, and the change can be reverted. In a direct chat, either user may set the period. It does not take effect
- * while one blocks the other, so that a blocked user cannot delete messages that the other may need as evidence.
+ * effect only after STORE_RETENTION_RULES_GRACE_MS, while a longer one applies immediately. A chat entry announces the
+ * new period to the members, and the change can be reverted in the meantime. In a direct chat, either user may set the
+ * period, but a shorter period does not take effect while one user blocks the other. This keeps a blocked user from
+ * deleting messages that the other user may need as evidence.
  *
  * A chat's entries are deleted from the oldest onward, along with their dedupe rows, reactions, thread index rows and
- * pins. store_chat.gone is the last deleted seq. Entries up to it are not treated as missing:
+ * pins. store_chat.expired_seq is the last deleted seq. Entries up to it are not treated as missing:
  * - History starts after them, and a request for one of them fails with FAULT_NOT_FOUND.
  * - An inbox that lacks them gets the next existing entry (store/outbox/outbox_gap.c).
  * - A request that is retried after its entry has expired counts as a new request.
@@ -20,10 +21,11 @@
  * A chat's last entry defines its head, so its row is kept as a tombstone without text. The entry of a group's avatar
  * is kept with its file (store/apply/chat/group_avatar.h).
  *
- * Inbox rows are copies, and expire by the strictest rule among the inbox's chats (store/apply/user/inbox_retention.h).
- * The inbox loses its oldest rows, and a device that was offline for longer resyncs from the chat list. A shard's
- * copies of long entries from other shards expire STORE_RETENTION_RULES_COPIES_DAYS later, when no inbox references
- * them any more.
+ * Inbox rows are copies of chat entries. They expire according to the shortest retention period among the inbox's chats
+ * (store/apply/user/inbox_retention.h). The inbox loses its oldest rows, and a device that had not received those rows
+ * resyncs from the chat list. A shard also keeps copies of long entries from other shards, which its inbox rows
+ * reference. These copies expire STORE_RETENTION_RULES_COPIES_DAYS after the inbox rows, when nothing references them
+ * any more.
  *
  * Age is measured from when an entry was stored, not from the timestamp of an imported message. */
 #ifndef STORE_MESSAGE_RETENTION_H
@@ -42,9 +44,8 @@
 /* Sets the chat's retention period. A period shorter than the current one takes effect only after a grace period. The
  * caller saves the chat. */
 void store_message_retention_set_rule(store_fsm *fsm, store_chat *chat, uint32_t days);
-/* In a direct chat, postpones a shorter retention period that has not taken effect yet for as long as either user
- * blocks the other. Unblocking restarts the grace period. Call it after a block changes or a period is set. The caller
- * saves the chat. */
+/* While either user of a direct chat blocks the other, keeps a pending shorter retention period from taking effect.
+ * Unblocking restarts the grace period. Call it after a block changes or a period is set. The caller saves the chat. */
 void store_message_retention_hold_rule(store_fsm *fsm, store_chat *chat);
 
 /* Runs the queued expiry jobs. Call it after all other messages of a log entry, because they can affect what

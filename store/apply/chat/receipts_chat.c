@@ -1,5 +1,5 @@
-/* Tracks the delivery and read positions of a chat's members, and sends receipts to the authors when the minimum
- * advances. */
+/* Tracks the delivery and read positions of a chat's members, and sends receipts to the authors of messages when the
+ * lowest position among the members advances. */
 #include "store/apply/chat/receipts_chat.h"
 
 #include "store/apply/common/notice.h"
@@ -58,8 +58,8 @@ static void lowest_add(store_lowest *l, uint64_t value)
     }
 }
 
-/* Updates the two lowest positions after one member moved from `from` to `to`. Returns false if that member was the
- * last one at either position, in which case the caller must recompute them from all members. */
+/* Updates the two lowest positions after one member moved from `from` to `to`. Returns false if the move leaves no
+ * member at one of the two positions. The caller must then recompute both positions from all members. */
 static bool lowest_move(store_lowest *l, uint64_t from, uint64_t to)
 {
     if (from == to) {

@@ -4,11 +4,12 @@
  * updated through their state feeds (store/apply/common/state_feed.h):
  * - The member gets `read_seq` and `read_count`, so that the unread badge clears on all devices.
  * - The authors of messages that all other members have now received or read get `others_delivered_seq` and
- *   `others_read_seq`. Each is the minimum over all other current members. A member who joined later counts only
- *   from the join onward, and one who hides read receipts does not count as a reader.
+ *   `others_read_seq`. Each value is the lowest position among the current members other than the author. A member does
+ *   not hold back the receipts of messages from before they joined. A member who hides read receipts is left out of
+ *   `others_read_seq`.
  *
- * A message in a large group therefore causes two updates for its author instead of one per member. Updates travel
- * between the chat's shard and the user's shard as notices (store/apply/common/notice.h). */
+ * A message in a large group therefore causes only two updates for its author (delivered and read) instead of one per
+ * member. Updates travel between the chat's shard and the user's shard as notices (store/apply/common/notice.h). */
 #ifndef STORE_RECEIPTS_CHAT_H
 #define STORE_RECEIPTS_CHAT_H
 

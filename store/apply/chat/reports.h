@@ -2,7 +2,7 @@
  *
  * Each reported message has one row: table 'q', chat, seq -> mesh.ReportItem. The row is kept until the operator
  * resolves it (`parley reports --done`), even if the message is edited, deleted or expired. A group owner therefore
- * cannot remove it by setting a one-day retention period. */
+ * cannot remove a reported message from the reports by setting a one-day retention period. */
 #ifndef STORE_REPORTS_H
 #define STORE_REPORTS_H
 

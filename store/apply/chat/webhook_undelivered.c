@@ -1,10 +1,10 @@
 /* Finds members who have not received a chat's messages within a webhook's `undelivered` delay, so that the application
  * can reach them another way. store/webhooks/webhooks_undelivered.c triggers each check by logging HookMissed.
  *
- * The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first message that has not been checked. When that message is
- * old enough, every member who lacks an overdue message is reported. A member is reported only once, until one of their
- * devices catches up. A STORE_WEBHOOK_QUEUE_REPORTED row per member records this, so that a failover or restart does
- * not repeat the event. */
+ * The chat's STORE_WEBHOOK_QUEUE_DUE row points to the first message that has not been checked. A message is overdue
+ * once it is older than the delay. When that first message becomes overdue, the check reports every member who has not
+ * received all overdue messages. A member is not reported again until one of their devices has caught up. A
+ * STORE_WEBHOOK_QUEUE_REPORTED row per member records this, so that a failover or restart does not repeat the event. */
 #include "store/apply/chat/webhook_undelivered.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Resolves the references in a chat entry: the message that a reply quotes, the new text of an ENTRY_EDITED, and the
  * display names of the users that the entry is about. Chat rows store none of this. It is filled in from the current
- * state when the entry is read. Each text is therefore stored in only one row of its chat, and deleting that row's text
- * removes it everywhere in the chat.
+ * state when the entry is read. A message's text is therefore stored in only one row of its chat. Deleting the text
+ * from that row also removes it from the chat's quotes and edits.
  *
  * Inbox rows are copies with all references resolved. store/apply/user/inbox_rewrite.h keeps them up to date. */
 #ifndef STORE_ENTRY_RESOLVE_H
@@ -13,9 +13,9 @@
  * applied. To change it, follow rule 6 in proto/README.md. */
 #define STORE_QUOTE_BYTES 200
 
-/* Resolves the references of an entry that was read from its row and has its chat ID set. If the referenced message is
- * not stored here, a quote is left without text, and an edit has its `off` flag set so that the client fetches the
- * message. Errors: MESH_CORRUPT. */
+/* Resolves the references of an entry that was read from its row and has its chat ID set. The referenced message may
+ * not be stored on this shard. In that case a quote gets no text, and an edit gets its `off` flag set, which tells the
+ * client to fetch the message. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_resolve_fill(store_fsm *fsm, mesh_arena *arena, Mesh__Entry *entry);
 /* Returns the entry in its stored form, without resolved references. The result may point to *quote, which the caller
  * provides. */
@@ -25,12 +25,13 @@ Mesh__Entry store_entry_resolve_row(const Mesh__Entry *entry, Mesh__Quote *quote
 void store_entry_resolve_withhold(mesh_arena *arena, Mesh__Entry *entry, uint64_t upto);
 /* Prepares an entry for a member who left after entry `end`: removes later edits, reactions and the reply count. */
 void store_entry_resolve_former(mesh_arena *arena, Mesh__Entry *entry, uint64_t end);
-/* Prepares an entry that this user's inbox row references: removes text that comes from an edit which has not reached
- * the inbox. A user who has left the chat never receives that text, and a current member receives it with the edit.
- * Errors: MESH_CORRUPT. */
+/* Prepares an entry that this user's inbox row references. If the message was edited and the edit has not reached this
+ * inbox, removes the edited text. A current member receives that text later, with the edit. A user who has left the
+ * chat never receives it. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_entry_resolve_inbox(store_fsm *fsm, mesh_arena *arena, const char *user, Mesh__Entry *entry);
-/* Prepares an entry that is delivered in one form to all its recipients. If the text was edited after one of them left
- * the chat, the text is withheld from all of them. Current members still receive it when the edit is delivered. */
+/* Prepares an entry for a delivery in which all recipients get identical content. If the text was edited after any
+ * recipient left the chat, the text is withheld from all recipients. Current members still receive the text when the
+ * edit is delivered. */
 void store_entry_resolve_send(mesh_arena *arena, const store_chat *chat, Mesh__Entry *entry);
 
 /* Creates a quote of the message in its current state. If `closed` is set, the quote has no text. */
@@ -38,8 +39,8 @@ Mesh__Quote *store_entry_resolve_quote(mesh_arena *arena, const Mesh__Entry *of,
 /* Builds the new state of a message from the EDITED or DELETED entry `by` that changed it. The result has the message's
  * seq, and all its other fields come from `by`. */
 Mesh__Entry store_entry_resolve_changed(const Mesh__Entry *by);
-/* Returns true if a change to the message `now` affects `copy`: `copy` is that message, an edit of it or a reply to it,
- * or it contains the name of a sender who is being erased. */
+/* Returns true if a change to the message `now` affects `copy`. That is the case if `copy` is the same message, an edit
+ * of it or a reply to it. It is also the case if `copy` contains the name of a sender who is being erased. */
 bool store_entry_resolve_concerns(const Mesh__Entry *copy, const Mesh__Entry *now);
 /* Updates a copy for which store_entry_resolve_concerns is true: sets the message's current text, or marks it as
  * deleted. The copy borrows from `now` and arena. */

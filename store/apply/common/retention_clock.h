@@ -2,10 +2,11 @@
  *
  * Danger: a clock can be wrong by a month, and deleted messages cannot be restored. The leader's clock is therefore not
  * trusted on its own. Once an hour the leader logs a Tick with its running time since the previous one. The entry's
- * stamp is the leader's wall clock. The retention clock follows the stamp, depending on how far it has jumped:
- * - Ahead by at most STORE_RETENTION_CLOCK_JUMP_MS beyond the running time: trusted. The hosts may have been off
+ * stamp is the leader's wall clock. Whether the retention clock adopts the stamp depends on how far the stamp has
+ * jumped:
+ * - Forward by at most the running time plus STORE_RETENTION_CLOCK_JUMP_MS: trusted. The hosts may have been off
  *   overnight.
- * - Ahead by more: not trusted, and the retention clock advances only by the leaders' running time. If the difference
+ * - Forward by more: not trusted, and the retention clock advances only by the leaders' running time. If the difference
  *   persists for STORE_RETENTION_CLOCK_DISTRUST_MS of running time, the stamp is trusted, on the assumption that the
  *   hosts were off for longer.
  * - Backward: trusted, because that only keeps messages longer.

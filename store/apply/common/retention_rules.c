@@ -17,8 +17,8 @@ uint32_t store_retention_rules_period(uint32_t keep_days, uint32_t keep_was, uin
 }
 
 /* While one user of a direct chat blocks the other, a shorter retention period is postponed indefinitely (keep_from_ms
- * is UINT64_MAX). That protects only the chat's own rows. Inboxes hold mere copies, so the entry tells them to apply
- * the period after the usual grace period. */
+ * is UINT64_MAX). The postponement applies only to the chat's own rows. Inbox rows are just copies, so the entry tells
+ * the inboxes to apply the shorter period as soon as the usual grace period ends. */
 void store_retention_rules_copy_to_entry(const store_fsm *fsm, const store_chat *chat, Mesh__Entry *entry)
 {
     uint64_t now = store_retention_clock_now(fsm);

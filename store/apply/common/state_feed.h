@@ -9,8 +9,8 @@
  *   'l' user, state_seq -> key name
  *
  * A key name is a chat ID, "settings", "audience", "status", '@' plus the ID of a user who is or was blocked, or '+'
- * plus the ID of a contact. The chat limits, STORE_USER_BLOCKS_MAX and STORE_USER_CONTACTS_EVER bound the number of
- * keys, so the feed needs no limit of its own.
+ * plus the ID of a contact. The number of keys is already bounded by the per-user limits on chats, blocks
+ * (STORE_USER_BLOCKS_MAX) and contacts (STORE_USER_CONTACTS_EVER), so the feed needs no limit of its own.
  *
  * A log entry changes items in memory, and store_state_feed_save writes each changed item once at its end. The leader
  * then sends StateNews to the user's router. That message may be lost, so a receiver that sees a gap reads the feed to

@@ -9,11 +9,12 @@
  * member, with the latest value), reports, and messages that were not delivered in time.
  *
  * The leader builds jobs from these rows (store/webhooks/webhooks.h) and assigns them to push nodes, which call the
- * backend. Accepted events are logged as HookDone. If that is lost, the same events are sent again, so delivery is at
- * least once and in order per chat.
+ * backend. Accepted events are logged as HookDone. If the HookDone is lost, the same events are sent again, so delivery
+ * is at least once and in order per chat.
  *
  * The set of webhooks affects how log entries are applied, so it is also stored in the log and in a row (Hooks, table
- * 'G'). The leader logs it whenever its config differs. Without webhooks, none of these rows or log entries exist. */
+ * 'G'). The leader logs a new Hooks entry whenever the webhooks in its config differ from the stored set. Without
+ * webhooks, none of these rows or log entries exist. */
 #ifndef STORE_WEBHOOK_QUEUE_H
 #define STORE_WEBHOOK_QUEUE_H
 

@@ -1,8 +1,9 @@
 /* The in-memory form of a chat: its kind, name and head, and all current and former members.
  *
- * A member's spans [from, to] determine which entries the member receives: those whose seq lies in a span. `prev` of
- * seq s is the entry that the member received before s. That is s - 1 within a span, and the end of the previous span
- * at the start of one. Only the last span ever changes, so a member never loses access to an old entry.
+ * A member's spans [from, to] determine which entries the member receives: those whose seq lies in a span. For an entry
+ * with seq s, `prev` is the entry that the member received before it. This is normally s - 1. If s is the first seq of
+ * a span, `prev` is the last seq of the previous span. Only the last span ever changes, so a member never loses access
+ * to an old entry.
  *
  * Chats are kept in an LRU cache, and none is evicted while a log entry is being applied. The rows are
  * authoritative. */
@@ -80,8 +81,8 @@ typedef struct store_chat {
     uint64_t expired_count; /* the message `count` of the last expired entry */
     uint64_t picture_seq;   /* the entry that set the group's avatar; 0 if there is none */
     char *picture;          /* file ref of the avatar; NULL if there is none */
-    /* Seq and author of the last message (last_by is NULL if the author is not a member). After the chat is loaded,
-     * they describe its last entry of any kind until the next message is stored. */
+    /* Seq and author of the last message (last_by is NULL if the author is not a member). Loading a chat initializes
+     * both from its last entry, even if that entry is not a message. The next message updates them. */
     uint64_t last_seq;
     const store_member *last_by;
     size_t n_members, cap_members;
@@ -117,8 +118,9 @@ void store_chat_save_member(const store_chat *chat, const store_member *member, 
 
 /* Returns a current or former member, or NULL if the user never was one. */
 store_member *store_chat_member(const store_chat *chat, const char *user);
-/* Returns the user's member record, creating it if needed. This includes a user who has only blocked the peer of a
- * direct chat. A new record has no span, so the user is not a member yet. */
+/* Returns the user's member record, creating it if needed. Unlike store_chat_member, this also finds the record of a
+ * user who blocked the peer of a direct chat and was never a member. A new record has no span, so the user is not a
+ * member yet. */
 store_member *store_chat_ensure_member(store_chat *chat, const char *user);
 void store_member_rename(store_member *member, const char *name);
 /* Returns the index of the first member whose ID sorts after `user`. */

@@ -51,9 +51,10 @@
 #define STORE_ENTRY_EXTRA_ITEMS 48
 /* Additional outbox items that carry notices. The limits in store/apply/common/notice.h bound their number. */
 #define STORE_ENTRY_NOTICE_ITEMS 64
-/* Limit on direct inbox delivery. A log entry appends its new chat entries to the inboxes on this shard itself
- * (store_apply_inboxes), for at most this many chat members in total, counting former members. The outbox delivers the
- * rest. Danger: this value affects how log entries are applied. To change it, follow rule 6 in proto/README.md. */
+/* Limit on direct inbox delivery. A log entry appends its new chat entries directly to the inboxes on this shard
+ * (store_apply_inboxes). It does so for at most this many chat members in total, counting former members. The outbox
+ * delivers to the remaining inboxes. Danger: this value affects how log entries are applied. To change it, follow rule
+ * 6 in proto/README.md. */
 #define STORE_ENTRY_APPENDS_MAX 4096
 #define STORE_ROWS_HOT 200000 /* maximum rows in the hot cache, which holds inbox positions per user and chat */
 

@@ -1,13 +1,13 @@
 /* Placeholder users: users who were sent a message or added to a group, but have never attached a device. Every ID is a
  * valid user, so there can be very many of them.
  *
- * Only their positions are stored: one 'u' row per chat, with the last entry that the inbox would contain. There is no
- * user row, and there are no inbox rows because no device has a cursor that could request them. Like any attach without
- * a cursor, the first attach starts with the chat list. The list is built from the positions, and the messages come
- * from the chats. From then on the inbox has rows.
+ * A placeholder has only one 'u' row per chat. That row holds the user's position: the chat's last entry that the inbox
+ * would contain. There is no user row. There are no inbox rows either, because no device has a cursor that could
+ * request them. The user's first device attaches without a cursor, so it starts by loading the chat list. The list is
+ * built from the positions, and the messages come from the chats. From then on the inbox has rows.
  *
- * This takes effect once the log shows that every voter supports STORE_GROUP_LEVEL_SPARSE. Users who already have inbox
- * rows continue to get them.
+ * Placeholders are used once the log shows that every voter supports STORE_GROUP_LEVEL_SPARSE. Users who already have
+ * inbox rows continue to get them.
  *
  * Loading a placeholder reads all of its positions. A placeholder with many chats, such as an application that only
  * receives webhooks, is therefore converted to a regular user ("woken"). */

@@ -1,9 +1,9 @@
 /* In-memory index of a user's chats, ordered by their last inbox entry. It serves pagination of the chat list.
  *
  * A user's chat rows are sorted by chat ID, so finding the most recent chats requires reading all of them. The first
- * page request reads them into a list, which store/apply/user/apply_inbox.c then keeps sorted. Later pages cost only
- * their own length, and delivery to a user without a list costs nothing extra. The list is not persisted: it can be
- * dropped at any time and is rebuilt on demand. */
+ * page request reads them into a list, which store/apply/user/apply_inbox.c then keeps sorted. The cost of a later page
+ * depends only on the page size. Delivering to a user whose list is not loaded takes no extra work. The list is not
+ * persisted: it can be dropped at any time and is rebuilt on demand. */
 #ifndef STORE_RECENT_CHATS_H
 #define STORE_RECENT_CHATS_H
 

@@ -5,8 +5,8 @@
  * miss a revocation, and attaches and revocations are totally ordered.
  *
  * A revocation is a timestamp: tokens issued up to that time are invalid. One timestamp covers all of the user's
- * tokens. Others cover one device, or one token by its jti. A token without an issue time is treated as older than any
- * revocation.
+ * tokens. Further timestamps each cover the tokens of one device, or a single token identified by its jti. A token
+ * without an issue time is treated as older than any revocation.
  *
  * The one-time code in a login link is a token that is revoked when it is first used. Records of tokens and codes that
  * have expired are removed to make space. */
@@ -20,8 +20,8 @@
 
 /* Maximum records per user for devices, single tokens and used codes. When the list is full, the oldest record is
  * merged into the user-wide timestamp, which revokes all tokens issued up to then on every device. A revoked token
- * therefore never becomes valid again. With 30-day tokens, this affects other tokens only if the user reaches the limit
- * within those 30 days. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
+ * therefore never becomes valid again. If tokens last 30 days, the merge revokes still-valid tokens only when the user
+ * fills the list within 30 days. Danger: this value affects how log entries are applied. To change it, follow rule 6 in
  * proto/README.md. */
 #define STORE_REVOKED_TOKENS_MAX 32
 

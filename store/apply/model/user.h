@@ -96,7 +96,7 @@ typedef struct store_user {
     uint64_t head;    /* inbox_seq of the last row; 0 if there is none */
     uint64_t trimmed; /* inbox rows up to this inbox_seq were deleted or never written */
     uint64_t chats;   /* chats in the user's list ('u' rows) */
-    /* numbers of chats that the user has and has not answered; see store/apply/user/blocks.h */
+    /* numbers of the user's answered and unanswered chats; see store/apply/user/blocks.h */
     uint32_t answered_chats, unanswered_chats;
     uint32_t name_version;  /* number of name changes */
     bool name_from_token;   /* the name comes from a token */
@@ -115,7 +115,7 @@ typedef struct store_user {
     store_erasing *erasing;    /* NULL if the user was never erased; see store/apply/user/erase.h */
     uint32_t n_push_devices;   /* number of devices registered for push notifications */
     uint64_t seen;             /* highest `seen` among deleted devices */
-    bool push_scheduled;       /* the user is already listed in fsm->rings */
+    bool push_scheduled;       /* the user is already listed in fsm->push_candidates */
     bool push_log_loaded;      /* `push_log_head` is loaded */
     uint64_t push_log_head;    /* number of the last line in the notification log */
     store_recent *recent;      /* chats, newest first; NULL if not loaded */

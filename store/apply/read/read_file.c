@@ -18,8 +18,9 @@ static mesh_err find_sent(store_fsm *fsm, mesh_arena *arena, const Mesh__FileAsk
     return err;
 }
 
-/* If the file is the group's avatar, finds the seq of the entry that set it. find_sent can miss that entry, because it
- * outlives its dedupe row. Errors: MESH_NOT_FOUND if the file is not the avatar; MESH_CORRUPT. */
+/* If the file is the group's avatar, finds the seq of the entry that set it. find_sent can miss that entry, because
+ * retention keeps the avatar's entry but deletes its dedupe row. Errors: MESH_NOT_FOUND if the file is not the avatar;
+ * MESH_CORRUPT. */
 static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t *seq_p)
 {
     store_chat *chat;
@@ -31,8 +32,9 @@ static mesh_err find_picture(store_fsm *fsm, const Mesh__FileAsk *ask, uint64_t 
     return err;
 }
 
-/* Responds whether the message references the file. A deleted or missing message references no files. A missing one is
- * not an error, because the edge waits for days before it deletes a file (edge/media/media_usage.h). */
+/* Responds whether the message references the file. A deleted or missing message references no files. Treating a
+ * missing message this way is safe, because the edge waits for days before it deletes an unreferenced file
+ * (edge/media/media_usage.h). */
 void store_read_file(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__FileAsk *ask = msg->file_ask;

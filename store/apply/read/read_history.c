@@ -3,8 +3,9 @@
  * - `all`: a current member sees everything, and a former member sees everything up to the last removal.
  * - `from_join`, and direct chats: members see the entries within their spans (store/apply/model/chat.h).
  *
- * A limit of UINT32_MAX marks an export (edge/api/export.h). The page then has as many entries as fit, and each entry
- * in which another user changed or reacted to one of the user's messages quotes that message, without its text. */
+ * A limit of UINT32_MAX marks an export (edge/api/export.h). An export page has as many entries as fit. If an entry
+ * records that another user changed or reacted to one of this user's messages, the export adds a quote without text,
+ * which identifies that message. */
 #include <string.h>
 
 #include "mesh/msg/content_check.h"

@@ -13,8 +13,8 @@ MESH_MUST mesh_err store_read_push_job(store_fsm *fsm, mesh_arena *arena, const 
                                        Mesh__PushJob **job_p, uint64_t *later_ms, bool *looked);
 
 /* Call after store_read_push_job found nothing to send. If a device's notified_upto is far behind the inbox head, fills
- * `log` with a message for the caller to log, which advances it so that the next check reads fewer rows. Returns false
- * if no device is that far behind. */
+ * `log` with a message that the caller must write to the Raft log. Applying that message advances notified_upto, so
+ * that the next check reads fewer rows. Returns false if no device is that far behind. */
 bool store_read_push_idle(store_fsm *fsm, mesh_arena *arena, const char *user, uint64_t now_ms, Mesh__PushFates *log);
 
 /* A quick check for pending notifications. It may give false positives, but never false negatives. Errors:

@@ -8,9 +8,9 @@
  * The same row tracks daily quotas, such as uploaded bytes and directory lookups. The quotas are therefore shared by
  * all edges, and restarting an edge does not reset them.
  *
- * The row also holds the password hash. The edge fetches and verifies it, because that takes too much CPU time for a
- * store. The application's backend may set an initial password for any user with user_put, which requires
- * STORE_GROUP_LEVEL_APPS.
+ * The row also holds the password hash. The edge fetches the hash and verifies the password, because verification would
+ * take too much CPU time on a store. The application's backend may set an initial password for any user with user_put,
+ * which requires STORE_GROUP_LEVEL_APPS.
  *
  * A user who deletes their account is unregistered until they return with a new token. No account can be created for
  * that ID, or for any other ID that has ever been active here. */

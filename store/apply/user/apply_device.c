@@ -82,8 +82,8 @@ static bool raise_fence(store_fsm *fsm, mesh_slot slot, uint64_t epoch, Mesh__Ms
 }
 
 /* Returns true if the attach has a lower connection attempt number than the device's current session. Danger: a device
- * that lost its counter and had its clock set back would be rejected forever, so the numbers are compared only within
- * ATTEMPT_MS of the device's last use. */
+ * that lost its counter and had its clock set back sends lower numbers from then on. To avoid rejecting it forever, the
+ * numbers are compared only within ATTEMPT_MS of the device's last use. */
 static bool is_outdated(const store_fsm *fsm, const store_device *device, const Mesh__Attach *attach)
 {
     bool recent = fsm->stamp < device->used_ms + ATTEMPT_MS && device->used_ms < fsm->stamp + ATTEMPT_MS;
@@ -105,8 +105,8 @@ static store_device *claim_device(store_fsm *fsm, store_user *user, const Mesh__
         bool again = once && attach->session != 0 && attach->session == device->session;
         device->generation += again ? 0 : 1;
     } else if (attach->attempt > device->attempt && device->attempt > 0) {
-        /* This session is newer than the one that holds the device, whose hello arrived late through another router.
-         * Take the device back. */
+        /* An older session holds the device, because its hello arrived late through another router. Reassign the device
+         * to this newer session. */
         device->generation = attach->generation > device->generation ? attach->generation : device->generation + 1;
     } else if (attach->generation < device->generation) {
         return NULL;
@@ -151,8 +151,9 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
         return;
     }
     store_placeholder_user_wake(user, fsm->rows);
-    /* An older leader logs a newer router's request unchanged, including fields that older replicas ignore. To write
-     * the same rows as they do, this replica also ignores those fields until all voters support them. */
+    /* The log entry can contain fields that some voters do not support, because a leader on an older release logs a
+     * newer router's request unchanged. Older replicas ignore those fields. To write the same rows, this replica also
+     * ignores the fields until all voters support them. */
     bool all_know = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (all_know) {
         store_blocks_set_token_name(fsm, user, attach->user_name);
@@ -178,8 +179,8 @@ static void apply_attach(store_fsm *fsm, const Mesh__Attach *attach, uint64_t ep
     if (attach->marks) {
         send_delivery_receipts(fsm, user, had, cursor, resync);
     } else if (first && all_know) {
-        /* Until the first attach, the user had no state feed. An empty scan copies each chat's unread mentions into
-         * it. */
+        /* Until the first attach, the user had no state feed. Scanning the user's chats with an empty Sweep copies each
+         * chat's unread mentions into the new feed. */
         Mesh__Sweep mentions = MESH__SWEEP__INIT;
         store_receipts_scan(fsm, user, &mentions);
     }
@@ -219,8 +220,8 @@ void store_apply_attach_once(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *an
 
 /* ---- revoke ---- */
 
-/* The router that sent the revocation then closes the user's sessions. The request is therefore rejected unless that
- * router currently owns the user. */
+/* After a revocation, the router that sent it must close the user's sessions. Only the router that currently owns the
+ * user can do that, so a request from an outdated router is rejected. */
 void store_apply_revoke(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     store_user *user = find_user(fsm, msg->revoke->user, false, answer);
@@ -303,8 +304,9 @@ void store_apply_inbox_ack(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answ
             device->seen_ms = fsm->stamp;
         }
         if (fsm->level < STORE_GROUP_LEVEL_ATTACH_ONCE) {
-            /* device->session can be set at this level if the slot came from another shard. A voter running the
-             * previous version would write the row without that field, so clear it to keep the replicas identical. */
+            /* This shard does not record sessions yet, but device->session can be set if the slot moved here from a
+             * shard that does. A voter running the previous version would write the row without that field, so clear it
+             * to keep the replicas identical. */
             device->session = 0;
         }
         store_user_save_device(user, device, fsm->rows);

@@ -224,8 +224,9 @@ void store_inbox_link(store_fsm *fsm, mesh_buf *row, uint64_t before)
     }
 }
 
-/* Appends the entry to one inbox. `prev` is the chat's previous entry that the user was entitled to, and it must be the
- * chat's last entry in this inbox. That check alone guarantees ordered, exactly-once delivery:
+/* Appends the entry to one inbox. `prev` is the seq of the chat's previous entry that the user was entitled to. The
+ * append succeeds only if `prev` is the chat's last entry in this inbox. That check alone guarantees ordered,
+ * exactly-once delivery:
  * - If the inbox already has the entry, the result is DUP.
  * - If the last entry is not `prev`, the result is GAP, and the outbox sends the missing entries. */
 static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user *user, uint64_t prev, mesh_buf *row,
@@ -393,7 +394,8 @@ void store_apply_append(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
  * against outdated routers and no router is involved here.
  *
  * GAP means that an earlier entry of the chat is still in flight to the inbox. The outbox then delivers both in order.
- * The remaining members probably lack that entry too, so they are left to the outbox without trying. */
+ * The remaining members probably lack the earlier entry too, so this function skips them and leaves them to the
+ * outbox. */
 static mesh_err append_own(store_fsm *fsm, store_pending_entry *owed, const store_chat *chat)
 {
     store_inbox_pack(fsm, owed->entry, chat->n_members, &fsm->scratch);

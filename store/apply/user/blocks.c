@@ -261,7 +261,7 @@ void store_blocks_rename_user(store_fsm *fsm, store_user *user, const char *name
 {
     bool tells = fsm->level >= STORE_GROUP_LEVEL_CONVERSATION;
     if (tells) {
-        /* A name that was set before the `named` counter existed counts as version 1. */
+        /* A name that was set before name_version was introduced counts as version 1. */
         user->name_version += user->name_version == 0 && user->name[0] != '\0' ? 2 : 1;
     }
     store_user_rename(user, name);

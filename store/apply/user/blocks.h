@@ -1,10 +1,10 @@
 /* Blocking, message requests, leaving direct chats, and name changes. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
  * On the chat's shard (store/apply/chat/direct_chat.h), the member's row is authoritative:
- * - A member who blocks the peer of a direct chat, or leaves it, is "away". The member's span ends, and a new one
- *   starts when neither applies any more. Inboxes, history, unread counts and receipts therefore need no special
- *   handling. The peer is not notified and still sees two members. The peer's messages are stored as usual and reach
- *   the peer's own devices.
+ * - A member who blocks the peer of a direct chat, or leaves it, is "away". The member's span ends. A new span starts
+ *   once the member has unblocked the peer and rejoined the chat, as applicable. Inboxes, history, unread counts and
+ *   receipts therefore need no special handling. The peer is not notified and still sees two members. The peer's
+ *   messages are stored as usual and reach the peer's own devices.
  * - A member who has not answered a message request receives everything, but sends no delivery or read receipts.
  *
  * On the user's shard, the row for each chat has a "standing" that determines which limit the chat counts toward:

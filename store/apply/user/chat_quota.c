@@ -54,9 +54,9 @@ static void list_remote_users(store_fsm *fsm, const char *const *users, size_t n
     }
 }
 
-/* Charges the daily quotas of `by`. This happens before the users are checked, because otherwise failed attempts could
- * be used without limit to probe which users exist. If any user is on another shard, the router charges the quotas
- * instead. */
+/* Charges the daily quotas of `by`. The quotas are charged before the users are checked, so that failed attempts count
+ * too. Otherwise a client could probe without limit which users exist. If any user is on another shard, the router
+ * charges the quotas instead. */
 static mesh_fault charge_quotas(store_fsm *fsm, const char *by, const char *const *users, size_t n, bool group,
                                 bool asks)
 {

@@ -1,10 +1,12 @@
 /* Retention of inbox rows. Group and direct chats may each have a retention period
- * (store/apply/chat/message_retention.h), but an inbox can only be trimmed from the front. The strictest rule therefore
- * applies to all rows up to the last row of a chat with that rule, and not to later rows. A user who leaves such a chat
- * soon has normal inbox retention again, even if another user had added them to it.
+ * (store/apply/chat/message_retention.h), but an inbox can only be trimmed from the front. A chat's retention period (a
+ * "rule") therefore applies to every inbox row up to that chat's last row, including the rows of other chats. Where
+ * rules overlap, the shortest period applies. Later rows are not affected. Another user can thus shorten a user's inbox
+ * retention by adding them to a chat, but retention returns to normal soon after the user leaves that chat.
  *
- * A shorter period takes effect in the inbox at the same time as in its chat. If the chat reverts it, the inbox does
- * not: the rows up to that point are still deleted, and a device that was offline resyncs from the chat list. */
+ * A shorter period takes effect in the inbox at the same time as in its chat. If the chat later reverts to a longer
+ * period, the shorter period still applies to the inbox rows written until then. Those rows are deleted, and a device
+ * that was offline resyncs from the chat list. */
 #ifndef STORE_INBOX_RETENTION_H
 #define STORE_INBOX_RETENTION_H
 

@@ -2,20 +2,20 @@
  * router knows whether the user is online now. Requires STORE_GROUP_LEVEL_CONVERSATION.
  *
  * Visibility of a target T to a watcher W (the Permit request, served from the rows):
- * - W sees T if T has W as a contact, or if T has written to W in their direct chat. W gains nothing by writing to T,
- *   and T reveals nothing by reacting to W's messages or accepting W's request.
+ * - W sees T if T has W as a contact, or if T has written to W in their direct chat. It is not enough that W writes
+ *   to T, or that T reacts to W's messages or accepts W's message request.
  * - T can restrict `online` and `last seen` separately to known users (the rule above), contacts or no one, and can
  *   list exceptions.
  * - If either user blocks the other, neither sees anything.
- * - Any other watcher gets the same response after the same reads, whether or not T exists. The only difference is that
- *   T's own row may have to be loaded first.
+ * - For a watcher who may not see T, the store does the same reads and sends the same response whether or not T
+ *   exists. The only difference is that T's own row may have to be loaded first.
  *
- * T's router caches visibility, so it must learn of every change. T's own requests pass through that router. So does a
- * block by another user: the blocker's shard queues a notice for T, even if both users are on one shard, and the outbox
- * retries it through T's router until that router confirms it. The router receives an unsolicited Permit before the
- * response that it confirms, so it cannot miss a block. It is notified the same way when T first writes to a user, who
- * may then see T immediately. If that message is lost, visibility follows within a minute of the next watch request,
- * because routers expire negative results.
+ * T's router caches visibility, so it must learn of every change. T's own requests pass through that router. When
+ * another user blocks T, the blocker's shard queues a notice for T, even if both users are on one shard. The outbox
+ * retries the notice through T's router until that router confirms it. T's store sends the router an unsolicited Permit
+ * before it responds to the notice, so the router cannot confirm a block without learning of it. The store also sends a
+ * Permit when T first writes to a user, so that this user can see T immediately. If that Permit is lost, the user sees
+ * T within a minute of the next watch request, because cached denials expire.
  *
  * T's rows:
  * - Contacts, audience and status are items of the state feed (store/apply/common/state_feed.h), so all devices have
@@ -24,10 +24,10 @@
  * - 'b' user, person -> BlockerRow records that this person blocks T. The blocker's shard reports it with a notice. It
  *   is not a feed item, because T must not find out.
  *
- * Last seen is the latest of these times: each device's last attach or ack (in its 'v' row, which is written anyway),
- * and, in the user's row, the last read and the time at which the router reported the user offline. Only active
- * sessions count. While T is invisible, none of these advance, and they do not catch up afterwards: watchers see the
- * time at which T became invisible. */
+ * Last seen is the latest of several times. Each device's 'v' row, which an attach or ack writes anyway, has the time
+ * of its last attach or ack. The user's row has the time at which T last read a chat or the router reported T offline.
+ * Only active sessions count. While T is invisible, none of these times advance, and they do not catch up afterwards:
+ * watchers see the time at which T became invisible. */
 #ifndef STORE_PRESENCE_H
 #define STORE_PRESENCE_H
 

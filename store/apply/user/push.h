@@ -3,19 +3,20 @@
  * A registered device keeps its notification positions in its device row ('v', store_push in store/apply/model/user.h)
  * and its push target in a 'y' row. An inbox entry needs a notification on a device if all of these hold:
  * - It is another user's message, above the device's notified_upto.
- * - It is unseen: the user has not read it or written in that chat since, and no device acked it while the user was
- *   viewing that device (store_device.seen).
+ * - It is unseen. This means that the user has not read it, has not written in its chat since it arrived, and was not
+ *   viewing any device when that device acked it (store_device.seen).
  * - The chat is not a message request, and is not muted. Mentions override muting.
  *
  * An ack alone only means that the message is stored. An unattended laptop acks everything, and the phone must still be
  * notified.
  *
- * A log entry only records which users received a message (fsm->rings). The leader checks them a few seconds later
- * (store/push/pusher.h), and the push node's delivery results are logged as PushFates.
+ * A log entry only records which users received a message (fsm->push_candidates). The leader checks them a few seconds
+ * later (store/push/pusher.h), and the push node's delivery results are logged as PushFates.
  *
- * A push token belongs to one device only, because phones change owners and apps fail to log out. The token's 'a' row,
- * in the slot of the token's own ID, records its latest registration, and the previous holder is unregistered. These
- * updates travel as notices (store/apply/common/notice.h).
+ * A push token belongs to one device only, because phones change owners and apps fail to log out. Each token has an 'a'
+ * row, stored in the slot that the token's own ID hashes to. The row records the token's latest registration. When
+ * another device registers the token, the previous device is unregistered. These updates travel as notices
+ * (store/apply/common/notice.h).
  *
  * A phone keeps showing its notification after the user has read everything on another device, until the next
  * notification replaces it or the app is opened. Phones are therefore also sent a silent push to clear it, at most
@@ -29,7 +30,8 @@
 
 /* Danger: the next two limits affect how log entries are applied. To change one, follow rule 6 in proto/README.md. */
 #define STORE_PUSH_LOG_MAX 100
-/* newest inbox entries examined per job; acks do not trim them before they are notified */
+/* A job examines at most this many of the newest inbox entries. Acks do not trim these entries from the inbox while
+ * they still await a notification. */
 #define STORE_PUSH_ENTRIES 500
 
 #define STORE_PUSH_LOG_MS (7LL * 24 * 3600 * 1000) /* older lines of the notification log are not shown */
@@ -47,7 +49,7 @@ typedef struct store_push_candidate {
     char *id;
 } store_push_candidate;
 
-/* Lists the user in fsm->rings, so that the leader checks for notifications to send. */
+/* Lists the user in fsm->push_candidates, so that the leader checks for notifications to send. */
 void store_push_schedule(store_fsm *fsm, store_user *user);
 void store_push_settle(store_fsm *fsm); /* call at the end of a log entry */
 /* Call when the user has read something, so that outdated notifications can be cleared from phones. */

@@ -1,6 +1,6 @@
-/* Scans all of a user's chats and sends each a notice: that it was read, that a device has received it, that the user
- * hides read receipts, or that the user's name changed. One log entry handles one batch. The continuation is a notice
- * to the user, so the outbox resumes the scan after any crash. */
+/* Scans all of a user's chats and sends each chat a notice. The notice carries a read receipt, a delivery receipt, the
+ * user's setting for hiding read receipts, or the user's new name. One log entry handles one batch. Each batch queues a
+ * notice to the user that triggers the next batch, so the outbox resumes the scan after any crash. */
 #include <stdio.h>
 #include <string.h>
 

@@ -165,8 +165,8 @@ static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char 
     }
 }
 
-/* Returns true if the entry leaves the user with nothing unread before it: the user wrote it, or it adds the user to
- * the chat. */
+/* Returns true if the user wrote the entry or is added to the chat by it. In both cases, earlier messages no longer
+ * count as unread. */
 static bool is_caught_up(const Mesh__Entry *entry, const char *user)
 {
     bool is = strcmp(entry->sender, user) == 0;
