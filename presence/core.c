@@ -96,8 +96,9 @@ static void start_timer(presence_core *core, presence_user *user, mesh_ms at)
         return;
     }
     mesh_ms tick = mesh_later((at + BUCKET_MS - 1) / BUCKET_MS, core->tick);
-    tick = mesh_earlier(tick, core->tick + BUCKETS - 1); /* beyond the wheel's span: fire early and reschedule */
-    forget_leaving(core, user);                          /* back online, so leave the offline queue */
+    /* The deadline may lie beyond the wheel's span; the timer then fires early and is rescheduled. */
+    tick = mesh_earlier(tick, core->tick + BUCKETS - 1);
+    forget_leaving(core, user); /* back online, so leave the offline queue */
     LIST_INSERT_HEAD(&core->wheel[tick % BUCKETS], user, timer);
     user->timed = true;
     core->timed++;

@@ -34,8 +34,9 @@ typedef enum presence_fact { PRESENCE_GONE, PRESENCE_OPEN, PRESENCE_ACTIVE } pre
 typedef struct presence_user {
     presence_item item; /* entry in the index by ID */
     union {
-        LIST_ENTRY(presence_user) timer;    /* link in the timer wheel, while `timed` */
-        TAILQ_ENTRY(presence_user) leaving; /* link in the offline queue, while `left`; no timer runs then */
+        LIST_ENTRY(presence_user) timer; /* link in the timer wheel, while `timed` */
+        /* Link in the offline queue while `left` is set; a user in that queue has no timer. */
+        TAILQ_ENTRY(presence_user) leaving;
     };
     TAILQ_ENTRY(presence_user) change; /* link in the change queue, while `changed` */
     struct router_watched *watched;    /* the router's subscriptions to this user; NULL if none */
@@ -60,9 +61,9 @@ presence_core *presence_core_new(const mesh_hash_key *key, mesh_ms away_ms, mesh
 void presence_core_destroy(presence_core **core_p); /* no user may still be watched */
 
 /* ---- facts ---- */
-/* Records whether the user is ACTIVE, OPEN (connected but idle) or GONE (no sessions). Repeating a fact changes
- * nothing. For OPEN, `at` is the time at which a session was last active, or PRESENCE_LONG_AGO. For GONE, `at` is the
- * last time that any session was known to be alive. */
+/* Records whether the user is ACTIVE, OPEN (connected but idle) or GONE (no sessions). Recording the same value again
+ * changes nothing. For OPEN, `at` is the time at which a session was last active, or PRESENCE_LONG_AGO. For GONE, `at`
+ * is the last time that any session was known to be alive. */
 void presence_core_set(presence_core *core, const char *id, presence_fact fact, mesh_ms at, mesh_ms now);
 /* Applies a ring change: the caller now owns the slots for which `own` is true. Users in other slots become unknown and
  * should be released. Call presence_core_sweep on all users soon afterwards. */

@@ -84,8 +84,8 @@ static router_session *session_for(router_core *core, mesh_peer from, const Mesh
  * notice. */
 
 /* Estimates when the session's client socket was opened, from the age that the edge reports. Transit delay makes every
- * estimate too late, so if an earlier attach of this session left an estimate in core->ages, the earlier of the two is
- * returned. */
+ * estimate too late, so the earliest estimate is the best. If a previous attach of this session left an estimate in
+ * core->ages, returns the earlier of the two. */
 static mesh_ms opened_at(const router_core *core, const Mesh__Attach *attach, mesh_time now)
 {
     const router_age *known = &core->ages[attach->session % ROUTER_AGES];
@@ -146,8 +146,9 @@ static bool release_uncertain(const mesh_turn *turn, router_core *core, const Me
  * first: a delayed attach must not evict a session that the client opened afterwards. Raises *generation above the
  * generation of every earlier session.
  *
- * Returns MESH_STALE if a store has accepted a later session's token, and MESH_AGAIN if a later session is still
- * waiting for that. For a reattach, also returns MESH_AGAIN if an earlier session is still attaching. */
+ * Returns MESH_STALE if the device has a later session whose token a store has accepted. Returns MESH_AGAIN if it has a
+ * later session whose token is not verified yet. For a reattach, also returns MESH_AGAIN if an earlier session is still
+ * attaching. */
 static mesh_err check_others(const router_core *core, const Mesh__Attach *attach, mesh_ms at, uint64_t *generation)
 {
     const router_user *user = router_registry_user(core->registry, attach->user);
@@ -168,8 +169,8 @@ static mesh_err check_others(const router_core *core, const Mesh__Attach *attach
 
 /* Enforces one live session per device by closing the device's other sessions, which check_others has found to be
  * older. `attaching` selects which ones:
- * - true: sessions that are still attaching. They are closed at once with FAULT_BUSY, so that they retry in case the
- *   new session's token is revoked. If the new session is accepted, their retry is rejected.
+ * - true: sessions that are still attaching. They are closed at once with FAULT_BUSY, which makes them retry. The retry
+ *   can succeed if the new session's token turns out to be revoked. It is rejected if the new session is accepted.
  * - false: all other sessions. They are replaced once the new session is attached. */
 static void replace_others(const mesh_turn *turn, router_core *core, const char *user_qid, const char *device,
                            uint64_t id, bool attaching)
@@ -264,7 +265,8 @@ static void attach_session(const mesh_turn *turn, router_core *core, mesh_peer f
     if (!attach->fresh) {
         set_verified(turn, core, s); /* a reattach: a store has already accepted its token */
     }
-    s->state_synced_at = turn->now.mono; /* the attach response lets the edge detect state updates lost so far */
+    /* State updates lost before now need no recovery here: the edge detects them from the attach response. */
+    s->state_synced_at = turn->now.mono;
     send_to_store(turn, core, s, &forward, from);
 }
 

@@ -218,8 +218,9 @@ static void request_shard_heads(const mesh_turn *turn, router_core *core, router
     }
 }
 
-/* Requests the summaries of the chats in `heads`, with one request per shard. A request that fails immediately can
- * complete and free `list`, but only if it is the last one, so `list` is never used after being freed. */
+/* Requests the summaries of the chats in `heads`, with one request per shard. If the request for the last shard fails
+ * immediately, it may complete and free `list`. This is safe, because `list` is not used after that request. Earlier
+ * requests cannot free `list`, because other chats are still pending. */
 static void request_heads(const mesh_turn *turn, router_core *core, router_request *list, const Mesh__Heads *heads)
 {
     bool *asked = mesh_arena_alloc(turn->arena, heads->n_chats * sizeof *asked + 1);

@@ -31,15 +31,16 @@
 #define ROUTER_INFLIGHT_MAX 65536 /* maximum number of pending requests */
 /* Limit on the total bytes of pending requests, which are kept for retries. Further requests fail with FAULT_BUSY. */
 #define ROUTER_HELD_BYTES_MAX (64u * 1024 * 1024)
-#define ROUTER_TRY_MS 1000          /* try another store after this long without any response */
-#define ROUTER_LIST_WAIT_MS 1500    /* chat list timeout, capped at half the requester's remaining time */
-#define ROUTER_USER_SESSIONS_MAX 20 /* sessions per user; a further one replaces the oldest once verified */
-#define ROUTER_AGE_ERROR_MS 3000    /* smallest difference in socket age that shows which session is newer */
-#define ROUTER_AGES 4096            /* size of the socket age cache; an evicted age is requested again */
-#define ROUTER_LIVE_TARGETS 1000    /* sessions per Live message; more are split across messages */
-#define ROUTER_CREDIT 256           /* maximum unacknowledged entries per session */
-#define ROUTER_RING_RESEND_MS 500   /* minimum interval for resending the ring to a stale store */
-#define ROUTER_HEADS_MS 5000        /* interval for resending the inbox head of each live session */
+#define ROUTER_TRY_MS 1000       /* try another store after this long without any response */
+#define ROUTER_LIST_WAIT_MS 1500 /* chat list timeout, capped at half the requester's remaining time */
+/* Maximum sessions per user; beyond it, a new session replaces the oldest once its token is verified. */
+#define ROUTER_USER_SESSIONS_MAX 20
+#define ROUTER_AGE_ERROR_MS 3000  /* two socket ages must differ by this much to show which session is newer */
+#define ROUTER_AGES 4096          /* size of the socket age cache; an evicted age is requested again */
+#define ROUTER_LIVE_TARGETS 1000  /* sessions per Live message; more are split across messages */
+#define ROUTER_CREDIT 256         /* maximum unacknowledged entries per session */
+#define ROUTER_RING_RESEND_MS 500 /* minimum interval for resending the ring to a stale store */
+#define ROUTER_HEADS_MS 5000      /* interval for resending the inbox head of each live session */
 #define ROUTER_LEASE_RENEW_MS 500
 #define ROUTER_PULL_ROWS 128 /* entries per inbox_read */
 /* Limit on the total bytes of deliveries that wait for a store's response to their Append. Beyond it, the router tells

@@ -75,7 +75,7 @@ void router_focus_read_by(router_core *core, const Mesh__ReadBy *read_by)
         (read_by->seq == shown->read_seq && read_by->count == shown->read_count)) {
         return;
     }
-    /* Do not publish a read count of 0 for a newer message, because clients assume that a new message is unread. */
+    /* Clients assume that a new message has a read count of 0, so that count need not be published. */
     bool news = read_by->count > 0 || read_by->seq == shown->read_seq;
     shown->read_seq = read_by->seq;
     shown->read_count = read_by->count;

@@ -36,12 +36,13 @@ struct router_focus { /* one chat that is open in one session */
     bool member; /* result of the last membership check */
     bool silent; /* the chat is an unaccepted message request, so typing is not shared */
     router_focus_check_state check_state;
-    unsigned check_index;            /* while ROUTER_FOCUS_ASKED: index into router_focuses.asks */
-    mesh_ms until;                   /* when membership must be checked again, if `member` */
-    mesh_ms typing_until;            /* 0 if not typing */
-    uint64_t typing_sent, read_sent; /* the chat's versions last sent to this session; 0 if none */
+    unsigned check_index; /* while ROUTER_FOCUS_ASKED: index into router_focuses.checks */
+    mesh_ms until;        /* when membership must be checked again, if `member` */
+    mesh_ms typing_until; /* 0 if not typing */
+    /* The chat's typing_version and read_version as last sent to this session; 0 if none. */
+    uint64_t typing_sent, read_sent;
     TAILQ_ENTRY(router_focus) of_chat;
-    TAILQ_ENTRY(router_focus) due;    /* link in the `queue` or `good` list of router_focuses */
+    TAILQ_ENTRY(router_focus) due;    /* link in the `queue` or `confirmed` list of router_focuses */
     TAILQ_ENTRY(router_focus) typing; /* link while typing, ordered by typing_until */
     char user[];
 };
@@ -64,7 +65,7 @@ typedef struct router_focuses { /* part of the core state */
     mesh_table *open_chats, *focuses;
     uint64_t last_number;
     struct router_focus_list queue;     /* focuses that wait for a membership check */
-    struct router_focus_list confirmed; /* focuses whose membership is confirmed, next recheck first */
+    struct router_focus_list confirmed; /* focuses with confirmed membership, ordered by the time of their next check */
     struct router_focus_list typing;
     struct router_open_chat_list changes;
     struct {
@@ -85,7 +86,7 @@ void router_focus_edge_down(router_core *core, mesh_peer edge);
 void router_focus_ring(router_core *core); /* Drops the chats whose slot has moved to another router. */
 
 /* ---- membership checks: router/focus_check.c ---- */
-/* Handles a store's response to a membership check. `asked` is the check's index in router_focuses.asks, plus 1. */
+/* Handles a store's response to a membership check. `asked` is the check's index in router_focuses.checks, plus 1. */
 void router_focus_on_response(const mesh_turn *turn, router_core *core, uint64_t asked, const Mesh__Msg *response);
 /* Call for each request that is forwarded to a store. If the request removes members from a chat, stops sending them
  * the chat's hints and returns true. The caller must then call router_focus_edited when the request completes. */

@@ -36,7 +36,7 @@ static void pause_checks(const mesh_turn *turn, router_core *core)
     core->focuses->pause_until = turn->now.mono + ROUTER_FOCUS_PAUSE_MS;
 }
 
-/* Sends a membership check, using a free entry of `asks`. */
+/* Sends a membership check, using a free entry of router_focuses.checks. */
 static void send_check(const mesh_turn *turn, router_core *core, router_focus *f)
 {
     router_focuses *all = core->focuses;
@@ -90,7 +90,8 @@ static void accept(const mesh_turn *turn, router_core *core, router_focus *f, co
     TAILQ_INSERT_TAIL(&core->focuses->confirmed, f, due);
     if (!f->member) {
         f->member = true;
-        f->open_chat->typing_version += f->typing_until != 0; /* now publish typing that began before this check */
+        /* If the user started typing before this check finished, publish that now. */
+        f->open_chat->typing_version += f->typing_until != 0;
         router_focus_changed(core, f->open_chat);
     }
     router_focus_read_by(core, list->read_by);
@@ -158,8 +159,9 @@ bool router_focus_edit(router_core *core, const Mesh__Msg *msg)
 
 void router_focus_edited(router_core *core, const char *chat)
 {
-    /* Recheck the membership of everyone who has the chat open, not only of the removed users whose focus was
-     * suspended. A user who opened the chat during the removal may have been confirmed just before being removed. */
+    /* Recheck the membership of every user who has the chat open, including those whose focus was not suspended. A user
+     * may have opened the chat while the removal was in flight, and passed the membership check just before being
+     * removed. */
     router_open_chat *shown = router_focus_find_chat(core, chat);
     for (router_focus *f = shown != NULL ? TAILQ_FIRST(&shown->focuses) : NULL; f != NULL; f = TAILQ_NEXT(f, of_chat)) {
         router_focus_queue(core, f);

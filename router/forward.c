@@ -53,9 +53,9 @@ static const Mesh__Entry *readable(const Mesh__Msg *response, uint64_t seq)
     return entry->seq == seq && entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT && !entry->deleted ? entry : NULL;
 }
 
-/* Sends the client's request on to the store even if the original message is now unreadable: it may be a retry of a
- * forward that already succeeded. If it is not a retry, the store rejects it, because the original's author was not
- * filled in. */
+/* Sends the client's request on to the store even if the original message can no longer be read. The request may be a
+ * retry of a forward that already succeeded. If it is not a retry, the store rejects it, because the original's author
+ * was not filled in. */
 void router_forward_read(const mesh_turn *turn, router_core *core, const router_request *req, const Mesh__Msg *response)
 {
     ProtobufCMessage *message;

@@ -319,8 +319,9 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
     struct router_presence *presence = core->presence;
     router_subscription next = presence->templates[edge];
     next.link_generation++;
-    /* `run` is a 4-bit counter of the edge's link failures, and marks older subscriptions as stale. If it is about to
-     * wrap around to a value that stale subscriptions may still have, remove them all first. */
+    /* link_generation is a 4-bit count of the edge's link failures. Incrementing it makes the edge's existing
+     * subscriptions stale. When it wraps around, a stale subscription could look current again, so finish removing the
+     * stale subscriptions before reusing a value. */
     if (next.link_generation == presence->swept[edge].link_generation) {
         while (router_presence_sweep(core)) {
         }
@@ -332,8 +333,8 @@ void router_presence_edge_down(router_core *core, mesh_peer edge)
 }
 
 /* Called for each user by the cleanup scan. Drops subscriptions made before their edge's last link failure, or all
- * subscriptions if the user has moved to another router. Also queues updates that were held back because an edge
- * subscribed before this router had the ring that assigns it the user. */
+ * subscriptions if the user has moved to another router. Also queues updates that were held back. Updates are held back
+ * if an edge subscribes to a user before this router has received the ring that makes it the user's owner. */
 static void clean(void *arg, presence_user *user)
 {
     router_core *core = arg;

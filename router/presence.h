@@ -27,11 +27,12 @@
 
 typedef struct router_subscription { /* one edge's subscription to a user; packed to save memory */
     uint16_t edge : 8;
-    uint16_t link_generation : 4; /* the edge's link failure count at subscription; stale once that changes */
-    uint16_t permissions : 2;     /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
-    uint16_t due : 2;             /* pending notifications (ROUTER_DUE_*) */
+    /* The edge's link failure count when it subscribed; the subscription is stale once the count changes. */
+    uint16_t link_generation : 4;
+    uint16_t permissions : 2; /* union of the watchers' permissions (PRESENCE_MAY_*); 0 if none */
+    uint16_t due : 2;         /* pending notifications (ROUTER_DUE_*) */
 } router_subscription;
-#define ROUTER_RUNS 16                             /* `run` wraps around at this value */
+#define ROUTER_RUNS 16                             /* link_generation wraps around at this value */
 enum { ROUTER_DUE_NOW = 1, ROUTER_DUE_AGAIN = 2 }; /* NOW: send the state. AGAIN: request a resubscribe. */
 
 typedef struct router_status { /* custom status set by the user */
@@ -54,7 +55,7 @@ typedef struct router_watched {        /* a user with at least one watcher */
     presence_state published_state : 2;  /* the state last published or queued for publishing */
     bool has_status : 1;                 /* `status` is current; stores send it only if a watcher may see it */
     bool recheck_when_online : 1;        /* more watchers may now be permitted; recheck when the user is online */
-    router_subscription subscriptions[]; /* n_looks entries, plus spare capacity */
+    router_subscription subscriptions[]; /* n_subscriptions entries, plus spare capacity */
 } router_watched;
 
 struct router_presence {
@@ -62,7 +63,7 @@ struct router_presence {
     presence_permits *permits;
     uint64_t last_version;
     size_t *of_edge;                    /* by peer: number of users that the edge watches */
-    router_subscription *templates;     /* per edge: template for new subscriptions, with the current `run` */
+    router_subscription *templates;     /* per edge: template for new subscriptions, with the current link_generation */
     router_subscription *swept;         /* per edge: value of `templates` when the last cleanup scan finished */
     size_t sweep;                       /* position of the cleanup scan */
     bool sweeping;                      /* a cleanup scan is in progress, after an edge loss or ring change */

@@ -129,7 +129,8 @@ static void publish_changes(const mesh_turn *turn, router_core *core, bool hurri
 {
     presence_core *people = core->presence->core;
     presence_user *user;
-    presence_user *full = NULL; /* first user requeued because a frame was full; stop on meeting it again */
+    /* The first user that was requeued because a frame was full; the loop stops when that user is requeued again. */
+    presence_user *full = NULL;
     for (unsigned n = 0; n < ROUTER_PRESENCE_PER_TICK && (user = presence_core_take(people, hurried)) != NULL; n++) {
         if (user->watched == NULL) {
             presence_core_release(people, user);

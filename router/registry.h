@@ -41,11 +41,12 @@ typedef struct router_session {
     bool verified;      /* a store has accepted its token; until then it affects neither presence nor other sessions */
     bool wants_state;
     Mesh__ActivityState activity;
-    mesh_ms active_at;       /* while away: time of last activity; PRESENCE_LONG_AGO if none */
-    bool hides_last_seen;    /* from the attach response; kept until the chat list is ready */
-    uint64_t state_head;     /* highest known position in the user's state feed */
-    mesh_ms state_synced_at; /* state updates lost before this time are already being recovered */
-    char *name;              /* display name, saved while syncing; NULL otherwise */
+    mesh_ms active_at;    /* while away: time of last activity; PRESENCE_LONG_AGO if none */
+    bool hides_last_seen; /* from the attach response; kept until the chat list is ready */
+    uint64_t state_head;  /* highest known position in the user's state feed */
+    /* State updates lost before this time need no further action, because their recovery has started. */
+    mesh_ms state_synced_at;
+    char *name; /* display name, saved while syncing; NULL otherwise */
 } router_session;
 
 struct router_user {

@@ -108,7 +108,7 @@ router_request *router_requests_add(router_requests *requests, router_request_ki
         router_shard_budget_release(requests->places, shard, 1);
         return NULL;
     }
-    router_request *req = mesh_realloc(NULL, sizeof *req + kept_size); /* not zeroed: the caller overwrites `kept` */
+    router_request *req = mesh_realloc(NULL, sizeof *req + kept_size); /* not zeroed: the caller overwrites `packed` */
     memset(req, 0, sizeof *req);
     req->corr = next_corr(requests);
     req->kind = kind;

@@ -39,7 +39,7 @@ typedef enum router_request_list {
 typedef struct router_request {
     uint64_t corr; /* correlation ID of the latest try, assigned by this router */
     router_request_kind kind;
-    uint32_t charged; /* shard whose budget the request counts against: its first `shard` */
+    uint32_t charged; /* the shard whose budget the request counts against; this is the initial value of `shard` */
     uint32_t shard;
     bool bound; /* pinned to `shard`; otherwise each try goes to the current owner of `slot` */
     mesh_slot slot;
@@ -73,7 +73,7 @@ typedef struct router_requests router_requests;
 router_requests *router_requests_new(const mesh_conf *conf, uint64_t boot);
 void router_requests_destroy(router_requests **requests_p);
 /* Adds a request to the ROUTER_PARKED list, with corr, kind, shard and deadline set. The caller must fill the kept_size
- * bytes of `kept`. The table owns the request. Returns NULL if the table is full. */
+ * bytes of `packed`. The table owns the request. Returns NULL if the table is full. */
 router_request *router_requests_add(router_requests *requests, router_request_kind kind, uint32_t shard,
                                     mesh_ms deadline, size_t kept_size);
 /* Assigns a new corr, so that a response to the old one matches nothing. */

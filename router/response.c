@@ -148,7 +148,8 @@ void router_response_handle(const mesh_turn *turn, router_core *core, mesh_peer 
         mesh_stats_add(core->stats, ROUTER_STAT_LATE, 1);
     } else if (!refused) {
         if (msg->body_case != MESH__MSG__BODY_FAULT || msg->fault->code != FAULT_DISK_FULL) {
-            router_upstream_replied(core, from, turn->now); /* any response but DISK_FULL shows it is the leader */
+            /* Any response other than DISK_FULL shows that the store is the leader. */
+            router_upstream_replied(core, from, turn->now);
         }
         finish(turn, core, req, msg);
     }

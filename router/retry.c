@@ -13,8 +13,8 @@
  * the latest try counts, because a store may reject an earlier try and accept a later one.
  *
  * A try can be delayed in a link while its store loses and regains leadership. Meanwhile another leader may have
- * executed the request and later ones. Each try therefore carries the term it is meant for, and a leader in a later
- * term rejects it. */
+ * executed the request and newer requests, so the delayed try must not run. Each try therefore carries the Raft term
+ * that it is meant for, and a leader in a later term rejects it. */
 #include "router/retry.h"
 
 #include <inttypes.h>

@@ -28,7 +28,8 @@ void router_upstream_fault(const mesh_turn *turn, router_core *core, mesh_peer t
 }
 
 /* Returns how long the router keeps retrying a request: the sender's ttl_ms, capped at core->ttl_ms. An attach always
- * gets the full core->ttl_ms, because an edge that times out retries the attach and can use the pending response. */
+ * gets the full core->ttl_ms. If the edge times out first, it retries the attach, and the response to the pending
+ * attach then answers that retry. */
 static mesh_ms time_to_live(const router_core *core, const Mesh__Msg *msg)
 {
     bool theirs = msg->ttl_ms != 0 && msg->ttl_ms < core->ttl_ms && !router_message_types_get(msg)->full_ttl;

@@ -1,8 +1,8 @@
 /* Handles presence subscriptions (Watch) from edges. router/watch_permits.c queries the stores for permissions, and the
  * results go out in the frames of router/hints.c.
  *
- * A Watch is kept as a `router_viewer` until the permissions for all of its users are resolved. Each cache miss waits
- * as a `router_pair` in the list of the watched user. */
+ * A Watch is kept as a `router_viewer` until the permissions for all of its users are known. For each permission that
+ * is not cached, a `router_pair` is added to the watched user's list of pending lookups. */
 #include "router/watch.h"
 
 #include "mesh/alloc.h"

@@ -217,9 +217,9 @@ void router_watch_changed(router_core *core, const char *id)
 void router_watch_on_permit(router_core *core, const Mesh__Permit *permit)
 {
     presence_user *user = core->presence != NULL ? presence_core_find(core->presence->core, permit->user) : NULL;
-    /* A Permit that lists watchers means that they may now see more of the user. If the user is offline, delay
-     * invalidating the cached permissions until the user comes online. This avoids needless load from a bot that writes
-     * through the HTTP API, which is never online but may have many watchers. */
+    /* A Permit that lists watchers means that they may now see more of the user. If the user is offline, keep the
+     * cached permissions until the user comes online. This avoids needless load from bots that write through the HTTP
+     * API: such a bot is never online but may have many watchers. */
     if (permit->n_watchers == 0 || (user != NULL && user->state > PRESENCE_OFFLINE)) {
         router_watch_changed(core, permit->user);
     } else if (user != NULL && user->watched != NULL) {

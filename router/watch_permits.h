@@ -27,8 +27,10 @@ struct router_viewer { /* a client's Watch request whose permissions are not all
     uint32_t number;
     uint64_t session;
     unsigned n, waiting, n_results;
-    uint8_t *results; /* unsent results: n list positions, then n permissions; n_known of each are set */
-    char *name;       /* user ID of the watcher */
+    /* Unsent results, in two arrays of n bytes: first the positions in the client's list, then the permissions. The
+     * first n_results bytes of each array are set. */
+    uint8_t *results;
+    char *name; /* user ID of the watcher */
     router_pair pairs[];
 };
 

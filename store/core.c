@@ -90,9 +90,9 @@ static void trim_log(store_core *core)
         core->sample_ticket = core->fsm->ticket;
     }
     /* Flush the rows early if the log already exceeds its trail (the bytes retained for lagging replicas), because only
-     * entries with durable rows can be compacted. The regular flush can take a second, during which other replicas
-     * compact their logs further. A replica that fetched a snapshot from this store would then need a second snapshot
-     * if one of those replicas became the leader. */
+     * entries with durable rows can be compacted. The regular flush can take a second. In that time, other replicas
+     * would compact their logs further than this store does. If one of them then became the leader, its log would start
+     * after a snapshot fetched from this store, and the receiver would need a second snapshot. */
     if (core->sample_ticket != 0 && store_consensus_log_is_long(core->cons, core->safe_applied)) {
         store_kv_want(core->kv, core->sample_ticket);
     }

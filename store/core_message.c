@@ -16,8 +16,9 @@
 
 #define TELL_AGAIN_MS 100 /* minimum interval between leader announcements to an outdated router */
 
-/* Returns the highest feature level that all voters are known to support. It is the higher of the level that they all
- * report now and the level recorded by an applied entry, so a voter that is down does not lower a recorded level. */
+/* Returns the highest feature level that all voters are known to support. There are two sources: the level that all
+ * voters report now, and the level recorded by an applied entry. The higher one is used, so a voter that is down does
+ * not lower a recorded level. */
 static uint32_t known_level(const store_core *core)
 {
     uint32_t said = store_group_level(core->group, core->cons);
@@ -95,8 +96,8 @@ static void on_read(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh
 }
 
 /* Returns the message in the form in which it is logged. Features of newer versions are enabled only if all voters
- * support them. For example, an attach is converted to the idempotent attach_once. An attach also records the voters'
- * feature level, which activates that level. */
+ * support them. For example, an attach is converted to the idempotent attach_once. A logged attach also carries the
+ * feature level that all voters support, and applying the attach activates that level. */
 static mesh_slice log_form(store_core *core, const Mesh__Msg *msg, mesh_slice packed)
 {
     Mesh__Msg form = *msg;

@@ -68,7 +68,8 @@ struct store_core {
     bool opening_sent;   /* the leader's first entry is in the batch or in the log */
     bool ready;          /* the first entry is applied, so requests can be served */
     bool ring_pending;   /* a RingSet is in the log but not applied yet */
-    mesh_ms done_since;  /* since when a delivered outbox row awaits deletion; MESH_NEVER if none */
+    /* The time since which a delivered outbox row has been waiting for deletion; MESH_NEVER if none. */
+    mesh_ms done_since;
     store_batch *batch;
     store_outbox *outbox;
     store_slot_move *slot_move;

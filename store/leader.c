@@ -9,9 +9,10 @@
  *
  * A leader that was suspended or partitioned may not know that it has been replaced. Its writes cannot reach a majority
  * and are never acknowledged, but its reads could miss newer writes. A read therefore waits for an entry that was
- * submitted after the read arrived. If that entry commits, there was no newer leader before it, and the read sees every
- * write acknowledged before it was sent. All reads of a turn wait for the same entry, which also carries the turn's
- * writes. A single-voter group cannot have another leader, so it serves reads immediately. */
+ * submitted after the read arrived. If that entry commits, this replica was still the leader when the read arrived. The
+ * read then sees every write that was acknowledged before the read was sent. All reads of a turn wait for the same
+ * entry, which also carries the turn's writes. A single-voter group cannot have another leader, so it serves reads
+ * immediately. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,7 +24,8 @@
 #include "store/apply/model/metrics.h"
 #include "store/core_state.h"
 
-#define DONE_WAIT_MS 200 /* how long the deletion of delivered outbox rows waits to share another log entry */
+/* How long the deletion of delivered outbox rows waits for a log entry that it can share with other writes. */
+#define DONE_WAIT_MS 200
 
 void store_leader_log(store_core *core, const Mesh__Msg *msg)
 {

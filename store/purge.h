@@ -12,8 +12,9 @@
  * Text deleted after step 2 is purged in the next round.
  *
  * Running replicas have the entries long before step 3. A replica that has been down since step 2 receives a snapshot
- * when it returns, which replaces its old files. If a replica holds the log at step 3, because it is fetching a
- * snapshot or has just returned, it gets one more interval. After that it must start over with a new snapshot.
+ * when it returns, which replaces its old files. Another replica may still need the old entries at step 3, because it
+ * is fetching a snapshot or has just returned. Step 3 is then postponed by one interval. If that replica has still not
+ * caught up, it must start over with a new snapshot.
  *
  * Store__AppliedRow.forgot records the last entry that deleted text. If the log still contains that entry after a
  * crash, the replica resumes at step 2. */
@@ -24,8 +25,8 @@
 
 #include "mesh/clock.h"
 
-/* store.forget_s is divided into this many intervals. A purge takes at most five: that is the case if text is deleted
- * right after step 2 and a lagging replica delays step 3. */
+/* store.forget_s is divided into this many intervals. A purge takes at most five of them. The worst case is text that
+ * is deleted right after step 2, combined with a lagging replica that delays step 3. */
 #define STORE_PURGE_STEPS 6
 
 typedef struct store_purge_state {

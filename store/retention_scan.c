@@ -12,8 +12,8 @@
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/user/inbox_retention.h"
 
-/* Maximum consecutive Expire messages for the same data that delete nothing. An Expire can have no effect because of
- * other messages in the same log entry. */
+/* Limit on consecutive Expire messages that target the same data and delete nothing. Other messages in the same log
+ * entry can cause an Expire to have no effect. */
 #define TRIES 3
 
 static const char tables[] = "chx"; /* key prefixes of chats, users and copied entries, in Mesh__ExpireWhat order */
@@ -29,8 +29,9 @@ struct store_retention_scan {
     store_key at;       /* the last key scanned */
     bool again;         /* the row at `at` had expired entries, so check it again */
     bool logging;       /* the message from the last turn is not applied yet */
-    uint64_t first;     /* first row targeted by the last Expire; if unchanged, the Expire had no effect */
-    unsigned tries;     /* consecutive attempts without effect */
+    /* First row that the last Expire targeted; if it is still the oldest row, that Expire had no effect. */
+    uint64_t first;
+    unsigned tries; /* consecutive attempts without effect */
 };
 
 static void begin_table(store_retention_scan *e, size_t table)

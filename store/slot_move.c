@@ -28,7 +28,7 @@ struct store_slot_move {
     mesh_peer via; /* the router that the last request went to */
     mesh_ms due;   /* when to send the next request */
     bool logging;  /* a message was added to this shard's log and is not applied yet */
-    bool owed;     /* deliveries that arrived with a slot (table 'w') may still have to enter the outbox */
+    bool owed;     /* table 'w' may still hold deliveries that arrived with a slot and must be moved into the outbox */
     /* checking received slots against the map */
     mesh_ms map_due;    /* time of the next check; MESH_NEVER before the first turn */
     uint64_t map_epoch; /* ring epoch at the last check */

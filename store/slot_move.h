@@ -11,9 +11,9 @@
  * slot that has left must arrive.
  *
  * Shard 0 may be salvaged from an old copy (store/recovery/salvage.h) whose map still assigns a slot to its former
- * shard. That shard has finished its part and will not correct this. The leader of the slot's current shard therefore
- * checks the map every STORE_SLOT_MOVE_MAP_MS and sends shard 0 a MapSet if it is outdated. The MapSet carries the move
- * number, so an older one has no effect. */
+ * shard. The former shard has finished its part of the move and will not correct the map. The leader of the slot's
+ * current shard therefore checks the map every STORE_SLOT_MOVE_MAP_MS and sends shard 0 a MapSet if it is outdated. The
+ * MapSet carries the move number, so an older one has no effect. */
 #ifndef STORE_SLOT_MOVE_H
 #define STORE_SLOT_MOVE_H
 

@@ -94,9 +94,9 @@ static void report_trimmed(store_consensus *cons, mesh_time now)
 
 /* Returns the time at which libraft needs its next timeout event. That time may be in the past.
  *
- * On a leader, libraft's own deadline also covers members to which it sends nothing, so that deadline may never
- * advance. Following it would fire timeouts continuously, and slow followers would be treated as unreachable. A leader
- * therefore gets at most one timeout per heartbeat interval. */
+ * On a leader, the deadline that libraft reports may never advance, because libraft includes members to which it sends
+ * nothing. Using that deadline would fire timeouts continuously, and slow followers would be treated as unreachable. A
+ * leader therefore gets at most one timeout per heartbeat interval. */
 static mesh_ms due(const store_consensus *cons)
 {
     bool leads = store_consensus_leader(cons);
@@ -165,9 +165,9 @@ static void cut_log(store_consensus *cons, consensus_cut cut, uint64_t applied)
 }
 
 /* Returns the snapshot index for a compaction: `applied`, lowered if necessary so that the last n log entries stay
- * above it. This reserves indexes for later compactions, each of which needs a higher snapshot index because libraft
- * accepts only one snapshot per index. An idle store writes no new entries, so without the reserve it could not purge
- * deleted text from the log. */
+ * above it. libraft accepts only one snapshot per index, so every compaction needs a higher snapshot index than the
+ * previous one. The last n indexes are left unused for later compactions. Without them, an idle store, which writes no
+ * new entries, could not purge deleted text from its log. */
 static uint64_t spare(const store_consensus *cons, uint64_t n, uint64_t applied)
 {
     return mesh_min(applied, cons->log.last - mesh_min(n, cons->log.last));

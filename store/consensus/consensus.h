@@ -118,8 +118,8 @@ mesh_ms store_consensus_deadline(const store_consensus *cons);
 void store_consensus_trim(store_consensus *cons, uint64_t applied, mesh_time now);
 
 /* First of two steps that purge deleted text from the log (store/purge.h). Rewrites the last entry into a new log file
- * and returns its index, at which the log can later start. Returns 0 and changes nothing if there is no suitable entry
- * above `above` yet. */
+ * and returns the entry's index. store_consensus_cut can later make that entry the start of the log. Returns 0 and
+ * changes nothing if there is no suitable entry with an index greater than `above` yet. */
 uint64_t store_consensus_renew(store_consensus *cons, uint64_t above);
 /* Second of two steps that purge deleted text from the log, after store_consensus_renew. Deletes all entries before
  * index `first`, even those that `trail` would retain. `applied` is an index whose rows are durable. Returns false if
@@ -151,8 +151,8 @@ uint64_t store_consensus_term(const store_consensus *cons);
 uint64_t store_consensus_last_index(const store_consensus *cons);
 uint64_t store_consensus_commit(const store_consensus *cons);
 uint64_t store_consensus_first(const store_consensus *cons); /* index of the first log entry */
-/* Returns the lowest last index from which a replica can catch up using this log. A replica with a shorter log needs a
- * snapshot. */
+/* Returns the index that another replica's log must reach for that replica to catch up from this log. A replica with a
+ * shorter log needs a snapshot. */
 uint64_t store_consensus_min_catch_up_index(const store_consensus *cons);
 /* Returns the size in bytes of the log entries after index. The error is at most `trail` / STORE_LOG_MARKS. */
 uint64_t store_consensus_log_bytes(const store_consensus *cons, uint64_t index);

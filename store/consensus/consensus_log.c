@@ -45,7 +45,7 @@ static consensus_note *note_add(consensus_notes *notes, uint64_t index, uint64_t
     return note;
 }
 
-/* Returns the last note at or before index, or NULL if there is none. */
+/* Returns the last note (item of in-memory log metadata) at or before index, or NULL if there is none. */
 static const consensus_note *note_at(const consensus_notes *notes, uint64_t index)
 {
     size_t lo = 0, hi = notes->n;

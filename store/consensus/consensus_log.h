@@ -16,7 +16,8 @@
 #include "store/kv/kv.h"
 
 #define STORE_LOG_TRAIL (64u * 1024 * 1024) /* bytes of log retained for lagging replicas */
-#define STORE_LOG_MARKS 64                  /* size marks per trail; the log is compacted only at a mark */
+/* Number of size marks (recorded log sizes) per STORE_LOG_TRAIL bytes; the log is compacted only at a mark. */
+#define STORE_LOG_MARKS 64
 
 typedef struct consensus_hard {
     uint64_t term, voted_for, raft_id;

@@ -192,7 +192,8 @@ static size_t steps(const store_consensus *cons, const store_replica_role *list,
             return SIZE_MAX;
         }
         if (r == NULL || (int)r->role != s->role) {
-            differ += s->id == cons->raft.id ? 2 : 1; /* the leader must transfer leadership first */
+            /* A change to the leader itself counts twice and is thus rejected: it must transfer leadership first. */
+            differ += s->id == cons->raft.id ? 2 : 1;
         }
     }
     for (size_t i = 0; i < n; i++) {

@@ -51,8 +51,9 @@ struct store_consensus {
     consensus_own *own, *own_last;
     consensus_log log;
     consensus_cache cache;
-    mesh_arena *arena;        /* scratch memory for one outgoing message */
-    uint64_t passed, applied; /* last index that consensus_deliver processed; applied index of the owner's rows */
+    mesh_arena *arena; /* scratch memory for one outgoing message */
+    /* passed: the last index that consensus_deliver processed. applied: the applied index of the owner's rows. */
+    uint64_t passed, applied;
     uint64_t snapshot_ticket; /* ticket of the log compaction being written; 0 if none */
     consensus_snapshot snapshot;
     bool follows;     /* has caught up with the leader's commit index at least once since the open */
@@ -62,9 +63,10 @@ struct store_consensus {
     mesh_ms now, last_timeout, heartbeat_ms;
     mesh_ms leader_sent_at; /* when the last message from the current term's leader arrived */
     uint64_t leadership;    /* increases when this replica gains or loses leadership */
-    uint64_t ready_at;      /* leader only: all entries of earlier leaders are delivered once `passed` reaches this */
-    bool led;               /* this replica was the leader after the last event */
-    uint64_t caught_up;     /* a member that already had the whole log when its catch-up was requested; 0 if none */
+    /* Leader only: once `passed` reaches this index, all entries of earlier leaders have been delivered. */
+    uint64_t ready_at;
+    bool led;           /* this replica was the leader after the last event */
+    uint64_t caught_up; /* a member that already had the whole log when its catch-up was requested; 0 if none */
     bool needs_snapshot;
     consensus_snapshot wanted; /* metadata of the snapshot to install */
     char *wanted_from;         /* the address of the leader that offered it */

@@ -230,8 +230,8 @@ static mesh_err feed_entries(store_consensus *cons, const Mesh__Raft *msg, uint6
 }
 
 /* Commits and delivers this replica's uncommitted configuration before the next one is appended. This is safe because a
- * leader proposes a configuration only after the previous one is committed, although the commit index of a newly
- * started leader may not show that yet. */
+ * leader proposes a configuration only after the previous one is committed. The leader's commit index is not enough to
+ * rely on: on a newly started leader, it may not include the previous configuration yet. */
 static mesh_err commit_pending_configuration(store_consensus *cons, const Mesh__Raft *msg, uint64_t from, mesh_time now)
 {
     struct raft_message m = append_from(cons, msg, from);
@@ -282,7 +282,8 @@ static mesh_err on_appended(store_consensus *cons, const Mesh__Raft *msg, mesh_t
     r->term = msg->term;
     r->rejected = msg->rejected;
     r->last_log_index = msg->index;
-    if (msg->rejected > 0) { /* a late rejection: the replica may have acknowledged more since */
+    /* The rejection may be late, and the replica may have acknowledged more entries since sending it. */
+    if (msg->rejected > 0) {
         r->last_log_index = mesh_max(msg->index, store_consensus_match(cons, msg->from));
     }
     return feed(cons, msg, &m, now);

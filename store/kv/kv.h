@@ -124,9 +124,10 @@ void store_kv_deleted(store_kv *kv, mesh_slice key, uint64_t bytes);
  * store_kv_batch_needs_purge. The record of what to purge is stored on disk and survives a crash. */
 bool store_kv_purge_pending(const store_kv *kv); /* true if deleted text may still be in a file */
 /* Starts or continues a background compaction of the SSTables that contain deleted text. Call it about once per second
- * until it returns true. All values replaced by batches that were marked with store_kv_batch_needs_purge before the
- * first call are then gone from all files. The compaction starts once the rows are durable and no view exists, because
- * a view pins the data that it sees. It finishes in within_ms if the disk is fast enough. */
+ * until it returns true. The purge covers the batches marked with store_kv_batch_needs_purge before the first call.
+ * When it returns true, the values that those batches replaced are gone from all files. The compaction starts once the
+ * rows are durable and no view exists, because a view pins the data that it sees. It finishes in within_ms if the disk
+ * is fast enough. */
 bool store_kv_purge(store_kv *kv, uint64_t within_ms);
 
 bool store_kv_full(const store_kv *kv);

@@ -84,7 +84,7 @@ struct store_kv {
     kv_pending *spare; /* empty batches for reuse */
     size_t spare_bytes;
     unsigned iterators, views;
-    uint64_t viewed, merge_viewed; /* number of views ever created: now, and when the purge started */
+    uint64_t viewed, merge_viewed; /* total number of views created so far, and that total when the purge started */
     uint64_t merge_ms;             /* time budget of the purge */
     uint64_t next_ticket;
     uint64_t wanted;        /* highest ticket for which a flush was requested */

@@ -197,8 +197,9 @@ static void flush_memtable(store_kv *kv)
  *
  * LevelDB compacts an SSTable only together with an overlapping one from the level above. If the text and its tombstone
  * are in the same SSTable and nothing newer overlaps it, the file would never be rewritten. To create a newer SSTable
- * that covers the range, delete two unused keys at its ends. LevelDB would discard these tombstones immediately unless
- * an older snapshot exists, so hold one. That snapshot pins no text, because it is taken after the text was deleted. */
+ * that covers the range, delete two unused keys at its ends. LevelDB would discard these two tombstones immediately
+ * unless an older snapshot exists, so take a snapshot first. The snapshot does not keep the deleted text alive, because
+ * it is taken after the text was deleted. */
 static void rewrite_range(store_kv *kv, uint32_t first, uint32_t last)
 {
     char from[KV_COMPACT_PREFIX], to[KV_COMPACT_PREFIX], *message = NULL;

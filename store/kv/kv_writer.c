@@ -36,8 +36,9 @@ static mesh_err write_entries(kv_log *log, const kv_pending *p)
     return err;
 }
 
-/* Writes the batches from first through ticket `last`. No lock is needed: queued batches are immutable, and the loop
- * thread sets `next` only on the tail of the queue, whose `next` is not read here. */
+/* Writes the batches from `first` through ticket `last`. No lock is needed, because queued batches are immutable. The
+ * only exception is the `next` pointer of the queue's tail, which the loop thread sets and this function does not
+ * read. */
 static mesh_err write_group(kv_log *log, const kv_pending *first, uint64_t last)
 {
     const kv_pending *p = first;

@@ -11,7 +11,7 @@
 #include "mesh/rand.h"
 
 #define SLAB_NODES 256
-#define SERIES 1024 /* cells in the cache of each key series' last node (see omap.h); a power of two */
+#define SERIES 1024 /* size of the cache that holds the last node of each key series (see omap.h); a power of two */
 #define NUMBER 8    /* keys form a series if they differ only in this many trailing bytes */
 
 typedef struct slab {

@@ -4,7 +4,8 @@
  * in the log deletes the row. Recipients are grouped by route: the router that owns their slot together with the shard
  * that stores their inbox. Each route delivers in log order. A newly committed item is sent immediately. An item that
  * must wait is kept in memory as an ID only and is read from its row later. Ordering and exactly-once delivery do not
- * depend on the outbox, because the inbox checks `prev`. Deliveries may therefore be retried, delayed or duplicated.
+ * depend on the outbox, because the inbox checks each delivery's `prev`, the seq of the entry that must precede it.
+ * Deliveries may therefore be retried, delayed or duplicated.
  *
  * Flow control. A blocked route does not delay the others:
  *   - While a router is down, all deliveries on its routes wait.

@@ -97,9 +97,10 @@ void store_outbox_put(store_outbox *ob, store_delivery *d, const store_share *sh
     MESH_MSG(msg, DELIVER, deliver, &deliver);
     msg.trace = d->trace;
     msg.epoch = mesh_ring_epoch(ob->fsm->ring);
-    /* Omit the era if a router with a newer ring than ours has attached users on this shard, because that router must
-     * learn of the new inbox heads. Without the era, the router that receives this delivery must send an append to the
-     * store. If it no longer owns the user's slot, the slot's fence (its lowest accepted epoch) rejects the append. */
+    /* If a router with a newer ring than ours has attached users on this shard, that router must learn of the new inbox
+     * heads, and we may be sending to the wrong router. Omit the era in that case, which forces the receiving router to
+     * send an append to the store. If the receiving router no longer owns the user's slot, the slot's fence (its lowest
+     * accepted epoch) rejects the append. */
     deliver.era = msg.epoch >= ob->fsm->fence_max ? ob->fsm->era : 0;
     mesh_out_put(out, router, &msg);
     mesh_stats_add(ob->fsm->stats, d->timeout == 0 ? STORE_M_PARCELS : STORE_M_RESENT, 1);
@@ -175,8 +176,8 @@ void store_outbox_retry_now(store_outbox *ob, mesh_time now)
 
 /* ---- responses ---- */
 
-/* Returns the next open delivery of d's chat if an inbox rejected it with a gap, which d may fill. Otherwise returns
- * NULL. */
+/* Finds the next open delivery for the same chat as d. Returns it if an inbox rejected it because of a gap (missing
+ * earlier entries), since d may fill that gap. Otherwise returns NULL. */
 static store_delivery *waits_for(const store_outbox *ob, const store_delivery *d)
 {
     store_delivery *next = ob->routes[d->route].n_gaps > 0 ? d->after : NULL;

@@ -32,9 +32,10 @@ struct store_delivery {
     mesh_ms due;         /* time of the next retry */
     mesh_ms timeout;     /* current response timeout */
     mesh_ms retry;       /* current backoff after a negative response; 0 if none */
-    uint64_t reached;    /* 1 + the seq that all recipients had at the last gap; 0 if there was no gap */
-    bool gap;            /* the last response reported a gap */
-    bool filled;         /* the last attempt was preceded by the missing entries */
+    /* 1 + the seq that all recipients had when a gap was last reported; 0 if no gap was reported. */
+    uint64_t reached;
+    bool gap;    /* the last response reported a gap */
+    bool filled; /* the last attempt was preceded by the missing entries */
     char chat[];
 };
 
@@ -133,7 +134,8 @@ mesh_peer store_outbox_router_of(const store_outbox *ob, size_t route); /* MESH_
 void store_outbox_route_make(store_outbox *ob, size_t route);
 bool store_outbox_reachable(const store_outbox *ob, size_t route);
 bool store_outbox_may_send(const store_outbox *ob, size_t route);
-/* appends to the queue; id must be held and the highest so far */
+/* Appends the item to the route's queue. The caller must have called store_outbox_hold for it, and id must be the
+ * highest so far. */
 void store_outbox_wait(store_outbox *ob, size_t route, uint64_t id);
 /* Moves all but the oldest `kept` open deliveries back to the route's queue. */
 void store_outbox_rewind(store_outbox *ob, size_t route, size_t kept);

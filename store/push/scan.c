@@ -10,7 +10,7 @@
 void store_pusher_scan(store_pusher *p)
 {
     if (p->scanning && p->after.size > 0) {
-        p->rescan = true; /* finish the current scan first; with restarts it might never end */
+        p->rescan = true; /* finish the current scan first; if every call restarted it, it might never end */
         return;
     }
     p->scanning = true;

@@ -19,11 +19,12 @@ typedef struct push_user {
     size_t devices;   /* OUT: number of devices in the job */
     mesh_ms held;     /* LOGGED: when deferred devices may be notified; MESH_NEVER if none */
     unsigned crashes; /* number of push nodes that went down with this job */
-    mesh_peer blamed; /* the last such node; MESH_NO_PEER if none, or if only its link failed */
-    bool again;       /* OUT, LOGGED: another message has arrived since the job was built */
-    bool looked;      /* OUT: the user has seen all messages of earlier notifications */
-    bool test;        /* WAITS, READY: the next job is an operator's test notification */
-    bool unasked;     /* WAITS: in `asks`, because the router has not been queried yet */
+    /* The last push node that went down with this job; MESH_NO_PEER if none, or if only its link failed. */
+    mesh_peer blamed;
+    bool again;   /* OUT, LOGGED: another message has arrived since the job was built */
+    bool looked;  /* OUT: the user has seen all messages of earlier notifications */
+    bool test;    /* WAITS, READY: the next job is an operator's test notification */
+    bool unasked; /* WAITS: in `asks`, because the router has not been queried yet */
     /* Links the user into one list: `asks` while `unasked` is set; `ready`, `alone` or `to_suspend` in state READY; the
      * push node's `out` list in state OUT. */
     TAILQ_ENTRY(push_user) link;

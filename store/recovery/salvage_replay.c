@@ -2,8 +2,8 @@
  *
  * A core does this at every start, but a copy of one of several replicas would wait indefinitely for its peers.
  * store/recovery/salvage_single.c therefore first turns the copy into a single-voter group, which elects itself. A copy
- * that was already the only voter is treated the same way: its rows get an era and an epoch that are not in its log, so
- * a replica that joins later must receive a snapshot rather than replay that log. */
+ * that was already the only voter is converted too, because salvage gives its rows an era and an epoch that are not in
+ * its log. A replica that joins later must therefore receive a snapshot instead of replaying that log. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>

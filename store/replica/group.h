@@ -44,14 +44,16 @@
  *
  * During its term, a leader also knows which uncommitted entries a replica has acknowledged and which Raft IDs have
  * left the configuration. It names the Raft ID that must quarantine its data in Replica.unfit. The replica obeys if the
- * leader's term is at least its own. A deposed leader cannot cause harm this way: a log is truncated, or an ID is
- * added, only in a later term, and the replica then knows that later term.
+ * leader's term is at least its own. A deposed leader could name a replica wrongly only if the replica's log has since
+ * been truncated or its ID added. Both happen in a later term, which the replica then knows, so it ignores the deposed
+ * leader.
  *
  * Two cases are not detected:
  *   - A stale replica reaches no better-informed peer within STORE_GROUP_VOTE_WAIT_MS and then votes for a replica
  *     that is also missing the entries. This requires two simultaneous failures.
- *   - A stale replica is missing only the most recently confirmed entries, of which no record may survive: those of
- *     the last STORE_GROUP_SEND_MS before a leader crashed, or the last STORE_CONFIRMED_SAVE_MS before all stores did.
+ *   - A stale replica is missing only the most recently confirmed entries, and a crash has erased the record of their
+ *     confirmation. A leader crash can erase the last STORE_GROUP_SEND_MS of confirmations. A crash of all stores can
+ *     erase the last STORE_CONFIRMED_SAVE_MS.
  *
  * ---- other cases ----
  *

@@ -25,7 +25,7 @@ struct store_group {
     size_t n;
     mesh_peer peers[MESH_REPLICAS_MAX]; /* all stores of the shard, including this one, in config order */
     replica replicas[MESH_REPLICAS_MAX];
-    bool lost, low_space; /* this replica's data was quarantined; its disk is nearly full */
+    bool lost, low_space; /* lost: this replica's data was quarantined. low_space: its disk is nearly full. */
     /* sending this replica's status */
     bool sent; /* the peers have the current status */
     Mesh__ReplicaState sent_state;

@@ -193,7 +193,7 @@ void store_group_check_peer(store_group *group, store_consensus *cons, mesh_peer
         msg->last_index < store_consensus_match(cons, msg->raft_id)) {
         report_stale(group, cons, peer, msg, out);
     } else if (msg->last_index < store_consensus_confirmed(cons, msg->raft_id)) {
-        /* our status has the peer's confirmed index, which shows it that it is stale */
+        /* our status includes the peer's confirmed index, from which the peer learns that its data is stale */
         find(group, peer)->wants_status = true;
     }
 }

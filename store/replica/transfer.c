@@ -30,9 +30,11 @@ typedef struct session {
     mesh_buf key; /* its last table key, after which reading continues */
     uint8_t sum[STORE_TRANSFER_SUM], digest[STORE_TRANSFER_SUM];
     /* the pending request */
-    uint64_t asked, corr; /* requested chunk (`chunk`, `chunk` + 1, or 0 if none), and correlation ID */
-    uint64_t order;       /* arrival order of the request */
-    mesh_ms used_at;      /* time of the last request or chunk */
+    /* asked: the requested chunk number, which is `chunk` or `chunk` + 1; 0 if no request is pending. corr: the
+     * request's correlation ID. */
+    uint64_t asked, corr;
+    uint64_t order;  /* arrival order of the request */
+    mesh_ms used_at; /* time of the last request or chunk */
 } session;
 
 struct store_transfer {

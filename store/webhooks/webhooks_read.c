@@ -21,7 +21,7 @@ bool store_webhooks_differ(const store_webhooks *h, bool tenants, mesh_arena *ar
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
         if (hook->before_default !=
-                MESH_MODERATION_NONE || /* edges call moderation webhooks: edge/handler/moderation.h */
+                MESH_MODERATION_NONE || /* moderation webhooks are called by edges (edge/handler/moderation.h) */
             (hook->tenant[0] != '\0' && !tenants)) {
             continue;
         }

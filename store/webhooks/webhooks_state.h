@@ -50,7 +50,8 @@ struct store_webhooks {
     size_t turn; /* round-robin position among the push nodes */
     hook_queue queues[MESH_HOOKS_MAX];
     /* webhooks_scan.c: cleanup of removed webhooks */
-    bool cleaning, cleaned; /* a cleanup scan is running; it found rows, so another must follow */
+    /* cleaning: a cleanup scan is running. cleaned: it found rows, so another scan must follow. */
+    bool cleaning, cleaned;
     mesh_buf clean_after;
     mesh_buf cleanup_msg; /* a packed Msg for the Raft log that deletes a removed webhook's events */
     /* webhooks_undelivered.c */
