@@ -197,7 +197,7 @@ static bool walk_field(walk *w, const ProtobufCFieldDescriptor *field, unsigned 
 
 /* Tracks which singular fields have appeared in a message. No message in proto/ has more than FIELDS_MAX fields or more
  * than one oneof. */
-#define FIELDS_MAX 128u
+#define FIELDS_MAX 256u
 typedef struct seen {
     uint64_t fields[FIELDS_MAX / 64]; /* one bit per field, by descriptor index */
     unsigned oneof;                   /* offset of the oneof's case member; 0 until a member appears */
