@@ -17,7 +17,7 @@ struct presence_permits {
 };
 
 typedef struct cache_set {
-    uint64_t pair; /* tag: hash of version, watcher and period, with the MAY bits cleared */
+    uint64_t tag; /* hash that identifies the entry (see set_of); its permission bits are zero */
     uint64_t *entries;
 } cache_set;
 
@@ -63,14 +63,14 @@ static void put_first(cache_set at, unsigned way, uint64_t entry)
 void presence_permit_put(presence_permits *permits, uint64_t version, const char *watcher, unsigned may, mesh_ms now)
 {
     cache_set at = set_of(permits, version, watcher, may == 0 ? period_of(now) : 0);
-    put_first(at, WAYS - 1, at.pair | (may & MAY));
+    put_first(at, WAYS - 1, at.tag | (may & MAY));
 }
 
 static bool find(cache_set at, unsigned *may_p)
 {
     for (unsigned way = 0; way < WAYS; way++) {
         uint64_t entry = at.entries[way];
-        if (entry != 0 && (entry & ~(uint64_t)MAY) == at.pair) {
+        if (entry != 0 && (entry & ~(uint64_t)MAY) == at.tag) {
             put_first(at, way, entry);
             *may_p = (unsigned)(entry & MAY);
             return true;

@@ -20,7 +20,7 @@
 #include "edge/session/http_session.h"
 #include "edge/upstream/pending.h"
 
-/* Cancels the requests, subscriptions and attach of s. */
+/* Cancels the session's requests and subscriptions, and detaches it from its inbox. */
 static void leave_mesh(edge_core *core, edge_session *s)
 {
     edge_auth_gate_drop(core, s);

@@ -31,7 +31,8 @@ typedef struct edge_media_named { /* a reference that is waiting to be recorded 
 MESH_MUST mesh_err edge_media_usage_add(const edge_media_dir *dir, const edge_media_use *use);
 /* Deletes expired and unreferenced files from one subdirectory. Returns the number of deleted files. */
 size_t edge_media_usage_sweep(const edge_media_dir *dir, unsigned shelf, mesh_ms wall);
-/* Reads a file's metadata. `from` is 0, or the `next` field of the last reference already read. */
+/* Reads a file's metadata and one batch of the messages that reference it. Pass `from` = 0 for the first batch. For the
+ * next batch, pass the `next` field of the last reference. */
 void edge_media_usage_read(const edge_media_dir *dir, const char *id, uint64_t from, edge_media_metadata *file);
 /* Fills `uses` with up to `max` message references from the files in subdirectory `shelf` that are due for a check,
  * most overdue first, and returns their number. A file's batch of references is never split: it is added whole or not

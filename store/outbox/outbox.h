@@ -52,8 +52,8 @@ void store_outbox_delivered(store_outbox *ob, mesh_peer from, const Mesh__Delive
                             mesh_out *out);
 void store_outbox_up(store_outbox *ob, mesh_peer router, mesh_time now, mesh_out *out);
 void store_outbox_down(store_outbox *ob, mesh_peer router);
-/* Call after a slot has left this shard. The slot's new shard takes over the pending deliveries of its chats. Here,
- * such deliveries are dropped now if they were already sent, or else when they reach the front of their queue. */
+/* Call after a slot moves to another shard, which takes over its pending deliveries. This shard drops its own copies:
+ * sent ones immediately, and queued ones when they reach the front of the queue. */
 void store_outbox_slots(store_outbox *ob);
 void store_outbox_ring(store_outbox *ob, mesh_time now, mesh_out *out); /* fsm->ring changed */
 /* Loads rows, sends queued deliveries and retries those that are due. Returns the next deadline. */

@@ -19,7 +19,7 @@ typedef struct unseen_message { /* a message from another user that the user has
 
 typedef struct unseen_chat { /* a chat with unseen messages */
     Mesh__PushChat *chat;
-    uint64_t read_count; /* message count up to which the user has read or written */
+    uint64_t read_count; /* Entry.count of the last message that the user read or sent */
     uint64_t newest;     /* inbox_seq of the newest message that warrants a notification, or 0 */
     bool silent;         /* the chat is a message request, or the user has left it */
     size_t n_mentions;

@@ -45,18 +45,18 @@ static mesh_err used_since(store_fsm *fsm, store_user *user, uint64_t ms, bool *
     return err;
 }
 
-static mesh_err is_registered(store_fsm *fsm, store_user *user, const Store__PersonRow *row, bool *came_p)
+static mesh_err is_registered(store_fsm *fsm, store_user *user, const Store__PersonRow *row, bool *registered_p)
 {
-    *came_p = row->added;
-    return row->added ? MESH_OK : used_since(fsm, user, row->gone_ms, came_p);
+    *registered_p = row->added;
+    return row->added ? MESH_OK : used_since(fsm, user, row->gone_ms, registered_p);
 }
 
-mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p)
+mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *registered_p)
 {
     Store__PersonRow row;
-    *came_p = false;
+    *registered_p = false;
     mesh_err err = load(fsm, arena, user, &row);
-    return err == MESH_OK ? is_registered(fsm, user, &row, came_p) : err;
+    return err == MESH_OK ? is_registered(fsm, user, &row, registered_p) : err;
 }
 
 /* ---- users without a device ---- */

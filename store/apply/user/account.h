@@ -27,8 +27,8 @@
 
 #define STORE_PASSWORD_MAX 127 /* maximum hash length; libsodium uses 128 bytes including the NUL */
 
-/* Sets *came_p if the user is registered. Errors: MESH_CORRUPT. */
-MESH_MUST mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *came_p);
+/* Sets *registered_p to whether the user is registered. Errors: MESH_CORRUPT. */
+MESH_MUST mesh_err store_account_is_registered(store_fsm *fsm, mesh_arena *arena, store_user *user, bool *registered_p);
 /* Sets *never_p if this user has never been active, with or without a device. Errors: MESH_CORRUPT. */
 MESH_MUST mesh_err store_account_is_unused(store_fsm *fsm, store_user *user, bool *never_p);
 /* Serves account_ask: returns the user's password hash, name and revocation time. */
