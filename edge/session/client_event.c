@@ -133,6 +133,7 @@ static void put_more(mesh_arena *arena, const Mesh__Entry *entry, Client__Messag
     out->off = entry->off;
     out->edited_ms = entry->edited_ms;
     out->deleted = entry->deleted;
+    out->erased = entry->erased;
     out->n_reactions = entry->n_reactions;
     out->reactions = reactions(arena, entry->reactions, entry->n_reactions);
     out->replies = entry->replies;

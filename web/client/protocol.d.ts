@@ -64,6 +64,8 @@ export interface Message {
   users?: string[];
   /** The display names of `users`, in the same order, where known. */
   userNames?: string[];
+  /** Kinds `deleted` and `left`: the sender was erased. */
+  erased?: boolean;
   /** The chat's name, for the kinds created, added and renamed. */
   name?: string;
   chatKind?: ChatKind;
