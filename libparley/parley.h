@@ -65,7 +65,7 @@ typedef enum parley_type {
     PARLEY_DONE = 30,    /* success; `chat` and `seq` identify a sent message; `more` means another page exists */
     PARLEY_REFUSED = 31, /* failure; see `text` and `code`. Retry only if `text` gives a time to wait */
 
-    /* Results of parley_chats and parley_history, delivered before their PARLEY_DONE. */
+    /* Results of parley_chats, parley_history and parley_messages, delivered before their PARLEY_DONE. */
     PARLEY_CHAT = 40, /* a chat: `text` is its name, `seq` its last message, `user` the peer if it is direct */
     PARLEY_PAST = 41, /* a history entry; `past` is its type, from PARLEY_MESSAGE to PARLEY_RULED */
 
@@ -166,6 +166,9 @@ uint64_t parley_chats(parley *p, uint64_t before);
 /* Fetches up to `limit` messages (at most 200) before sequence number `before`, oldest first. Pass 0 for the newest
  * messages. */
 uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned limit);
+/* Like parley_history, but omits the entries that record edits, deletions, reactions, pins, roles and rules. They do
+ * not count toward `limit`. */
+uint64_t parley_messages(parley *p, const char *chat, uint64_t before, unsigned limit);
 /* Sends any protocol request, as a packed client.Request of client.proto. The library sets its `id`; you must set its
  * client_msg_id. */
 uint64_t parley_request(parley *p, const void *frame, size_t size);

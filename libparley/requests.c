@@ -154,7 +154,7 @@ uint64_t parley_chats(parley *p, uint64_t before)
     return submit(p, &request);
 }
 
-uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned limit)
+static uint64_t request_page(parley *p, const char *chat, uint64_t before, unsigned limit, bool messages_only)
 {
     if (!is_open(p) || !is_id(p, "chat", chat)) {
         return 0;
@@ -162,11 +162,22 @@ uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned l
     Client__History history = CLIENT__HISTORY__INIT;
     history.chat = (char *)(uintptr_t)chat;
     history.before = before;
+    history.messages_only = messages_only;
     history.limit = limit < PAGE_MAX ? limit : PAGE_MAX;
     Client__Request request = CLIENT__REQUEST__INIT;
     request.body_case = CLIENT__REQUEST__BODY_HISTORY;
     request.history = &history;
     return submit(p, &request);
+}
+
+uint64_t parley_history(parley *p, const char *chat, uint64_t before, unsigned limit)
+{
+    return request_page(p, chat, before, limit, false);
+}
+
+uint64_t parley_messages(parley *p, const char *chat, uint64_t before, unsigned limit)
+{
+    return request_page(p, chat, before, limit, true);
 }
 
 /* Returns true if parley_request must reject this request type: an empty request, or one that only the session itself

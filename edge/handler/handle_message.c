@@ -176,6 +176,7 @@ void edge_handle_history(const edge_ctx *ctx, const Client__History *history)
     to.from_start = history->from_start;
     to.limit = history->limit == 0 ? EDGE_PAGE_DEFAULT : history->limit;
     to.thread = history->thread;
+    to.messages_only = history->messages_only;
     MESH_MSG(msg, HISTORY, history, &to);
     edge_upstream(ctx, &msg, chat, MESH__MSG__BODY_PAGE);
 }

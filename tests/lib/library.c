@@ -29,6 +29,18 @@ static parley_event await_response(parley *p, uint64_t id)
     return *e;
 }
 
+/* Prints the entries in the response to the history request `id`. */
+static void print_page(parley *p, uint64_t id)
+{
+    const parley_event *next;
+    while ((next = parley_next(p, 20000)) && next->type != PARLEY_DONE) {
+        assert(next->type != PARLEY_PAST || next->request == id);
+        if (next->type == PARLEY_PAST) {
+            printf("%d#%d:%s ", next->past, (int)next->seq, next->text);
+        }
+    }
+}
+
 /* Uses every request function in one conversation. */
 static int talk(char **words)
 {
@@ -45,15 +57,9 @@ static int talk(char **words)
     assert(await_response(p, parley_edit(p, chat, 99, "nothing there")).type == PARLEY_REFUSED);
     assert(parley_error(p)[0]);
 
-    uint64_t id = parley_history(p, chat, 0, 50);
-    const parley_event *next;
-    while ((next = parley_next(p, 20000)) && next->type != PARLEY_DONE) {
-        assert(next->type != PARLEY_PAST || next->request == id);
-        if (next->type == PARLEY_PAST) {
-            printf("%d#%d:%s ", next->past, (int)next->seq, next->text);
-        }
-    }
-    id = parley_chats(p, 0);
+    print_page(p, parley_history(p, chat, 0, 50));
+    print_page(p, parley_messages(p, chat, 0, 2));
+    uint64_t id = parley_chats(p, 0);
     e = await_response(p, id);
     assert(e.type == PARLEY_CHAT && strcmp(e.chat, chat) == 0 && strcmp(e.user, "bob") == 0 && e.place > 0);
     assert(await_response(p, id).type == PARLEY_DONE && parley_waiting(p) == 0);

@@ -39,6 +39,7 @@ enum store_metric {
     STORE_M_HOOK_FAILING_MS,
     STORE_M_READS,
     STORE_M_LIST_ROWS,
+    STORE_M_SEARCH_ROWS,
     STORE_M_FAULTS_1, /* by error code group */
     STORE_M_FAULTS_2,
     STORE_M_FAULTS_3,

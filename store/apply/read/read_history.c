@@ -15,6 +15,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/names.h"
+#include "store/apply/read/message_finder.h"
 #include "store/apply/read/read.h"
 
 #define DEFAULT_ROWS 50
@@ -27,6 +28,7 @@ typedef struct view { /* the part of a chat that one user may see */
     uint64_t left;                          /* the last entry that a former member received; 0 for a current member */
     bool names;                             /* export: mark others' changes to the user's messages */
     uint64_t thread;                        /* only this message and its replies; 0 for all entries */
+    store_message_finder *messages;         /* skips changes; NULL unless the request has messages_only */
     store_span ranges[STORE_SPANS_MAX + 1]; /* visible seqs, ascending; `to` is never 0 */
     unsigned n_ranges;
     size_t bytes, elements; /* size of the page so far */
@@ -93,32 +95,44 @@ static uint64_t reply_at(const view *v, uint64_t seq, bool up)
     return found;
 }
 
-/* Like shown_from, but restricted to the thread, if one is set. A thread's ID is the seq of its first message. */
+/* Returns the first seq >= seq that may pass the request's filter, or 0 if there is none. A thread's ID is the seq of
+ * its first message. */
+static uint64_t wanted_from(const view *v, uint64_t seq)
+{
+    uint64_t next = v->thread == 0 ? seq : seq <= v->thread ? v->thread : reply_at(v, seq, true);
+    return next == seq && v->messages != NULL ? store_message_finder_from(v->messages, seq) : next;
+}
+
+static uint64_t wanted_upto(const view *v, uint64_t seq)
+{
+    if (seq < v->thread) {
+        return 0;
+    }
+    uint64_t next = v->thread == 0 ? seq : mesh_max(reply_at(v, seq, false), v->thread);
+    return next == seq && v->messages != NULL ? store_message_finder_upto(v->messages, seq) : next;
+}
+
+/* Like shown_from, but restricted to the thread and to messages, if the request says so. */
 static uint64_t visible_from(const view *v, uint64_t seq)
 {
-    for (uint64_t next = shown_from(v, seq);; next = shown_from(v, seq)) {
-        if (next == 0 || v->thread == 0) {
-            return next;
-        }
-        seq = next <= v->thread ? v->thread : reply_at(v, next, true);
+    for (uint64_t next = shown_from(v, seq); next != 0; next = shown_from(v, seq)) {
+        seq = wanted_from(v, next);
         if (seq == next || seq == 0) {
             return seq;
         }
     }
+    return 0;
 }
 
 static uint64_t visible_upto(const view *v, uint64_t seq)
 {
-    for (uint64_t next = shown_upto(v, seq);; next = shown_upto(v, seq)) {
-        if (next < v->thread || v->thread == 0) {
-            return v->thread == 0 ? next : 0;
-        }
-        uint64_t reply = reply_at(v, next, false);
-        seq = reply != 0 ? reply : v->thread;
+    for (uint64_t next = shown_upto(v, seq); next != 0; next = shown_upto(v, seq)) {
+        seq = wanted_upto(v, next);
         if (seq == next) {
             return seq;
         }
     }
+    return 0;
 }
 
 /* Skips a missing entry. Entries are missing only if the data is damaged. Returns the next visible seq that exists, or
@@ -279,6 +293,16 @@ static mesh_err fill_page(view *v, const Mesh__History *history, Mesh__Page *pag
     return err;
 }
 
+static mesh_err fill_messages(view v, const Mesh__History *history, Mesh__Page *page)
+{
+    store_message_finder finder;
+    store_message_finder_init(&finder, v.fsm, v.chat);
+    v.messages = &finder;
+    mesh_err err = fill_page(&v, history, page);
+    store_message_finder_fini(&finder);
+    return err != MESH_OK ? err : finder.error;
+}
+
 void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__History *history = msg->history;
@@ -302,7 +326,8 @@ void store_read_history(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *msg,
     page->chat = mesh_arena_strdup(arena, chat->id);
     page->oldest_available = shown_from(&v, 1);
     page->last_seq = shown_upto(&v, UINT64_MAX);
-    if (fill_page(&v, history, page) != MESH_OK) {
+    err = history->messages_only ? fill_messages(v, history, page) : fill_page(&v, history, page);
+    if (err != MESH_OK) {
         store_entry_respond_corrupt(fsm, arena, answer);
         return;
     }

@@ -157,6 +157,8 @@ EDGE_TEST(read_history_members_and_chats_are_translated)
     assert_true(msg->history->around == 7 && msg->history->limit == 200);
     send_json(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\",\"from_start\":true}");
     assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->history->from_start);
+    send_json(w, id, "{\"type\":\"history\",\"id\":2,\"chat\":\"room\",\"messages_only\":true}");
+    assert_true(edge_only(w, ROUTER1, MESH__MSG__BODY_HISTORY)->history->messages_only);
 
     send_json(w, id, "{\"type\":\"members\",\"id\":3,\"chat\":\"room\",\"after\":\"bob\",\"limit\":10}");
     msg = edge_only(w, ROUTER1, MESH__MSG__BODY_MEMBERS);

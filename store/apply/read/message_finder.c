@@ -1,0 +1,65 @@
+/* Searches a chat's log for messages by following Entry.plain. */
+#include "store/apply/read/message_finder.h"
+
+#include "mesh/num.h"
+#include "store/apply/model/metrics.h"
+
+void store_message_finder_init(store_message_finder *finder, store_fsm *fsm, const store_chat *chat)
+{
+    store_key prefix;
+    store_key_entries(&prefix, chat->slot, chat->id);
+    *finder = (store_message_finder){ fsm, chat, store_kv_iter_new(fsm->kv, store_key_slice(&prefix)), MESH_OK };
+}
+
+void store_message_finder_fini(store_message_finder *finder)
+{
+    store_kv_iter_destroy(&finder->it);
+}
+
+uint64_t store_message_finder_upto(store_message_finder *finder, uint64_t seq)
+{
+    store_fsm *fsm = finder->fsm;
+    store_key key;
+    ProtobufCMessage *message;
+    if (finder->error != MESH_OK) {
+        return 0;
+    }
+    store_key_entry(&key, finder->chat->slot, finder->chat->id, seq);
+    store_kv_iter_seek_back(finder->it, store_key_slice(&key));
+    mesh_stats_add(fsm->stats, STORE_M_SEARCH_ROWS, 1);
+    if (!store_kv_iter_valid(finder->it)) {
+        finder->error = store_kv_iter_status(finder->it);
+        return 0;
+    }
+    mesh_arena_reset(fsm->row_arena);
+    if (mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(finder->it), fsm->row_arena, &message) !=
+        MESH_OK) {
+        finder->error = MESH_CORRUPT;
+        return 0;
+    }
+    const Mesh__Entry *row = (const Mesh__Entry *)message;
+    uint64_t at = store_key_number(store_kv_iter_key(finder->it));
+    /* The minimum guarantees progress even if the row is damaged. */
+    return row->kind < MESH__ENTRY_KIND__ENTRY_EDITED ? at : mesh_min(row->plain, at - 1);
+}
+
+uint64_t store_message_finder_from(store_message_finder *finder, uint64_t seq)
+{
+    uint64_t last = finder->chat->preview_seq;
+    if (seq > last) {
+        return 0;
+    }
+    /* The result is between low and high. Short runs of changes are the common case, so the search first doubles its
+     * step from seq, and bisects only after it has passed a message. */
+    uint64_t low = seq, high = last;
+    for (uint64_t step = 0; low < high && finder->error == MESH_OK; step = mesh_min(2 * step + 1, high - low)) {
+        uint64_t probe = low + mesh_min(step, (high - low) / 2);
+        uint64_t found = store_message_finder_upto(finder, probe);
+        if (found >= low) {
+            high = found;
+        } else {
+            low = probe + 1;
+        }
+    }
+    return finder->error == MESH_OK ? high : 0;
+}
