@@ -63,6 +63,8 @@ static const mesh_stat_info stat_infos[ROUTER_STATS] = {
     [ROUTER_STAT_SESSIONS] = { "parley_router_sessions", "sessions registered", MESH_GAUGE, NULL },
     [ROUTER_STAT_INFLIGHT] = { "parley_router_inflight", "pending requests", MESH_GAUGE, NULL },
     [ROUTER_STAT_EPOCH] = { "parley_router_ring_epoch", "epoch of the current ring", MESH_GAUGE, NULL },
+    [ROUTER_STAT_CLUSTER_LEVEL] = { "parley_router_cluster_level", "feature level that every node supports", MESH_GAUGE,
+                                    NULL },
     [ROUTER_STAT_RESENT] = { "parley_router_resent_total", "request retries sent to stores", MESH_COUNTER, NULL },
     [ROUTER_STAT_LEADER_CHANGES] = { "parley_router_leader_changes_total", "shard leader changes", MESH_COUNTER, NULL },
     [ROUTER_STAT_UNAVAILABLE] = { "parley_router_listed_unavailable_total",
@@ -112,6 +114,7 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now)
     core->boot = conf->boot;
     core->ttl_ms = mesh_conf_int(conf->conf, "router.ttl_ms");
     core->ring = mesh_ring_new(conf->conf);
+    mesh_peer_levels_init(&core->levels, conf->conf, now);
     core->leaders = router_leaders_new(conf->conf);
     core->requests = router_requests_new(conf->conf, conf->boot);
     core->held_bytes = router_shard_budget_new(conf->conf, ROUTER_DELIVER_BYTES_MAX);
@@ -322,6 +325,19 @@ static void edge_down(const mesh_turn *turn, router_core *core, mesh_peer edge)
         router_watch_edge_down(core, edge);
         router_presence_edge_down(core, edge);
     }
+}
+
+void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level)
+{
+    mesh_peer_levels_set(&core->levels, peer, level);
+    if (mesh_ring_level(core->ring) < mesh_peer_levels_lowest(&core->levels)) {
+        core->next_lease = mesh_earlier(core->next_lease, core->now.mono); /* the cluster level may rise now */
+    }
+}
+
+uint32_t router_core_cluster_level(const router_core *core)
+{
+    return mesh_ring_level(core->ring);
 }
 
 void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)

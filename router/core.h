@@ -59,6 +59,9 @@ router_core *router_core_new(const router_core_conf *conf, mesh_time now);
 void router_core_destroy(router_core **core_p);
 void router_core_message(router_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                          mesh_out *out);
+/* Records the feature level from a peer's hello. Call it before router_core_up. */
+void router_core_peer_level(router_core *core, mesh_peer peer, uint32_t level);
+uint32_t router_core_cluster_level(const router_core *core); /* see mesh_ring_level */
 void router_core_up(router_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void router_core_down(router_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
 /* Runs the timers: request deadlines, lease renewal and inbox heads. Returns the time of the next call. */

@@ -79,6 +79,7 @@ void router_lease_ring(const mesh_turn *turn, router_core *core, mesh_peer from,
         return;
     }
     mesh_stats_set(core->stats, ROUTER_STAT_EPOCH, mesh_ring_epoch(core->ring));
+    mesh_stats_set(core->stats, ROUTER_STAT_CLUSTER_LEVEL, mesh_ring_level(core->ring));
     core->ring_at = turn->now.mono;
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i]) {
@@ -125,6 +126,11 @@ void router_lease_renew(const mesh_turn *turn, router_core *core)
     lease.router = (char *)mesh_conf_node(core->conf, core->self)->name;
     lease.boot = core->boot;
     lease.leaving = core->leaving;
+    lease.level = mesh_peer_levels_lowest(&core->levels);
+    /* A new cluster has no edges from before an upgrade, so its first ring does not wait for edges. */
+    lease.level_incomplete =
+        mesh_peer_levels_missing(&core->levels, MESH_STORE, turn->now) ||
+        (mesh_ring_epoch(core->ring) > 0 && mesh_peer_levels_missing(&core->levels, MESH_EDGE, turn->now));
     MESH_MSG(msg, LEASE, lease, &lease);
     msg.corr = LEASE_CORR;
     msg.epoch = mesh_ring_epoch(core->ring);

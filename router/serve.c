@@ -78,6 +78,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
     s->edges_up += mesh_conf_node(s->conf, peer)->role == MESH_EDGE;
     s->stores_up += mesh_conf_node(s->conf, peer)->role == MESH_STORE;
     router_command_up(s->commands, peer);
+    router_core_peer_level(s->core, peer, mesh_link_level(s->link, peer));
     router_core_up(s->core, peer, boot, now, s->out);
 }
 
@@ -147,6 +148,7 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
     bool more = mesh_link_receive(s->link, now);
+    mesh_link_require_level(s->link, router_core_cluster_level(s->core));
     mesh_ms next = mesh_link_tick(s->link, now);
     check_stop(s, now);
     next = mesh_earlier(next, router_core_turn(s->core, now, s->out));
@@ -180,6 +182,9 @@ static mesh_err start(serve *s)
         return err;
     }
     for (mesh_peer peer = 0; peer < mesh_conf_nodes(s->conf); peer++) {
+        if (is_inproc(s)) { /* every node runs in this process */
+            router_core_peer_level(s->core, peer, STORE_GROUP_LEVEL);
+        }
         if (mesh_conf_node(s->conf, peer)->role == MESH_STORE) {
             mesh_link_dial(s->link, peer);
         }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/fault.h"
+#include "mesh/msg/peer_levels.h"
 #include "mesh/msg/turn.h"
 #include "mesh/num.h"
 #include "router/core.h"
@@ -33,6 +34,7 @@ typedef enum router_stat {
     ROUTER_STAT_SESSIONS,
     ROUTER_STAT_INFLIGHT,
     ROUTER_STAT_EPOCH,
+    ROUTER_STAT_CLUSTER_LEVEL,
     ROUTER_STAT_RESENT,
     ROUTER_STAT_LEADER_CHANGES,
     ROUTER_STAT_UNAVAILABLE,
@@ -57,6 +59,7 @@ struct router_core {
     uint64_t boot;
     mesh_ms ttl_ms;
     mesh_ring *ring;
+    mesh_peer_levels levels;
     router_leaders *leaders;
     router_requests *requests;
     router_registry *registry;

@@ -48,6 +48,11 @@ void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *
     }
 }
 
+uint32_t store_core_cluster_level(const store_core *core)
+{
+    return mesh_ring_level(core->fsm->ring);
+}
+
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out)
 {
     if (store_core_error(core) != MESH_OK) {
@@ -248,6 +253,7 @@ static store_core *new_core(const store_core_conf *conf, store_kv *kv, mesh_time
     store_core *core = mesh_alloc(sizeof *core);
     core->conf = conf->conf;
     core->self = conf->self;
+    core->peers = conf->peers;
     core->name = mesh_conf_node(conf->conf, conf->self)->name;
     core->path = conf->path != NULL ? mesh_strdup(conf->path) : NULL;
     core->options = conf->options;
@@ -288,7 +294,7 @@ mesh_err store_core_new(const store_core_conf *conf, store_kv *kv, mesh_time now
         core->pusher = store_pusher_new(core->fsm, seed);
         core->hooks = store_webhooks_new(core->fsm, ~seed);
         core->expiry = store_retention_scan_new(core->fsm, now);
-        core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring) : NULL;
+        core->leases = shard == 0 ? store_leases_new(core->conf, core->fsm->ring, core->peers) : NULL;
         err = begin_or_wait(core, why, why_size);
     }
     if (err == MESH_OK) {
@@ -406,6 +412,7 @@ static void count(store_core *core)
     }
     mesh_stats_set(core->stats, STORE_M_GATHERED_BYTES, store_batch_bytes(core->batch));
     mesh_stats_set(core->stats, STORE_M_RING_EPOCH, mesh_ring_epoch(core->fsm->ring));
+    mesh_stats_set(core->stats, STORE_M_CLUSTER_LEVEL, mesh_ring_level(core->fsm->ring));
     mesh_stats_set(core->stats, STORE_M_RING_ROUTERS, routers);
     mesh_stats_set(core->stats, STORE_M_SLOT_LEAVING, store_slot_leaving(core->fsm) < MESH_SLOTS ? 1 : 0);
     mesh_stats_set(core->stats, STORE_M_APPLIED, core->fsm->applied);

@@ -25,6 +25,7 @@
 #include "mesh/clock.h"
 #include "mesh/conf/conf.h"
 #include "mesh/msg/out.h"
+#include "mesh/msg/peer_levels.h"
 #include "mesh/stats.h"
 #include "store/kv/kv.h"
 
@@ -42,6 +43,7 @@ typedef struct store_core_conf {
     bool lost;                /* the data was quarantined and the replica is not a voter again yet */
     store_kv_options options; /* for the temporary database that receives a snapshot */
     mesh_stats *stats; /* from store_metrics_new, borrowed so that counters survive a reopen; NULL creates new ones */
+    const mesh_peer_levels *peers; /* borrowed, so that it survives a reopen; NULL if no peer states a level */
 } store_core_conf;
 
 /* The action that the core's owner (store/database.c) must take on the database after a turn. */
@@ -64,6 +66,7 @@ void store_core_destroy(store_core **core_p);
  * encoding. A malformed message is counted and rejected. msg and packed are not retained. */
 void store_core_message(store_core *core, mesh_peer from, const Mesh__Msg *msg, mesh_slice packed, mesh_time now,
                         mesh_out *out);
+uint32_t store_core_cluster_level(const store_core *core); /* see mesh_ring_level */
 void store_core_up(store_core *core, mesh_peer peer, uint64_t boot, mesh_time now, mesh_out *out);
 void store_core_down(store_core *core, mesh_peer peer, mesh_time now, mesh_out *out);
 /* Ends a turn: submits the batch, applies committed entries, retries deliveries and expires leases. Returns the next

@@ -76,6 +76,7 @@ struct store_core {
     store_pusher *pusher;
     store_webhooks *hooks;
     store_retention_scan *expiry;
+    const mesh_peer_levels *peers;
     store_leases *leases; /* router leases; NULL except on shard 0 */
     store_read_waiting *reads, **reads_end;
     size_t reads_bytes;

@@ -45,6 +45,7 @@ struct store_database {
     mesh_peer self;
     const mesh_node_conf *node;
     mesh_loop *loop;
+    const mesh_peer_levels *peers;
     int status;
     char path[PATH_MAX];
     uint64_t opens;  /* number of successful opens */
@@ -113,6 +114,7 @@ static mesh_err open_core(store_database *d, mesh_time now, char *why)
         .conf = d->conf, .self = d->self, .seed = mesh_rand_seed(), .path = d->path, .options = kv_options(d)
     };
     conf.lost = d->lost;
+    conf.peers = d->peers;
     conf.stats = d->core_stats;
     return store_core_new(&conf, d->kv, now, &d->core, why, WHY_SIZE);
 }
@@ -476,7 +478,8 @@ int store_database_open(store_database *d, mesh_time now)
     return err == MESH_OK ? 0 : log_refused(d, err, why);
 }
 
-mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *loop, store_database **database_p)
+mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *loop, const mesh_peer_levels *peers,
+                            store_database **database_p)
 {
     mesh_peer stores[MESH_REPLICAS_MAX];
     store_database *d = mesh_alloc(sizeof *d);
@@ -484,6 +487,7 @@ mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *lo
     d->self = self;
     d->node = mesh_conf_node(conf, self);
     d->loop = loop;
+    d->peers = peers;
     d->alone = mesh_conf_stores(conf, d->node->shard, stores) == 1;
     d->boots = mesh_alloc(mesh_conf_peers(conf) * sizeof *d->boots);
     d->out = mesh_out_new(mesh_conf_peers(conf));

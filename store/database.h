@@ -24,7 +24,7 @@ typedef struct store_database store_database;
 /* Creates the manager for the database of node self, in <store.path>/<node name>. store.path is created if it is
  * missing. All arguments are borrowed and must outlive the object. Errors: MESH_IO if the path is unusable (logged). */
 MESH_MUST mesh_err store_database_new(const mesh_conf *conf, mesh_peer self, mesh_loop *loop,
-                                      store_database **database_p);
+                                      const mesh_peer_levels *peers, store_database **database_p);
 void store_database_destroy(store_database **database_p);
 
 /* Opens the database for the first time. If the disk is full, it stays closed and store_database_turn retries. Returns

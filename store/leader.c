@@ -171,7 +171,7 @@ static void reset(store_core *core)
     core->expiry = store_retention_scan_new(core->fsm, core->now);
     if (core->leases != NULL) {
         store_leases_destroy(&core->leases);
-        core->leases = store_leases_new(core->conf, core->fsm->ring);
+        core->leases = store_leases_new(core->conf, core->fsm->ring, core->peers);
     }
 }
 

@@ -6,6 +6,7 @@
 
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
 
 #define STALL_MS 500 /* a gap this long between ticks means that this store stalled */
 
@@ -13,22 +14,28 @@ typedef struct lease {
     bool live;
     uint64_t boot;
     mesh_ms until;
+    bool reported, incomplete; /* whether `level` has been set, and whether it omits a node */
+    uint32_t level;
 } lease;
 
 struct store_leases {
     const mesh_conf *conf;
     const mesh_ring *ring;
+    const mesh_peer_levels *peers;
+    mesh_ms first_lease_at;
     mesh_ms length; /* lease duration */
     mesh_ms last_tick;
     size_t n;
     lease *of; /* the lease of each router, indexed by peer */
 };
 
-store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring)
+store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring, const mesh_peer_levels *peers)
 {
     store_leases *leases = mesh_alloc(sizeof *leases);
     leases->conf = conf;
     leases->ring = ring;
+    leases->peers = peers;
+    leases->first_lease_at = MESH_NEVER;
     leases->length = mesh_conf_int(conf, "store.lease_ms");
     leases->last_tick = MESH_NEVER;
     leases->n = mesh_conf_nodes(conf);
@@ -72,7 +79,13 @@ mesh_err store_leases_renew(store_leases *leases, mesh_peer from, const Mesh__Le
     if (node->role != MESH_ROUTER || strcmp(node->name, renewal->router) != 0) {
         return MESH_MALFORMED;
     }
-    leases->of[from] = (lease){ .live = !renewal->leaving, .boot = renewal->boot, .until = now.mono + leases->length };
+    leases->of[from] = (lease){ .live = !renewal->leaving,
+                                .boot = renewal->boot,
+                                .until = now.mono + leases->length,
+                                .reported = true,
+                                .incomplete = renewal->level_incomplete,
+                                .level = renewal->level };
+    leases->first_lease_at = mesh_earlier(leases->first_lease_at, now.mono);
     return MESH_OK;
 }
 
@@ -86,9 +99,43 @@ static int compare_names(const void *a, const void *b)
     return strcmp((*(Mesh__RingNode *const *)a)->name, (*(Mesh__RingNode *const *)b)->name);
 }
 
+/* Returns the lowest feature level that has been reported. Sets *complete_p to whether every node is accounted for. */
+static uint32_t lowest_level(const store_leases *leases, mesh_time now, bool *complete_p)
+{
+    uint32_t lowest = leases->peers != NULL ? mesh_peer_levels_lowest(leases->peers) : STORE_GROUP_LEVEL;
+    bool complete = leases->peers == NULL || mesh_ring_epoch(leases->ring) == 0 ||
+                    !mesh_peer_levels_missing(leases->peers, MESH_PUSH, now);
+    for (size_t i = 0; i < leases->n; i++) {
+        const lease *of = &leases->of[i];
+        if (mesh_conf_node(leases->conf, (mesh_peer)i)->role == MESH_ROUTER) {
+            complete = complete && of->reported && !of->incomplete;
+            lowest = of->reported && of->level < lowest ? of->level : lowest;
+        }
+    }
+    *complete_p = complete;
+    return lowest;
+}
+
+/* Sets *level_p to the level of the next ring, or to 0 if it keeps the current level. Returns false if the first ring
+ * must wait for more nodes. */
+static bool next_level(const store_leases *leases, mesh_time now, uint32_t *level_p)
+{
+    bool complete;
+    uint32_t lowest = lowest_level(leases, now, &complete);
+    bool first = mesh_ring_epoch(leases->ring) == 0;
+    *level_p = (complete || first) && lowest > mesh_ring_level(leases->ring) ? lowest : 0;
+    if (!first || lowest == 0) {
+        return true;
+    }
+    return leases->first_lease_at != MESH_NEVER &&
+           (complete || now.mono >= leases->first_lease_at + STORE_LEASES_FIRST_RING_MS);
+}
+
 bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena, Mesh__RingSet *set)
 {
-    bool differ = false;
+    uint32_t level;
+    bool ready = next_level(leases, now, &level);
+    bool differ = level > 0;
     size_t n = 0;
     for (size_t i = 0; i < leases->n; i++) {
         bool live = is_live(leases, i, now);
@@ -97,10 +144,11 @@ bool store_leases_differ(store_leases *leases, mesh_time now, mesh_arena *arena,
         n += live ? 1 : 0;
         differ = differ || live != had || (live && mesh_ring_boot(leases->ring, (mesh_peer)i) != leases->of[i].boot);
     }
-    if (!differ) {
+    if (!differ || !ready) {
         return false;
     }
     mesh__ring_set__init(set);
+    set->level = level;
     set->routers = mesh_arena_alloc(arena, (n + 1) * sizeof *set->routers);
     for (size_t i = 0; i < leases->n; i++) {
         if (leases->of[i].live) {

@@ -2,16 +2,25 @@
  *
  * Every router periodically renews its lease. The ring is changed, through the log, when a lease expires, when a router
  * leaves, and when a router returns with a different boot ID. If this store itself stalls (a suspended process, a slow
- * disk), all leases are extended by that time, because no router could have renewed. */
+ * disk), all leases are extended by that time, because no router could have renewed.
+ *
+ * The leases also determine the cluster level (mesh_ring_level). Each router reports the lowest feature level among
+ * itself, the stores and the edges, and this store adds its push nodes. The level rises once every configured router
+ * has sent a complete report, so a router or store that is down delays it. A new cluster waits at most
+ * STORE_LEASES_FIRST_RING_MS for missing nodes, and then starts at the level of the nodes that are present. */
 #ifndef STORE_LEASES_H
 #define STORE_LEASES_H
 
 #include "mesh/clock.h"
+#include "mesh/msg/peer_levels.h"
 #include "mesh/msg/ring.h"
+
+#define STORE_LEASES_FIRST_RING_MS 2000
 
 typedef struct store_leases store_leases;
 
-store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring); /* both borrowed */
+/* `peers` holds the levels of this store's own peers, or is NULL. All arguments are borrowed. */
+store_leases *store_leases_new(const mesh_conf *conf, const mesh_ring *ring, const mesh_peer_levels *peers);
 void store_leases_destroy(store_leases **leases_p);
 
 void store_leases_start(store_leases *leases, mesh_time now); /* grants a full lease to every router in the ring */

@@ -36,6 +36,7 @@ typedef struct serve {
     mesh_loop *loop;
     mesh_link *link;
     store_database *database;
+    mesh_peer_levels levels;
 } serve;
 
 /* ---- between link and core ---- */
@@ -83,6 +84,7 @@ static void on_up(void *arg, mesh_peer peer, uint64_t boot, mesh_time now)
 {
     serve *s = arg;
     s->routers_up += mesh_conf_node(s->conf, peer)->role == MESH_ROUTER;
+    mesh_peer_levels_set(&s->levels, peer, mesh_link_level(s->link, peer));
     store_database_up(s->database, peer, boot, now);
 }
 
@@ -145,6 +147,9 @@ static mesh_ms turn(void *arg, mesh_time now)
 {
     serve *s = arg;
     check_stop(s, now);
+    if (store_database_core(s->database) != NULL) {
+        mesh_link_require_level(s->link, store_core_cluster_level(store_database_core(s->database)));
+    }
     bool more = (s->state != SERVE_FINISH || !s->alone) && mesh_link_receive(s->link, now);
     mesh_ms next = mesh_link_tick(s->link, now);
     next = mesh_earlier(next, store_database_turn(s->database, now));
@@ -181,7 +186,13 @@ static int start(serve *s)
     static const mesh_link_handler handler = {
         .message = on_message, .up = on_up, .down = on_down, .stats = print_stats
     };
-    if (store_database_new(s->conf, s->self, s->loop, &s->database) != MESH_OK) {
+    mesh_peer_levels_init(&s->levels, s->conf, mesh_clock_now());
+    if (strncmp(s->node->endpoint, "inproc://", 9) == 0) { /* every node runs in this process */
+        for (mesh_peer peer = 0; peer < mesh_conf_nodes(s->conf); peer++) {
+            mesh_peer_levels_set(&s->levels, peer, STORE_GROUP_LEVEL);
+        }
+    }
+    if (store_database_new(s->conf, s->self, s->loop, &s->levels, &s->database) != MESH_OK) {
         return 1;
     }
     int status = store_database_open(s->database, mesh_clock_now());

@@ -30,6 +30,7 @@ static void take_ring(const mesh_turn *turn, edge_core *core, const Mesh__Ring *
         return; /* usually a duplicate: every router announces each new ring */
     }
     mesh_stats_set(core->stats, EDGE_METRIC_EPOCH, mesh_ring_epoch(core->ring));
+    mesh_stats_set(core->stats, EDGE_METRIC_CLUSTER_LEVEL, mesh_ring_level(core->ring));
     for (size_t i = 0; i < mesh_conf_nodes(core->conf); i++) {
         if (core->up[i] && !mesh_ring_has(core->ring, (mesh_peer)i)) {
             edge_response_lost(turn, core, (mesh_peer)i);

@@ -60,6 +60,10 @@ MESH_MUST mesh_err mesh_link_new(mesh_loop *loop, const mesh_conf *conf, mesh_pe
                                  const mesh_link_handler *handler, void *arg, mesh_link **link_p);
 void mesh_link_destroy(mesh_link **link_p);
 void mesh_link_dial(mesh_link *link, mesh_peer peer); /* dials until the peer is up, and redials after each `down` */
+/* Returns the feature level (mesh/version.h) that a peer stated in its last hello. */
+uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer);
+/* Disconnects and from now on rejects nodes below this feature level. Operators are exempt. Pass the cluster level. */
+void mesh_link_require_level(mesh_link *link, uint32_t level);
 
 /* Calls the handler for received messages, control messages first. Returns true if more may be pending. */
 bool mesh_link_receive(mesh_link *link, mesh_time now);

@@ -63,6 +63,7 @@ static Mesh__NodeHello own_hello(const mesh_link *link)
     hello.cluster = (char *)mesh_conf_str(link->conf, "cluster.name");
     hello.min_version = LINK_VERSION_MIN;
     hello.max_version = LINK_VERSION;
+    hello.level = STORE_GROUP_LEVEL;
     if (link->node->role == MESH_OPERATOR) {
         hello.by = (char *)(uintptr_t)mesh_os_user();
     }
@@ -133,9 +134,11 @@ void mesh_link_peer_redial(mesh_link *link, mesh_link_peer *peer, mesh_time now)
     }
 }
 
-static void come_up(mesh_link *link, mesh_link_peer *peer, uint64_t boot, mesh_time now)
+static void come_up(mesh_link *link, mesh_link_peer *peer, const Mesh__NodeHello *hello, mesh_time now)
 {
+    uint64_t boot = hello->boot;
     move_to(peer, LINK_UP);
+    peer->level = hello->level;
     peer->broken = false;
     peer->boot = boot;
     peer->received_at = now.mono;
@@ -179,9 +182,10 @@ static bool is_late(const mesh_link_peer *peer, uint64_t boot, uint64_t number)
     return boot == peer->boot && number <= peer->socket_n;
 }
 
-static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const char *rid, const char *by,
-                                    uint64_t boot, uint64_t number, mesh_time now)
+static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const char *rid,
+                                    const Mesh__NodeHello *hello, uint64_t number, mesh_time now)
 {
+    uint64_t boot = hello->boot;
     /* The peer is already up on this connection. It repeated its hello because our response was slow, so respond
      * again. */
     if (peer->state == LINK_UP && strcmp(peer->rid, rid) == 0) {
@@ -199,13 +203,13 @@ static mesh_link_peer *accept_hello(mesh_link *link, mesh_link_peer *peer, const
         peer->old_boots[peer->n_old_boots++ % LINK_OLD_BOOTS] = peer->boot;
     }
     memcpy(peer->rid, rid, strlen(rid) + 1);
-    (void)snprintf(peer->audit.by, sizeof peer->audit.by, "%s", by);
+    (void)snprintf(peer->audit.by, sizeof peer->audit.by, "%s", hello->by);
     peer->audit.action = NULL;
     peer->audit.corr = 0;
     peer->socket_n = number;
     mesh_table_put(link->by_rid, mesh_table_str(peer->rid), peer);
     mesh_link_peer_send_hello(link, peer);
-    come_up(link, peer, boot, now);
+    come_up(link, peer, hello, now);
     return peer;
 }
 
@@ -219,7 +223,7 @@ mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dia
             return NULL;
         }
         if (dialed->state == LINK_HELLO) {
-            come_up(link, dialed, hello->boot, now);
+            come_up(link, dialed, hello, now);
         } else if (dialed->boot != hello->boot) {
             dialed->broken = true;
             link->urgent = true;
@@ -231,5 +235,25 @@ mesh_link_peer *mesh_link_peer_handle_hello(mesh_link *link, mesh_link_peer *dia
     if (peer == NULL && !mesh_link_hello_is_compatible(hello)) {
         show_versions(link, rid);
     }
-    return peer != NULL ? accept_hello(link, peer, rid, hello->by, hello->boot, number, now) : NULL;
+    return peer != NULL ? accept_hello(link, peer, rid, hello, number, now) : NULL;
+}
+
+uint32_t mesh_link_level(const mesh_link *link, mesh_peer peer)
+{
+    return link->peers[peer].level;
+}
+
+void mesh_link_require_level(mesh_link *link, uint32_t level)
+{
+    if (level <= link->min_level) {
+        return;
+    }
+    link->min_level = level;
+    for (size_t i = 0; i < link->n_nodes; i++) {
+        mesh_link_peer *peer = &link->peers[i];
+        if (peer->state == LINK_UP && peer->level < level && peer->node->role != MESH_OPERATOR) {
+            peer->broken = true;
+            link->urgent = true;
+        }
+    }
 }

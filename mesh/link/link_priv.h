@@ -48,6 +48,7 @@ typedef struct mesh_link_peer {
     bool connected;                     /* dialed peers: the handshake is done, so a hello can be sent */
     bool broken;                        /* the connection is lost; the next tick takes the peer down */
     uint64_t boot;                      /* boot ID from the peer's last hello */
+    uint32_t level;                     /* feature level from the peer's last hello */
     uint64_t socket_n;                  /* `number` part of rid; increases with each socket the dialer opens */
     char rid[LINK_RID_MAX + 1];         /* the dialer's identity (ZeroMQ routing ID) */
     uint64_t old_boots[LINK_OLD_BOOTS]; /* superseded boot IDs, whose hellos are rejected as late */
@@ -97,6 +98,7 @@ struct mesh_link {
     mesh_peer self;
     const mesh_node_conf *node;
     uint64_t boot;
+    uint32_t min_level; /* nodes below this feature level are rejected */
     mesh_time began;
     mesh_link_handler handler;
     void *arg;

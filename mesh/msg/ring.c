@@ -10,6 +10,7 @@
 struct mesh_ring {
     const mesh_conf *conf;
     uint64_t epoch;
+    uint32_t level;
     uint64_t *weights; /* per peer: hash of the node's name */
     bool *live;        /* per peer: true for a router that is in the ring */
     uint64_t *boots;   /* per peer: the router's boot ID; 0 if it is not in the ring */
@@ -174,6 +175,7 @@ mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from)
         ring->boots[peer] = from->routers[i]->boot;
     }
     ring->epoch = from->epoch;
+    ring->level = from->level > ring->level ? from->level : ring->level;
     set_map(ring, from);
     place_slots(ring);
     return MESH_OK;
@@ -203,11 +205,17 @@ uint64_t mesh_ring_epoch(const mesh_ring *ring)
     return ring->epoch;
 }
 
+uint32_t mesh_ring_level(const mesh_ring *ring)
+{
+    return ring->level;
+}
+
 Mesh__Ring *mesh_ring_message(const mesh_ring *ring, mesh_arena *arena)
 {
     Mesh__Ring *message = mesh_arena_alloc(arena, sizeof *message);
     mesh__ring__init(message);
     message->epoch = ring->epoch;
+    message->level = ring->level;
     message->routers = mesh_arena_alloc(arena, ring->n_live * sizeof *message->routers);
     for (size_t i = 0; i < mesh_conf_nodes(ring->conf); i++) {
         if (!ring->live[i]) {

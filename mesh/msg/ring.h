@@ -23,6 +23,9 @@ void mesh_ring_destroy(mesh_ring **ring_p);
  * range. */
 MESH_MUST mesh_err mesh_ring_set(mesh_ring *ring, const Mesh__Ring *from);
 uint64_t mesh_ring_epoch(const mesh_ring *ring);
+/* Returns the cluster level: a feature level (mesh/version.h) that every node supports. It never decreases, and is 0
+ * until all nodes have reached level 6. store/leases.h describes how it is determined. */
+uint32_t mesh_ring_level(const mesh_ring *ring);
 /* Returns true if epoch is so far ahead of the ring's epoch that it must come from a faulty node. A node that adopted
  * such an epoch would reject all genuine rings afterwards. A ring at epoch 0 has nothing to compare with, so it accepts
  * any epoch. */

@@ -31,6 +31,7 @@ void store_apply_ring_set(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answe
     const Mesh__RingSet *set = msg->ring_set;
     Mesh__Ring ring = MESH__RING__INIT;
     ring.epoch = mesh_ring_epoch(fsm->ring) + 1;
+    ring.level = set->level > mesh_ring_level(fsm->ring) ? set->level : mesh_ring_level(fsm->ring);
     ring.n_routers = set->n_routers;
     ring.routers = set->routers;
     Mesh__Ring *before = mesh_ring_message(fsm->ring, fsm->arena);

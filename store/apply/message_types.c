@@ -56,6 +56,16 @@ static uint32_t slot_rows_level(const Mesh__Msg *msg)
     return msg->slot_rows->level;
 }
 
+static uint32_t ring_level(const Mesh__Msg *msg)
+{
+    return msg->body_case == MESH__MSG__BODY_RING ? msg->ring->level : msg->ring_set->level;
+}
+
+static bool ring_level_is_known(const Mesh__Msg *msg)
+{
+    return ring_level(msg) <= STORE_GROUP_LEVEL;
+}
+
 static uint32_t outbox_done_level(const Mesh__Msg *msg)
 {
     return msg->outbox_done->level;
@@ -227,7 +237,8 @@ static const store_message_type types[] = {
     [MESH__MSG__BODY_LEASE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_lease },
     [MESH__MSG__BODY_DELIVERED] = { .kind = STORE_KIND_OTHER, .validate = store_validate_delivered },
     [MESH__MSG__BODY_PUSH_AWAKE] = { .kind = STORE_KIND_OTHER, .validate = store_validate_push_awake },
-    [MESH__MSG__BODY_RING] = { .kind = STORE_KIND_OTHER, .apply = store_apply_ring, .validate = always },
+    [MESH__MSG__BODY_RING] = { .kind = STORE_KIND_OTHER, .apply = store_apply_ring,
+        .validate = ring_level_is_known, .body_level = ring_level },
 
     /* Responses from other shards */
     [MESH__MSG__BODY_SLOT_TAKEN] = { .kind = STORE_KIND_RESPONSE, .validate = store_validate_slot_taken },
@@ -245,7 +256,7 @@ static const store_message_type types[] = {
         .apply = store_apply_attach_once, .keyed = true, .validate = store_validate_attach,
         .level = STORE_GROUP_LEVEL_ATTACH_ONCE, .body_level = attach_once_level },
     [MESH__MSG__BODY_GENESIS] = { .apply = store_apply_genesis, .validate = always },
-    [MESH__MSG__BODY_RING_SET] = { .apply = store_apply_ring_set, .validate = always },
+    [MESH__MSG__BODY_RING_SET] = { .apply = store_apply_ring_set, .validate = always, .body_level = ring_level },
     [MESH__MSG__BODY_OUTBOX_DONE] = {
         .apply = store_apply_outbox_done, .validate = always, .body_level = outbox_done_level },
     [MESH__MSG__BODY_SLOT_GONE] = { .apply = store_apply_slot_gone, .validate = store_validate_slot_gone },

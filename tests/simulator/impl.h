@@ -56,7 +56,8 @@ typedef struct sim_node {
     uint64_t wake_tag; /* scheduled turns with a different tag are ignored */
     unsigned spins;
     bool flushing;
-    uint64_t *peer_boot; /* boot ID of each peer that this node sees as up; 0 if down */
+    mesh_peer_levels levels; /* stores only */
+    uint64_t *peer_boot;     /* boot ID of each peer that this node sees as up; 0 if down */
 } sim_node;
 #define SIM_NEVER INT64_MAX
 #define SIM_READER "reader" /* device ID of the checker's device for each user */

@@ -61,6 +61,7 @@ static mesh_err try_open(sim_node *n, char *why, size_t why_size)
         store_core_conf conf = {
             .conf = s->mesh, .self = n->self, .seed = mesh_rand_next(&s->rand), .path = n->disk_path, .options = options
         };
+        conf.peers = &n->levels;
         conf.lost = store_kv_is_lost(n->disk_path);
         err = store_core_new(&conf, n->kv, sim_time(s), &n->store, why, why_size);
         if (err) {
@@ -371,6 +372,7 @@ void sim_node_boot(sim_node *n)
         n->hints = mesh_out_new(s->n_nodes);
         n->router = router_core_new(&conf, now);
     } else if (n->role == MESH_STORE) {
+        mesh_peer_levels_init(&n->levels, s->mesh, now);
         boot_store(n);
     }
     sim_net_started(n);

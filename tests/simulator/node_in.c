@@ -4,6 +4,7 @@
 
 #include "mesh/link/link.h"
 #include "mesh/msg/control.h"
+#include "mesh/version.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -83,9 +84,15 @@ static void peer_up(sim_node *n, mesh_peer peer, uint64_t boot)
 {
     mesh_time now = sim_time(n->s);
     n->peer_boot[peer] = boot;
+    const char *old = n->s->conf.old_node;
+    uint32_t level = old != NULL && strcmp(old, mesh_conf_node(n->s->mesh, peer)->name) == 0 ? 0 : STORE_GROUP_LEVEL;
+    if (n->role == MESH_STORE) {
+        mesh_peer_levels_set(&n->levels, peer, level);
+    }
     if (n->edge) {
         edge_core_up(n->edge, peer, boot, now, n->out);
     } else if (n->router) {
+        router_core_peer_level(n->router, peer, level);
         router_core_up(n->router, peer, boot, now, n->out);
     } else if (n->store) {
         store_core_up(n->store, peer, boot, now, n->out);

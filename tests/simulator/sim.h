@@ -58,6 +58,7 @@ typedef struct sim_conf {
     bool before;            /* configure a moderation webhook; see sim_moderation_silent */
     bool known;             /* set cluster.users to "known" */
     bool has_operator;      /* add the node "operator1", for sim_remove_store and sim_transfer_leader */
+    const char *old_node;   /* this node runs a release from before the cluster level, until sim_upgrade */
 } sim_conf;
 
 /* ---- the cluster ---- */
@@ -84,8 +85,9 @@ const char *sim_violations(const sim *s);
     })
 
 /* ---- fault injection; nodes are identified by name ---- */
-void sim_kill(sim *s, const char *node);  /* like kill -9; a store also loses a random part of its unsynced writes */
-void sim_start(sim *s, const char *node); /* restarts the node with a new boot ID and the same disk */
+void sim_kill(sim *s, const char *node);    /* like kill -9; a store also loses a random part of its unsynced writes */
+void sim_start(sim *s, const char *node);   /* restarts the node with a new boot ID and the same disk */
+void sim_upgrade(sim *s, const char *node); /* gives the stopped sim_conf.old_node this release */
 bool sim_alive(sim *s, const char *node);
 void sim_pause(sim *s, const char *node, mesh_ms ms); /* the node gets no turn for `ms` */
 void sim_busy(sim *s, const char *node, mesh_ms ms);  /* each message takes `ms` to process; 0 turns this off */

@@ -19,6 +19,12 @@ void sim_start(sim *s, const char *node)
     sim_node_boot(sim_node_find(s, node));
 }
 
+void sim_upgrade(sim *s, const char *node)
+{
+    assert(!sim_alive(s, node));
+    s->conf.old_node = NULL;
+}
+
 bool sim_alive(sim *s, const char *node)
 {
     return sim_node_find(s, node)->alive;

@@ -67,6 +67,7 @@ static const mesh_stat_info infos[STORE_METRICS] = {
     GAUGE(STORE_M_OUTBOX_ASIDE_AGE_MS, "outbox_aside_age_ms", "Age of the oldest deferred delivery"),
     GAUGE(STORE_M_GATHERED_BYTES, "gathered_bytes", "Bytes of requests waiting for the next log entry"),
     GAUGE(STORE_M_RING_EPOCH, "ring_epoch", "Epoch of the current ring"),
+    GAUGE(STORE_M_CLUSTER_LEVEL, "cluster_level", "Feature level that every node supports"),
     GAUGE(STORE_M_RING_ROUTERS, "ring_routers", "Live routers"),
     GAUGE(STORE_M_LEADER, "leader", "1 when this replica leads its shard"),
     COUNTER(STORE_M_SLOTS_LEFT, "slots_left_total", "Slots that moved to another shard"),

@@ -147,6 +147,30 @@ TEST(link_requires_a_common_protocol_version)
     stop(&router);
 }
 
+TEST(node_below_the_cluster_level_is_disconnected_and_rejected)
+{
+    static node router, edge, nobody;
+    start(&router, conf, ROUTER1, 900);
+    mesh_link_keys keys;
+    own_keys(EDGE1, &keys);
+    void *s = raw_dialer("edge1.0000000000000064.1", &keys);
+    raw_hello(s, "edge1", 100, "parley"); /* states no level */
+    TURN_UNTIL(&router, &nobody, router.ups == 1);
+    assert_int_equal(mesh_link_level(router.link, EDGE1), 0);
+    mesh_link_require_level(router.link, STORE_GROUP_LEVEL);
+    (void)mesh_link_tick(router.link, now_of(&router));
+    assert_int_equal(router.downs, 1);
+    raw_hello(s, "edge1", 100, "parley");
+    TURN_UNTIL(&router, &nobody, stat_of(router.link, REFUSED_VERSION) == 1);
+    raw_close(s);
+    start(&edge, conf, EDGE1, 101);
+    mesh_link_dial(edge.link, ROUTER1);
+    TURN_UNTIL(&router, &edge, router.ups == 2);
+    assert_int_equal(mesh_link_level(router.link, EDGE1), STORE_GROUP_LEVEL);
+    stop(&edge);
+    stop(&router);
+}
+
 TEST(malformed_frame_is_counted_and_dropped)
 {
     static node router, nobody;

@@ -242,7 +242,7 @@ TEST(only_the_first_ring_has_the_map)
     mesh_conf *conf = conf_new(false); /* two shards */
     mesh_ring *ring = mesh_ring_new(conf);
     mesh_arena *arena = mesh_arena_new();
-    store_leases *leases = store_leases_new(conf, ring);
+    store_leases *leases = store_leases_new(conf, ring, NULL);
     mesh_time now = { 1000, 1000 };
     Mesh__RingSet first;
     Mesh__RingSet second;

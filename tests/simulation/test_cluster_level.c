@@ -1,0 +1,93 @@
+/* The cluster level rises once every node runs this release, reaches every node, and never falls. */
+#include "scenario.h"
+
+#include "edge/session/core_state.h"
+#include "mesh/version.h"
+
+#define LONG_ENOUGH_MS (2 * MESH_PEER_LEVELS_SETTLE_MS)
+
+static sim *cluster(const char *old_node)
+{
+    return sim_new((sim_conf){
+        .edges = 2, .routers = 2, .shards = 2, .replicas = 3, .pushes = 1, .seed = 61, .old_node = old_node });
+}
+
+/* Returns true if every running edge and store has this cluster level. */
+static bool all_at(sim *s, uint32_t level)
+{
+    bool all = true;
+    char name[16];
+    for (unsigned i = 1; i <= sim_stores(s); i++) {
+        snprintf(name, sizeof name, "store%u", i);
+        all = all && (sim_store_at(s, name) == NULL || store_core_cluster_level(sim_store_at(s, name)) == level);
+        snprintf(name, sizeof name, "edge%u", 1 + i % 2);
+        all = all && (sim_edge(s, name) == NULL || mesh_ring_level(sim_edge(s, name)->ring) == level);
+    }
+    return all;
+}
+
+static void restart(sim *s, const char *node)
+{
+    sim_kill(s, node);
+    sim_start(s, node);
+}
+
+TEST(first_ring_of_a_new_cluster_has_the_level)
+{
+    sim *s =
+        sim_new((sim_conf){ .edges = 1, .routers = 2, .shards = 2, .replicas = 3, .seed = 62, .warm_later = true });
+    sim_kill(s, "store6"); /* a store that has not started delays the ring, but does not lower its level */
+    WITHIN(s, 10000, sim_epoch(s, "edge1") > 0);
+    assert_int_equal(scenario_edge_metric(s, "edge1", "parley_edge_cluster_level"), STORE_GROUP_LEVEL);
+    sim_start(s, "store6");
+    scenario_end(&s);
+}
+
+TEST(one_old_node_of_any_role_keeps_the_level_down_until_it_is_upgraded)
+{
+    const char *const nodes[] = { "edge2", "router2", "store2", "store6", "push1" };
+    for (size_t i = 0; i < sizeof nodes / sizeof *nodes; i++) {
+        sim *s = cluster(nodes[i]);
+        restart(s, "router1");
+        sim_run(s, LONG_ENOUGH_MS);
+        assert_true(all_at(s, 0));
+        sim_kill(s, nodes[i]);
+        sim_run(s, LONG_ENOUGH_MS);
+        assert_true(all_at(s, 0));
+        sim_upgrade(s, nodes[i]);
+        sim_start(s, nodes[i]);
+        WITHIN(s, LONG_ENOUGH_MS, all_at(s, STORE_GROUP_LEVEL));
+        scenario_end(&s);
+    }
+}
+
+TEST(store_of_unknown_level_keeps_the_level_down)
+{
+    sim *s = cluster("store6");
+    sim_kill(s, "store6");
+    restart(s, "router1");
+    restart(s, "router2");
+    sim_run(s, LONG_ENOUGH_MS);
+    assert_true(all_at(s, 0));
+    sim_start(s, "store6");
+    scenario_end(&s);
+}
+
+TEST(level_survives_restarts_while_a_store_is_down)
+{
+    sim *s = cluster(NULL);
+    sim_kill(s, "store6");
+    const char *const nodes[] = { "store1", "store2", "store3", "router1", "router2", "edge1" };
+    for (size_t i = 0; i < sizeof nodes / sizeof *nodes; i++) {
+        restart(s, nodes[i]);
+    }
+    sim_run(s, LONG_ENOUGH_MS);
+    assert_true(all_at(s, STORE_GROUP_LEVEL));
+    sim_start(s, "store6");
+    scenario_end(&s);
+}
+
+int main(void)
+{
+    return test_run(NULL, NULL);
+}
