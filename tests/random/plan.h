@@ -30,6 +30,9 @@ const char *plan_chat(plan *p, const sim_client *c, uint64_t *seq_p);
 void plan_send(plan *p);
 void plan_use(plan *p); /* performs one random user action */
 
+/* ---- changes.c ---- */
+void plan_changes(plan *p); /* creates the users and runs the whole workload for the reference model */
+
 /* ---- faults.c ---- */
 void plan_fault(plan *p); /* injects one random fault */
 void plan_repair(plan *p);

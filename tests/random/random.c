@@ -43,6 +43,9 @@
  * - all devices of a user have the same state (check_state.c)
  * - all required push notifications were sent, and none for messages that were read (check_push.c)
  *
+ * A run with --model has a different workload (changes.c) and a different checker.
+ * It compares a reference model with three devices per user and with all rows (tests/simulator/model.h).
+ *
  * Throughout the run, invariants.c checks that a term has one leader, that committed entries never change, and that
  * replicas with the same applied index have the same rows.
  *
@@ -56,6 +59,7 @@
 
 #include "mesh/clock.h"
 #include "tests/random/plan.h"
+#include "tests/simulator/model.h"
 
 #define TRACE_LINES 120
 #define TWICE_EVERY 25
@@ -65,7 +69,7 @@
 extern void __sanitizer_set_death_callback(void (*callback)(void)) __attribute__((weak));
 static volatile uint64_t current_seed;
 static unsigned asked_shards, asked_replicas; /* 0 lets the seed choose */
-static bool asked_keep;
+static bool asked_keep, asked_model;
 
 typedef struct shape {
     unsigned shards, replicas;
@@ -294,7 +298,8 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
     p.shards = asked_shards ? asked_shards : chosen.shards;
     p.replicas = asked_replicas ? asked_replicas : chosen.replicas;
     p.pushes = (unsigned)(mixed / SHAPES / 27 % 3); /* number of push nodes; 0 in a third of the runs */
-    p.keeps = asked_keep;
+    bool modelled = asked_model;
+    p.keeps = asked_keep && !modelled;
     unsigned forget_s = mixed / SHAPES / 54 % 2 == 0 ? 6 : 0; /* half of the runs truncate their logs constantly */
     current_seed = seed;
     p.s = sim_new((sim_conf){ .edges = p.edges,
@@ -317,10 +322,16 @@ static uint64_t run(uint64_t seed, bool trace, bool echo, bool *failed, char **w
                               .echo = echo });
     sim_hook_refuse(p.s, 10);
     sim_moderation_silent(p.s, 5);
-    populate(&p);
-    run_workload(&p);
-    sim_settle(p.s);
-    sim_check(p.s);
+    if (modelled) {
+        plan_changes(&p);
+        sim_settle(p.s);
+        sim_model_check(p.s);
+    } else {
+        populate(&p);
+        run_workload(&p);
+        sim_settle(p.s);
+        sim_check(p.s);
+    }
     if (p.keeps && *sim_violations(p.s) == 0) {
         run_retention_phase(&p);
     }
@@ -360,7 +371,10 @@ static void report(uint64_t seed, const char *complaints)
         snprintf(with + at, sizeof with - (size_t)at, " --replicas %u", asked_replicas);
     }
     printf("random: seed %" PRIu64 " failed (replay: --seed %" PRIu64 " --trace%s%s)\n%s", seed, seed, with,
-           asked_keep ? " --keep" : "", complaints);
+           asked_model  ? " --model"
+           : asked_keep ? " --keep"
+                        : "",
+           complaints);
     again = true;
     run(seed, true, false, &failed, &text);
     again = false;
@@ -437,6 +451,8 @@ int main(int argc, char **argv)
             trace = true;
         } else if (strcmp(argv[i], "--keep") == 0) {
             asked_keep = true;
+        } else if (strcmp(argv[i], "--model") == 0) {
+            asked_model = true;
         } else if (more && strcmp(argv[i], "--seeds") == 0) {
             seeds = strtoull(argv[++i], NULL, 10);
         } else if (more && strcmp(argv[i], "--first") == 0) {
@@ -452,7 +468,7 @@ int main(int argc, char **argv)
             asked_replicas = (unsigned)strtoul(argv[++i], NULL, 10);
         } else {
             fprintf(stderr, "usage: random [--seeds N] [--first S] [--seconds T] | --seed S [--trace]\n"
-                            "       both forms accept [--shards N] [--replicas N] [--keep]\n");
+                            "       both forms accept [--shards N] [--replicas N] [--keep | --model]\n");
             return 2;
         }
     }

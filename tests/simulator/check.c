@@ -18,10 +18,15 @@
 
 /* ---- settling ---- */
 
+static bool takes_part(const sim_client *c)
+{
+    return !c->replaced && !c->held_back;
+}
+
 static const sim_client *not_live(sim *s)
 {
     for (sim_client *c = s->clients; c; c = c->next) {
-        if (!c->replaced && !sim_live(c)) {
+        if (takes_part(c) && !sim_live(c)) {
             return c;
         }
     }
@@ -74,7 +79,7 @@ static bool same_cursors(sim *s)
 {
     for (const sim_client *c = s->clients; c; c = c->next) {
         for (const sim_client *other = c->next; other; other = other->next) {
-            if (strcmp(c->user, other->user) == 0 && !c->replaced && !other->replaced && c->cursor != other->cursor) {
+            if (strcmp(c->user, other->user) == 0 && takes_part(c) && takes_part(other) && c->cursor != other->cursor) {
                 return false;
             }
         }
@@ -125,7 +130,7 @@ static void heal_everything(sim *s)
     for (sim_client *c = s->clients; c; c = c->next) {
         sim_mute(c, false);
         c->sticky = false;
-        if (!c->socket && !c->replaced) {
+        if (!c->socket && takes_part(c)) {
             sim_hello(c, NULL);
         }
     }

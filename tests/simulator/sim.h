@@ -229,6 +229,7 @@ struct sim_client { /* tests may read all fields, but write only the settings */
     /* settings, which tests may change */
     bool sticky;                     /* reconnect only to the same edge, instead of any running edge */
     bool stay_away;                  /* do not reconnect */
+    bool held_back;                  /* sim_settle does not connect this client */
     bool mute;                       /* does not ack */
     bool uncounted;                  /* hellos carry no attempt number */
     mesh_ms ack_ms;                  /* maximum delay before an ack; 0 acks immediately */

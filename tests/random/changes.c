@@ -1,0 +1,302 @@
+/* The workload of the runs that the reference model checks (tests/simulator/model.h). Up to 12 users edit, delete,
+ * quote, forward and pin messages in a few chats, and leave and rejoin groups. Besides the faults of faults.c, nodes
+ * stall while they hold a change, and the slots of members and their groups move together and apart. */
+#include "tests/random/plan.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/simulator/model.h"
+
+#define USERS 12
+#define GROUPS 3
+#define TEXT_MAX 3000
+#define START_MS 5000
+#define RECENT 12 /* most changes affect one of this many latest entries, so that changes to a message overlap */
+
+typedef struct workload {
+    plan *p;
+    const char *group[GROUPS];
+    sim_client *owner[GROUPS];
+    unsigned groups;
+} workload;
+
+/* Returns a unique text, valid until the next call. A third of the texts are long, which stores treat differently. */
+static char *new_text(plan *p)
+{
+    static char text[TEXT_MAX + 1];
+    size_t tag = (size_t)snprintf(text, sizeof text, MODEL_TAG "%u]", ++p->texts);
+    size_t size = plan_pick(p, 3) ? tag + plan_pick(p, 30) : 400 + plan_pick(p, TEXT_MAX - 400);
+    memset(text + tag, 'x', size - tag);
+    text[size] = 0;
+    return text;
+}
+
+static sim_client *other_client(plan *p, const sim_client *c)
+{
+    sim_client *other = plan_client(p);
+    return other != c ? other : p->client[p->client[0] == c];
+}
+
+static bool is_deleted(const sim_client *c, size_t at)
+{
+    const Client__Message *message = c->got[at].message;
+    for (size_t i = at + 1; i < c->n_got; i++) {
+        const Client__Message *later = c->got[i].message;
+        if (later->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED && later->ref_seq == message->seq &&
+            strcmp(later->chat, message->chat) == 0) {
+            return true;
+        }
+    }
+    return message->deleted;
+}
+
+/* Returns a random message that the device has received, or NULL. It is rarely a deleted one. */
+static const Client__Message *any_message(plan *p, const sim_client *c)
+{
+    size_t among = plan_pick(p, 3) && c->n_got > RECENT ? RECENT : c->n_got;
+    for (size_t i = among ? c->n_got - plan_pick(p, (unsigned)among) : 0; i > 0; i--) {
+        if (c->got[i - 1].message->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT &&
+            (!is_deleted(c, i - 1) || plan_pick(p, 10) == 0)) {
+            return c->got[i - 1].message;
+        }
+    }
+    return NULL;
+}
+
+static sim_client *author_of(const plan *p, const Client__Message *message)
+{
+    unsigned i = 0;
+    while (i + 1 < p->devices && strcmp(p->client[i]->user, message->sender) != 0) {
+        i++;
+    }
+    return p->client[i];
+}
+
+/* ---- requests ---- */
+
+static void act_send(const workload *w)
+{
+    plan *p = w->p;
+    sim_client *c = plan_client(p);
+    unsigned group = plan_pick(p, w->groups), n = plan_pick(p, 12);
+    if (n == 0) {
+        sim_send(c, other_client(p, c)->user, new_text(p));
+    } else if (n == 1) {
+        sim_mention(w->owner[group], w->group[group], "", new_text(p));
+    } else if (n < 6) {
+        const char *user = other_client(p, c)->user;
+        sim_mention(c, w->group[group], user, new_text(p));
+    } else {
+        sim_post(c, w->group[group], new_text(p));
+    }
+}
+
+/* Edits a message as its author, and replaces its mentions. */
+static void act_edit(plan *p, const Client__Message *message)
+{
+    char id[32], *mentioned = plan_client(p)->user;
+    Client__MessageEdit edit = CLIENT__MESSAGE_EDIT__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    edit.chat = message->chat;
+    edit.seq = message->seq;
+    edit.body = new_text(p);
+    edit.mentions = &mentioned;
+    edit.n_mentions = plan_pick(p, 2);
+    snprintf(id, sizeof id, "edit%u", p->texts);
+    edit.client_msg_id = id;
+    request.body_case = CLIENT__REQUEST__BODY_MESSAGE_EDIT;
+    request.message_edit = &edit;
+    sim_ask(author_of(p, message), &request, true);
+}
+
+static void act_pin(plan *p, sim_client *c, const Client__Message *message)
+{
+    char id[32];
+    Client__MessagePin pin = CLIENT__MESSAGE_PIN__INIT;
+    Client__Request request = CLIENT__REQUEST__INIT;
+    snprintf(id, sizeof id, "pin%u", ++p->texts);
+    pin.chat = message->chat;
+    pin.client_msg_id = id;
+    pin.seq = message->seq;
+    pin.off = plan_pick(p, 3) == 0;
+    request.body_case = CLIENT__REQUEST__BODY_MESSAGE_PIN;
+    request.message_pin = &pin;
+    sim_ask(c, &request, true);
+}
+
+/* Returns the owner if the chat is a group, and otherwise `c`. */
+static sim_client *owner_or(const workload *w, const char *chat, sim_client *c)
+{
+    for (unsigned i = 0; i < w->groups; i++) {
+        c = strcmp(w->group[i], chat) == 0 ? w->owner[i] : c;
+    }
+    return c;
+}
+
+static void act_on_message(const workload *w, sim_client *c, const Client__Message *message)
+{
+    plan *p = w->p;
+    const char *chat = message->chat;
+    unsigned n = plan_pick(p, 20);
+    if (n < 5) {
+        act_edit(p, message);
+    } else if (n < 7) {
+        sim_change_message(n == 5 ? author_of(p, message) : owner_or(w, chat, c), SIM_DELETE, chat, message->seq, "");
+    } else if (n < 8) {
+        sim_change_message(c, SIM_HIDE, chat, message->seq, "");
+    } else if (n < 12) {
+        sim_change change = plan_pick(p, 4) ? SIM_REACT : SIM_REACT_OFF;
+        const char *reaction = sim_model_reactions[plan_pick(p, MODEL_REACTIONS)];
+        sim_change_message(plan_pick(p, 2) ? c : author_of(p, message), change, chat, message->seq, reaction);
+    } else if (n < 14) {
+        act_pin(p, owner_or(w, chat, c), message);
+    } else if (n < 17) {
+        sim_reply(c, chat, message->seq, new_text(p));
+    } else if (n < 19) {
+        sim_read(c, chat, message->seq);
+    } else if (!message->forwarded) {
+        sim_forward(c, other_client(p, c)->user, chat, message->seq);
+    }
+}
+
+/* A member leaves or is removed, or a user joins. A former member then sometimes forwards a message that was edited
+ * since. */
+static void act_membership(const workload *w)
+{
+    plan *p = w->p;
+    unsigned group = plan_pick(p, w->groups), n = plan_pick(p, 6);
+    sim_client *owner = w->owner[group], *c = other_client(p, owner);
+    const Client__Message *message = any_message(p, c);
+    if (n > 1) {
+        sim_add(owner, w->group[group], c->user);
+        return;
+    }
+    n == 0 ? sim_leave(c, w->group[group]) : sim_remove(owner, w->group[group], c->user);
+    if (message && !message->forwarded && plan_pick(p, 2)) {
+        sim_run(p->s, plan_pick(p, 30));
+        act_edit(p, message);
+        sim_run(p->s, plan_pick(p, 30));
+        sim_forward(c, owner->user, message->chat, message->seq);
+    }
+}
+
+/* ---- faults ---- */
+
+/* Stalls a node while an edit is in flight, changes the message again, and waits for the node to resume. The long
+ * stalls outlast the failure detection, so that other nodes deliver both changes before the stale one continues. */
+static void stall_during_edit(plan *p, const Client__Message *message)
+{
+    char node[32];
+    unsigned role = plan_pick(p, 6);
+    mesh_ms stall = plan_pick(p, 4) ? 3000 + plan_pick(p, 5000) : 1 + plan_pick(p, 500);
+    snprintf(node, sizeof node, "%s%u",
+             role == 0   ? "edge"
+             : role == 1 ? "store"
+                         : "router",
+             1 + plan_pick(p, role == 0   ? p->edges
+                              : role == 1 ? sim_stores(p->s)
+                                          : p->routers));
+    act_edit(p, message);
+    sim_run(p->s, plan_pick(p, 8));
+    if (sim_alive(p->s, node)) {
+        sim_pause(p->s, node, stall);
+    }
+    if (plan_pick(p, 2)) {
+        act_edit(p, message);
+    } else {
+        sim_change_message(author_of(p, message), SIM_DELETE, message->chat, message->seq, "");
+    }
+    sim_run(p->s, plan_pick(p, 2) ? stall : 0);
+}
+
+static void move_to(plan *p, const char *id, uint32_t shard)
+{
+    char qid[128];
+    snprintf(qid, sizeof qid, "default/%s", id);
+    sim_move_slot(p->s, sim_slot(p->s, qid), shard);
+}
+
+/* Moves a group, a user, or most users to one shard. */
+static void move_slots(const workload *w)
+{
+    plan *p = w->p;
+    uint32_t shard = plan_pick(p, p->shards);
+    unsigned n = plan_pick(p, 8);
+    if (n < 3) {
+        move_to(p, w->group[plan_pick(p, w->groups)], shard);
+        return;
+    }
+    for (unsigned i = n == 3 ? 2 * p->devices : 1; i > 0; i--) {
+        move_to(p, plan_client(p)->user, shard);
+        sim_run(p->s, plan_pick(p, 20));
+    }
+}
+
+/* ---- a run ---- */
+
+/* Creates the users and the groups. The first group has at least 8 members. */
+static void populate(workload *w)
+{
+    plan *p = w->p;
+    p->users = 9 + plan_pick(p, USERS - 8);
+    while (p->devices < p->users) {
+        char user[16];
+        snprintf(user, sizeof user, "user%u", p->devices);
+        p->client[p->devices++] = sim_model_user(p->s, user);
+    }
+    sim_run(p->s, 1000);
+    for (unsigned groups = 1 + plan_pick(p, GROUPS); w->groups < groups; w->groups++) {
+        char members[USERS * 16] = "";
+        unsigned first = plan_pick(p, p->users), size = w->groups ? 2 + plan_pick(p, 6) : p->users - plan_pick(p, 2);
+        for (unsigned i = 1; i < size; i++) {
+            size_t at = strlen(members);
+            snprintf(members + at, sizeof members - at, " %s", p->client[(first + i) % p->users]->user);
+        }
+        const sim_op *op = sim_create(p->client[first], "a group", members, plan_pick(p, 3) == 0);
+        if (!SIM_WAIT(p->s, START_MS, op->state == OP_DONE)) {
+            sim_violation(p->s, "a group cannot be created although there are no faults: error %u", op->code);
+        }
+        w->owner[w->groups] = p->client[first];
+        w->group[w->groups] = sim_chat(op);
+    }
+}
+
+static void step(const workload *w)
+{
+    plan *p = w->p;
+    sim_client *c = plan_client(p);
+    const Client__Message *message = any_message(p, c);
+    unsigned n = plan_pick(p, 100);
+    if (n < 25 || !message) {
+        act_send(w);
+    } else if (n < 35) {
+        act_membership(w);
+    } else if (n < 40 && p->shards > 1) {
+        move_slots(w);
+    } else if (n >= 40 && n < 43 && p->rough) {
+        stall_during_edit(p, message);
+    } else {
+        act_on_message(w, c, message);
+    }
+}
+
+void plan_changes(plan *p)
+{
+    workload w = { .p = p };
+    populate(&w);
+    p->rough = plan_pick(p, 8) ? 1 + plan_pick(p, 60) : 0;
+    if (p->rough) {
+        plan_noise(p);
+    }
+    for (unsigned steps = 30 + plan_pick(p, 90), gap_ms = 5 + plan_pick(p, 60); steps > 0; steps--) {
+        step(&w);
+        if (plan_pick(p, 1000) < p->rough) {
+            plan_fault(p);
+        }
+        if (plan_pick(p, 3) == 0) {
+            plan_repair(p);
+        }
+        sim_run(p->s, plan_pick(p, plan_pick(p, 30) ? gap_ms : 2000));
+    }
+}

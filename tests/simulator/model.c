@@ -1,0 +1,398 @@
+/* Builds the reference model: orders the requests of each chat by the seq in their acks and replays them. */
+#include "tests/simulator/model.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/simulator/impl.h"
+
+const char *const sim_model_reactions[MODEL_REACTIONS] = { "+1", "ha", "\xf0\x9f\x98\x80" };
+
+static size_t user_index(const model *m, const char *name)
+{
+    size_t user = 0;
+    while (user < m->n_users && strcmp(m->connected[user]->user, name) != 0) {
+        user++;
+    }
+    return user;
+}
+
+model_users sim_model_users(const model *m, char *const *names, size_t n)
+{
+    model_users users = 0;
+    for (size_t i = 0; i < n; i++) {
+        users |= MODEL_BIT(user_index(m, names[i]));
+    }
+    return users;
+}
+
+size_t sim_model_reaction(const char *reaction)
+{
+    size_t i = 0;
+    while (i + 1 < MODEL_REACTIONS && strcmp(sim_model_reactions[i], reaction) != 0) {
+        i++;
+    }
+    return i;
+}
+
+model_chat *sim_model_chat(const model *m, const char *id)
+{
+    for (size_t i = 0; i < m->n_chats; i++) {
+        if (strcmp(m->chats[i].id, id) == 0) {
+            return &m->chats[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- ordering the requests ---- */
+
+/* Returns the request's client_msg_id, or NULL if this type of request creates no entry. */
+static const char *client_msg_id(const Client__Request *r)
+{
+    switch (r->body_case) {
+    case CLIENT__REQUEST__BODY_SEND:
+        return r->send->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_CREATE:
+        return r->chat_create->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_ADD:
+        return r->chat_add->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_REMOVE:
+        return r->chat_remove->client_msg_id;
+    case CLIENT__REQUEST__BODY_CHAT_LEAVE:
+        return r->chat_leave->client_msg_id;
+    case CLIENT__REQUEST__BODY_MESSAGE_EDIT:
+        return r->message_edit->client_msg_id;
+    case CLIENT__REQUEST__BODY_MESSAGE_DELETE:
+        return r->message_delete->client_msg_id;
+    case CLIENT__REQUEST__BODY_MESSAGE_REACT:
+        return r->message_react->client_msg_id;
+    case CLIENT__REQUEST__BODY_MESSAGE_PIN:
+        return r->message_pin->client_msg_id;
+    default:
+        return NULL;
+    }
+}
+
+/* Returns the seq of the entry that the request created, or 0 if it created none. Two responses leave this open. An ack
+ * with `dup` answers both a retry and a request without effect. A rejected retry may have been overtaken by its delayed
+ * first attempt. In these cases the sender's device is searched for an entry with the request's client_msg_id. */
+static uint64_t created_entry(const sim_op *op, const char **chat_p)
+{
+    const Client__Sent *sent = sim_sent(op);
+    const char *id = client_msg_id(op->request);
+    if (sent && !sent->dup) {
+        *chat_p = sent->chat;
+        return sent->seq;
+    }
+    for (size_t i = 0; id && (sent || op->tries > 1) && i < op->by->n_got; i++) {
+        const Client__Message *entry = op->by->got[i].message;
+        if (strcmp(entry->client_msg_id, id) == 0) {
+            *chat_p = entry->chat;
+            return entry->seq;
+        }
+    }
+    return 0;
+}
+
+static void place(model *m, const sim_op *op, const char *id, uint64_t seq)
+{
+    model_chat *chat = sim_model_chat(m, id);
+    if (!chat) {
+        m->chats = mesh_realloc(m->chats, (m->n_chats + 1) * sizeof *m->chats);
+        chat = &m->chats[m->n_chats++];
+        *chat = (model_chat){ .id = id };
+    }
+    if (seq > chat->head) {
+        chat->entries = mesh_realloc(chat->entries, (seq + 1) * sizeof *chat->entries);
+        memset(chat->entries + chat->head + 1, 0, (seq - chat->head) * sizeof *chat->entries);
+        chat->head = seq;
+    }
+    if (chat->entries[seq].op) {
+        sim_violation(m->s, "model: two requests were acked as %s %" PRIu64, id, seq);
+    }
+    chat->entries[seq] = (model_entry){ .op = op, .sender = user_index(m, op->by->user) };
+}
+
+/* ---- replaying the requests ---- */
+
+static void join(model_chat *chat, uint64_t seq, model_users users)
+{
+    for (size_t user = 0; user < MODEL_USERS; user++) {
+        chat->joined[user] = users & ~chat->members & MODEL_BIT(user) ? seq : chat->joined[user];
+    }
+    chat->members |= users;
+}
+
+static void replay_send(const model *m, model_chat *chat, uint64_t seq, const Client__Send *send)
+{
+    model_entry *e = &chat->entries[seq];
+    if (send->to[0]) {
+        join(chat, seq, MODEL_BIT(e->sender) | sim_model_users(m, &send->to, 1));
+    }
+    e->text = send->body; /* resolve_forward sets the text of a forwarded message */
+    e->mentions = sim_model_users(m, send->mentions, send->n_mentions) & chat->members;
+    e->mention_all = send->mention_all;
+    e->reply_to = send->reply_to;
+    if (e->reply_to) {
+        const model_entry *quoted = &chat->entries[e->reply_to];
+        e->quote_closed = chat->from_join && (chat->members & ~quoted->audience);
+        e->thread = quoted->thread ? quoted->thread : e->reply_to;
+        chat->entries[e->thread].replies++;
+    }
+}
+
+static void replay_change(const model *m, model_chat *chat, uint64_t seq, const Client__Request *r)
+{
+    model_users sender = MODEL_BIT(chat->entries[seq].sender);
+    if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_EDIT) {
+        model_entry *e = &chat->entries[r->message_edit->seq];
+        e->text = r->message_edit->body;
+        e->mentions = sim_model_users(m, r->message_edit->mentions, r->message_edit->n_mentions) & chat->members;
+        e->mention_all = r->message_edit->mention_all;
+        e->edited_seq = seq;
+    } else if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_DELETE) {
+        model_entry *e = &chat->entries[r->message_delete->seq];
+        e->hidden |= r->message_delete->for_me ? sender : 0;
+        e->deleted_seq = r->message_delete->for_me ? e->deleted_seq : seq;
+        e->pinned = e->pinned && !e->deleted_seq;
+    } else if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_REACT) {
+        model_entry *e = &chat->entries[r->message_react->seq];
+        model_users *users = &e->reacted[sim_model_reaction(r->message_react->reaction)];
+        *users = r->message_react->off ? *users & ~sender : *users | sender;
+    } else {
+        chat->entries[r->message_pin->seq].pinned = !r->message_pin->off;
+    }
+}
+
+static void replay(const model *m, model_chat *chat, uint64_t seq)
+{
+    model_entry *e = &chat->entries[seq];
+    const Client__Request *r = e->op->request;
+    model_users before = chat->members;
+    switch (r->body_case) {
+    case CLIENT__REQUEST__BODY_CHAT_CREATE:
+        chat->from_join = r->chat_create->history == CLIENT__HISTORY_RULE__HISTORY_RULE_FROM_JOIN;
+        join(chat, seq, MODEL_BIT(e->sender) | sim_model_users(m, r->chat_create->members, r->chat_create->n_members));
+        break;
+    case CLIENT__REQUEST__BODY_CHAT_ADD:
+        join(chat, seq, sim_model_users(m, r->chat_add->members, r->chat_add->n_members));
+        break;
+    case CLIENT__REQUEST__BODY_CHAT_REMOVE:
+        chat->members &= ~sim_model_users(m, r->chat_remove->members, r->chat_remove->n_members);
+        break;
+    case CLIENT__REQUEST__BODY_CHAT_LEAVE:
+        chat->members &= ~MODEL_BIT(e->sender);
+        break;
+    case CLIENT__REQUEST__BODY_SEND:
+        replay_send(m, chat, seq, r->send);
+        break;
+    default:
+        replay_change(m, chat, seq, r);
+    }
+    e->audience = before | chat->members;
+    for (size_t user = 0; user < m->n_users; user++) {
+        chat->last[user] = e->audience & MODEL_BIT(user) ? seq : chat->last[user];
+    }
+}
+
+/* Applies an acknowledged request whose effect does not depend on its position in the chat. */
+static void replay_unordered(const model *m, const sim_op *op)
+{
+    const Client__Request *r = op->request;
+    size_t user = user_index(m, op->by->user);
+    if (r->body_case == CLIENT__REQUEST__BODY_READ) {
+        uint64_t *read = &sim_model_chat(m, r->read->chat)->read[user];
+        *read = r->read->seq > *read ? r->read->seq : *read;
+    } else if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_DELETE && r->message_delete->for_me) {
+        model_entry *e = &sim_model_chat(m, r->message_delete->chat)->entries[r->message_delete->seq];
+        e->hidden_outside |= MODEL_BIT(user) & ~e->hidden;
+    }
+}
+
+/* ---- versions of a text ---- */
+
+/* Returns the text that entry `by` gave to message `seq`: "" for a deletion, and NULL if it left the text alone. */
+static const char *text_set_by(const model_chat *chat, uint64_t by, uint64_t seq)
+{
+    const Client__Request *r = chat->entries[by].op->request;
+    if (by == seq && r->body_case == CLIENT__REQUEST__BODY_SEND) {
+        return r->send->forward ? chat->entries[seq].text : r->send->body;
+    }
+    if (r->body_case == CLIENT__REQUEST__BODY_MESSAGE_EDIT && r->message_edit->seq == seq) {
+        return r->message_edit->body;
+    }
+    return by == chat->entries[seq].deleted_seq ? "" : NULL;
+}
+
+uint64_t sim_model_version(const model_chat *chat, uint64_t seq, const char *text, bool prefix)
+{
+    for (uint64_t by = seq; by <= chat->head; by++) {
+        const char *set = text_set_by(chat, by, seq);
+        if (set && strncmp(set, text, strlen(text) + !prefix) == 0) {
+            return by;
+        }
+    }
+    return 0;
+}
+
+/* Returns true if a change that replaced this version of the message was acknowledged before `time`. */
+static bool was_replaced(const model_chat *chat, uint64_t seq, uint64_t version, mesh_ms time)
+{
+    for (uint64_t by = version + 1; by <= chat->head; by++) {
+        const sim_op *op = chat->entries[by].op;
+        if (text_set_by(chat, by, seq) && sim_sent(op) && op->answered < time) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the text of a message on the first connected device that received one, or "". */
+static const char *received_text(const model *m, const char *chat, uint64_t seq)
+{
+    for (size_t user = 0; user < m->n_users; user++) {
+        const sim_got *got = sim_find(m->connected[user], chat, seq);
+        if (got && got->message->body[0]) {
+            return got->message->body;
+        }
+    }
+    return "";
+}
+
+/* Acks do not order a forward relative to the edits of its source, which is in another chat. The model therefore
+ * accepts any version of the source that the sender may see and that was current during the request. */
+static void resolve_forward(const model *m, model_chat *chat, uint64_t seq)
+{
+    model_entry *e = &chat->entries[seq];
+    const Client__MessageAt *at = e->op->request->send->forward;
+    const model_chat *source = sim_model_chat(m, at->chat);
+    e->text = received_text(m, chat->id, seq);
+    uint64_t version = e->text[0] ? sim_model_version(source, at->seq, e->text, false) : 0;
+    bool valid = version && version <= source->last[e->sender] && !was_replaced(source, at->seq, version, e->op->asked);
+    if (!valid && (e->text[0] || !e->deleted_seq)) {
+        sim_violation(m->s, "model: %s %" PRIu64 " forwards %s %" PRIu64 " with the wrong text \"%.16s\"", chat->id,
+                      seq, at->chat, at->seq, e->text);
+    }
+}
+
+/* ---- the model ---- */
+
+static void find_devices(model *m)
+{
+    for (sim_client *c = m->s->clients; c; c = c->next) {
+        if (strcmp(c->device, SIM_READER) == 0) { /* sim_client_new creates it just before the user's first client */
+            assert(m->n_users < MODEL_USERS);
+            m->offline[m->n_users] = c;
+            m->connected[m->n_users++] = c->next;
+        }
+    }
+}
+
+bool sim_model_build(model *m, sim *s)
+{
+    *m = (model){ .s = s };
+    find_devices(m);
+    for (const sim_op *op = s->ops; op; op = op->next_all) {
+        const char *id = NULL;
+        uint64_t seq = created_entry(op, &id);
+        if (seq) {
+            place(m, op, id, seq);
+        }
+    }
+    for (size_t i = 0; i < m->n_chats; i++) {
+        for (uint64_t seq = 1; seq <= m->chats[i].head; seq++) {
+            if (!m->chats[i].entries[seq].op) {
+                sim_violation(s, "model: no request was acked as %s %" PRIu64, m->chats[i].id, seq);
+                return false;
+            }
+            replay(m, &m->chats[i], seq);
+        }
+    }
+    for (const sim_op *op = s->ops; op; op = op->next_all) {
+        if (op->state == OP_DONE) {
+            replay_unordered(m, op);
+        }
+    }
+    for (size_t i = 0; i < m->n_chats; i++) {
+        for (uint64_t seq = 1; seq <= m->chats[i].head; seq++) {
+            const model_entry *e = &m->chats[i].entries[seq];
+            if (e->op->request->body_case == CLIENT__REQUEST__BODY_SEND && e->op->request->send->forward) {
+                resolve_forward(m, &m->chats[i], seq);
+            }
+        }
+    }
+    return true;
+}
+
+static size_t author(const model *m, const model_entry *message)
+{
+    const Client__MessageAt *source = message->op->request->send->forward;
+    return source ? sim_model_chat(m, source->chat)->entries[source->seq].sender : message->sender;
+}
+
+void sim_model_erase(const model *m, size_t user)
+{
+    for (size_t i = 0; i < m->n_chats; i++) {
+        const model_chat *chat = &m->chats[i];
+        for (uint64_t seq = 1; chat->last[user] && seq <= chat->head; seq++) {
+            model_entry *e = &chat->entries[seq];
+            if (e->text && (e->sender == user || author(m, e) == user)) {
+                e->deleted_seq = chat->head + 1;
+            }
+        }
+    }
+}
+
+void sim_model_fini(model *m)
+{
+    for (size_t i = 0; i < m->n_chats; i++) {
+        free(m->chats[i].entries);
+    }
+    free(m->chats);
+}
+
+/* ---- what a user sees ---- */
+
+bool sim_model_may_read(const model_chat *chat, size_t user, uint64_t seq)
+{
+    return chat->from_join ? (chat->entries[seq].audience & MODEL_BIT(user)) != 0 : seq <= chat->last[user];
+}
+
+/* A former member sees no text for a message that was edited after the member left. */
+static bool has_text(const model_chat *chat, size_t user, const model_entry *e)
+{
+    return !e->deleted_seq && e->edited_seq <= chat->last[user];
+}
+
+model_view sim_model_view(const model_chat *chat, size_t user, uint64_t seq)
+{
+    const model_entry *e = &chat->entries[seq];
+    bool member = chat->members & MODEL_BIT(user);
+    model_view view = { .text = "", .quote = "", .pinned = member && e->pinned, .replies = member ? e->replies : 0 };
+    view.deleted = e->deleted_seq || ((e->hidden | e->hidden_outside) & MODEL_BIT(user));
+    if (view.deleted) {
+        return view;
+    }
+    view.edited = e->edited_seq != 0;
+    if (has_text(chat, user, e)) {
+        view.text = e->text;
+        view.mentions = e->mentions;
+        view.mention_all = e->mention_all;
+    }
+    view.reply_to = e->reply_to;
+    if (e->reply_to && !e->quote_closed) {
+        const model_entry *quoted = &chat->entries[e->reply_to];
+        view.quote = has_text(chat, user, quoted) ? quoted->text : "";
+        view.quote_deleted = quoted->deleted_seq != 0;
+    }
+    for (size_t i = 0; member && i < MODEL_REACTIONS; i++) {
+        for (size_t other = 0; other < MODEL_USERS; other++) {
+            view.reactions[i] += (e->reacted[i] & MODEL_BIT(other)) != 0;
+        }
+        view.mine[i] = e->reacted[i] & MODEL_BIT(user);
+    }
+    return view;
+}

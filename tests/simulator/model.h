@@ -1,0 +1,104 @@
+/* A plain reference model of chats, computed from the clients' acknowledged requests. It shares no code with the
+ * server. sim_model_check compares it with three devices of each user and with the rows of all stores.
+ *
+ * The workload must follow these rules (tests/random/changes.c does):
+ * - Each user has one client from sim_model_user, which sends all requests and retries them until they are answered.
+ * - Each text is unique and contains MODEL_TAG, followed by its number and "]".
+ * - Reactions come from sim_model_reactions, and forwarded messages are not forwarded again.
+ * - Owners stay in their groups, and users neither leave direct chats nor block each other. */
+#ifndef TESTS_MODEL_H
+#define TESTS_MODEL_H
+
+#include "tests/simulator/sim.h"
+
+#define MODEL_USERS 16
+#define MODEL_REACTIONS 3
+#define MODEL_TAG "[text "
+
+extern const char *const sim_model_reactions[MODEL_REACTIONS];
+
+/* Creates a user and returns the user's connected device. A second device registers and then stays offline until
+ * sim_model_check. Run the simulation until both have connected before sending requests. */
+sim_client *sim_model_user(sim *s, const char *user);
+/* Call after sim_settle. Reports every difference as a violation. */
+void sim_model_check(sim *s);
+
+/* ---- the rest is private to the model*.c files ---- */
+
+typedef uint32_t model_users; /* a set of users, with one bit for each index */
+#define MODEL_BIT(user) ((model_users)1 << (user))
+#define MODEL_EVERYONE UINT32_MAX
+
+typedef struct model_entry {
+    const sim_op *op; /* the request that created the entry */
+    size_t sender;
+    model_users audience; /* the users who receive the entry */
+    /* The other fields are the final state of a message. `text` is NULL in other entries. */
+    const char *text;
+    uint64_t edited_seq; /* the last edit, or 0 */
+    uint64_t deleted_seq;
+    bool pinned, mention_all;
+    model_users mentions, hidden, reacted[MODEL_REACTIONS];
+    model_users hidden_outside; /* former members who deleted the message for themselves, which creates no entry */
+    uint64_t reply_to, thread;
+    bool quote_closed; /* a member could not read the quoted message, so the quote has no text */
+    unsigned replies;
+} model_entry;
+
+typedef struct model_chat {
+    const char *id;
+    bool from_join;
+    model_entry *entries; /* indexed by seq; entries[0] is unused */
+    uint64_t head;
+    model_users members;
+    uint64_t joined[MODEL_USERS]; /* the entry that last added the user */
+    uint64_t last[MODEL_USERS];   /* the last entry that the user receives, or 0 */
+    uint64_t read[MODEL_USERS];
+} model_chat;
+
+typedef struct model {
+    sim *s;
+    sim_client *connected[MODEL_USERS], *offline[MODEL_USERS];
+    size_t n_users;
+    model_chat *chats;
+    size_t n_chats;
+} model;
+
+typedef struct model_view { /* one message as one user sees it */
+    const char *text, *quote;
+    bool edited, deleted, pinned, mention_all, quote_deleted;
+    model_users mentions;
+    uint64_t reply_to;
+    unsigned replies, reactions[MODEL_REACTIONS];
+    bool mine[MODEL_REACTIONS];
+} model_view;
+
+/* model.c */
+/* Returns false, after reporting a violation, if the requests do not explain every entry. Call sim_model_fini in either
+ * case. */
+bool sim_model_build(model *m, sim *s);
+void sim_model_fini(model *m);
+/* Marks the messages that an erasure of the user deletes. Afterwards the model is valid only for sim_model_check_rows.
+ */
+void sim_model_erase(const model *m, size_t user);
+model_chat *sim_model_chat(const model *m, const char *id); /* NULL if the chat is unknown */
+model_users sim_model_users(const model *m, char *const *names, size_t n);
+size_t sim_model_reaction(const char *reaction); /* the index in sim_model_reactions */
+bool sim_model_may_read(const model_chat *chat, size_t user, uint64_t seq);
+/* Returns the seq of the entry that gave message `seq` this text, or 0 if the message never had it. With `prefix`, the
+ * text may be truncated, as in a quote. */
+uint64_t sim_model_version(const model_chat *chat, uint64_t seq, const char *text, bool prefix);
+model_view sim_model_view(const model_chat *chat, size_t user, uint64_t seq);
+
+/* model_messages.c */
+void sim_model_check_inbox(const model *m, size_t user, const sim_client *c);
+void sim_model_check_history(const model *m, size_t user, sim_client *c, const Client__Summary *summary);
+
+/* model_counts.c: compares the badges in a device's state, and in the chat list, with the model. */
+void sim_model_check_badges(const model *m, size_t user, const sim_client *c, const char *chat);
+void sim_model_check_summary(const model *m, size_t user, const Client__Summary *summary);
+
+/* model_rows.c: reports each row of any store that contains a text that no message has any more. */
+void sim_model_check_rows(const model *m, const char *when);
+
+#endif

@@ -1,0 +1,254 @@
+/* Compares the messages on a device with the reference model. A device that was connected or offline applies the
+ * entries of its inbox, and a new device reads history. */
+#include "tests/simulator/model.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#define ANSWER_MS 10000
+#define QUOTE_BYTES 200
+
+static model_view view_of(const model *m, const Client__Message *message)
+{
+    model_view view = { .text = message->body,
+                        .quote = message->quote ? message->quote->body : "",
+                        .edited = message->edited_ms != 0,
+                        .deleted = message->deleted,
+                        .mention_all = message->mention_all,
+                        .quote_deleted = message->quote && message->quote->deleted,
+                        .mentions = sim_model_users(m, message->mentions, message->n_mentions),
+                        .reply_to = message->quote ? message->quote->seq : 0,
+                        .replies = message->replies };
+    for (size_t i = 0; i < message->n_reactions; i++) {
+        size_t reaction = sim_model_reaction(message->reactions[i]->reaction);
+        view.reactions[reaction] = message->reactions[i]->count;
+        view.mine[reaction] = message->reactions[i]->mine;
+    }
+    return view;
+}
+
+static void compare(const sim_client *c, const char *chat, uint64_t seq, const model_view *is, const model_view *due)
+{
+    const struct {
+        const char *name;
+        bool differs;
+    } fields[] = {
+        { "deleted flag", is->deleted != due->deleted },
+        { "text", strcmp(is->text, due->text) != 0 },
+        { "edited flag", is->edited != due->edited },
+        { "mentions", is->mentions != due->mentions || is->mention_all != due->mention_all },
+        { "quote", is->reply_to != due->reply_to || is->quote_deleted != due->quote_deleted ||
+                       strncmp(is->quote, due->quote, QUOTE_BYTES) != 0 },
+        { "reactions", memcmp(is->reactions, due->reactions, sizeof is->reactions) != 0 ||
+                           memcmp(is->mine, due->mine, sizeof is->mine) != 0 },
+        { "reply count", is->replies != due->replies },
+        { "pin", is->pinned != due->pinned },
+    };
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        if (fields[i].differs) {
+            sim_violation(c->s,
+                          "model: %s has the wrong %s for %s %" PRIu64
+                          ": \"%.12s\" quoting \"%.12s\"; the model has \"%.12s\" quoting \"%.12s\"",
+                          c->name, fields[i].name, chat, seq, is->text, is->quote, due->text, due->quote);
+            return;
+        }
+    }
+}
+
+/* ---- texts that a device must never receive ---- */
+
+/* Checks a text that arrived for message `seq`. `late` means that the device connected after all changes were
+ * delivered, so the text must be the final one. */
+static void check_text(const sim_client *c, size_t user, const model_chat *chat, uint64_t seq, const char *text,
+                       bool late)
+{
+    if (!text[0]) {
+        return;
+    }
+    const model_entry *e = &chat->entries[seq];
+    uint64_t version = sim_model_version(chat, seq, text, true);
+    const char *problem = !version                               ? "a text that the message never had"
+                          : !sim_model_may_read(chat, user, seq) ? "a text from outside the user's membership"
+                          : version > chat->last[user]           ? "an edit made after the user left"
+                          : late && e->deleted_seq               ? "a deleted text"
+                          : late && version < e->edited_seq      ? "a replaced text"
+                                                                 : NULL;
+    if (problem) {
+        sim_violation(c->s, "model: %s (%s) received %s for %s %" PRIu64 ": \"%.12s\"", c->name,
+                      chat->members & MODEL_BIT(user) ? "member" : "former member", problem, chat->id, seq, text);
+    }
+}
+
+static void check_texts(const sim_client *c, size_t user, const model_chat *chat, const Client__Message *entry,
+                        bool late)
+{
+    check_text(c, user, chat, entry->ref_seq ? entry->ref_seq : entry->seq, entry->body, late);
+    if (entry->quote) {
+        check_text(c, user, chat, entry->quote->seq, entry->quote->body, late);
+    }
+}
+
+/* ---- devices that apply their inbox ---- */
+
+typedef struct local { /* a device's copy of one message */
+    const Client__Message *message;
+    model_view view;
+    bool fetch_text, fetch_quote; /* an edit arrived without its text, so the device would read history */
+} local;
+
+static void apply_to_message(const model *m, const sim_client *c, local *l, const Client__Message *change)
+{
+    size_t reaction = sim_model_reaction(change->reaction);
+    switch (change->kind) {
+    case CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED:
+        l->fetch_text = change->off;
+        l->view.text = change->body;
+        l->view.edited = change->edited_ms != 0;
+        l->view.mentions = sim_model_users(m, change->mentions, change->n_mentions);
+        l->view.mention_all = change->mention_all;
+        l->view.deleted = l->view.deleted || change->deleted;
+        break;
+    case CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED:
+        l->view.deleted = true;
+        l->view.pinned = l->view.pinned && change->n_users > 0;
+        break;
+    case CLIENT__ENTRY_KIND__ENTRY_KIND_REACTED:
+        l->view.reactions[reaction] = change->off ? l->view.reactions[reaction] - 1 : l->view.reactions[reaction] + 1;
+        l->view.mine[reaction] = strcmp(change->sender, c->user) == 0 ? !change->off : l->view.mine[reaction];
+        break;
+    case CLIENT__ENTRY_KIND__ENTRY_KIND_PINNED:
+        l->view.pinned = !change->off;
+        break;
+    default:
+        break;
+    }
+}
+
+static void apply_to_quote(local *l, const Client__Message *change)
+{
+    bool deletes = change->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_DELETED && change->n_users == 0;
+    if (deletes || change->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED) {
+        l->view.quote = change->body;
+        l->view.quote_deleted = deletes || change->deleted;
+        l->fetch_quote = !deletes && change->off;
+    }
+}
+
+/* Applies all later entries of the inbox to the message at index `at`. */
+static local fold(const model *m, const sim_client *c, size_t at)
+{
+    local l = { .message = c->got[at].message, .view = view_of(m, c->got[at].message) };
+    const Client__Quote *quote = l.message->quote;
+    for (size_t i = at + 1; i < c->n_got; i++) {
+        const Client__Message *later = c->got[i].message;
+        if (strcmp(later->chat, l.message->chat) != 0) {
+            continue;
+        }
+        l.view.replies += later->thread == l.message->seq;
+        if (later->ref_seq == l.message->seq) {
+            apply_to_message(m, c, &l, later);
+        } else if (quote && quote->sender[0] && later->ref_seq == quote->seq) {
+            apply_to_quote(&l, later);
+        }
+    }
+    if (l.view.deleted) {
+        l.view = (model_view){
+            .text = "", .quote = "", .deleted = true, .pinned = l.view.pinned, .replies = l.view.replies
+        };
+    }
+    return l;
+}
+
+static void check_local(const model *m, size_t user, const sim_client *c, const model_chat *chat, size_t at)
+{
+    local l = fold(m, c, at);
+    model_view due = sim_model_view(chat, user, l.message->seq);
+    /* Only a group that hides older messages from new members may omit the text of an edit. */
+    if (l.fetch_text && chat->from_join) {
+        l.view.text = due.text;
+        l.view.edited = due.edited;
+        l.view.mentions = due.mentions;
+        l.view.mention_all = due.mention_all;
+    }
+    l.view.quote = l.fetch_quote && chat->from_join ? due.quote : l.view.quote;
+    compare(c, chat->id, l.message->seq, &l.view, &due);
+}
+
+void sim_model_check_inbox(const model *m, size_t user, const sim_client *c)
+{
+    size_t due = 0;
+    for (size_t i = 0; i < m->n_chats; i++) {
+        for (uint64_t seq = 1; seq <= m->chats[i].head; seq++) {
+            due += (m->chats[i].entries[seq].audience & MODEL_BIT(user)) != 0;
+        }
+    }
+    if (c->n_got != due) {
+        sim_violation(m->s, "model: %s received %zu entries; the model has %zu", c->name, c->n_got, due);
+    }
+    for (size_t i = 0; i < c->n_got; i++) {
+        const Client__Message *entry = c->got[i].message;
+        const model_chat *chat = sim_model_chat(m, entry->chat);
+        if (!chat || entry->seq > chat->head || !(chat->entries[entry->seq].audience & MODEL_BIT(user))) {
+            sim_violation(m->s, "model: %s must not receive %s %" PRIu64, c->name, entry->chat, entry->seq);
+            continue;
+        }
+        check_texts(c, user, chat, entry, c == m->offline[user]);
+        /* An inbox lacks the changes made while the user was not a member. It therefore determines only the messages
+         * since the user last joined. The device reads older ones from history. */
+        if (chat->entries[entry->seq].text && (chat->members & MODEL_BIT(user)) && entry->seq >= chat->joined[user]) {
+            check_local(m, user, c, chat, i);
+        }
+    }
+}
+
+/* ---- new devices ---- */
+
+static void check_page(const model *m, size_t user, const sim_client *c, const Client__Summary *summary,
+                       const Client__Page *page)
+{
+    const model_chat *chat = sim_model_chat(m, summary->chat);
+    for (size_t i = 0; i < page->n_messages; i++) {
+        const Client__Message *entry = page->messages[i];
+        if (entry->seq > chat->head || !sim_model_may_read(chat, user, entry->seq)) {
+            sim_violation(m->s, "model: history shows %s %" PRIu64 " to %s", chat->id, entry->seq, c->user);
+            continue;
+        }
+        check_texts(c, user, chat, entry, true);
+        if (chat->entries[entry->seq].text) {
+            model_view is = view_of(m, entry), due = sim_model_view(chat, user, entry->seq);
+            for (size_t pin = 0; pin < summary->n_pinned; pin++) {
+                is.pinned = is.pinned || summary->pinned[pin] == entry->seq;
+            }
+            compare(c, chat->id, entry->seq, &is, &due);
+        }
+    }
+}
+
+void sim_model_check_history(const model *m, size_t user, sim_client *c, const Client__Summary *summary)
+{
+    const model_chat *chat = sim_model_chat(m, summary->chat);
+    size_t shown = 0, due = 0;
+    uint64_t after = 0;
+    if (summary->last) {
+        check_texts(c, user, chat, summary->last, true);
+    }
+    for (bool more = true; more;) {
+        const sim_op *op = sim_history(c, chat->id, 0, after, after == 0, 200);
+        if (!SIM_WAIT(m->s, ANSWER_MS, op->state != OP_WAITING) || op->state != OP_DONE) {
+            sim_violation(m->s, "model: %s cannot read %s: error %u", c->name, chat->id, op->code);
+            return;
+        }
+        const Client__Page *page = op->answer->page;
+        check_page(m, user, c, summary, page);
+        shown += page->n_messages;
+        more = page->has_more && page->n_messages > 0;
+        after = more ? page->messages[page->n_messages - 1]->seq : after;
+    }
+    for (uint64_t seq = 1; seq <= chat->head; seq++) {
+        due += sim_model_may_read(chat, user, seq);
+    }
+    if (shown != due) {
+        sim_violation(m->s, "model: history of %s shows %zu entries to %s; the model has %zu", chat->id, shown, c->user,
+                      due);
+    }
+}

@@ -1,0 +1,61 @@
+/* Searches every row of every store for texts that were deleted, replaced or rejected. No table is exempt. The Raft log
+ * is purged later, which sim_check_logs verifies. */
+#include "tests/simulator/model.h"
+
+#include <string.h>
+
+#include "store/core_state.h"
+#include "tests/simulator/impl.h"
+
+#define TAG_MAX 16 /* MODEL_TAG, the number and "]" */
+
+static bool is_current(const model *m, const char *tag, size_t size)
+{
+    for (size_t i = 0; i < m->n_chats; i++) {
+        for (uint64_t seq = 1; seq <= m->chats[i].head; seq++) {
+            const model_entry *e = &m->chats[i].entries[seq];
+            if (e->text && !e->deleted_seq && strncmp(e->text, tag, size) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Returns the number of texts in the row. */
+static size_t check_row(const model *m, const char *store, char table, mesh_slice value, const char *when)
+{
+    const char *at = (const char *)value.data, *end = at + value.size;
+    size_t texts = 0;
+    while ((at = memmem(at, (size_t)(end - at), MODEL_TAG, strlen(MODEL_TAG))) != NULL) {
+        const char *close = memchr(at, ']', end - at < TAG_MAX ? (size_t)(end - at) : TAG_MAX);
+        if (close && !is_current(m, at, (size_t)(close + 1 - at))) {
+            sim_violation(m->s, "model: %s still has the old text %.*s in table %c %s", store, (int)(close + 1 - at),
+                          at, table, when);
+        }
+        texts++;
+        at++;
+    }
+    return texts;
+}
+
+void sim_model_check_rows(const model *m, const char *when)
+{
+    size_t texts = 0;
+    for (size_t i = 0; i < m->s->n_nodes; i++) {
+        const sim_node *node = &m->s->nodes[i];
+        if (!node->store) {
+            continue;
+        }
+        store_kv_iter *it = store_kv_iter_new(node->store->fsm->kv, (mesh_slice){ NULL, 0 });
+        for (store_kv_iter_first(it); store_kv_iter_valid(it); store_kv_iter_next(it)) {
+            char table = (char)store_kv_iter_key(it).data[0];
+            mesh_slice value = store_kv_iter_value(it);
+            texts += table != '\0' && value.size > 0 ? check_row(m, node->name, table, value, when) : 0;
+        }
+        store_kv_iter_destroy(&it);
+    }
+    if (texts == 0 && is_current(m, MODEL_TAG, strlen(MODEL_TAG))) {
+        sim_violation(m->s, "model: the scan found no text at all, so it cannot read the rows");
+    }
+}
