@@ -41,9 +41,6 @@ void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_ne
         if ((!only_new || !shown) && !talk_chat_is_change(m)) {
             talk_chat_show(chat, room, m, only_new ? "" : "| ");
         }
-        if (only_new && strcmp(chat->open, room->id) == 0) {
-            room->to_read = m->seq > room->to_read ? m->seq : room->to_read;
-        }
     }
     if (only_new) {
         talk_unread_opened(chat, room, page);
@@ -101,6 +98,7 @@ static void ask_page(talk_chat *chat, const char *id, uint64_t before, uint32_t 
     history.chat = (char *)id;
     history.before = before;
     history.limit = limit;
+    history.messages_only = true;
     Client__Request r = CLIENT__REQUEST__INIT;
     r.body_case = CLIENT__REQUEST__BODY_HISTORY;
     r.history = &history;

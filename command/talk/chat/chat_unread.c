@@ -81,6 +81,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
         return;
     }
     uint64_t first = page->messages[0]->seq, last = page->messages[page->n_messages - 1]->seq;
+    last = mesh_max(last, page->last_seq); /* the page omits the changes after its last message */
+    room->to_read = mesh_max(room->to_read, last);
     uint64_t next = room->gap_high ? room->gap_low : room->high + 1; /* the first seq not yet displayed */
     bool joins = room->high > 0 && (!chat->conf.tty || first <= next);
     room->low = joins ? mesh_min(room->low, first) : first;
