@@ -55,6 +55,24 @@ static const char *convert(const edge_ctx *ctx, char *chat, const Client__OldMes
     return edge_handle_message(ctx, &send, to, fault);
 }
 
+/* Returns the warning for a batch with messages that are not in time order, or "". */
+static char *order_warning(mesh_arena *arena, const Mesh__SentMany *sent)
+{
+    size_t n = 0, first = 0;
+    for (size_t i = 0; i < sent->n_sent; i++) {
+        if (sent->sent[i]->out_of_order && n++ == 0) {
+            first = i;
+        }
+    }
+    char text[256] = "";
+    if (n > 0) {
+        (void)snprintf(text, sizeof text,
+                       "messages[%zu]: " EDGE_CLIENT_EVENT_OUT_OF_ORDER " This affects %zu of %zu messages.", first, n,
+                       sent->n_sent);
+    }
+    return mesh_arena_strdup(arena, text);
+}
+
 static bool on_imported(const edge_ctx *ctx, const Mesh__Msg *response, mesh_slice saved)
 {
     (void)saved;
@@ -69,6 +87,7 @@ static bool on_imported(const edge_ctx *ctx, const Mesh__Msg *response, mesh_sli
         Client__Sent *one = imported.messages[imported.n_messages++] = mesh_arena_alloc(ctx->turn->arena, sizeof *one);
         *one = edge_client_event_sent(sent->sent[i]);
     }
+    imported.warning = order_warning(ctx->turn->arena, sent);
     Client__Event event = CLIENT__EVENT__INIT;
     event.body_case = CLIENT__EVENT__BODY_CHAT_IMPORT;
     event.chat_import = &imported;

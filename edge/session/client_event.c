@@ -219,6 +219,7 @@ Client__Summary **edge_client_event_summaries(mesh_arena *arena, const edge_sess
         chat->member_count = from->member_count;
         chat->role = (Client__Role)from->role;
         chat->inbox_seq = from->inbox_seq;
+        chat->imported_ms = from->imported_ms;
         chat->unavailable = from->unavailable;
         if (s->features != 0) {
             chat->peer_name = from->peer_name;
@@ -382,6 +383,7 @@ Client__Sent edge_client_event_sent(const Mesh__Sent *sent)
     ack.ts_ms = sent->ts_ms;
     ack.dup = sent->dup;
     ack.client_msg_id = sent->client_msg_id;
+    ack.warning = sent->out_of_order ? (char *)EDGE_CLIENT_EVENT_OUT_OF_ORDER : ack.warning;
     return ack;
 }
 

@@ -129,13 +129,18 @@ test('chat.import stores a batch of messages in order and stops at the first inv
     const { messages: now } = await callOk(keys.all, `history?as=bob&chat=${encodeURIComponent(chat)}&limit=200`);
     return now.every(({ sender, sender_name }) => sender_name === { ann: 'Ann' }[sender]);
   });
-  assert.equal((await callOk(keys.all, 'chats?as=ann')).chats.find((one) => one.chat === chat).unread, 0);
+  const listed = (await callOk(keys.all, 'chats?as=ann')).chats.find((one) => one.chat === chat);
+  assert.deepEqual([listed.unread, listed.imported_ms], [0, old + 199]);
+  assert.equal(all.warning, undefined);
   const one = (fields) => ({ chat, messages: [messages[0], { ...messages[1], client_msg_id: 'new', ...fields }] });
   await assertRejected(404, /^messages\[1\]: .*`reply_to`/, keys.all, 'chat.import', one({ reply_to: 999 }));
   const {
     messages: [, reply],
+    warning,
   } = await callOk(keys.all, 'chat.import', one({ client_msg_id: 'reply', reply_to: 2 }));
   assert.equal(reply.seq, 202);
+  assert.match(reply.warning, /^ts_ms: .* older than the one before it/);
+  assert.match(warning, /^messages\[1\]: ts_ms: .* 1 of 2 messages/);
   await assertRejected(400, /messages: must list 1 to 200/, keys.all, 'chat.import', { chat });
   await assertRejected(400, /messages: must list 1 to 200/, keys.all, 'chat.import', {
     chat,

@@ -15,6 +15,8 @@
 #include "store/apply/model/permissions.h"
 #include "store/apply/user/chat_quota.h"
 
+#define ORDER_CHECK_ROWS 32 /* entries searched for the message that precedes an imported one */
+
 /* Creates the direct chat for the first message to a user. Both users are members from seq 1. */
 static mesh_fault create_direct(store_fsm *fsm, const Mesh__Send *send, store_chat **chat_p)
 {
@@ -77,7 +79,7 @@ static void reject(store_fsm *fsm, const Mesh__Send *send, mesh_fault fault, Mes
     }
 }
 
-void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+static void apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
 {
     const Mesh__Send *send = msg->send;
     uint64_t hash = mesh_dedupe_hash(fsm->hash_key, msg, &fsm->scratch);
@@ -130,6 +132,29 @@ void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
     store_entry_respond_sent(fsm, entry, send->client_msg_id, false, answer);
     answer->sent->members = chat->member_count;
     answer->sent->bytes = send->forwarded != NULL ? (uint32_t)send->body.len : 0;
+}
+
+/* Returns true if the imported message is older than the message before it. Only the response depends on this. */
+static bool is_out_of_order(store_fsm *fsm, const Mesh__Sent *sent)
+{
+    for (uint64_t back = 1; back < sent->seq && back <= ORDER_CHECK_ROWS; back++) {
+        Mesh__Entry *entry;
+        if (store_entry_read_row(fsm, fsm->arena, sent->chat, sent->seq - back, &entry) != MESH_OK) {
+            return false;
+        }
+        if (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
+            return sent->ts_ms < entry->ts_ms;
+        }
+    }
+    return false;
+}
+
+void store_apply_send(store_fsm *fsm, const Mesh__Msg *msg, Mesh__Msg *answer)
+{
+    apply_send(fsm, msg, answer);
+    if (msg->body_case == MESH__MSG__BODY_SEND_PAST && answer->body_case == MESH__MSG__BODY_SENT) {
+        answer->sent->out_of_order = is_out_of_order(fsm, answer->sent);
+    }
 }
 
 /* Applies each message of the batch as a separate send_past. A retried message is therefore recognized as a duplicate,

@@ -20,6 +20,13 @@ typedef struct place {
     uint32_t chat; /* offset of the chat ID in `ids`; EMPTY if the chat has moved to a later element */
 } place;
 
+typedef struct import {
+    uint64_t seq, ms;
+    size_t place;     /* index in `places`; valid until store_recent_begin */
+    const char *chat; /* valid only in store_recent_begin */
+    bool only_imported;
+} import;
+
 struct store_recent {
     store_recents *all;
     store_recent **owner;
@@ -29,6 +36,8 @@ struct store_recent {
     size_t chats; /* number of non-empty elements */
     bool part;    /* the list holds only some of the user's chats */
     mesh_buf ids; /* NUL-terminated chat IDs */
+    import *imports; /* sorted by seq after store_recent_begin */
+    size_t n_imports, imports_cap;
 };
 
 struct store_recents {
@@ -74,6 +83,7 @@ void store_recent_drop(store_recent **recent_p)
     recent->all->chats -= recent->chats;
     mesh_buf_fini(&recent->ids);
     free(recent->places);
+    free(recent->imports);
     free(recent);
     *recent_p = NULL;
 }
@@ -108,6 +118,12 @@ void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq,
     append(recent, p);
 }
 
+void store_recent_add_import(store_recent *recent, uint64_t import_seq, uint64_t import_ms, bool only_imported)
+{
+    MESH_ARRAY_GROW(recent->imports, recent->n_imports, recent->imports_cap, 16);
+    recent->imports[recent->n_imports++] = (import){ import_seq, import_ms, recent->n - 1, NULL, only_imported };
+}
+
 void store_recent_set_partial(store_recent *recent)
 {
     recent->part = true;
@@ -125,16 +141,68 @@ static int compare(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-void store_recent_begin(store_recent *recent)
+static int compare_import_seq(const void *a, const void *b)
 {
-    if (recent->n > 0) {
-        qsort(recent->places, recent->n, sizeof *recent->places, compare);
-    }
+    uint64_t x = ((const import *)a)->seq;
+    uint64_t y = ((const import *)b)->seq;
+    return (x > y) - (x < y);
+}
+
+/* Orders imported chats from the end of the chat list to its start. */
+static int compare_import_time(const void *a, const void *b)
+{
+    const import *x = a, *y = b;
+    return x->ms != y->ms ? (x->ms > y->ms) - (x->ms < y->ms) : strcmp(y->chat, x->chat);
 }
 
 static const char *id_of(const store_recent *recent, const place *p)
 {
     return (const char *)recent->ids.data + p->chat;
+}
+
+/* Returns the list's number for an inbox position, which moves up by one for each import that began after it. */
+static uint64_t renumber(const store_recent *recent, uint64_t inbox_seq)
+{
+    size_t low = 0;
+    size_t high = recent->n_imports;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (recent->imports[middle].seq <= inbox_seq) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return inbox_seq + (recent->n_imports - low);
+}
+
+static void number_imports(store_recent *recent)
+{
+    import *imports = recent->imports;
+    qsort(imports, recent->n_imports, sizeof *imports, compare_import_seq);
+    for (size_t i = 0; i < recent->n; i++) {
+        recent->places[i].inbox_seq = renumber(recent, recent->places[i].inbox_seq);
+    }
+    for (size_t i = 0; i < recent->n_imports; i++) {
+        imports[i].chat = id_of(recent, &recent->places[imports[i].place]);
+    }
+    qsort(imports, recent->n_imports, sizeof *imports, compare_import_time);
+    for (size_t i = 0; i < recent->n_imports; i++) {
+        if (imports[i].only_imported) {
+            recent->places[imports[i].place].inbox_seq = i + 1;
+        }
+    }
+    qsort(imports, recent->n_imports, sizeof *imports, compare_import_seq);
+}
+
+void store_recent_begin(store_recent *recent)
+{
+    if (recent->n_imports > 0) {
+        number_imports(recent);
+    }
+    if (recent->n > 0) {
+        qsort(recent->places, recent->n, sizeof *recent->places, compare);
+    }
 }
 
 /* Returns the index of the first element whose inbox_seq is at least the given one. */
@@ -159,7 +227,7 @@ void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from,
     if (recent == NULL) {
         return;
     }
-    size_t at = from == 0 ? recent->n : find(recent, from);
+    size_t at = from == 0 ? recent->n : find(recent, renumber(recent, from));
     bool has =
         at < recent->n && recent->places[at].chat != EMPTY && strcmp(id_of(recent, &recent->places[at]), chat) == 0;
     if (!has && from != 0 && !recent->part) {

@@ -3,9 +3,17 @@
  * A user's chat rows are sorted by chat ID, so finding the most recent chats requires reading all of them. The first
  * page request reads them into a list, which store/apply/user/apply_inbox.c then keeps sorted. The cost of a later page
  * depends only on the page size. Delivering to a user whose list is not loaded takes no extra work. The list is not
- * persisted: it can be dropped at any time and is rebuilt on demand. */
+ * persisted: it can be dropped at any time and is rebuilt on demand.
+ *
+ * Imported chats come last, ordered by the time of their last message, until they get a regular message. Clients sort
+ * and paginate by inbox_seq, so the list renumbers the inbox positions. The positions of the first imported message of
+ * N chats are taken out, the positions below them move up to close the gaps, and the N chats get the numbers 1 to N.
+ * A chat with a regular message leaves its number unused. The numbering therefore changes only during an import, and
+ * other traffic cannot make a paginating client skip or repeat a chat. */
 #ifndef STORE_RECENT_CHATS_H
 #define STORE_RECENT_CHATS_H
+
+#include <stdbool.h>
 
 #include "mesh/buf.h"
 
@@ -21,7 +29,7 @@ typedef struct store_recent store_recent;   /* the list of one user */
 
 typedef struct store_recent_chat {
     const char *chat;   /* valid until the list changes */
-    uint64_t inbox_seq; /* inbox position of the chat's last entry */
+    uint64_t inbox_seq; /* inbox position of the chat's last entry, renumbered if there are imported chats */
     uint64_t own_count; /* the chat's message count at the user's own last entry */
 } store_recent_chat;
 
@@ -36,9 +44,12 @@ void store_recent_set_partial(store_recent *recent); /* marks the list as holdin
 size_t store_recent_chats(const store_recent *recent);
 /* Adds a chat while the list is being loaded from the rows, in any order. Call store_recent_begin once afterwards. */
 void store_recent_add(store_recent *recent, mesh_slice chat, uint64_t inbox_seq, uint64_t own_count);
+/* Records that the chat just added has imported messages. import_seq and import_ms are from its UserChatRow.
+ * `only_imported` is false once the chat has a regular message. */
+void store_recent_add_import(store_recent *recent, uint64_t import_seq, uint64_t import_ms, bool only_imported);
 void store_recent_begin(store_recent *recent);
 /* Moves a chat to the newest end of the list. `to` is the inbox_seq of its new last entry, and `from` is that of its
- * previous one, or 0 for a new chat. */
+ * previous one, or 0 for a new chat. If the chat has only imported messages, drop the list instead. */
 void store_recent_move(store_recent **recent_p, const char *chat, uint64_t from, uint64_t to, uint64_t own_count);
 /* Fills `page` with up to `max` chats whose inbox_seq is below `before` (0 for no bound), newest first. Returns their
  * number. */

@@ -159,6 +159,7 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     }
     summary->role = member->role;
     summary->inbox_seq = ask->inbox_seq;
+    summary->imported_ms = ask->imported_ms;
     summary->request = ask->request;
     /* ask->mentions comes from the user's shard, which may not know yet that the chat was read. */
     summary->mentions = summary->unread > 0 ? ask->mentions : 0;

@@ -6,6 +6,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
+#include "store/apply/user/import_order.h"
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
@@ -17,8 +18,12 @@
  * hold. */
 static void add(store_user *user, mesh_slice chat, const Store__UserChatRow *row)
 {
-    if (row->standing != STORE_STANDING_LEFT || user->chats <= STORE_RECENT_LIST_MAX) {
-        store_recent_add(user->recent, chat, row->inbox_seq, row->own_count);
+    if (row->standing == STORE_STANDING_LEFT && user->chats > STORE_RECENT_LIST_MAX) {
+        return;
+    }
+    store_recent_add(user->recent, chat, row->inbox_seq, row->own_count);
+    if (row->import_seq != 0) {
+        store_recent_add_import(user->recent, row->import_seq, row->import_ms, store_import_order_ms(row) != 0);
     }
 }
 
@@ -106,6 +111,7 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
     chat->mentions = err == MESH_OK ? (uint32_t)row.n_mentions : 0;
     chat->request = err == MESH_OK && row.request % 2 == 1;
+    chat->imported_ms = store_import_order_ms(&row);
     return err == MESH_OK;
 }
 

@@ -12,6 +12,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/model/placeholder_user.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/import_order.h"
 #include "store/apply/user/inbox_retention.h"
 #include "store/apply/user/inbox_rewrite.h"
 #include "store/apply/user/push.h"
@@ -263,6 +264,7 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
         store_user_save(user, fsm->rows);
     }
     uint64_t before = position.inbox_seq;
+    store_import_order_on_entry(fsm, user, entry, &position);
     if (fsm->level >= STORE_GROUP_LEVEL_CONVERSATION) {
         store_blocks_on_entry(fsm, user, entry, &position);
         store_receipts_user_on_entry(fsm, user, entry, &position);

@@ -62,6 +62,23 @@ TEST(import_is_denied_after_the_first_live_message)
     fixture_destroy(r);
 }
 
+TEST(message_older_than_the_one_before_it_is_flagged)
+{
+    harness *r = fixture_ready();
+    ASSERT_KIND(fixture_create(r, "ann", "g", "c", "bob", MESH__HISTORY_RULE__HISTORY_ALL), SENT);
+    Mesh__Send send = fixture_send_body(r, "bob", fixture_qualify(r, "g"), NULL, "m1", "long ago");
+    send.past_ms = LONG_AGO;
+    assert_false(ask(r, &send)->sent->out_of_order);
+    send.client_msg_id = fixture_id(r);
+    assert_false(ask(r, &send)->sent->out_of_order); /* the same time */
+    ASSERT_KIND(fixture_edit(r, "ann", "g", "add", MESH__EDIT_OP__EDIT_ADD, "cat"), SENT);
+    send.client_msg_id = fixture_id(r);
+    send.past_ms = LONG_AGO - 1;
+    assert_true(ask(r, &send)->sent->out_of_order);
+    assert_true(ask(r, &send)->sent->out_of_order); /* a retry */
+    fixture_destroy(r);
+}
+
 static Mesh__Msg *ask_many(harness *r, Mesh__Send *const *sends, size_t n)
 {
     Mesh__SendMany many = MESH__SEND_MANY__INIT;

@@ -135,3 +135,85 @@ TEST(cached_lists_are_limited)
     assert_int_equal(store_recents_chats(all), 0);
     store_recents_destroy(&all);
 }
+
+/* Appends an entry without a regular message before it to zoe's inbox. */
+static void append_old(harness *r, unsigned n, uint64_t seq, Mesh__EntryKind kind, uint64_t ts_ms)
+{
+    char chat[16];
+    snprintf(chat, sizeof chat, "c%u", n);
+    Mesh__Entry entry = fixture_entry(r, fixture_qualify(r, chat), seq, "ann", "text");
+    entry.kind = kind;
+    entry.count = 0;
+    entry.ts_ms = ts_ms;
+    Mesh__Msg *answer = fixture_append(r, &entry, seq - 1, "zoe");
+    ASSERT_KIND(answer, APPENDED);
+    assert_int_equal(answer->appended->results[0]->state, MESH__APPEND_STATE__APPEND_DONE);
+    fixture_clear_seen(r);
+}
+
+static unsigned number_of(const Mesh__HeadAsk *chat)
+{
+    return (unsigned)strtoul(chat->chat + strlen("default/c"), NULL, 10);
+}
+
+static void assert_order(harness *r, const char *expected)
+{
+    char order[64] = "";
+    const Mesh__UserChatPage *page = page_of(r, "zoe", 0, 1);
+    for (; page->n_chats > 0; page = page_of(r, "zoe", page->chats[0]->inbox_seq, 1)) {
+        snprintf(order + strlen(order), sizeof order - strlen(order), "%u", number_of(page->chats[0]));
+    }
+    assert_string_equal(order, expected);
+}
+
+TEST(imported_chats_come_last_in_the_order_of_their_last_message)
+{
+    harness *r = fixture_ready();
+    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, 0), ATTACHED); /* records the store level */
+    append(r, 1, 1, "ann");
+    append_old(r, 2, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 1000);
+    append_old(r, 5, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 2000);
+    append(r, 6, 1, "ann");
+    append_old(r, 4, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 2000);
+    append_old(r, 3, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 500);
+    assert_order(r, "614523");
+    append_old(r, 2, 2, MESH__ENTRY_KIND__ENTRY_TEXT, 3000);
+    append_old(r, 3, 2, MESH__ENTRY_KIND__ENTRY_RENAMED, 9000);
+    assert_order(r, "612453");
+    assert_int_equal(page_of(r, "zoe", 0, 9)->chats[2]->imported_ms, 3000);
+    append(r, 5, 2, "ann");
+    assert_order(r, "561243");
+    assert_int_equal(page_of(r, "zoe", 0, 9)->chats[0]->imported_ms, 0);
+    fixture_destroy(r);
+}
+
+TEST(new_messages_do_not_disturb_pagination_over_imported_chats)
+{
+    harness *r = fixture_ready();
+    ASSERT_KIND(fixture_hello(r, "ann", "phone", 0, 0), ATTACHED); /* records the store level */
+    mesh_rand rand = { 7 };
+    for (unsigned i = 0; i < MANY; i++) {
+        if (i % 3 == 0) {
+            append(r, i, 1, "ann");
+        } else {
+            append_old(r, i, 1, MESH__ENTRY_KIND__ENTRY_TEXT, 1 + mesh_rand_below(&rand, 40));
+        }
+    }
+    unsigned listed[MANY] = { 0 }, messages[MANY] = { 0 };
+    const Mesh__UserChatPage *page = page_of(r, "zoe", 0, 5);
+    while (page->n_chats > 0) {
+        uint64_t before = page->chats[page->n_chats - 1]->inbox_seq;
+        for (size_t i = 0; i < page->n_chats; i++) {
+            listed[number_of(page->chats[i])]++;
+        }
+        unsigned moved = (unsigned)mesh_rand_below(&rand, MANY);
+        append(r, moved, 2 + messages[moved]++, "ann");
+        listed[moved] = 1; /* the client learns of this chat from its inbox */
+        assert_int_equal(number_of(page_of(r, "zoe", 0, 1)->chats[0]), moved);
+        page = page_of(r, "zoe", before, 5);
+    }
+    for (unsigned i = 0; i < MANY; i++) {
+        assert_int_equal(listed[i], 1);
+    }
+    fixture_destroy(r);
+}
