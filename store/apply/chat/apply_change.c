@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "mesh/msg/dedupe_hash.h"
+#include "mesh/version.h"
 #include "store/apply/chat/group_avatar.h"
 #include "store/apply/chat/reactions.h"
 #include "store/apply/chat/reply.h"
@@ -94,9 +95,19 @@ static void rewrite_message(store_fsm *fsm, change *c)
     c->copies = STORE_INBOX_REWRITE_ALL - w.rows;
 }
 
+/* Copies the message's `count` to the entry, so that each member's shard can tell whether the message is unread. */
+static void put_ref_count(const store_fsm *fsm, change *c)
+{
+    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES && c->message->kind == MESH__ENTRY_KIND__ENTRY_TEXT) {
+        c->entry->ref_count = c->message->count;
+        c->entry->ref_imported = c->message->count == 0;
+    }
+}
+
 static mesh_fault edit(store_fsm *fsm, change *c)
 {
     const Mesh__Change *request = c->request;
+    put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_EDITED;
     c->entry->body = request->body;
     c->entry->mention_all = request->mention_all;
@@ -110,6 +121,7 @@ static mesh_fault edit(store_fsm *fsm, change *c)
 
 static mesh_fault erase(store_fsm *fsm, change *c)
 {
+    put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
     store_reactions_clear(fsm, (store_message_ref){ c->chat, c->message });
     rewrite_message(fsm, c);
@@ -126,6 +138,7 @@ static mesh_fault erase(store_fsm *fsm, change *c)
  * entry is created, because the requester would not receive it. */
 static mesh_fault hide(store_fsm *fsm, change *c)
 {
+    put_ref_count(fsm, c);
     c->entry->kind = MESH__ENTRY_KIND__ENTRY_DELETED;
     c->entry->users = mesh_arena_alloc(fsm->arena, sizeof *c->entry->users);
     c->entry->users[0] = c->request->user;

@@ -71,6 +71,17 @@ static void come_back(store_fsm *fsm, store_chat *chat, store_member *member)
     }
 }
 
+/* Clears the member's unread messages and mentions. The read marker stays, so the peer sees no change. */
+static void clear_unread(store_fsm *fsm, const store_chat *chat, store_member *member)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    marks.to = member->user;
+    marks.chat = chat->id;
+    marks.read_count = member->read_count = chat->head_count;
+    marks.cleared_seq = chat->head_seq;
+    store_notice_send(fsm, &marks);
+}
+
 /* Ends or resumes the membership of a direct chat after member->left or member->block has changed. No receipts are sent
  * to the peer, who must not learn that the member left or blocked them. */
 static void update_membership(store_fsm *fsm, store_chat *chat, store_member *member)
@@ -81,6 +92,9 @@ static void update_membership(store_fsm *fsm, store_chat *chat, store_member *me
         go_away(chat, member);
     } else if (!present && wants) {
         come_back(fsm, chat, member);
+    }
+    if (present != wants && member->read_count < chat->head_count && fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
+        clear_unread(fsm, chat, member);
     }
     store_message_retention_hold_rule(fsm, chat);
     store_chat_save_member(chat, member, fsm->rows);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "store/apply/chat/apply_change.h"
 #include "store/apply/chat/apply_chat.h"
 #include "store/apply/chat/group_avatar.h"
@@ -41,6 +42,19 @@ static size_t subtract(size_t left, size_t used)
 
 /* ---- one chat ---- */
 
+/* Flags the departure among the entries that were queued from index `from` on, so that clients remove the name. */
+static void flag_departure(store_fsm *fsm, const store_chat *chat, size_t from)
+{
+    for (size_t i = from; i < fsm->n_pending && fsm->level >= STORE_GROUP_LEVEL_REFERENCES; i++) {
+        Mesh__Entry *entry = fsm->pending[i].entry;
+        if (entry->kind == MESH__ENTRY_KIND__ENTRY_LEFT) {
+            entry->erased = true;
+            entry->n_user_names = 0;
+            store_entry_save(fsm, chat, entry);
+        }
+    }
+}
+
 /* Removes the user from the chat. Returns false if the notice budget of this log entry is used up. */
 static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *marks)
 {
@@ -57,7 +71,9 @@ static bool leave(store_fsm *fsm, const store_chat *chat, const Mesh__Marks *mar
     edit.op = MESH__EDIT_OP__EDIT_DECLINE;
     msg.key = chat->id;
     fsm->slot = chat->slot;
+    size_t queued = fsm->n_pending;
     store_apply_chat_edit(fsm, &msg, &answer);
+    flag_departure(fsm, chat, queued);
     return answer.body_case != MESH__MSG__BODY_FAULT || answer.fault->code != FAULT_BUSY;
 }
 

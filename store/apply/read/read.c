@@ -16,6 +16,7 @@
 #include "store/apply/common/names.h"
 #include "store/apply/common/retention_rules.h"
 #include "store/apply/model/permissions.h"
+#include "store/apply/user/unread.h"
 
 static size_t clamp(uint32_t limit, size_t fallback, size_t max)
 {
@@ -139,10 +140,10 @@ static mesh_err summarize(store_fsm *fsm, mesh_arena *arena, const store_chat *c
     mesh_content_repair(summary->last, arena);
     uint64_t seen = member->read_count > ask->own_count ? member->read_count : ask->own_count;
     seen = mesh_max(seen, chat->expired_count); /* expired messages are not unread */
-    /* If the user wrote the last entry, nothing is unread. ask->own_count may not show this yet, because it comes from
-     * the user's inbox, which receives the entry later. */
-    bool own = strcmp(summary->last->sender, member->user) == 0;
-    summary->unread = !own && summary->last->count > seen ? summary->last->count - seen : 0;
+    /* Nothing is unread after the user's own message or departure. ask->own_count may not show this yet, because it
+     * comes from the user's inbox, which receives the entry later. */
+    bool cleared = !store_member_present(member) || store_unread_is_cleared_by(summary->last, member->user);
+    summary->unread = !cleared && summary->last->count > seen ? summary->last->count - seen : 0;
     summary->read_seq = member->read_seq;
     if (store_member_present(member)) {
         bool direct = chat->kind == MESH__CHAT_KIND__CHAT_DIRECT;

@@ -7,6 +7,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read.h"
 #include "store/apply/user/import_order.h"
+#include "store/apply/user/unread.h"
 
 #define CHATS_LIMIT 100
 #define CHATS_DEFAULT 50
@@ -109,6 +110,7 @@ static bool fill_ask(store_fsm *fsm, mesh_arena *arena, const store_user *user, 
     store_key key;
     store_key_user_chat(&key, user->slot, user->id, chat->chat);
     mesh_err err = store_entry_user_chat(fsm, arena, &key, false, &row);
+    chat->own_count = err == MESH_OK ? store_unread_seen(&row, NULL) : 0;
     chat->mentions = err == MESH_OK ? (uint32_t)row.n_mentions : 0;
     chat->request = err == MESH_OK && row.request % 2 == 1;
     chat->imported_ms = store_import_order_ms(&row);
@@ -171,7 +173,6 @@ void store_read_user_chats(store_fsm *fsm, mesh_arena *arena, const Mesh__Msg *m
         page->chats[i] = mesh_arena_alloc(arena, sizeof *page->chats[i]);
         mesh__head_ask__init(page->chats[i]);
         page->chats[i]->chat = mesh_arena_strdup(arena, chats[i].chat);
-        page->chats[i]->own_count = chats[i].own_count;
         page->chats[i]->inbox_seq = chats[i].inbox_seq;
         if (!fill_ask(fsm, arena, user, page->chats[i])) {
             store_entry_respond_corrupt(fsm, arena, answer);

@@ -11,6 +11,7 @@
 #include "store/apply/common/entry_resolve.h"
 #include "store/apply/common/state_feed.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/unread.h"
 
 typedef struct unseen_message { /* a message from another user that the user has not seen on any device */
     size_t chat;
@@ -66,14 +67,13 @@ static mesh_err load_chat(builder *m, unseen_chat *w, const char *chat)
         return err;
     }
     w->silent = row.request % 2 == 1 || row.standing == STORE_STANDING_LEFT;
-    w->read_count = row.own_count;
     w->n_mentions = row.n_mentions;
     w->mentions = row.mentions;
     store_key_state(&key, m->user->slot, m->user->id, chat);
     err = get_row(m->fsm, m->arena, &key, &mesh__state_item__descriptor, &item);
     const Mesh__ChatState *state = err == MESH_OK ? ((const Mesh__StateItem *)item)->chat : NULL;
+    w->read_count = store_unread_position(&row, state);
     if (state != NULL) {
-        w->read_count = mesh_max(w->read_count, state->read_count);
         w->chat->muted_until_ms = state->muted_until_ms;
     }
     return err == MESH_NOT_FOUND ? MESH_OK : err;
@@ -343,7 +343,7 @@ static mesh_err count_badge(const builder *m, uint32_t *badge, bool *loud)
         store_key_state(&key, m->user->slot, m->user->id, chat);
         err = get_row(m->fsm, m->arena, &key, &mesh__state_item__descriptor, &item);
         const Mesh__ChatState *state = err == MESH_OK ? ((const Mesh__StateItem *)item)->chat : NULL;
-        uint64_t read = mesh_max(row->own_count, state != NULL ? state->read_count : 0);
+        uint64_t read = store_unread_seen(row, state);
         *badge += row->count > read ? (uint32_t)(row->count - read) : 0;
         *loud = *loud || (row->count > read && (state == NULL || state->muted_until_ms <= m->now_ms));
         err = err == MESH_NOT_FOUND ? MESH_OK : err;

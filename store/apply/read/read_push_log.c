@@ -6,6 +6,7 @@
 #include "store/apply/common/entry.h"
 #include "store/apply/read/read_push.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/unread.h"
 
 typedef struct query {
     store_fsm *fsm;
@@ -153,7 +154,7 @@ static const char *why_silent(query *q, const Store__UserChatRow *row, const Mes
     if (row->request % 2 == 1) {
         return "request";
     }
-    if (state != NULL && state->read_count >= entry->count) {
+    if (state != NULL && mesh_min(state->read_count, store_unread_position(row, state)) >= entry->count) {
         return "read";
     }
     if (row->own_count >= entry->count) {

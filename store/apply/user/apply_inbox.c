@@ -276,7 +276,8 @@ static mesh_err append_one(store_fsm *fsm, const Mesh__Entry *entry, store_user 
     }
     position.last_seq = entry->seq;
     position.inbox_seq = ++user->head;
-    if (strcmp(entry->sender, user->id) == 0) {
+    if (strcmp(entry->sender, user->id) == 0 &&
+        (entry->kind == MESH__ENTRY_KIND__ENTRY_TEXT || fsm->level < STORE_GROUP_LEVEL_REFERENCES)) {
         position.own_count = entry->count;
     }
     store_recent_move(&user->recent, entry->chat, before, position.inbox_seq, position.own_count);

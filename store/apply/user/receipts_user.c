@@ -12,6 +12,7 @@
 #include "store/apply/user/blocks.h"
 #include "store/apply/user/presence.h"
 #include "store/apply/user/push.h"
+#include "store/apply/user/unread.h"
 
 /* ---- per-chat state ---- */
 
@@ -49,12 +50,33 @@ void store_receipts_user_mentions(store_fsm *fsm, store_user *user, const char *
     }
 }
 
+/* Applies a read position to the user's row for the chat, and loads that row into *position. `state` is NULL for a
+ * placeholder user. Returns false on failure (see fsm->error). */
+static bool read_in_row(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks, const Mesh__ChatState *state,
+                        Store__UserChatRow *position)
+{
+    store_key key;
+    store_key_user_chat(&key, user->slot, user->id, marks->chat);
+    if (store_entry_user_chat(fsm, fsm->arena, &key, true, position) != MESH_OK) {
+        fsm->error = MESH_CORRUPT;
+        return false;
+    }
+    size_t before = position->n_mentions;
+    uint64_t cleared = fsm->level >= STORE_GROUP_LEVEL_REFERENCES ? marks->cleared_seq : 0;
+    drop_mentions(position, mesh_max(state != NULL ? state->read_seq : marks->read_seq, cleared));
+    bool holds_position = position->deleted_unread > 0 || (state == NULL && position->last_seq > 0);
+    bool moved = holds_position && store_unread_advance(position, marks->read_count);
+    if (moved || position->n_mentions < before) {
+        store_rows_pack(fsm->rows, &key, position, STORE_ROW_HOT);
+    }
+    return true;
+}
+
 static void apply_read_position(store_fsm *fsm, const store_user *user, const Mesh__Marks *marks,
                                 store_state_item *item)
 {
     Mesh__ChatState *chat = item->row.chat;
     Store__UserChatRow position;
-    store_key key;
     raise_to(&chat->read_seq, marks->read_seq, &item->changed);
     raise_to(&chat->read_count, marks->read_count, &item->changed);
     if (chat->marked_unread && marks->read_ms >= chat->marked_ms) { /* ignore a read from before the chat was marked */
@@ -62,15 +84,11 @@ static void apply_read_position(store_fsm *fsm, const store_user *user, const Me
         chat->marked_ms = 0;
         item->changed = true;
     }
-    store_key_user_chat(&key, user->slot, user->id, marks->chat);
-    if (store_entry_user_chat(fsm, fsm->arena, &key, true, &position) != MESH_OK) {
-        fsm->error = MESH_CORRUPT;
+    if (!read_in_row(fsm, user, marks, chat, &position)) {
         return;
     }
-    size_t before = position.n_mentions;
-    drop_mentions(&position, chat->read_seq);
-    if (position.n_mentions < before) {
-        store_rows_pack(fsm->rows, &key, &position, STORE_ROW_HOT);
+    if (position.deleted_unread > 0) {
+        raise_to(&chat->read_count, store_unread_seen(&position, chat), &item->changed);
     }
     set_mentions(item, &position);
 }
@@ -94,9 +112,13 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks)
         store_blocks_apply_leave(fsm, user, marks);
         return;
     }
+    if (user->is_placeholder && marks->read_count > 0 && fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
+        Store__UserChatRow position;
+        (void)read_in_row(fsm, user, marks, NULL, &position);
+    }
     store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, marks->chat);
     if (item == NULL) {
-        return; /* a placeholder user has not written or read anything */
+        return; /* a placeholder user has no state feed */
     }
     raise_to(&item->row.chat->others_delivered_seq, marks->others_delivered_seq, &item->changed);
     raise_to(&item->row.chat->others_read_seq, marks->others_read_seq, &item->changed);
@@ -165,15 +187,30 @@ static void notify_hidden_receipts(store_fsm *fsm, store_user *user, const char 
     }
 }
 
-/* Returns true if the user wrote the entry or is added to the chat by it. In both cases, earlier messages no longer
- * count as unread. */
-static bool is_caught_up(const Mesh__Entry *entry, const char *user)
+/* Applies the entry to the list of unread mentions. `mentioned` means that the entry mentions the user. */
+static void update_mentions(store_fsm *fsm, const char *user, const Mesh__Entry *entry, bool mentioned,
+                            const Mesh__ChatState *state, Store__UserChatRow *position)
 {
-    bool is = strcmp(entry->sender, user) == 0;
-    for (size_t i = 0; i < entry->n_users && entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && !is; i++) {
-        is = strcmp(entry->users[i], user) == 0;
+    if (store_unread_is_cleared_by(entry, user)) {
+        drop_mentions(position, entry->seq);
+    } else if (store_unread_is_deletion(entry, user)) {
+        set_mention(fsm, position, entry->ref_seq, false);
+    } else if (mentioned || is_change(entry)) {
+        set_mention(fsm, position, message_of(entry), mentioned && store_unread_contains(position, state, entry));
     }
-    return is;
+}
+
+/* Replaces update_mentions below STORE_GROUP_LEVEL_REFERENCES, where any entry of the user clears the mentions. */
+static void update_mentions_legacy(store_fsm *fsm, const char *user, const Mesh__Entry *entry, bool mentioned,
+                                   const Mesh__ChatState *state, Store__UserChatRow *position)
+{
+    bool own = strcmp(entry->sender, user) == 0;
+    if (own || (entry->kind == MESH__ENTRY_KIND__ENTRY_ADDED && store_unread_is_cleared_by(entry, user))) {
+        drop_mentions(position, entry->seq);
+    }
+    if (!own && message_of(entry) > (state != NULL ? state->read_seq : 0) && (mentioned || is_change(entry))) {
+        set_mention(fsm, position, message_of(entry), mentioned);
+    }
 }
 
 void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
@@ -185,17 +222,19 @@ void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__
     if (position->last_seq == 0) {
         notify_hidden_receipts(fsm, user, entry->chat);
     }
+    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
+        store_unread_on_entry(fsm, user, entry, position);
+    }
     if (!mentioned && !comes_back && position->n_mentions == 0) {
         return;
     }
-    if (is_caught_up(entry, user->id)) {
-        drop_mentions(position, entry->seq);
-    }
     /* Mentions are tracked for placeholder users too, because their first chat list shows them. */
     store_state_item *item = user->is_placeholder ? NULL : store_state_feed_chat(fsm, user, entry->chat);
-    uint64_t read_seq = item != NULL ? item->row.chat->read_seq : 0;
-    if (!own && message_of(entry) > read_seq && (mentioned || is_change(entry))) {
-        set_mention(fsm, position, message_of(entry), mentioned);
+    const Mesh__ChatState *state = item != NULL ? item->row.chat : NULL;
+    if (fsm->level >= STORE_GROUP_LEVEL_REFERENCES) {
+        update_mentions(fsm, user->id, entry, mentioned, state, position);
+    } else {
+        update_mentions_legacy(fsm, user->id, entry, mentioned, state, position);
     }
     if (item == NULL) {
         return;

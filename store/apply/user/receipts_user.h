@@ -11,8 +11,8 @@ void store_receipts_user_apply(store_fsm *fsm, const Mesh__Marks *marks);
 /* Sends delivery receipts for the inbox entries after `from` up to `upto`, which a device has received. */
 void store_receipts_user_delivered(store_fsm *fsm, store_user *user, uint64_t from, uint64_t upto);
 
-/* Call when an entry is appended to the user's inbox. Unarchives the chat and records a mention, as needed. Updates
- * `position`, which the caller saves. */
+/* Call when an entry is appended to the user's inbox. Unarchives the chat and updates its unread count and
+ * mentions, as needed. Updates `position`, which the caller saves. */
 void store_receipts_user_on_entry(store_fsm *fsm, store_user *user, const Mesh__Entry *entry,
                                   Store__UserChatRow *position);
 

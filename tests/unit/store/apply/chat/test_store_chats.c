@@ -409,7 +409,7 @@ TEST(summaries_include_only_the_users_own_chats)
     assert_int_equal(s->last->seq, 6); /* the last visible entry is the removal */
     assert_int_equal(s->last->kind, MESH__ENTRY_KIND__ENTRY_REMOVED);
     assert_int_equal(s->role, MESH__ROLE__ROLE_NONE);
-    assert_int_equal(s->unread, 1); /* only the message sent while cat was a member */
+    assert_int_equal(s->unread, 0); /* nothing is unread for a former member */
     assert_int_equal(s->inbox_seq, 72);
     assert_string_equal(s->name, "the group");
     assert_string_equal(s->peer, "");
