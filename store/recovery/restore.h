@@ -13,6 +13,9 @@
  *     last entry that the member may read is added to the outbox again. When it is delivered, the `prev` check
  *     detects the gap, and the missing entries are sent too.
  *
+ * A chat and a member's state feed may also disagree on the read position. Both get the later one, limited to the
+ * entries that exist.
+ *
  * The restored ring gets the highest epoch found in any shard's ring or fences. It has no routers; the first router to
  * renew its lease starts the next ring. */
 #ifndef STORE_RESTORE_H

@@ -1,7 +1,7 @@
 /* Reconciles shards that were backed up at different times, before a restore writes them.
  *
  * It makes two passes over each shard. The first compares its users' inbox positions with the chats on other shards.
- * The second compares its chats' members with the inboxes on other shards. */
+ * The second compares its chats' members with the inboxes and read positions on other shards. */
 #include "store/recovery/restore_repair.h"
 
 #include <stdlib.h>
@@ -10,9 +10,11 @@
 #include "mesh/alloc.h"
 #include "mesh/array.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/user/blocks.h"
+#include "store/apply/user/unread.h"
 #include "store/kv/key.h"
 
 #define REDELIVERIES_PER_ROW 1024 /* items in one outbox row */
@@ -33,6 +35,7 @@ typedef struct repairer {
     uint32_t answered, asked; /* counts of the removed chats, by conversation state (store/apply/user/blocks.h) */
     /* second pass: the current chat */
     mesh_buf chat;
+    uint64_t head_count;
     uint64_t head, *ends; /* ends: the last missing seq of each lagging member, sorted and unique */
     size_t n_ends, cap_ends;
     /* entries to redeliver that are not in an outbox row yet */
@@ -191,6 +194,54 @@ static uint32_t mentions_up_to(const Store__UserChatRow *row, uint64_t end)
     return (uint32_t)n;
 }
 
+/* Rebuilds the row's list of deleted unread messages from the restored chat, which may have lost some deletions. */
+static mesh_err recount_deleted(repairer *m, const char *user, const char *chat, Store__UserChatRow *row)
+{
+    store_key prefix, key;
+    store_key_entries(&prefix, mesh_ring_slot(m->ring, chat), chat);
+    store_key_entry(&key, mesh_ring_slot(m->ring, chat), chat, row->last_seq);
+    store_kv_iter *it = store_kv_iter_new(m->shards[mesh_ring_shard_of(m->ring, chat)].kv, store_key_slice(&prefix));
+    mesh_arena *arena = mesh_arena_new();
+    mesh_err err = MESH_OK;
+    row->deleted_unread = row->n_deleted_counts = 0;
+    for (store_kv_iter_seek(it, store_key_slice(&key)); store_kv_iter_valid(it); store_kv_iter_prev(it)) {
+        ProtobufCMessage *message;
+        mesh_arena_reset(arena);
+        if (mesh_wire_unpack(&mesh__entry__descriptor, store_kv_iter_value(it), arena, &message) != MESH_OK) {
+            err = MESH_CORRUPT;
+            break;
+        }
+        const Mesh__Entry *entry = (const Mesh__Entry *)message;
+        if (entry->count <= store_unread_position(row, NULL)) {
+            break;
+        }
+        if (store_unread_is_deletion(entry, user)) {
+            store_unread_delete(m->arena, row, NULL, entry->ref_count);
+        }
+    }
+    err = err == MESH_OK ? store_kv_iter_status(it) : err;
+    mesh_arena_destroy(&arena);
+    store_kv_iter_destroy(&it);
+    return err;
+}
+
+/* Lowers the positions in the row to the restored chat. *count_p is the chat's last count. It is lowered to the highest
+ * read_count that the state feed may keep. */
+static mesh_err rewind_row(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t *count_p,
+                           Store__UserChatRow *row)
+{
+    row->last_seq = mesh_min(row->last_seq, end);
+    row->count = mesh_min(row->count, *count_p);
+    row->own_count = mesh_min(row->own_count, *count_p);
+    row->read_count = mesh_min(row->read_count, *count_p);
+    if (row->deleted_unread == 0) {
+        return MESH_OK;
+    }
+    mesh_err err = recount_deleted(m, user, chat, row);
+    *count_p = store_unread_seen(row, NULL);
+    return err;
+}
+
 /* Lowers the user's read position, receipts and mentions for a chat on another shard, so that they do not exceed the
  * last entry in the restored chat. Higher values would wrongly apply to future messages. */
 static mesh_err repair_state(repairer *m, const char *user, const char *chat, uint64_t end, uint64_t count,
@@ -226,8 +277,10 @@ static mesh_err on_position(repairer *m, const char *user, const char *chat, con
     }
     err = end_for(m, chat, user, &end, &count);
     row.n_mentions = err == MESH_OK ? mentions_up_to(&row, end) : 0;
+    bool ahead = row.last_seq > end || row.read_count > count;
+    err = err == MESH_OK && ahead && end > 0 ? rewind_row(m, user, chat, end, &count, &row) : err;
     err = err == MESH_OK ? repair_state(m, user, chat, end, count, (uint32_t)row.n_mentions) : err;
-    if (err != MESH_OK || row.last_seq <= end) {
+    if (err != MESH_OK || !ahead) {
         return err;
     }
     store_key key;
@@ -240,8 +293,6 @@ static mesh_err on_position(repairer *m, const char *user, const char *chat, con
         m->asked += row.standing == STORE_STANDING_ASKED ? 1 : 0;
         return MESH_OK;
     }
-    row.last_seq = end;
-    row.own_count = mesh_min(row.own_count, count);
     restore_put_row(&m->shards[m->at], &key, &row);
     return MESH_OK;
 }
@@ -258,10 +309,20 @@ static void flush_redeliveries(repairer *m)
         row.items = m->owed;
         store_key_outbox(&key, ++shard->index);
         restore_put_row(shard, &key, &row);
-        m->counts->redelivered += m->n_owed;
     }
     m->n_owed = 0;
     mesh_arena_reset(m->redelivery_arena);
+}
+
+/* Adds an empty item to the next outbox row. Its fields must be allocated in redelivery_arena. */
+static Store__OutboxItem *add_item(repairer *m)
+{
+    if (m->n_owed == REDELIVERIES_PER_ROW) {
+        flush_redeliveries(m);
+    }
+    Store__OutboxItem *item = mesh_arena_alloc(m->redelivery_arena, sizeof *item);
+    store__outbox_item__init(item);
+    return m->owed[m->n_owed++] = item;
 }
 
 /* Finishes the current chat by queuing the entries that its members are missing, in the ascending order that the outbox
@@ -269,15 +330,11 @@ static void flush_redeliveries(repairer *m)
 static void end_chat(repairer *m)
 {
     for (size_t i = 0; i < m->n_ends; i++) {
-        Store__OutboxItem *item = mesh_arena_alloc(m->redelivery_arena, sizeof *item);
-        store__outbox_item__init(item);
+        Store__OutboxItem *item = add_item(m);
         item->chat = mesh_arena_strdup(m->redelivery_arena, (const char *)m->chat.data);
         item->seq = m->ends[i];
-        m->owed[m->n_owed++] = item;
-        if (m->n_owed == REDELIVERIES_PER_ROW) {
-            flush_redeliveries(m);
-        }
     }
+    m->counts->redelivered += m->n_ends;
     m->n_ends = 0;
 }
 
@@ -296,16 +353,79 @@ static void add_end(repairer *m, uint64_t end)
     m->n_ends++;
 }
 
+/* Queues the notice that reports the member's read position to the user's shard, as a `read` request does. */
+static void queue_read_notice(repairer *m, const char *chat, const char *user, const Store__MemberRow *member)
+{
+    Mesh__Marks marks = MESH__MARKS__INIT;
+    Mesh__Marks *list[1] = { &marks };
+    Mesh__Entry envelope = MESH__ENTRY__INIT;
+    envelope.chat = marks.to = (char *)(uintptr_t)user;
+    envelope.n_marks = 1;
+    envelope.marks = list;
+    marks.chat = (char *)(uintptr_t)chat;
+    marks.read_seq = member->read_seq;
+    marks.read_count = member->read_count;
+    mesh_buf_clear(&m->value);
+    mesh_wire_pack(&envelope, &m->value);
+    Store__OutboxItem *item = add_item(m);
+    item->marks.len = m->value.size;
+    item->marks.data = memcpy(mesh_arena_alloc(m->redelivery_arena, m->value.size), m->value.data, m->value.size);
+}
+
+/* Raises the member's row to a read position from the state feed. Expiry also moves that position, so a position among
+ * expired messages is ignored: it must not become a read receipt. */
+static mesh_err raise_member(repairer *m, const char *chat, const char *user, Store__MemberRow member, uint64_t seq,
+                             uint64_t count)
+{
+    ProtobufCMessage *message;
+    store_key key;
+    store_key_chat(&key, mesh_ring_slot(m->ring, chat), chat);
+    mesh_err err = get_row(m, &m->shards[m->at], &key, &store__chat_row__descriptor, &message);
+    const Store__ChatRow *row = err == MESH_OK ? (const Store__ChatRow *)message : NULL;
+    if (row == NULL || row->gone == 0 || count > row->gone_count) {
+        member.read_seq = mesh_max(member.read_seq, seq);
+        member.read_count = mesh_max(member.read_count, count);
+        store_key_member(&key, mesh_ring_slot(m->ring, chat), chat, user);
+        restore_put_row(&m->shards[m->at], &key, &member);
+    }
+    return err == MESH_NOT_FOUND ? MESH_OK : err;
+}
+
+/* Gives the member's row and the user's state feed the later of their two read positions. `end` is the last seq that
+ * the member may read. */
+static mesh_err match_read_position(repairer *m, const char *chat, const char *user, const Store__MemberRow *member,
+                                    const Store__UserChatRow *position, uint64_t end)
+{
+    static const Mesh__ChatState none = MESH__CHAT_STATE__INIT;
+    ProtobufCMessage *item;
+    store_key key;
+    store_key_state(&key, mesh_ring_slot(m->ring, user), user, chat);
+    mesh_err err = get_row(m, &m->shards[mesh_ring_shard_of(m->ring, user)], &key, &mesh__state_item__descriptor, &item);
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        return err;
+    }
+    const Mesh__ChatState *state = err == MESH_OK ? ((const Mesh__StateItem *)item)->chat : NULL;
+    state = state != NULL ? state : &none;
+    uint64_t seq = mesh_min(state->read_seq, end);
+    uint64_t count = mesh_min(mesh_min(state->read_count, store_unread_position(position, state)), m->head_count);
+    if ((member->read_seq > seq || member->read_count > count) &&
+        m->shards[m->at].level >= STORE_GROUP_LEVEL_CONVERSATION) {
+        queue_read_notice(m, chat, user, member);
+    }
+    bool behind = member->read_seq < seq || member->read_count < count;
+    return behind ? raise_member(m, chat, user, *member, seq, count) : MESH_OK;
+}
+
 static mesh_err on_member(repairer *m, const char *chat, const char *user, const ProtobufCMessage *stored)
 {
     const Store__MemberRow *member = (const Store__MemberRow *)stored;
     uint32_t shard = mesh_ring_shard_of(m->ring, user);
-    uint64_t count, has = 0;
+    static const Store__UserChatRow none = STORE__USER_CHAT_ROW__INIT;
     mesh_err err = MESH_OK;
     if (!is_current(&m->chat, chat)) {
         end_chat(m);
         set_current(&m->chat, chat);
-        err = last_entry(m, &m->shards[m->at], chat, &m->head, &count);
+        err = last_entry(m, &m->shards[m->at], chat, &m->head, &m->head_count);
         m->head = err == MESH_OK ? m->head : 0;
         err = err == MESH_NOT_FOUND ? MESH_OK : err;
     }
@@ -317,13 +437,14 @@ static mesh_err on_member(repairer *m, const char *chat, const char *user, const
     store_key key;
     store_key_user_chat(&key, mesh_ring_slot(m->ring, user), user, chat);
     err = get_row(m, &m->shards[shard], &key, &store__user_chat_row__descriptor, &row);
-    if (err == MESH_OK) {
-        has = ((const Store__UserChatRow *)row)->last_seq;
+    if (err != MESH_OK && err != MESH_NOT_FOUND) {
+        return err;
     }
-    if ((err == MESH_OK || err == MESH_NOT_FOUND) && has < end) {
+    const Store__UserChatRow *position = err == MESH_OK ? (const Store__UserChatRow *)row : &none;
+    if (position->last_seq < end) {
         add_end(m, end);
     }
-    return err == MESH_NOT_FOUND ? MESH_OK : err;
+    return match_read_position(m, chat, user, member, position, end);
 }
 
 /* ---- both passes ---- */

@@ -1,6 +1,7 @@
 /* Tests how a restore reconciles shards that were backed up at different times: inboxes that are ahead of or behind
  * their chats, moving slots and the era. */
 #include "mesh/msg/ring.h"
+#include "mesh/version.h"
 #include "mesh/wire.h"
 #include "store.pb-c.h"
 #include "store/apply/model/slot_move_state.h"
@@ -315,6 +316,104 @@ TEST_WITH(restored_store_leads_with_a_new_era, restore_fixture_setup, restore_fi
     arena = mesh_arena_new();
     store_key_applied(&key);
     assert_true(((const Store__AppliedRow *)get(kv, &key, &store__applied_row__descriptor, arena))->index > INDEX);
+    store_kv_close(&kv);
+    mesh_arena_destroy(&arena);
+}
+
+static void put_level(unsigned shard)
+{
+    store_key key;
+    Store__AppliedRow applied = STORE__APPLIED_ROW__INIT;
+    applied.index = INDEX;
+    applied.term = TERM;
+    applied.level = STORE_GROUP_LEVEL;
+    store_key_applied(&key);
+    restore_fixture_pack(restore_fixture_to[shard].batch, &key, &applied);
+}
+
+/* Writes a chat of five messages on shard 0, which the member has read up to `read`. */
+static void put_read_chat(const char *chat, const char *user, uint64_t read)
+{
+    store_key key;
+    Store__Span span = STORE__SPAN__INIT;
+    Store__Span *spans[1] = { &span };
+    Store__MemberRow row = STORE__MEMBER_ROW__INIT;
+    span.from = row.n_spans = 1;
+    row.spans = spans;
+    row.read_seq = row.read_count = read;
+    store_key_member(&key, mesh_ring_slot(restore_fixture_ring, chat), chat, user);
+    restore_fixture_pack(restore_fixture_to[0].batch, &key, &row);
+    for (uint64_t seq = 1; seq <= 5; seq++) {
+        put_entry(0, chat, seq);
+    }
+}
+
+TEST_WITH(chat_and_state_feed_get_the_later_read_position, restore_fixture_setup, restore_fixture_teardown)
+{
+    const char *behind = id_of("behind", 0), *ahead = id_of("ahead", 0), *ann = id_of("ann", 1);
+    ProtobufCMessage *message;
+    store_key key;
+    restore_fixture_open_shards();
+    put_level(0);
+    put_read_chat(behind, ann, 2);
+    put_position(1, ann, behind, 7);
+    put_state(1, ann, behind, 7);
+    put_read_chat(ahead, ann, 4);
+    put_position(1, ann, ahead, 5);
+    put_state(1, ann, ahead, 3);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
+    mesh_arena *arena = mesh_arena_new();
+    store_kv *kv = open_made("store1");
+    store_key_member(&key, mesh_ring_slot(restore_fixture_ring, behind), behind, ann);
+    const Store__MemberRow *member = get(kv, &key, &store__member_row__descriptor, arena);
+    assert_int_equal(member->read_seq, 5);
+    assert_int_equal(member->read_count, 5);
+    store_key_outbox(&key, INDEX + 1);
+    const Store__OutboxRow *row = get(kv, &key, &store__outbox_row__descriptor, arena);
+    assert_non_null(row);
+    assert_int_equal(row->n_items, 1);
+    mesh_slice packed = { row->items[0]->marks.data, row->items[0]->marks.len };
+    assert_int_equal(mesh_wire_unpack(&mesh__entry__descriptor, packed, arena, &message), MESH_OK);
+    const Mesh__Marks *marks = ((const Mesh__Entry *)message)->marks[0];
+    assert_string_equal(marks->to, ann);
+    assert_string_equal(marks->chat, ahead);
+    assert_int_equal(marks->read_seq, 4);
+    assert_int_equal(marks->read_count, 4);
+    store_kv_close(&kv);
+    mesh_arena_destroy(&arena);
+}
+
+TEST_WITH(message_whose_deletion_was_lost_is_unread_again, restore_fixture_setup, restore_fixture_teardown)
+{
+    const char *chat = id_of("chat", 0), *ann = id_of("ann", 1);
+    uint64_t deleted[] = { 2, 4 }; /* the chat's backup has only the first deletion */
+    Mesh__Entry deletion = MESH__ENTRY__INIT;
+    Store__UserChatRow row = STORE__USER_CHAT_ROW__INIT;
+    store_key key;
+    restore_fixture_open_shards();
+    put_read_chat(chat, ann, 1);
+    deletion.kind = MESH__ENTRY_KIND__ENTRY_DELETED;
+    deletion.count = 5;
+    deletion.ref_count = 2;
+    store_key_entry(&key, mesh_ring_slot(restore_fixture_ring, chat), chat, 6);
+    restore_fixture_pack(restore_fixture_to[0].batch, &key, &deletion);
+    row.last_seq = 7;
+    row.count = 5;
+    row.read_count = 1;
+    row.deleted_unread = row.n_deleted_counts = 2;
+    row.deleted_counts = deleted;
+    store_key_user_chat(&key, mesh_ring_slot(restore_fixture_ring, ann), ann, chat);
+    restore_fixture_pack(restore_fixture_to[1].batch, &key, &row);
+    put_state(1, ann, chat, 3);
+    restore_fixture_close_shards();
+    assert_int_equal(restore_fixture_save(), MESH_OK);
+    assert_int_equal(restore_fixture_restore(restore_fixture_conf, NULL), MESH_OK);
+    mesh_arena *arena = mesh_arena_new();
+    store_kv *kv = open_made("store2");
+    assert_int_equal(position(kv, ann, chat, arena)->deleted_unread, 1);
+    assert_int_equal(state_with(kv, ann, chat, arena)->read_count, 2);
     store_kv_close(&kv);
     mesh_arena_destroy(&arena);
 }
