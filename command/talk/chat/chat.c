@@ -284,9 +284,7 @@ static void on_changes(void *arg, const Client__StateChanges *changes)
         bool asks = changes->chats[i]->request && !room->own.request;
         room->own = *changes->chats[i];
         room->own.chat = room->own.draft = NULL;
-        /* Clear the unread count if the read position has reached the last message, as it does when the user reads the
-         * chat on another device. */
-        room->unread = room->last > 0 && room->own.read_seq >= room->last ? 0 : room->unread;
+        room->seen = mesh_max(room->seen, room->own.read_count);
         if (asks) {
             talk_chat_print(chat, "(%s is a message request: /open %s, then /accept, /decline or /block)", room->name,
                             room->peer[0] ? room->name : room->id);
@@ -319,6 +317,7 @@ void talk_chat_typing(talk_chat *chat, bool on, mesh_ms now)
 static void on_resync(void *arg, const Client__Resync *resync)
 {
     talk_chat *chat = arg;
+    talk_unread_reset(chat);
     talk_chat_show_list(chat, resync->chats, resync->n_chats, resync->has_more, true);
     if (chat->conf.stored) {
         chat->conf.stored(chat->conf.arg, client_session_cursor(chat->session));

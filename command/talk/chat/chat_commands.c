@@ -19,7 +19,7 @@
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new)
 {
     talk_room *room = talk_chat_room(chat, page->chat);
-    bool news = only_new && chat->conf.tty && room->unread > 0; /* print a separator before the first unread message */
+    bool news = only_new && chat->conf.tty && talk_unread_count(room) > 0; /* print a separator before the first unread message */
     if (only_new && strcmp(chat->open, room->id) != 0) {
         talk_chat_open(chat, room);
     }
@@ -218,7 +218,7 @@ static bool do_open(talk_chat *chat, char *rest)
     talk_room *room = next ? talk_unread_newest(chat, UINT64_MAX) : talk_chat_find_room(chat, rest);
     room = room || !chat->conf.tty ? room : find_by_prefix(chat, rest);
     if (room) {
-        uint64_t all_unread = room->unread + OPEN_PAGE / 2;
+        uint64_t all_unread = talk_unread_count(room) + OPEN_PAGE / 2;
         talk_chat_open(chat, room);
         ask_page(chat, room->id, 0, (uint32_t)mesh_min(mesh_max(OPEN_PAGE, all_unread), HISTORY_MAX), TALK_PENDING_OPEN,
                  "");

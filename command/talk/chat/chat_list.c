@@ -55,11 +55,8 @@ static bool apply_summary(talk_chat *chat, const Client__Summary *summary)
         return false;
     }
     room->own.request = summary->request;
-    room->unread = strcmp(room->id, chat->open) == 0 ? 0 : summary->unread;
+    talk_unread_summary(chat, room, summary);
     room->last_inbox_seq = mesh_max(room->last_inbox_seq, summary->inbox_seq);
-    if (summary->last && summary->last->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
-        room->last = mesh_max(room->last, summary->last->seq);
-    }
     room->direct = summary->kind == CLIENT__CHAT_KIND__CHAT_KIND_DIRECT;
     if (room->direct && summary->peer[0]) {
         char name[MESH_ID_MAX + 2];

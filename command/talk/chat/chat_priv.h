@@ -24,8 +24,8 @@ typedef struct talk_room { /* local state of one chat */
     bool unavailable;              /* the last chat list reported this chat as unavailable */
     uint64_t low, high;            /* range of seqs displayed so far; high is 0 if none */
     uint64_t gap_low, gap_high;    /* range within low..high that was not displayed; gap_high is 0 if none */
-    uint64_t last;                 /* seq of the last known message */
-    uint64_t unread;               /* messages from others received while another chat was open; terminal only */
+    uint64_t count, seen;          /* number of messages, and how many of them are not unread (talk_unread_count) */
+    uint64_t assumed_seen;         /* until the chat is listed: the messages before the first one received */
     uint64_t last_inbox_seq;       /* inbox_seq of the chat's last entry; orders chats by recent activity */
     uint64_t to_read;              /* highest seq displayed while the chat was open */
     uint64_t read;                 /* seq of the last read receipt sent */
@@ -163,6 +163,9 @@ void talk_chat_show_seen(talk_chat *chat, const Client__WhoList *list);
 void talk_chat_mentions(const char *text, talk_mentions *out);
 
 /* chat_unread.c */
+uint64_t talk_unread_count(const talk_room *room); /* follows docs/reference/derived-state.md */
+void talk_unread_reset(talk_chat *chat);           /* call on resync, after which counts may be lower */
+void talk_unread_summary(const talk_chat *chat, talk_room *room, const Client__Summary *summary);
 /* Records an entry from the inbox and returns true if it should be displayed now. `own` is true if this client sent
  * it. */
 bool talk_unread_record(talk_chat *chat, talk_room *room, const Client__Message *m, bool own);

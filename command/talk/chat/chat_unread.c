@@ -27,12 +27,45 @@ static bool take_for_pipe(talk_room *room, const Client__Message *m, bool own)
     return !shown;
 }
 
+uint64_t talk_unread_count(const talk_room *room)
+{
+    return room->count - mesh_min(room->count, mesh_max(room->seen, room->assumed_seen));
+}
+
+void talk_unread_reset(talk_chat *chat)
+{
+    for (talk_room *room = mesh_table_first(chat->rooms); room; room = mesh_table_next(chat->rooms)) {
+        room->count = room->seen = room->assumed_seen = 0;
+    }
+}
+
+void talk_unread_summary(const talk_chat *chat, talk_room *room, const Client__Summary *summary)
+{
+    uint64_t count = summary->last ? summary->last->count : 0;
+    room->assumed_seen = 0;
+    room->count = mesh_max(room->count, count);
+    room->seen = mesh_max(room->seen, is_open(chat, room) ? count : count - mesh_min(count, summary->unread));
+}
+
+/* Returns true if the entry is the user's own message or adds the user to the chat. */
+static bool clears_unread(const talk_chat *chat, const Client__Message *m)
+{
+    bool clears = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(m->sender, chat->user) == 0;
+    for (size_t i = 0; i < m->n_users && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && !clears; i++) {
+        clears = strcmp(m->users[i], chat->user) == 0;
+    }
+    return clears;
+}
+
 static void count(const talk_chat *chat, talk_room *room, const Client__Message *m)
 {
     room->last_inbox_seq = m->inbox_seq;
-    if (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT) {
-        room->last = mesh_max(room->last, m->seq);
-        room->unread = is_open(chat, room) || strcmp(m->sender, chat->user) == 0 ? 0 : room->unread + 1;
+    if (room->count == 0 && m->count > 0) {
+        room->assumed_seen = m->count - (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT ? 1 : 0);
+    }
+    room->count = mesh_max(room->count, m->count);
+    if (is_open(chat, room) || clears_unread(chat, m)) {
+        room->seen = mesh_max(room->seen, m->count);
     }
 }
 
@@ -76,10 +109,11 @@ bool talk_unread_is_on_screen(const talk_chat *chat, const talk_room *room, uint
 
 void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *page)
 {
-    room->unread = 0;
+    room->seen = mesh_max(room->seen, room->count);
     if (page->n_messages == 0) {
         return;
     }
+    room->seen = mesh_max(room->seen, page->messages[page->n_messages - 1]->count);
     uint64_t first = page->messages[0]->seq, last = page->messages[page->n_messages - 1]->seq;
     last = mesh_max(last, page->last_seq); /* the page omits the changes after its last message */
     room->to_read = mesh_max(room->to_read, last);
@@ -98,7 +132,7 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
 
 static bool has_unread(const talk_chat *chat, const talk_room *room, uint64_t before)
 {
-    return room->unread > 0 && room->last_inbox_seq < before && !is_open(chat, room) && !room->own.archived &&
+    return talk_unread_count(room) > 0 && room->last_inbox_seq < before && !is_open(chat, room) && !room->own.archived &&
            room->own.muted_until_ms <= talk_chat_server_time(chat);
 }
 
@@ -121,7 +155,7 @@ void talk_unread_put(const talk_chat *chat, mesh_buf *out)
         before = room->last_inbox_seq;
         mesh_buf_puts(out, n ? ", " : "unread: ");
         talk_term_truncate(room->name, NAME, out);
-        mesh_buf_printf(out, " %llu", (unsigned long long)room->unread);
+        mesh_buf_printf(out, " %llu", (unsigned long long)talk_unread_count(room));
     }
     unsigned others = 0;
     for (room = mesh_table_first(chat->rooms); room; room = mesh_table_next(chat->rooms)) {

@@ -137,11 +137,11 @@ TEST_WITH(other_chats_appear_as_unread_counts, terminal_setup_tty, terminal_tear
     }
     Client__ChatState own = CLIENT__CHAT_STATE__INIT;
     own.chat = "g:work";
-    own.read_seq = 9; /* read on another device */
+    own.read_seq = own.read_count = 9; /* read on another device */
     terminal_receive_state(d, &own, 1);
     bar_is(d, "unread: g:trip 3");
     own.chat = "g:trip";
-    own.read_seq = 1;
+    own.read_seq = own.read_count = 1;
     terminal_receive_state(d, &own, 2);
     const Client__Request *r = terminal_type(d, "/open"); /* opens the newest unread chat */
     assert_string_equal(r->history->chat, "g:trip");
@@ -153,6 +153,23 @@ TEST_WITH(other_chats_appear_as_unread_counts, terminal_setup_tty, terminal_tear
     bar_is(d, "");
     assert_null(terminal_type(d, "/open"));
     assert_recorded(&d->f, "(no unread messages)\n");
+}
+
+TEST_WITH(unread_count_follows_the_read_count_of_the_server, terminal_setup_tty, terminal_teardown)
+{
+    terminal *d = *state;
+    terminal_open_with_a_message(d);
+    for (uint64_t seq = 1; seq <= 3; seq++) {
+        terminal_receive(d, elsewhere("g:trip", seq, "news"));
+    }
+    Client__ChatState own = CLIENT__CHAT_STATE__INIT;
+    own.chat = "g:trip";
+    own.read_count = 1; /* a message was deleted */
+    terminal_receive_state(d, &own, 1);
+    bar_is(d, "unread: g:trip 2");
+    own.read_count = 3; /* the user was removed */
+    terminal_receive_state(d, &own, 2);
+    bar_is(d, "");
 }
 
 /* On a pipe, messages are printed even if their chat is not open, so that scripts receive all of them. */
