@@ -7,7 +7,6 @@ import { Model } from '../../web/app/model.js';
 import { Names, sanitizeName, findUsers, similarUsers } from '../../web/app/names.js';
 import { isQuietHours } from '../../web/app/quiet.js';
 import { WINDOW_MAX, PAGE, Timeline } from '../../web/app/timeline.js';
-import { Unread } from '../../web/app/unread.js';
 import { formatDay, describe, formatLastSeen } from '../../web/app/format.js';
 
 const text = (seq, more = {}) => ({
@@ -317,29 +316,14 @@ test('a mistyped ID suggests similar users', () => {
   for (const [typed, found] of Object.entries(near)) assert.deepEqual(similarUsers(names, typed), found, typed);
 });
 
-test('messages deleted before they were read do not count as unread, even after a reload', () => {
-  const kept = new Map();
-  const storage = {
-    getItem: (key) => kept.get(key) ?? null,
-    setItem: (key, value) => kept.set(key, value),
-    removeItem: (key) => kept.delete(key),
+test('the unread divider is at the read position even if later messages were deleted', () => {
+  const messages = [text(1), text(2, { sender: 'ann' }), text(3), text(4, { deleted: true }), text(5)];
+  const afterDivider = (readSeq, seen) => {
+    const lines = linesOf({ messages, atStart: true, atEnd: true, pending: [], seen, readSeq, me: 'ann', readBy: 0 });
+    return lines[lines.findIndex(({ type }) => type === 'new') + 1].message.seq;
   };
-  const open = () => {
-    const unread = new Unread();
-    unread.useStorage('ann', storage);
-    return unread;
-  };
-  const unread = open();
-  const chat = { id: 'g', last: text(10), unread: 4 }; // seqs 7 to 10 are unread
-  const gone = (seq, more) => text(seq, { deleted: true, body: undefined, ...more });
-  for (const message of [gone(8), gone(8), gone(3), text(9), gone(9, { sender: 'ann' })]) unread.record(message, chat);
-  assert.equal(unread.of(chat), 3);
-  assert.equal(open().of(chat), 3);
-  assert.equal(open().of({ ...chat, last: gone(10) }), 2, 'the last deletion is known only from the chat list');
-  assert.equal(unread.of({ ...chat, unread: 2 }), 2, 'the deleted message is before the read position');
-  assert.equal(unread.of({ ...chat, unread: 0 }), 0);
-  open().clear();
-  assert.equal(kept.size, 0);
+  assert.equal(afterDivider(0, 3), 3);
+  assert.equal(afterDivider(3, 4), 5);
 });
 
 test('quiet hours use the configured time zone and wrap around the end of the week', () => {

@@ -129,7 +129,7 @@ export function conversation() {
   return html`<main id="conversation" class="conversation" data-drop=${t.dropHere} @click=${onClick}>
     ${head(chat)}${pinned(chat)}
     <div class="reading"><div id="messages" class="messages ${chat.kind === 'group' ? 'in-group' : ''}" role="log" tabindex="0" aria-label=${t.messages} aria-busy=${!timeline.isLoaded} @scroll=${onScroll}>${model.isMissing ? MISSING : nothing}${messageList(chat)}${model.isEndMissing ? END_MISSING : nothing}</div>
-    <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${model.unread.of(chat) > 0 ? t.newBelow : t.latest}</button></div>
+    <button id="newer" class="newer" type="button" ?hidden=${isFollowed || timeline.lines.length === 0} @click=${() => model.goToEnd()}>${chat.unread > 0 ? t.newBelow : t.latest}</button></div>
     ${composerBar(chat) ?? html`${unknownPeerWarning(chat)}${composer(chat)}`}
   </main>`;
 }

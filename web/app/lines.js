@@ -14,18 +14,18 @@ import { isSameDay } from './format.js';
 
 /**
  * Returns the first message that was unread when the chat was opened.
- * @param {Message[]} messages
- * @param {boolean} atStart
- * @param {number} seen The number of messages that had been read.
- * @param {string} me
+ * @param {Pick<import('./types.js').LinesInput, 'messages' | 'atStart' | 'seen' | 'readSeq' | 'me'>} chat
  */
-export function firstUnread(messages, atStart, seen, me) {
-  const isBegun = atStart || (messages[0]?.count ?? 0) <= seen; // otherwise the first unread message is not loaded
-  return isBegun
-    ? messages.find(
-        ({ kind, count = 0, sender, deleted }) => kind === 'text' && !deleted && count > seen && sender !== me,
-      )
-    : undefined;
+function firstUnread({ messages, atStart, seen, readSeq = Infinity, me }) {
+  /** @param {Message} message */
+  const isRead = ({ seq, count, kind, sender, users }) =>
+    seq <= readSeq || !count || (kind === 'text' ? sender === me : kind === 'added' && users?.includes(me));
+  const past = messages.findIndex(({ count = 0 }) => count > seen);
+  if (past < 0) return undefined;
+  // `seen` includes deleted messages after the read position, so that position may be before `past`.
+  const start = messages.slice(0, past).findLastIndex(isRead) + 1;
+  if (start === 0 && !atStart) return undefined; // the first unread message is not loaded
+  return messages.slice(start).find(({ kind, sender, deleted }) => kind === 'text' && !deleted && sender !== me);
 }
 
 /**
@@ -39,10 +39,10 @@ const keyOf = ({ sender, clientMsgId, seq }, me) => (sender === me && clientMsgI
  * @param {import('./types.js').LinesInput} chat
  * @returns {Line[]}
  */
-export function linesOf({ messages, atStart, atEnd, pending, seen, me, readBy }) {
+export function linesOf({ messages, atStart, atEnd, pending, seen, readSeq, me, readBy }) {
   /** @type {Line[]} */
   const lines = [];
-  const isNew = firstUnread(messages, atStart, seen, me);
+  const isNew = firstUnread({ messages, atStart, seen, readSeq, me });
   const keys = new Set();
   /** @type {Message | undefined} */
   let before;

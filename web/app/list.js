@@ -32,7 +32,7 @@ function preview(chat) {
 
 /** @param {Chat} chat */
 function badge(chat) {
-  const unread = model.unread.of(chat);
+  const { unread } = chat;
   if (unread === 0 && !chat.markedUnread) return nothing;
   const text = unread > 99 ? '99+' : String(unread || '•');
   const words = unread > 0 ? t.unread(unread) : t.markedUnread;
@@ -58,7 +58,7 @@ function row(chat, isStop) {
     <div class="middle"><div class="title" dir="auto">${name}</div><div class="preview" dir="auto">${preview(chat)}</div></div>
     <div class="side"><time>${chat.last?.tsMs ? formatTimestamp(chat.last.tsMs) : ''}</time><div class="signs">
       ${isMuted(chat) ? sign('muted', t.muted) : nothing}${chat.pinned ? sign('pin', t.pinned) : nothing}
-      ${chat.mentions && (chat.unread === 0 || model.unread.of(chat) > 0) ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${badge(chat)}
+      ${chat.mentions ? html`<span class="badge" role="img" aria-label=${t.mentionsYou}>@</span>` : nothing}${badge(chat)}
     </div></div></button></li>`;
 }
 
@@ -67,11 +67,10 @@ function row(chat, isStop) {
  * @param {Chat} chat
  */
 function rowDeps(chat) {
-  const { names, client, openId, drafts, unread } = model;
+  const { names, client, openId, drafts } = model;
   const waits = client.pending.findLast(({ fields }) => fields.chat === chat.id);
   return [
     chat,
-    unread.of(chat),
     model.titleOf(chat),
     names.version,
     model.presenceOf(chat.peer),
@@ -138,7 +137,7 @@ export function chatList() {
   const chats = inOrder(model.client.chats.filter(isListed));
   const archived = chats.filter((chat) => chat.archived);
   if (archived.length === 0) showsArchived = false;
-  const unread = chats.reduce((n, chat) => n + (isMuted(chat) ? 0 : model.unread.of(chat)), 0);
+  const unread = chats.reduce((n, chat) => n + (isMuted(chat) ? 0 : chat.unread), 0);
   document.title = unread ? `(${unread}) parley` : 'parley';
   const shown = chats.filter((chat) => chat.archived === showsArchived);
   const ids = shown.map(idOf);

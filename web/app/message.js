@@ -285,6 +285,7 @@ export function messageList(chat) {
     atEnd: timeline.atEnd,
     pending,
     seen,
+    readSeq: model.readSeq,
     me,
     readBy: hasRead ? readBy.count : 0,
   });

@@ -5,7 +5,6 @@ import { Names, sanitizeName } from './names.js';
 import { storage } from './storage.js';
 import { t } from './texts.js';
 import { PAGE, Timeline } from './timeline.js';
-import { Unread } from './unread.js';
 
 /** @typedef {import('./types.js').Callback} Callback */
 /** @typedef {import('../client/index.js').Client} Client */
@@ -24,7 +23,6 @@ export class Model {
   client = /** @type {Client} */ (/** @type {unknown} */ (null));
   names = new Names();
   drafts = new Drafts();
-  unread = new Unread();
   /** The page is visible and the user is not idle. */
   isActive = false;
   /** The chat list has been loaded. */
@@ -36,7 +34,8 @@ export class Model {
   openId = '';
   nobody = ''; // The user ID that was entered to start a chat, if no such user exists.
   timeline = new Timeline();
-  seen = Infinity; // number of messages already read when the chat was opened
+  seen = Infinity; // number of messages that were read or deleted when the chat was opened
+  readSeq = 0; // the read marker when the chat was opened
   /** @type {string[]} */
   typing = [];
   readBy = { seq: 0, count: 0 };
@@ -113,7 +112,6 @@ export class Model {
   bindClient(client) {
     this.client = client;
     this.drafts.useStorage(client.user, storage);
-    this.unread.useStorage(client.user, storage);
     this.#loadRejected();
     client.on('connection', ({ state, live, server }) => {
       this.names.learn(client.user, server?.name);
@@ -132,7 +130,6 @@ export class Model {
     });
     client.on('message', (message) => void this.#onMessage(message));
     client.on('changed', (message) => {
-      this.unread.record(message, client.chat(message.chat));
       const key = `${message.chat} ${message.seq}`;
       if (this.pins.has(key)) this.pins.set(key, message);
       if (message.chat === this.openId) this.timeline.change(message);
@@ -180,7 +177,6 @@ export class Model {
   #onMessage(message) {
     this.#learnNames(message);
     this.#updateRoles(message);
-    this.unread.record(message, this.client.chat(message.chat));
     if (message.chat === this.openId) {
       this.timeline.add(message, this.isFollowed);
       this.typing = this.typing.filter((user) => user !== message.sender);
@@ -258,6 +254,7 @@ export class Model {
     if (!id) return;
     const chat = client.chat(id);
     this.seen = chat?.unread ? (chat.last?.count ?? 0) - chat.unread : Infinity;
+    this.readSeq = chat?.readSeq ?? 0;
     if (isSame && at) return void (await this.goTo(at));
     if (isSame && !chat?.unread) return;
     client.open(id);
@@ -496,7 +493,6 @@ export class Model {
   /** Deletes the user's data from localStorage on logout. */
   clearStorage() {
     this.drafts.clear();
-    this.unread.clear();
     for (const id of this.kept) storage?.removeItem(this.#refusedPrefix + id);
   }
 

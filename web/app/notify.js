@@ -166,7 +166,7 @@ async function closeRead() {
   const worker = await navigator.serviceWorker.getRegistration();
   for (const one of (await worker?.getNotifications()) ?? []) {
     const chat = await chatOf(one.data.chat);
-    if (chat?.last && model.unread.of(chat) === 0) one.close();
+    if (chat?.last && chat.unread === 0) one.close();
   }
 }
 

@@ -47,7 +47,9 @@ export interface LinesInput {
   atStart: boolean;
   atEnd: boolean;
   pending: Pending[];
+  /** The number of messages that were read or deleted when the chat was opened, and the read marker at that time. */
   seen: number;
+  readSeq?: number;
   me: string;
   readBy: number;
 }
