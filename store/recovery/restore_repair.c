@@ -400,7 +400,8 @@ static mesh_err match_read_position(repairer *m, const char *chat, const char *u
     ProtobufCMessage *item;
     store_key key;
     store_key_state(&key, mesh_ring_slot(m->ring, user), user, chat);
-    mesh_err err = get_row(m, &m->shards[mesh_ring_shard_of(m->ring, user)], &key, &mesh__state_item__descriptor, &item);
+    mesh_err err =
+        get_row(m, &m->shards[mesh_ring_shard_of(m->ring, user)], &key, &mesh__state_item__descriptor, &item);
     if (err != MESH_OK && err != MESH_NOT_FOUND) {
         return err;
     }

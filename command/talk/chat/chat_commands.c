@@ -19,7 +19,8 @@
 void talk_chat_show_page(talk_chat *chat, const Client__Page *page, bool only_new)
 {
     talk_room *room = talk_chat_room(chat, page->chat);
-    bool news = only_new && chat->conf.tty && talk_unread_count(room) > 0; /* print a separator before the first unread message */
+    bool news = only_new && chat->conf.tty &&
+                talk_unread_count(room) > 0; /* print a separator before the first unread message */
     if (only_new && strcmp(chat->open, room->id) != 0) {
         talk_chat_open(chat, room);
     }

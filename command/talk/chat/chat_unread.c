@@ -132,8 +132,8 @@ void talk_unread_opened(talk_chat *chat, talk_room *room, const Client__Page *pa
 
 static bool has_unread(const talk_chat *chat, const talk_room *room, uint64_t before)
 {
-    return talk_unread_count(room) > 0 && room->last_inbox_seq < before && !is_open(chat, room) && !room->own.archived &&
-           room->own.muted_until_ms <= talk_chat_server_time(chat);
+    return talk_unread_count(room) > 0 && room->last_inbox_seq < before && !is_open(chat, room) &&
+           !room->own.archived && room->own.muted_until_ms <= talk_chat_server_time(chat);
 }
 
 talk_room *talk_unread_newest(const talk_chat *chat, uint64_t before)
