@@ -14,35 +14,7 @@ bool sim_check_named(const Client__Message *m, const char *user)
     return false;
 }
 
-/* Returns the user's unread count: the number of countable entries after the latest of the read marker, the user's own
- * last entry and the user's last join. Messages sent while the user was away from a direct chat are not unread.
- *
- * A user may also have rejoined after the last entry and left again, which no entry records. *least_p receives the
- * count for that case. */
-static uint64_t unread(const check *k, const check_chat *chat, size_t u, uint64_t read_seq, uint64_t *least_p)
-{
-    const char *user = k->users[u];
-    uint64_t seen = read_seq ? chat->entries[read_seq - 1]->count : 0, last = 0, missed = 0;
-    for (size_t i = 0; i < chat->n; i++) {
-        const Client__Message *m = chat->entries[i];
-        if (!chat->entitled[u][i]) {
-            missed = chat->direct ? m->count : 0;
-            continue;
-        }
-        bool came = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, user);
-        if (m->count > seen && (came || strcmp(m->sender, user) == 0)) {
-            seen = m->count;
-        }
-        seen = missed > seen ? missed : seen;
-        missed = 0;
-        last = m->count;
-    }
-    uint64_t most = last > seen ? last - seen : 0;
-    *least_p = missed > seen ? 0 : most;
-    return chat->member[u] ? *least_p : most;
-}
-
-/* ---- mentions ---- */
+/* ---- unread messages and mentions (docs/reference/derived-state.md) ---- */
 
 static bool is_mentioned(const Client__Message *m, const char *user)
 {
@@ -50,50 +22,65 @@ static bool is_mentioned(const Client__Message *m, const char *user)
     for (size_t i = 0; i < m->n_mentions && !is; i++) {
         is = strcmp(m->mentions[i], user) == 0;
     }
-    return is && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && !m->deleted && strcmp(m->sender, user) != 0;
+    return is;
 }
 
-/* Returns the seq of the last entry that the user wrote or that added the user to the chat. No earlier entry is
- * unread. */
-static uint64_t caught_up(const check *k, const check_chat *chat, size_t u)
+/* Returns true if the entry is the user's own message or adds the user to the chat. */
+static bool catches_up(const Client__Message *m, const char *user)
 {
-    uint64_t seq = 0;
-    for (size_t i = 0; i < chat->n; i++) {
-        const Client__Message *m = chat->entries[i];
-        bool came = m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, k->users[u]);
-        seq = chat->entitled[u][i] && (came || strcmp(m->sender, k->users[u]) == 0) ? i + 1 : seq;
-    }
-    return seq;
+    return (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && strcmp(m->sender, user) == 0) ||
+           (m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, user));
 }
 
-static bool was_edited_after(const check_chat *chat, uint64_t seq, uint64_t after)
-{
-    size_t i = after;
-    while (i < chat->n &&
-           (chat->entries[i]->kind != CLIENT__ENTRY_KIND__ENTRY_KIND_EDITED || chat->entries[i]->ref_seq != seq)) {
-        i++;
-    }
-    return i < chat->n;
-}
-
-/* Checks that the mention count is between a minimum and a maximum. It cannot be predicted exactly, because an edit can
- * add a mention to an old message. If the user has written since that message, the mention may or may not be
- * counted. */
-static void check_mentions(check *k, const check_chat *chat, size_t u, uint64_t counted)
+/* Recounts the user's unread messages and mentions. The result is an upper bound if the user may have been away from a
+ * direct chat, because no entry records that. */
+static void recount(const check *k, const check_chat *chat, size_t u, uint64_t read_seq, uint64_t *unread_p,
+                    uint64_t *mentions_p)
 {
     const check_view *view = sim_check_view(chat, u);
-    uint64_t read_seq = sim_state(k->reader[u], chat->id)->read_seq, after = caught_up(k, chat, u);
-    uint64_t least = 0, most = 0;
-    for (size_t i = 0; view && i < view->n; i++) {
+    uint64_t position = read_seq;
+    for (size_t i = position; i < chat->n; i++) {
+        position = !chat->entitled[u][i] || catches_up(chat->entries[i], k->users[u]) ? i + 1 : position;
+    }
+    *unread_p = *mentions_p = 0;
+    for (size_t i = 0; view && i < view->n && chat->member[u]; i++) {
         const Client__Message *m = view->entries[i];
-        if (m->seq > read_seq && is_mentioned(m, k->users[u])) {
-            least += m->seq > after;
-            most += m->seq > after || was_edited_after(chat, m->seq, after);
+        if (m->seq > position && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_TEXT && m->count > 0 && !m->deleted) {
+            ++*unread_p;
+            *mentions_p += is_mentioned(m, k->users[u]);
         }
     }
-    if (chat->member[u] && !chat->unsure[u] && !chat->from_join && (counted < least || counted > most)) {
-        sim_violation(k->s, "%s has %" PRIu64 " unread mentions in %s, not %" PRIu64 " to %" PRIu64, k->users[u],
-                      counted, chat->id, least, most);
+}
+
+/* Returns the unread count that a connected client derives from its entries and the state feed. */
+static uint64_t derived_unread(const check *k, const check_chat *chat, size_t u)
+{
+    uint64_t count = 0, seen = sim_state(k->reader[u], chat->id)->read_count;
+    for (size_t i = 0; i < chat->n; i++) {
+        const Client__Message *m = chat->entries[i];
+        if (chat->entitled[u][i]) {
+            count = m->count;
+            seen = catches_up(m, k->users[u]) && count > seen ? count : seen;
+        }
+    }
+    return count > seen ? count - seen : 0;
+}
+
+static void check_unread(check *k, const check_chat *chat, size_t u, const Client__Summary *sum)
+{
+    uint64_t unread, mentions, derived = derived_unread(k, chat, u);
+    uint32_t in_feed = sim_state(k->reader[u], chat->id)->mentions;
+    recount(k, chat, u, sum->read_seq, &unread, &mentions);
+    bool may_be_lower = chat->unsure[u] && sum->unread <= unread && sum->mentions <= mentions;
+    if ((sum->unread != unread || sum->mentions != mentions) && !may_be_lower) {
+        sim_violation(k->s, "%s has %" PRIu64 " unread and %u mentions in %s, not %" PRIu64 " and %" PRIu64,
+                      k->users[u], sum->unread, sum->mentions, chat->id, unread, mentions);
+    }
+    /* A user who connected late had no state feed at first, and takes the earlier part from the chat list. */
+    bool late = k->reader[u]->first > 0 && derived > sum->unread;
+    if ((derived != sum->unread && !late) || in_feed != sum->mentions) {
+        sim_violation(k->s, "%s derives %" PRIu64 " unread and %u mentions in %s, but lists %" PRIu64 " and %u",
+                      k->users[u], derived, in_feed, chat->id, sum->unread, sum->mentions);
     }
 }
 
@@ -135,13 +122,11 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
     const check_chat *chat = sim_check_chat(k, sum->chat);
     const char *name = "";
     size_t last = 0, shown = 0;
-    uint64_t least, most;
     if (!chat) {
         sim_violation(k->s, "%s lists %s, but has no entry of it", k->users[u], sum->chat);
         return;
     }
     size_t members = sim_check_present(k, chat);
-    most = unread(k, chat, u, sum->read_seq, &least);
     for (size_t i = 0; i < chat->n; i++) {
         last = chat->entitled[u][i] ? i + 1 : last;
     }
@@ -158,16 +143,11 @@ static void check_summary(check *k, size_t u, const Client__Summary *sum)
         sum->member_count != (in ? members : 0) || sum->read_seq > last) {
         sim_violation(k->s, "%s lists %s '%s' with %u members, last %" PRIu64 "; expected '%s', %zu, %zu", k->users[u],
                       chat->id, sum->name, sum->member_count, sum->last ? sum->last->seq : 0, name, members, shown);
-    } else if (sum->unread != most && sum->unread != least) {
-        sim_violation(k->s, "%s has %" PRIu64 " unread in %s, not %" PRIu64, k->users[u], sum->unread, chat->id, most);
     }
     if (in) {
         sim_check_role(k, chat, u, sum->role);
     }
-    if (sum->unread > 0) {
-        check_mentions(k, chat, u, sum->mentions);
-    }
-    check_mentions(k, chat, u, sim_state(k->reader[u], chat->id)->mentions);
+    check_unread(k, chat, u, sum);
     check_request(k, chat, u, sum->request);
 }
 

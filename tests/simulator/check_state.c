@@ -30,19 +30,7 @@ static void check_devices(sim *s, const char *user, const sim_client *fresh)
     }
 }
 
-/* Returns the `count` of the entry in which the user last joined; earlier messages are not unread. A user who was
- * absent from a direct chat may have rejoined at any entry. */
-static uint64_t joined_at(const check_chat *chat, size_t u, const char *user)
-{
-    uint64_t count = chat->unsure[u] && chat->n > 0 ? chat->entries[chat->n - 1]->count : 0;
-    for (size_t i = 0; i < chat->n; i++) {
-        const Client__Message *m = chat->entries[i];
-        count = m && m->kind == CLIENT__ENTRY_KIND__ENTRY_KIND_ADDED && sim_check_named(m, user) ? m->count : count;
-    }
-    return count;
-}
-
-/* Checks the read counts in a device's state against the chat's entries. */
+/* Checks the read counts in a device's state against the chat's entries. check_list.c checks their exact values. */
 static void check_marks(check *k, const sim_client *fresh)
 {
     for (size_t i = 0; i < k->n_chats; i++) {
@@ -51,9 +39,9 @@ static void check_marks(check *k, const sim_client *fresh)
         uint64_t count = is->read_seq > 0 && is->read_seq <= chat->n && chat->entries[is->read_seq - 1]
                              ? chat->entries[is->read_seq - 1]->count
                              : 0;
-        uint64_t joined = joined_at(chat, sim_check_user(k, fresh->user), fresh->user);
+        const Client__Message *last = chat->n > 0 ? chat->entries[chat->n - 1] : NULL;
         if (is->read_seq > chat->n || is->others_read_seq > chat->n || is->others_delivered_seq > chat->n ||
-            is->read_count < count || is->read_count > (count > joined ? count : joined)) {
+            is->read_count < count || (last && is->read_count > last->count)) {
             sim_violation(k->s, "%s has read %s up to %" PRIu64 ", whose count is %" PRIu64 ", not %" PRIu64,
                           fresh->user, chat->id, is->read_seq, count, is->read_count);
         }

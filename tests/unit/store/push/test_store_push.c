@@ -38,6 +38,18 @@ TEST(job_lists_the_unseen_messages)
     fixture_destroy(r);
 }
 
+TEST(deleted_message_lowers_the_badge_and_hides_no_other_message)
+{
+    harness *r = fixture_with_phone();
+    const char *chat = fixture_send_direct(r, "ann", "bob", "one")->chat;
+    fixture_send_direct(r, "ann", "bob", "two");
+    ASSERT_KIND(change_do(r, "ann", chat, MESH__CHANGE_OP__CHANGE_DELETE, 2), SENT);
+    const Mesh__PushJob *job = fixture_wait_job(r, SOON, NULL)->push_job;
+    assert_int_equal(job->chats[0]->messages, 1);
+    assert_int_equal(job->badge, 1);
+    fixture_destroy(r);
+}
+
 TEST(message_is_pushed_only_once)
 {
     harness *r = fixture_with_phone();

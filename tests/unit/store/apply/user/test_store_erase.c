@@ -107,6 +107,8 @@ TEST(erasure_removes_everything_the_user_wrote)
         /* ann has left the group */
         assert_int_equal(fixture_member_list(r, c.bob, fixture_qualify(r, c.group[i]))->n_members, 1);
     }
+    const Mesh__Entry *left = change_fetch(home(&c, c.group[0]), c.bob, c.group[0], 6);
+    assert_true(left->kind == MESH__ENTRY_KIND__ENTRY_LEFT && left->erased); /* clients remove her name */
     assert_string_equal(change_text(home(&c, c.group[1]), change_fetch(home(&c, c.group[1]), c.bob, c.group[1], 5)),
                         "what canary?");
     ASSERT_FAULT(fixture_hello(c.p->shards[0], c.ann, "phone", 0, UINT64_MAX), FAULT_UNAUTHORIZED);
