@@ -116,7 +116,7 @@ static bool resume(const mesh_turn *turn, edge_core *core, edge_session *s, cons
     if (before.caller != 0) {
         refuse(turn, core, &before, FAULT_REPLACED, 0);
     }
-    s->web->attempt = hello->attempt; /* do not update s->attempt, which routers use to identify the session */
+    s->web->attempt = hello->attempt; /* routers get this number only if needed; see edge_attach_failed */
     s->web->resend = hello->last->answer != s->web->n_responses;
     if (!s->web->resend) {
         mesh_buf_fini(&s->web->last_response);

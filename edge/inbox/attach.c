@@ -271,6 +271,13 @@ void edge_attach_check_token(edge_core *core, edge_session *s)
 
 void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s, uint32_t fault)
 {
+    /* The mesh knows only the attempt of the poll that began this session. If a later poll has resumed the session,
+     * the session that replaced it may come from a delayed poll in between. Attach again with the latest attempt. */
+    if (fault == FAULT_REPLACED && s->web != NULL && s->web->attempt > s->attempt) {
+        s->attempt = s->web->attempt;
+        edge_attach_move(core, s, EDGE_ATTACH_QUEUED);
+        return;
+    }
     if (fault == FAULT_REPLACED) {
         edge_session_error(turn, core, s, 0, FAULT_REPLACED, NULL);
         edge_session_close(turn, core, s, EDGE_CLOSE_REPLACED);

@@ -337,3 +337,29 @@ EDGE_TEST(held_requests_do_not_run_with_the_token_of_a_later_poll)
     poll_on(w, 3, &has, "");
     assert_int_not_equal(edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH)->attach->session, first);
 }
+
+static void replace(world *w, edge_session_id id)
+{
+    Mesh__Replaced replaced = MESH__REPLACED__INIT;
+    replaced.session = id;
+    MESH_MSG(msg, REPLACED, replaced, &replaced);
+    feed_mesh(w, ROUTER1, &msg);
+    edge_turn(w);
+}
+
+/* Poll 2 is delayed at another edge, and attaches there while poll 3 waits here. */
+EDGE_TEST(late_poll_at_another_edge_does_not_end_a_newer_one)
+{
+    world *w = *state;
+    last has;
+    edge_session_id id = begin(w, &has);
+    edge_turn(w);
+    edge_collect(w);
+    poll_on(w, 3, &has, "");
+    replace(w, id);
+    assert_int_equal(reply(w, 3, &has), 0);
+    const Mesh__Msg *attach = edge_only(w, ROUTER1, MESH__MSG__BODY_ATTACH);
+    assert_true(attach->attach->attempt == 3 && !attach->attach->fresh);
+    fault(w, ROUTER1, attach->corr, FAULT_REPLACED); /* the other session is newer after all */
+    assert_int_equal(reply(w, 3, &has), 409);
+}
