@@ -22,6 +22,7 @@
 #include "edge/moderation_client.h"
 #include "edge/net/tls.h"
 #include "edge/reload.h"
+#include "edge/session/stall.h"
 #include "edge/ws/ws.h"
 #include "mesh/fault.h"
 #include "mesh/link/hint_socket.h"
@@ -250,9 +251,10 @@ static mesh_ms turn(void *arg, mesh_time now)
     if (s->state == SERVE_RUN && mesh_loop_stopping()) {
         start_drain(s, now);
     }
+    mesh_ms next = edge_stall_tick(s->core, now.mono);
     bool more = mesh_link_receive(s->link, now);
     more = mesh_hint_socket_receive(s->hints, now) || more;
-    mesh_ms next = edge_core_turn(s->core, now, s->out);
+    next = mesh_earlier(next, edge_core_turn(s->core, now, s->out));
     edge_moderation_client_turn(s->moderation, now);
     edge_ws_flush(s->ws, now);
     send_api_responses(s, now);

@@ -20,6 +20,7 @@
 #include "edge/limit/auth_throttle.h"
 #include "edge/session/core_state.h"
 #include "edge/session/http_session.h"
+#include "edge/session/stall.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 
@@ -94,7 +95,7 @@ static void take_request(const mesh_turn *turn, edge_core *core, edge_session *s
     }
 }
 
-/* Parses the request. If it is malformed, responds with an error and returns NULL. */
+/* Parses the request. If it is malformed or outdated, responds with an error and returns NULL. */
 static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge_session *s,
                                     const edge_api_request *call, edge_json_as *as)
 {
@@ -107,7 +108,7 @@ static const Client__Request *parse(const mesh_turn *turn, edge_core *core, edge
         edge_session_error(turn, core, s, 0, error.fault, detail);
         return NULL;
     }
-    return request;
+    return edge_stall_reject(turn, core, s, request) ? NULL : request;
 }
 
 /* Like parse, but for a request with a user token, where `as` may name only the token's own user. */

@@ -23,6 +23,7 @@
 #include "edge/session/auth_gate.h"
 #include "edge/session/core_state.h"
 #include "edge/session/hint_source.h"
+#include "edge/session/stall.h"
 #include "edge/session/token_cache.h"
 #include "edge/upstream/backpressure.h"
 #include "edge/upstream/pending.h"
@@ -262,6 +263,8 @@ void edge_core_input(edge_core *core, edge_session_id session, mesh_slice bytes,
         frame.size -= reader.rest.size;
         if (err != MESH_OK) {
             refuse(&turn, core, s, id, fault, detail);
+        } else if (edge_stall_reject(&turn, core, s, request)) {
+            continue;
         } else if (s->gate != NULL) {
             edge_auth_gate_hold(&turn, core, s, id, frame);
         } else {

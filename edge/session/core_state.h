@@ -64,6 +64,9 @@ struct edge_core {
     edge_hint_source *hint_sources;             /* state of each router's hint stream, by peer */
     uint64_t last_corr;
     bool draining;
+    /* edge/session/stall.h */
+    mesh_ms stall_at;         /* the edge has stalled if no turn starts before this time; 0 before the first turn */
+    mesh_ms stall_drained_at; /* writes are rejected until this time */
     void (*on_close)(const mesh_turn *turn, edge_core *core, edge_session *s); /* set to edge_session_cleanup_closed */
     /* recently accepted HTTP tokens: edge/session/token_cache.h */
     struct edge_token_cache_entry *token_cache;

@@ -9,6 +9,7 @@
 #include "edge/common/metrics.h"
 #include "edge/limit/load_shed.h"
 #include "edge/session/core_state.h"
+#include "edge/session/stall.h"
 #include "edge/upstream/attachments.h"
 #include "mesh/alloc.h"
 #include "mesh/log.h"
@@ -105,7 +106,8 @@ void edge_pending_release(const mesh_turn *turn, edge_core *core, edge_session *
         if (!r->unsent) {
             continue;
         }
-        if (r->n_unmarked > 0) {
+        /* If the deadline passed during a stall, edge_response_expire fails the request in this turn. */
+        if (r->n_unmarked > 0 || (r->deadline <= turn->now.mono && edge_stall_is_recent(core, turn->now.mono))) {
             return;
         }
         Mesh__Msg *msg = edge_pending_unpack(turn, r);
@@ -154,8 +156,13 @@ edge_request *edge_pending_send(const mesh_turn *turn, edge_core *core, edge_ses
     uint32_t shard = mesh_ring_shard_of(core->ring, key);
     bool is_read = edge_pending_is_read(answer);
     bool waits = is_read && edge_pending_must_wait(s);
+    bool is_write = !is_read && answer != MESH__MSG__BODY_ATTACHED;
+    if (is_write && edge_stall_is_recent(core, turn->now.mono)) {
+        *refused_p = FAULT_UNAVAILABLE;
+        return NULL;
+    }
     /* Writes must be sent in order, so a write waits if an earlier write of this session has not been sent yet. */
-    bool is_behind = !is_read && answer != MESH__MSG__BODY_ATTACHED && s->n_unsent > 0;
+    bool is_behind = is_write && s->n_unsent > 0;
     const Mesh__Forwarded *copied = edge_attachments_forward_source(core, msg);
     if (copied != NULL) {
         peer = peer != MESH_NO_PEER ? edge_pending_router(core, copied->chat) : peer;

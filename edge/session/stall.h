@@ -1,0 +1,29 @@
+/* Rejects the writes that waited while the edge was stalled, for example by SIGSTOP or swapping.
+ *
+ * A client that gets no response gives up and continues on another edge. If the stalled edge later executed the old
+ * write, it could undo a newer one that was already acknowledged.
+ *
+ * The edge cannot see how long a request waited in the listen queue, a socket buffer or the TLS relay. It therefore
+ * watches its own event loop. After a pause of EDGE_STALL_MS, it rejects every write with FAULT_UNAVAILABLE for
+ * EDGE_STALL_DRAIN_MS, while it reads that input. Clients that are still waiting retry. A write is checked when it is
+ * read, because it may then be held for a token check that outlasts this period. It is checked again when it is sent to
+ * a router, because it may have been held since before the stall. */
+#ifndef EDGE_STALL_H
+#define EDGE_STALL_H
+
+#include "client.pb-c.h"
+#include "edge/session/session.h"
+
+#define EDGE_STALL_MS 1000      /* a pause of this length between two turns is a stall */
+#define EDGE_STALL_DRAIN_MS 500 /* writes are rejected for this long after a stall */
+#define EDGE_STALL_TICK_MS 250  /* longest sleep of an idle edge, so that idleness is not mistaken for a stall */
+
+/* Call at the start of every turn of the event loop. Returns the deadline for the next call. Stalls are detected only
+ * after the first call. */
+mesh_ms edge_stall_tick(edge_core *core, mesh_ms now);
+/* Returns true if a write that is handled now may have waited during a stall. */
+bool edge_stall_is_recent(const edge_core *core, mesh_ms now);
+/* If the request is a write that may have waited during a stall, responds with an error and returns true. */
+bool edge_stall_reject(const mesh_turn *turn, edge_core *core, edge_session *s, const Client__Request *request);
+
+#endif
