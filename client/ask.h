@@ -5,7 +5,7 @@
 #include "client/url.h"
 #include "mesh/buf.h"
 
-#define CLIENT_ASK_TOKEN_MAX 4096 /* longest token that an edge accepts, in bytes */
+#define CLIENT_ASK_TOKEN_MAX 16384 /* longest token that an edge accepts, in bytes */
 
 /* Returns the token for the `Authorization` header. To prevent header injection, returns "" if the token is too long or
  * contains invalid characters. The server then reports a missing token. */

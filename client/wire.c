@@ -20,6 +20,7 @@
 #include "mesh/alloc.h"
 #include "mesh/lws.h"
 #include "mesh/num.h"
+#include "mesh/version.h"
 
 #define GUEST_FILES 16 /* size of the libwebsockets descriptor table when embedded in another program */
 #define PIECE 16384    /* bytes per chunk of an HTTP body; also the size limit of the HTTP headers */
@@ -288,6 +289,13 @@ static int add_headers(client_wire *wire, uint8_t **at, size_t size)
 {
     char length[24], bearer[CLIENT_ASK_TOKEN_MAX + 8];
     uint8_t *end = *at + size;
+    if (lws_add_http_header_by_name(wire->wsi, (const uint8_t *)"User-Agent:", (const uint8_t *)MESH_USER_AGENT,
+                                    (int)strlen(MESH_USER_AGENT), at, end) != 0) {
+        return -1;
+    }
+    if (!wire->token) { /* a WebSocket handshake */
+        return 0;
+    }
     snprintf(length, sizeof length, "%zu", wire->request.size - LWS_PRE);
     snprintf(bearer, sizeof bearer, "Bearer %s", wire->token);
     if (!add(wire->wsi, WSI_TOKEN_HTTP_AUTHORIZATION, bearer, at, end) ||
@@ -362,7 +370,7 @@ static int on_lws(struct lws *wsi, enum lws_callback_reasons reason, void *user,
     switch ((int)reason) {
     case LWS_CALLBACK_CLIENT_APPEND_HANDSHAKE_HEADER:
         wire->through = true;
-        return wire->token ? add_headers(wire, in, size) : 0;
+        return add_headers(wire, in, size);
     case LWS_CALLBACK_CLIENT_ESTABLISHED:
         wire->closing.status = 0;
         wire->wires->handler->opened(wire->arg, wire);
@@ -453,7 +461,7 @@ mesh_err client_wires_new(uv_loop_t *loop, unsigned files, const client_wire_han
     info.timeout_secs = CLIENT_WIRE_LIMIT_S;
     info.retry_and_idle_policy = &no_idle_checks;
     info.fd_limit_per_thread = files > 0 ? 0 : GUEST_FILES;
-    info.pt_serv_buf_size = PIECE; /* must fit a request head, including the token */
+    info.pt_serv_buf_size = PIECE + CLIENT_ASK_TOKEN_MAX; /* must fit a request head, including the token */
     info.provided_client_ssl_ctx = wires->tls = client_tls_new();
     if (mesh_lws_open(&wires->lws, loop, &info) != MESH_OK) {
         client_tls_destroy(&wires->tls);

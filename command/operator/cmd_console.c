@@ -155,6 +155,9 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     (void)MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
     (void)MHD_add_response_header(response, "Referrer-Policy", "no-referrer");
     (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    if (status == 405) {
+        (void)MHD_add_response_header(response, "Allow", "GET");
+    }
     enum MHD_Result result = MHD_queue_response(connection, status, response);
     MHD_destroy_response(response);
     return result;

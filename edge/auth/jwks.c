@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "mesh/base64.h"
+
 #include "mesh/alloc.h"
 
 #define FIELD_MAX 1024 /* maximum decoded field size: the modulus of an 8,192-bit RSA key */
@@ -18,14 +20,13 @@ static const char *text_of(const json_t *jwk, const char *name)
     return text != NULL ? text : "";
 }
 
-/* Decodes a base64url field into `out`, which holds FIELD_MAX bytes. Returns an empty slice if the field is absent,
+/* Decodes a base64 field into `out`, which holds FIELD_MAX bytes. Returns an empty slice if the field is absent,
  * invalid or too long. */
 static mesh_slice bytes_of(const json_t *jwk, const char *name, uint8_t *out)
 {
     const char *text = text_of(jwk, name);
     size_t n = 0;
-    if (sodium_base642bin(out, FIELD_MAX, text, strlen(text), NULL, &n, NULL,
-                          sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0) {
+    if (!mesh_base64_decode(text, strlen(text), out, FIELD_MAX, &n)) {
         n = 0;
     }
     return (mesh_slice){ out, n };

@@ -23,7 +23,8 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
     [EDGE_JWT_API_KEY] = { FAULT_UNAUTHORIZED, "api_key",
                            "token: API keys work only for single HTTP requests; connections need a user token" },
     [EDGE_JWT_MALFORMED] = { FAULT_UNAUTHORIZED, "malformed",
-                             "token: not a JWT: expected header.claims.signature in base64url, up to 4096 bytes" },
+                             "token: not a JWT: expected header.claims.signature in base64url" },
+    [EDGE_JWT_TOO_LONG] = { FAULT_UNAUTHORIZED, "too_long", "token: longer than 16384 bytes" },
     [EDGE_JWT_TYPE] = { FAULT_UNAUTHORIZED, "typ", "token: typ must be JWT or at+jwt, or be omitted" },
     [EDGE_JWT_ALGORITHM] = { FAULT_UNAUTHORIZED, "algorithm",
                              "token: alg must be HS256, RS256, ES256 or EdDSA, and the server must have a key for it" },
@@ -105,7 +106,7 @@ static bool well_formed(const char *token)
 /* ---- decoding and header ---- */
 
 /* Decodes one part of a token into a JSON object, which the caller releases with json_decref. Returns NULL if the part
- * is invalid. Duplicate keys are rejected because other parsers might interpret them differently. */
+ * is invalid. Duplicate keys are rejected because other parsers might interpret them differently. Null values are removed, so that they count as absent. */
 static json_t *decode(const char *part, size_t size)
 {
     char text[EDGE_JWT_MAX];
@@ -118,6 +119,15 @@ static json_t *decode(const char *part, size_t size)
     if (!json_is_object(object)) {
         json_decref(object);
         return NULL;
+    }
+    const char *key;
+    json_t *value;
+    void *next;
+    json_object_foreach_safe(object, next, key, value)
+    {
+        if (json_is_null(value)) {
+            json_object_del(object, key);
+        }
     }
     return object;
 }
@@ -200,7 +210,7 @@ static mesh_err get_time(const json_t *claims, const char *name, mesh_ms *out)
     if (value == NULL) {
         return MESH_NOT_FOUND;
     }
-    if (!(seconds > 0 && seconds < SECONDS_MAX)) { /* json_number_value returns 0 for other types */
+    if (!json_is_number(value) || seconds < 0 || seconds >= SECONDS_MAX) {
         return MESH_MALFORMED;
     }
     *out = (mesh_ms)(seconds * 1000 + 0.01); /* add 0.01 so that rounding error cannot lose a millisecond */
@@ -298,7 +308,7 @@ static edge_jwt_reason validate_times(const json_t *claims, mesh_ms now_ms, mesh
 
 static bool is_issuer(const json_t *claims, const char *issuer)
 {
-    return issuer[0] == '\0' || has_word(issuer, json_string_value(json_object_get(claims, "iss")));
+    return issuer[0] == '\0' || strcmp(issuer, "*") == 0 || has_word(issuer, json_string_value(json_object_get(claims, "iss")));
 }
 
 /* Validates the claims. `provider` is NULL if the application signed the token. */
@@ -385,6 +395,7 @@ mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms 
     mesh_slice text = { (const uint8_t *)token, strlen(token) };
     *reason = sound                           ? validate(trimmed, rules, now_ms, &claims)
               : edge_api_key_has_prefix(text) ? EDGE_JWT_API_KEY
+ : text.size > EDGE_JWT_MAX ? EDGE_JWT_TOO_LONG
                                               : EDGE_JWT_MALFORMED;
     if (*reason != EDGE_JWT_GOOD) {
         return MESH_DENIED;

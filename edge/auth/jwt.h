@@ -16,7 +16,8 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
-#define EDGE_JWT_MAX 4096                         /* maximum token size in bytes */
+#define EDGE_JWT_MAX 16384                        /* maximum token size in bytes */
+#define EDGE_JWT_TOO_LONG_FORMAT "token is %zu bytes long; the limit is %d"
 #define EDGE_JWT_KEY_MIN EDGE_JWT_KEYS_SECRET_MIN /* minimum bytes in token.key, excluding trailing whitespace */
 #define EDGE_NAME_MAX (4 * MESH_USER_NAME_MAX)
 /* value of the `crit` header in one-time codes, so that other JWT verifiers reject the codes */
@@ -42,7 +43,7 @@ typedef struct edge_jwt_rules { /* validation settings; all pointers are borrowe
     bool codes;           /* accept one-time login codes instead of tokens */
     /* The fields below apply only to tokens signed with a key from a JWK Set. The application's own tokens always use
      * the claims sub, name and rights. */
-    const char *issuer;       /* accepted iss values, space separated; empty disables the check */
+    const char *issuer;       /* accepted iss values, space separated; empty or "*" accepts any */
     const char *user_claim;   /* the claim with the user ID */
     const char *name_claim;   /* the claim with the display name */
     const char *rights_claim; /* the claim with the permissions */
@@ -55,6 +56,7 @@ typedef enum edge_jwt_reason { /* why a token is rejected; the messages are in e
                                EDGE_JWT_ABSENT,
                                EDGE_JWT_API_KEY, /* an API key was sent instead of a token */
                                EDGE_JWT_MALFORMED,
+                               EDGE_JWT_TOO_LONG,
                                EDGE_JWT_TYPE,
                                EDGE_JWT_ALGORITHM,
                                EDGE_JWT_KID,

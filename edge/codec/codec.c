@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "edge/codec/frame_id.h"
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
 
@@ -96,7 +97,7 @@ static bool numbers_fit(const ProtobufCMessage *message)
 }
 
 static mesh_err next_protobuf(mesh_slice *rest, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
-                              ProtobufCMessage **message_p, edge_json_error *error)
+                              ProtobufCMessage **message_p, uint64_t *id_p, edge_json_error *error)
 {
     uint64_t size;
     if (rest->size == 0) {
@@ -111,6 +112,7 @@ static mesh_err next_protobuf(mesh_slice *rest, const ProtobufCMessageDescriptor
     mesh_slice frame = { rest->data, (size_t)size };
     rest->data += size;
     rest->size -= (size_t)size;
+    *id_p = edge_frame_id_of_protobuf(frame);
     ProtobufCMessage *message;
     if (mesh_wire_unpack(desc, frame, arena, &message) != MESH_OK) {
         snprintf(error->detail, error->size, "the frame is not valid protobuf for this schema");
@@ -139,7 +141,7 @@ mesh_err edge_codec_request(edge_codec_reader *r, mesh_arena *arena, Client__Req
                   ? edge_json_parse(line, &client__request__descriptor, arena, &message, id, NULL, &error)
                   : MESH_AGAIN;
     } else {
-        err = next_protobuf(&r->rest, &client__request__descriptor, arena, &message, &error);
+        err = next_protobuf(&r->rest, &client__request__descriptor, arena, &message, id, &error);
     }
     if (err == MESH_MALFORMED) {
         *fault = error.fault;
@@ -165,14 +167,14 @@ mesh_err edge_codec_event(edge_codec_reader *r, mesh_arena *arena, Client__Event
     edge_json_error error = { FAULT_NONE, detail, sizeof detail };
     ProtobufCMessage *message = NULL;
     mesh_err err;
+    uint64_t id;
     if (r->kind == EDGE_JSON) {
         mesh_slice line;
-        uint64_t id;
         err = take_line(&r->rest, &line)
                   ? edge_json_parse(line, &client__event__descriptor, arena, &message, &id, NULL, &error)
                   : MESH_AGAIN;
     } else {
-        err = next_protobuf(&r->rest, &client__event__descriptor, arena, &message, &error);
+        err = next_protobuf(&r->rest, &client__event__descriptor, arena, &message, &id, &error);
     }
     if (err == MESH_OK && ((Client__Event *)message)->body_case == CLIENT__EVENT__BODY__NOT_SET) {
         err = MESH_MALFORMED;

@@ -8,7 +8,8 @@
 #include "mesh/wire.h"
 
 #define EDGE_JSON_DEPTH 32
-#define EDGE_JSON_ELEMENTS 8192 /* maximum commas and opening brackets per frame; bounds the parser's memory */
+/* Maximum commas and opening brackets per frame. It bounds the parser's memory. The largest import has about 18,000. */
+#define EDGE_JSON_ELEMENTS 32768
 #define EDGE_JSON_CALL_ID 1
 #define EDGE_JSON_INT_MAX ((UINT64_C(1) << 53) - 1)
 
@@ -29,6 +30,10 @@ typedef struct edge_json_as {
 MESH_MUST mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                                    ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as,
                                    edge_json_error *error);
+
+/* Like edge_json_parse, for the fields of an HTTP request of the given type. They must not include `type` or `id`. */
+MESH_MUST mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena,
+                                          Client__Request **request_p, edge_json_as *as, edge_json_error *error);
 
 /* Converts an HTTP request to /v1/<type> into a Request allocated in arena, with the ID EDGE_JSON_CALL_ID. If `get` is
  * true, the fields come from the query string. Otherwise `body` is a JSON object or empty. `as` and errors are as for

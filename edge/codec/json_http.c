@@ -34,7 +34,7 @@ static bool copy_type(mesh_slice type, char out[TYPE_MAX + 1])
     return true;
 }
 
-/* ---- fields in the body; type and id go last, so that byte offsets in errors match the client's body ---- */
+/* ---- fields in the body ---- */
 
 static size_t count_blanks(mesh_slice s, bool from_end)
 {
@@ -49,21 +49,19 @@ static mesh_err put_body(mesh_slice body, mesh_buf *out, edge_json_error *error)
 {
     static const uint8_t mark[] = { 0xef, 0xbb, 0xbf }; /* UTF-8 byte order mark, which some editors add */
     if (body.size >= sizeof mark && memcmp(body.data, mark, sizeof mark) == 0) {
-        mesh_buf_puts(out, "   ");
+        mesh_buf_puts(out, "   "); /* keeps the byte offsets in errors correct */
         body = (mesh_slice){ body.data + sizeof mark, body.size - sizeof mark };
     }
     size_t begin = count_blanks(body, false);
-    if (begin == body.size) {
-        mesh_buf_puts(out, "{");
+    size_t end = body.size - count_blanks(body, true) - 1; /* index of the last non-blank byte */
+    if (begin == body.size || (end - begin == 3 && memcmp(body.data + begin, "null", 4) == 0)) {
+        mesh_buf_puts(out, "{}");
         return MESH_OK;
     }
-    size_t end = body.size - count_blanks(body, true) - 1; /* index of the last non-blank byte */
     if (begin == end || body.data[begin] != '{' || body.data[end] != '}') {
         return refuse(error, FAULT_MALFORMED, "the body must be a JSON object, in UTF-8");
     }
-    mesh_buf_put(out, body.data, end);
-    mesh_slice fields = { body.data + begin + 1, end - begin - 1 };
-    mesh_buf_puts(out, count_blanks(fields, false) < fields.size ? "," : "");
+    mesh_buf_put(out, body.data, body.size);
     return MESH_OK;
 }
 
@@ -115,6 +113,7 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
     if (field == NULL && !as) {                                        /* unknown fields are ignored, as in a frame */
         return MESH_OK;
     }
+    mesh_buf_puts(out, out->size > 1 ? "," : "");
     edge_json_print_string(name, out);
     mesh_buf_puts(out, ":");
     mesh_err err = MESH_OK;
@@ -123,7 +122,6 @@ static mesh_err put_argument(const ProtobufCMessageDescriptor *desc, mesh_slice 
     } else {
         err = put_value(field, text, out, error);
     }
-    mesh_buf_puts(out, ",");
     return err;
 }
 
@@ -141,6 +139,7 @@ static mesh_err put_query(const char *type, mesh_slice query, mesh_arena *arena,
         n += and != NULL;
         query = (mesh_slice){ query.data + n, query.size - n };
     }
+    mesh_buf_puts(out, "}");
     return err;
 }
 
@@ -152,18 +151,12 @@ mesh_err edge_json_http_parse(mesh_slice type, bool get, mesh_slice query, mesh_
         return refuse(error, FAULT_UNKNOWN_TYPE, UNKNOWN);
     }
     mesh_buf line = { 0 };
-    uint64_t id;
-    ProtobufCMessage *message = NULL;
     mesh_err err = get ? put_query(name, query, arena, &line, error) : put_body(body, &line, error);
     if (err == MESH_OK) {
-        mesh_buf_printf(&line, "\"type\":\"%s\",\"id\":%d}", name, EDGE_JSON_CALL_ID);
-        err = edge_json_parse(mesh_buf_slice(&line), &client__request__descriptor, arena, &message, &id, as, error);
+        err = edge_json_parse_fields(name, mesh_buf_slice(&line), arena, request_p, as, error);
         if (err != MESH_OK && error->fault == FAULT_UNKNOWN_TYPE) {
             err = refuse(error, FAULT_UNKNOWN_TYPE, UNKNOWN);
         }
-    }
-    if (err == MESH_OK) {
-        *request_p = (Client__Request *)message;
     }
     mesh_buf_fini(&line);
     return err;

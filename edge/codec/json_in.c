@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "edge/codec/frame_id.h"
 #include "edge/codec/json.h"
 #include "mesh/fault.h"
 
 typedef struct reader {
     mesh_arena *arena;
     edge_json_error *error;
+    size_t items; /* array items so far; they have the same limit as in a protobuf frame */
 } reader;
 
 static bool read_fields(reader *r, json_t *object, const ProtobufCMessageDescriptor *desc, ProtobufCMessage *message);
@@ -56,11 +58,9 @@ static bool scan(mesh_slice line, edge_json_error *error)
         if (depth > EDGE_JSON_DEPTH) {
             return refuse(error, FAULT_MALFORMED, "the JSON is nested deeper than %d levels", EDGE_JSON_DEPTH);
         }
-        if (elements > EDGE_JSON_ELEMENTS) {
-            return refuse(error, FAULT_MALFORMED, "the JSON has more than %d elements", EDGE_JSON_ELEMENTS);
-        }
     }
-    return true;
+    return elements <= EDGE_JSON_ELEMENTS ||
+           refuse(error, FAULT_MALFORMED, "the JSON has %u elements; the limit is %d", elements, EDGE_JSON_ELEMENTS);
 }
 
 static bool wrong(reader *r, const ProtobufCFieldDescriptor *field, const char *want)
@@ -188,6 +188,11 @@ static bool read_array(reader *r, json_t *value, const ProtobufCFieldDescriptor 
         return wrong(r, field, "an array");
     }
     size_t n = json_array_size(value);
+    r->items += n;
+    if (r->items > MESH_WIRE_ELEMENTS) {
+        return refuse(r->error, FAULT_MALFORMED, "%s: the frame has %zu array items; the limit is %d", field->name,
+                      r->items, MESH_WIRE_ELEMENTS);
+    }
     bool wide = field->type == PROTOBUF_C_TYPE_STRING || field->type == PROTOBUF_C_TYPE_MESSAGE ||
                 field->type == PROTOBUF_C_TYPE_UINT64 || field->type == PROTOBUF_C_TYPE_FIXED64;
     size_t size = wide ? sizeof(uint64_t) : sizeof(uint32_t);
@@ -290,37 +295,72 @@ static bool not_json(edge_json_error *error, const json_error_t *why)
                        : strncmp(why->text, half, sizeof half - 1) == 0    ? ": unpaired surrogate, such as \\ud83d"
                                                                            : "";
     if (json_error_code(why) == json_error_duplicate_key) {
-        return refuse(error, FAULT_MALFORMED, "duplicate field; an HTTP request body must not contain `type` or `id`");
+        return refuse(error, FAULT_MALFORMED, "duplicate field near byte %d", why->position);
     }
     return refuse(error, FAULT_MALFORMED, "invalid JSON near byte %d%s", why->position, what);
+}
+
+/* Returns the parsed JSON, or NULL after filling in `error`. */
+static json_t *load(mesh_slice line, edge_json_error *error)
+{
+    json_error_t why;
+    if (!scan(line, error)) {
+        return NULL;
+    }
+    json_t *root = json_loadb((const char *)line.data, line.size, JSON_REJECT_DUPLICATES, &why);
+    if (root == NULL) {
+        not_json(error, &why);
+    }
+    return root;
+}
+
+static bool read_root(reader *r, json_t *root, const ProtobufCMessageDescriptor *desc, ProtobufCMessage **message_p,
+                      uint64_t *id_p, edge_json_as *as)
+{
+    ProtobufCMessage *message = mesh_arena_alloc(r->arena, desc->sizeof_message);
+    protobuf_c_message_init(desc, message);
+    if (!read_frame(r, root, desc, message, id_p) ||
+        (as != NULL && !(read_as(r, root, "as", &as->user) && read_as(r, root, "as_name", &as->name)))) {
+        return false;
+    }
+    *message_p = message;
+    return true;
 }
 
 mesh_err edge_json_parse(mesh_slice line, const ProtobufCMessageDescriptor *desc, mesh_arena *arena,
                          ProtobufCMessage **message_p, uint64_t *id_p, edge_json_as *as, edge_json_error *error)
 {
-    reader r = { arena, error };
-    uint64_t id = 0;
-    bool ok = scan(line, error);
-    json_t *root = NULL;
-    if (ok) {
-        json_error_t why;
-        root = json_loadb((const char *)line.data, line.size, JSON_REJECT_DUPLICATES, &why);
-        ok = root != NULL || not_json(error, &why);
-    }
-    ProtobufCMessage *message = NULL;
-    if (ok) {
-        message = mesh_arena_alloc(arena, desc->sizeof_message);
-        protobuf_c_message_init(desc, message);
-        ok = read_frame(&r, root, desc, message, &id);
-    }
-    if (ok && as != NULL) {
-        ok = read_as(&r, root, "as", &as->user) && read_as(&r, root, "as_name", &as->name);
-    }
+    reader r = { .arena = arena, .error = error };
+    json_t *root = load(line, error);
+    *id_p = root != NULL ? 0 : edge_frame_id_of_json(line);
+    bool ok = root != NULL && read_root(&r, root, desc, message_p, id_p, as);
     json_decref(root);
-    *id_p = id;
+    return ok ? MESH_OK : MESH_MALFORMED;
+}
+
+/* Adds a field that the URL determines. Takes ownership of `value`. */
+static bool add_field(json_t *root, const char *key, json_t *value, edge_json_error *error)
+{
+    const json_t *given = json_object_get(root, key);
+    bool absent = given == NULL || json_is_null(given);
+    json_object_set_new(root, key, value);
+    return absent || refuse(error, FAULT_MALFORMED, "an HTTP request body must not contain `type` or `id`");
+}
+
+mesh_err edge_json_parse_fields(const char *type, mesh_slice fields, mesh_arena *arena, Client__Request **request_p,
+                                edge_json_as *as, edge_json_error *error)
+{
+    reader r = { .arena = arena, .error = error };
+    ProtobufCMessage *message = NULL;
+    uint64_t id = 0;
+    json_t *root = load(fields, error);
+    bool ok = root != NULL && add_field(root, "type", json_string(type), error) &&
+              add_field(root, "id", json_integer(EDGE_JSON_CALL_ID), error) &&
+              read_root(&r, root, &client__request__descriptor, &message, &id, as);
+    json_decref(root);
     if (!ok) {
         return MESH_MALFORMED;
     }
-    *message_p = message;
+    *request_p = (Client__Request *)message;
     return MESH_OK;
 }

@@ -8,8 +8,8 @@
  * longest JSON form, which is a 12-byte escaped surrogate pair. */
 #define EDGE_FRAME_MAX (1280u * 1024)
 /* Maximum size of one WebSocket message before hello. It is small because the client is unauthenticated; a token has at
- * most 4 KiB. */
-#define EDGE_HELLO_FRAME_MAX (8u * 1024)
+ * most 16 KiB. */
+#define EDGE_HELLO_FRAME_MAX (20u * 1024)
 #define EDGE_FRAMES_PER_MESSAGE 256 /* maximum frames in one WebSocket message */
 /* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries and reads them from the store again
  * once half of the queue is written. Responses may fill the queue up to EDGE_SENDQ_HARD_MAX. */

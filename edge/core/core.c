@@ -278,7 +278,9 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
     const mesh_turn turn = turn_of(core, now, NULL);
     edge_session *s = edge_session_find(core, session);
     if (s != NULL && s->state != EDGE_CLOSED) {
-        refuse(&turn, core, s, 0, fault, NULL);
+        bool before_hello = fault == FAULT_TOO_BIG && s->user == NULL;
+        refuse(&turn, core, s, 0, fault,
+               before_hello ? "The message exceeds 20480 bytes, which is the limit before hello. A token can be at most 16384 bytes long." : NULL);
         edge_session_close(&turn, core, s, edge_close_of_fault(fault));
     }
 }

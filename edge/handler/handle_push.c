@@ -11,6 +11,7 @@
 #include "edge/session/core_state.h"
 #include "edge/session/handlers.h"
 #include "edge/upstream/upstream.h"
+#include "mesh/base64.h"
 #include "mesh/fault.h"
 
 #define AUTH_BYTES 16
@@ -45,13 +46,10 @@ static const char *validate_endpoint(const char *endpoint)
     return memchr(endpoint + 8, '@', host) != NULL ? "endpoint: must not contain a user name or password" : NULL;
 }
 
-/* Decodes base64url, with or without padding. */
 static bool decode(const mesh_turn *turn, const char *text, size_t max, ProtobufCBinaryData *to)
 {
-    size_t n = strcspn(text, "=");
     to->data = mesh_arena_alloc(turn->arena, max);
-    return sodium_base642bin(to->data, max, text, n, NULL, &to->len, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) ==
-           0;
+    return mesh_base64_decode(text, strlen(text), to->data, max, &to->len);
 }
 
 /* Normalizes the server's public key to the unpadded form that `parley push keys` prints. Returns "" if the browser

@@ -3,6 +3,7 @@
 #include "edge/handler/hello.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,7 +69,9 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", ctx->session->id, device,
              refusal->name);
-    edge_ctx_error(ctx, refusal->fault, refusal->message);
+    char too_long[64];
+    (void)snprintf(too_long, sizeof too_long, EDGE_JWT_TOO_LONG_FORMAT, token != NULL ? strlen(token) : 0, EDGE_JWT_MAX);
+    edge_ctx_error(ctx, refusal->fault, reason == EDGE_JWT_TOO_LONG ? too_long : refusal->message);
     return refusal->fault;
 }
 

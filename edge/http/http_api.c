@@ -1,6 +1,7 @@
 /* HTTP API transport: reads the request body, passes the request to the core and writes the core's response. */
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -45,6 +46,14 @@ static void refuse_call(edge_http_conn *c, uint32_t fault, const char *detail)
     write_call_reply(c, &reply);
 }
 
+static void refuse_size(edge_http_conn *c, size_t max)
+{
+    char why[128];
+    (void)snprintf(why, sizeof why, "The request body exceeds %zu bytes%s.", max,
+                   max == EDGE_HELLO_FRAME_MAX ? ", which is the limit without a valid token in the Authorization header" : "");
+    refuse_call(c, FAULT_TOO_BIG, why);
+}
+
 /* Passes a complete request to the core. `rest` holds any bytes received after the request. */
 static void submit_request(edge_http_conn *c, const edge_http_head *head, mesh_slice body, mesh_slice rest)
 {
@@ -53,6 +62,7 @@ static void submit_request(edge_http_conn *c, const edge_http_head *head, mesh_s
                     set->conf.handler->submit(set->conf.handler_arg, c->call->caller, head, body) == MESH_OK;
     set->bodies -= c->call->body.bytes.size; /* free the body now, because a long poll may wait a long time */
     edge_http_body_close(&c->call->body);
+    mesh_buf_fini(&c->call->head); /* this invalidates head */
     mesh_buf kept = { 0 };
     mesh_buf_put(&kept, rest.data, rest.size); /* copy first: rest may point into c->in, which is cleared next */
     edge_http_conn_clear_input(c);
@@ -85,7 +95,7 @@ static void consume_body(edge_http_conn *c, mesh_slice bytes)
         submit_request(c, &head, mesh_buf_slice(&call->body.bytes),
                        (mesh_slice){ .data = bytes.data + used, .size = bytes.size - used });
     } else if (err != MESH_AGAIN) {
-        refuse_call(c, err == MESH_TOO_BIG ? FAULT_TOO_BIG : FAULT_MALFORMED, NULL);
+        err == MESH_TOO_BIG ? refuse_size(c, call->body.max) : refuse_call(c, FAULT_MALFORMED, NULL);
     } else if (set->bodies > EDGE_HTTP_CONN_BODIES_MAX) {
         refuse_call(c, FAULT_BUSY, NULL);
     } else {
@@ -127,6 +137,7 @@ void edge_http_api_refuse(edge_http_conn *c, const edge_http_head *head, unsigne
                                             : FAULT_INVALID,
                             status == 403 ? foreign : head->why, &reply);
     reply.status = status;
+    reply.allow = head->allow;
     write_call_reply(c, &reply);
 }
 
@@ -146,7 +157,7 @@ void edge_http_api_start(edge_http_conn *c, const edge_http_head *head, mesh_sli
     }
     size_t max = set->conf.handler->body_max(set->conf.handler_arg, head);
     if (head->length > max) {
-        refuse_call(c, FAULT_TOO_BIG, NULL);
+        refuse_size(c, max);
         return;
     }
     mesh_buf_put(&c->call->head, head_bytes.data, head_bytes.size);

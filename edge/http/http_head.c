@@ -3,9 +3,11 @@
 
 #include <ctype.h>
 #include <llhttp.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#include "edge/auth/jwt.h"
 #include "edge/media/media_signed_url.h"
 #include "mesh/num.h"
 #include "mesh/origin.h"
@@ -106,7 +108,7 @@ static mesh_err take_protocols(edge_http_head *head, mesh_slice list)
             head->offered = true;
             head->kind = json ? EDGE_JSON : EDGE_PROTOBUF;
         } else if (piece.size > 6 && memcmp(piece.data, "token.", 6) == 0) {
-            if (piece.size - 6 > EDGE_HTTP_HEAD_TOKEN_MAX || head->token.data) {
+            if (head->token.data) {
                 return MESH_MALFORMED;
             }
             head->token = slice(piece.data + 6, piece.data + piece.size);
@@ -123,6 +125,7 @@ typedef struct reading { /* parser state for the llhttp callbacks */
     mesh_slice name; /* name and value of the current header line */
     mesh_slice value;
     unsigned lines;
+    unsigned codings; /* number of transfer codings */
 } reading;
 
 static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
@@ -130,8 +133,15 @@ static mesh_err take_bearer(edge_http_head *head, mesh_slice value)
     if (!starts(value, "bearer ")) {
         return MESH_OK;
     }
-    mesh_slice token = trim(slice(value.data + 7, value.data + value.size));
-    return token.size > EDGE_HTTP_HEAD_TOKEN_MAX ? MESH_MALFORMED : set_once(&head->token, token);
+    return set_once(&head->token, trim(slice(value.data + 7, value.data + value.size)));
+}
+
+static void take_codings(reading *r, mesh_slice list)
+{
+    mesh_slice coding;
+    while (next_piece(&list, ',', &coding)) {
+        r->codings += coding.size > 0;
+    }
 }
 
 /* Records one X-Forwarded-For header line. Only the last EDGE_HTTP_HEAD_FORWARDED lines are kept, because proxies
@@ -161,6 +171,8 @@ static mesh_err take_header(reading *r)
         return take_bearer(head, value);
     } else if (edge_http_head_is(name, "content-type")) {
         return set_once(&head->content_type, value);
+    } else if (edge_http_head_is(name, "transfer-encoding")) {
+        take_codings(r, value);
     } else if (edge_http_head_is(name, "last-event-id")) {
         head->last_event = value;
     } else if (edge_http_head_is(name, "range")) {
@@ -260,6 +272,7 @@ static int on_end(llhttp_t *parser)
     if ((parser->flags & (F_TRANSFER_ENCODING | F_CHUNKED)) == F_TRANSFER_ENCODING) {
         return HPE_USER; /* Transfer-Encoding without chunked leaves the end of the body undefined */
     }
+    r->head.unknown_coding = r->codings > 1; /* the last coding is chunked */
     r->head.method = method_of(parser);
     r->head.http10 = parser->http_minor == 0;
     r->head.length = parser->content_length;
@@ -401,14 +414,22 @@ static unsigned route_upgrade(edge_http_head *head, const char *origins)
     if (head->body) {
         return refuse(head, 400, "a WebSocket upgrade request must not have a body");
     }
+    if (head->token.size > EDGE_HTTP_HEAD_TOKEN_MAX) {
+        (void)snprintf(head->why_text, sizeof head->why_text, EDGE_JWT_TOO_LONG_FORMAT, head->token.size, EDGE_JWT_MAX);
+        return refuse(head, 400, head->why_text);
+    }
     return origin_allowed(head, origins) ? 101 : 403;
+}
+
+static bool is_description(mesh_slice path)
+{
+    return is_path(path, "/v1/openapi.json") || is_path(path, "/v1/asyncapi.json");
 }
 
 mesh_slice edge_http_head_api_path(const edge_http_head *head)
 {
     mesh_slice path = head->path;
-    bool api = path.size > 4 && memcmp(path.data, "/v1/", 4) == 0 && !is_path(path, "/v1/ws") &&
-               !is_path(path, "/v1/openapi.json") && !is_path(path, "/v1/asyncapi.json");
+    bool api = path.size > 4 && memcmp(path.data, "/v1/", 4) == 0 && !is_path(path, "/v1/ws") && !is_description(path);
     return api ? slice(path.data + 4, path.data + path.size) : (mesh_slice){ 0 };
 }
 
@@ -424,6 +445,7 @@ static unsigned route_api_request(edge_http_head *head, const char *origins)
     bool file = starts(head->path, EDGE_MEDIA_PATH);
     bool may = file ? head->method == EDGE_PUT || head->method == EDGE_HEAD : head->method == EDGE_POST;
     if (!may && head->method != EDGE_GET) {
+        head->allow = file ? "GET, HEAD, PUT, OPTIONS" : "GET, POST, OPTIONS";
         return refuse(head, 405,
                       file ? "use PUT with the raw bytes to upload a file, and GET to download it"
                            : "only GET and POST are allowed");
@@ -438,6 +460,9 @@ unsigned edge_http_head_route(edge_http_head *head, const char *origins)
     if (!head->host.data && !head->http10) {
         return refuse(head, 400, "the Host header is missing");
     }
+    if (head->unknown_coding) {
+        return refuse(head, 501, "Transfer-Encoding: only chunked is supported");
+    }
     if (query_has_token(head->query)) {
         return refuse(head, 400,
                       "a token in the URL leaks into logs: send it in hello, or as the subprotocol entry token.<jwt>");
@@ -451,7 +476,59 @@ unsigned edge_http_head_route(edge_http_head *head, const char *origins)
     if (head->method == EDGE_OTHER_METHOD || head->method == EDGE_POST || head->method == EDGE_PUT) {
         return 405;
     }
+    if (head->method == EDGE_OPTIONS && head->preflight && is_description(head->path)) {
+        return 204; /* the API descriptions are public, so every origin may read them */
+    }
     return ws_path && head->method != EDGE_OPTIONS ? 426 : 200;
+}
+
+/* Returns true if the parameters of a list element contain the weight 0, such as q=0 or q=0.000 (RFC 9110, 12.4.2). */
+static bool has_zero_weight(mesh_slice parameters)
+{
+    mesh_slice parameter;
+    while (next_piece(&parameters, ';', &parameter)) {
+        if (starts(parameter, "q=0")) {
+            size_t n = 3;
+            while (n < parameter.size && (parameter.data[n] == '0' || parameter.data[n] == '.')) {
+                n++;
+            }
+            return n == parameter.size;
+        }
+    }
+    return false;
+}
+
+bool edge_http_head_accepts_gzip(const edge_http_head *head)
+{
+    mesh_slice list = head->accept_encoding;
+    mesh_slice element;
+    bool any = false;
+    while (next_piece(&list, ',', &element)) {
+        mesh_slice coding;
+        if (!next_piece(&element, ';', &coding)) {
+            continue;
+        }
+        if (edge_http_head_is(coding, "gzip") || edge_http_head_is(coding, "x-gzip")) {
+            return !has_zero_weight(element);
+        }
+        any = any || (edge_http_head_is(coding, "*") && !has_zero_weight(element));
+    }
+    return any;
+}
+
+bool edge_http_head_has_etag(const edge_http_head *head, const char *etag)
+{
+    mesh_slice list = head->if_none_match;
+    mesh_slice tag;
+    while (next_piece(&list, ',', &tag)) {
+        if (starts(tag, "W/")) { /* proxies that compress a response make its ETag weak */
+            tag = slice(tag.data + 2, tag.data + tag.size);
+        }
+        if (edge_http_head_is(tag, etag) || edge_http_head_is(tag, "*")) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void edge_http_head_put_upgrade(const edge_http_head *head, mesh_buf *out)

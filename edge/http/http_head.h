@@ -12,7 +12,7 @@
 
 #include "edge/core/api_request.h"
 
-#define EDGE_HTTP_HEAD_MAX 16384 /* Maximum size of a request head in bytes; large enough for a browser's cookies. */
+#define EDGE_HTTP_HEAD_MAX 32768 /* maximum bytes in a request head; fits a token and a browser's cookies */
 #define EDGE_HTTP_HEAD_LINES 100 /* maximum number of header lines */
 #define EDGE_HTTP_HEAD_FORWARDED 4
 #define EDGE_HTTP_HEAD_TOKEN_MAX EDGE_CALL_TOKEN_MAX
@@ -49,6 +49,9 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     bool awaits_continue;     /* Expect: 100-continue */
     bool preflight;           /* CORS preflight request */
     bool http10;
+    bool unknown_coding; /* Transfer-Encoding lists more than chunked */
+    const char *allow; /* the Allow header if edge_http_head_route rejected the method of an API request */
+    char why_text[64]; /* storage for a formatted `why` */
     const char *why; /* why edge_http_head_route rejected the request; NULL for the status's default text */
 } edge_http_head;
 
@@ -65,7 +68,7 @@ MESH_MUST mesh_err edge_http_head_parse(mesh_slice bytes, edge_http_head *head, 
  * - 204: allowed CORS preflight.
  * - 400: malformed, or a token in the query string, where it would leak into logs.
  * - 403: the Origin is not allowed.
- * - 404, 405, 426: as defined by HTTP.
+ * - 404, 405, 426, 501: as defined by HTTP.
  *
  * `origins` lists the allowed origins other than our own (mesh/origin.h). Host and X-Forwarded-Host are trusted because
  * a web page cannot set them. */
@@ -76,6 +79,11 @@ void edge_http_head_put_upgrade(const edge_http_head *head, mesh_buf *out);
 
 /* Returns the part of the path after /v1/, or a slice with NULL data if this is not an API request. */
 mesh_slice edge_http_head_api_path(const edge_http_head *head);
+
+/* Returns true if Accept-Encoding allows gzip (RFC 9110, 12.5.3). */
+bool edge_http_head_accepts_gzip(const edge_http_head *head);
+/* Returns true if If-None-Match matches `etag`, which includes its quotes. Weak tags match too (RFC 9110, 13.1.2). */
+bool edge_http_head_has_etag(const edge_http_head *head, const char *etag);
 
 bool edge_http_head_is(mesh_slice s, const char *text); /* case-insensitive equality */
 

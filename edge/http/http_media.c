@@ -168,6 +168,9 @@ static void begin_upload(transfer *t)
                    MSG_NOSIGNAL | MSG_DONTWAIT); /* if this fails, the client sends the body anyway */
     }
     t->m.span = (edge_media_span){ 0, t->m.link.size };
+    if (t->m.chunked) {
+        edge_http_body_open(&t->m.chunks, 0, 0);
+    }
     move(t, EDGE_MEDIA_RECEIVE);
 }
 
@@ -250,6 +253,9 @@ static void on_worked(uv_work_t *job, int status)
     case EDGE_MEDIA_FAILED:
         refuse_by_disk(t);
         break;
+    case EDGE_MEDIA_BAD_BODY:
+        refuse(t, FAULT_INVALID, 0, "the chunked body must be well-formed and have the size given in the upload request");
+        break;
     case EDGE_MEDIA_LOST:
     default:
         move(t, EDGE_MEDIA_CLOSE);
@@ -278,7 +284,7 @@ static void validate_request(transfer *t)
                                                    t->head.query, mesh_clock_now().wall, &t->m.link);
     if (error != NULL) {
         refuse(t, FAULT_DENIED, 0, error);
-    } else if (upload && t->head.length != t->m.link.size) {
+    } else if (upload && !t->m.chunked && t->head.length != t->m.link.size) {
         refuse(t, FAULT_INVALID, 0, "Content-Length must equal the size given in the upload request");
     } else if (upload && count_uploads(t->set, t->m.link.id) >= EDGE_MEDIA_UPLOADS_PER_URL) {
         refuse(t, FAULT_BUSY, 0, "too many concurrent uploads to this URL");
@@ -311,6 +317,7 @@ void edge_media_conns_add(edge_media_conns *set, int fd, edge_conn_limit *addres
     mesh_err err = edge_http_head_parse(mesh_buf_slice(&t->request), &t->head, &size);
     assert(err == MESH_OK); /* edge/http/http_conn.c has already parsed these bytes */
     t->m.early = (mesh_slice){ t->request.data + size, t->request.size - size };
+    t->m.chunked = t->head.body && t->head.length == 0;
     validate_request(t);
 }
 

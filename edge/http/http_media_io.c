@@ -8,7 +8,9 @@
 
 #include "mesh/num.h"
 
-#define BUFFER (64 * 1024) /* bytes per socket read */
+#define BUFFER ((size_t)64 * 1024) /* bytes per socket read */
+/* Bytes received per byte of a chunked upload, at most. Chunks of one byte need 6. This bounds extensions and trailers. */
+#define CHUNKED_FACTOR 8
 
 static edge_media_end fail(edge_http_media_io *m, mesh_err err)
 {
@@ -40,8 +42,45 @@ static mesh_err write_all(edge_http_media_io *m, const uint8_t *bytes, size_t si
     return MESH_OK;
 }
 
+/* Decodes and writes the next bytes of a chunked upload. */
+static edge_media_end write_chunks(edge_http_media_io *m, mesh_slice bytes)
+{
+    size_t used;
+    m->received += bytes.size;
+    m->chunks.max = (size_t)(m->span.to - m->span.from);
+    mesh_err decoded = edge_http_body_consume(&m->chunks, bytes, &used);
+    mesh_err err = write_all(m, m->chunks.bytes.data, m->chunks.bytes.size);
+    mesh_buf_fini(&m->chunks.bytes);
+    if (err != MESH_OK) {
+        return fail(m, err);
+    }
+    if (decoded == MESH_AGAIN && m->received <= CHUNKED_FACTOR * m->span.to + BUFFER) {
+        return EDGE_MEDIA_MORE;
+    }
+    return decoded == MESH_OK && m->span.from == m->span.to ? EDGE_MEDIA_DONE : EDGE_MEDIA_BAD_BODY;
+}
+
+static edge_media_end receive_chunks(edge_http_media_io *m)
+{
+    uint8_t bytes[BUFFER];
+    edge_media_end end = write_chunks(m, m->early);
+    m->early = (mesh_slice){ 0 };
+    for (size_t done = 0; end == EDGE_MEDIA_MORE && done < EDGE_MEDIA_PIECE;) {
+        ssize_t n = recv(m->fd, bytes, sizeof bytes, 0);
+        if (n <= 0) {
+            return of_socket(n);
+        }
+        end = write_chunks(m, (mesh_slice){ bytes, (size_t)n });
+        done += (size_t)n;
+    }
+    return end;
+}
+
 static edge_media_end receive_piece(edge_http_media_io *m)
 {
+    if (m->chunked) {
+        return receive_chunks(m);
+    }
     uint8_t bytes[BUFFER];
     mesh_err err = write_all(m, m->early.data, mesh_min(m->early.size, (size_t)(m->span.to - m->span.from)));
     m->early = (mesh_slice){ 0 };

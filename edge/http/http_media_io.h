@@ -12,6 +12,7 @@
 #ifndef EDGE_HTTP_MEDIA_IO_H
 #define EDGE_HTTP_MEDIA_IO_H
 
+#include "edge/http/http_body.h"
 #include "edge/http/http_media_response.h"
 #include "edge/media/media_dir.h"
 #include "edge/media/media_signed_url.h"
@@ -33,6 +34,7 @@ typedef enum edge_media_end {                   /* result of one step */
                               EDGE_MEDIA_MORE,  /* run another step immediately */
                               EDGE_MEDIA_WAIT,  /* the socket is not ready */
                               EDGE_MEDIA_LOST,  /* the connection is lost */
+                              EDGE_MEDIA_BAD_BODY, /* a chunked upload is malformed or has the wrong size */
                               EDGE_MEDIA_FAILED /* disk error; see `err` */
 } edge_media_end;
 
@@ -46,6 +48,9 @@ typedef struct edge_http_media_io {
     int file;             /* file being downloaded, or -1 */
     uint64_t size;        /* size of `file` */
     edge_media_span span; /* bytes still to transfer */
+    bool chunked; /* the upload uses chunked encoding, and `chunks` is open */
+    edge_http_body chunks;
+    uint64_t received; /* bytes of a chunked upload so far, including its framing */
     mesh_buf reply;
     size_t sent; /* bytes of `reply` already written */
     mesh_err err;

@@ -1,6 +1,7 @@
 /* Serves the web app's files, /healthz, /metrics and CORS preflights, and formats HTTP responses. */
 #include "edge/http/http_static.h"
 #include "edge/codec/json.h"
+#include "edge/common/http_date.h"
 #include "edge/net/peer_uid.h"
 
 #include <ctype.h>
@@ -87,7 +88,7 @@ static const struct {
     { 416, "Range Not Satisfiable", "", "" },
     { 426, "Upgrade Required", "this is a WebSocket endpoint: parley.v1.json or parley.v1.protobuf\n",
       "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" },
-    { 431, "Request Header Fields Too Large", "request head too large\n", "" },
+    { 431, "Request Header Fields Too Large", "the request headers exceed 32768 bytes; a token can be at most 16384 bytes long\n", "" },
     { 429, "Too Many Requests", "", "Retry-After: 10\r\n" },
     { 501, "Not Implemented", "", "" },
     { 503, "Service Unavailable", "this node is unavailable or at capacity; try another node\n", "Retry-After: 5\r\n" },
@@ -296,6 +297,7 @@ static const web_file *find_file(const edge_http_static *http, mesh_slice path)
 static void put_start(mesh_buf *out, unsigned status, const char *reason, bool keep_alive)
 {
     mesh_buf_printf(out, "HTTP/1.1 %u %s\r\nConnection: %s\r\n", status, reason, keep_alive ? "keep-alive" : "close");
+    edge_http_date_put(mesh_clock_now().wall, out);
 }
 
 static void put_head(mesh_buf *out, unsigned status, const char *reason, const char *type, size_t length,
@@ -323,10 +325,14 @@ void edge_http_static_respond_api(edge_reply *from, const char *origin, bool kee
     size_t row = row_of(from->status);
     mesh_buf_printf(out, "HTTP/1.1 %u %s\r\nContent-Length: %zu\r\nConnection: %s\r\n", from->status,
                     STATUSES[row].reason, from->body.size, keep_alive ? "keep-alive" : "close");
+    edge_http_date_put(mesh_clock_now().wall, out);
     mesh_buf_printf(out, "Content-Type: %s\r\n", from->type);
     mesh_buf_puts(out, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n");
     if (from->status == 401) {
         mesh_buf_puts(out, STATUSES[row].header);
+    }
+    if (from->status == 405) { /* the core rejects only a GET request that would change data */
+        mesh_buf_printf(out, "Allow: %s\r\n", from->allow != NULL ? from->allow : "POST, OPTIONS");
     }
     if (from->after_ms > 0) {
         mesh_buf_printf(out, "Retry-After: %u\r\n", (from->after_ms + 999) / 1000);
@@ -343,7 +349,8 @@ void edge_http_static_respond_api(edge_reply *from, const char *origin, bool kee
 /* Allows a CORS preflight request. */
 static void answer_preflight(const edge_http_head *head, mesh_buf *out)
 {
-    mesh_buf_puts(out, "HTTP/1.1 204 No Content\r\nConnection: close\r\nAccess-Control-Allow-Origin: ");
+    put_start(out, 204, "No Content", false);
+    mesh_buf_puts(out, "Access-Control-Allow-Origin: ");
     /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): head is NULL only with an error status */
     mesh_buf_put(out, head->origin.data, head->origin.size);
     mesh_buf_puts(out, "\r\nAccess-Control-Allow-Methods: GET, POST, PUT\r\n"
@@ -365,22 +372,15 @@ static void answer_text(mesh_buf *out, unsigned status, const char *why, bool wi
     }
 }
 
-/* Checks Accept-Encoding for gzip. Any value that starts with `gzip;q=0` counts as a refusal. */
-static bool accepts_gzip(mesh_slice accepted)
-{
-    return accepted.size > 0 && memmem(accepted.data, accepted.size, "gzip", 4) != NULL &&
-           memmem(accepted.data, accepted.size, "gzip;q=0", 8) == NULL;
-}
-
 static void answer_file(const edge_http_static *http, const web_file *file, const edge_http_head *head,
                         const edge_http_static_client *asker, edge_http_static_reply *reply)
 {
     mesh_buf *out = &reply->head;
-    bool gzipped = file->gzipped.size > 0 && accepts_gzip(head->accept_encoding);
+    bool gzipped = file->gzipped.size > 0 && edge_http_head_accepts_gzip(head);
     const mesh_buf *body = gzipped ? &file->gzipped : &file->bytes;
     char etag[sizeof file->etag];
     snprintf(etag, sizeof etag, gzipped ? "%.33s-z\"" : "%s", file->etag); /* each encoding has its own ETag */
-    bool known = edge_http_head_is(head->if_none_match, etag);
+    bool known = edge_http_head_has_etag(head, etag);
     /* Keep the connection open only if the client explicitly sent Connection: keep-alive. Simple clients read the
      * response until EOF without sending Connection: close, and would otherwise hang. */
     reply->keep_alive = head->keep_alive && head->explicit_keep_alive && !head->body && asker->ready && !asker->more;
@@ -389,6 +389,9 @@ static void answer_file(const edge_http_static *http, const web_file *file, cons
     if (!known) {
         mesh_buf_printf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n%s", file->type, body->size,
                         gzipped ? "Content-Encoding: gzip\r\n" : "");
+    }
+    if (file == &http->schemas[0] || file == &http->schemas[1]) { /* for API viewers on other origins */
+        mesh_buf_puts(out, "Access-Control-Allow-Origin: *\r\n");
     }
     put_security(out, http->storage);
     mesh_buf_puts(out, "\r\n");

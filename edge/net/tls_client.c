@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "edge/net/proxy_protocol.h"
+#include "edge/common/http_date.h"
 #include "mesh/alloc.h"
 
 #define TLS_HANDSHAKE 0x16 /* first byte of a TLS connection (RFC 8446, 5.1) */
@@ -136,11 +137,16 @@ static bool move(edge_tls_client *c, edge_tls_direction *w, read_from *take, wri
 /* Sends a 400 response to a client that used plain HTTP where TLS is required. */
 static void ask_for_tls(const edge_tls_client *c)
 {
-    static const char text[] = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 35\r\n"
-                               "Connection: close\r\n\r\nthis port speaks TLS: use https://\n";
+    static const char head[] = "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: 35\r\n"
+                               "Connection: close\r\n";
+    mesh_buf response = { 0 };
+    mesh_buf_puts(&response, head);
+    edge_http_date_put(mesh_clock_now().wall, &response);
+    mesh_buf_puts(&response, "\r\nthis port speaks TLS: use https://\n");
     uint8_t discard[EDGE_TLS_PIECE];
     (void)read_plain(c->outside, discard); /* closing with unread data would reset the connection */
-    (void)write_plain(c->outside, (const uint8_t *)text, sizeof text - 1);
+    (void)write_plain(c->outside, response.data, response.size);
+    mesh_buf_fini(&response);
 }
 
 static void handshake(edge_tls_client *c)

@@ -5,11 +5,12 @@
 
 #include <stdbool.h>
 
+#include "edge/auth/jwt.h"
 #include "edge/common/types.h"
 #include "mesh/buf.h"
 #include "mesh/clock.h"
 
-#define EDGE_CALL_TOKEN_MAX 4096
+#define EDGE_CALL_TOKEN_MAX EDGE_JWT_MAX
 #define EDGE_CALL_MS 60000 /* timeout of a single request; longer than the mesh timeout, router.ttl_ms */
 
 typedef struct edge_api_request { /* the slices are borrowed during edge_api_request_take */
@@ -30,6 +31,7 @@ typedef struct edge_reply {
     unsigned status;   /* HTTP status */
     uint32_t after_ms; /* delay for Retry-After; 0 omits the header */
     const char *type;  /* Content-Type of the body */
+    const char *allow; /* the Allow header of status 405; NULL if the request needs POST */
     mesh_buf body;     /* one frame, or any number for a long poll; the receiver frees it */
 } edge_reply;
 

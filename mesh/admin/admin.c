@@ -214,6 +214,9 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
     }
     (void)MHD_add_response_header(response, "Content-Type", "text/plain; version=0.0.4; charset=utf-8");
     (void)MHD_add_response_header(response, "Cache-Control", "no-store");
+    if (status == 405) {
+        (void)MHD_add_response_header(response, "Allow", "GET, HEAD");
+    }
     enum MHD_Result result = MHD_queue_response(connection, status, response);
     MHD_destroy_response(response);
     return result;

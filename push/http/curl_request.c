@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "mesh/num.h"
+#include "mesh/version.h"
 
 static size_t on_body(char *data, size_t size, size_t n, void *arg)
 {
@@ -33,6 +34,7 @@ CURL *push_curl_request_new(push_curl_request *request, const char *url)
     assert(easy);
     assert(request->body->size <= request->body_max);
     curl_easy_setopt(easy, CURLOPT_URL, url);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, MESH_USER_AGENT);
     curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, request->plain ? "https,http" : "https");
     curl_easy_setopt(easy, CURLOPT_PROXY, ""); /* also ignores proxy environment variables */
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);

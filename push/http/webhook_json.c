@@ -419,7 +419,7 @@ static bool read_field(const json_t *root, const char *name, char **text_p)
 /* Returns why the response is invalid, or NULL. */
 static const char *read_verdict(const json_t *root, push_webhook_verdict *verdict)
 {
-    if (!json_is_object(root)) {
+    if (!json_is_object(root) && !json_is_null(root)) { /* frameworks send null for a handler that returns nothing */
         return "the response is not a valid JSON object with unique keys";
     }
     if (!read_field(root, "refuse", &verdict->refuse)) {
@@ -437,7 +437,7 @@ mesh_err push_webhook_json_read(mesh_slice answer, push_webhook_verdict *verdict
     if (answer.size == 0) {
         return MESH_OK;
     }
-    json_t *root = json_loadb((const char *)answer.data, answer.size, JSON_REJECT_DUPLICATES, NULL);
+    json_t *root = json_loadb((const char *)answer.data, answer.size, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, NULL);
     verdict->refuse = root == NULL ? find_rejection(answer) : NULL;
     verdict->invalid = verdict->refuse == NULL ? read_verdict(root, verdict) : NULL;
     json_decref(root);

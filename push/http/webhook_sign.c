@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "mesh/base64.h"
+
 #define PREFIX "whsec_"
 #define MAC_TEXT 45 /* size of a 32-byte HMAC in base64, including the NUL */
 
@@ -54,7 +56,7 @@ mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, 
             size -= strlen(PREFIX);
         }
         if (n++ == PUSH_HOOK_SECRETS ||
-            sodium_base642bin(key, sizeof key, line, size, NULL, &got, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+            !mesh_base64_decode(line, size, key, sizeof key, &got) ||
             got < PUSH_HOOK_SECRET_MIN) {
             err = MESH_MALFORMED;
         } else {

@@ -108,6 +108,33 @@ test('an invalid request returns an error frame and a matching HTTP status', asy
   assert.equal((await post('ann', 'send', { to: 'bob', client_msg_id: 'other', body: 'two' })).status, 409);
 });
 
+test('null counts as absent in a request body', async () => {
+  for (const body of ['null', '{"id":null,"type":null,"limit":null}'])
+    assert.equal((await post('ann', 'chats', body)).status, 200, body);
+});
+
+test('the largest import is within the limit on JSON elements', async () => {
+  const file = { ref: 'r', name: 'n', content_type: 'a/b', size: 1, width: 1, height: 1, preview: false };
+  const messages = Array(200).fill({ client_msg_id: 'x', ts_ms: 1, body: 'x', attachments: Array(10).fill(file) });
+  const response = await post('ann', 'chat.import', { chat: 'c', messages });
+  assert.match(frame(response).message, /requires an API key/); // the request was parsed
+});
+
+test('responses have Date, Allow and CORS headers where HTTP requires them', async () => {
+  const origin = { Origin: 'https://viewer.example' };
+  const rows = [
+    [await get('ann', 'send?to=bob&client_msg_id=x&body=x'), 'allow', 'POST, OPTIONS'],
+    [await request(port, '/v1/chats', { method: 'DELETE' }), 'allow', 'GET, POST, OPTIONS'],
+    [await request(port, '/v1/media/x', { method: 'DELETE' }), 'allow', 'GET, HEAD, PUT, OPTIONS'],
+    [await request(port, '/v1/openapi.json', { headers: origin }), 'access-control-allow-origin', '*'],
+    [await request(port, '/v1/asyncapi.json', { headers: origin }), 'access-control-allow-origin', '*'],
+  ];
+  for (const [{ headers }, name, value] of rows) {
+    assert.equal(headers[name], value);
+    assert.ok(Math.abs(Date.parse(headers.date) - Date.now()) < 60000, headers.date);
+  }
+});
+
 test('the size of a request body is limited', async () => {
   const big = JSON.stringify({ to: 'bob', client_msg_id: 'big', body: '\\ud83d\\ude00'.repeat(90000) }).replaceAll(
     '\\\\',
@@ -116,7 +143,7 @@ test('the size of a request body is limited', async () => {
   assert.ok(big.length > 1e6);
   assert.equal((await post('ann', 'send', big)).status, 200);
   assert.equal((await post('ann', 'send', ' '.repeat(1280 * 1024 + 1))).status, 413);
-  const anonymous = await request(port, '/v1/send', { method: 'POST', body: ' '.repeat(8193) });
+  const anonymous = await request(port, '/v1/send', { method: 'POST', body: ' '.repeat(20481) });
   assert.equal(anonymous.status, 413);
   assert.equal(anonymous.headers.connection, 'close'); // otherwise the rest of the body would be parsed as a request
   const curl = execFileSync(

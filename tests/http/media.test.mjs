@@ -171,6 +171,21 @@ test('downloads support range requests and HEAD', async () => {
   assert.deepEqual([head.status, head.headers.get('content-length')], [200, String(bytes.length)]);
 });
 
+test('a chunked upload is stored, and a cached download is not sent again', async () => {
+  const bytes = randomBytes(3 << 20);
+  const file = { content_type: 'image/png', size: bytes.length };
+  const { url, ref } = await call(disk, 'ann', 'upload', { to: 'bob', ...file });
+  const body = ReadableStream.from([bytes.subarray(0, 1), bytes.subarray(1, 70001), bytes.subarray(70001)]);
+  const put = await fetch(new URL(url, disk.url), { method: 'PUT', body, duplex: 'half' });
+  assert.equal(put.status, 200, await put.text());
+  const sent = await call(disk, 'ann', 'send', { to: 'bob', client_msg_id: 'chunks', attachments: [{ ref, ...file }] });
+  const download = await link(disk, 'bob', { chat: sent.chat, seq: sent.seq, ref });
+  const got = await fetch(download);
+  assert.ok(Buffer.from(await got.arrayBuffer()).equals(bytes));
+  assert.ok(got.headers.has('date'));
+  assert.equal((await fetch(download, { headers: { 'If-None-Match': `W/${got.headers.get('etag')}` } })).status, 304);
+});
+
 test('invalid upload and download requests are rejected', async () => {
   const { url } = await call(disk, 'ann', 'upload', { to: 'bob', content_type: 'image/png', size: 10 });
   const put = (path, body, headers = {}) => request(disk.port, path, { method: 'PUT', body, headers });
@@ -178,7 +193,8 @@ test('invalid upload and download requests are rejected', async () => {
   const rows = [
     [await put(url, 'x'.repeat(11)), 400],
     [await put(url, 'x'.repeat(9)), 400],
-    [await put(url, 'x'.repeat(10), { 'Transfer-Encoding': 'chunked' }), 400],
+    [await put(url, 'x'.repeat(11), { 'Transfer-Encoding': 'chunked' }), 400],
+    [await put(url, 'x'.repeat(9), { 'Transfer-Encoding': 'chunked' }), 400],
     [await put(url.replace('size=10', 'size=11'), 'x'.repeat(11)), 403],
     [await put(url.replace(/until=\d/, 'until=9'), 'x'.repeat(10)), 403],
     [await put('/v1/media/../../key', 'x'), 403],

@@ -77,6 +77,33 @@ test('a token of each supported algorithm is accepted', async () => {
   for (const alg of ALGORITHMS) assert.equal(await tryToken(await mint(`${alg}-1`)), 'accepted', alg);
 });
 
+test('null claims count as absent, and nbf can be 0', async () => {
+  const claims = { nbf: 0, name: null, tenant: null, rights: null, iat: null };
+  assert.equal(await tryToken(await mint('ES256-1', claims, { typ: null })), 'accepted');
+});
+
+test('a token of 16 kB works on every transport, and a longer one gets an error that names the limit', async () => {
+  const withHello = async (token) => {
+    const session = await connect(token, 'long');
+    const event = await until('the response to hello', () => session.events[0]);
+    session.close();
+    return event.message ?? event.type;
+  };
+  const withPoll = async (token) => {
+    const body = JSON.stringify({ type: 'hello', id: 1, device: 'poll' });
+    const headers = { Authorization: `Bearer ${token}` };
+    return (await fetch(`${server.url}/v1/poll`, { method: 'POST', headers, body })).text();
+  };
+  const fits = await mint('ES256-1', { sub: 'many', groups: 'g'.repeat(12000) });
+  assert.equal(await tryToken(fits), 'accepted');
+  assert.equal(await withHello(fits), 'welcome');
+  assert.match(await withPoll(fits), /"welcome"/);
+  const long = await mint('ES256-1', { groups: 'g'.repeat(13000) });
+  for (const send of [tryToken, withHello, withPoll])
+    assert.match(await send(long), new RegExp(`token is ${long.length} bytes long; the limit is 16384`));
+  assert.match(await withHello('t'.repeat(21000)), /token can be at most 16384 bytes/);
+});
+
 test("the server's own tokens stay valid when a JWK Set is configured", async () => {
   assert.equal(await tryToken(server.command('token', 'ann')), 'accepted');
 });

@@ -160,7 +160,7 @@ for (const [what, request, status] of [
   ['HTTP/1.0 without Host', 'GET /healthz HTTP/1.0\r\n\r\n', 200],
   ['a target with another scheme', `GET ftp://a/ HTTP/1.1\r\nHost: a\r\n\r\n`, 400],
   ['non-HTTP input', '\x16\x03\x01\x02\x00\x01\r\n\r\n', 400],
-  ['a head of 17 KiB', `GET / HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(17000)}\r\n\r\n`, 431],
+  ['a head of 33 kB', `GET / HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(33000)}\r\n\r\n`, 431],
   ['a head of 200 lines', `GET / HTTP/1.1\r\nHost: a\r\n${'X: y\r\n'.repeat(200)}\r\n`, 400],
 ]) {
   test(`${what} gets status ${status}`, async () => {

@@ -27,7 +27,7 @@ EDGE_TEST(json_elements_per_frame_are_limited)
     ping_of(w, id, 1, EDGE_JSON_ELEMENTS);
     assert_non_null(strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":1"));
     ping_of(w, id, 2, EDGE_JSON_ELEMENTS + 1);
-    assert_error(w, id, 0, FAULT_MALFORMED);
+    assert_error(w, id, 2, FAULT_MALFORMED);
     assert_int_equal(w->close_code, 0);
     ping_of(w, id, 3, EDGE_JSON_ELEMENTS);
     assert_non_null(strstr(read_output(w, id), "{\"type\":\"pong\",\"id\":3"));

@@ -1,5 +1,6 @@
 
 /* Tests HTTP request header parsing and the validation of WebSocket upgrades, without sockets. */
+#include "edge/common/http_date.h"
 #include "edge/http/http_static.h"
 #include "tests/fixtures/fixture.h"
 #include <netinet/in.h>
@@ -91,7 +92,46 @@ TEST(token_size_is_limited)
     assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
     assert_int_equal(head.token.size, EDGE_HTTP_HEAD_TOKEN_MAX);
     strcpy(request + at + EDGE_HTTP_HEAD_TOKEN_MAX, "t\r\n\r\n");
-    malformed(request, strlen(request));
+    assert_int_equal(edge_http_head_parse(text(request), &head, &size), MESH_OK);
+    assert_int_equal(edge_http_head_route(&head, ""), 400);
+    assert_string_equal(head.why, "token is 16385 bytes long; the limit is 16384");
+}
+
+TEST(unknown_transfer_codings_are_rejected)
+{
+#define POST_WITH(lines) "POST /v1/send HTTP/1.1\r\nHost: a\r\n" lines "\r\n"
+    assert_int_equal(status_of(POST_WITH("Transfer-Encoding: Chunked\r\n"), ""), 100);
+    assert_int_equal(status_of(POST_WITH("Transfer-Encoding: gzip, chunked\r\n"), ""), 501);
+    assert_int_equal(status_of(POST_WITH("Transfer-Encoding: gzip\r\nTransfer-Encoding: chunked\r\n"), ""), 501);
+}
+
+TEST(gzip_is_refused_only_by_a_weight_of_zero)
+{
+    static const char *const yes[] = { "gzip", "gzip;q=0.5", "br, GZIP ; q=0.001", "*", "*;q=0, gzip", "x-gzip" };
+    static const char *const no[] = { "", "br", "gzip;q=0", "gzip; Q=0.000", "*, gzip;q=0", "*;q=0", "notgzip", ",;" };
+    for (size_t i = 0; i < sizeof yes / sizeof *yes; i++) {
+        assert_true(edge_http_head_accepts_gzip(&(edge_http_head){ .accept_encoding = text(yes[i]) }));
+    }
+    for (size_t i = 0; i < sizeof no / sizeof *no; i++) {
+        assert_false(edge_http_head_accepts_gzip(&(edge_http_head){ .accept_encoding = text(no[i]) }));
+    }
+}
+
+TEST(if_none_match_accepts_weak_tags_and_lists)
+{
+    static const char *const yes[] = { "\"a\"", "W/\"a\"", "\"b\", W/\"a\"", "*" };
+    for (size_t i = 0; i < sizeof yes / sizeof *yes; i++) {
+        assert_true(edge_http_head_has_etag(&(edge_http_head){ .if_none_match = text(yes[i]) }, "\"a\""));
+    }
+    assert_false(edge_http_head_has_etag(&(edge_http_head){ .if_none_match = text("W/\"b\", W/") }, "\"a\""));
+}
+
+TEST(date_header_has_the_standard_format)
+{
+    mesh_buf line = { 0 };
+    edge_http_date_put(INT64_C(784111777000), &line);
+    assert_true(same(mesh_buf_slice(&line), "Date: Sun, 06 Nov 1994 08:49:37 GMT\r\n"));
+    mesh_buf_fini(&line);
 }
 
 TEST(malformed_heads_are_rejected)

@@ -1,0 +1,11 @@
+/* The Date header of HTTP responses (RFC 9110, 6.6.1). */
+#ifndef EDGE_HTTP_DATE_H
+#define EDGE_HTTP_DATE_H
+
+#include "mesh/buf.h"
+#include "mesh/clock.h"
+
+/* Appends the header line for the Unix time `wall`, including its CRLF. */
+void edge_http_date_put(mesh_ms wall, mesh_buf *out);
+
+#endif
