@@ -3,7 +3,7 @@
 MODE ?= release
 B := build/$(MODE)
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
-PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libjwt libsodium libuv raft libmicrohttpd libcurl openssl zlib libedit
+PKGS := libczmq libzmq libwebsockets libprotobuf-c jansson libjwt libsodium libuv raft libmicrohttpd libcurl openssl zlib libedit libutf8proc
 WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Werror
 HARDEN := -fstack-protector-strong -fPIE
 CFLAGS_release := -O2 -g -D_FORTIFY_SOURCE=2

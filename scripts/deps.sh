@@ -20,6 +20,7 @@ run_packages=(
     libcurl4-openssl-dev libssl-dev           # push notifications, webhooks, S3, TLS
     libmicrohttpd-dev                         # admin port
     zlib1g-dev                                # compression of the web app
+    libutf8proc-dev                           # Unicode normalization of passwords
     libedit-dev                               # line editing in `parley chat`
     ca-certificates curl                      # readiness and status checks
 )

@@ -16,6 +16,7 @@
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/utf8.h"
 
 void edge_login_init(edge_core *core, mesh_time now)
 {
@@ -87,6 +88,16 @@ static bool is_password(const char *password)
 {
     size_t n = strlen(password);
     return n >= EDGE_PASSWORD_MIN && n <= EDGE_PASSWORD_MAX;
+}
+
+/* Returns true if a login may try this password. Its Unicode form can differ from the form in which it was set, and one
+ * form can have three times as many bytes as another. */
+static bool may_be_password(const char *password)
+{
+    size_t n = strlen(password);
+    size_t points = n;
+    bool ascii = !mesh_utf8_valid((const uint8_t *)password, n, &points) || points == n;
+    return ascii ? is_password(password) : 3 * n >= EDGE_PASSWORD_MIN && n / 3 <= EDGE_PASSWORD_MAX;
 }
 
 static char *copy(const char *text)
@@ -205,7 +216,7 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
     const char *error = !mesh_id_valid(user) ? "user: must be a valid ID"
                         : in->device[0] != '\0' && !mesh_id_valid(in->device)
                             ? "device: must be a valid ID or be omitted"
-                        : !is_password(in->password)                     ? "password: must have 8 to 1,024 bytes"
+                        : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)                     ? "password: must have 8 to 1,024 bytes"
                         : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
                         : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
                         : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)

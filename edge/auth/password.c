@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "edge/common/unicode.h"
 #include "mesh/clock.h"
 
 static_assert(EDGE_PASSWORD_HASH == crypto_pwhash_argon2id_STRBYTES,
@@ -17,17 +18,34 @@ static_assert(EDGE_PASSWORD_HASH == crypto_pwhash_argon2id_STRBYTES,
 const char EDGE_PASSWORD_DUMMY_HASH[] =
     "$argon2id$v=19$m=65536,t=2,p=1$1KAsg3xO3wlk0LE0WhnWHQ$rX9xIhvmUTOKmXBEZmktIqBXctFlZInhcMJcrDKkI28";
 
+static bool verify(const char *hash, const char *password)
+{
+    return crypto_pwhash_argon2id_str_verify(hash, password, strlen(password)) == 0;
+}
+
+/* New hashes are of the NFC form, but a stored hash can be of any form that a client sent. The number of verifications
+ * of a wrong password depends only on that password, so the time reveals nothing about the account. */
+static bool verify_any_form(const char *hash, const char *typed)
+{
+    char *nfc = edge_unicode_normalize(typed, EDGE_UNICODE_NFC);
+    char *nfd = edge_unicode_normalize(typed, EDGE_UNICODE_NFD);
+    bool matches = verify(hash, nfc) || (strcmp(nfd, nfc) != 0 && verify(hash, nfd)) ||
+                   (strcmp(typed, nfc) != 0 && strcmp(typed, nfd) != 0 && verify(hash, typed));
+    edge_password_wipe(&nfc);
+    edge_password_wipe(&nfd);
+    return matches;
+}
+
 void edge_password_work(edge_password_job *job)
 {
     mesh_ms began = mesh_clock_now().mono;
     errno = 0;
-    job->matches = job->password == NULL ||
-                   crypto_pwhash_argon2id_str_verify(job->hash, job->password, strlen(job->password)) == 0;
+    job->matches = job->password == NULL || verify_any_form(job->hash, job->password);
     if (job->matches && job->new_password != NULL) {
-        int rc = crypto_pwhash_argon2id_str(job->new_hash, job->new_password, strlen(job->new_password),
-                                            crypto_pwhash_argon2id_OPSLIMIT_INTERACTIVE,
-                                            crypto_pwhash_argon2id_MEMLIMIT_INTERACTIVE);
-        job->matches = rc == 0;
+        char *nfc = edge_unicode_normalize(job->new_password, EDGE_UNICODE_NFC);
+        job->matches = crypto_pwhash_argon2id_str(job->new_hash, nfc, strlen(nfc), crypto_pwhash_argon2id_OPSLIMIT_INTERACTIVE,
+                                            crypto_pwhash_argon2id_MEMLIMIT_INTERACTIVE) == 0;
+        edge_password_wipe(&nfc);
     }
     job->out_of_memory = !job->matches && errno == ENOMEM;
     job->took_ms = (uint32_t)(mesh_clock_now().mono - began);

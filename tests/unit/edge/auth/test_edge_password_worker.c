@@ -88,3 +88,32 @@ int main(void)
 {
     return sodium_init() < 0 ? 1 : test_run(NULL, NULL);
 }
+
+#define NFC "cr\xc3\xa8me K\xc3\xb6ln"
+#define NFD "cre\xcc\x80me Ko\xcc\x88ln"
+#define MIXED "cr\xc3\xa8me Ko\xcc\x88ln"
+
+/* Verifies `typed` against a cheap hash of the exact bytes of `stored`. */
+static bool logs_in(const char *stored, const char *typed)
+{
+    edge_password_job job = { .password = mesh_strdup(typed) };
+    assert_int_equal(crypto_pwhash_str_alg(job.hash, stored, strlen(stored), 1, 8192, crypto_pwhash_ALG_ARGON2ID13), 0);
+    edge_password_work(&job);
+    edge_password_wipe(&job.password);
+    return job.matches;
+}
+
+TEST(password_matches_in_every_unicode_form)
+{
+    assert_true(logs_in(NFC, NFD) && logs_in(NFC, MIXED) && logs_in(NFD, NFC) && logs_in(NFD, NFD));
+    assert_true(logs_in(MIXED, MIXED));
+    assert_false(logs_in(NFC, "creme Koln"));
+}
+
+TEST(new_password_is_hashed_in_nfc)
+{
+    edge_password_job job = { .new_password = mesh_strdup(MIXED) };
+    edge_password_work(&job);
+    edge_password_wipe(&job.new_password);
+    assert_int_equal(crypto_pwhash_str_verify(job.new_hash, NFC, strlen(NFC)), 0);
+}
