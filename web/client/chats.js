@@ -93,10 +93,17 @@ export function changeMessage(message, entry, me) {
   return message;
 }
 
+/**
+ * Returns true if two reactions differ at most in variation selectors. The server counts them as one.
+ * @param {string} a
+ * @param {string} b
+ */
+export const isSameReaction = (a, b) => a.replace(/\ufe0e|\ufe0f/g, '') === b.replace(/\ufe0e|\ufe0f/g, '');
+
 /** @param {import('./protocol.js').Reaction[]} reactions @param {Message} entry @param {boolean} own */
 function changeReactions(reactions, { reaction = '', off }, own) {
-  const old = reactions.find((one) => one.reaction === reaction);
-  const now = { reaction, count: (old?.count ?? 0) + (off ? -1 : 1), mine: own ? !off : old?.mine };
+  const old = reactions.find((one) => isSameReaction(one.reaction, reaction));
+  const now = { reaction: old?.reaction ?? reaction, count: (old?.count ?? 0) + (off ? -1 : 1), mine: own ? !off : old?.mine };
   if (now.count <= 0) return reactions.filter((one) => one !== old);
   return old ? reactions.map((one) => (one === old ? now : one)) : [...reactions, now];
 }

@@ -1,6 +1,6 @@
 // Optimistic updates: shows the user's edits, deletions and reactions before the server has confirmed them. engine.js
 // passes every message through here, so that changes made offline are visible. Does no I/O.
-import { changeMessage } from './chats.js';
+import { changeMessage, isSameReaction } from './chats.js';
 
 /**
  * @typedef {import('./internal.js').OutboxItem} OutboxItem
@@ -14,8 +14,8 @@ export const isChange = ({ type }) => type in KINDS;
 
 /** @param {Message} message @param {OutboxItem} item @returns {Message} */
 function after(message, { type, fields, atMs }) {
-  const { reaction, off = false } = fields;
-  const isMine = message.reactions?.some((one) => one.reaction === reaction && one.mine) ?? false;
+  const { reaction = '', off = false } = fields;
+  const isMine = message.reactions?.some((one) => isSameReaction(one.reaction, reaction) && one.mine) ?? false;
   if (KINDS[type] === 'reacted' && isMine === !off) return message;
   const entry = { ...fields, chat: message.chat, seq: 1, kind: KINDS[type], sender: 'me', editedMs: atMs };
   const { asOf, ...now } = changeMessage({ ...message }, entry, 'me');

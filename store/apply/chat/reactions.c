@@ -71,23 +71,69 @@ static mesh_fault broken(store_fsm *fsm)
 
 /* ---- reactions ---- */
 
-static size_t find_own(const Store__OwnNoteRow *own, const char *reaction)
+/* Skips the variation selectors U+FE0E and U+FE0F. */
+static const char *skip_selectors(const char *text)
+{
+    while (strncmp(text, "\xef\xb8\x8e", 3) == 0 || strncmp(text, "\xef\xb8\x8f", 3) == 0) {
+        text += 3;
+    }
+    return text;
+}
+
+/* Returns true if a and b are the same reaction. Keyboards send an emoji with or without variation selectors.
+ * Danger: this affects how log entries are applied, so it must not depend on Unicode tables. */
+static bool same(const store_fsm *fsm, const char *a, const char *b)
+{
+    if (fsm->level < STORE_GROUP_LEVEL_REFERENCES) {
+        return strcmp(a, b) == 0;
+    }
+    for (;; a++, b++) {
+        a = skip_selectors(a);
+        b = skip_selectors(b);
+        if (*a != *b || *a == '\0') {
+            return *a == *b;
+        }
+    }
+}
+
+static size_t find_own(const store_fsm *fsm, const Store__OwnNoteRow *own, const char *reaction)
 {
     size_t i = 0;
-    while (i < own->n_reactions && strcmp(own->reactions[i], reaction) != 0) {
+    while (i < own->n_reactions && !same(fsm, own->reactions[i], reaction)) {
         i++;
     }
     return i;
+}
+
+static size_t find_count(const store_fsm *fsm, const Store__NoteRow *note, const char *reaction)
+{
+    size_t i = 0;
+    while (i < note->n_reactions && !same(fsm, note->reactions[i]->reaction, reaction)) {
+        i++;
+    }
+    return i;
+}
+
+/* Adds up the counts of one reaction's spellings, which rows from lower levels keep apart. The first spelling stays. */
+static void merge_spellings(const store_fsm *fsm, Store__NoteRow *note)
+{
+    size_t n = note->n_reactions;
+    note->n_reactions = 0;
+    for (size_t i = 0; i < n; i++) {
+        size_t first = find_count(fsm, note, note->reactions[i]->reaction);
+        if (first < note->n_reactions) {
+            note->reactions[first]->count += note->reactions[i]->count;
+        } else {
+            note->reactions[note->n_reactions++] = note->reactions[i];
+        }
+    }
 }
 
 /* Increments the reaction's count, or decrements it if `off` is set. Returns false if the message would have too many
  * distinct reactions. */
 static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off)
 {
-    size_t i = 0;
-    while (i < note->n_reactions && strcmp(note->reactions[i]->reaction, reaction) != 0) {
-        i++;
-    }
+    size_t i = find_count(fsm, note, reaction);
     if (i < note->n_reactions) {
         Store__ReactionCount *c = note->reactions[i];
         c->count += off ? UINT32_MAX : 1; /* adding UINT32_MAX subtracts one */
@@ -113,7 +159,7 @@ static bool count(store_fsm *fsm, Store__NoteRow *note, char *reaction, bool off
     return true;
 }
 
-mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, const char *reaction, bool off,
+mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const char *user, char **reaction_p, bool off,
                                  bool *changed)
 {
     Store__OwnNoteRow own;
@@ -124,13 +170,15 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const cha
         load_note(fsm, fsm->arena, chat->slot, chat->id, at.message->seq, &note) != MESH_OK) {
         return broken(fsm);
     }
-    size_t place = find_own(&own, reaction);
+    merge_spellings(fsm, &note);
+    size_t counted = find_count(fsm, &note, *reaction_p);
+    char *reaction = *reaction_p = counted < note.n_reactions ? note.reactions[counted]->reaction : *reaction_p;
+    size_t place = find_own(fsm, &own, reaction);
     *changed = (place < own.n_reactions) == off;
     if (!*changed) {
         return FAULT_NONE;
     }
-    char *copy = mesh_arena_strdup(fsm->arena, reaction);
-    if ((!off && own.n_reactions >= STORE_REACTIONS_OWN) || !count(fsm, &note, copy, off)) {
+    if ((!off && own.n_reactions >= STORE_REACTIONS_OWN) || !count(fsm, &note, reaction, off)) {
         return FAULT_INVALID;
     }
     size_t n = 0;
@@ -140,7 +188,7 @@ mesh_fault store_reactions_react(store_fsm *fsm, store_message_ref at, const cha
         }
     }
     if (!off) {
-        list[n++] = copy;
+        list[n++] = reaction;
     }
     own.reactions = list;
     own.n_reactions = n;
@@ -213,9 +261,10 @@ void store_reactions_clear(store_fsm *fsm, store_message_ref at)
 
 /* ---- reading ---- */
 
-static void fill_reactions(mesh_arena *arena, const Store__NoteRow *note, const Store__OwnNoteRow *own,
+static void fill_reactions(const store_fsm *fsm, mesh_arena *arena, Store__NoteRow *note, const Store__OwnNoteRow *own,
                            Mesh__Entry *message)
 {
+    merge_spellings(fsm, note);
     message->n_reactions = note->n_reactions;
     message->reactions = mesh_arena_alloc(arena, (note->n_reactions + 1) * sizeof *message->reactions);
     for (size_t i = 0; i < note->n_reactions; i++) {
@@ -223,7 +272,7 @@ static void fill_reactions(mesh_arena *arena, const Store__NoteRow *note, const 
         mesh__reaction__init(r);
         r->reaction = note->reactions[i]->reaction;
         r->count = note->reactions[i]->count;
-        r->mine = find_own(own, r->reaction) < own->n_reactions;
+        r->mine = find_own(fsm, own, r->reaction) < own->n_reactions;
     }
 }
 
@@ -247,7 +296,7 @@ mesh_err store_reactions_fill(store_fsm *fsm, mesh_arena *arena, mesh_slot slot,
         gone.deleted = true;
         store_entry_resolve_update_copy(arena, message, &gone);
     } else {
-        fill_reactions(arena, &note, &own, message);
+        fill_reactions(fsm, arena, &note, &own, message);
     }
     return MESH_OK;
 }

@@ -44,6 +44,36 @@ TEST(reactions_are_counted_and_bounded)
     ASSERT_FAULT(change_react(r, "bob", "g", 2, "+1", false), FAULT_NOT_FOUND);
 }
 
+#define HEART "\xe2\x9d\xa4"
+#define EMOJI_HEART HEART "\xef\xb8\x8f"
+
+static void assert_one_reaction(harness *r, const char *user, uint32_t count, bool mine)
+{
+    const Mesh__Entry *seen = change_fetch(r, user, "g", 2);
+    assert_int_equal(seen->n_reactions, 1);
+    assert_string_equal(seen->reactions[0]->reaction, EMOJI_HEART);
+    assert_int_equal(seen->reactions[0]->count, count);
+    assert_int_equal(seen->reactions[0]->mine, mine);
+}
+
+TEST(spellings_of_an_emoji_become_one_reaction_with_the_level)
+{
+    harness *r = group("bob cat");
+    r->fsm->level = STORE_GROUP_LEVEL_APPS;
+    ASSERT_KIND(change_react(r, "ann", "g", 2, EMOJI_HEART, false), SENT);
+    ASSERT_KIND(change_react(r, "bob", "g", 2, HEART, false), SENT);
+    assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 2);
+    r->fsm->level = STORE_GROUP_LEVEL_REFERENCES;
+    assert_one_reaction(r, "bob", 2, true);
+    uint64_t seq = change_react(r, "cat", "g", 2, HEART, false)->sent->seq;
+    assert_string_equal(change_fetch(r, "ann", "g", seq)->reaction, EMOJI_HEART);
+    assert_true(change_react(r, "cat", "g", 2, EMOJI_HEART, false)->sent->dup);
+    assert_one_reaction(r, "cat", 3, true);
+    ASSERT_KIND(change_react(r, "ann", "g", 2, HEART, true), SENT);
+    ASSERT_KIND(change_react(r, "bob", "g", 2, EMOJI_HEART, true), SENT);
+    assert_one_reaction(r, "bob", 1, false);
+}
+
 TEST(distinct_reactions_per_message_are_limited)
 {
     harness *r = group("b0 b1 b2 b3 b4 b5 b6");
