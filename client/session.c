@@ -9,6 +9,7 @@
 #include "client/session_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/backoff.h"
+#include "mesh/utf8.h"
 
 #define TO(s) (1u << CLIENT_##s)
 static const struct {
@@ -103,7 +104,7 @@ mesh_ms client_session_backoff(client_session *s)
 
 static void note(client_session *s, const char *why)
 {
-    snprintf(s->why, sizeof s->why, "%s", why);
+    mesh_utf8_format(s->why, sizeof s->why, "%s", why);
 }
 
 void client_session_give_up(client_session *s, const char *why, mesh_ms connect_at)
@@ -270,7 +271,7 @@ static void closed(client_session *s, uint32_t close_code, const char *cause, me
         if (close_code) {
             snprintf(why, sizeof why, "closed by the server (%u)", close_code);
         } else {
-            snprintf(why, sizeof why, "%s", cause ? cause : silent);
+            mesh_utf8_format(why, sizeof why, "%s", cause ? cause : silent);
         }
         /* Do not reconnect after these close codes. 43xx means that the token was rejected, so the application must set
          * a new one. After 40xx or 1009 (message too big), a retry would fail again. */

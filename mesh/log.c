@@ -74,7 +74,7 @@ typedef struct line {
 static void put(line *l, const char *bytes, size_t n)
 {
     size_t room = LINE_SIZE - 1 - l->size; /* one byte is reserved for the newline */
-    n = mesh_min(n, room);
+    n = n <= room ? n : mesh_utf8_whole(bytes, room);
     memcpy(l->text + l->size, bytes, n);
     l->size += n;
 }

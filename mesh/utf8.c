@@ -1,6 +1,8 @@
 /* Validates and repairs untrusted UTF-8 text before it is stored or printed. */
 #include "mesh/utf8.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #define HIGH_BITS UINT64_C(0x8080808080808080)
@@ -76,4 +78,27 @@ size_t mesh_utf8_repair(const uint8_t *bytes, size_t n, size_t max, uint8_t *to)
         i += size > 0 ? size : 1;
     }
     return written;
+}
+
+size_t mesh_utf8_whole(const char *text, size_t n)
+{
+    for (size_t have = 1; have <= 3 && have <= n; have++) {
+        uint8_t c = (uint8_t)text[n - have];
+        if (!tail(c)) {
+            size_t need = c >= 0xf0 ? 4 : c >= 0xe0 ? 3 : c >= 0xc0 ? 2 : 1;
+            return have < need ? n - have : n;
+        }
+    }
+    return n;
+}
+
+void mesh_utf8_format(char *to, size_t size, const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    int n = vsnprintf(to, size, format, args);
+    va_end(args);
+    if (n > 0 && (size_t)n >= size) {
+        to[mesh_utf8_whole(to, size - 1)] = '\0';
+    }
 }

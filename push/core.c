@@ -14,6 +14,7 @@
 #include "push/lane.h"
 #include "push/metrics.h"
 #include "push/target.h"
+#include "mesh/utf8.h"
 
 #define FCM MESH__PUSH_PLATFORM__PUSH_FCM
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT
@@ -80,7 +81,7 @@ static void settle(push_core *core, push_notification *notification, Mesh__PushV
 {
     notification->result.verdict = verdict;
     notification->result.until_ms = verdict == HELD ? (uint64_t)until : 0;
-    snprintf(notification->reason, sizeof notification->reason, "%s", reason);
+    mesh_utf8_format(notification->reason, sizeof notification->reason, "%s", reason);
     push_metrics_count_result(core->stat, verdict);
     if (--notification->job->open == 0) {
         close_job(core, notification->job, now, out);
@@ -334,7 +335,7 @@ void push_core_request_failed(push_core *core, void *ticket, const char *why, me
     push_lane *lane = notification->lane;
     if (!notification->job) {
         const push_response meaning = { .outcome = PUSH_KEEP };
-        snprintf(lane->why, sizeof lane->why, "%s", why);
+        mesh_utf8_format(lane->why, sizeof lane->why, "%s", why);
         handle_access_response(core, lane, &meaning, 0, now);
         return;
     }

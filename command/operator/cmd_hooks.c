@@ -12,6 +12,7 @@
 #include "mesh/loop.h"
 #include "mesh/num.h"
 #include "mesh/wire.h"
+#include "mesh/utf8.h"
 
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
 #define WHY_MAX 100
@@ -45,7 +46,7 @@ static void add_error(hook_line *line, uint64_t error_ms, const char *error)
 {
     if (error_ms > line->error_ms) {
         line->error_ms = error_ms;
-        (void)snprintf(line->error, sizeof line->error, "%s", error);
+        mesh_utf8_format(line->error, sizeof line->error, "%s", error);
     }
 }
 

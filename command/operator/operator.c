@@ -19,6 +19,7 @@
 #include "mesh/loop.h"
 #include "mesh/rand.h"
 #include "mesh/version.h"
+#include "mesh/utf8.h"
 
 #define POLL_MS 2
 /* How long a poll waits for nodes that are not connected, if all connected nodes have responded. */
@@ -89,7 +90,7 @@ static void take_text(cmd_operator *op, const Mesh__Msg *msg)
 static void take_fault(cmd_operator *op, const Mesh__Fault *fault)
 {
     op->answer.code = fault->code;
-    snprintf(op->answer.detail, sizeof op->answer.detail, "%s", fault->detail);
+    mesh_utf8_format(op->answer.detail, sizeof op->answer.detail, "%s", fault->detail);
     snprintf(op->answer.leader, sizeof op->answer.leader, "%s", fault->leader);
 }
 
@@ -216,7 +217,7 @@ static void send_and_wait(cmd_operator *op, mesh_peer to, Mesh__Msg *msg)
     drive(op, mesh_clock_now().mono + CMD_OPERATOR_COMMAND_TIMEOUT_MS, answered);
     op->order_corr = 0;
     if (!op->answer.answered) {
-        snprintf(op->answer.detail, sizeof op->answer.detail, "no response");
+        mesh_utf8_format(op->answer.detail, sizeof op->answer.detail, "no response");
     }
 }
 

@@ -14,6 +14,7 @@
 #include "edge/auth/jwt.h"
 #include "edge/auth/permissions.h"
 #include "mesh/alloc.h"
+#include "mesh/utf8.h"
 
 static bool has(const uint8_t *bytes, size_t n, const char *word)
 {
@@ -129,6 +130,6 @@ char *edge_jwt_issue(mesh_slice key, const char *user, const char *tenant, const
     sodium_bin2hex(claims.jti, sizeof claims.jti, random, sizeof random);
     (void)snprintf(claims.user, sizeof claims.user, "%s", user);
     (void)snprintf(claims.tenant, sizeof claims.tenant, "%s", tenant != NULL ? tenant : "default");
-    (void)snprintf(claims.name, sizeof claims.name, "%s", name != NULL ? name : "");
+    mesh_utf8_format(claims.name, sizeof claims.name, "%s", name != NULL ? name : "");
     return sign(key, &claims, (flags & EDGE_JWT_AS_CODE) != 0);
 }

@@ -17,6 +17,7 @@
 #include "mesh/msg/content_check.h"
 #include "mesh/msg/dedupe_hash.h"
 #include "mesh/num.h"
+#include "mesh/utf8.h"
 
 struct edge_held_message {
     edge_session *session;
@@ -101,7 +102,7 @@ static void report_error(edge_core *core, const char *why, mesh_time now)
     edge_moderation *b = core->moderation;
     mesh_stats_add(core->stats, EDGE_METRIC_BEFORE_FAILED, 1);
     b->error_at = now.wall;
-    (void)snprintf(b->error, sizeof b->error, "%s", why);
+    mesh_utf8_format(b->error, sizeof b->error, "%s", why);
     mesh_log(MESH_WARN, "before_hook_error", "hook=%s reason=%s before_default=%s", b->hook->name, why,
              b->hook->before_default == MESH_MODERATION_ALLOW ? "allow" : "refuse");
 }

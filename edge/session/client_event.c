@@ -6,6 +6,7 @@
 #include "edge/common/features.h"
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
+#include "mesh/utf8.h"
 
 char *edge_client_event_bare(const char *qid)
 {
@@ -396,6 +397,6 @@ void edge_client_event_refuse(const mesh_turn *turn, edge_core *core, edge_sessi
                   ? "the chat does not exist, `as` is not a member, or the message `reply_to` does not exist"
                   : mesh_fault_get((uint32_t)fault)->message;
     }
-    (void)snprintf(text, sizeof text, "messages[%zu]: %s", place - 1, why);
+    mesh_utf8_format(text, sizeof text, "messages[%zu]: %s", place - 1, why);
     edge_session_error(turn, core, s, id, (uint32_t)fault, place > 0 ? text : why);
 }

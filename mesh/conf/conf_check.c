@@ -7,6 +7,7 @@
 #include "mesh/conf/conf.h"
 #include "mesh/host.h"
 #include "mesh/num.h"
+#include "mesh/utf8.h"
 
 typedef struct check {
     const mesh_conf *conf;
@@ -24,6 +25,7 @@ static void report(check *c, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(what, sizeof what, format, args);
     va_end(args);
+    what[mesh_utf8_whole(what, strlen(what))] = '\0';
     c->found++;
     c->problem(c->arg, what);
 }

@@ -6,6 +6,7 @@
 #include "mesh/file.h"
 #include "mesh/log.h"
 #include "push/http/webhook_sign.h"
+#include "mesh/utf8.h"
 
 #define SECRET_FILE_MAX 1024
 
@@ -80,7 +81,7 @@ const char *push_webhook_describe_failure(const push_reply *reply, char text[PUS
     if (reply->transport_error == PUSH_ANSWERED) {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "answered %d%s", reply->status, hint_of(reply->status));
     } else if (reply->tls != NULL) {
-        (void)snprintf(text, PUSH_HOOK_WHY + 1, "TLS failed: %s", reply->tls);
+        mesh_utf8_format(text, PUSH_HOOK_WHY + 1, "TLS failed: %s", reply->tls);
     } else {
         (void)snprintf(text, PUSH_HOOK_WHY + 1, "%s", describe_failure(reply->transport_error));
     }

@@ -13,6 +13,7 @@
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_webhook_job.h"
 #include "store/webhooks/webhooks_state.h"
+#include "mesh/utf8.h"
 
 /* ---- queues ---- */
 
@@ -235,7 +236,7 @@ static void fail(store_webhooks *h, hook_queue *q, hook_chat *chat, const Mesh__
     q->failures += says ? 1 : 0;
     q->failing_since = q->failing_since != 0 ? q->failing_since : now.wall;
     q->error_at = now.wall;
-    (void)snprintf(q->error, sizeof q->error, "%s", answer->reason);
+    mesh_utf8_format(q->error, sizeof q->error, "%s", answer->reason);
     chat->failing_since = chat->failures == 0 ? now.wall : chat->failing_since;
     chat->failures++;
     mesh_stats_add(h->fsm->stats, STORE_M_HOOK_FAILED, 1);

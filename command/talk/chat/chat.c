@@ -19,6 +19,7 @@
 #include "mesh/alloc.h"
 #include "mesh/num.h"
 #include "mesh/table.h"
+#include "mesh/utf8.h"
 
 talk_chat *talk_chat_new(const talk_chat_conf *conf)
 {
@@ -134,6 +135,7 @@ static void say(talk_chat *chat, const char *mark, const char *format, va_list l
 {
     char text[600];
     vsnprintf(text, sizeof text, format, list);
+    text[mesh_utf8_whole(text, strlen(text))] = '\0';
     mesh_buf *line = talk_chat_begin(chat);
     mesh_buf_puts(line, mark);
     talk_term_sanitize(text, NULL, line);
@@ -258,7 +260,7 @@ static void on_welcome(void *arg, const Client__Welcome *welcome)
 {
     talk_chat *chat = arg;
     snprintf(chat->user, sizeof chat->user, "%s", welcome->user);
-    snprintf(chat->name, sizeof chat->name, "%s", welcome->name);
+    mesh_utf8_format(chat->name, sizeof chat->name, "%s", welcome->name);
     update_server_time(chat, welcome->server_time_ms);
     if (!chat->greeted) {
         chat->greeted = true;
@@ -430,7 +432,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
         break;
     case CLIENT__EVENT__BODY_DONE:
         if (ask->kind == TALK_PENDING_NAME) {
-            snprintf(chat->name, sizeof chat->name, "%s", ask->text);
+            mesh_utf8_format(chat->name, sizeof chat->name, "%s", ask->text);
             talk_chat_print(chat, "(you are now %s)", ask->text);
         } else if (ask->kind == TALK_PENDING_CONFIRM) {
             talk_chat_print(chat, "(%s)", ask->text);

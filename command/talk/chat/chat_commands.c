@@ -59,7 +59,7 @@ void talk_chat_show_members(talk_chat *chat, const Client__MemberList *list)
         const Client__Member *member = list->members[i];
         unsigned role = (unsigned)member->role;
         const char *name = chat->conf.tty ? member->name : "";
-        snprintf(text, sizeof text, "  @%s  %s%s%s", member->user, role < 4 ? roles[role] : "?", name[0] ? "  " : "",
+        mesh_utf8_format(text, sizeof text, "  @%s  %s%s%s", member->user, role < 4 ? roles[role] : "?", name[0] ? "  " : "",
                  name);
         talk_presence_row(chat, member->user, text);
     }

@@ -9,6 +9,7 @@
 #include "command/talk/term/term.h"
 #include "mesh/alloc.h"
 #include "mesh/num.h"
+#include "mesh/utf8.h"
 
 static void free_person(talk_presence *person)
 {
@@ -250,7 +251,7 @@ void talk_chat_show_contacts(talk_chat *chat, const Client__ContactList *list)
     }
     for (size_t i = 0; i < list->n_contacts; i++) {
         const Client__Contact *contact = list->contacts[i];
-        snprintf(text, sizeof text, "  @%s%s%s", contact->user, contact->name[0] ? "  " : "", contact->name);
+        mesh_utf8_format(text, sizeof text, "  @%s%s%s", contact->user, contact->name[0] ? "  " : "", contact->name);
         talk_presence_row(chat, contact->user, text);
     }
     if (list->has_more && list->n_contacts > 0) {

@@ -17,6 +17,7 @@
 #include "command/talk/replay/replay_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/table.h"
+#include "mesh/utf8.h"
 
 #define NONE ((size_t)-1)
 
@@ -111,7 +112,7 @@ static void on_answer(void *arg, uint64_t id, const Client__Event *event)
     r->progressed = true;
     if (id == p->profile_id) {
         p->profile_id = 0;
-        snprintf(p->name, sizeof p->name, "%s", p->new_name);
+        mesh_utf8_format(p->name, sizeof p->name, "%s", p->new_name);
         if (event->body_case != CLIENT__EVENT__BODY_DONE) {
             refused(r, p->new_name, event);
         }
@@ -401,7 +402,7 @@ mesh_err talk_replay_add(talk_replay *r, talk_irc_log *log, const char *name, co
     talk_replay_group *g = &r->groups[r->n_groups++];
     *g = (talk_replay_group){ .log = *log };
     *log = (talk_irc_log){ 0 };
-    snprintf(g->name, sizeof g->name, "%s", name);
+    mesh_utf8_format(g->name, sizeof g->name, "%s", name);
     g->user_indexes = mesh_alloc((g->log.n_users + 1) * sizeof *g->user_indexes);
     g->members = mesh_alloc((g->log.n_users + 1) * sizeof *g->members);
     for (size_t i = 0; i < g->log.n_users; i++) {
