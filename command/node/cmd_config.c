@@ -119,6 +119,7 @@ static size_t check_push_keys(const mesh_conf *conf, const char *conf_path)
 static int check(const mesh_conf *conf, const char *path)
 {
     size_t n = mesh_conf_check(conf, print_problem, (void *)(uintptr_t)path);
+    n += mesh_conf_check_ineffective(conf, print_problem, (void *)(uintptr_t)path);
     const char *web_dir = mesh_conf_str(conf, "edge.web_dir");
     char *page = cmd_data_path(web_dir, "index.html");
     n += check_file(path, "edge.token_key_file", mesh_conf_str(conf, "edge.token_key_file"));

@@ -96,6 +96,7 @@ static int node(mesh_role role, int argc, char **argv)
     mesh_peer self;
     code = 1;
     cmd_data_warn_open(conf_file);
+    cmd_data_warn_ineffective(conf);
     if (conf && find_self(conf, conf_file, name, role, &self)) {
         code = run(role, conf, self, dir, keys_dir);
     }

@@ -211,6 +211,7 @@ static mesh_conf *prepare(const char *dir, int64_t port)
     }
     cmd_data_warn_open(dir);
     mesh_conf *conf = cmd_data_conf_of(dir);
+    cmd_data_warn_ineffective(conf);
     char number[24];
     snprintf(number, sizeof number, "%lld", (long long)port);
     bool ok = conf && cmd_roles_set_store_path(conf, dir) && default_media_dir(conf, dir) &&

@@ -199,6 +199,13 @@ void cmd_data_warn_open(const char *path)
     }
 }
 
+void cmd_data_warn_ineffective(const mesh_conf *conf)
+{
+    if (conf != NULL) {
+        mesh_conf_check_ineffective(conf, warn, NULL);
+    }
+}
+
 mesh_conf *cmd_data_conf(const char *path)
 {
     char why[512] = "";

@@ -40,6 +40,8 @@ mesh_conf *cmd_data_conf_of(const char *dir); /* like cmd_data_conf, for dir/clu
 /* Warns on stderr if the file or directory is accessible to all users on this host. Does not change the mode, because
  * the installation may depend on it. */
 void cmd_data_warn_open(const char *path);
+/* Prints a warning for each setting that has no effect. conf may be NULL. */
+void cmd_data_warn_ineffective(const mesh_conf *conf);
 
 /* Returns a token signed with dir/token.key, which the caller frees. name and tenant may be NULL. Returns NULL after
  * printing an error. */

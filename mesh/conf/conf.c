@@ -107,7 +107,7 @@ static const mesh_setting settings[] = {
           "Space-separated tenants for which the keys from edge.token_jwks_url may sign tokens. Empty or * means all "
           "tenants."),
     WORDS("edge.token_issuer", "",
-          "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty disables "
+          "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty or * disables "
           "the issuer check."),
     TEXT("edge.token_user_claim", "sub", "Claim that holds the user ID in tokens that are signed with a JWK Set key."),
     TEXT("edge.token_name_claim", "name",
@@ -394,6 +394,16 @@ static void put_spaces(mesh_setting_type type, char *list)
     }
 }
 
+/* Shortens HTTP's spelling of "any content type" to a single asterisk, which edges and clients understand. */
+static void shorten_any_type(char *list)
+{
+    for (char *p = list; (p = strstr(p, "*/*")) != NULL; p++) {
+        if ((p == list || p[-1] == ' ') && (p[3] == '\0' || p[3] == ' ')) {
+            memmove(p + 1, p + 3, strlen(p + 3) + 1);
+        }
+    }
+}
+
 mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *text)
 {
     size_t i = index_of(name);
@@ -403,6 +413,9 @@ mesh_err mesh_conf_set(mesh_conf *conf, const char *name, const char *text)
     }
     char *copy = mesh_strdup(text); /* text may point to the old value */
     put_spaces(settings[i].type, copy);
+    if (strcmp(name, "media.types") == 0) {
+        shorten_any_type(copy);
+    }
     if (!value_valid(&settings[i], copy, &number)) {
         free(copy);
         return MESH_MALFORMED;

@@ -1,0 +1,136 @@
+/* Finds settings whose values are valid but cannot have the intended effect. Nodes start with such values and print a
+ * warning, because a running cluster may have them. `parley config check` reports them as errors. */
+#include <string.h>
+
+#include "mesh/conf/conf.h"
+#include "mesh/utf8.h"
+
+typedef struct check {
+    const mesh_conf *conf;
+    mesh_conf_problem *problem;
+    void *arg;
+    size_t found;
+} check;
+
+/* Settings that have an effect only if `needs` or `or_needs` is set. */
+static const struct {
+    const char *name, *needs, *or_needs;
+} dependents[] = {
+    { "edge.tls_key", "edge.tls_cert", NULL },
+    { "edge.token_jwks_allow", "edge.token_jwks_url", NULL },
+    { "edge.token_jwks_ca_file", "edge.token_jwks_url", NULL },
+    { "edge.token_jwks_url_tenants", "edge.token_jwks_url", NULL },
+    { "edge.token_jwks_file_tenants", "edge.token_jwks_file", NULL },
+    { "edge.token_issuer", "edge.token_jwks_url", "edge.token_jwks_file" },
+    { "edge.token_user_claim", "edge.token_jwks_url", "edge.token_jwks_file" },
+    { "edge.token_name_claim", "edge.token_jwks_url", "edge.token_jwks_file" },
+    { "edge.token_rights_claim", "edge.token_jwks_url", "edge.token_jwks_file" },
+    { "push.apns_key_id", "push.apns_key_file", NULL },
+    { "push.apns_team", "push.apns_key_file", NULL },
+    { "push.apns_apps", "push.apns_key_file", NULL },
+    { "media.s3_region", "media.s3_url", NULL },
+    { "media.s3_clean", "media.s3_url", NULL },
+    { "media.s3_key_file", "media.s3_url", NULL },
+};
+
+static void report(check *c, const char *name, const char *value, const char *why)
+{
+    char what[512];
+    mesh_utf8_format(what, sizeof what, "%s: '%s' %s", name, value, why);
+    c->found++;
+    c->problem(c->arg, what);
+}
+
+/* Returns true if the setting differs from its default. `name` may be NULL. */
+static bool is_changed(const check *c, const char *name)
+{
+    const mesh_setting *setting;
+    for (unsigned i = 0; name != NULL && (setting = mesh_conf_setting(i)) != NULL; i++) {
+        if (strcmp(setting->name, name) == 0) {
+            return strcmp(mesh_conf_str(c->conf, name), setting->fallback) != 0;
+        }
+    }
+    return false;
+}
+
+static void check_dependents(check *c)
+{
+    for (size_t i = 0; i < sizeof dependents / sizeof *dependents; i++) {
+        const char *name = dependents[i].name, *other = dependents[i].or_needs;
+        if (is_changed(c, name) && !is_changed(c, dependents[i].needs) && !is_changed(c, other)) {
+            char why[128];
+            mesh_utf8_format(why, sizeof why, "has no effect without %s%s%s", dependents[i].needs,
+                             other != NULL ? " or " : "", other != NULL ? other : "");
+            report(c, name, mesh_conf_str(c->conf, name), why);
+        }
+    }
+}
+
+/* Returns true if the word is a media type, or the beginning of one followed by an asterisk. */
+static bool is_type_pattern(const char *word)
+{
+    static const char name[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$&-^_.+";
+    const char *end = word + strspn(word, name);
+    if (end > word && *end == '/') {
+        size_t n = strspn(end + 1, name);
+        end += 1 + n;
+        if (n > 0 && (*end == '\0' || (*end == ';' && strchr(end, '=') != NULL))) {
+            return true;
+        }
+    }
+    return word[0] != '.' && strcmp(end, "*") == 0;
+}
+
+static bool is_literal(const char *word)
+{
+    return strchr(word, '*') == NULL;
+}
+
+/* Checks each word of a list in which a lone asterisk means "any". */
+static void check_words(check *c, const char *name, bool (*is_effective)(const char *), const char *why)
+{
+    const char *list = mesh_conf_str(c->conf, name);
+    if (strcmp(list, "*") == 0) {
+        return;
+    }
+    for (const char *at = list + strspn(list, " "); *at != '\0'; at += strspn(at, " ")) {
+        char word[MESH_SETTING_MAX + 1];
+        size_t n = strcspn(at, " ");
+        mesh_utf8_format(word, sizeof word, "%.*s", (int)n, at);
+        if (!is_effective(word)) {
+            report(c, name, word, why);
+        }
+        at += n;
+    }
+}
+
+static void check_not_empty(check *c, const char *name, const char *why)
+{
+    const char *value = mesh_conf_str(c->conf, name);
+    if (value[strspn(value, " ")] == '\0') {
+        report(c, name, value, why);
+    }
+}
+
+size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg)
+{
+    static const char no_pattern[] = "is not matched as a pattern; list exact values, or use only *";
+    check c = { .conf = conf, .problem = problem, .arg = arg };
+    check_dependents(&c);
+    check_words(&c, "media.types", is_type_pattern, "matches no content type; use entries such as image/* or application/pdf");
+    check_words(&c, "edge.token_audience", is_literal, no_pattern);
+    check_words(&c, "edge.token_issuer", is_literal, no_pattern);
+    check_not_empty(&c, "edge.token_audience", "matches no audience; use * to accept any");
+    check_not_empty(&c, "edge.token_audience_claims", "names no claim");
+    check_not_empty(&c, "edge.token_user_claim", "names no claim");
+    if (is_changed(&c, "media.s3_url") && is_changed(&c, "media.keep_days") && !is_changed(&c, "media.s3_clean")) {
+        report(&c, "media.keep_days", mesh_conf_str(conf, "media.keep_days"), "deletes no files from S3 without media.s3_clean = 1");
+    }
+    for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
+        const mesh_hook_conf *hook = mesh_conf_hook(conf, i);
+        if (hook->tenant[0] != '\0' && !mesh_conf_has_tenant(conf, hook->tenant)) {
+            report(&c, "hook", hook->name, "receives no events, because its tenant is not in cluster.tenants");
+        }
+    }
+    return c.found;
+}
