@@ -48,6 +48,7 @@ typedef struct shell {
     int state_fd;         /* -1 if there is no state file */
     client_cursor cursor; /* `cursor` and `attempt` are the values saved in the state file */
     uint64_t attempt;
+    int attempt_fd; /* keeps `attempt` if there is no state file; otherwise -1 */
     uv_poll_t poll;
     uv_signal_t resumed, resized;
 } shell;
@@ -120,6 +121,19 @@ static void hello(void *arg, uint64_t attempt)
     shell *sh = arg;
     sh->attempt = attempt;
     save_state(sh);
+    if (sh->attempt_fd >= 0 && pwrite(sh->attempt_fd, &attempt, sizeof attempt, 0) < 0) {
+        close(sh->attempt_fd); /* The next start relies on the clock alone. */
+        sh->attempt_fd = -1;
+    }
+}
+
+static void open_attempt(shell *sh, const char *who, const char *device)
+{
+    uint64_t attempt;
+    sh->attempt_fd = talk_identity_open(who, device);
+    if (sh->attempt_fd >= 0 && pread(sh->attempt_fd, &attempt, sizeof attempt, 0) == sizeof attempt && attempt < ATTEMPT_MAX) {
+        sh->attempt = attempt;
+    }
 }
 
 /* Opens and reads the state file. Older files lack the attempt number. An era of 0 means that there is no cursor
@@ -422,7 +436,7 @@ static int talk(shell *sh, const client_url *url, const client_session_conf *con
 }
 
 /* Builds a session config that resumes at the saved cursor. The attempt number must be higher than that of the previous
- * `hello` frame, which is saved in the state file. */
+ * `hello` frame, which is saved in the state file or the lock file. */
 static client_session_conf session_conf(const shell *sh, const char *token, const char *device)
 {
     static const char *const features[] = { "edits", "state", "requests", NULL };
@@ -466,7 +480,7 @@ int cmd_chat_run(int argc, char **argv)
     int code;
     int64_t seconds;
     client_url target;
-    shell sh = { .state_fd = -1 };
+    shell sh = { .state_fd = -1, .attempt_fd = -1 };
     if (cmd_args_parse(&args, argc, argv, &code) < 0) {
         return code;
     }
@@ -501,10 +515,16 @@ int cmd_chat_run(int argc, char **argv)
     if (device == NULL) {
         talk_identity_device(&own, user != NULL ? user : made, sh.json || !isatty(STDIN_FILENO) ? "pipe" : "terminal");
     }
+    if (state == NULL) {
+        open_attempt(&sh, user != NULL ? user : made, device != NULL ? device : own.id);
+    }
     mesh_loop_signals();
     client_session_conf conf = session_conf(&sh, made, device != NULL ? device : own.id);
     code = talk(&sh, &target, &conf);
     free(made);
+    if (sh.attempt_fd >= 0) {
+        close(sh.attempt_fd);
+    }
     if (sh.state_fd >= 0) {
         close(sh.state_fd);
     }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "command/node/args.h"
@@ -36,17 +37,27 @@ char *talk_identity_token(const char *given)
     return (char *)text.data;
 }
 
-static bool take(talk_device *device, const char *who)
+int talk_identity_open(const char *who, const char *device)
 {
     unsigned char hash[HASH_BYTES];
     char hex[2 * HASH_BYTES + 1], path[4096];
     const char *dir = getenv("XDG_RUNTIME_DIR");
-    crypto_generichash(hash, sizeof hash, (const unsigned char *)who, strlen(who), (const unsigned char *)device->id,
-                       strlen(device->id));
+    crypto_generichash(hash, sizeof hash, (const unsigned char *)who, strlen(who), (const unsigned char *)device, strlen(device));
     sodium_bin2hex(hex, sizeof hex, hash, sizeof hash);
     snprintf(path, sizeof path, "%s/parley-chat-%u-%s", dir != NULL && dir[0] == '/' ? dir : "/tmp", (unsigned)getuid(),
              hex);
-    device->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    struct stat st;
+    if (fd >= 0 && (fstat(fd, &st) != 0 || st.st_uid != geteuid())) { /* Any user can create a file in /tmp. */
+        close(fd);
+        return -1;
+    }
+    return fd;
+}
+
+static bool take(talk_device *device, const char *who)
+{
+    device->lock = talk_identity_open(who, device->id);
     if (device->lock < 0) {
         return true; /* Without a lock file, assume that the ID is free. */
     }
