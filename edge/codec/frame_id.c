@@ -32,6 +32,9 @@ static uint64_t read_id(mesh_slice line, size_t at)
     uint64_t id = 0;
     for (at = skip_blanks(line, at); at < line.size && isdigit(line.data[at]) && id <= EDGE_JSON_INT_MAX; at++) {
         id = id * 10 + (uint64_t)(line.data[at] - '0');
+        if (id == 0) {
+            return 0; /* JSON allows no leading zero */
+        }
     }
     at = skip_blanks(line, at);
     bool complete = at < line.size && (line.data[at] == ',' || line.data[at] == '}');

@@ -10,6 +10,8 @@
 /* Maximum size of one WebSocket message before hello. It is small because the client is unauthenticated; a token has at
  * most 16 KiB. */
 #define EDGE_HELLO_FRAME_MAX (20u * 1024)
+/* Total bytes of tokens that sessions hold before hello. Above it, a WebSocket handshake with a token is rejected. */
+#define EDGE_HELLO_TOKENS_MAX ((size_t)64 * 1024 * 1024)
 #define EDGE_FRAMES_PER_MESSAGE 256 /* maximum frames in one WebSocket message */
 /* Maximum bytes queued for one socket. Above it, the edge drops new inbox entries and reads them from the store again
  * once half of the queue is written. Responses may fill the queue up to EDGE_SENDQ_HARD_MAX. */

@@ -188,7 +188,8 @@ const mesh_ring *edge_core_ring(const edge_core *core)
 mesh_err edge_core_open(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now,
                         edge_session_id *session_p)
 {
-    if (core->draining || edge_core_sessions(core) >= core->max_sessions) {
+    if (core->draining || edge_core_sessions(core) >= core->max_sessions ||
+        (token != NULL && core->token_bytes >= EDGE_HELLO_TOKENS_MAX)) {
         return MESH_FULL;
     }
     const edge_session *s = edge_session_new(core, codec, token, now);
@@ -280,7 +281,9 @@ void edge_core_refuse(edge_core *core, edge_session_id session, uint32_t fault, 
     if (s != NULL && s->state != EDGE_CLOSED) {
         bool before_hello = fault == FAULT_TOO_BIG && s->user == NULL;
         refuse(&turn, core, s, 0, fault,
-               before_hello ? "The message exceeds 20480 bytes, which is the limit before hello. A token can be at most 16384 bytes long." : NULL);
+               before_hello ? "The message exceeds 20480 bytes, which is the limit before hello. A token can be at "
+                              "most 16384 bytes long."
+                            : NULL);
         edge_session_close(&turn, core, s, edge_close_of_fault(fault));
     }
 }

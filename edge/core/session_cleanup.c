@@ -61,7 +61,7 @@ void edge_session_cleanup(edge_core *core, edge_session *s)
         edge_api_audit_end(s, 0);
         free(s->web);
     }
-    free(s->token);
+    edge_session_drop_token(core, s);
     free(s->user);
     free(s->device);
     free(s->name);

@@ -70,7 +70,8 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", ctx->session->id, device,
              refusal->name);
     char too_long[64];
-    (void)snprintf(too_long, sizeof too_long, EDGE_JWT_TOO_LONG_FORMAT, token != NULL ? strlen(token) : 0, EDGE_JWT_MAX);
+    (void)snprintf(too_long, sizeof too_long, EDGE_JWT_TOO_LONG_FORMAT, token != NULL ? strlen(token) : 0,
+                   EDGE_JWT_MAX);
     edge_ctx_error(ctx, refusal->fault, reason == EDGE_JWT_TOO_LONG ? too_long : refusal->message);
     return refusal->fault;
 }
@@ -151,8 +152,7 @@ void edge_hello_take(const edge_ctx *ctx, const Client__Hello *hello)
         edge_session_close(ctx->turn, ctx->core, s, edge_close_of_fault(fault));
         return;
     }
-    free(s->token);
-    s->token = NULL;
+    edge_session_drop_token(ctx->core, s);
     s->user = mesh_strdup(in.user.s);
     uint32_t after_ms;
     if (!edge_rate_user_login(ctx->turn, ctx->core, s, &after_ms)) {

@@ -72,6 +72,7 @@ struct edge_core {
     struct edge_token_cache_entry *token_cache;
     /* Size of all requests that wait for a token check: edge/api/revocation_check.h, edge/session/auth_gate.h */
     size_t held_bytes;
+    size_t token_bytes;                 /* total size of edge_session.token in all sessions */
     struct edge_logins *logins;         /* password checks in progress: edge/api/login.h */
     struct edge_moderation *moderation; /* messages held for the moderation webhook: edge/handler/moderation.h */
     struct edge_rate_ip *address_rates; /* per-IP rate limits: edge/limit/auth_throttle.h */

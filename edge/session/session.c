@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "edge/common/metrics.h"
 #include "edge/session/core_state.h"
@@ -10,6 +11,13 @@
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
 #include "mesh/num.h"
+
+void edge_session_drop_token(edge_core *core, edge_session *s)
+{
+    core->token_bytes -= s->token == NULL ? 0 : strlen(s->token);
+    free(s->token);
+    s->token = NULL;
+}
 
 edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now)
 {
@@ -19,6 +27,7 @@ edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const cha
     } while (s->id == 0 || edge_session_find(core, s->id) != NULL);
     s->codec = codec;
     s->token = token == NULL ? NULL : mesh_strdup(token);
+    core->token_bytes += token == NULL ? 0 : strlen(token);
     s->router = MESH_NO_PEER;
     s->activity.now = MESH__ACTIVITY_STATE__ACTIVITY_ACTIVE;
     s->opened_at = s->client_seen_at = s->progress_at = now.mono;

@@ -184,6 +184,7 @@ struct edge_session {
 };
 
 edge_session *edge_session_new(edge_core *core, edge_codec_kind codec, const char *token, mesh_time now);
+void edge_session_drop_token(edge_core *core, edge_session *s); /* frees s->token */
 /* Returns how long a client may be silent before its session is closed. The edge checks the client's liveness after one
  * heartbeat interval, and then EDGE_PINGS_PER_HEARTBEAT times per interval. */
 mesh_ms edge_session_silence(const edge_core *core);

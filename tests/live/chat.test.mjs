@@ -1,10 +1,10 @@
 // Tests the terminal client, `parley chat`, against a real cluster, including edge crashes.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Client } from '../lib/client.mjs';
-import { Cluster, parley, run, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, parley, run, sleep, tempDir, until } from '../lib/cluster.mjs';
 
 let cluster;
 const people = [];
@@ -272,4 +272,23 @@ test('a half-typed line survives incoming messages and shows a typing indicator'
 
 test('the cluster shuts down cleanly', async () => {
   await cluster.stop();
+});
+
+test('a restart without a state file logs in after the clock was set back', async () => {
+  const dir = tempDir('runtime');
+  const chat = async () => {
+    const child = run(parley, ['chat', '--user', 'cyd', '--port', cluster.port, '--data', cluster.data], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+      env: { ...process.env, XDG_RUNTIME_DIR: dir },
+    });
+    child.stdin.end('/chats\n');
+    return Buffer.concat(await child.stdout.toArray()).toString();
+  };
+  assert.match(await chat(), /logged in as/);
+  const file = join(dir, readdirSync(dir)[0]);
+  writeFileSync(file, BigUint64Array.of(BigInt(Date.now() + 3600e3))); // as if the clock had been an hour ahead
+  assert.match(await chat(), /logged in as/);
+  assert.match(await chat(), /logged in as/);
+  rmSync(file);
+  assert.match(await chat(), /If its clock was set back, wait 60 seconds/);
 });

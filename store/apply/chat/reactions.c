@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/version.h"
 #include "store/apply/common/entry.h"
 #include "store/apply/common/entry_resolve.h"
 

@@ -1,6 +1,7 @@
 /* Tests parsing of edge URLs and the headers of HTTP requests to an edge. */
 #include "client/ask.h"
 #include "client/url.h"
+#include "mesh/version.h"
 #include "tests/fixtures/fixture.h"
 
 TEST(urls_are_parsed_or_rejected)
@@ -44,7 +45,8 @@ TEST(token_cannot_inject_headers)
         mesh_buf_put(&out, "", 1);
         char want[200];
         snprintf(want, sizeof want,
-                 "POST /v1/poll HTTP/1.1\r\nHost: h:80\r\n%sContent-Type: application/x-protobuf\r\n"
+                 "POST /v1/poll HTTP/1.1\r\nHost: h:80\r\nUser-Agent: " MESH_USER_AGENT
+                 "\r\n%sContent-Type: application/x-protobuf\r\n"
                  "Content-Length: 5\r\n\r\n",
                  i == 0 ? "Authorization: Bearer e30.e30.x_-=\r\n" : "");
         assert_string_equal(out.data, want);

@@ -236,7 +236,7 @@ TEST(invalid_key_sets_are_rejected)
         { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"\"}]}", "key 1: invalid or too short" },
         { "{\"keys\":[{\"kty\":\"oct\"}]}", "key 1: invalid or too short" },
         { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"c2hvcnQ\"}]}", "key 1: invalid or too short" },
-        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "=\"}]}", "key 1: invalid or too short" },
+        { "{\"keys\":[{\"kty\":\"oct\",\"k\":\"" SECRET "!\"}]}", "key 1: invalid or too short" },
         { "{\"keys\":[{\"kty\":\"oct\",\"alg\":\"HS512\",\"k\":\"" SECRET "\"}]}",
           "key 1: not for RS256, ES256, EdDSA or HS256" },
         { "{\"keys\":[{\"kty\":\"oct\",\"use\":\"enc\",\"k\":\"" SECRET "\"}]}",

@@ -43,7 +43,9 @@ TEST(malformed_json_is_rejected)
         { "{\"type\":\"ping\",}", FAULT_MALFORMED, 0 },
         { "{\"type\":\"ping\" /* x */}", FAULT_MALFORMED, 0 },
         { "{\"type\":\"ping\",\"type\":\"ping\"}", FAULT_MALFORMED, 0 },
-        { "{\"type\":\"ping\",\"id\":1,\"id\":2}", FAULT_MALFORMED, 0 },
+        { "{\"type\":\"ping\",\"id\":1,\"id\":2}", FAULT_MALFORMED, 1 },
+        { "{\"x\":{\"id\":3},\"y\":\"id\",\"z\":\"\\\"\\ud83d\",\"id\" : 4 }", FAULT_MALFORMED, 4 },
+        { "{\"type\":\"ping\",\"id\":12", FAULT_MALFORMED, 0 },
         { "{\"type\":\"ping\",\"x\":{\"a\":1,\"a\":1}}", FAULT_MALFORMED, 0 },
         { "{\"type\":7}", FAULT_MALFORMED, 0 },
         { "{\"type\":null,\"id\":3}", FAULT_MALFORMED, 3 },
@@ -180,6 +182,7 @@ TEST(malformed_protobuf_is_rejected)
         { "\x00", 1, FAULT_UNKNOWN_TYPE, 0 },                     /* empty request */
         { "\x02\x08\x05", 3, FAULT_UNKNOWN_TYPE, 5 },             /* only an ID */
         { "\x05\x08\x05\xfa\x06\x00", 6, FAULT_UNKNOWN_TYPE, 5 }, /* unknown type: field 111 */
+        { "\x05\x08\x85\x01\x72\x05", 6, FAULT_MALFORMED, 133 },  /* an ID, then a truncated ping */
         { "\x02\x72\x05", 3, FAULT_MALFORMED, 0 },                /* ping longer than the frame */
         { "\x02\x70\x00", 3, FAULT_MALFORMED, 0 },                /* ping with the wrong wire type */
         { "\x05\x1a\x03\x0a\x01\xff", 6, FAULT_MALFORMED, 0 },    /* send.chat not UTF-8 */

@@ -26,7 +26,7 @@ static void expect_frame(const char *type, const char *query, const char *body, 
     mesh_arena_destroy(&arena);
 }
 
-#define TWICE "malformed duplicate field; an HTTP request body must not contain `type` or `id`"
+#define RESERVED "malformed an HTTP request body must not contain `type` or `id`"
 
 TEST(json_body_is_converted_to_a_frame)
 {
@@ -34,8 +34,8 @@ TEST(json_body_is_converted_to_a_frame)
     expect_frame("ping", NULL, " { } ", "{\"type\":\"ping\",\"id\":1}");
     expect_frame("chat.leave", NULL, "{\n  \"chat\": \"c\"\n}\r\n",
                  "{\"type\":\"chat.leave\",\"id\":1,\"chat\":\"c\"}");
-    expect_frame("ping", NULL, "{\"id\":2}", TWICE);
-    expect_frame("ping", NULL, "{\"type\":\"user.erase\"}", TWICE);
+    expect_frame("ping", NULL, "{\"id\":2}", RESERVED);
+    expect_frame("ping", NULL, "{\"type\":\"user.erase\"}", RESERVED);
     expect_frame("ping\"", NULL, "", "unknown_type unknown request type; see /v1/openapi.json");
     expect_frame("", NULL, "", "unknown_type unknown request type; see /v1/openapi.json");
 }
@@ -48,7 +48,7 @@ TEST(body_error_reports_its_position)
         { "{\"name\":\"\\ud83d\"}", "16: unpaired surrogate, such as \\ud83d" },
         { "{\"name\":\"a\\u0000\"}", "17: \\u0000 is not allowed" },
         { "{}{}", "3" },
-        { "{\"name\":\"}", "15" },
+        { "{\"name\":\"}", "10" },
         { "{\"name\":\"a\\}", "12" },
     };
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
@@ -76,7 +76,7 @@ TEST(query_string_is_converted_to_a_frame)
     expect_frame("history", "from_start=1", NULL, "malformed from_start: must be true or false");
     expect_frame("history", "chat=%0", NULL, "malformed the query has an invalid percent escape");
     expect_frame("history", "chat=%00", NULL, "malformed the query has an invalid percent escape");
-    expect_frame("history", "chat=a&chat=b", NULL, TWICE);
+    expect_frame("history", "chat=a&chat=b", NULL, "malformed duplicate field near byte 18");
     expect_frame("watch", "users=ann", NULL, "invalid use POST to send an array or an object");
     expect_frame("nothing", "", NULL, "unknown_type unknown request type; see /v1/openapi.json");
 }

@@ -35,6 +35,21 @@ EDGE_TEST(json_elements_per_frame_are_limited)
 
 /* ---- hello ---- */
 
+EDGE_TEST(tokens_that_wait_for_hello_are_limited_in_total)
+{
+    world *w = *state;
+    static char token[EDGE_HELLO_TOKENS_MAX / 64 + 1];
+    memset(token, 't', sizeof token - 1);
+    edge_session_id id, other;
+    for (int i = 0; i < 64; i++) {
+        assert_int_equal(edge_core_open(w->core, EDGE_JSON, token, w->now, &id), MESH_OK);
+    }
+    assert_int_equal(edge_core_open(w->core, EDGE_JSON, "t", w->now, &other), MESH_FULL);
+    assert_int_equal(edge_core_open(w->core, EDGE_JSON, NULL, w->now, &other), MESH_OK);
+    edge_core_closed(w->core, id, w->now, w->out);
+    assert_int_equal(edge_core_open(w->core, EDGE_JSON, "t", w->now, &other), MESH_OK);
+}
+
 enum { FEATURES = EDGE_HELLO_FEATURES_MAX, WORD = EDGE_HELLO_WORD_MAX };
 
 static void send_hello(world *w, edge_session_id id, unsigned features, int word, int client)

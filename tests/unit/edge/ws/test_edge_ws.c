@@ -52,17 +52,17 @@ TEST(a_message_grows_up_to_its_limit)
  * until another one releases its buffer. */
 TEST(total_reassembly_memory_is_limited)
 {
-    enum { N = EDGE_WS_REASSEMBLY_MAX / EDGE_HELLO_FRAME_MAX };
+    enum { EACH = 16384, N = EDGE_WS_REASSEMBLY_MAX / EACH };
     edge_ws_reassembly_pool pool = { .max = EDGE_WS_REASSEMBLY_MAX };
     edge_ws_reassembly *all = mesh_alloc((N + 1) * sizeof *all);
     for (size_t i = 0; i < N; i++) {
-        assert_int_equal(put(&pool, &all[i], EDGE_HELLO_FRAME_MAX, 0, EDGE_HELLO_FRAME_MAX), MESH_OK);
+        assert_int_equal(put(&pool, &all[i], EACH, 0, EACH), MESH_OK);
     }
     assert_int_equal(pool.held, EDGE_WS_REASSEMBLY_MAX);
-    assert_int_equal(put(&pool, &all[N], 1, 0, EDGE_HELLO_FRAME_MAX), MESH_FULL);
+    assert_int_equal(put(&pool, &all[N], 1, 0, EACH), MESH_FULL);
     assert_true(all[N].bytes == NULL && pool.held == EDGE_WS_REASSEMBLY_MAX);
     edge_ws_reassembly_drop(&pool, &all[7]);
-    assert_int_equal(put(&pool, &all[N], 1, 0, EDGE_HELLO_FRAME_MAX), MESH_OK);
+    assert_int_equal(put(&pool, &all[N], 1, 0, EACH), MESH_OK);
     for (size_t i = 0; i <= N; i++) {
         edge_ws_reassembly_drop(&pool, &all[i]);
     }

@@ -1,5 +1,7 @@
 /* Tests reactions, pins, group avatars, replies, mentions, forwarding, and the roles and permissions of a group. */
+#include "mesh/version.h"
 #include "store/apply/chat/reactions.h"
+#include "store/core_state.h"
 #include "tests/fixtures/store/edits.h"
 
 #define PIN MESH__CHANGE_OP__CHANGE_PIN
@@ -59,11 +61,11 @@ static void assert_one_reaction(harness *r, const char *user, uint32_t count, bo
 TEST(spellings_of_an_emoji_become_one_reaction_with_the_level)
 {
     harness *r = group("bob cat");
-    r->fsm->level = STORE_GROUP_LEVEL_APPS;
+    r->core->fsm->level = STORE_GROUP_LEVEL_APPS;
     ASSERT_KIND(change_react(r, "ann", "g", 2, EMOJI_HEART, false), SENT);
     ASSERT_KIND(change_react(r, "bob", "g", 2, HEART, false), SENT);
     assert_int_equal(change_fetch(r, "bob", "g", 2)->n_reactions, 2);
-    r->fsm->level = STORE_GROUP_LEVEL_REFERENCES;
+    r->core->fsm->level = STORE_GROUP_LEVEL_REFERENCES;
     assert_one_reaction(r, "bob", 2, true);
     uint64_t seq = change_react(r, "cat", "g", 2, HEART, false)->sent->seq;
     assert_string_equal(change_fetch(r, "ann", "g", seq)->reaction, EMOJI_HEART);
