@@ -281,8 +281,12 @@ test('a restart without a state file logs in after the clock was set back', asyn
       stdio: ['pipe', 'pipe', 'inherit'],
       env: { ...process.env, XDG_RUNTIME_DIR: dir },
     });
-    child.stdin.end('/chats\n');
-    return Buffer.concat(await child.stdout.toArray()).toString();
+    let out = '';
+    child.stdout.on('data', (text) => (out += text));
+    await until('the login ends', () => /logged in as|rejected/.test(out), 60000, () => out);
+    child.stdin.end();
+    await child.ended;
+    return out;
   };
   assert.match(await chat(), /logged in as/);
   const file = join(dir, readdirSync(dir)[0]);
