@@ -46,6 +46,7 @@ class Backend {
       response.writeHead(401).end(error.message);
       return;
     }
+    assert.match(request.headers['user-agent'], /^parley\//); // some firewalls block requests without it
     this.signatures[call.before ? 'before' : 'events'] = request.headers['webhook-signature'].split(' ').length;
     if (call.before) {
       this.moderationCalls.push(call);

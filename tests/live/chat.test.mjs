@@ -270,19 +270,15 @@ test('a half-typed line survives incoming messages and shows a typing indicator'
   for (const person of [hal, ivy]) assert.equal((await person.child.ended).code, 0, details());
 });
 
-test('the cluster shuts down cleanly', async () => {
-  await cluster.stop();
-});
-
 test('a restart without a state file logs in after the clock was set back', async () => {
   const dir = tempDir('runtime');
   const chat = async () => {
     const child = run(parley, ['chat', '--user', 'cyd', '--port', cluster.port, '--data', cluster.data], {
-      stdio: ['pipe', 'pipe', 'inherit'],
+      stdio: 'pipe',
       env: { ...process.env, XDG_RUNTIME_DIR: dir },
     });
     let out = '';
-    child.stdout.on('data', (text) => (out += text));
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (out += text));
     await until('the login ends', () => /logged in as|rejected/.test(out), 60000, () => out);
     child.stdin.end();
     await child.ended;
@@ -295,4 +291,8 @@ test('a restart without a state file logs in after the clock was set back', asyn
   assert.match(await chat(), /logged in as/);
   rmSync(file);
   assert.match(await chat(), /If its clock was set back, wait 60 seconds/);
+});
+
+test('the cluster shuts down cleanly', async () => {
+  await cluster.stop();
 });
