@@ -23,7 +23,7 @@
 #include "mesh/version.h"
 
 #define GUEST_FILES 16 /* size of the libwebsockets descriptor table when embedded in another program */
-#define PIECE 16384    /* bytes per chunk of an HTTP body; also the size limit of the HTTP headers */
+#define PIECE 16384    /* bytes per chunk of an HTTP body; also the size limit of the headers besides the token */
 #define PROTOCOL "parley.v1.protobuf"
 
 struct client_wire {

@@ -11,10 +11,10 @@
 #include "mesh/log.h"
 #include "mesh/num.h"
 #include "mesh/rand.h"
+#include "mesh/utf8.h"
 #include "push/lane.h"
 #include "push/metrics.h"
 #include "push/target.h"
-#include "mesh/utf8.h"
 
 #define FCM MESH__PUSH_PLATFORM__PUSH_FCM
 #define SENT MESH__PUSH_VERDICT__PUSH_SENT

@@ -11,8 +11,8 @@
 #include "mesh/id.h"
 #include "mesh/loop.h"
 #include "mesh/num.h"
-#include "mesh/wire.h"
 #include "mesh/utf8.h"
+#include "mesh/wire.h"
 
 #define TIMEOUT_MS 3000 /* timeout for the leader's response */
 #define WHY_MAX 100

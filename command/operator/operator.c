@@ -18,8 +18,8 @@
 #include "mesh/log.h"
 #include "mesh/loop.h"
 #include "mesh/rand.h"
-#include "mesh/version.h"
 #include "mesh/utf8.h"
+#include "mesh/version.h"
 
 #define POLL_MS 2
 /* How long a poll waits for nodes that are not connected, if all connected nodes have responded. */

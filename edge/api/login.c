@@ -213,15 +213,16 @@ static void enter(const edge_ctx *ctx, const char *tenant, const char *user, str
 {
     mesh_qid qid, typed;
     tenant = tenant[0] != '\0' ? tenant : "default";
-    const char *error = !mesh_id_valid(user) ? "user: must be a valid ID"
-                        : in->device[0] != '\0' && !mesh_id_valid(in->device)
-                            ? "device: must be a valid ID or be omitted"
-                        : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)                     ? "password: must have 8 to 1,024 bytes"
-                        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
-                        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
-                        : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
-                            ? "name: must have 1 to 64 characters and no control characters"
-                            : NULL;
+    const char *error =
+        !mesh_id_valid(user)                                  ? "user: must be a valid ID"
+        : in->device[0] != '\0' && !mesh_id_valid(in->device) ? "device: must be a valid ID or be omitted"
+        : !(in->kind == CLIENT__REQUEST__BODY_ACCOUNT_LOGIN ? may_be_password : is_password)(in->password)
+            ? "password: must have 8 to 1,024 bytes"
+        : !mesh_conf_has_tenant(ctx->core->conf, tenant) ? "tenant: unknown tenant"
+        : mesh_qid_make(tenant, user, &qid) != MESH_OK   ? "user: must be a valid ID"
+        : in->name != NULL && in->name[0] != '\0' && !mesh_content_name(in->name, MESH_USER_NAME_MAX)
+            ? "name: must have 1 to 64 characters and no control characters"
+            : NULL;
     if (error != NULL) {
         invalid(ctx, error);
         return;

@@ -106,7 +106,8 @@ static bool well_formed(const char *token)
 /* ---- decoding and header ---- */
 
 /* Decodes one part of a token into a JSON object, which the caller releases with json_decref. Returns NULL if the part
- * is invalid. Duplicate keys are rejected because other parsers might interpret them differently. Null values are removed, so that they count as absent. */
+ * is invalid. Duplicate keys are rejected because other parsers might interpret them differently. Null values are
+ * removed, so that they count as absent. */
 static json_t *decode(const char *part, size_t size)
 {
     char text[EDGE_JWT_MAX];
@@ -308,7 +309,8 @@ static edge_jwt_reason validate_times(const json_t *claims, mesh_ms now_ms, mesh
 
 static bool is_issuer(const json_t *claims, const char *issuer)
 {
-    return issuer[0] == '\0' || strcmp(issuer, "*") == 0 || has_word(issuer, json_string_value(json_object_get(claims, "iss")));
+    return issuer[0] == '\0' || strcmp(issuer, "*") == 0 ||
+           has_word(issuer, json_string_value(json_object_get(claims, "iss")));
 }
 
 /* Validates the claims. `provider` is NULL if the application signed the token. */
@@ -395,7 +397,7 @@ mesh_err edge_jwt_check(const edge_jwt_rules *rules, const char *token, mesh_ms 
     mesh_slice text = { (const uint8_t *)token, strlen(token) };
     *reason = sound                           ? validate(trimmed, rules, now_ms, &claims)
               : edge_api_key_has_prefix(text) ? EDGE_JWT_API_KEY
- : text.size > EDGE_JWT_MAX ? EDGE_JWT_TOO_LONG
+              : text.size > EDGE_JWT_MAX      ? EDGE_JWT_TOO_LONG
                                               : EDGE_JWT_MALFORMED;
     if (*reason != EDGE_JWT_GOOD) {
         return MESH_DENIED;

@@ -16,7 +16,7 @@
 #include "mesh/id.h"
 #include "mesh/msg/content_check.h"
 
-#define EDGE_JWT_MAX 16384                        /* maximum token size in bytes */
+#define EDGE_JWT_MAX 16384 /* maximum token size in bytes */
 #define EDGE_JWT_TOO_LONG_FORMAT "token is %zu bytes long; the limit is %d"
 #define EDGE_JWT_KEY_MIN EDGE_JWT_KEYS_SECRET_MIN /* minimum bytes in token.key, excluding trailing whitespace */
 #define EDGE_NAME_MAX (4 * MESH_USER_NAME_MAX)

@@ -43,8 +43,9 @@ void edge_password_work(edge_password_job *job)
     job->matches = job->password == NULL || verify_any_form(job->hash, job->password);
     if (job->matches && job->new_password != NULL) {
         char *nfc = edge_unicode_normalize(job->new_password, EDGE_UNICODE_NFC);
-        job->matches = crypto_pwhash_argon2id_str(job->new_hash, nfc, strlen(nfc), crypto_pwhash_argon2id_OPSLIMIT_INTERACTIVE,
-                                            crypto_pwhash_argon2id_MEMLIMIT_INTERACTIVE) == 0;
+        job->matches =
+            crypto_pwhash_argon2id_str(job->new_hash, nfc, strlen(nfc), crypto_pwhash_argon2id_OPSLIMIT_INTERACTIVE,
+                                       crypto_pwhash_argon2id_MEMLIMIT_INTERACTIVE) == 0;
         edge_password_wipe(&nfc);
     }
     job->out_of_memory = !job->matches && errno == ENOMEM;

@@ -49,8 +49,9 @@ static void refuse_call(edge_http_conn *c, uint32_t fault, const char *detail)
 static void refuse_size(edge_http_conn *c, size_t max)
 {
     char why[128];
-    (void)snprintf(why, sizeof why, "The request body exceeds %zu bytes%s.", max,
-                   max == EDGE_HELLO_FRAME_MAX ? ", which is the limit without a valid token in the Authorization header" : "");
+    (void)snprintf(
+        why, sizeof why, "The request body exceeds %zu bytes%s.", max,
+        max == EDGE_HELLO_FRAME_MAX ? ", which is the limit without a valid token in the Authorization header" : "");
     refuse_call(c, FAULT_TOO_BIG, why);
 }
 

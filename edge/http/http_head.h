@@ -50,9 +50,9 @@ typedef struct edge_http_head { /* slices point into the parsed bytes; an absent
     bool preflight;           /* CORS preflight request */
     bool http10;
     bool unknown_coding; /* Transfer-Encoding lists more than chunked */
-    const char *allow; /* the Allow header if edge_http_head_route rejected the method of an API request */
-    char why_text[64]; /* storage for a formatted `why` */
-    const char *why; /* why edge_http_head_route rejected the request; NULL for the status's default text */
+    const char *allow;   /* the Allow header if edge_http_head_route rejected the method of an API request */
+    char why_text[64];   /* storage for a formatted `why` */
+    const char *why;     /* why edge_http_head_route rejected the request; NULL for the status's default text */
 } edge_http_head;
 
 /* Parses the head at the start of `bytes`, and sets *size_p to its length including the empty line.

@@ -254,7 +254,8 @@ static void on_worked(uv_work_t *job, int status)
         refuse_by_disk(t);
         break;
     case EDGE_MEDIA_BAD_BODY:
-        refuse(t, FAULT_INVALID, 0, "the chunked body must be well-formed and have the size given in the upload request");
+        refuse(t, FAULT_INVALID, 0,
+               "the chunked body must be well-formed and have the size given in the upload request");
         break;
     case EDGE_MEDIA_LOST:
     default:

@@ -29,13 +29,13 @@ typedef enum edge_media_stage {
     EDGE_MEDIA_CLOSE
 } edge_media_stage;
 
-typedef enum edge_media_end {                   /* result of one step */
-                              EDGE_MEDIA_DONE,  /* the stage is complete */
-                              EDGE_MEDIA_MORE,  /* run another step immediately */
-                              EDGE_MEDIA_WAIT,  /* the socket is not ready */
-                              EDGE_MEDIA_LOST,  /* the connection is lost */
+typedef enum edge_media_end {                      /* result of one step */
+                              EDGE_MEDIA_DONE,     /* the stage is complete */
+                              EDGE_MEDIA_MORE,     /* run another step immediately */
+                              EDGE_MEDIA_WAIT,     /* the socket is not ready */
+                              EDGE_MEDIA_LOST,     /* the connection is lost */
                               EDGE_MEDIA_BAD_BODY, /* a chunked upload is malformed or has the wrong size */
-                              EDGE_MEDIA_FAILED /* disk error; see `err` */
+                              EDGE_MEDIA_FAILED    /* disk error; see `err` */
 } edge_media_end;
 
 typedef struct edge_http_media_io {
@@ -48,7 +48,7 @@ typedef struct edge_http_media_io {
     int file;             /* file being downloaded, or -1 */
     uint64_t size;        /* size of `file` */
     edge_media_span span; /* bytes still to transfer */
-    bool chunked; /* the upload uses chunked encoding, and `chunks` is open */
+    bool chunked;         /* the upload uses chunked encoding, and `chunks` is open */
     edge_http_body chunks;
     uint64_t received; /* bytes of a chunked upload so far, including its framing */
     mesh_buf reply;

@@ -86,14 +86,16 @@ void edge_http_media_response_put_file(const edge_media_signed_url *link, edge_m
 {
     char etag[EDGE_MEDIA_ID + 3];
     put_etag(link->id, etag);
-    mesh_buf_puts(out, part == EDGE_MEDIA_SOME ? "HTTP/1.1 206 Partial Content\r\n" : part == EDGE_MEDIA_CACHED ? "HTTP/1.1 304 Not Modified\r\n" : "HTTP/1.1 200 OK\r\n");
+    mesh_buf_puts(out, part == EDGE_MEDIA_SOME     ? "HTTP/1.1 206 Partial Content\r\n"
+                       : part == EDGE_MEDIA_CACHED ? "HTTP/1.1 304 Not Modified\r\n"
+                                                   : "HTTP/1.1 200 OK\r\n");
     edge_http_date_put(mesh_clock_now().wall, out);
     if (part == EDGE_MEDIA_SOME) {
         mesh_buf_printf(out, "Content-Range: bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64 "\r\n", span.from, span.to - 1,
                         size);
     }
-    mesh_buf_printf(out,
-                    "Content-Length: %" PRIu64 "\r\nContent-Type: %s\r\nContent-Disposition: ", part == EDGE_MEDIA_SOME ? span.to - span.from : size,
+    mesh_buf_printf(out, "Content-Length: %" PRIu64 "\r\nContent-Type: %s\r\nContent-Disposition: ",
+                    part == EDGE_MEDIA_SOME ? span.to - span.from : size,
                     edge_media_is_inline(link->type) ? link->type : "application/octet-stream");
     edge_media_put_disposition(link->type, link->name, out);
     mesh_buf_printf(out,

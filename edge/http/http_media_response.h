@@ -13,10 +13,16 @@ typedef struct edge_media_span { /* a byte range of a file */
     uint64_t from, to;           /* `to` is exclusive */
 } edge_media_span;
 
-typedef enum edge_media_part_of { EDGE_MEDIA_ALL, EDGE_MEDIA_SOME, EDGE_MEDIA_NOTHING, EDGE_MEDIA_CACHED } edge_media_part_of;
+typedef enum edge_media_part_of {
+    EDGE_MEDIA_ALL,
+    EDGE_MEDIA_SOME,
+    EDGE_MEDIA_NOTHING,
+    EDGE_MEDIA_CACHED
+} edge_media_part_of;
 
 /* Determines the requested byte range. Returns EDGE_MEDIA_ALL for an invalid range, multiple ranges or an If-Range
- * mismatch (RFC 9110, 14.2), and EDGE_MEDIA_NOTHING if the range starts after the end of the file. Returns EDGE_MEDIA_CACHED and an empty range if If-None-Match matches. */
+ * mismatch (RFC 9110, 14.2), and EDGE_MEDIA_NOTHING if the range starts after the end of the file. Returns
+ * EDGE_MEDIA_CACHED and an empty range if If-None-Match matches. */
 edge_media_part_of edge_http_media_response_span(const edge_http_head *head, const char *id, uint64_t size,
                                                  edge_media_span *span);
 

@@ -281,7 +281,9 @@ void edge_attach_failed(const mesh_turn *turn, edge_core *core, edge_session *s,
     if (fault == FAULT_REPLACED) {
         bool outdated = !s->attached_once && s->attempt > 0;
         edge_session_error(turn, core, s, 0, FAULT_REPLACED,
-                           outdated ? "This device has a newer session. If its clock was set back, wait 60 seconds or use another device ID." : NULL);
+                           outdated ? "This device has a newer session. If its clock was set back, wait 60 seconds or "
+                                      "use another device ID."
+                                    : NULL);
         edge_session_close(turn, core, s, EDGE_CLOSE_REPLACED);
         return;
     }

@@ -8,8 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "edge/net/proxy_protocol.h"
 #include "edge/common/http_date.h"
+#include "edge/net/proxy_protocol.h"
 #include "mesh/alloc.h"
 
 #define TLS_HANDSHAKE 0x16 /* first byte of a TLS connection (RFC 8446, 5.1) */

@@ -107,7 +107,8 @@ static const mesh_setting settings[] = {
           "Space-separated tenants for which the keys from edge.token_jwks_url may sign tokens. Empty or * means all "
           "tenants."),
     WORDS("edge.token_issuer", "",
-          "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty or * disables "
+          "Space-separated issuers (iss claim) accepted in tokens that are signed with a JWK Set key. Empty or * "
+          "disables "
           "the issuer check."),
     TEXT("edge.token_user_claim", "sub", "Claim that holds the user ID in tokens that are signed with a JWK Set key."),
     TEXT("edge.token_name_claim", "name",

@@ -150,7 +150,8 @@ typedef void mesh_conf_problem(void *arg, const char *what);
  * are numbered from 0 without gaps, and nodes have keys where links need them. Reads no files. Returns the number of
  * problems. */
 size_t mesh_conf_check(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
-/* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number. */
+/* Reports settings that are valid but have no effect, such as a list entry that matches nothing. Returns their number.
+ */
 size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *problem, void *arg);
 /* Reports misspelled settings (such as PARLEY_EDGE_PROT) in an environ-style list. Returns their number. */
 size_t mesh_conf_check_environment(char *const *environment, mesh_conf_problem *problem, void *arg);

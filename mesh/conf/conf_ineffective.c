@@ -117,14 +117,16 @@ size_t mesh_conf_check_ineffective(const mesh_conf *conf, mesh_conf_problem *pro
     static const char no_pattern[] = "is not matched as a pattern; list exact values, or use only *";
     check c = { .conf = conf, .problem = problem, .arg = arg };
     check_dependents(&c);
-    check_words(&c, "media.types", is_type_pattern, "matches no content type; use entries such as image/* or application/pdf");
+    check_words(&c, "media.types", is_type_pattern,
+                "matches no content type; use entries such as image/* or application/pdf");
     check_words(&c, "edge.token_audience", is_literal, no_pattern);
     check_words(&c, "edge.token_issuer", is_literal, no_pattern);
     check_not_empty(&c, "edge.token_audience", "matches no audience; use * to accept any");
     check_not_empty(&c, "edge.token_audience_claims", "names no claim");
     check_not_empty(&c, "edge.token_user_claim", "names no claim");
     if (is_changed(&c, "media.s3_url") && is_changed(&c, "media.keep_days") && !is_changed(&c, "media.s3_clean")) {
-        report(&c, "media.keep_days", mesh_conf_str(conf, "media.keep_days"), "deletes no files from S3 without media.s3_clean = 1");
+        report(&c, "media.keep_days", mesh_conf_str(conf, "media.keep_days"),
+               "deletes no files from S3 without media.s3_clean = 1");
     }
     for (size_t i = 0; i < mesh_conf_webhooks(conf); i++) {
         const mesh_hook_conf *hook = mesh_conf_hook(conf, i);

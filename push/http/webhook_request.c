@@ -5,8 +5,8 @@
 
 #include "mesh/file.h"
 #include "mesh/log.h"
-#include "push/http/webhook_sign.h"
 #include "mesh/utf8.h"
+#include "push/http/webhook_sign.h"
 
 #define SECRET_FILE_MAX 1024
 

@@ -55,8 +55,7 @@ mesh_err push_webhook_sign(mesh_slice secrets, const char *id, int64_t seconds, 
             line += strlen(PREFIX);
             size -= strlen(PREFIX);
         }
-        if (n++ == PUSH_HOOK_SECRETS ||
-            !mesh_base64_decode(line, size, key, sizeof key, &got) ||
+        if (n++ == PUSH_HOOK_SECRETS || !mesh_base64_decode(line, size, key, sizeof key, &got) ||
             got < PUSH_HOOK_SECRET_MIN) {
             err = MESH_MALFORMED;
         } else {

@@ -10,10 +10,10 @@
 #include "mesh/backoff.h"
 #include "mesh/log.h"
 #include "mesh/num.h"
+#include "mesh/utf8.h"
 #include "store/apply/model/metrics.h"
 #include "store/apply/read/read_webhook_job.h"
 #include "store/webhooks/webhooks_state.h"
-#include "mesh/utf8.h"
 
 /* ---- queues ---- */
 

@@ -279,7 +279,12 @@ test('a restart without a state file logs in after the clock was set back', asyn
     });
     let out = '';
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (out += text));
-    await until('the login ends', () => /logged in as|rejected/.test(out), 60000, () => out);
+    await until(
+      'the login ends',
+      () => /logged in as|rejected/.test(out),
+      60000,
+      () => out,
+    );
     child.stdin.end();
     await child.ended;
     return out;

@@ -31,7 +31,10 @@ const showClientError = (error) => error.code || showError(error);
  * @param {Message} message
  * @param {string} reaction
  */
-const hasReacted = ({ reactions = [] }, reaction) => reactions.some((one) => one.mine && one.reaction.replace(/\ufe0e|\ufe0f/g, '') === reaction.replace(/\ufe0e|\ufe0f/g, ''));
+const hasReacted = ({ reactions = [] }, reaction) =>
+  reactions.some(
+    (one) => one.mine && one.reaction.replace(/\ufe0e|\ufe0f/g, '') === reaction.replace(/\ufe0e|\ufe0f/g, ''),
+  );
 /**
  * @param {Message} message
  * @param {string} reaction

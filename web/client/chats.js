@@ -103,7 +103,11 @@ export const isSameReaction = (a, b) => a.replace(/\ufe0e|\ufe0f/g, '') === b.re
 /** @param {import('./protocol.js').Reaction[]} reactions @param {Message} entry @param {boolean} own */
 function changeReactions(reactions, { reaction = '', off }, own) {
   const old = reactions.find((one) => isSameReaction(one.reaction, reaction));
-  const now = { reaction: old?.reaction ?? reaction, count: (old?.count ?? 0) + (off ? -1 : 1), mine: own ? !off : old?.mine };
+  const now = {
+    reaction: old?.reaction ?? reaction,
+    count: (old?.count ?? 0) + (off ? -1 : 1),
+    mine: own ? !off : old?.mine,
+  };
   if (now.count <= 0) return reactions.filter((one) => one !== old);
   return old ? reactions.map((one) => (one === old ? now : one)) : [...reactions, now];
 }

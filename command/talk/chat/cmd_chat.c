@@ -131,7 +131,8 @@ static void open_attempt(shell *sh, const char *who, const char *device)
 {
     uint64_t attempt;
     sh->attempt_fd = talk_identity_open(who, device);
-    if (sh->attempt_fd >= 0 && pread(sh->attempt_fd, &attempt, sizeof attempt, 0) == sizeof attempt && attempt < ATTEMPT_MAX) {
+    if (sh->attempt_fd >= 0 && pread(sh->attempt_fd, &attempt, sizeof attempt, 0) == sizeof attempt &&
+        attempt < ATTEMPT_MAX) {
         sh->attempt = attempt;
     }
 }

@@ -42,7 +42,8 @@ int talk_identity_open(const char *who, const char *device)
     unsigned char hash[HASH_BYTES];
     char hex[2 * HASH_BYTES + 1], path[4096];
     const char *dir = getenv("XDG_RUNTIME_DIR");
-    crypto_generichash(hash, sizeof hash, (const unsigned char *)who, strlen(who), (const unsigned char *)device, strlen(device));
+    crypto_generichash(hash, sizeof hash, (const unsigned char *)who, strlen(who), (const unsigned char *)device,
+                       strlen(device));
     sodium_bin2hex(hex, sizeof hex, hash, sizeof hash);
     snprintf(path, sizeof path, "%s/parley-chat-%u-%s", dir != NULL && dir[0] == '/' ? dir : "/tmp", (unsigned)getuid(),
              hex);

@@ -27,7 +27,8 @@ TEST(ineffective_values_are_reported)
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         mesh_conf *conf = mesh_conf_new();
         assert_int_equal(mesh_conf_set(conf, rows[i].name, rows[i].value), MESH_OK);
-        assert_int_equal(mesh_conf_check_ineffective(conf, expect_name, (void *)(uintptr_t)rows[i].name), rows[i].problems);
+        assert_int_equal(mesh_conf_check_ineffective(conf, expect_name, (void *)(uintptr_t)rows[i].name),
+                         rows[i].problems);
         mesh_conf_destroy(&conf);
     }
 }
