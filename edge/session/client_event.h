@@ -23,8 +23,9 @@ void edge_client_event_state(mesh_arena *arena, unsigned features, Mesh__StateIt
 Client__CardShown edge_client_event_card(const Mesh__Card *from);
 char *edge_client_event_bare(const char *qid);
 
-#define EDGE_CLIENT_EVENT_OUT_OF_ORDER \
-    "ts_ms: the message is older than the one before it. Messages are shown in the order of import, so import the oldest first."
+#define EDGE_CLIENT_EVENT_OUT_OF_ORDER                                                                                 \
+    "ts_ms: the message is older than the one before it. Messages are shown in the order of import, so import the "    \
+    "oldest first."
 Client__Sent edge_client_event_sent(const Mesh__Sent *sent); /* the result points into sent */
 /* Sends the error for a request. For a batch request, `place` is the position of the rejected message, counting from 1;
  * otherwise it is 0. An empty `why` selects the fault's default message. */

@@ -39,8 +39,9 @@ struct edge_request {
 
 /* Sends msg to the router that owns key, and records the request. client_id is 0 for an attach or a state read.
  *
- * Returns NULL if nothing was sent. *refused_p is then FAULT_UNAVAILABLE if the router is down or a write follows a stall (edge/session/stall.h), or FAULT_BUSY if the
- * shard is overloaded (edge/limit/load_shed.h). Attaches are exempt from load shedding.
+ * Returns NULL if nothing was sent. *refused_p is then FAULT_UNAVAILABLE if the router is down or a write follows a
+ * stall (edge/session/stall.h), or FAULT_BUSY if the shard is overloaded (edge/limit/load_shed.h). Attaches are exempt
+ * from load shedding.
  *
  * Sending can be deferred. A read may be postponed (edge/upstream/backpressure.h). A message with attachments waits
  * until they are marked (edge/handler/handle_media.h), and the session's later writes wait behind it. */

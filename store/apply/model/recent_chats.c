@@ -33,9 +33,9 @@ struct store_recent {
     TAILQ_ENTRY(store_recent) used;
     place *places; /* sorted by inbox_seq */
     size_t n, cap;
-    size_t chats; /* number of non-empty elements */
-    bool part;    /* the list holds only some of the user's chats */
-    mesh_buf ids; /* NUL-terminated chat IDs */
+    size_t chats;    /* number of non-empty elements */
+    bool part;       /* the list holds only some of the user's chats */
+    mesh_buf ids;    /* NUL-terminated chat IDs */
     import *imports; /* sorted by seq after store_recent_begin */
     size_t n_imports, imports_cap;
 };
