@@ -116,6 +116,20 @@ async function newTab({ real, host, context, user, peer, storage = 'undefined' }
 const told = (page) => page.evaluate(() => told);
 const send = (page, body) => page.evaluate((text) => client.send({ to: peer, body: text }), body);
 
+tabTest('a message is written to the outbox with strict durability', async ({ openTab }) => {
+  const page = await openTab();
+  await page.evaluate(() => {
+    const { put } = IDBObjectStore.prototype;
+    globalThis.durabilities = [];
+    IDBObjectStore.prototype.put = function (value, key) {
+      if (value?.fields?.body === 'durable') durabilities.push(this.transaction.durability);
+      return put.call(this, value, key);
+    };
+  });
+  await send(page, 'durable');
+  assert.deepEqual(await page.evaluate(() => durabilities), ['strict']);
+});
+
 both('two tabs share one connection, and closing the leader hands it over', async ({ ann, bob, openTab }) => {
   const one = await openTab();
   const two = await openTab();

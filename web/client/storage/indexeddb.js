@@ -56,7 +56,10 @@ export class IndexedRows {
 
   /** @param {import('../internal.js').Batch} batch @returns {Promise<void>} */
   write({ clear = [], put = [] }) {
-    const transaction = this.#db.transaction(STORE, 'readwrite');
+    // By default, a browser may report success before the data is on disk. The server can resend everything except the
+    // outbox (the keys under "o/"), so only those writes wait for the disk.
+    const durability = put.some(([key]) => key.startsWith('o/')) ? 'strict' : 'default';
+    const transaction = this.#db.transaction(STORE, 'readwrite', { durability });
     const store = transaction.objectStore(STORE);
     let problem = new Error('the browser aborted the IndexedDB write');
     store.get(WRITER).onsuccess = ({ target }) => {
