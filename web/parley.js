@@ -10,6 +10,7 @@ import { toWireNames } from './client/codec.js';
 import { newId } from './client/id.js';
 import { ConnectionDriver } from './client/connection.js';
 import { Session } from './client/session.js';
+import { quoteBody } from './client/text.js';
 import { openSocket } from './client/transport/websocket.js';
 
 /**
@@ -96,7 +97,7 @@ function changeQuotes(messages, entry) {
   if (entry.users?.length) return; // a deletion for this user only does not affect quotes
   for (const { quote } of messages.values()) {
     if (quote?.seq === entry.ref_seq && quote.sender)
-      Object.assign(quote, { deleted, body: deleted ? '' : (entry.body || '').slice(0, 200) });
+      Object.assign(quote, { deleted, body: deleted ? '' : quoteBody(entry.body || '') });
   }
 }
 

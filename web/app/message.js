@@ -1,4 +1,5 @@
 // Renders the rows of the message list: message bubbles, pending messages, system events and separators.
+import { truncate } from '../client/text.js';
 import { attachments, attachmentDeps } from './attachments.js';
 import { restoreToComposer } from './composer.js';
 import { cancelUpload, discardUpload, restoreFiles, uploadOf, uploading } from './files.js';
@@ -69,7 +70,7 @@ const LEFTWARD = /[\p{Script=Arabic}\p{Script=Hebrew}]/u;
 function body(id, text, { author = '', time = '' } = {}) {
   const isCut = text.length > LONG && !whole.has(id);
   const isMixed = text.includes('\n') && LEFTWARD.test(text);
-  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linkify(isCut ? `${text.slice(0, LONG)}…` : text)}${
+  return html`<div class="body" dir="auto" data-time=${time && !isCut && !isMixed ? time : nothing}>${author}${linkify(isCut ? `${truncate(text, LONG)}…` : text)}${
     isCut ? html`<button class="plain whole" type="button" @click=${() => showWhole(id)}>${t.showAll}</button>` : ''
   }</div>`;
 }

@@ -1,5 +1,6 @@
 // The "new chat" input above the chat list. One name or ID starts a direct chat; several start a group. Warnings about
 // unknown IDs are in unknown_user.js.
+import { truncate } from '../client/text.js';
 import { openSearch } from './search.js';
 import { USER_ID } from './form.js';
 import { html, nothing } from './lit.js';
@@ -109,10 +110,7 @@ async function startGroup(users) {
   const others = users.filter((user) => user !== me && !isKnown(user));
   if (model.client.connection.live)
     await Promise.race([Promise.all(others.map(lookUp)), new Promise((done) => setTimeout(done, NAMES_MS))]);
-  const value = [me, ...users]
-    .map((user) => names.publicOf(user))
-    .join(', ')
-    .slice(0, TITLE_MAX);
+  const value = truncate([me, ...users].map((user) => names.publicOf(user)).join(', '), TITLE_MAX);
   const missing = () => others.filter((user) => unnamed.get(user) === false);
   const note = () => {
     const unknown = others.filter((user) => unnamed.has(user) && !isKnown(user));

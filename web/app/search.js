@@ -1,6 +1,7 @@
 // The search panel: finds chats by name and messages by text, in all chats or in the open one. It searches the recent
 // messages on the device. Within one chat, the user can also search older messages on the server.
 import { marks } from '../client/index.js';
+import { truncate } from '../client/text.js';
 import { guard, html, live, nothing, repeat } from './lit.js';
 import { model } from './model.js';
 import { openChat, openPanel } from './open.js';
@@ -37,7 +38,7 @@ const lastOnes = () =>
     const isFound =
       last?.kind === 'text' &&
       (!isHere || id === model.openId) &&
-      matchesQuery((last.body ?? '').slice(0, LOOKED), words);
+      matchesQuery(truncate(last.body ?? '', LOOKED), words);
     return isFound ? [last] : [];
   });
 
@@ -106,13 +107,14 @@ function marked(text) {
   const places = marks(text, words);
   const from = (places[0]?.[0] ?? 0) > BEFORE ? text.indexOf(' ', places[0][0] - BEFORE) + 1 || places[0][0] : 0;
   const begin = Math.min(from, places[0]?.[0] ?? 0);
+  const stop = begin + truncate(text.slice(begin), SHOWN).length;
   const parts = [];
   let at = begin;
-  for (const [low, high] of places.filter(([, end]) => end <= begin + SHOWN)) {
+  for (const [low, high] of places.filter(([, end]) => end <= stop)) {
     parts.push(text.slice(at, low), html`<mark>${text.slice(low, high)}</mark>`);
     at = high;
   }
-  return [begin > 0 ? '…' : '', ...parts, text.slice(at, begin + SHOWN), text.length > begin + SHOWN ? '…' : ''];
+  return [begin > 0 ? '…' : '', ...parts, text.slice(at, stop), text.length > stop ? '…' : ''];
 }
 
 /** @param {Message} message */

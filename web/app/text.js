@@ -1,5 +1,6 @@
 // Helpers shared by the views: element lookup, linkified text, avatars and toasts.
 import { marks } from '../client/index.js';
+import { firstCharacter } from '../client/text.js';
 import { html, repeat } from './lit.js';
 import { model } from './model.js';
 import { t } from './texts.js';
@@ -100,7 +101,7 @@ const groupPhoto = (chat, { seq, ref }) =>
  * @param {import('./types.js').AvatarOptions} who
  */
 export function avatar({ id, name, isGroup = false, state, picture }) {
-  const letter = [...name.replace(/^[^\p{L}\p{N}]+/u, '')][0] ?? [...name][0] ?? '?';
+  const letter = firstCharacter(name.replace(/^[^\p{L}\p{N}]+/u, '') || name) || '?';
   const face = isGroup ? '' : model.names.avatarUrl(id);
   return html`<div class="avatar hue-${hue(id)} ${isGroup ? 'group' : ''}"><span aria-hidden="true">${letter}</span>${face ? html`<img class="face-picture" alt="" src=${face}>` : ''}${repeat(
     picture ? [picture] : [],

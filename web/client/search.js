@@ -3,13 +3,13 @@
 // Texts are concatenated into long strings and scanned with indexOf. This is faster than a word index, adds almost no
 // cost per incoming message, and is independent of language. Matching ignores case, accents and character width. In
 // scripts without spaces between words, a query matches anywhere.
+import { charactersOf } from './text.js';
 
 const BLOCK = 1000; // messages concatenated into one block
 // With fewer candidate messages than this, the query's remaining words are checked in each candidate instead of by
 // scanning the whole block.
 const FEW = 30;
 const END = '\0';
-const CHARACTER = /.\p{M}*/suy; // one character with its combining marks
 const INSIDE = /[\p{L}\p{N}]/u;
 const NO_SPACES =
   /^[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Script=Thai}\p{Script=Lao}\p{Script=Khmer}\p{Script=Myanmar}\p{Script=Tibetan}]/u;
@@ -190,16 +190,12 @@ export function marks(text, query) {
     low += one;
     at += character.length;
   }
-  const end = (/** @type {number} */ last) => {
-    CHARACTER.lastIndex = places[last];
-    CHARACTER.test(text);
-    return CHARACTER.lastIndex;
-  };
+  const characterAt = charactersOf(text);
   /** @type {[number, number][]} */
   const found = [];
   for (const word of wordsOf(query)) {
     for (let begin = next(low, word, 0); begin >= 0; begin = next(low, word, begin + word.length))
-      found.push([places[begin], end(begin + word.length - 1)]);
+      found.push([characterAt(places[begin])[0], characterAt(places[begin + word.length - 1])[1]]);
   }
   return found
     .sort((a, b) => a[0] - b[0] || b[1] - a[1])
