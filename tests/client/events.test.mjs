@@ -120,10 +120,13 @@ test('a stuck message listener causes a warning', async (t) => {
   assert.match(warn.mock.calls[0].arguments[0], /the next message waits/);
 });
 
-test('an unknown event name causes a warning, and a missing listener throws', async (t) => {
-  const warn = t.mock.method(console, 'warn', () => {});
-  real.client('ann').on('message.new', () => {});
-  assert.match(warn.mock.calls[0].arguments[0], /unknown event "message\.new"; the events are connection, message/);
+test('an unknown event name or a missing listener throws', () => {
+  for (const method of ['on', 'off', 'once'])
+    assert.throws(
+      () => real.client('ann')[method]('message.new', () => {}),
+      /unknown event "message\.new"; the events/,
+    );
+  assert.throws(() => real.client('ann').once('message.new'), /unknown event/);
   assert.throws(() => real.client('ann').on('message'), /the listener must be a function/);
 });
 
@@ -239,7 +242,7 @@ test('the stack trace of an error points to the caller', async () => {
     const error = await ask().catch((reason) => reason);
     assert.match(error.stack, new RegExp(`^${error.name}: ${error.message}\n[^]*events\\.test\\.mjs`));
   }
-  await assert.rejects(joe.setStatus('busy'), /status: expected an object, got busy/);
+  await assert.rejects(joe.setStatus('busy'), /status must be an object, got "busy"/);
   await assert.rejects(joe.upload({ to: 'kim' }, 'photo.jpg'), /expected a File, Blob or Buffer, got photo\.jpg/);
   const { chat } = await joe.createGroup('myself');
   assert.equal(joe.chat(chat).memberCount, 1);

@@ -455,3 +455,49 @@ test('no message is lost, duplicated or reordered across server crashes and clie
   console.log(`${all.length} messages`);
   await Promise.all(users.map((user) => clients[user].close()));
 });
+
+test('an edit keeps the mentions unless it replaces them, also for a message that is not on the device', async () => {
+  const phone = await enter('editor');
+  const { chat } = await phone.createGroup('team', ['mentioned']);
+  const { seq } = await phone.send({ chat, body: 'one', mentions: ['mentioned'], mentionAll: true });
+  const laptop = await enter('editor');
+  const stored = async () => {
+    const { body, mentions, mentionAll } = (await phone.request('history', { chat })).messages[seq - 1];
+    return [body, mentions, mentionAll];
+  };
+  await laptop.edit(chat, seq, 'two');
+  assert.deepEqual(await stored(), ['two', ['mentioned'], true]);
+  await phone.edit(chat, seq, 'three');
+  assert.deepEqual(await stored(), ['three', ['mentioned'], true]);
+  await Promise.all([phone.edit(chat, seq, 'four', { mentions: [] }), phone.edit(chat, seq, 'five')]);
+  assert.deepEqual(await stored(), ['five', undefined, undefined]);
+  await Promise.all([phone.close(), laptop.close()]);
+});
+
+test('a chat opens with its messages after hundreds of reactions', async () => {
+  const old = await enter('reactor', { keep: 10 });
+  const { chat } = await old.createGroup('team', ['member']);
+  const { seq } = await old.send({ chat, body: 'first' });
+  await old.setRole(chat, 'member', 'admin');
+  const shown = async (client, options) =>
+    (await client.history(chat, options)).messages.map(({ body, kind }) => body ?? kind);
+  assert.deepEqual(await shown(old), ['created', 'first', 'role']);
+  assert.deepEqual(await shown(old, { messagesOnly: true }), ['created', 'first']);
+  for (let i = 0; i < 260; i++) await old.react(chat, seq, '👍', i % 2 === 0);
+  await old.send({ chat, body: 'second' });
+  for (const client of [await enter('reactor'), old]) {
+    assert.deepEqual(await shown(client, { limit: 3 }), ['created', 'first', 'second']);
+    await client.close();
+  }
+});
+
+test('a quote follows the deletion of a message that is no longer on the device', async () => {
+  const client = await enter('quoter', { keep: 4 });
+  const { chat } = await client.createGroup('team', []);
+  const { seq } = await client.send({ chat, body: 'secret' });
+  for (const replyTo of [0, 0, seq, 0]) await client.send({ chat, body: 'more', replyTo });
+  await client.remove(chat, seq);
+  const quote = async () => (await client.history(chat, { limit: 2 })).messages[0].quote;
+  await until('the quote is marked as deleted', async () => (await quote())?.deleted);
+  await client.close();
+});

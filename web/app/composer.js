@@ -230,7 +230,7 @@ function typed(chat) {
     return model.changed();
   }
   write(chat, { text });
-  model.client.typing(chat.id, text !== '');
+  if (chat.id === model.openId) model.client.typing(chat.id, text !== '');
 }
 
 const lastOwn = () =>

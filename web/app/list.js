@@ -92,8 +92,8 @@ const isListed = (chat) =>
   model.client.pending.some(({ type, fields }) => type === 'send' && fields.chat === chat.id);
 
 /**
- * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. The client's
- * own order is not used, because it moves a chat down when its last message is deleted.
+ * Sorts pinned chats first, then by latest message. A chat with an unsent message counts as the newest. An imported
+ * chat is sorted by its last imported message, even if its members changed later.
  * @param {Chat[]} chats
  */
 function inOrder(chats) {
@@ -102,7 +102,8 @@ function inOrder(chats) {
   );
   // A chat without messages must have just been created, so it also counts as the newest.
   const isNewest = (/** @type {Chat} */ { id, last, unavailable }) => waiting.has(id) || !(last || unavailable);
-  const timeOf = (/** @type {Chat} */ chat) => (isNewest(chat) ? Number.MAX_VALUE : (chat.last?.tsMs ?? 0));
+  const timeOf = (/** @type {Chat} */ chat) =>
+    isNewest(chat) ? Number.MAX_VALUE : chat.importedMs || (chat.last?.tsMs ?? 0);
   return [...chats].sort((a, b) => Number(b.pinned) - Number(a.pinned) || timeOf(b) - timeOf(a));
 }
 

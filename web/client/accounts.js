@@ -1,6 +1,7 @@
 // Sign-up, login and password management for servers with built-in accounts (docs/guides/accounts.md). Each call is a
 // separate HTTP request, so no connection is needed.
 import { addressOf } from './address.js';
+import { ACCOUNTS, checkArguments } from './arguments.js';
 import { decode, encode } from './codec.js';
 import { ParleyError } from './errors.js';
 import { newId } from './id.js';
@@ -120,3 +121,5 @@ export class Accounts {
     }
   }
 }
+
+checkArguments(Accounts, ACCOUNTS, 'reject');

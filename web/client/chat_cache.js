@@ -94,6 +94,9 @@ export class ChatCache {
   get isIncomplete() {
     return [...this.#chats.values()].some((chat) => chat.unavailable);
   }
+  get outdated() {
+    return [...this.#chats.values()].filter((chat) => chat.outdated);
+  }
 
   /**
    * Replaces the cached chat with a copy and returns the copy, which the caller may modify.
@@ -131,14 +134,6 @@ export class ChatCache {
     return chat !== undefined && seq <= Math.max(chat.noted, chat.last?.seq ?? 0);
   }
   /**
-   * Returns true for a direct chat whose other user is not known yet.
-   * @param {string} id
-   */
-  lacksPeer(id) {
-    const chat = this.#chats.get(id);
-    return chat?.kind === 'direct' && !chat.peer && !chat.unavailable;
-  }
-  /**
    * Registers a chat from the response to the request that created it, or to a message sent to it. The inbox entry
    * arrives later.
    * @param {string} id
@@ -167,9 +162,9 @@ export class ChatCache {
     this.#direct.set(user, id);
   }
 
-  /** @param {import('./protocol.js').Summary} summary @param {string} me */
-  applySummary(summary, me) {
-    applySummary(this.edit(summary.chat), summary, me);
+  /** @param {import('./protocol.js').Summary} summary @param {string} me @param {boolean} [isBehind] */
+  applySummary(summary, me, isBehind) {
+    applySummary(this.edit(summary.chat), summary, me, isBehind);
   }
   /** @param {import('./protocol.js').ChatState} state @param {number} now */
   applyState(state, now) {

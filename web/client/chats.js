@@ -1,4 +1,6 @@
 // Pure functions that apply inbox entries, chat summaries and the user's own changes to cached chats and messages.
+// They implement the rules in docs/reference/derived-state.md.
+import { quoteBody } from './text.js';
 
 /**
  * @typedef {import('./internal.js').ChatRecord} ChatRecord
@@ -17,7 +19,14 @@ export const isDisplayed = (entry) => DISPLAYED_KINDS.has(entry.kind);
 
 /** @type {import('./protocol.js').ChatRules} */
 const DEFAULT_RULES = { add: 'admin', rename: 'admin', pin: 'admin', post: 'member' };
-const QUOTE_MAX = 200; // characters of the original message in a quote
+
+/**
+ * Returns true if the entry counts as a message for `Chat.last` and for the history option `messagesOnly`.
+ * @param {Message} entry
+ */
+export const isMessage = (entry) => isDisplayed(entry) && entry.kind !== 'role' && entry.kind !== 'rules';
+/** @param {Message} entry @param {string} me */
+export const addsUser = ({ kind, users = [] }, me) => kind === 'added' && users.includes(me);
 
 /** @param {string} id @returns {ChatRecord} */
 export function newChat(id) {
@@ -59,24 +68,9 @@ export function changeMessage(message, entry, me) {
   const asOf = entry.seq;
   if (message.deleted) return { ...message, asOf };
   if (entry.kind === 'deleted' || entry.deleted) {
-    const { chat, seq, inboxSeq, messageId, tsMs, kind, sender, senderName, clientMsgId, count, thread, replies } =
+    const { body, contentType, attachments, mentions, mentionAll, quote, forwarded, editedMs, reactions, ...rest } =
       message;
-    return {
-      chat,
-      seq,
-      inboxSeq,
-      messageId,
-      tsMs,
-      kind,
-      sender,
-      senderName,
-      clientMsgId,
-      count,
-      thread,
-      replies,
-      deleted: true,
-      asOf,
-    };
+    return { ...rest, ...(rest.kind === 'renamed' && { off: true }), deleted: true, asOf };
   }
   if (entry.kind === 'edited') {
     return {
@@ -118,12 +112,45 @@ function changeReactions(reactions, { reaction = '', off }, own) {
  * @param {Message} entry
  * @returns {StoredMessage}
  */
-export function changeQuote(reply, entry) {
+function changeQuote(reply, entry) {
   const { quote } = reply;
   // Quotes stay unchanged if the message was deleted only for this user, which `entry.users` indicates.
   if (quote?.seq !== entry.refSeq || !quote?.sender || entry.users?.length) return reply;
   const deleted = entry.kind === 'deleted' || Boolean(entry.deleted);
-  return { ...reply, quote: { ...quote, deleted, body: deleted ? '' : (entry.body ?? '').slice(0, QUOTE_MAX) } };
+  if (quote.deleted || (!deleted && (entry.kind !== 'edited' || entry.off))) return reply;
+  return { ...reply, quote: { ...quote, deleted, body: deleted ? '' : quoteBody(entry.body ?? '') } };
+}
+
+/**
+ * Removes an erased user's name and mentions from a message.
+ * @param {StoredMessage} message
+ * @param {string} user
+ * @returns {StoredMessage}
+ */
+function withoutUser(message, user) {
+  const { sender, senderName, quote, users = [], userNames, mentions } = message;
+  const change = {
+    ...(sender === user && senderName && { senderName: undefined }),
+    ...(quote?.sender === user && quote.senderName && { quote: { ...quote, senderName: undefined } }),
+    ...(userNames?.[users.indexOf(user)] && { userNames: userNames.map((name, i) => (users[i] === user ? '' : name)) }),
+    ...(mentions?.includes(user) && { mentions: mentions.filter((one) => one !== user) }),
+  };
+  return Object.keys(change).length > 0 ? { ...message, ...change } : message;
+}
+
+/**
+ * Applies all effects of an entry to a message of the same chat. Returns the same object if nothing changes.
+ * @param {StoredMessage} message
+ * @param {Message} entry
+ * @param {string} me
+ * @returns {StoredMessage}
+ */
+export function applyToMessage(message, entry, me) {
+  const now = entry.erased && message.seq <= entry.seq ? withoutUser(message, entry.sender) : message;
+  if ((now.asOf ?? now.seq) >= entry.seq) return now;
+  if (entry.kind === 'text')
+    return entry.thread === now.seq ? { ...now, replies: (now.replies ?? 0) + 1, asOf: entry.seq } : now;
+  return entry.refSeq === now.seq ? changeMessage(now, entry, me) : changeQuote(now, entry);
 }
 
 // ---- chats ----
@@ -136,8 +163,10 @@ export function changeQuote(reply, entry) {
  */
 export function applyEntry(chat, entry, me) {
   if (entry.seq <= chat.noted) return;
+  // The chat list has not supplied this chat yet, and the entries that describe it are missing.
+  if (chat.order === 0 && entry.seq > 1) chat.outdated = true;
   chat.noted = entry.seq;
-  if (entry.seq > chat.head + 1 || chat.head === 0) {
+  if (entry.seq > chat.head + 1 || chat.head === 0 || (entry.seq > chat.head && addsUser(entry, me))) {
     chat.from = entry.seq;
     chat.atStart = entry.seq === 1;
   }
@@ -145,18 +174,27 @@ export function applyEntry(chat, entry, me) {
   chat.order = Math.max(chat.order, entry.inboxSeq ?? 0);
   applyCount(chat, entry, me);
   if (entry.chatKind) chat.kind = entry.chatKind;
-  if (entry.sender !== me && chat.kind === 'direct') {
-    chat.peer ||= entry.sender;
-    chat.peerName = entry.senderName || chat.peerName;
-  }
-  if (entry.kind === 'pinned') {
+  if (chat.kind === 'direct') applyPeer(chat, entry, me);
+  if (entry.kind === 'pinned' || (entry.kind === 'deleted' && !entry.users?.length)) {
     chat.pinnedMessages = chat.pinnedMessages.filter((seq) => seq !== entry.refSeq);
-    if (!entry.off && entry.refSeq) chat.pinnedMessages = [...chat.pinnedMessages, entry.refSeq];
+    if (entry.kind === 'pinned' && !entry.off && entry.refSeq) chat.pinnedMessages.push(entry.refSeq);
+    if (entry.kind === 'deleted' && chat.picture?.seq === entry.refSeq) chat.picture = undefined;
   }
   // `chat.last` may already be this entry or a newer one, taken from the server's chat list.
-  if (!isDisplayed(entry) || (chat.last && entry.seq <= chat.last.seq)) return;
-  chat.last = entry;
-  if (entry.kind !== 'text') applyMembership(chat, entry, me);
+  if (entry.seq > (chat.last?.seq ?? 0)) {
+    if (isMessage(entry)) chat.last = entry;
+    if (entry.count || entry.kind === 'text') chat.importedMs = entry.count ? 0 : entry.tsMs;
+    if (isDisplayed(entry) && entry.kind !== 'text') applyMembership(chat, entry, me);
+  }
+  chat.last &&= applyToMessage(chat.last, entry, me);
+}
+
+/** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
+function applyPeer(chat, { sender, senderName, erased }, me) {
+  if (sender && sender !== me) chat.peer ||= sender;
+  // The entries of a direct chat may lack the other user's ID and name.
+  if (chat.memberCount === 0 && chat.role !== 'none') chat.outdated = true;
+  if (sender === chat.peer) chat.peerName = erased ? '' : senderName || chat.peerName;
 }
 
 /** @param {ChatRecord} chat @param {StoredMessage} entry @param {string} me */
@@ -178,9 +216,12 @@ function applyMembership(chat, entry, me) {
   if (entry.kind === 'removed' || entry.kind === 'left') chat.memberCount -= users.length || 1;
   if (chat.kind === 'direct' && entry.kind === 'created') chat.peer = users.find((user) => user !== me) ?? me;
   if (entry.kind === 'created') chat.role = entry.sender === me ? 'owner' : 'member';
-  if (entry.kind === 'added' && users.includes(me)) chat.role = 'member';
-  if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me))
-    chat.role = 'none';
+  // The entry that adds the user lacks the group's member count, pins, rules and avatar.
+  if (addsUser(entry, me)) Object.assign(chat, { role: 'member', outdated: true });
+  if ((entry.kind === 'removed' && users.includes(me)) || (entry.kind === 'left' && entry.sender === me)) {
+    Object.assign(chat, { role: 'none', memberCount: 0, pinnedMessages: [], rules: undefined, picture: undefined });
+    chat.seen = Math.max(chat.seen, entry.count ?? 0);
+  }
   if (entry.kind === 'rules') chat.rules = entry.rules;
   if (entry.kind !== 'role') return;
   if (users.includes(me)) chat.role = entry.role ?? 'member';
@@ -192,29 +233,32 @@ function applyMembership(chat, entry, me) {
  * @param {ChatRecord} chat Modified in place.
  * @param {import('./protocol.js').Summary} summary
  * @param {string} me
+ * @param {boolean} [isBehind] True if entries of the chat arrived while the summary was being fetched.
  */
-export function applySummary(chat, summary, me) {
+export function applySummary(chat, summary, me, isBehind = false) {
+  chat.order = Math.max(chat.order, summary.inboxSeq ?? 0);
   chat.kind = summary.kind;
   chat.unavailable = summary.unavailable ?? false;
-  if (chat.unavailable) {
-    chat.order = Math.max(chat.order, summary.inboxSeq ?? 0);
-    return; // An unavailable chat's summary has no details, so keep the cached ones.
-  }
+  if (chat.unavailable) return; // An unavailable chat's summary has no details, so keep the cached ones.
   chat.peer = summary.peer ?? (chat.kind === 'direct' ? me : '');
   chat.peerName = summary.peerName ?? chat.peerName;
   chat.request = summary.request ?? false;
-  chat.own = { ...chat.own, readSeq: Math.max(chat.own.readSeq ?? 0, summary.readSeq ?? 0) };
+  const readSeq = Math.max(chat.own.readSeq ?? 0, summary.readSeq ?? 0);
+  // A mention count from a `state` update takes precedence, because further updates keep it current.
+  chat.own = { mentions: summary.mentions, ...chat.own, readSeq };
   const count = summary.last?.count ?? 0;
   chat.seen = Math.max(chat.seen, count - (summary.unread ?? 0));
-  if (chat.order > (summary.inboxSeq ?? 0)) return; // newer entries arrived after the summary was created
-  chat.order = summary.inboxSeq ?? 0;
+  chat.outdated = isBehind || (chat.last?.seq ?? 0) > (summary.last?.seq ?? Infinity);
+  if (chat.outdated) return;
+  chat.importedMs = summary.importedMs;
   chat.name = summary.name ?? '';
   chat.role = summary.role ?? 'none';
   chat.memberCount = summary.memberCount ?? 0;
   chat.pinnedMessages = summary.pinned ?? [];
   chat.rules = summary.rules;
   chat.picture = summary.picture;
-  chat.last = summary.last ?? null;
+  // A summary does not say which reactions its message includes, so prefer the copy that the inbox keeps current.
+  if (!chat.last || chat.last.seq !== summary.last?.seq) chat.last = summary.last ?? null;
   chat.count = count;
 }
 
@@ -265,8 +309,11 @@ function isStaleDraft(chat, draft, now) {
  * @param {number} [now]
  */
 export function applyState(chat, state, now = Infinity) {
+  // No entry reports that the user has left or rejoined a direct chat.
+  if (Boolean(state.left) !== Boolean(chat.own.left)) chat.outdated = true;
   const { draft, draftReplyTo } = chat.own;
   chat.own = isStaleDraft(chat, draftOf(state), now) ? { ...state, draft, draftReplyTo } : state;
+  chat.own = { mentions: 0, ...chat.own };
   chat.request = state.request ?? false;
   chat.seen = Math.max(chat.seen, state.readCount ?? 0);
 }
@@ -290,13 +337,7 @@ export function applyOwn(chat, { type, fields, count = 0 }) {
 
 /** @param {ChatRecord} chat @param {number} seq @param {number} count */
 function applyRead(chat, seq, count) {
-  const all = count >= chat.count;
-  chat.own = {
-    ...chat.own,
-    readSeq: Math.max(chat.own.readSeq ?? 0, seq),
-    markedUnread: false,
-    mentions: all ? 0 : chat.own.mentions,
-  };
+  chat.own = { ...chat.own, readSeq: Math.max(chat.own.readSeq ?? 0, seq), markedUnread: false };
   chat.seen = Math.max(chat.seen, count);
 }
 
@@ -311,20 +352,23 @@ export function toPublicChat(record, items, contacts) {
   const chat = { ...record };
   for (const item of items) applyOwn(chat, item);
   const { own } = chat;
+  const role = own.left ? 'none' : chat.role;
+  const unread = role === 'none' ? 0 : Math.max(0, chat.count - chat.seen);
   return {
     id: chat.id,
     kind: chat.kind,
     title: chat.kind === 'direct' ? contacts[chat.peer] || chat.peerName || chat.peer : chat.name || chat.id,
     peer: chat.peer,
-    role: own.left ? 'none' : chat.role,
-    memberCount: chat.memberCount,
+    role,
+    memberCount: role === 'none' ? 0 : chat.memberCount,
     last: chat.last && toPublicMessage(chat.last),
-    unread: Math.max(0, chat.count - chat.seen),
-    mentions: own.mentions ?? 0,
+    importedMs: chat.importedMs ?? 0,
+    unread,
+    mentions: Math.min(unread, own.mentions ?? 0),
     readSeq: own.readSeq ?? 0,
     othersDeliveredSeq: own.othersDeliveredSeq ?? 0,
     othersReadSeq: own.othersReadSeq ?? 0,
-    pinnedMessages: chat.pinnedMessages,
+    pinnedMessages: role === 'none' ? [] : chat.pinnedMessages,
     rules: { ...DEFAULT_RULES, ...chat.rules },
     picture: chat.picture,
     pinned: own.pinned ?? false,

@@ -2,6 +2,7 @@
 // all tabs share one engine that does the work (tabs.js). The Client keeps a copy of the chat list so that a page can
 // render synchronously.
 import { addressOf } from './address.js';
+import { ASYNCHRONOUS, checkArguments, checkOptions, invalid, SYNCHRONOUS } from './arguments.js';
 import { Engine } from './engine.js';
 import { ParleyError, withStackOf } from './errors.js';
 import { Files } from './files.js';
@@ -38,11 +39,17 @@ const isPage = () => typeof document !== 'undefined';
 /** Returns true if the tabs of this browser can share one engine. */
 const hasTabs = () => isPage() && typeof BroadcastChannel !== 'undefined';
 
-/** @param {Chat} a @param {Chat} b */
+/**
+ * Orders chats by values that are the same on every device. Message IDs order the messages of one millisecond.
+ * @param {Chat} a
+ * @param {Chat} b
+ */
 const newestFirst = (a, b) =>
   Number(b.pinned) - Number(a.pinned) ||
-  (b.last?.inboxSeq ?? 0) - (a.last?.inboxSeq ?? 0) ||
-  (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0);
+  Number(a.importedMs > 0) - Number(b.importedMs > 0) ||
+  (a.importedMs > 0 ? b.importedMs - a.importedMs || (a.id < b.id ? -1 : 1) : 0) ||
+  (b.last?.tsMs ?? 0) - (a.last?.tsMs ?? 0) ||
+  Number(BigInt(b.last?.messageId ?? 0) - BigInt(a.last?.messageId ?? 0));
 
 export class BaseClient {
   /** @type {import('./index.js').Connection} */
@@ -91,6 +98,7 @@ export class BaseClient {
     if (typeof user !== 'string' || !/^[\w.:-]{1,64}$/.test(user))
       throw new TypeError('user: must be 1 to 64 characters from A-Z a-z 0-9 _ . : -');
     if (typeof token !== 'function') throw new TypeError('token: must be a function that returns a token');
+    checkOptions(options);
     this.#options = { ...options, url };
     this.#platform = platform;
     this.#tab = platform.newId();
@@ -302,7 +310,7 @@ export class BaseClient {
   }
   /** @param {keyof Events} event @param {(detail: any) => unknown} [listener] @returns {any} */
   once(event, listener) {
-    if (listener) return this.#listeners.add(event, listener, true);
+    if (listener !== undefined) return this.#listeners.add(event, listener, true);
     const { state, error = { name: 'closed', message: 'the client was closed', code: 0 } } = this.connection;
     const isOver = this.#wasConnected && state === 'closed' && (!this.#link || this.connection.error);
     return markHandled(isOver ? Promise.reject(new ParleyError(error)) : this.#listeners.next(event));
@@ -329,11 +337,13 @@ export class BaseClient {
   }
   /** @param {string} chat @param {boolean} [on] */
   typing(chat, on = true) {
+    if (on && !this.#screen.open.includes(chat))
+      throw invalid(`typing: the chat ${chat} is not open; call open() first`);
     this.#call('typing', chat, on).catch(() => {});
   }
   /** @param {string[]} users */
   watch(users) {
-    this.#show({ watch: [users].flat() });
+    this.#show({ watch: users });
   }
   /** @param {'active' | 'away' | 'inactive'} activity */
   setActivity(activity) {
@@ -366,7 +376,6 @@ export class BaseClient {
     // caller ignores the promise.
     if (!this.#wasConnected)
       return Promise.reject(new ParleyError({ name: 'closed', message: 'call connect() first' }));
-    if (typeof fields !== 'object') return Promise.reject(new TypeError(`${type}: expected an object, got ${fields}`));
     return markHandled(
       this.#call('write', type, fields, id).catch((error) => Promise.reject(Object.assign(error, { id }))),
     );
@@ -396,7 +405,8 @@ export class BaseClient {
    * @returns {Promise<Sent>}
    */
   edit(chat, seq, body, options = {}) {
-    return this.#write('message.edit', { ...options, chat, seq, body });
+    const hasMentions = Object.values(options).some((value) => value !== undefined);
+    return this.#write('message.edit', { ...(hasMentions ? options : { keepMentions: true }), chat, seq, body });
   }
   /** @param {string} chat @param {number} seq @param {{forMe?: boolean}} [options] @returns {Promise<Sent>} */
   remove(chat, seq, { forMe } = {}) {
@@ -473,7 +483,11 @@ export class BaseClient {
 
   /** @param {string} chat @param {number} [seq] */
   read(chat, seq = this.chat(chat)?.last?.seq) {
-    return seq ? this.#set('read', { chat, seq }) : Promise.resolve();
+    if (seq) return this.#set('read', { chat, seq });
+    const message = `read: the client has no message of the chat ${chat}; check the ID, or wait for live()`;
+    // A chat that was just created is listed before its first entry arrives. It has nothing to read.
+    const isEmpty = this.chat(chat)?.unavailable === false;
+    return isEmpty ? Promise.resolve() : Promise.reject(new ParleyError({ name: 'not_found', message }));
   }
   readAll() {
     return this.#set('read.all', {});
@@ -619,6 +633,9 @@ export class BaseClient {
     return this.#call('ask', type, fields);
   }
 }
+
+checkArguments(BaseClient, SYNCHRONOUS, 'throw');
+checkArguments(BaseClient, ASYNCHRONOUS, 'reject');
 
 /**
  * Keeps an ignored promise from ending the process with an unhandled rejection. The `refused` event reports the

@@ -56,8 +56,6 @@ export class Engine {
   #callbacks = new Map();
   /** @type {Map<number, number>} Request key -> time at which the query times out. */
   #deadlines = new Map();
-  /** @type {Set<string>} Direct chats whose other user has been requested from the server. */
-  #peersRequested = new Set();
   #isEnding = false;
   #hasAsyncListener = false; // a message listener has returned a promise
   /** @type {Promise<unknown> | undefined} The promise of the message listener that is running. */
@@ -88,6 +86,7 @@ export class Engine {
       keep: this.#persist.bind(this),
       request: this.#request.bind(this),
       emitChanged: this.#emitChanged.bind(this),
+      find: async (chat, seq) => (await this.#messages.get([{ chat, seq }]))[0] ?? this.#history.again(chat, seq),
       written: (chat) => this.#hints.written(chat),
     });
   }
@@ -203,6 +202,7 @@ export class Engine {
     this.#isClosed = true;
     this.#driver?.close();
     this.#mutations.close();
+    this.#listing.close();
     for (const answer of this.#callbacks.values())
       answer({ type: 'error', name: 'closed', message: 'the client was closed' });
     await this.#options.rows.close();
@@ -376,10 +376,10 @@ export class Engine {
     for (const entry of entries) if (entry.sender === this.#options.user) this.#mutations.arrived(entry);
     this.#emitUpdates();
     this.#emitChanged(changed);
+    if (entries.some(({ chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
     if (!(await this.#emitMessages(entries))) return;
     for (const chat of gaps) this.#options.emit('gap', { chat });
-    for (const entry of stale) this.#refetch(entry);
-    for (const id of new Set(entries.map((entry) => entry.chat))) if (this.#cache.lacksPeer(id)) this.#fetchPeer(id);
+    for (const place of stale) this.#refetch(place);
   }
 
   /**
@@ -441,6 +441,7 @@ export class Engine {
     this.#cache.applyChanges(frame);
     const rows = this.#cache.takeDirtyRows();
     this.#emitUpdates();
+    if (frame.chats?.some((/** @type {Frame} */ { chat }) => this.#cache.get(chat)?.outdated)) this.#listing.complete();
     await this.#options.rows.write({ put: rows });
     await this.#moveCursor({ stateSeq: frame.stateSeq });
   }
@@ -476,34 +477,16 @@ export class Engine {
   }
 
   /**
-   * Fetches the new text of an edited message whose entry did not include it.
-   * @param {Message} entry
+   * Fetches a message whose text or quote was changed by an entry that did not include the new text.
+   * @param {import('./protocol.js').MessageAt} place
    */
-  async #refetch({ chat, refSeq = 0 }) {
+  async #refetch({ chat, seq }) {
     try {
-      const message = await this.#history.again(chat, refSeq);
+      const message = await this.#history.again(chat, seq);
       if (message) this.#emitChanged([message]);
-    } catch {
-      return; // a user who left the chat cannot read its history; keep the old text
-    }
-  }
-
-  /**
-   * Fetches the other user of a direct chat. If the current user started the chat on another device, its entries do not
-   * name the other user.
-   * @param {string} chat
-   */
-  async #fetchPeer(chat) {
-    if (this.#peersRequested.has(chat)) return;
-    this.#peersRequested.add(chat);
-    try {
-      const { members = [] } = await this.ask('members', { chat });
-      const other = members.find((/** @type {any} */ member) => member.user !== this.#options.user) ?? members[0];
-      this.#cache.setPeer(chat, other?.user, other?.name);
-      await this.#options.rows.write({ put: this.#cache.takeDirtyRows() });
       this.#emitUpdates();
     } catch {
-      this.#peersRequested.delete(chat); // retry on the chat's next entry
+      return; // a user who left the chat cannot read its history; keep the old text
     }
   }
 
@@ -559,6 +542,7 @@ export class Engine {
   /** @param {string} type @param {Record<string, any>} fields @param {number} [ms] @returns {Promise<any>} */
   ask(type, fields, ms = QUERY_TIMEOUT_MS) {
     return new Promise((done, fail) => {
+      if (this.#isClosed) return fail(new ParleyError({ name: 'closed', message: 'the client was closed' }));
       const { clock } = this.#options;
       /** @type {unknown} */
       let timer;
@@ -590,6 +574,7 @@ export class Engine {
   /** @param {string} chat @param {import('./index.js').HistoryOptions} options */
   async history(chat, options) {
     const page = await this.#history.page(chat, options);
+    this.#emitUpdates(); // the page may have updated the chat's last message
     return { ...page, messages: this.#withOwn(page.messages) };
   }
 

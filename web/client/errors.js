@@ -10,6 +10,13 @@ export class ParleyError extends Error {
 }
 
 /**
+ * Returns true if the server is unreachable or has asked for a retry later.
+ * @param {unknown} error
+ */
+export const isOffline = (error) =>
+  error instanceof ParleyError && (error.name === 'offline' || error.afterMs !== undefined);
+
+/**
  * Rethrows the error as an uncaught exception, which ends a Node process.
  * @param {unknown} error
  */

@@ -1,7 +1,7 @@
 // Message history with pagination. Pages come from local storage where possible, and otherwise from the server. Pages
 // from the server are cached locally.
-import { isDisplayed } from './chats.js';
-import { ParleyError } from './errors.js';
+import { isDisplayed, isMessage } from './chats.js';
+import { isOffline, ParleyError } from './errors.js';
 import { Search } from './search.js';
 
 /**
@@ -9,9 +9,10 @@ import { Search } from './search.js';
  * @typedef {import('./index.js').HistoryOptions} Options
  */
 
-// Maximum server pages fetched to fill one page of results. Several are needed if most entries are edits, which are not
-// displayed.
-const PAGES_MAX = 5;
+// Maximum pages of entries fetched to extend the stored range. If they are mostly edits and reactions, the rest of the
+// result is requested with `messagesOnly`. That is the last resort, because it also omits changes of roles and rules.
+const PAGES_MAX = 2;
+const PAGE_MAX = 200; // the server's maximum page size
 const SEARCH_PAGES = 10; // pages scanned per searchOlder() call
 const SEARCH_PAGE = 200; // messages per scanned page
 
@@ -33,19 +34,39 @@ export class History {
   }
 
   /** @param {string} chat @param {Options} options @returns {Promise<Found>} */
-  async page(chat, { before, after, around, limit = 50, thread }) {
-    if (thread) return this.#remote({ chat, before, after, around, limit, thread });
-    if (around) return this.#around(chat, around, limit);
+  async page(chat, { before, after, around, limit = 50, thread, messagesOnly }) {
+    const fields = { chat, before, after, around, limit, thread, messagesOnly };
+    if (thread) return this.#remote(fields);
+    // A former member receives no entries, so only the server knows which messages have been deleted since.
+    const record = this.#cache.get(chat);
+    if (messagesOnly || record?.role === 'none' || record?.own.left) {
+      try {
+        return await this.#remote(fields);
+      } catch (error) {
+        if (!isOffline(error)) throw error;
+      }
+    }
+    const found = await (around ? this.#around(chat, around, limit) : this.#range(chat, { before, after, limit }));
+    return messagesOnly ? { ...found, messages: found.messages.filter(isMessage) } : found;
+  }
+
+  /** @param {string} chat @param {{before?: number, after?: number, limit: number}} where @returns {Promise<Found>} */
+  async #range(chat, { before, after, limit }) {
     let local = await this.#messages.read(chat, { before, after, limit });
     /** @type {Found['from']} */
     let from = 'device';
     try {
-      for (let i = 0; i < PAGES_MAX && !local.isComplete; i++) {
+      for (let i = 0; !local.isComplete; i++) {
         const record = this.#cache.get(chat);
         const edge = record?.head ? record.from : 0;
         if (after !== undefined || (before !== undefined && (!edge || before < edge)))
           return await this.#remote({ chat, before, after, limit });
-        const page = await this.#ask({ chat, before: edge || undefined, limit });
+        if (i === PAGES_MAX) {
+          const rest = { chat, before: edge || undefined, limit: limit - local.messages.length, messagesOnly: true };
+          const older = await this.#remote(rest);
+          return { ...older, messages: [...older.messages, ...local.messages] };
+        }
+        const page = await this.#ask({ chat, before: edge || undefined, limit: i === 0 ? limit : PAGE_MAX });
         await this.#messages.storePage(page, edge);
         from = 'server';
         local = await this.#messages.read(chat, { before, after, limit });
@@ -73,7 +94,7 @@ export class History {
 
   /**
    * Fetches a page that is not adjacent to the locally stored range. The server's limit also counts edits, deletions
-   * and reactions. If a page holds only such entries, the next page is fetched.
+   * and reactions. If a page holds only such entries, the next page is fetched with `messagesOnly`.
    * @param {Record<string, any>} fields
    * @returns {Promise<Found>}
    */
@@ -83,11 +104,11 @@ export class History {
     await this.#messages.storePage(page);
     const entries = page.messages ?? [];
     const places = entries.map(({ seq }) => ({ chat: fields.chat, seq }));
-    const messages = (await this.#messages.get(places)).filter(isDisplayed);
+    const messages = (await this.#messages.get(places)).filter(fields.messagesOnly ? isMessage : isDisplayed);
     if (messages.length > 0 || entries.length === 0 || !page.hasMore)
       return { messages, hasMore: page.hasMore ?? false, from: 'server' };
     const next = fields.after === undefined ? { before: entries[0].seq } : { after: entries[entries.length - 1].seq };
-    return this.#remote({ ...fields, around: undefined, ...next });
+    return this.#remote({ ...fields, around: undefined, messagesOnly: true, ...next });
   }
 
   /**
@@ -130,9 +151,3 @@ export class History {
     return (await this.#messages.get([{ chat, seq }]))[0];
   }
 }
-
-/**
- * Returns true if the server is unreachable or has asked for a retry later.
- * @param {unknown} error
- */
-const isOffline = (error) => error instanceof ParleyError && (error.name === 'offline' || error.afterMs !== undefined);

@@ -148,8 +148,10 @@ export interface Chat {
   /** `none` if the user is no longer a member. Messages received until then remain readable. */
   role: Role;
   memberCount: number;
-  /** The chat's newest message, or null if it has none. */
+  /** The chat's newest message, or null if it has none. Changes of roles and rules do not count. */
   last: Message | null;
+  /** The time of the last imported message, or 0 if the chat was not imported or has a regular message. */
+  importedMs: number;
   unread: number;
   /** The number of unread messages that mention the user. */
   mentions: number;
@@ -241,6 +243,8 @@ export interface HistoryOptions {
   limit?: number;
   /** Returns only the message with this `seq` and its replies. */
   thread?: number;
+  /** Omits changes of roles and rules. The page comes from the server in one request, unless the client is offline. */
+  messagesOnly?: boolean;
 }
 
 export interface Older {
@@ -283,7 +287,7 @@ export interface Events {
    * start or a `reset` are not emitted; use `history` to read them.
    */
   message: Message;
-  /** An earlier message was edited or deleted, or its reactions changed. The detail is the updated message. */
+  /** An earlier message has a new text, quote, reaction or reply count, or was deleted. Carries the updated message. */
   changed: Message;
   /** These chats are new or have changed. */
   chats: Chat[];
@@ -325,6 +329,8 @@ export interface Events {
  *
  * Queries (methods that read something) reject with `offline` after 30 s without a response, or at once if the server
  * asks for a longer delay.
+ *
+ * An argument of the wrong type or an unknown option is an `invalid` error. Methods that return no promise throw it.
  */
 export declare class Client {
   constructor(options: Options);
@@ -343,7 +349,7 @@ export declare class Client {
   close(): Promise<void>;
   /** Deletes all local data, including unsent mutations, and closes the client. */
   erase(): Promise<void>;
-  /** Adds a listener. Returns a function that removes it. */
+  /** Adds a listener. Returns a function that removes it. Throws a TypeError for an unknown event. */
   on<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): () => void;
   off<E extends keyof Events>(event: E, listener: (detail: Events[E]) => unknown): void;
   /**
@@ -356,7 +362,7 @@ export declare class Client {
 
   readonly user: string;
   readonly connection: Connection;
-  /** All chats: pinned ones first, then by most recent message. */
+  /** All chats: pinned ones first, then by most recent message. Chats that have only imported messages come last. */
   readonly chats: Chat[];
   readonly unread: number;
   readonly me: Me;
@@ -380,6 +386,8 @@ export declare class Client {
   /**
    * Edits, deletions and reactions are applied optimistically in `changed` and `history`. `pending` lists the
    * unconfirmed ones.
+   *
+   * The message keeps its mentions, unless `options` has `mentions` or `mentionAll`. Then both are replaced.
    */
   edit(chat: string, seq: number, body: string, options?: { mentions?: string[]; mentionAll?: boolean }): Promise<Sent>;
   /** Deletes a message for everyone, or with `forMe` only for this user. */
@@ -422,7 +430,7 @@ export declare class Client {
   /** Accepts or declines a message request. */
   answer(chat: string, accept: boolean): Promise<void>;
 
-  /** Marks the chat as read up to `seq`, or completely if `seq` is omitted. */
+  /** Marks the chat as read up to `seq`, or completely if `seq` is omitted. An unknown chat is `not_found`. */
   read(chat: string, seq?: number): Promise<void>;
   readAll(): Promise<void>;
   markUnread(chat: string, on?: boolean): Promise<void>;
@@ -472,7 +480,7 @@ export declare class Client {
    * open across all tabs.
    */
   open(chat: string, on?: boolean): void;
-  /** Sends a typing indicator in an open chat. Call it on every keystroke. */
+  /** Sends a typing indicator. Call it on every keystroke. Throws if this client has not opened the chat. */
   typing(chat: string, on?: boolean): void;
   /** Subscribes to the presence of these users, replacing this tab's previous list. At most 200 in all tabs. */
   watch(users: string[]): void;

@@ -94,7 +94,7 @@ export interface ChatRecord {
   /** The chat's message count, and how many of those the user has seen. The difference is the unread count. */
   count: number;
   seen: number;
-  /** The inbox_seq of the chat's newest entry. It orders the chat list. */
+  /** The inbox_seq of the chat's newest entry. 0 if the chat is not listed yet. */
   order: number;
   /** The seq of the newest entry received through the inbox. */
   noted: number;
@@ -107,6 +107,9 @@ export interface ChatRecord {
   rules?: ChatRules;
   picture?: Picture;
   unavailable: boolean;
+  /** True if the entries do not determine the chat's details, so that they must be fetched from the chat list. */
+  outdated?: boolean;
+  importedMs?: number;
   request: boolean;
   own: ChatState;
   /**
@@ -282,6 +285,8 @@ export interface MutationsOptions {
   /** Emits events for changed chats and settings. */
   show: () => void;
   emitChanged: (messages: Message[]) => void;
+  /** Returns a message from the device or the server, or undefined if the user cannot read it. */
+  find: (chat: string, seq: number) => Promise<Message | undefined>;
   /** Ends the typing indicator in a chat. */
   written: (chat: string) => void;
 }

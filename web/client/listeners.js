@@ -27,6 +27,12 @@ const EVENTS = new Set([
 const STUCK_WARNING =
   'parley: a `message` listener has been running for 5 minutes; the next message waits for its promise';
 
+/** @param {string} event @param {unknown} listener */
+function check(event, listener) {
+  if (typeof listener !== 'function') throw new TypeError(`${event}: the listener must be a function, got ${listener}`);
+  if (!EVENTS.has(event)) throw new TypeError(`unknown event "${event}"; the events are ${[...EVENTS].join(', ')}`);
+}
+
 export class Listeners {
   /** @type {Map<string, Map<Listener, boolean>>} Event -> listener -> whether it is called only once. */
   #all = new Map();
@@ -46,15 +52,14 @@ export class Listeners {
    * @returns {Callback} A function that removes the listener.
    */
   add(event, listener, isOnce = false) {
-    if (typeof listener !== 'function')
-      throw new TypeError(`${event}: the listener must be a function, got ${listener}`);
-    if (!EVENTS.has(event)) console.warn(`parley: unknown event "${event}"; the events are ${[...EVENTS].join(', ')}`);
+    check(event, listener);
     const all = this.#all.get(event) ?? new Map();
     this.#all.set(event, all.set(listener, isOnce));
     return () => this.delete(event, listener);
   }
   /** @param {keyof Events} event @param {Listener} listener */
   delete(event, listener) {
+    check(event, listener);
     this.#all.get(event)?.delete(listener);
   }
 
@@ -65,6 +70,7 @@ export class Listeners {
    * @returns {Promise<any>} Rejects when the connection is closed.
    */
   next(event) {
+    check(event, () => {});
     const result = new Promise((done, fail) => {
       const stop = () => {
         this.delete(event, onEvent);

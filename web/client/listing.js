@@ -1,14 +1,19 @@
 // Loads the chat list with pagination. A resync delivers the first page, and this module fetches the others. It then
-// retries the chats that the server reported as unavailable, with exponential backoff.
+// fetches the chats that are outdated, and retries those that the server reported as unavailable with exponential
+// backoff.
 import { backoff } from './backoff.js';
 
 const BACKOFF_BASE_MS = 2000;
+const OUTDATED_MS = 20; // the first delay if chats are only outdated, so that one request covers a burst of entries
 const BACKOFF_CAP_MS = 60000;
 
 export class Listing {
   #options;
   #rest = 0; // pagination cursor: the next page starts before this inbox_seq; 0 if the list is complete
   #isRunning = false;
+  #isClosed = false;
+  /** @type {unknown} */
+  #timer;
 
   /** @param {import('./internal.js').ListingOptions} options */
   constructor(options) {
@@ -26,27 +31,30 @@ export class Listing {
   /**
    * Applies one page of the chat list.
    * @param {{chats?: import('./protocol.js').Summary[], hasMore?: boolean}} page
-   * @param {boolean} [isRetry] Apply only the chats that were unavailable before.
+   * @param {boolean} [isRetry] Apply only the chats that are unavailable or outdated.
+   * @param {Map<string, number | undefined>} [noted] Each chat's newest entry at the time of the request.
    * @returns {number} The position of the next page, or 0 after the last page.
    */
-  take({ chats = [], hasMore }, isRetry = false) {
+  take({ chats = [], hasMore }, isRetry = false, noted = undefined) {
     const { cache, user } = this.#options;
-    for (const summary of chats)
-      if (!isRetry || cache.get(summary.chat)?.unavailable) cache.applySummary(summary, user);
+    for (const summary of chats) {
+      const chat = cache.get(summary.chat);
+      const isBehind = noted && (chat?.noted ?? 0) > (noted.get(summary.chat) ?? 0);
+      if (!isRetry || chat?.unavailable || chat?.outdated) cache.applySummary(summary, user, isBehind);
+    }
     return hasMore ? (chats.at(-1)?.inboxSeq ?? 0) : 0;
   }
 
   /** Fetches everything that is missing. Returns early if the connection fails; call it again after reconnecting. */
   async complete() {
-    const { cache, clock } = this.#options;
-    if (this.#isRunning) return;
+    const { cache } = this.#options;
+    if (this.#isRunning || this.#isClosed) return;
     this.#isRunning = true;
     try {
       while (this.#rest > 0) await this.#page(this.#rest, false);
-      for (let attempt = 0; cache.isIncomplete; attempt++) {
-        const delay = backoff(attempt, BACKOFF_BASE_MS, BACKOFF_CAP_MS);
-        await new Promise((done) => clock.set(() => done(undefined), delay));
-        for (let before = 0; before >= 0; ) before = (await this.#page(before, true)) || -1;
+      for (let attempt = 0; cache.isIncomplete || cache.outdated.length > 0; attempt++) {
+        await this.#wait(backoff(attempt, cache.isIncomplete ? BACKOFF_BASE_MS : OUTDATED_MS, BACKOFF_CAP_MS));
+        await this.#retry();
       }
     } catch {
       return;
@@ -55,10 +63,35 @@ export class Listing {
     }
   }
 
+  /** @param {number} ms */
+  #wait(ms) {
+    return new Promise((done) => {
+      if (!this.#isClosed) this.#timer = this.#options.clock.set(() => done(undefined), ms);
+    });
+  }
+
+  /** Cancels the next attempt, so that its timer does not keep a Node process alive. */
+  close() {
+    this.#isClosed = true;
+    this.#options.clock.clear(this.#timer);
+  }
+
+  // Reads the list until it has supplied every chat that is unavailable or outdated.
+  async #retry() {
+    const { cache } = this.#options;
+    const missing = new Map(cache.outdated.map((chat) => [chat.id, chat]));
+    let before = 0;
+    do before = await this.#page(before, true);
+    while (before > 0 && (cache.isIncomplete || cache.outdated.length > 0));
+    // The list can omit a chat, for example after a restore. Do not request it again if it has not changed meanwhile.
+    for (const chat of cache.outdated) if (missing.get(chat.id) === chat) cache.edit(chat.id).outdated = false;
+  }
+
   /** @param {number} before @param {boolean} isRetry */
   async #page(before, isRetry) {
     const { ask, rows, cache, show } = this.#options;
-    const rest = this.take(await ask('chats', before ? { before } : {}), isRetry);
+    const noted = new Map(cache.ids.map((id) => [id, cache.get(id)?.noted]));
+    const rest = this.take(await ask('chats', before ? { before } : {}), isRetry, noted);
     // Advance the pagination cursor, unless a resync replaced it during the request.
     if (!isRetry && this.#rest === before) this.#rest = rest;
     await rows.write({ put: [...cache.takeDirtyRows(), ['k/listing', this.#rest]] });

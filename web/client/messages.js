@@ -4,7 +4,7 @@
 // its `head` have no gaps, so that range can be read without the server. Rows outside it come from older pages that the
 // user viewed, and receive the same updates. A message's `asOf` is the last entry of its chat that has been applied to
 // it.
-import { changeMessage, changeQuote, isDisplayed, toPublicMessage, applyEntry } from './chats.js';
+import { addsUser, applyEntry, applyToMessage, isDisplayed, toPublicMessage } from './chats.js';
 import { Search } from './search.js';
 
 /**
@@ -35,6 +35,10 @@ class Changes {
   changed = new Map();
   /** @type {Set<string>} Chats in which entries were skipped. */
   gaps = new Set();
+  /** @type {Map<string, import('./protocol.js').MessageAt>} Messages whose text or quote must be fetched. */
+  stale = new Map();
+  /** @type {Map<string, StoredMessage>} The last entry that reports an erasure, for each chat and erased user. */
+  erasures = new Map();
   #rows;
 
   /** @param {import('./internal.js').Rows} rows */
@@ -44,7 +48,20 @@ class Changes {
 
   /** @param {string} key */
   async get(key) {
-    return this.put.has(key) ? this.put.get(key) : (await this.#rows.get([key]))[0];
+    if (this.put.has(key)) return this.put.get(key);
+    return this.#isDropped(key) ? undefined : (await this.#rows.get([key]))[0];
+  }
+
+  /** @param {string} key */
+  #isDropped(key) {
+    return this.clear.some(([from, to]) => key >= from && key < to);
+  }
+
+  /** @param {string} from @param {string} to @param {(value: any) => string} keyOf */
+  async range(from, to, keyOf) {
+    const isCurrent = (/** @type {string} */ key) => !this.#isDropped(key) && !this.put.has(key);
+    const stored = (await this.#rows.range(from, to)).filter((value) => isCurrent(keyOf(value)));
+    return [...stored, ...[...this.put].filter(([key]) => key >= from && key < to).map(([, value]) => value)];
   }
 
   /** @param {string} from @param {string} to */
@@ -98,20 +115,18 @@ export class Messages {
   /**
    * Applies inbox entries and persists them together with their chats.
    * @param {StoredMessage[]} entries
-   * @returns {Promise<{changed: Message[], stale: Message[], gaps: Set<string>}>} `changed` has the earlier messages
-   *   that were updated. `stale` has the edits whose text must be fetched from the server. `gaps` has the chats in
-   *   which entries were skipped.
+   * @returns {Promise<{changed: Message[], stale: Iterable<{chat: string, seq: number}>, gaps: Set<string>}>} `changed`
+   *   has the earlier messages that were updated. `stale` has the messages that must be fetched from the server.
+   *   `gaps` has the chats in which entries were skipped.
    */
   applyEntries(entries) {
     return this.serialize(async () => {
       const changes = new Changes(this.#rows);
-      const stale = [];
-      for (const entry of entries) {
-        await this.#apply(entry, changes);
-        if (entry.kind === 'edited' && entry.off) stale.push(entry);
-      }
+      for (const entry of entries) await this.#apply(entry, changes);
+      for (const entry of changes.erasures.values()) await this.#erase(entry, changes);
       await this.#write(changes);
-      return { changed: [...changes.changed.values()].map(toPublicMessage), stale, gaps: changes.gaps };
+      const changed = [...changes.changed.values()].filter(isDisplayed).map(toPublicMessage);
+      return { changed, stale: changes.stale.values(), gaps: changes.gaps };
     });
   }
 
@@ -121,25 +136,40 @@ export class Messages {
     const key = rowOf(chat.id, entry.seq);
     const before = chat.head;
     applyEntry(chat, entry, this.#me);
-    if (before > 0 && entry.seq > before + 1) {
+    if (before > 0 && (entry.seq > before + 1 || (entry.seq > before && addsUser(entry, this.#me)))) {
       // The entries that this device missed may have edited or deleted stored messages, so discard the chat's older
-      // rows.
-      this.#drop(chat.id, entry.seq, changes);
+      // rows. After a rejoin they are outdated too, because a former member receives no reactions or reply counts.
+      await this.#drop(chat.id, entry.seq, changes);
       changes.gaps.add(chat.id);
     }
     if (chat.head - chat.from >= this.#keep * SLACK) {
       chat.from = chat.head - this.#keep + 1;
       chat.atStart = false;
-      this.#drop(chat.id, chat.from, changes);
+      await this.#drop(chat.id, chat.from, changes);
     }
     const old = entry.seq <= before ? await changes.get(key) : undefined;
     if (!old || (old.asOf ?? 0) < entry.seq) changes.put.set(key, { ...entry, asOf: entry.seq });
     if (entry.quote) changes.put.set(quoteOf(chat.id, entry.quote.seq, entry.seq), entry.seq);
-    if (isDisplayed(entry) || !entry.refSeq) return;
-    const target = await changes.get(rowOf(chat.id, entry.refSeq));
-    if (target) changes.replace(target, changeMessage(target, entry, this.#me));
-    if (chat.last?.seq === entry.refSeq) chat.last = changeMessage(chat.last, entry, this.#me);
-    if (entry.kind === 'edited' || entry.kind === 'deleted') await this.#changeQuotes(entry, changes);
+    if (entry.erased) changes.erasures.set(`${chat.id} ${entry.sender}`, entry);
+    for (const seq of await affectedBy(entry, changes)) {
+      const message = await changes.get(rowOf(chat.id, seq));
+      if (message) changes.replace(message, applyToMessage(message, entry, this.#me));
+      if (entry.kind === 'edited' && entry.off) changes.stale.set(rowOf(chat.id, seq), { chat: chat.id, seq });
+    }
+    const { last } = chat;
+    if (entry.kind === 'edited' && entry.off && last && last.quote?.seq === entry.refSeq)
+      changes.stale.set(rowOf(chat.id, last.seq), { chat: chat.id, seq: last.seq });
+  }
+
+  /**
+   * Removes an erased user's name from all stored entries of a chat.
+   * @param {StoredMessage} entry
+   * @param {Changes} changes
+   */
+  async #erase(entry, changes) {
+    const { chat } = entry;
+    for (const row of await changes.range(rowOf(chat, 0), rowOf(chat, entry.seq + 1), ({ seq }) => rowOf(chat, seq)))
+      changes.replace(row, applyToMessage(row, entry, this.#me));
   }
 
   /**
@@ -148,21 +178,12 @@ export class Messages {
    * @param {number} seq
    * @param {Changes} changes
    */
-  #drop(chat, seq, changes) {
+  async #drop(chat, seq, changes) {
     changes.drop(`m/${chat}/`, rowOf(chat, seq));
     changes.drop(`q/${chat}/`, quoteOf(chat, seq, 0));
-  }
-
-  /** @param {StoredMessage} entry @param {Changes} changes */
-  async #changeQuotes(entry, changes) {
-    const { chat, refSeq = 0 } = entry;
-    const kept = await this.#rows.range(quoteOf(chat, refSeq, 0), quoteOf(chat, refSeq + 1, 0));
-    const prefix = quoteOf(chat, refSeq, 0).slice(0, -16);
-    const fresh = [...changes.put].filter(([key]) => key.startsWith(prefix)).map(([, seq]) => seq);
-    for (const seq of new Set([...kept, ...fresh])) {
-      const reply = await changes.get(rowOf(chat, seq));
-      if (reply) changes.replace(reply, changeQuote(reply, entry));
-    }
+    // The remaining replies can quote a dropped message, and must still follow its edits and its deletion.
+    for (const row of await changes.range(rowOf(chat, seq), `m/${chat}0`, (one) => rowOf(chat, one.seq)))
+      if (row.quote?.seq < seq) changes.put.set(quoteOf(chat, row.quote.seq, row.seq), row.seq);
   }
 
   /** @param {Changes} changes */
@@ -197,18 +218,15 @@ export class Messages {
     return this.serialize(async () => {
       const changes = new Changes(this.#rows);
       const asOf = page.lastSeq ?? 0;
-      const later = (await this.#rows.range(rowOf(page.chat, asOf + 1), `m/${page.chat}0`)).filter(
-        (entry) => !isDisplayed(entry),
-      );
+      const later = await this.#rows.range(rowOf(page.chat, asOf + 1), `m/${page.chat}0`);
       const messages = page.messages ?? [];
       const old = await this.#rows.get(messages.map(({ seq }) => rowOf(page.chat, seq)));
       messages.forEach((message, i) => {
         if ((old[i]?.asOf ?? 0) > asOf) return;
-        const now = later.reduce(
-          (one, entry) => (entry.refSeq === one.seq ? changeMessage(one, entry, this.#me) : one),
-          { ...message, asOf },
-        );
+        const now = later.reduce((one, entry) => applyToMessage(one, entry, this.#me), { ...message, asOf });
         changes.put.set(rowOf(page.chat, message.seq), now);
+        const last = this.#cache.get(page.chat)?.last;
+        if (last?.seq === now.seq && (last?.asOf ?? 0) <= now.asOf) this.#cache.edit(page.chat).last = now;
         if (message.quote) changes.put.set(quoteOf(page.chat, message.quote.seq, message.seq), message.seq);
       });
       if (before !== undefined) this.#extend(page, before);
@@ -226,7 +244,7 @@ export class Messages {
   async #dropExpired(id, oldest, changes) {
     const chat = this.#cache.get(id);
     if (oldest === 1 || !chat || (await this.#rows.range(rowOf(id, 0), rowOf(id, oldest), 1)).length === 0) return;
-    this.#drop(id, oldest, changes);
+    await this.#drop(id, oldest, changes);
     if (chat.head < oldest || chat.from > oldest) return;
     Object.assign(this.#cache.edit(id), { from: oldest, atStart: true });
   }
@@ -329,6 +347,20 @@ export class Messages {
       return !last;
     });
   }
+}
+
+/**
+ * Returns the seqs of the earlier messages that an entry can change.
+ * @param {StoredMessage} entry
+ * @param {Changes} changes
+ * @returns {Promise<number[]>}
+ */
+async function affectedBy({ chat, kind, thread, refSeq }, changes) {
+  if (kind === 'text') return thread ? [thread] : [];
+  if (!refSeq) return [];
+  if (kind !== 'edited' && kind !== 'deleted') return [refSeq];
+  const keyOf = (/** @type {number} */ reply) => quoteOf(chat, refSeq, reply);
+  return [refSeq, ...(await changes.range(keyOf(0), quoteOf(chat, refSeq + 1, 0), keyOf))];
 }
 
 /** @param {Search} texts @param {StoredMessage} message */

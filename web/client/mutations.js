@@ -3,7 +3,7 @@
 //    write() -> outbox row -> session -> response or inbox entry, whichever arrives first
 import { lengthOf } from './codec.js';
 import { isChange } from './optimistic.js';
-import { ParleyError } from './errors.js';
+import { isOffline, ParleyError } from './errors.js';
 import { padded } from './messages.js';
 import { Outbox } from './outbox.js';
 
@@ -22,6 +22,7 @@ const DRAFT_MAX = 4000;
 // Outbox size above which `pending` events are throttled, because each event carries the whole outbox.
 const THROTTLE_ABOVE = 100;
 const THROTTLE_MS = 100; // interval between throttled `pending` events
+const LOOKUP_RETRY_MS = 1000; // delay before an edit looks up its message again
 const SOON_MS = 5000; // close() waits for a delayed mutation only if its retry delay is shorter than this.
 
 // Request types that the server deduplicates by client_msg_id.
@@ -33,6 +34,9 @@ const WITH_ID = /^(send|message\.\w+|chat\.(create|update|add|remove|leave|role|
  * @returns {import('./internal.js').Put}
  */
 const rowOf = ({ n }, value) => [`o/${padded(n)}`, value];
+
+/** @param {ErrorData} error @returns {ErrorData} */
+const errorData = ({ name, message = name, code = 0 }) => ({ name, message, code });
 
 export class Mutations {
   #options;
@@ -194,16 +198,43 @@ export class Mutations {
   send() {
     if (!this.#options.isOnline()) return;
     for (const item of this.#outbox.next()) {
-      const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
-      let key = 0;
-      key = this.#options.request({ ...item.fields, type: item.type, ...id }, (frame) => {
-        this.#sending.delete(key);
-        this.#delays.delete(item.id);
-        this.#finish(item, frame);
-      });
-      // The item is no longer in flight if the session rejected it synchronously.
-      if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id);
+      if (item.fields.keepMentions) this.#sendWithMentions(item);
+      else this.#request(item);
     }
+  }
+
+  /** @param {OutboxItem} item */
+  #request(item) {
+    const id = WITH_ID.test(item.type) ? { clientMsgId: item.id } : {};
+    let key = 0;
+    key = this.#options.request({ ...item.fields, type: item.type, ...id }, (frame) => {
+      this.#sending.delete(key);
+      this.#delays.delete(item.id);
+      this.#finish(item, frame);
+    });
+    // The item is no longer in flight if the session rejected it synchronously.
+    if (this.#outbox.isBusy(item)) this.#sending.set(key, item.id);
+  }
+
+  /**
+   * Sends an edit with the message's current mentions, because the server replaces them. The completed request is
+   * persisted first, so that a retry after a restart is identical.
+   * @param {OutboxItem} item
+   */
+  async #sendWithMentions(item) {
+    const { find, optimistic, keep, clock } = this.#options;
+    const { keepMentions: _, ...fields } = item.fields;
+    try {
+      const found = await find(fields.chat, fields.seq);
+      const [message] = optimistic.show(found ? [found] : [], []);
+      item.fields = { ...fields, mentions: message?.mentions, mentionAll: message?.mentionAll };
+    } catch (error) {
+      if (this.#isClosed) return;
+      if (!isOffline(error)) return this.#reject(item, errorData(/** @type {ErrorData} */ (error)));
+      return void clock.set(() => this.#sendWithMentions(item), LOOKUP_RETRY_MS);
+    }
+    await keep({ put: [rowOf(item, item)] });
+    if (!this.#isClosed) this.#request(item);
   }
 
   /**
@@ -248,8 +279,7 @@ export class Mutations {
     const item = this.#outbox.find(given.id);
     if (!item || item.sent || frame.name === 'closed') return;
     const { type, id: _, ...answer } = frame;
-    if (type === 'error')
-      return this.#reject(item, { name: frame.name, message: frame.message ?? frame.name, code: frame.code ?? 0 });
+    if (type === 'error') return this.#reject(item, errorData(/** @type {any} */ (frame)));
     const isHere = item.type !== 'send' || cache.has(answer.chat, answer.seq);
     if (isHere) this.#outbox.remove(item);
     // The item stays in `pending` until its inbox entry arrives.

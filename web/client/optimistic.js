@@ -17,7 +17,8 @@ function after(message, { type, fields, atMs }) {
   const { reaction = '', off = false } = fields;
   const isMine = message.reactions?.some((one) => isSameReaction(one.reaction, reaction) && one.mine) ?? false;
   if (KINDS[type] === 'reacted' && isMine === !off) return message;
-  const entry = { ...fields, chat: message.chat, seq: 1, kind: KINDS[type], sender: 'me', editedMs: atMs };
+  const kept = fields.keepMentions && { mentions: message.mentions, mentionAll: message.mentionAll };
+  const entry = { ...fields, ...kept, chat: message.chat, seq: 1, kind: KINDS[type], sender: 'me', editedMs: atMs };
   const { asOf, ...now } = changeMessage({ ...message }, entry, 'me');
   return now;
 }

@@ -108,6 +108,8 @@ export interface Sent {
   tsMs?: number;
   /** True if the server had already stored this message from an earlier attempt to send it. */
   dup?: boolean;
+  /** Set if an imported message is older than the message before it. */
+  warning?: string;
   clientMsgId?: string;
 }
 export interface Page {
@@ -134,6 +136,8 @@ export interface Summary {
   memberCount?: number;
   role?: Role;
   inboxSeq?: number;
+  /** The time of the last imported message, while the chat has no other messages. */
+  importedMs?: number;
   unavailable?: boolean;
   peerName?: string;
   mentions?: number;

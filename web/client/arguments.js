@@ -1,0 +1,251 @@
+// Validates the arguments of the public methods, so that input without a meaning is an error and never a silent no-op.
+// This module checks types and option names. The server checks lengths, limits and permissions.
+import { ParleyError } from './errors.js';
+
+/**
+ * Returns the value to use for an argument, or throws if the argument is invalid.
+ * @typedef {(value: any, name: string) => any} Check
+ */
+
+/** @param {string} message */
+export const invalid = (message) => new ParleyError({ name: 'invalid', message, code: 103 });
+
+/** @param {unknown} value */
+function describe(value) {
+  if (typeof value === 'string') return value.length > 40 ? 'a long string' : JSON.stringify(value);
+  if (Array.isArray(value)) return value.length > 0 ? 'an array' : 'an empty array';
+  if (typeof value === 'function') return 'a function';
+  return value && typeof value === 'object' ? `an object (${value.constructor?.name ?? 'Object'})` : String(value);
+}
+
+/** @param {string} expected @param {(value: any) => boolean} isValid @returns {Check} */
+const is = (expected, isValid) => (value, name) => {
+  if (!isValid(value)) throw invalid(`${name} must be ${expected}, got ${describe(value)}`);
+  return value;
+};
+/** `null` means absent, as it does on the server. @param {Check} check @returns {Check} */
+const optional = (check) => (value, name) => (value === undefined || value === null ? undefined : check(value, name));
+/** @param {string[]} values */
+const oneOf = (...values) => is(`one of ${values.join(', ')}`, (value) => values.includes(value));
+/** @param {number} min @param {number} [max] */
+const integer = (min, max) =>
+  is(
+    max ? `an integer from ${min} to ${max}` : `an integer of at least ${min}`,
+    (value) => Number.isSafeInteger(value) && value >= min && value <= (max ?? Infinity),
+  );
+/** @param {Check} check @param {number} [min] @returns {Check} */
+const list = (check, min = 0) => {
+  const array = is(min ? 'a non-empty array' : 'an array', (value) => Array.isArray(value) && value.length >= min);
+  return (value, name) => Array.from(array(value, name), (one, i) => check(one, `${name}[${i}]`));
+};
+
+/** @type {Check} */
+const any = (value) => value;
+const text = is('a string', (value) => typeof value === 'string');
+const id = is('a non-empty string', (value) => typeof value === 'string' && value !== '');
+/** @type {Check} */
+const user = (value, name) => (Number.isSafeInteger(value) ? String(value) : id(value, name));
+const seq = integer(1);
+const count = integer(0); // 0 means absent
+const pageSize = integer(1, 200);
+const boolean = is('true or false', (value) => [true, false, 0, 1].includes(value));
+/** @type {Check} */
+const flag = (value, name) => (value === undefined ? value : Boolean(boolean(value ?? false, name)));
+const callback = is('a function', (value) => typeof value === 'function');
+const record = is('an object', (value) => Boolean(value) && typeof value === 'object' && !Array.isArray(value));
+const role = oneOf('owner', 'admin', 'member');
+const rule = oneOf('none', 'owner', 'admin', 'member');
+// A time before 1973 is almost certainly a duration, or a time in seconds.
+const time = is(
+  '0 or a time in ms since the Unix epoch',
+  (value) => Number.isSafeInteger(value) && (value === 0 || value >= 1e11),
+);
+
+/**
+ * Checks an object whose fields are all optional. Field names may also be in snake_case, as in the protocol.
+ * @param {Record<string, Check>} fields
+ * @param {{some?: string[], exclusive?: string[]}} [rules] At least one field of `some` must be set, and at most one
+ *   of `exclusive`.
+ * @returns {Check}
+ */
+const object =
+  (fields, { some, exclusive = [] } = {}) =>
+  (value, name) => {
+    /** @type {Record<string, any>} */
+    const result = {};
+    for (const [given, inner] of Object.entries(record(value, name))) {
+      if (inner === undefined || inner === null) continue;
+      const key = given.replace(/_([a-z])/g, (_, letter) => letter.toUpperCase());
+      if (!Object.keys(fields).includes(key))
+        throw invalid(`${name} has the unknown field "${given}"; the fields are ${Object.keys(fields).join(', ')}`);
+      result[key] = fields[key](inner, `${name}.${key}`);
+    }
+    if (some && !some.some((key) => key in result)) throw invalid(`${name} must have one of ${some.join(', ')}`);
+    if (exclusive.filter((key) => result[key]).length > 1)
+      throw invalid(`${name} must have only one of ${exclusive.join(', ')}`);
+    return result;
+  };
+/** @type {typeof object} */
+const options = (fields, rules) => optional(object(fields, rules));
+
+const CHAT_OR_USER = { some: ['chat', 'to'], exclusive: ['chat', 'to'] };
+const MENTIONS = { mentions: list(user), mentionAll: flag };
+const page = options({ after: (value, name) => value && user(value, name), limit: pageSize });
+const shown = object({ to: oneOf('known', 'contacts', 'nobody'), except: list(user) });
+const rules = { add: rule, rename: rule, pin: rule, post: rule, keepDays: count };
+const message = object(
+  {
+    chat: id,
+    to: user,
+    body: text,
+    contentType: text,
+    attachments: list(record),
+    replyTo: count,
+    ...MENTIONS,
+    forward: record,
+    clientMsgId: id,
+  },
+  CHAT_OR_USER,
+);
+const history = options(
+  { before: count, after: count, around: count, limit: pageSize, thread: count, messagesOnly: flag },
+  { exclusive: ['before', 'after', 'around'] },
+);
+const push = object({ zone: text, locale: text, previews: flag, quiet: list(object({ from: count, to: count })) });
+const device = object({
+  platform: oneOf('none', 'apns', 'fcm', 'web'),
+  token: text,
+  app: text,
+  sandbox: flag,
+  endpoint: text,
+  p256dh: text,
+  auth: text,
+  key: text,
+});
+const login = object({ user, password: text, name: text, tenant: text });
+
+/** @typedef {Record<string, Record<string, Check>>} Signatures Method -> parameter -> check. */
+
+/** @type {Signatures} The methods of Client that throw. */
+export const SYNCHRONOUS = {
+  open: { chat: id, on: flag },
+  typing: { chat: id, on: flag },
+  watch: { users: (value, name) => list(user)([value].flat(), name) },
+  setActivity: { activity: oneOf('active', 'away', 'inactive') },
+};
+
+/** @type {Signatures} The methods of Client that reject. */
+export const ASYNCHRONOUS = {
+  send: { message },
+  cancel: { id },
+  edit: { chat: id, seq, body: text, options: options(MENTIONS) },
+  remove: { chat: id, seq, options: options({ forMe: flag }) },
+  react: { chat: id, seq, reaction: id, on: flag },
+  pin: { chat: id, seq, on: flag },
+  report: { chat: id, seq, reason: optional(text) },
+  createGroup: {
+    name: optional(text),
+    members: optional(list(user)),
+    options: options({ history: oneOf('all', 'from_join') }),
+  },
+  createDirect: { user },
+  rename: { chat: id, name: text },
+  setPicture: { chat: id, picture: optional(record) },
+  addMembers: { chat: id, members: list(user, 1) },
+  removeMembers: { chat: id, members: list(user, 1) },
+  leave: { chat: id },
+  setRole: { chat: id, user, role },
+  setRules: { chat: id, rules: object(rules, { some: Object.keys(rules) }) },
+  answer: { chat: id, accept: boolean },
+  read: { chat: id, seq: optional(seq) },
+  markUnread: { chat: id, on: flag },
+  muteChat: { chat: id, untilMs: time },
+  pinChat: { chat: id, on: flag },
+  archiveChat: { chat: id, on: flag },
+  saveDraft: { chat: id, body: text, replyTo: optional(count) },
+  block: { user, on: flag },
+  addContact: { user, name: optional(text) },
+  removeContact: { user },
+  setName: { name: text },
+  // `user` and `name` are accepted, so that the result of card() can be changed and passed back.
+  setCard: { card: object({ avatar: text, locale: text, zone: text, user, name: text }) },
+  saveSettings: { settings: object({ hideRead: flag, requests: flag, push }) },
+  setAudience: { audience: object({ online: shown, lastSeen: shown }) },
+  setStatus: { status: object({ show: oneOf('auto', 'away', 'busy', 'invisible'), text, untilMs: time }) },
+  registerPush: { registration: optional((value, name) => (value.toJSON ? value : device(value, name))) },
+  upload: {
+    where: (value, name) => object({ chat: id, to: user }, CHAT_OR_USER)({ chat: value?.chat, to: value?.to }, name),
+    file: any,
+    options: options({ name: text, contentType: text, onProgress: callback, signal: record }),
+  },
+  fileUrl: { chat: id, seq, ref: id },
+  history: { chat: id, options: history },
+  search: { words: text, options: options({ chat: id, limit: seq }) },
+  searchOlder: { words: text, chat: id, before: optional(count) },
+  who: { chat: id, seq, options: page },
+  members: { chat: id, options: page },
+  blocks: { options: page },
+  contacts: { options: page },
+  card: { user },
+  cards: { users: list(user) },
+  pushes: { message: optional(record) },
+  request: { type: id, fields: optional(record) },
+};
+
+/** @type {Signatures} The methods of Accounts. */
+export const ACCOUNTS = {
+  signUp: { who: login },
+  logIn: { who: login },
+  enter: { code: id },
+  setPassword: {
+    token: id,
+    change: object({ user, password: text, newPassword: text, tenant: text }, { some: ['user'] }),
+  },
+  logOut: { token: id, options: options({ everywhere: flag }) },
+  remove: { token: id, password: text },
+};
+
+const CLIENT_OPTIONS = object({
+  url: any,
+  user: any,
+  token: any,
+  file: id,
+  storage: callback,
+  keep: is('a positive integer or Infinity', (value) => value === Infinity || (Number.isInteger(value) && value > 0)),
+  region: text,
+  name: text,
+});
+
+/**
+ * Throws a TypeError if the options of the Client constructor are invalid.
+ * @param {import('./index.js').Options} given
+ */
+export function checkOptions(given) {
+  try {
+    CLIENT_OPTIONS(given, 'options');
+  } catch (error) {
+    throw new TypeError(/** @type {Error} */ (error).message);
+  }
+}
+
+/**
+ * Wraps the listed methods of a class, so that each checks its arguments first.
+ * @param {{prototype: any}} target
+ * @param {Signatures} signatures
+ * @param {'throw' | 'reject'} how How the methods report an invalid argument.
+ */
+export function checkArguments({ prototype }, signatures, how) {
+  for (const [method, parameters] of Object.entries(signatures)) {
+    const original = prototype[method];
+    prototype[method] = function (/** @type {any[]} */ ...args) {
+      let checked;
+      try {
+        checked = Object.entries(parameters).map(([name, check], i) => check(args[i], `${method}: ${name}`));
+      } catch (error) {
+        if (how === 'throw') throw error;
+        return Promise.reject(error);
+      }
+      return original.apply(this, checked);
+    };
+  }
+}
