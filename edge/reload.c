@@ -14,6 +14,7 @@
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
+#include "mesh/num.h"
 
 struct edge_reload {
     uv_signal_t hangup;
@@ -23,6 +24,7 @@ struct edge_reload {
     edge_listener *listener; /* NULL until the port is open */
     edge_jwks_fetch *fetch;  /* NULL if edge.token_jwks_url is not set */
     mesh_buf fetched;        /* the last valid JWK Set that was fetched */
+    mesh_ms refetch_at;      /* earliest time at which an unknown key causes another fetch */
     mesh_file_stamp api_file;
     bool api_changed; /* the last check saw a change to the API key file, which is not loaded yet */
     mesh_ms check_at;
@@ -51,8 +53,19 @@ static bool read_api_keys(edge_reload *r)
     return read;
 }
 
+/* Fetches the JWK Set if a token matched no key. The rate limit delays the fetch and never drops it. Forged tokens
+ * therefore cannot keep the edge from loading a new key. */
+static void refetch_keys(edge_reload *r, mesh_ms now)
+{
+    if (edge_core_key_missing(r->core) && now >= r->refetch_at && edge_jwks_fetch_now(r->fetch)) {
+        edge_core_clear_key_missing(r->core);
+        r->refetch_at = now + EDGE_JWKS_REFETCH_MS;
+    }
+}
+
 mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)
 {
+    refetch_keys(r, now);
     if (now >= r->check_at) {
         bool changed = mesh_file_changed(mesh_conf_str(r->conf, "edge.api_key_file"), &r->api_file);
         if (r->api_changed && !changed) {
@@ -61,7 +74,7 @@ mesh_ms edge_reload_tick(edge_reload *r, mesh_ms now)
         r->api_changed = changed;
         r->check_at = now + EDGE_RELOAD_CHECK_MS;
     }
-    return r->check_at;
+    return r->refetch_at > now ? mesh_earlier(r->check_at, r->refetch_at) : r->check_at;
 }
 
 /* Reloads the JWT keys, including the JWK Set in `fetched`. On failure, keeps the current keys and returns false. */

@@ -25,7 +25,7 @@ edge_reload *edge_reload_new(mesh_loop *loop, const mesh_conf *conf, edge_core *
 void edge_reload_destroy(edge_reload **reload_p);
 /* Reloads the API keys. On an error (see edge_api_keys_read), the current keys are kept. */
 MESH_MUST mesh_err edge_reload_api_keys(edge_reload *reload);
-/* Checks the API key file for changes. Returns the next deadline. */
+/* Checks the API key file for changes, and fetches the JWK Set if a token matched no key. Returns the next deadline. */
 mesh_ms edge_reload_tick(edge_reload *reload, mesh_ms now);
 /* Sets the listener whose certificate is reloaded on SIGHUP. */
 void edge_reload_set_listener(edge_reload *reload, edge_listener *listener);

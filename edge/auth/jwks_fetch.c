@@ -81,16 +81,17 @@ static void *run(void *arg)
 
 /* ---- event loop ---- */
 
-void edge_jwks_fetch_now(edge_jwks_fetch *f)
+bool edge_jwks_fetch_now(edge_jwks_fetch *f)
 {
     if (f == NULL || f->running) {
-        return;
+        return false;
     }
     mesh_buf_clear(&f->text);
     f->why[0] = '\0';
     int rc = pthread_create(&f->thread, NULL, run, f);
     assert(rc == 0);
     f->running = true;
+    return true;
 }
 
 static void on_timer(uv_timer_t *timer)

@@ -12,9 +12,10 @@
 #include "mesh/loop.h"
 
 #define EDGE_JWKS_FETCH_MS (5 * 60 * 1000)
-#define EDGE_JWKS_RETRY_MS 15000  /* retry delay after a failure */
-#define EDGE_JWKS_CONNECT_MS 5000 /* connect timeout, including the TLS handshake */
-#define EDGE_JWKS_ANSWER_MS 10000 /* timeout for the whole request */
+#define EDGE_JWKS_REFETCH_MS 10000 /* minimum interval between the fetches that unknown keys cause */
+#define EDGE_JWKS_RETRY_MS 15000   /* retry delay after a failure */
+#define EDGE_JWKS_CONNECT_MS 5000  /* connect timeout, including the TLS handshake */
+#define EDGE_JWKS_ANSWER_MS 10000  /* timeout for the whole request */
 
 typedef struct edge_jwks_fetch edge_jwks_fetch;
 /* Called on the event loop thread with the fetched set, which is valid during the call only. Returning false marks the
@@ -23,7 +24,8 @@ typedef bool edge_jwks_fetched(void *arg, mesh_slice text);
 
 /* Starts fetching. Returns NULL if no URL is configured. Logs invalid settings once, and each failed fetch. */
 edge_jwks_fetch *edge_jwks_fetch_new(mesh_loop *loop, const mesh_conf *conf, edge_jwks_fetched *fetched, void *arg);
-void edge_jwks_fetch_now(edge_jwks_fetch *fetch); /* does nothing if fetch is NULL or already running */
+/* Starts a fetch. Returns false, and does nothing, if fetch is NULL or already running. */
+bool edge_jwks_fetch_now(edge_jwks_fetch *fetch);
 /* Call this before destroying the loop. Aborts a fetch in progress, which can take about a second. */
 void edge_jwks_fetch_destroy(edge_jwks_fetch **fetch_p);
 

@@ -62,6 +62,12 @@ static const edge_jwt_refusal refusals[EDGE_JWT_REASONS] = {
                               "token: issued for a different user than the session's" },
 };
 
+bool edge_jwt_lacks_key(edge_jwt_reason reason)
+{
+    /* A new key can also use a new algorithm. If the token or an old key has no kid, the signature check fails. */
+    return reason == EDGE_JWT_KID || reason == EDGE_JWT_ALGORITHM || reason == EDGE_JWT_SIGNATURE;
+}
+
 const edge_jwt_refusal *edge_jwt_refusal_get(edge_jwt_reason reason)
 {
     assert(reason > EDGE_JWT_GOOD && reason < EDGE_JWT_REASONS);

@@ -89,6 +89,8 @@ typedef struct edge_jwt_refusal {
 } edge_jwt_refusal;
 
 const edge_jwt_refusal *edge_jwt_refusal_get(edge_jwt_reason reason); /* reason must not be EDGE_JWT_GOOD */
+/* Returns true if a key that the server does not have yet could make the token valid. */
+bool edge_jwt_lacks_key(edge_jwt_reason reason);
 
 /* Validates a token of at most EDGE_JWT_MAX bytes at the Unix time now_ms. If it is rejected, returns MESH_DENIED, sets
  * *reason and leaves *out unchanged. */

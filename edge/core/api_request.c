@@ -57,6 +57,7 @@ bool edge_api_request_has_valid_token(edge_core *core, mesh_slice token, uint64_
         return false;
     }
     bool good = edge_jwt_check(&core->token_rules, text, now.wall, &claims, &reason) == MESH_OK;
+    core->key_missing = core->key_missing || (!good && edge_jwt_lacks_key(reason));
     edge_auth_throttle_record(core, address, text, good, now);
     return good;
 }

@@ -145,6 +145,16 @@ void edge_core_destroy(edge_core **core_p)
     *core_p = NULL;
 }
 
+bool edge_core_key_missing(const edge_core *core)
+{
+    return core->key_missing;
+}
+
+void edge_core_clear_key_missing(edge_core *core)
+{
+    core->key_missing = false;
+}
+
 void edge_core_set_keys(edge_core *core, edge_jwt_keys **keys_p)
 {
     edge_jwt_keys_destroy(&core->keys);

@@ -39,6 +39,10 @@ void edge_core_set_limits(edge_core *core, const mesh_conf *limits);
 /* Replaces the token verification keys and takes ownership of them. Open sessions continue until their tokens
  * expire. */
 void edge_core_set_keys(edge_core *core, edge_jwt_keys **keys_p);
+/* Returns true if a token matched none of the keys, so that the identity provider may have published a new one. The
+ * result stays true until it is cleared. */
+bool edge_core_key_missing(const edge_core *core);
+void edge_core_clear_key_missing(edge_core *core);
 /* replaces the API keys with a copy of `keys` */
 void edge_core_set_api_keys(edge_core *core, const edge_api_keys *keys);
 

@@ -65,6 +65,7 @@ static uint32_t check_token(const edge_ctx *ctx, const char *device, const char 
     if (reason == EDGE_JWT_GOOD) {
         return FAULT_NONE;
     }
+    ctx->core->key_missing = ctx->core->key_missing || edge_jwt_lacks_key(reason);
     const edge_jwt_refusal *refusal = edge_jwt_refusal_get(reason);
     mesh_stats_add(ctx->core->stats, EDGE_METRIC_REFUSED_TOKENS, 1);
     mesh_log(MESH_INFO, "token_refused", "session=%016" PRIx64 " device=%s reason=%s", ctx->session->id, device,

@@ -112,3 +112,16 @@ test('the last valid keys stay in use when the provider returns an invalid respo
   await server.until('the new keys are loaded', async () => (await statusWithKey('two')) === 200);
   assert.equal(await statusWithKey('one'), 401);
 });
+
+test('a token with an unknown kid causes one fetch, and further ones are rate limited', async (t) => {
+  respond = serveKeys('one');
+  await start(t, { EDGE_TOKEN_JWKS_ALLOW: '127.0.0.1' });
+  await server.logged(/event=token_keys_read[^]*event=token_keys_read/); // the key files, then the fetched set
+  const before = fetches;
+  const began = performance.now();
+  respond = serveKeys('two');
+  await server.until('the new key is accepted', async () => (await statusWithKey('two')) === 200);
+  for (let i = 0; i < 20; i++) assert.equal(await statusWithKey('one'), 401);
+  const allowed = 1 + Math.floor((performance.now() - began) / 10000);
+  assert.ok(fetches - before <= allowed, `${fetches - before} fetches`);
+});
