@@ -59,24 +59,34 @@ void edge_sse_wrap(const edge_session *s, edge_reply *reply)
 {
     const edge_poll_cursor *had = &s->web->cursors[s->web->n_responses & 1];
     mesh_buf out = { 0 };
+    mesh_slice rest = mesh_buf_slice(&reply->body);
+    /* Some clients ignore the ID of an event without data. The ID is therefore part of the last frame's event. A
+     * response without frames gets an event with its own name, which does not reach the client's `message` handler. */
+    if (rest.size == 0) {
+        mesh_buf_puts(&out, "event: polled\ndata: {\"type\":\"polled\"}\n");
+    }
+    while (rest.size > 0) {
+        size_t n = (size_t)((const uint8_t *)memchr(rest.data, '\n', rest.size) - rest.data) + 1;
+        mesh_buf_puts(&out, out.size > 0 ? "\ndata: " : "data: ");
+        mesh_buf_put(&out, rest.data, n);
+        rest = (mesh_slice){ rest.data + n, rest.size - n };
+    }
+    if (reply->status == 200) {
+        mesh_buf_printf(&out, "retry: %d\nid: %" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%016" PRIx64 ".%" PRIu64 "\n",
+                        EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->n_responses);
+    }
+    mesh_buf_puts(&out, "\n");
+    mesh_buf_fini(&reply->body);
     reply->type = "text/event-stream";
+    reply->body = out;
+}
+
+void edge_sse_retry_if_temporary(edge_reply *reply)
+{
     if (reply->status == 429 || reply->status == 503) {
         reply->status = 200;
-        mesh_buf_printf(&out, "retry: %u\n\n", reply->after_ms > 0 ? reply->after_ms : 1000);
-    } else {
-        mesh_slice rest = mesh_buf_slice(&reply->body);
-        while (rest.size > 0) {
-            size_t n = (size_t)((const uint8_t *)memchr(rest.data, '\n', rest.size) - rest.data) + 1;
-            mesh_buf_puts(&out, "data: ");
-            mesh_buf_put(&out, rest.data, n);
-            mesh_buf_puts(&out, "\n");
-            rest = (mesh_slice){ rest.data + n, rest.size - n };
-        }
-        if (reply->status == 200) {
-            mesh_buf_printf(&out, "retry: %d\nid: %" PRIu64 ".%" PRIu64 ".%" PRIu64 ".%016" PRIx64 ".%" PRIu64 "\n\n",
-                            EDGE_SSE_RETRY_MS, had->era, had->inbox_seq, had->state_seq, s->id, s->web->n_responses);
-        }
+        reply->type = "text/event-stream";
+        mesh_buf_clear(&reply->body);
+        mesh_buf_printf(&reply->body, "retry: %u\n\n", reply->after_ms > 0 ? reply->after_ms : 1000);
     }
-    mesh_buf_fini(&reply->body);
-    reply->body = out;
 }

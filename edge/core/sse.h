@@ -14,8 +14,11 @@
 
 /* Appends the `hello` frame that is equivalent to this request. */
 void edge_sse_put_hello(const mesh_turn *turn, const edge_api_request *call, mesh_buf *out);
-/* Converts the frames in reply to an event stream. A temporary error (429 or 503) becomes a 200 response with a retry
- * delay, because SSE clients stop reconnecting after any other status. */
+/* Converts the frames in reply to an event stream. */
 void edge_sse_wrap(const edge_session *s, edge_reply *reply);
+/* Converts a temporary error (429 or 503) to a 200 response with a retry delay, because SSE clients stop reconnecting
+ * after any other status. The HTTP server calls this for every response to GET /v1/events, including the rejections
+ * that never reach the core. */
+void edge_sse_retry_if_temporary(edge_reply *reply);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "edge/core/sse.h"
 #include "edge/http/http_conn_priv.h"
 #include "mesh/alloc.h"
 #include "mesh/fault.h"
@@ -31,6 +32,9 @@ static void write_call_reply(edge_http_conn *c, edge_reply *reply)
     c->call->keep_alive = c->call->keep_alive && !c->set->draining;
     mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_REPLIES, 1);
     mesh_stats_add(c->set->stats, EDGE_HTTP_STAT_REFUSED, reply->status >= 400);
+    if (c->call->events) {
+        edge_sse_retry_if_temporary(reply);
+    }
     edge_http_static_respond_api(reply, c->call->origin, c->call->keep_alive, &c->reply);
     edge_http_conn_set_state(c, EDGE_HTTP_REPLY, EDGE_HTTP_CONN_REPLY_MS);
     edge_http_conn_write(c);
@@ -123,7 +127,8 @@ static void open_call(edge_http_conn *c, const edge_http_head *head)
     c->call->caller = ++c->set->last_caller;
     c->call->keep_alive = head->keep_alive;
     mesh_slice name = edge_http_head_api_path(head);
-    c->call->polls = edge_http_head_is(name, "poll") || edge_http_head_is(name, "events");
+    c->call->events = edge_http_head_is(name, "events");
+    c->call->polls = c->call->events || edge_http_head_is(name, "poll");
 }
 
 /* Sends the error status that edge_http_head_route returned. */

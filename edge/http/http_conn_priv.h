@@ -29,6 +29,7 @@ typedef enum edge_http_conn_state {
 
 typedef struct edge_http_call { /* an API request in progress */
     uint64_t caller;            /* key in edge_http_conns.callers while the core handles the request */
+    bool events;                /* the client expects server-sent events */
     char *origin;               /* the Origin header, or NULL */
     bool keep_alive;
     bool polls;    /* a long poll or event stream, which is cancelled if the client closes */

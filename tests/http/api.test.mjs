@@ -2,14 +2,19 @@
 // the OpenAPI and AsyncAPI documents with third-party validators.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { subscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
+import net from 'node:net';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import asyncapi from '@asyncapi/specs';
 import Draft7 from 'ajv';
-import EventSource from 'eventsource';
+import EventSource2 from 'eventsource';
+import { EventSource as EventSource3 } from 'eventsource3';
+import { EventSource as EventSource4 } from 'eventsource4';
 import Ajv from 'ajv/dist/2020.js';
 import { until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
@@ -435,32 +440,72 @@ test('WebSocket frames match /v1/asyncapi.json', async () => {
   socket.close();
 });
 
-test('a third-party EventSource client receives each message exactly once', async () => {
-  const source = new EventSource(`${url}/v1/events?device=reader`, { headers: as('cyd') });
-  const bodies = [];
-  const types = [];
-  source.onmessage = ({ data: text }) => {
-    const got = JSON.parse(text);
-    types.push(got.type);
-    if (got.type === 'message') bodies.push(got.body);
-  };
-  try {
-    await until('the stream has caught up', () => types.includes('live'));
-    const sent = Array.from({ length: 30 }, (_, i) => `e-${i}`);
-    for (const body of sent) {
-      assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: body, body })).status, 200);
-      // The server ends each event stream after it has sent its events. Waiting for a message here therefore forces the
-      // client to reconnect.
-      if (body.endsWith('9')) await server.until(`${body} has arrived`, () => bodies.includes(body));
+const withHeaders = (headers) => ({
+  fetch: (to, options) => fetch(to, { ...options, headers: { ...options.headers, ...headers } }),
+});
+const eventSources = {
+  2: (to, headers) => new EventSource2(to, { headers }),
+  3: (to, headers) => new EventSource3(to, withHeaders(headers)),
+  4: (to, headers) => new EventSource4(to, withHeaders(headers)),
+};
+
+for (const [version, open] of Object.entries(eventSources)) {
+  test(`eventsource ${version} receives each message exactly once`, async () => {
+    const source = open(`${url}/v1/events?device=reader-${version}`, as('cyd'));
+    const bodies = [];
+    const types = [];
+    source.onmessage = ({ data: text }) => {
+      const got = JSON.parse(text);
+      types.push(got.type);
+      if (got.type === 'message') bodies.push(got.body);
+    };
+    try {
+      await until('the stream has caught up', () => types.includes('live'));
+      const sent = Array.from({ length: 20 }, (_, i) => `e-${i}`);
+      for (const body of sent) {
+        assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: `${version}-${body}`, body })).status, 200);
+        // The server ends each event stream after it has sent its events. Waiting for a message here therefore forces the
+        // client to reconnect.
+        if (body.endsWith('9')) await server.until(`${body} has arrived`, () => bodies.includes(body));
+      }
+      // Send one more message. Any duplicate of an earlier message would arrive before it.
+      assert.equal(
+        (await post('ann', 'send', { to: 'cyd', client_msg_id: `${version}-last`, body: 'last' })).status,
+        200,
+      );
+      await server.until('the last message has arrived', () => bodies.includes('last'));
+      assert.deepEqual(bodies, [...sent, 'last']);
+      assert.equal(types.filter((type) => type === 'welcome').length, 1); // one session across all reconnects
+    } finally {
+      source.close();
     }
-    // Send one more message. Any duplicate of an earlier message would arrive before it.
-    assert.equal((await post('ann', 'send', { to: 'cyd', client_msg_id: 'last', body: 'last' })).status, 200);
-    await server.until('the last message has arrived', () => bodies.includes('last'));
-    assert.deepEqual(bodies, [...sent, 'last']);
-    assert.equal(types.filter((type) => type === 'welcome').length, 1); // one session across all reconnects
-  } finally {
-    source.close();
-  }
+  });
+}
+
+test('an EventSource keeps reconnecting while the edge is full', async (t) => {
+  const full = await startServer({ settings: { EDGE_MAX_SOCKETS: 4 } });
+  t.after(() => full.kill().then(() => full.stop()));
+  // A full edge stops listening, and rejects the connections in its backlog. Pause it to fill the backlog.
+  full.child.kill('SIGSTOP');
+  const sockets = Array.from({ length: 4 }, () => net.connect(full.port, '127.0.0.1').on('error', () => {}));
+  await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+  const connected = new Promise((done) => subscribe('undici:client:sendHeaders', done));
+  // Another host name prevents the reuse of an open connection.
+  const source = eventSources[4](`http://localhost:${full.port}/v1/events?device=reader`, {
+    Authorization: `Bearer ${full.token('ann')}`,
+  });
+  t.after(() => source.close());
+  const types = [];
+  source.onmessage = ({ data: text }) => types.push(JSON.parse(text).type);
+  await connected;
+  full.child.kill('SIGCONT');
+  await once(source, 'error');
+  for (const socket of sockets) socket.destroy();
+  assert.deepEqual([source.readyState, types], [source.CONNECTING, []]);
+  await full.until('the stream has caught up', () => types.includes('live'));
+});
+
+test('an event stream needs a device and ignores an invalid Last-Event-ID', async () => {
   assert.equal((await get('cyd', 'events')).status, 400);
   assert.match((await get('cyd', 'events?device=x', { 'Last-Event-ID': 'nonsense' })).text, /"resync"/);
 });
