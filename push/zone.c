@@ -5,15 +5,18 @@
 #include "push/zone.h"
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mesh/alloc.h"
 #include "mesh/file.h"
 #include "mesh/log.h"
+#include "mesh/num.h"
 #include "push/zone_rule.h"
 
 #define HEAD 44                /* size of a block header in bytes */
+#define LINKS_MAX 4            /* longest chain of links that is followed */
 #define OFFSET_MAX (26 * 3600) /* largest valid UTC offset in seconds */
 
 struct push_zone {
@@ -167,6 +170,9 @@ struct push_zones {
     char *dir;
     size_t n;
     entry entries[PUSH_ZONES_MAX];
+    /* A ring of the names that could not be loaded. It is separate, so that such names cannot displace valid ones. */
+    size_t n_unknown;
+    char unknown[PUSH_ZONES_MAX][PUSH_ZONE_NAME_MAX + 1];
 };
 
 push_zones *push_zones_new(const char *dir)
@@ -196,22 +202,56 @@ static bool name_valid(const char *name)
     return n > 0 && n <= PUSH_ZONE_NAME_MAX && name[n] == '\0' && name[0] != '/';
 }
 
-static push_zone *load(const char *dir, const char *name)
+static mesh_err read_file(const char *dir, const char *name, size_t max, mesh_buf *file)
 {
-    mesh_buf path = { 0 }, file = { 0 };
-    push_zone *zone = NULL;
-    mesh_buf_printf(&path, "%s/%s", dir, name);
-    mesh_buf_put(&path, "", 1);
-    mesh_err err = mesh_file_read((const char *)path.data, PUSH_ZONE_FILE_MAX, &file);
+    char path[MESH_FILE_PATH];
+    (void)snprintf(path, sizeof path, "%s/%s", dir, name);
+    return mesh_file_read(path, max, file);
+}
+
+/* If `name` is a link, replaces it with its target and returns true. A link is a line "L TARGET NAME" in tzdata.zi. */
+static bool follow_link(const char *dir, char name[PUSH_ZONE_NAME_MAX + 1])
+{
+    mesh_buf text = { 0 };
+    bool found = false;
+    if (read_file(dir, "tzdata.zi", PUSH_ZONE_INDEX_MAX, &text) == MESH_OK) {
+        char *rest = NULL;
+        mesh_buf_put(&text, "", 1);
+        for (char *line = strtok_r((char *)text.data, "\n", &rest); line && !found;
+             line = strtok_r(NULL, "\n", &rest)) {
+            char *space = strncmp(line, "L ", 2) == 0 ? strchr(line + 2, ' ') : NULL;
+            if (space && strcmp(space + 1, name) == 0) {
+                *space = '\0';
+                found = name_valid(line + 2);
+            }
+            if (found) {
+                memcpy(name, line + 2, strlen(line + 2) + 1);
+            }
+        }
+    }
+    mesh_buf_fini(&text);
+    return found;
+}
+
+/* Browsers report old names such as Asia/Calcutta. Recent distributions install the files for these links only with the
+ * package tzdata-legacy, but tzdata.zi always lists them. */
+static mesh_err load(const char *dir, const char *name, push_zone **zone_p)
+{
+    mesh_buf file = { 0 };
+    char target[PUSH_ZONE_NAME_MAX + 1];
+    memcpy(target, name, strlen(name) + 1);
+    mesh_err err = read_file(dir, target, PUSH_ZONE_FILE_MAX, &file);
+    for (int i = 0; i < LINKS_MAX && err == MESH_NOT_FOUND && follow_link(dir, target); i++) {
+        err = read_file(dir, target, PUSH_ZONE_FILE_MAX, &file);
+    }
     if (err == MESH_OK) {
-        err = push_zone_parse(mesh_buf_slice(&file), &zone);
+        err = push_zone_parse(mesh_buf_slice(&file), zone_p);
     }
     if (err != MESH_OK) {
         mesh_log(MESH_WARN, "push_zone_unreadable", "zone=%s error=%s", name, mesh_err_name(err));
     }
-    mesh_buf_fini(&path);
     mesh_buf_fini(&file);
-    return zone;
+    return err;
 }
 
 const push_zone *push_zones_get(push_zones *zones, const char *name)
@@ -224,9 +264,18 @@ const push_zone *push_zones_get(push_zones *zones, const char *name)
             return zones->entries[i].zone;
         }
     }
-    push_zone *zone = load(zones->dir, name);
+    for (size_t i = 0; i < mesh_min(zones->n_unknown, PUSH_ZONES_MAX); i++) {
+        if (strcmp(zones->unknown[i], name) == 0) {
+            return NULL;
+        }
+    }
+    push_zone *zone = NULL;
+    mesh_err err = load(zones->dir, name, &zone);
+    if (err != MESH_OK && err != MESH_IO) { /* an I/O error, such as too many open files, may be temporary */
+        memcpy(zones->unknown[zones->n_unknown++ % PUSH_ZONES_MAX], name, strlen(name) + 1);
+    }
     if (zone == NULL || zones->n == PUSH_ZONES_MAX) {
-        push_zone_destroy(&zone); /* unknown names must not fill the cache */
+        push_zone_destroy(&zone);
         return NULL;
     }
     entry *added = &zones->entries[zones->n++];

@@ -15,8 +15,9 @@
 #define PUSH_ZONE_DIR "/usr/share/zoneinfo"
 #define PUSH_ZONE_NAME_MAX 64
 #define PUSH_ZONE_FILE_MAX (64u * 1024)
-#define PUSH_ZONE_TIMES_MAX 2000 /* transitions per file; the largest zone has about 250 */
-#define PUSH_ZONES_MAX 1000      /* cache capacity; there are about 600 zone names */
+#define PUSH_ZONE_INDEX_MAX (1u << 20) /* maximum size of tzdata.zi, which lists the links */
+#define PUSH_ZONE_TIMES_MAX 2000       /* transitions per file; the largest zone has about 250 */
+#define PUSH_ZONES_MAX 1000            /* cache capacity; there are about 600 zone names */
 
 typedef struct push_zone push_zone;
 
@@ -31,7 +32,8 @@ typedef struct push_zones push_zones;
 push_zones *push_zones_new(const char *dir);
 void push_zones_destroy(push_zones **zones_p);
 /* Returns the zone with a name such as "Europe/Berlin"; the cache owns it. Returns NULL, which means UTC, if the name
- * is empty or invalid. Also returns NULL, and logs a warning, if the file is missing or corrupt. */
+ * is empty or invalid. Also returns NULL, and logs a warning, if the file is missing or corrupt. That result is cached
+ * too. */
 const push_zone *push_zones_get(push_zones *zones, const char *name);
 
 #endif

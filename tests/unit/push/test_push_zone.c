@@ -1,5 +1,6 @@
 /* Tests the time zone reader against the C library, which reads the same files. */
 #include <time.h>
+#include <unistd.h>
 
 #include "mesh/file.h"
 #include "push/zone.h"
@@ -85,6 +86,28 @@ TEST(unknown_and_unsafe_zone_names_fall_back_to_utc)
     assert_null(push_zones_get(zones, "/etc/passwd"));
     assert_null(push_zones_get(zones, "Europe"));
     assert_int_equal(push_zone_offset(NULL, 1760000000), 0);
+}
+
+TEST(links_are_resolved_without_their_files_and_unknown_names_are_cached)
+{
+    static const char links[] = "Z Kolkata 5:30 - IST\nL Kolkata Asia/Calcutta\nL Asia/Calcutta Chain\nL Loop Loop\n";
+    char dir[] = "/tmp/parley-zones-XXXXXX", index[64], zone[64], late[64];
+    assert_non_null(mkdtemp(dir));
+    snprintf(index, sizeof index, "%s/tzdata.zi", dir);
+    snprintf(zone, sizeof zone, "%s/Kolkata", dir);
+    snprintf(late, sizeof late, "%s/Late", dir);
+    assert_int_equal(mesh_file_write(index, 0600, (mesh_slice){ (const uint8_t *)links, sizeof links - 1 }), MESH_OK);
+    assert_int_equal(symlink(PUSH_ZONE_DIR "/Asia/Kolkata", zone), 0);
+    push_zones *zones = push_zones_new(dir);
+    fixture_keep(zones, end_zones);
+    assert_int_equal(push_zone_offset(push_zones_get(zones, "Asia/Calcutta"), 1760000000), 19800);
+    assert_int_equal(push_zone_offset(push_zones_get(zones, "Chain"), 1760000000), 19800);
+    assert_null(push_zones_get(zones, "Calcutta"));
+    assert_null(push_zones_get(zones, "Loop"));
+    assert_null(push_zones_get(zones, "Late"));
+    assert_int_equal(symlink(zone, late), 0);
+    assert_null(push_zones_get(zones, "Late")); /* the directory is not read again */
+    assert_int_equal(unlink(index) | unlink(zone) | unlink(late) | rmdir(dir), 0);
 }
 
 TEST(corrupted_zone_file_is_handled_safely)
