@@ -1,8 +1,12 @@
-/* DNS lookups on the libuv thread pool, with a cache and address filtering. */
+/* DNS lookups with a cache and address filtering. Each lookup has its own thread. libuv's thread pool is not used,
+ * because it runs only two lookups at a time, so two unresponsive name servers would block all others. */
 #include "push/http/resolve.h"
 
 #include <arpa/inet.h>
+#include <assert.h>
+#include <netdb.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,12 +20,17 @@ typedef struct name {
 } name;
 
 typedef struct lookup {
-    uv_getaddrinfo_t request;
-    push_resolver *resolver; /* NULL after the resolver was destroyed */
+    pthread_t thread;
+    uv_async_t ended;
+    push_resolver *resolver;
     struct lookup *next, **link;
     char head[PUSH_RESOLVE_HOST_MAX + 9];
     push_resolve_done *done; /* NULL for a background refresh of a cached name */
     void *arg;
+    /* Until it is joined, only the lookup's thread may access the fields below. */
+    char *host, *port;
+    int status;
+    struct addrinfo *list;
 } lookup;
 
 struct push_resolver {
@@ -41,13 +50,24 @@ push_resolver *push_resolver_new(mesh_loop *loop, const mesh_allow *allow)
     return resolver;
 }
 
+static void on_closed(uv_handle_t *handle)
+{
+    lookup *l = handle->data;
+    if (l->status == 0) {
+        freeaddrinfo(l->list);
+    }
+    free(l->host);
+    free(l->port);
+    free(l);
+}
+
 void push_resolver_destroy(push_resolver **resolver_p)
 {
     push_resolver *resolver = *resolver_p;
     if (resolver) {
         for (lookup *l = resolver->lookups; l; l = l->next) {
-            l->resolver = NULL; /* on_found frees the lookup when its thread finishes */
-            (void)uv_cancel((uv_req_t *)&l->request);
+            (void)pthread_join(l->thread, NULL);
+            uv_close((uv_handle_t *)&l->ended, on_closed);
         }
         free(resolver);
         *resolver_p = NULL;
@@ -118,27 +138,42 @@ static void conclude(lookup *l, int status, const struct addrinfo *list)
     }
 }
 
-static void on_found(uv_getaddrinfo_t *request, int status, struct addrinfo *list)
+static void *run(void *arg)
 {
-    lookup *l = request->data;
-    if (l->resolver) {
-        *l->link = l->next;
-        if (l->next) {
-            l->next->link = l->link;
-        }
-        l->resolver->n_lookups--;
-        conclude(l, status, list);
+    const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+    lookup *l = arg;
+    l->status = getaddrinfo(l->host, l->port, &hints, &l->list);
+    (void)uv_async_send(&l->ended);
+    return NULL;
+}
+
+static void finish(lookup *l)
+{
+    *l->link = l->next;
+    if (l->next) {
+        l->next->link = l->link;
     }
-    uv_freeaddrinfo(list);
-    free(l);
+    l->resolver->n_lookups--;
+    conclude(l, l->status, l->list);
+    uv_close((uv_handle_t *)&l->ended, on_closed);
+}
+
+static void on_found(uv_async_t *ended)
+{
+    lookup *l = ended->data;
+    (void)pthread_join(l->thread, NULL);
+    finish(l);
 }
 
 static void look_up(push_resolver *resolver, const char *host, const char *port, const char *head,
                     push_resolve_done *done, void *arg)
 {
-    const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
     lookup *l = mesh_alloc(sizeof *l);
-    l->request.data = l;
+    int rc = uv_async_init(resolver->uv, &l->ended, on_found);
+    assert(rc == 0);
+    l->ended.data = l;
+    l->host = mesh_strdup(host);
+    l->port = mesh_strdup(port);
     l->resolver = resolver;
     l->done = done;
     l->arg = arg;
@@ -150,8 +185,9 @@ static void look_up(push_resolver *resolver, const char *host, const char *port,
     }
     resolver->lookups = l;
     resolver->n_lookups++;
-    if (uv_getaddrinfo(resolver->uv, &l->request, on_found, host, port, &hints) != 0) {
-        on_found(&l->request, UV_EAI_FAIL, NULL);
+    if (pthread_create(&l->thread, NULL, run, l) != 0) {
+        l->status = EAI_AGAIN;
+        finish(l);
     }
 }
 

@@ -23,7 +23,8 @@ typedef struct push_resolver push_resolver;
 typedef void push_resolve_done(void *arg, push_transport_error trouble, const char *pins);
 
 push_resolver *push_resolver_new(mesh_loop *loop, const mesh_allow *allow);
-void push_resolver_destroy(push_resolver **resolver_p); /* cancels pending callbacks */
+/* Cancels pending callbacks. Waits for running lookups, because getaddrinfo cannot be interrupted. */
+void push_resolver_destroy(push_resolver **resolver_p);
 /* Resolves a host and calls `done` exactly once. A cached result is reported before this function returns. */
 void push_resolve(push_resolver *resolver, const char *host, const char *port, push_resolve_done *done, void *arg);
 
