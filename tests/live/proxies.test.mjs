@@ -1,5 +1,6 @@
 // Runs the proxy configurations of docs/operations/tls-and-proxies.md with local addresses and ports. Checks that a
-// client can chat through each proxy, and that the proxy skips an edge that is down.
+// client can chat through each proxy, that the proxy skips an edge that is down, and that a shard that is down affects
+// only its own users.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
@@ -9,7 +10,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { connect } from 'node:tls';
 import { promisify } from 'node:util';
-import { freePort, run, sleep, until } from '../lib/cluster.mjs';
+import { Cluster, freePort, run, sleep, until } from '../lib/cluster.mjs';
 import { startServer } from '../lib/server.mjs';
 import { frame, handshake, OP } from '../lib/ws.mjs';
 
@@ -34,23 +35,23 @@ after(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-// Returns the config from the docs page. Its first edge is replaced by a closed port and its second by the test server.
-function shown(language, changes) {
+// Returns the config from the docs page. `edges` has the local ports that replace its two edges.
+function shown(language, edges, changes) {
   let text = page.split(`\`\`\`${language}\n`)[1].split('```')[0];
   for (const [from, to] of [
-    ['10.0.0.1:8080', `127.0.0.1:${closedPort}`],
-    ['10.0.0.2:8080', `127.0.0.1:${server.port}`],
+    ['10.0.0.1:8080', `127.0.0.1:${edges[0]}`],
+    ['10.0.0.2:8080', `127.0.0.1:${edges[1]}`],
     ...changes,
   ]) {
     assert.ok(text.includes(from), `docs/operations/tls-and-proxies.md: no ${from} for ${language}`);
-    text = text.replace(from, to);
+    text = text.replaceAll(from, to);
   }
   return text;
 }
 
 // Sends `bytes` over TLS and returns the response, once it contains `wanted` or the connection ends. `then` is sent
 // after the first response data.
-function talk(to, bytes, wanted, then) {
+function talk(to, bytes, wanted, then, ms = 5000) {
   return new Promise((done) => {
     let got = '';
     const socket = connect({ host: '127.0.0.1', port: to, rejectUnauthorized: false }, () => socket.write(bytes));
@@ -58,7 +59,7 @@ function talk(to, bytes, wanted, then) {
       socket.destroy();
       done(got);
     };
-    socket.setTimeout(5000, end);
+    socket.setTimeout(ms, end);
     if (then) socket.once('data', () => socket.write(then));
     socket
       .on('data', (data) => {
@@ -199,51 +200,98 @@ async function withProxy(command, args, check, env = process.env) {
   }
 }
 
+// Each function runs a proxy on the port `to`, in front of the ports `edges`, until `check` has finished.
+const proxies = {
+  nginx(to, edges, check) {
+    const own = [
+      ['listen 443', `listen 127.0.0.1:${to}`],
+      ['/etc/ssl/chat.example.pem', cert],
+      ['/etc/ssl/chat.example.key', join(dir, 'key.pem')],
+    ];
+    const conf = join(dir, 'nginx.conf');
+    const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+      .map((name) => `${name}_temp_path ${dir}/${name};`)
+      .join('\n');
+    const around = `daemon off; master_process off; pid ${dir}/nginx.pid; error_log ${dir}/error.log;\nevents {}\n`;
+    writeFileSync(conf, `${around}http {\naccess_log off;\n${temporary}\n${shown('nginx', edges, own)}}\n`);
+    return withProxy('/usr/sbin/nginx', ['-p', dir, '-e', join(dir, 'error.log'), '-c', conf], check);
+  },
+
+  haproxy(to, edges, check) {
+    const conf = join(dir, 'haproxy.cfg');
+    const own = [
+      ['bind :443', `bind 127.0.0.1:${to}`],
+      ['/etc/haproxy/chat.example.pem', join(dir, 'both.pem')],
+    ];
+    writeFileSync(conf, shown('haproxy', edges, own));
+    return withProxy('/usr/sbin/haproxy', ['-f', conf], check);
+  },
+
+  'haproxy-tcp'(to, edges, check) {
+    const conf = join(dir, 'haproxy-tcp.cfg');
+    const own = [
+      ['bind :443', `bind 127.0.0.1:${to}`],
+      ['send-proxy-v2', 'send-proxy-v2 source 127.0.0.2'],
+    ];
+    writeFileSync(conf, shown('haproxy-tcp', edges, own));
+    return withProxy('/usr/sbin/haproxy', ['-f', conf], check);
+  },
+
+  caddy(to, edges, check) {
+    const conf = join(dir, 'Caddyfile');
+    // With a local certificate, Caddy does not contact a CA.
+    const site = `{\n  admin off\n  auto_https off\n}\nhttps://:${to} {\n  bind 127.0.0.1\n  tls ${cert} ${join(dir, 'key.pem')}`;
+    writeFileSync(conf, shown('caddy', edges, [['chat.example {', site]]));
+    const env = { ...process.env, HOME: dir, XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir };
+    return withProxy('/usr/bin/caddy', ['run', '--config', conf, '--adapter', 'caddyfile'], check, env);
+  },
+};
+
 test('the documented nginx configuration works', async () => {
   const to = await freePort(0);
-  const own = [
-    ['listen 443', `listen 127.0.0.1:${to}`],
-    ['/etc/ssl/chat.example.pem', cert],
-    ['/etc/ssl/chat.example.key', join(dir, 'key.pem')],
-  ];
-  const conf = join(dir, 'nginx.conf');
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
-    .map((name) => `${name}_temp_path ${dir}/${name};`)
-    .join('\n');
-  const around = `daemon off; master_process off; pid ${dir}/nginx.pid; error_log ${dir}/error.log;\nevents {}\n`;
-  writeFileSync(conf, `${around}http {\naccess_log off;\n${temporary}\n${shown('nginx', own)}}\n`);
-  const check = async () => {
+  await proxies.nginx(to, [closedPort, server.port], async () => {
     await chatsBehind('nginx', to);
     const { status } = await curl(to, `chat.example:${to}`, '/v1/send', '-T', bigFile);
     assert.equal(status, 413); // only file uploads may be this large
+  });
+});
+
+for (const name of ['haproxy', 'caddy']) {
+  test(`the documented ${name} configuration works`, async () => {
+    const to = await freePort(0);
+    await proxies[name](to, [closedPort, server.port], () => chatsBehind(name, to));
+  });
+}
+
+test('behind each proxy, a shard that is down affects only its own users', async (t) => {
+  const edge = { EDGE_TLS_CERT: join(dir, 'both.pem'), EDGE_TRUSTED_PROXIES: '127.0.0.2', EDGE_PROXY_PROTOCOL: 'on' };
+  const cluster = await Cluster.up({ edges: 1, routers: 1, shards: 2, env: { edge } });
+  t.after(() => cluster.stop({ quiet: true }));
+  await cluster.kill(cluster.names('store')[1]);
+  const check = async (name, to) => {
+    const host = `chat.example:${to}`;
+    const statusOf = async (user) => {
+      const head = `GET /v1/chats HTTP/1.1\r\nHost: ${host}\r\nAuthorization: Bearer ${cluster.token(user)}\r\n\r\n`;
+      return (await talk(to, head, '\r\n\r\n', undefined, 60000)).slice(9, 12);
+    };
+    await until(`${name} responds`, async () =>
+      (await talk(to, `GET /healthz HTTP/1.1\r\nHost: ${host}\r\n\r\n`, '\r\n\r\n')).startsWith('HTTP/1.1 200'),
+    );
+    // The hash key is random. With 24 users, one run in 8 million has all of them on one shard.
+    const users = Array.from({ length: 24 }, (_, i) => `user${i}`);
+    const statuses = await Promise.all(users.map(statusOf));
+    assert.deepEqual([...new Set(statuses)].sort(), ['200', '503'], name);
+    const unaffected = users[statuses.indexOf('200')];
+    assert.equal(await statusOf(unaffected), '200', name);
+    const hello = frame(OP.text, JSON.stringify({ type: 'hello', device: name, token: cluster.token(unaffected) }));
+    assert.match(await talk(to, handshake(host), '"welcome"', hello), /"type":"welcome"/, name);
   };
-  await withProxy('/usr/sbin/nginx', ['-p', dir, '-e', join(dir, 'error.log'), '-c', conf], check);
-});
-
-test('the documented haproxy configuration works', async () => {
-  const to = await freePort(0);
-  const conf = join(dir, 'haproxy.cfg');
-  writeFileSync(
-    conf,
-    shown('haproxy', [
-      ['bind :443', `bind 127.0.0.1:${to}`],
-      ['/etc/haproxy/chat.example.pem', join(dir, 'both.pem')],
-    ]),
+  const results = await Promise.allSettled(
+    Object.entries(proxies).map(async ([name, runProxy]) => {
+      const to = await freePort(0);
+      // The proxy treats the two entries as separate edges.
+      await runProxy(to, [cluster.port, cluster.port], () => check(name, to));
+    }),
   );
-  await withProxy('/usr/sbin/haproxy', ['-f', conf], () => chatsBehind('haproxy', to));
-});
-
-test('the documented caddy configuration works', async () => {
-  const to = await freePort(0);
-  const conf = join(dir, 'Caddyfile');
-  // With a local certificate, Caddy does not contact a CA.
-  const site = `{\n  admin off\n  auto_https off\n}\nhttps://:${to} {\n  tls ${cert} ${join(dir, 'key.pem')}`;
-  writeFileSync(conf, shown('caddy', [['chat.example {', site]]));
-  const env = { ...process.env, HOME: dir, XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir };
-  await withProxy(
-    '/usr/bin/caddy',
-    ['run', '--config', conf, '--adapter', 'caddyfile'],
-    () => chatsBehind('caddy', to),
-    env,
-  );
+  for (const { reason } of results) assert.ifError(reason);
 });
