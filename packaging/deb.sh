@@ -16,6 +16,7 @@ version=${DEB_VERSION:-$release~$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%
 # Debian has another package named parley (KDE's vocabulary trainer), whose versions have epoch 4. Without a higher
 # epoch, the next system upgrade would replace the chat server with it.
 epoch=10
+maintainer='parley <parley@localhost>'
 
 rm -rf "$out"
 mkdir -p "$stage/debian"
@@ -46,10 +47,26 @@ depends() { # FILE: prints the packages that provide its shared libraries
     (cd "$stage" && dpkg-shlibdeps -O "$1" 2>/dev/null) | sed 's/^shlibs:Depends=//'
 }
 
+changelog() { # prints a changelog in Debian's format, whose only entry is this build
+    printf 'parley (%s) unstable; urgency=medium\n\n' "$epoch:$version"
+    printf '  * Build of parley %s. NEWS.gz lists the changes.\n\n' "$release"
+    printf ' -- %s  %s\n' "$maintainer" "$(date -R -u -d "@$SOURCE_DATE_EPOCH")"
+}
+
+documents() { # DIRECTORY: writes the copyright file and the changelogs
+    local name=changelog
+    [[ $version != *-* ]] || name=changelog.Debian # the version has a Debian revision
+    changelog | gzip -9n >"$1/$name.gz"
+    gzip -9n <CHANGELOG.md >"$1/NEWS.gz"
+    cp LICENSE "$1/copyright"
+    # Where llhttp is available as source, the command and both libraries contain it (see LLHTTP in the Makefile).
+    [ ! -e /usr/share/llhttp/llhttp.c ] || cat packaging/llhttp.copyright >>"$1/copyright"
+}
+
 package() { # NAME SECTION DEPENDS SYNOPSIS DESCRIPTION
     local root=$stage/$1 file
     mkdir -p "$root/DEBIAN" "$root/usr/share/doc/$1"
-    cp LICENSE "$root/usr/share/doc/$1/copyright"
+    documents "$root/usr/share/doc/$1"
     for file in packaging/debian/"$1".*; do
         [ ! -e "$file" ] || install -m 0755 "$file" "$root/DEBIAN/${file##*.}"
     done
@@ -57,7 +74,7 @@ package() { # NAME SECTION DEPENDS SYNOPSIS DESCRIPTION
 Package: $1
 Version: $epoch:$version
 Architecture: $arch
-Maintainer: parley <parley@localhost>
+Maintainer: $maintainer
 Section: $2
 Priority: optional
 Depends: $3
@@ -72,8 +89,11 @@ EOT
 # Dependencies that dpkg-shlibdeps cannot detect: a plugin that libwebsockets loads at run time, and the CA
 # certificates.
 unseen='libwebsockets-evlib-uv, ca-certificates'
-package parley net "$(depends parley/usr/bin/parley), $unseen, procps, systemd | systemd-standalone-sysusers" \
+package parley net "$(depends parley/usr/bin/parley), $unseen, procps, tzdata, systemd | systemd-standalone-sysusers" \
     'self-hosted chat backend' 'Chat server that runs as one process or as a cluster. Includes systemd units.'
+# With shlibs, a package that links libparley gets its dependency from dpkg-shlibdeps.
+mkdir -p "$stage/libparley0/DEBIAN"
+echo "libparley 0 libparley0 (>= $epoch:$version)" >"$stage/libparley0/DEBIAN/shlibs"
 package libparley0 libs "$(depends libparley0"$libdir"/libparley.so.0), $unseen" \
     'C client library for the parley chat server' 'This package contains the shared library.'
 package libparley-dev libdevel "libparley0 (= $epoch:$version)" \
